@@ -405,15 +405,24 @@ impl<'a> Comparison<'a> {
     }
 
     /// Like [`Self::run`], but by risk level, the worst first. There may be millions of changes, so
-    /// it compares once for each level that occurs, instead of sorting them.
+    /// it compares once for each level that occurs, instead of sorting them. Only the changes of
+    /// users are held back, so that those of each user stand together.
     pub(crate) fn run_worst_first<E>(
         &self,
         emit: &mut dyn FnMut(AssessedDifference) -> Result<(), E>,
     ) -> Result<Totals, E> {
-        let mut emit_level = |level: Option<RiskLevel>| {
-            self.run(&mut |change| {
-                if change.worst_risk_level() == level { emit(change) } else { Ok(()) }
-            })
+        let mut emit_level = |level: Option<RiskLevel>| -> Result<Totals, E> {
+            let mut by_user = BTreeMap::<String, Vec<_>>::new();
+            let totals = self.run(&mut |change| {
+                if change.worst_risk_level() != level {
+                    return Ok(());
+                }
+                let Some(user) = change.difference.user() else { return emit(change) };
+                by_user.entry(user.to_owned()).or_default().push(change);
+                Ok(())
+            })?;
+            by_user.into_values().flatten().try_for_each(&mut *emit)?;
+            Ok(totals)
         };
 
         let totals = emit_level(Some(RiskLevel::High))?;

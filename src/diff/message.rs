@@ -59,6 +59,17 @@ impl Message {
         self.to.extend(other.to);
         self.absences.extend(other.absences);
     }
+
+    /// `from broker 1 to brokers 2 and 3`. In a rebalance most brokers both give and take, and two
+    /// lists of them would say nothing.
+    fn describe_route(&self) -> String {
+        let involved = self.from.union(&self.to).count();
+        if self.from.intersection(&self.to).count() * 2 > involved {
+            return format!("among {involved} brokers");
+        }
+        let [from, to] = [&self.from, &self.to].map(|ids| Vec::from_iter(ids.iter().copied()));
+        format!("from {} to {}", format_ids("broker", &from), format_ids("broker", &to))
+    }
 }
 
 impl fmt::Display for Message {
@@ -69,12 +80,10 @@ impl fmt::Display for Message {
         match &self.wording {
             Wording::Text(text) => f.write_str(text)?,
             Wording::BeforeBrokers(phrase) => write!(f, "{phrase} {}", brokers(&to))?,
-            Wording::ReplicasMoved => {
-                write!(f, "moved from {} to {}", brokers(&from), brokers(&to))?
-            }
+            Wording::ReplicasMoved => write!(f, "moved {}", self.describe_route())?,
             Wording::LeaderChanged | Wording::LeaderFailedOver => match (&from[..], &to[..]) {
                 ([old], [new]) => write!(f, "leader {old} -> {new}")?,
-                _ => write!(f, "leaders moved from {} to {}", brokers(&from), brokers(&to))?,
+                _ => write!(f, "leaders moved {}", self.describe_route())?,
             },
             Wording::Offline => f.write_str("offline")?,
             Wording::OnlineAgain => write!(f, "online again, {}", format_ids("leader", &to))?,

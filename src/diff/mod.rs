@@ -107,6 +107,20 @@ impl Difference {
         self.id.describe(self.topic_name.as_deref())
     }
 
+    /// The name of the user whose credential, quota, ACL or token this is, if the difference shows
+    /// it.
+    fn user(&self) -> Option<&str> {
+        let [old, new] = match &self.id {
+            Id::Scram(_, user) => return Some(user),
+            Id::Quota(entity, _) => return entity.part_name("user")?,
+            Id::Acl(_) => self.old_and_new("principal"),
+            Id::Token(_) => self.old_and_new("owner"),
+            _ => return None,
+        };
+        let principal = new.or(old)?.as_text()?;
+        Some(principal.strip_prefix("User:").unwrap_or(principal))
+    }
+
     /// Whether all that differs changes on its own in normal operation.
     fn is_volatile(&self) -> bool {
         self.kind().is_volatile()

@@ -5,7 +5,7 @@ use super::describe::{
 };
 use super::message::{Message, Wording};
 use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel};
-use crate::base::sort::sort_by_key;
+use crate::base::sort::{sort_by, sort_by_key};
 use crate::base::text::{Thousands, join_all, join_all_with_noun};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Id, Kind};
@@ -33,6 +33,36 @@ impl SummaryRow {
     pub(crate) fn risk_level(&self) -> Option<RiskLevel> {
         self.risk.map(RiskCode::level)
     }
+
+    fn section(&self) -> Section<'_> {
+        let Some(first) = self.sample_changes.first() else { return Section::Cluster };
+        match first.difference.user() {
+            None => Section::Cluster,
+            Some(_) if self.count > 1 => Section::SeveralUsers,
+            Some(name) => {
+                let is_detail = first.difference.kind() != Kind::Scram;
+                Section::User { name, is_detail, message: &self.message }
+            }
+        }
+    }
+}
+
+/// The order of the rows that have the same level of risk.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Section<'a> {
+    Cluster,
+    /// A user's credentials come before its ACLs, quotas and tokens.
+    User {
+        name: &'a str,
+        is_detail: bool,
+        message: &'a str,
+    },
+    SeveralUsers,
+}
+
+/// Sorts the worst level first, and no risk last.
+fn level_rank(risk: Option<RiskCode>) -> impl Ord {
+    (risk.is_none(), risk.map(RiskCode::level))
 }
 
 /// The most objects that a group names, and the most rows of a class.
@@ -252,12 +282,14 @@ impl<'a> SummaryBuilder<'a> {
         }
     }
 
-    /// The rows, by risk level and then by kind. Those of partitions are ordered by their risk, and
-    /// then by size.
+    /// The rows, by risk level and then by kind or user. Those of partitions are ordered by their
+    /// risk, and then by size.
     pub(super) fn finish(mut self) -> Vec<SummaryRow> {
         self.flush_resize();
+        // ACLs arrive in the order of their random IDs. If not all get a row, whole users should.
+        sort_by(&mut self.groups, |a, b| a.first_user().cmp(&b.first_user()));
         sort_by_key(&mut self.groups, |Group { class, message, count, .. }| {
-            let level = (class.risk.is_none(), class.risk.map(RiskCode::level));
+            let level = level_rank(class.risk);
             let rank = (class.risk, message.is_none(), Reverse(*count));
             (level, class.kind, (class.kind == Kind::Partition).then_some(rank))
         });
@@ -278,7 +310,12 @@ impl<'a> SummaryBuilder<'a> {
                 listed.push(Group { message: None, ..group });
             }
         }
-        listed.into_iter().flat_map(Group::into_rows).collect()
+
+        let mut rows = Vec::from_iter(listed.into_iter().flat_map(Group::into_rows));
+        sort_by(&mut rows, |a, b| {
+            level_rank(a.risk).cmp(&level_rank(b.risk)).then_with(|| a.section().cmp(&b.section()))
+        });
+        rows
     }
 }
 
@@ -301,6 +338,10 @@ fn node_id(id: &Id) -> Option<i32> {
 }
 
 impl Group {
+    fn first_user(&self) -> Option<&str> {
+        self.members.first()?.first_change.difference.user()
+    }
+
     fn has_row_per_member(&self) -> bool {
         let is_grouped = self.class.kind == Kind::Partition || self.class.is_about_nodes;
         self.message.is_some()
@@ -366,10 +407,14 @@ impl Group {
 
     /// `orders (6), pinned-0 and 12 more`. Empty for objects without names, such as ACLs.
     fn format_member_names(&self) -> String {
+        /// Three longer examples would take several lines.
+        const LONG_NAME_LEN: usize = 32;
         let max_names = if self.class.names_every_object() {
             usize::MAX
         } else if self.class.is_high_risk() || self.class.is_about_nodes {
             MAX_LISTED
+        } else if self.members.iter().take(3).any(|member| member.name.len() > LONG_NAME_LEN) {
+            1
         } else {
             3
         };

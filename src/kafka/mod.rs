@@ -13,6 +13,7 @@ pub(crate) mod distribution;
 pub mod features;
 pub mod levels;
 pub mod releases;
+pub(crate) mod scram;
 pub(crate) mod secrets;
 pub(crate) mod timing;
 

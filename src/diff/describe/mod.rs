@@ -52,9 +52,14 @@ impl Describer<'_> {
         if is_evident {
             return message;
         }
+
+        let needs_reason = !self.is_cross_cluster
+            && matches!(risk.code, RiskCode::UpgradeIrreversible | RiskCode::ScramPasswordChanged);
         match &risk.effect {
             Some(effect) if risk.code.level() != RiskLevel::Low => format!("{message}; {effect}"),
-            _ if risk.code.is_high() => format!("{message}; {}", risk.reason),
+            _ if risk.code.is_high() || needs_reason => {
+                format!("{message}; {}", risk.reason)
+            }
             _ => message,
         }
     }
@@ -462,12 +467,14 @@ impl Describer<'_> {
                 )
             }
             (Id::Scram(mechanism, _), action) => {
-                let verb = match action {
-                    Action::Added => "can log in with",
-                    Action::Removed => "can no longer log in with",
-                    _ => "has a new password for",
-                };
-                format!("{verb} {}", ScramMechanism(*mechanism).display_name())
+                let mechanism = ScramMechanism(*mechanism).display_name();
+                match action {
+                    Action::Added => format!("can log in with {mechanism}"),
+                    Action::Removed => format!("can no longer log in with {mechanism}"),
+                    _ if self.is_cross_cluster => format!("has another {mechanism} credential"),
+                    // A new salt gives new keys, even for the same password.
+                    _ => format!("{mechanism} credential was set again"),
+                }
             }
             (Id::Token(_), Action::Added) => format!("issued to {}", text("owner")),
             (Id::Token(_), Action::Removed) => {
@@ -614,7 +621,9 @@ pub(crate) fn describe_as_sentence(
         (Kind::Acl, Action::Removed) => format!("ACL removed: {message}"),
         (Kind::Acl, _) => format!("ACL added: {message}"),
         (Kind::Quota, _) => format!("quota {message}"),
-        (Kind::Voter | Kind::Scram, _) => format!("{subject} {message}"),
+        (Kind::Voter, _) | (Kind::Scram, Action::Added | Action::Removed) => {
+            format!("{subject} {message}")
+        }
         _ => format!("{subject}: {message}"),
     }
 }

@@ -1,6 +1,5 @@
 //! Risks from changes to nodes, voters and features.
 
-use super::listeners::Listeners;
 use super::{Action, Difference, MIN_SAFE_COPIES, RiskAssessor, RiskCode as R, RiskList, Value};
 use crate::base::text::{Thousands, counted};
 use crate::image::{Image, KRAFT_VERSION};
@@ -33,8 +32,8 @@ impl RiskAssessor<'_> {
                     self.racks().each_ref().map(|racks| !racks.values().all_equal());
                 found.add_if(had_several && !has_several, R::SingleRack);
             }
-            self.assess_registration(difference, found);
         }
+        self.assess_registration(difference, found);
     }
 
     /// The rack of each broker that has one, in the first and in the second state.
@@ -72,11 +71,29 @@ impl RiskAssessor<'_> {
         self.assess_registration(difference, found);
     }
 
+    pub(super) fn assess_feature(&self, difference: &Difference, name: &str, found: &mut RiskList) {
+        // A missing feature has level 0, except metadata.version, which every log has.
+        let is_metadata_version = name == METADATA_VERSION;
+        let level = |level: Option<i64>| {
+            i16::try_from(if is_metadata_version { level? } else { level.unwrap_or(0) }).ok()
+        };
+        let [Some(before), Some(after)] = difference.old_and_new_numbers("level").map(level) else {
+            return;
+        };
+        let is_irreversible = name == KRAFT_VERSION
+            || (is_metadata_version && downgrade_blocker(after, before).is_some());
+        found.add_if(after < before, R::FeatureLowered);
+        if after > before && is_irreversible && !self.is_cross_cluster {
+            found.add(R::UpgradeIrreversible);
+        } else if after > before {
+            found.add(R::FeatureRaised);
+        }
+    }
+
     /// The listeners and the release of a broker or controller.
     fn assess_registration(&self, difference: &Difference, found: &mut RiskList) {
         if difference.fields.iter().any(|field| field.name.starts_with("endpoints.")) {
-            let before = Listeners::registered(self.before, &difference.id);
-            Listeners::registered(self.after, &difference.id).assess_against(&before, found);
+            self.assess_registered_listeners(&difference.id, found);
         }
         if let [Some(Value::LevelRange(_, old)), Some(Value::LevelRange(_, new))] =
             difference.old_and_new("features.metadata.version")
@@ -94,23 +111,4 @@ fn racks_by_broker(image: &Image) -> HashMap<i32, String> {
         }
     }
     racks
-}
-
-pub(super) fn assess_feature(difference: &Difference, name: &str, found: &mut RiskList) {
-    // A missing feature has level 0, except metadata.version, which every log has.
-    let is_metadata_version = name == METADATA_VERSION;
-    let level = |level: Option<i64>| {
-        i16::try_from(if is_metadata_version { level? } else { level.unwrap_or(0) }).ok()
-    };
-    let [Some(before), Some(after)] = difference.old_and_new_numbers("level").map(level) else {
-        return;
-    };
-    let is_irreversible = name == KRAFT_VERSION
-        || (is_metadata_version && downgrade_blocker(after, before).is_some());
-    found.add_if(after < before, R::FeatureLowered);
-    if after > before && is_irreversible {
-        found.add_with_details(R::FeatureRaised, "this cannot be undone".to_owned());
-    } else if after > before {
-        found.add(R::FeatureRaised);
-    }
 }

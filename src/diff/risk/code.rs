@@ -55,7 +55,7 @@ codes! {
         "the new leader was not in the ISR, so any records it lacked are lost";
     PartitionOffline = "partition-offline" High, "without a leader, nothing can be read or written";
     RetentionCut = "retention-cut" High,
-        "most of the records or consumer offsets that were kept will be deleted";
+        "most of the retained data will be deleted";
     CleanupPolicyAdded = "cleanup-changed" High,
         "records that the former policy kept may be deleted or compacted";
     RemoteStorageDisabled = "remote-storage-disabled" High,
@@ -85,8 +85,7 @@ codes! {
     ClientsCutOff = "clients-cut-off" High,
         "clients lose a listener, a SASL mechanism, a protocol or their credentials";
     LockedOut = "locked-out" High,
-        "a topic has lost its last reader or writer, or clients have lost their groups or \
-         transactional IDs";
+        "a client can no longer read or write a topic, join a group, or use a transactional ID";
     DenyRemoved = "acl-deny-removed" High, "something that was denied is now allowed";
     AclOpenedWidely = "acl-opened-widely" High,
         "access was granted to all or anonymous users, on all topics, or to administer the cluster";
@@ -108,6 +107,7 @@ codes! {
     MinIsrRelaxed = "min-isr-relaxed" Medium, "fewer replicas acknowledge a write with acks=all";
     DefaultWeakened = "default-weakened" Medium,
         "no existing topic inherits this risky value, but new ones will";
+    UpgradeIrreversible = "upgrade-irreversible" Medium, "this upgrade cannot be undone";
     VoterRemoved = "voter-removed" Medium, "the quorum has one fewer voter";
     VoterReplaced = "voter-replaced" Medium,
         "the voter's former metadata log is lost, or another node has its ID";
@@ -128,7 +128,8 @@ codes! {
     SecretChanged = "secret-changed" Medium, "a password or key was set, changed or removed";
     SecurityConfigChanged = "security-config-changed" Medium,
         "a security setting of clients or brokers changed";
-    ScramPasswordChanged = "scram-changed" Medium, "the user's former password no longer works";
+    ScramPasswordChanged = "scram-changed" Medium,
+        "clients or nodes that use it are cut off only if the password is a different one";
     ScramAdded = "scram-added" Medium, "a new user can log in";
     TokenAdded = "token-added" Medium, "anyone who has the token acts as its owner";
     Recommissioned = "controller-recommissioned" Medium,
@@ -166,6 +167,7 @@ impl RiskCode {
             Self::MinIsrLowered => Self::MinIsrRelaxed,
             Self::KeyedPartitionsAdded => Self::PartitionsAdded,
             Self::QuotaTooLow => Self::QuotaTightened,
+            Self::UpgradeIrreversible => Self::FeatureRaised,
             _ => other,
         };
         self == other || self == milder

@@ -128,6 +128,12 @@ impl<'a> ConfigView<'a> {
         Resolved::new(first)
     }
 
+    /// Whether [`Self::of_node`] is known, and not just assumed to be Kafka's default.
+    pub(super) fn knows(&self, node: i32, key: &str) -> bool {
+        self.of_node(node, key).source != ConfigSource::Default
+            || self.effective().knows_static_config(node, key)
+    }
+
     /// The `server.properties` that was given for a node.
     pub(super) fn file_of(&self, node: i32) -> Option<&'a ServerProperties> {
         self.files.iter().find(|file| file.node_id() == Some(node))

@@ -173,6 +173,33 @@ impl RiskAssessor<'_> {
         }
     }
 
+    /// Whether a config of the cleaner or the authorizer is a high risk for a selected topic.
+    pub(super) fn endangers_selected_topic(&self, place: ConfigPlace<'_>) -> bool {
+        let resource_type = place.resource_type();
+        let is_of_cleaner = place.key().starts_with("log.cleaner.");
+        let is_of_authorizer =
+            DangerousConfig::of(resource_type, place.key()) == Some(DangerousConfig::Authorization);
+        if resource_type != ConfigResourceType::BROKER || !(is_of_cleaner || is_of_authorizer) {
+            return false;
+        }
+
+        let mut found = RiskList::default();
+        self.assess_effective_values(place, Reach::AllTopics, &mut found);
+        if !found.0.iter().any(|risk| risk.code.is_high()) {
+            return false;
+        }
+
+        let nodes = self.nodes_with(place);
+        let is_cleaned_there = |topic: &Topic| {
+            self.has_replica_on(topic, &nodes)
+                && nodes.iter().any(|node| self.has_policy(topic, *node, "compact"))
+        };
+        self.after.topics().iter().any(|topic| {
+            self.is_within(Reach::SelectedTopics, topic)
+                && (is_of_authorizer || is_cleaned_there(topic))
+        })
+    }
+
     /// For a config of a group or of client metrics, or one that Kafka does not know.
     fn assess_in_isolation(&self, resource: &ConfigResource, key: &str, found: &mut RiskList) {
         let old = self.configs_before.dynamic_value(resource, key);
@@ -201,9 +228,8 @@ impl RiskAssessor<'_> {
 
             let change = TopicChange { topic, values: &values, nodes: &transition.nodes };
             for code in self.rate_for_topic(&change, code) {
-                // Otherwise the difference itself shows both values.
-                let is_news = code.is_high() || !is_set_in_both;
-                found.add_with_effect(code, if is_news { values.describe() } else { None });
+                // With both values set, the effect would only repeat the difference.
+                found.add_with_effect(code, if is_set_in_both { None } else { values.describe() });
             }
         }
     }

@@ -1,129 +1,344 @@
 //! Compares the listeners of a node, be they in its configs or in its registration.
+//!
+//! Each listener needs a successor that its clients can use as they are: one with the same port,
+//! protocol and SASL mechanisms. Another host may be an alias, so it is no risk by itself.
 
 use super::config_view::ConfigView;
-use super::{RiskCode as R, RiskList};
+use super::values::ValueChange;
+use super::{RiskAssessor, RiskCode as R, RiskList};
 use crate::image::Image;
 use crate::kafka::codes::SecurityProtocol;
 use crate::kafka::configs::{PROTOCOL_MAP_KEY, parse_protocol_map};
+use crate::kafka::secrets::is_masked_or_from_provider;
 use crate::model::{Id, Object, find_data_in_image};
+use std::collections::{BTreeSet, HashMap};
 use std::net::IpAddr;
+
+/// The configs that say which listeners a node has.
+pub(super) const LISTENER_KEYS: [&str; 5] = [
+    "listeners",
+    "advertised.listeners",
+    PROTOCOL_MAP_KEY,
+    "inter.broker.listener.name",
+    "security.inter.broker.protocol",
+];
+pub(super) const MECHANISMS_KEY: &str = "sasl.enabled.mechanisms";
+
+/// Any other word in a list of mechanisms may be a stray secret, and is not quoted.
+const KNOWN_MECHANISMS: [&str; 5] =
+    ["GSSAPI", "OAUTHBEARER", "PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"];
+
+/// The unfenced brokers that advertise each host and port.
+pub(super) type BrokersByAddress = HashMap<(String, u16), Vec<i32>>;
 
 #[derive(Debug)]
 struct Listener {
     name: String,
-    /// As it is advertised.
+    /// As it is advertised, in lowercase.
     host: String,
+    /// As it is advertised.
     port: u16,
+    /// A registration does not show it, and has the advertised port here.
+    bound_port: u16,
+    is_advertised: bool,
     protocol: SecurityProtocol,
 }
 
 impl Listener {
-    /// Whether the clients of the other now get this one.
-    fn takes_over(&self, other: &Self) -> bool {
-        self.name == other.name || self.port == other.port
-    }
-
     fn is_local(&self) -> bool {
         let address = self.host.trim_matches(['[', ']']).parse::<IpAddr>();
         self.host == "localhost" || address.is_ok_and(|ip| ip.is_loopback())
+    }
+
+    /// `None` if it is not advertised, or if each node fills in its own host.
+    fn address(&self) -> Option<(String, u16)> {
+        let is_placeholder =
+            matches!(&*self.host, "" | "0.0.0.0") || is_masked_or_from_provider(Some(&self.host));
+        if is_placeholder || !self.is_advertised {
+            return None;
+        }
+        Some((self.host.clone(), self.port))
+    }
+
+    /// Empty without SASL.
+    fn mechanisms(&self, configs: &ConfigView<'_>, node: i32) -> BTreeSet<String> {
+        if !matches!(self.protocol, SecurityProtocol::SASL_PLAINTEXT | SecurityProtocol::SASL_SSL) {
+            return BTreeSet::new();
+        }
+        let list = configs.of_node(node, &self.mechanisms_key()).value.unwrap_or_default();
+        list.split(',').map(|name| name.trim().to_owned()).filter(|it| !it.is_empty()).collect()
+    }
+
+    fn mechanisms_key(&self) -> String {
+        format!("listener.name.{}.{MECHANISMS_KEY}", self.name.to_ascii_lowercase())
     }
 }
 
 /// The listeners of one node in one state. Empty if they are unknown.
 #[derive(Debug, Default)]
-pub(super) struct Listeners {
+struct Listeners {
     all: Vec<Listener>,
     between_brokers: Option<SecurityProtocol>,
 }
 
 impl Listeners {
-    /// The configs that [`Self::configured`] reads.
-    pub(super) const KEYS: [&'static str; 5] = [
-        "listeners",
-        "advertised.listeners",
-        PROTOCOL_MAP_KEY,
-        "inter.broker.listener.name",
-        "security.inter.broker.protocol",
-    ];
-
-    pub(super) fn configured(configs: &ConfigView<'_>, node: i32) -> Self {
+    // Kafka: KafkaConfig.effectiveAdvertisedBrokerListeners and
+    // effectiveAdvertisedControllerListeners.
+    fn configured(configs: &ConfigView<'_>, node: i32) -> Self {
+        let value = |key| configs.of_node(node, key).value.unwrap_or_default();
         let [bound, advertised, map, inter_broker_name, inter_broker_protocol] =
-            Self::KEYS.map(|key| configs.of_node(node, key).value.unwrap_or_default());
+            LISTENER_KEYS.map(value);
         let protocols = parse_protocol_map(&map);
         let protocol_of = |name: &str| {
             SecurityProtocol::from_name(protocols.get(&name.trim().to_ascii_uppercase())?)
         };
-
-        let mut all = Vec::new();
-        for (name, host, port) in parse_addresses(&bound) {
-            let Some(protocol) = protocol_of(name) else { continue };
-            let public = parse_addresses(&advertised).find(|it| it.0.eq_ignore_ascii_case(name));
-            let host = public.map_or(host, |(_, host, _)| host).to_owned();
-            all.push(Listener { name: name.to_ascii_uppercase(), host, port, protocol });
-        }
         let between_brokers = if inter_broker_name.is_empty() {
             SecurityProtocol::from_name(inter_broker_protocol.trim())
         } else {
             protocol_of(&inter_broker_name)
         };
+
+        let mut all = Vec::new();
+        if !configs.knows(node, "listeners") {
+            return Self { all, between_brokers };
+        }
+        let controller_names = value("controller.listener.names");
+        let is_for_controllers =
+            |name| controller_names.split(',').any(|it| it.trim().eq_ignore_ascii_case(name));
+
+        for entry @ (name, _, bound_port) in parse_addresses(&bound) {
+            let Some(protocol) = protocol_of(name) else { continue };
+            let public = parse_addresses(&advertised).find(|it| it.0.eq_ignore_ascii_case(name));
+            let (_, host, port) = public.unwrap_or(entry);
+            all.push(Listener {
+                name: name.to_ascii_uppercase(),
+                host: host.to_ascii_lowercase(),
+                port,
+                bound_port,
+                is_advertised: may_advertise(&advertised, name) || is_for_controllers(name),
+                protocol,
+            });
+        }
         Self { all, between_brokers }
     }
 
     /// `id` is a broker or a controller.
-    pub(super) fn registered(image: &Image, id: &Id) -> Self {
+    fn registered(image: &Image, id: &Id) -> Self {
         let Some(data) = find_data_in_image(image, id) else { return Self::default() };
         let endpoints = Object::new(image.log(), id.clone(), data).endpoints();
         let all = endpoints.into_iter().map(|(name, host, port, protocol)| Listener {
             name: name.to_str().into_owned(),
-            host: host.to_str().into_owned(),
+            host: host.to_str().to_ascii_lowercase(),
             port,
+            bound_port: port,
+            is_advertised: true,
             protocol: SecurityProtocol(protocol),
         });
         Self { all: all.collect(), between_brokers: None }
     }
 
-    /// Whether it has one of the other listeners, with the same name and port.
-    pub(super) fn serves_any_of(&self, others: &Self) -> bool {
+    /// Whether it binds one of the other listeners, with the same name and port.
+    fn serves_any_of(&self, others: &Self) -> bool {
         self.all.iter().any(|listener| {
-            others.all.iter().any(|it| it.name == listener.name && it.port == listener.port)
+            others.all.iter().any(|it| it.name == listener.name && it.port == listener.bound_port)
         })
     }
 
-    pub(super) fn assess_against(&self, before: &Self, found: &mut RiskList) {
-        if self.all.is_empty() || before.all.is_empty() {
-            return;
+    /// The listeners that may take over the clients of a former one.
+    fn candidates_for(&self, old: &Listener) -> Vec<&Listener> {
+        self.all.iter().filter(|new| new.name == old.name || new.port == old.port).collect()
+    }
+
+    fn assess_security(&self, before: &Self, found: &mut RiskList) {
+        if let (Some(old), Some(new)) = (before.between_brokers, self.between_brokers)
+            && new.is_weaker_than(old)
+        {
+            let reason = format!("the brokers connect to each other with {new} instead of {old}");
+            found.add_with_reason(R::ListenerWeakened, reason);
         }
-        if let (Some(old), Some(new)) = (before.between_brokers, self.between_brokers) {
-            found.add_if(new.is_weaker_than(old), R::ListenerWeakened);
+        for old in &before.all {
+            for new in self.candidates_for(old) {
+                found.add_if(new.protocol.is_weaker_than(old.protocol), R::ListenerWeakened);
+            }
         }
 
         let is_plaintext = |it: &Listener| it.protocol == SecurityProtocol::PLAINTEXT;
-        if self.all.iter().any(is_plaintext) && !before.all.iter().any(is_plaintext) {
-            found.add(R::ListenerWeakened);
-        }
-        for old in &before.all {
-            self.assess_successors(old, found);
+        let was_secure = !before.all.is_empty() && !before.all.iter().any(is_plaintext);
+        if was_secure && self.all.iter().any(is_plaintext) {
+            let reason = "the node now accepts connections without encryption or authentication";
+            found.add_with_reason(R::ListenerWeakened, reason);
         }
     }
+}
 
-    fn assess_successors(&self, old: &Listener, found: &mut RiskList) {
-        let successors = Vec::from_iter(self.all.iter().filter(|new| new.takes_over(old)));
-        // Removing the weaker listener is the last step of securing a cluster.
-        let is_superseded = self.all.iter().any(|new| {
-            old.protocol.is_weaker_than(new.protocol) && !new.protocol.is_weaker_than(old.protocol)
-        });
-        if successors.is_empty() && !(is_superseded && old.protocol != SecurityProtocol::SSL) {
-            found.add_with_effect(R::ClientsCutOff, Some("a listener is gone".to_owned()));
-        }
+/// The listeners of a node in both states.
+struct ListenerChange {
+    node: i32,
+    before: Listeners,
+    after: Listeners,
+}
 
-        for new in successors {
-            found.add_if(new.protocol.is_weaker_than(old.protocol), R::ListenerWeakened);
-            if new.is_local() && !old.is_local() {
-                let effect = "other hosts cannot reach a loopback address";
-                found.add_with_effect(R::ClientsCutOff, Some(effect.to_owned()));
+impl ListenerChange {
+    fn assess_shared_addresses(&self, brokers: &BrokersByAddress, found: &mut RiskList) {
+        let former = BTreeSet::from_iter(self.before.all.iter().filter_map(Listener::address));
+        for address in self.after.all.iter().filter_map(Listener::address) {
+            if !former.contains(&address)
+                && let Some(ids) = brokers.get(&address)
+                && let Some(other) = ids.iter().find(|id| **id != self.node)
+            {
+                let reason = format!("broker {other} advertises the same host and port");
+                found.add_with_reason(R::ClientsCutOff, reason);
             }
         }
     }
+}
+
+impl RiskAssessor<'_> {
+    /// For a broker or controller that has registered with new endpoints.
+    pub(super) fn assess_registered_listeners(&self, id: &Id, found: &mut RiskList) {
+        let (Id::Broker(node) | Id::Controller(node)) = *id else { return };
+        let before = Listeners::registered(self.before, id);
+        let change = ListenerChange { node, before, after: Listeners::registered(self.after, id) };
+        self.assess_successors(&change, found);
+
+        let brokers = self.registered_addresses.get_or_init(|| {
+            self.index_addresses(|broker| Listeners::registered(self.after, &Id::Broker(broker)))
+        });
+        change.assess_shared_addresses(brokers, found);
+    }
+
+    /// For a change to one of [`LISTENER_KEYS`].
+    pub(super) fn assess_configured_listeners(&self, node: i32, found: &mut RiskList) {
+        let change = self.configured_change(node);
+        self.assess_successors(&change, found);
+
+        let brokers = self.configured_addresses.get_or_init(|| {
+            self.index_addresses(|broker| match self.configs_after.file_of(broker) {
+                Some(_) => Listeners::configured(&self.configs_after, broker),
+                None => Listeners::registered(self.after, &Id::Broker(broker)),
+            })
+        });
+        change.assess_shared_addresses(brokers, found);
+
+        let registered = Listeners::registered(self.after, &Id::Controller(node));
+        if change.before.serves_any_of(&registered) && !change.after.serves_any_of(&registered) {
+            let reason = "the other nodes know this controller by its former listener";
+            found.add_with_reason(R::NodesCutOff, reason);
+        }
+    }
+
+    /// For a change to the SASL mechanisms of one listener, or of all.
+    pub(super) fn assess_mechanisms(
+        &self,
+        node: i32,
+        values: &ValueChange<'_>,
+        found: &mut RiskList,
+    ) {
+        let mut change = self.configured_change(node);
+        if change.before.all.is_empty() || change.after.all.is_empty() {
+            change.before = Listeners::registered(self.before, &Id::Broker(node));
+            change.after = Listeners::registered(self.after, &Id::Broker(node));
+        }
+
+        let removed = &values.old_items() - &values.new_items();
+        for old in &change.before.all {
+            let Some(new) = change.after.all.iter().find(|it| it.name == old.name) else {
+                continue;
+            };
+            let lost = self.lost_mechanisms(node, old, new);
+            if let Some(mechanism) = lost.iter().find(|it| removed.contains(it.as_str())) {
+                found.add_with_reason(R::ClientsCutOff, describe_lost_mechanism(old, mechanism));
+            }
+        }
+    }
+
+    fn configured_change(&self, node: i32) -> ListenerChange {
+        let before = Listeners::configured(&self.configs_before, self.former_node(node));
+        ListenerChange { node, before, after: Listeners::configured(&self.configs_after, node) }
+    }
+
+    fn assess_successors(&self, change: &ListenerChange, found: &mut RiskList) {
+        change.after.assess_security(&change.before, found);
+        if change.after.all.is_empty() {
+            return;
+        }
+
+        for old in change.before.all.iter().filter(|old| old.is_advertised) {
+            let candidates = change.after.candidates_for(old).into_iter();
+            let obstacles = candidates.map(|new| self.find_obstacle(change.node, old, new));
+            // One candidate without an obstacle is enough.
+            let Some(mut obstacles) = obstacles.collect::<Option<Vec<_>>>() else { continue };
+            let reason = obstacles
+                .pop()
+                .unwrap_or_else(|| format!("the clients of {} have lost their listener", old.name));
+            found.add_with_reason(R::ClientsCutOff, reason);
+        }
+    }
+
+    /// Why the clients of one listener cannot use another. `None` if they can.
+    fn find_obstacle(&self, node: i32, old: &Listener, new: &Listener) -> Option<String> {
+        let name = &old.name;
+        if !new.is_advertised {
+            return Some(format!("listener {name} is no longer advertised"));
+        }
+        if new.protocol != old.protocol {
+            return Some(format!("the clients of {name} can no longer use {}", old.protocol));
+        }
+        // Two clusters have different addresses anyway.
+        if !self.is_cross_cluster {
+            if new.port != old.port || new.bound_port != old.bound_port {
+                let port = if new.port == old.port { old.bound_port } else { old.port };
+                return Some(format!("the clients of {name} can no longer use port {port}"));
+            }
+            if new.is_local() && !old.is_local() {
+                return Some("other hosts cannot reach a loopback address".to_owned());
+            }
+        }
+
+        // Under the same name, the change to the list of mechanisms has this risk.
+        if new.name == old.name {
+            return None;
+        }
+        let lost = self.lost_mechanisms(node, old, new);
+        lost.first().map(|mechanism| describe_lost_mechanism(old, mechanism))
+    }
+
+    fn lost_mechanisms(&self, node: i32, old: &Listener, new: &Listener) -> BTreeSet<String> {
+        let former_node = self.former_node(node);
+        let before = old.mechanisms(&self.configs_before, former_node);
+        let after = new.mechanisms(&self.configs_after, node);
+
+        let is_hidden = before.union(&after).any(|it| is_masked_or_from_provider(Some(it)));
+        if is_hidden || !self.configs_before.knows(former_node, &old.mechanisms_key()) {
+            return BTreeSet::new();
+        }
+        &before - &after
+    }
+
+    fn index_addresses(&self, listeners_of: impl Fn(i32) -> Listeners) -> BrokersByAddress {
+        let mut brokers = BrokersByAddress::new();
+        // Clients are not told about a fenced broker, so its replacement may take its address.
+        for broker in self.after.cluster().brokers().values().filter(|it| !it.fenced) {
+            for address in listeners_of(broker.id).all.iter().filter_map(Listener::address) {
+                brokers.entry(address).or_default().push(broker.id);
+            }
+        }
+        brokers
+    }
+}
+
+/// An empty `advertised.listeners` means all listeners, and a config provider may supply any.
+fn may_advertise(list: &str, name: &str) -> bool {
+    list.trim().is_empty()
+        || list.split(',').any(|entry| match entry.split_once("://") {
+            Some((advertised, _)) => advertised.trim().eq_ignore_ascii_case(name),
+            None => is_masked_or_from_provider(Some(entry)),
+        })
+}
+
+fn describe_lost_mechanism(listener: &Listener, mechanism: &str) -> String {
+    let shown = if KNOWN_MECHANISMS.contains(&mechanism) { mechanism } else { "their mechanism" };
+    format!("the clients of {} can no longer log in with {shown}", listener.name)
 }
 
 /// The name, host and port of each `NAME://HOST:PORT` in a list.

@@ -2,7 +2,7 @@
 //!
 //! Only selected fields are assessed, so anything a selection filters out raises no risk.
 
-mod acls;
+mod access;
 mod cluster;
 mod code;
 mod config_view;
@@ -12,12 +12,11 @@ mod listeners;
 mod node_configs;
 mod partitions;
 mod quotas;
-mod security;
 mod steps;
 mod topic_configs;
 mod values;
 
-pub(crate) use acls::rate_lone_acl;
+pub(crate) use access::rate_lone_acl;
 pub use code::{RiskCode, RiskLevel};
 pub(crate) use configs::decides_what_is_kept;
 pub(crate) use steps::StepRater;
@@ -31,9 +30,10 @@ use crate::kafka::configs::checks::Mistake;
 use crate::log::ServerProperties;
 use crate::model::access::Acl;
 use crate::model::{DerivedState, Id, Value};
+use access::{AccessFacts, CheckedPasswords};
 use config_view::ConfigView;
 use configs::{ConfigPlace, Transition};
-use security::AccessFacts;
+use listeners::BrokersByAddress;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock};
 use topic_configs::InheritedEffect;
@@ -47,7 +47,8 @@ const MIN_SAFE_COPIES: usize = 3;
 pub struct Risk {
     /// What kind of risk it is.
     pub code: RiskCode,
-    /// [`RiskCode::reason`], followed by any facts that the difference itself does not show.
+    /// Why this change matters, without a full stop. It is as specific as the states allow, and
+    /// otherwise [`RiskCode::reason`].
     pub reason: String,
     /// What the change does, if the difference does not show it: `retention falls from 7 days to
     /// 10 minutes on 41 topics`. It is also a part of `reason`.
@@ -108,8 +109,13 @@ pub(super) struct RiskAssessor<'a> {
     /// By node.
     new_mistakes: Mutex<HashMap<i32, Vec<Mistake>>>,
     access_facts: OnceLock<AccessFacts>,
-    /// The topics that have lost their last reader, and those that have lost their last writer.
-    locked_topics: [OnceLock<Vec<Arc<str>>>; 2],
+    checked_passwords: CheckedPasswords,
+    /// The sorted names of the topics that are in both states.
+    remaining_topics: OnceLock<Vec<Arc<str>>>,
+    /// In the second state, as the brokers have registered.
+    registered_addresses: OnceLock<BrokersByAddress>,
+    /// The same after a restart with their files.
+    configured_addresses: OnceLock<BrokersByAddress>,
     racks: OnceLock<[HashMap<i32, String>; 2]>,
 }
 
@@ -129,7 +135,10 @@ impl<'a> RiskAssessor<'a> {
             inherited_effects: Mutex::default(),
             new_mistakes: Mutex::default(),
             access_facts: OnceLock::new(),
-            locked_topics: Default::default(),
+            checked_passwords: CheckedPasswords::default(),
+            remaining_topics: OnceLock::new(),
+            registered_addresses: OnceLock::new(),
+            configured_addresses: OnceLock::new(),
             racks: OnceLock::new(),
         }
     }
@@ -147,7 +156,8 @@ impl<'a> RiskAssessor<'a> {
         self.configs_after = ConfigView::new(self.after, after);
     }
 
-    /// Whether a selected topic inherits a changed default, or has a replica on a removed broker.
+    /// Whether a selected topic inherits a changed default, has a replica on a removed broker, or is
+    /// put at risk by the cleaner or the authorizer.
     pub(super) fn reaches_selected_topic(&self, difference: &Difference) -> bool {
         if let (Id::Broker(id), Action::Removed) = (&difference.id, difference.action) {
             let mut topics = self.after.topics().iter();
@@ -157,10 +167,11 @@ impl<'a> RiskAssessor<'a> {
         }
 
         let Some(place) = ConfigPlace::of(&difference.id) else { return false };
-        if place.inheriting_config().is_none()
-            || matches!(difference.action, Action::Reported | Action::Unreported)
-        {
+        if matches!(difference.action, Action::Reported | Action::Unreported) {
             return false;
+        }
+        if place.inheriting_config().is_none() {
+            return self.endangers_selected_topic(place);
         }
         let mut transitions = self.transitions(place).into_iter();
         transitions.any(|it| self.assess_inherited(it, Reach::SelectedTopics).reaches_a_topic)
@@ -203,7 +214,7 @@ impl<'a> RiskAssessor<'a> {
             Id::Broker(id) => self.assess_broker(&difference, *id, &mut found),
             Id::Controller(_) => self.assess_controller(&difference, &mut found),
             Id::Voter(_) => self.assess_voter(&difference, &mut found),
-            Id::Feature(name) => cluster::assess_feature(&difference, name, &mut found),
+            Id::Feature(name) => self.assess_feature(&difference, name, &mut found),
             Id::ZkMigration => {
                 found.add_if(difference.field("state").is_some(), RiskCode::MigrationChanged)
             }
@@ -245,6 +256,11 @@ impl RiskList {
         if applies {
             self.0.push(Risk { code, reason: code.reason().to_owned(), effect: None });
         }
+    }
+
+    /// For a code that can mean several things. The reason must not quote a config's value.
+    fn add_with_reason(&mut self, code: RiskCode, reason: impl Into<String>) {
+        self.0.push(Risk { code, reason: reason.into(), effect: None });
     }
 
     fn add_with_details(&mut self, code: RiskCode, details: String) {

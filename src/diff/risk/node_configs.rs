@@ -1,7 +1,7 @@
 //! What a new value of a broker config means for a node, given its other configs and the cluster.
 
 use super::config_view::{ConfigView, Resolved};
-use super::listeners::Listeners;
+use super::listeners::{LISTENER_KEYS, MECHANISMS_KEY};
 use super::values::ValueChange;
 use super::{RiskAssessor, RiskCode as R, RiskList};
 use crate::diff::cross_cluster::find_counterpart;
@@ -12,7 +12,6 @@ use crate::kafka::configs::{
 };
 use crate::kafka::secrets::is_masked_or_from_provider;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
-use crate::model::Id;
 use crate::model::nodes::possible_releases;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -34,23 +33,20 @@ impl RiskAssessor<'_> {
             code =
                 if self.drops_directory(node) { R::DataDirectoryDropped } else { R::ConfigChanged };
         }
-        found.add_with_effect(code, if code == R::RetentionCut { values.describe() } else { None });
+        if let Some(reason) = values.specific_reason(code) {
+            found.add_with_reason(code, reason);
+        } else if code == R::RetentionCut {
+            found.add_with_effect(code, values.describe());
+        } else {
+            found.add(code);
+        }
 
         match values.name {
             SUPER_USERS_KEY => self.assess_former_super_users(&values, found),
             ALLOW_EVERYONE_KEY | "authorizer.class.name" => self.assess_closed_default(found),
-            "sasl.enabled.mechanisms" => self.assess_former_mechanisms(&values, found),
-            name if Listeners::KEYS.contains(&name) => {
-                let before = Listeners::configured(&self.configs_before, self.former_node(node));
-                let after = Listeners::configured(&self.configs_after, node);
-                after.assess_against(&before, found);
-
-                let registered = Listeners::registered(self.after, &Id::Controller(node));
-                if before.serves_any_of(&registered) && !after.serves_any_of(&registered) {
-                    let effect = "the other nodes know this controller by its former listener";
-                    found.add_with_effect(R::NodesCutOff, Some(effect.to_owned()));
-                }
-            }
+            MECHANISMS_KEY => self.assess_mechanisms(node, &values, found),
+            name if name.ends_with("sasl.jaas.config") => self.assess_jaas_entry(node, key, found),
+            name if LISTENER_KEYS.contains(&name) => self.assess_configured_listeners(node, found),
             STATIC_VOTERS_KEY | BOOTSTRAP_SERVERS_KEY => self.assess_quorum_ports(&values, found),
             _ => {}
         }
@@ -70,8 +66,8 @@ impl RiskAssessor<'_> {
         let old: BTreeSet<u16> = values.old_items().into_iter().filter_map(port_of).collect();
         let new: BTreeSet<u16> = values.new_items().into_iter().filter_map(port_of).collect();
         if !old.is_disjoint(&ports) && !new.is_empty() && new.is_disjoint(&ports) {
-            let effect = "no controller is registered with any of these ports";
-            found.add_with_effect(R::NodesCutOff, Some(effect.to_owned()));
+            let reason = "no controller is registered with any of these ports";
+            found.add_with_reason(R::NodesCutOff, reason);
         }
     }
 

@@ -27,6 +27,13 @@ impl RiskAssessor<'_> {
             return found.add(R::QuotaTightened);
         }
 
+        // With both values set, the effect would only repeat the difference.
+        if [self.before, self.after]
+            .iter()
+            .all(|image| explicit_quota(image, entity, key).is_some())
+        {
+            return found.add(R::QuotaTooLow);
+        }
         let describe = |limit: f64| match limit {
             f64::INFINITY => "unlimited".to_owned(),
             _ if is_byte_rate => format!("{}/s", ByteSize(limit as u64)),
@@ -37,9 +44,14 @@ impl RiskAssessor<'_> {
     }
 }
 
+/// What the entity itself sets.
+fn explicit_quota(image: &Image, entity: &QuotaEntity, key: &str) -> Option<f64> {
+    Some(image.quotas().get(entity)?.get(key)?.value)
+}
+
 /// The limit for the clients of an entity, which is infinite if no quota applies.
 fn effective_quota(image: &Image, entity: &QuotaEntity, key: &str) -> f64 {
-    let value = |entity: &QuotaEntity| Some(image.quotas().get(entity)?.get(key)?.value);
+    let value = |entity: &QuotaEntity| explicit_quota(image, entity, key);
     value(entity).or_else(|| fallbacks(entity).iter().find_map(value)).unwrap_or(f64::INFINITY)
 }
 

@@ -184,10 +184,6 @@ impl<'a> ValueChange<'a> {
             {
                 R::AuthorizationChanged
             }
-            // A cluster that has the default seldom uses SASL at all.
-            "sasl.enabled.mechanisms" if old.is_disjoint(&new) && !self.was_default() => {
-                R::ClientsCutOff
-            }
             _ => R::SecurityConfigChanged,
         }
     }
@@ -219,6 +215,31 @@ impl<'a> ValueChange<'a> {
             }
             _ => None,
         }
+    }
+
+    /// Which of its meanings a code from [`Self::rate`] has here. `None` if it has only one.
+    pub(super) fn specific_reason(&self, code: RiskCode) -> Option<&'static str> {
+        if !matches!(code, R::AuthorizationChanged | R::ClientsCutOff | R::ListenerWeakened) {
+            return None;
+        }
+        Some(match self.name {
+            configs::ALLOW_EVERYONE_KEY => "everyone may use the resources that have no ACL",
+            SUPER_USERS_KEY if self.gains_item() => "no ACL can restrict the new super user",
+            SUPER_USERS_KEY => "no super user is left",
+            "authorizer.class.name" if self.new.is_empty() => "ACLs are no longer enforced",
+            "authorizer.class.name" => "the new authorizer may decide differently",
+            name if name.contains("principal") => {
+                "users may get names that their ACLs do not match"
+            }
+            "process.roles" => "the node stops serving in one of its roles",
+            "group.coordinator.rebalance.protocols" => {
+                "groups with the removed protocol stop working"
+            }
+            "ssl.client.auth" => "clients can connect without a valid certificate",
+            "ssl.endpoint.identification.algorithm" => "host names are no longer verified",
+            "ssl.enabled.protocols" => "an insecure version of TLS is accepted",
+            _ => return None,
+        })
     }
 
     /// `retention.ms falls from 7 days to 10 minutes`. `None` for free text, which may be secret.
@@ -347,7 +368,6 @@ mod tests {
             ("allow.everyone.if.no.acl.found", "", "true", "false"),
             ("ssl.client.auth", "requested", "", "required"),
             ("ssl.enabled.protocols", "", "TLSv1,TLSv1.2", "TLSv1.3"),
-            ("sasl.enabled.mechanisms", "PLAIN", "GSSAPI", "GSSAPI,PLAIN"),
             ("remote.log.storage.system.enable", "true", "", "TRUE"),
             ("controller.quorum.voters", "1@a:1,2@b:1,3@c:1", "1@a:1", ""),
             ("log.retention.hours", "72", "1", "${env:HOURS}"),

@@ -1,7 +1,7 @@
 //! The SCRAM users as which nodes connect to each other.
 
 use crate::kafka::codes::ScramMechanism;
-use crate::kafka::secrets::is_masked_or_from_provider;
+use crate::kafka::secrets::{is_masked_or_from_provider, is_masked_value};
 use crate::log::ServerProperties;
 use regex::Regex;
 use std::sync::{Arc, LazyLock};
@@ -24,6 +24,17 @@ impl Login {
     /// Its key in [`Image::scram`](crate::image::Image::scram).
     pub(crate) fn credential(&self) -> Credential {
         (self.mechanism.0, Arc::clone(&self.user))
+    }
+
+    /// The password in a JAAS entry. `None` if the entry is for another user, or if the password is
+    /// masked, comes from a config provider, or has escapes.
+    pub(crate) fn password_in<'a>(&self, jaas: &'a str) -> Option<&'a str> {
+        let password = find_option(jaas, "password")?;
+        let is_hidden = is_masked_or_from_provider(Some(password)) || is_masked_value(password);
+        if is_hidden || password.contains('\\') || *parse_user(jaas)? != *self.user {
+            return None;
+        }
+        Some(password)
     }
 }
 
@@ -70,22 +81,28 @@ fn find_login(
 
 /// The user of a JAAS entry, unless it is a delegation token or comes from a config provider.
 fn parse_user(jaas: &str) -> Option<&str> {
+    if find_option(jaas, "tokenauth").is_some_and(|value| value.eq_ignore_ascii_case("true")) {
+        return None;
+    }
+    // After a missing quote, the name would run into the password.
+    let user = find_option(jaas, "username");
+    user.filter(|user| !is_masked_or_from_provider(Some(user)) && !user.contains([' ', '\\']))
+}
+
+/// The last value of an option in a JAAS entry, without its quotes.
+fn find_option<'a>(jaas: &'a str, wanted: &str) -> Option<&'a str> {
     // Options are matched one after the other, so nothing inside a password passes for one.
     static OPTION: LazyLock<Regex> = LazyLock::new(|| {
         Regex::new(r#"([A-Za-z_.]+) *= *("(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|[^ \t;]+)"#)
             .expect("the pattern is part of the program, and a test uses it")
     });
 
-    let mut user = None;
-    for option in OPTION.captures_iter(jaas) {
-        let (_, [name, value]) = option.extract();
-        let value = value.trim_matches(['"', '\'']);
-        match name {
-            "username" => user = Some(value),
-            "tokenauth" if value.eq_ignore_ascii_case("true") => return None,
-            _ => {}
+    let options = OPTION.captures_iter(jaas).map(|option| option.extract().1);
+    let [_, value] = options.filter(|[name, _]| *name == wanted).last()?;
+    for quote in ['"', '\''] {
+        if let Some(rest) = value.strip_prefix(quote) {
+            return Some(rest.strip_suffix(quote).unwrap_or(rest));
         }
     }
-    // After a missing quote, the name would run into the password.
-    user.filter(|user| !is_masked_or_from_provider(Some(user)) && !user.contains([' ', '\\']))
+    Some(value)
 }

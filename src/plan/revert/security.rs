@@ -30,9 +30,8 @@ impl AclStep {
         if !one.covers(other) && !other.covers(one) {
             return false;
         }
-        // Any ACL ends the default, and a topic that loses a client may need the one that it gains.
+        // Any ACL ends the default.
         is_open_by_default
-            || (self.phase == RemoveAllowAcls && skipped.phase == AddAllowAcls)
             || (skipped.phase < self.phase && self.scope.intersection(&skipped.scope).is_some())
     }
 }

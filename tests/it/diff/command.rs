@@ -127,12 +127,9 @@ fn risks_have_levels_and_reasons() {
     };
     let text = diff(&["-v"]).out;
     let level = |line: &str| {
-        ["  high  ", "  medium  ", "  low  ", ""]
-            .iter()
-            .position(|expected| line.contains(expected))
+        ["high  ", "medium  ", "low  ", "        + "].iter().position(|it| line.starts_with(it))
     };
-    let rows = text.lines().filter(|line| line.starts_with(['+', '-', '~', '!']));
-    let mut levels: Vec<usize> = rows.filter_map(level).collect();
+    let mut levels: Vec<usize> = text.lines().filter_map(level).collect();
     levels.sort_unstable();
     levels.dedup();
     assert_eq!(levels, [0, 1, 2, 3], "{text}");

@@ -123,10 +123,15 @@ fn every_format_has_the_same_count() {
         assert!(text.contains(&format!("\n{} changes in ", changes.len())), "{text}");
         assert!(text.contains(&format!("Risk: {high} high")), "{text}");
 
-        let is_row = |line: &&str| ["+ ", "- ", "~ ", "| "].iter().any(|it| line.starts_with(it));
+        let is_row = |line: &&str| {
+            line.starts_with("| ") || matches!(line.get(7..10), Some(" + " | " - " | " ~ "))
+        };
         let rank = |row: &str| {
             let levels = [" high ", " medium ", " low "];
-            levels.iter().position(|level| row.contains(level)).unwrap_or(levels.len())
+            levels
+                .iter()
+                .position(|level| format!(" {row}").contains(level))
+                .unwrap_or(levels.len())
         };
         let header_rows = if options.contains("markdown") { 2 } else { 0 };
         let table =

@@ -48,6 +48,7 @@ fn base() -> Vec<RecordBuilder> {
         scram("kafka", 2, 1, 8192),
         acl(D1, ("t", 3), ("User:app", "*"), 3, 3),
         group_acl(D2, "app"),
+        acl(Uuid([77; 16]), ("*", 3), ("User:mirror", "*"), 3, 3),
     ]);
     records
 }
@@ -91,6 +92,7 @@ pub(super) fn edits() -> Vec<Edit> {
     let in_file = |code, texts| Edit { code, texts, records: Default::default() };
     let in_log =
         |code, risky, other| Edit { code, texts: [""; 3], records: [vec![risky], vec![other]] };
+    let deny_describe = |user| acl(DENY, ("*", 3), (user, "*"), 8, 2);
     let min_isr = |value| config(2, "t", "min.insync.replicas", Some(value));
     vec![
         in_file(R::RetentionCut, ["hours=168", "hours=168\nlog.retention.ms=168", "hours=72"]),
@@ -100,14 +102,35 @@ pub(super) fn edits() -> Vec<Edit> {
         in_file(R::DataDirectoryDropped, ["/a,/b", "/b,/a", "/b,/a\nmetadata.log.dir=/a"]),
         in_file(R::NodeCannotStart, ["threads=8", "threads=16 # was 8", "threads=16"]),
         in_file(R::NodesCutOff, ["User:kafka;User:former", "User:former", "User:kafka"]),
+        // More secure listeners are of no use to the clients of this one.
+        in_file(R::ClientsCutOff, [",OLD://b1:9095", "", ",OLD://b9:9095"]),
+        in_file(R::ClientsCutOff, ["b1:9094", "b1:9049", "b9:9094"]),
+        in_file(R::ClientsCutOff, ["OLD:PLAINTEXT", "OLD:SSL", "OLD:PLAINTEXT,NEW:SSL"]),
         in_file(
             R::ClientsCutOff,
-            [",OUTSIDE://b1:9094,OLD://b1:9095", ",OLD://b1:9095", ",OUTSIDE://b1:9094"],
+            [
+                "",
+                "advertised.listeners=INSIDE://b1:9092,OUTSIDE://b1:9094\n",
+                "advertised.listeners=INSIDE://b1:9092,OUTSIDE://b1:9094,OLD://b1:${env:PORT}\n",
+            ],
         ),
+        in_file(
+            R::ClientsCutOff,
+            [
+                "",
+                "listener.name.outside.sasl.enabled.mechanisms=PLAIN\n",
+                "listener.name.outside.sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-512\n",
+            ],
+        ),
+        // Broker 3 is registered with the first address.
+        in_file(R::ClientsCutOff, ["b1:9094", "host.example:9094", "other.example:9094"]),
         in_file(R::ClientsCutOff, ["OUTSIDE://b1", "OUTSIDE://localhost", "OUTSIDE://b9"]),
         in_file(R::ListenerWeakened, ["name=INSIDE", "name=OLD", "name=OUTSIDE"]),
         in_log(R::NodesCutOff, scram("kafka", 2, 9, 8192), scram("eve", 2, 9, 8192)),
         in_log(R::LockedOut, remove_acl(D2), group_acl(D2, "renamed")),
+        // The mirror still reads the topic.
+        in_log(R::LockedOut, remove_acl(D1), acl(D1, ("t", 4), ("User:app", "*"), 3, 3)),
+        in_log(R::LockedOut, deny_describe("User:app"), deny_describe("User:stranger")),
         in_log(R::MinIsrRelaxed, min_isr("2"), min_isr("4")),
         in_log(R::ReplicationLowered, partition(T, 0, &[1, 2, 3, 4]), partition(T, 0, &[1, 2])),
         in_log(R::MinIsrAboveReplicas, partition(T, 0, &[1, 2, 3]), partition(T, 0, &[1, 2, 3, 4])),
@@ -152,6 +175,37 @@ fn topic_is_selected_with_what_it_inherits() {
         assert_eq!(reached.status, 1, "{changes:?}: {}{}", reached.out, reached.err);
         let spared = diff(&changes, edit, &["--only", "topic:u"]);
         assert_eq!(spared.status, 0, "{changes:?}: {}{}", spared.out, spared.err);
+    }
+}
+
+#[test]
+fn topic_is_selected_with_the_cleaner_and_the_authorizer() {
+    let compacted = [config(2, "t", "cleanup.policy", Some("compact"))];
+    let cleaner_off = ("enable=true", "enable=false");
+    let output = diff(&compacted, cleaner_off, &["--only", "topic:t", "-o", "json"]);
+    assert!(has_code(&output, R::CleanerDisabled), "{}", output.out);
+    assert_eq!(diff(&compacted, cleaner_off, &["--only", "topic:u"]).status, 0);
+
+    let authorizer_off = ("authorizer.class", "#authorizer.class");
+    let output = diff(&[], authorizer_off, &["--only", "topic:u", "-o", "json"]);
+    assert!(has_code(&output, R::AuthorizationChanged), "{}", output.out);
+    assert_eq!(diff(&[], (";User:former", ""), &["--only", "topic:u"]).status, 0);
+}
+
+#[test]
+fn rows_of_a_user_stand_together() {
+    let mut changes = vec![scram("ann", 2, 1, 8192), scram("bob", 2, 1, 8192)];
+    for (id, user, topic) in
+        [(41, "User:bob", "u"), (42, "User:ann", "u"), (43, "User:bob", "t"), (44, "User:ann", "t")]
+    {
+        changes.push(acl(Uuid([id; 16]), (topic, 3), (user, "*"), 4, 3));
+    }
+
+    for options in [&[][..], &["-v"]] {
+        let text = diff(&changes, SAME_FILE, options).out;
+        let rows = text.lines().filter(|line| line.starts_with("medium"));
+        let users = Vec::from_iter(rows.map(|row| if row.contains("ann") { "ann" } else { "bob" }));
+        assert_eq!(users, ["ann", "ann", "ann", "bob", "bob", "bob"], "{text}");
     }
 }
 

@@ -5,6 +5,7 @@ pub(crate) mod command;
 mod counting;
 mod effects;
 mod meanings;
+mod passwords;
 mod properties;
 pub(crate) mod recipes;
 mod risk;

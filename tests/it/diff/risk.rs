@@ -214,15 +214,25 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
             &[R::AclWidened, R::DenyRemoved, R::AclWidened],
         ),
         (vec![remove_acl(ALLOW)], &[R::LockedOut, R::AclNarrowed]),
-        // The user is retired, or another one reads the topic.
+        // It is no excuse that the user is gone too, or that another one reads the topic.
         (
             vec![remove_acl(ALLOW), remove_scram("alice", 1), remove_scram("alice", 2)],
-            &[R::AclNarrowed, R::ScramRemoved, R::ScramRemoved],
+            &[
+                R::LockedOut,
+                R::AclNarrowed,
+                R::LockedOut,
+                R::ScramRemoved,
+                R::LockedOut,
+                R::ScramRemoved,
+            ],
         ),
         (
             vec![remove_acl(ALLOW), acl(U, ("t", 3), ("User:eve", "*"), 3, 3)],
-            &[R::AclWidened, R::AclNarrowed],
+            &[R::AclWidened, R::LockedOut, R::AclNarrowed],
         ),
+        // The topic is gone too, or a prefix takes over.
+        (vec![remove_acl(ALLOW), remove_topic()], &[R::TopicRemoved, R::AclNarrowed]),
+        (vec![remove_acl(ALLOW), acl(U, ("t", 4), ("User:alice", "*"), 3, 3)], &[R::AclWidened]),
         (
             vec![remove_scram("alice", 1), remove_scram("alice", 2)],
             &[R::LockedOut, R::ScramRemoved, R::LockedOut, R::ScramRemoved],
@@ -240,11 +250,11 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         (vec![scram("eve", 2, 9, 8192)], &[R::ScramAdded]),
         (vec![token("new", "User:eve")], &[R::TokenAdded]),
         (vec![record("RemoveDelegationTokenRecord", 0).set("TokenId", "old")], &[R::TokenRemoved]),
-        (registered(2, 33, "a", &STATIC_CONFIGS), &[R::ListenerWeakened]),
+        (registered(2, 33, "a", &STATIC_CONFIGS), &[R::ClientsCutOff, R::ListenerWeakened]),
         (registered(3, 25, "a", &STATIC_CONFIGS), &[R::SoftwareOlder]),
         (registered(3, 34, "a", &STATIC_CONFIGS), &[]),
         (registered(3, 33, "b", &STATIC_CONFIGS), &[R::RackChanged]),
-        (vec![controller(3000, 0, false)], &[R::ListenerWeakened]),
+        (vec![controller(3000, 0, false)], &[R::ClientsCutOff, R::ListenerWeakened]),
         (vec![controller(3000, 3, true)], &[R::Decommissioned]),
         (vec![controller(3001, 3, false)], &[R::Recommissioned]),
         (
@@ -277,10 +287,13 @@ fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
         ),
         (vec![feature("metadata.version", 23)], &[R::FeatureLowered]),
         // 4.3-IV0 changed metadata.
-        (vec![feature("metadata.version", 30)], &[R::FeatureRaised]),
+        (vec![feature("metadata.version", 30)], &[R::UpgradeIrreversible]),
         (vec![feature("group.version", 0)], &[R::FeatureLowered]),
         (vec![feature("share.version", 1)], &[R::FeatureRaised]),
-        (vec![record("KRaftVersionRecord", 0).set("KRaftVersion", 1i16)], &[R::FeatureRaised]),
+        (
+            vec![record("KRaftVersionRecord", 0).set("KRaftVersion", 1i16)],
+            &[R::UpgradeIrreversible],
+        ),
         (vec![producer_ids(4000)], &[R::ProducerIdsWentBack]),
         (
             vec![record("ZkMigrationStateRecord", 0).set("ZkMigrationState", 1i8)],

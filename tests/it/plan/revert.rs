@@ -281,18 +281,25 @@ fn runs_plainly(first: &[RecordBuilder], second: &[RecordBuilder]) -> bool {
 fn step_is_guarded_in_the_direction_in_which_it_is_a_risk() {
     let set = |key, value| vec![config(2, "t", key, Some(value))];
     let rate = |limit| vec![quota(&[("user", None)], "producer_byte_rate", Some(limit))];
-    let writer = acl(D1, ("t", 3), ("User:alice", "*"), 4, 3);
+    let administrator =
+        acl(U, ("kafka-cluster", 3), ("User:eve", "*"), 7, 3).set("ResourceType", 4i8);
     let unclean = "unclean.leader.election.enable";
     for (safe, risky) in [
         (set("retention.ms", "86400000"), set("retention.ms", "80000000")),
         (set("min.insync.replicas", "2"), set("min.insync.replicas", "1")),
         (set(unclean, "false"), set(unclean, "true")),
         (rate(5e7), rate(80.0)),
-        (vec![writer.clone()], vec![writer, acl(U, ("*", 3), ("User:*", "*"), 2, 3)]),
+        (vec![], vec![administrator]),
     ] {
         assert!(runs_plainly(&safe, &risky), "{safe:?}");
         assert!(!runs_plainly(&risky, &safe), "{risky:?}");
     }
+}
+
+/// Clients may have come to rely on it, and would be locked out.
+#[test]
+fn even_a_risky_grant_on_topics_is_only_revoked_under_the_guard() {
+    assert!(!runs_plainly(&[], &[acl(U, ("*", 3), ("User:*", "*"), 2, 3)]));
 }
 
 /// The brokers may keep messages for less than even a retention that looks like a drastic cut.

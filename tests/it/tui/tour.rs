@@ -247,7 +247,7 @@ fn diff_treats_other_path_as_old() {
     session
         .press(&format!(":diff {SAMPLE}<Enter>"))
         .wait_for("(old) to this one (new)")
-        .wait_for("- topic payments");
+        .wait_for("- streams.version");
     session.quit();
 }
 

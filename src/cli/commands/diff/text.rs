@@ -17,7 +17,8 @@ const MAX_SUBJECT_WIDTH: usize = 36;
 /// `medium` and a gap.
 const RISK_WIDTH: usize = 8;
 
-/// Prints rows in three columns: the object, the risk, and what happened.
+/// Prints rows in three columns: the risk, the object, and what happened. The risk comes first,
+/// where no name can push it aside.
 pub(super) struct ChangeTable<'a> {
     inputs: &'a DiffInputs<'a>,
     args: &'a DiffArgs,
@@ -72,15 +73,14 @@ impl<'a> ChangeTable<'a> {
         let paint = console.paint;
         let (mark, tone) = action_mark(row.action);
         let subject = format!("{mark} {}  ", PadRight(&escape(&row.subject), self.subject_width));
-        let indent = self.subject_width + 4;
-        let mut start = tone.map_or_else(|| subject.clone(), |tone| paint.colorize(tone, &subject));
-        if self.screen_width.is_some() && display_width(&subject) > indent {
+        let indent = self.risk_width + self.subject_width + 4;
+        let level = PadRight(row.risk_level().map_or("", RiskLevel::name), self.risk_width);
+        let mut start = paint.colorize(row.risk_level().map_or(Tone::Dim, risk_tone), level);
+        start += &tone.map_or_else(|| subject.clone(), |tone| paint.colorize(tone, &subject));
+        if self.screen_width.is_some() && self.risk_width + display_width(&subject) > indent {
             start.push_str(&format!("\n{:indent$}", ""));
         }
-        let level = PadRight(row.risk_level().map_or("", RiskLevel::name), self.risk_width);
-        start.push_str(&paint.colorize(row.risk_level().map_or(Tone::Dim, risk_tone), level));
 
-        let indent = indent + self.risk_width;
         let room = self.screen_width.map_or(usize::MAX, |width| width.saturating_sub(indent));
         let message = wrap_text(&escape_keeping_shell_quotes(&row.message), room)
             .join(&format!("\n{:indent$}", ""));

@@ -1,7 +1,8 @@
 //! The risk of an ACL follows from the access that it opens or closes.
 
-use super::security::CLIENT_OPERATIONS;
-use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList};
+use super::lockout::CLIENT_OPERATIONS;
+use crate::diff::risk::{RiskAssessor, RiskCode as R, RiskList};
+use crate::diff::{Action, Difference};
 use crate::image::Image;
 use crate::kafka::codes::{AclOperation, AclResourceType};
 use crate::model::access::{
@@ -12,7 +13,7 @@ use itertools::Itertools as _;
 
 impl RiskAssessor<'_> {
     /// ACLs are assessed as if an authorizer were on: one may be turned on later.
-    pub(super) fn assess_acl(&self, difference: &Difference, found: &mut RiskList) {
+    pub(in crate::diff::risk) fn assess_acl(&self, difference: &Difference, found: &mut RiskList) {
         if difference.action == Action::IdChanged {
             return;
         }
@@ -50,16 +51,17 @@ impl RiskAssessor<'_> {
     fn assess_denied(&self, access: Access, found: &mut RiskList) {
         // No client gets past its first request without DESCRIBE.
         let Scope { principal, resources, hosts } = &access.scope;
-        let is_on_cluster = resources.resource_type == AclResourceType::CLUSTER;
-        if !is_on_cluster && access.operations == [AclOperation::DESCRIBE] {
-            self.assess_lockout(resources, &CLIENT_OPERATIONS, found);
+        if access.operations == [AclOperation::DESCRIBE] {
+            self.assess_lost_permission(&access.scope, &CLIENT_OPERATIONS, found);
         }
 
         // The metadata does not list groups and transactional IDs, so any may be in use.
         let stops_clients = CLIENT_OPERATIONS.iter().any(|it| access.operations.contains(it));
         let is_for_all = *principal == Principal::Everyone && *hosts == Hosts::Any;
         let is_on_topics = resources.resource_type == AclResourceType::TOPIC;
-        found.add_if(stops_clients && is_for_all && !is_on_topics, R::LockedOut);
+        if stops_clients && is_for_all && !is_on_topics {
+            found.add_with_reason(R::LockedOut, format!("clients are locked out of {resources}"));
+        }
 
         self.assess_closed(&access, found);
     }
@@ -68,20 +70,21 @@ impl RiskAssessor<'_> {
         found.add_with_details(R::AclNarrowed, access.describe());
         let Scope { principal, resources, .. } = &access.scope;
         let is_wide = *principal == Principal::Everyone || resources.is_entire_type();
-        found.add_if(is_wide && !access.is_harmless(), R::AclClosedWidely);
+        if is_wide && !access.is_harmless() {
+            let reason = format!("a right of {} on {resources} was revoked", principal.describe());
+            found.add_with_reason(R::AclClosedWidely, reason);
+        }
 
         if access.operations.contains(&AclOperation::CLUSTER_ACTION) {
             self.assess_node_rights(principal, found);
         }
-        if self.still_exists(principal) {
-            self.assess_lockout(resources, &access.operations, found);
-        }
+        self.assess_lost_permission(&access.scope, &access.operations, found);
         if resources.resource_type == AclResourceType::GROUP
             && access.operations.contains(&AclOperation::READ)
             && self.is_consumer_without_group(principal)
         {
-            let effect = "the user can still read topics, but cannot join any group";
-            found.add_with_effect(R::LockedOut, Some(effect.to_owned()));
+            let reason = "the user can still read topics, but cannot join any group";
+            found.add_with_reason(R::LockedOut, reason);
         }
     }
 
@@ -109,7 +112,7 @@ pub(crate) fn rate_lone_acl(acl: &Acl) -> Option<R> {
     if !acl.is_allow() {
         return Some(R::AclNarrowed);
     }
-    Some(if access.is_wide() { R::AclOpenedWidely } else { R::AclWidened })
+    Some(if access.why_wide().is_some() { R::AclOpenedWidely } else { R::AclWidened })
 }
 
 fn read_acl(image: &Image, authorizer: &Authorizer, record: Option<RecordRef>) -> Option<Acl> {
@@ -200,19 +203,34 @@ impl Access {
     /// Wide access gets both codes, so that a gate on the first misses nothing.
     fn report_opened(&self, found: &mut RiskList) {
         found.add_with_details(R::AclWidened, self.describe());
-        found.add_if(self.is_wide(), R::AclOpenedWidely);
+        if let Some(reason) = self.why_wide() {
+            found.add_with_reason(R::AclOpenedWidely, reason);
+        }
     }
 
-    fn is_wide(&self) -> bool {
+    /// `None` for the kind of access that ordinary clients have.
+    fn why_wide(&self) -> Option<&'static str> {
         let Scope { principal, resources, .. } = &self.scope;
-        let is_public = [Principal::Everyone, Principal::new("User:ANONYMOUS")].contains(principal);
+        if self.is_harmless() {
+            return None;
+        }
+        if *principal == Principal::Everyone {
+            return Some("this gives access to every user");
+        }
+        if *principal == Principal::new("User:ANONYMOUS") {
+            return Some("this gives access to clients that have not logged in");
+        }
+
         // Ordinary clients create topics, and often may use any group or transactional ID.
-        let is_administration = resources.is_entire_type()
-            && matches!(resources.resource_type, AclResourceType::TOPIC | AclResourceType::CLUSTER)
-            && self
-                .operations
-                .iter()
-                .any(|it| *it != AclOperation::CREATE && !is_harmless_operation(*it));
-        (is_public && !self.is_harmless()) || is_administration
+        let is_ordinary =
+            |it: &AclOperation| *it == AclOperation::CREATE || is_harmless_operation(*it);
+        if !resources.is_entire_type() || self.operations.iter().all(is_ordinary) {
+            return None;
+        }
+        match resources.resource_type {
+            AclResourceType::TOPIC => Some("this covers all topics, including future ones"),
+            AclResourceType::CLUSTER => Some("this is an administrator's right"),
+            _ => None,
+        }
     }
 }

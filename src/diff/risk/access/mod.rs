@@ -1,0 +1,201 @@
+//! Who gains or loses access. This file has the credentials, and the rights that the nodes need.
+
+mod acls;
+mod lockout;
+mod passwords;
+
+pub(crate) use acls::rate_lone_acl;
+pub(super) use passwords::CheckedPasswords;
+
+use super::values::ValueChange;
+use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList};
+use crate::image::Image;
+use crate::kafka::codes::{AclOperation, ScramMechanism};
+use crate::model::access::{Credential, Login, Principal, Resources, Scope, find_logins};
+use lockout::{CLIENT_OPERATIONS, every_topic};
+use std::collections::{BTreeSet, HashMap};
+use std::sync::Arc;
+
+const NODES_CANNOT_LOG_IN: &str = "the nodes log in as this user";
+
+/// Facts about access that many differences ask for.
+#[derive(Debug)]
+pub(super) struct AccessFacts {
+    /// The principals as which nodes are known to connect to each other in the first state.
+    nodes: BTreeSet<Principal>,
+    /// The nodes that log in with each credential in the second state.
+    logins: HashMap<Credential, Vec<(i32, Login)>>,
+    /// The SCRAM users of the first state that have no credential in the second.
+    deleted_users: BTreeSet<Principal>,
+    former_user_count: usize,
+}
+
+impl RiskAssessor<'_> {
+    pub(super) fn assess_credential(
+        &self,
+        difference: &Difference,
+        mechanism: i8,
+        user: &str,
+        found: &mut RiskList,
+    ) {
+        let credential = (mechanism, Arc::from(user));
+        match difference.action {
+            Action::Added => found.add(R::ScramAdded),
+            Action::Removed => {
+                let has_weaker = (1..mechanism)
+                    .any(|code| self.after.scram().contains_key(&(code, user.into())));
+                if has_weaker {
+                    found.add_with_reason(R::ScramWeakened, "only a weaker mechanism is left");
+                } else {
+                    found.add(R::ScramRemoved);
+                }
+                if !self.logins_with(&credential).is_empty() {
+                    found.add_with_reason(R::NodesCutOff, NODES_CANNOT_LOG_IN);
+                }
+                self.assess_deleted_user(&user_principal(user), found);
+            }
+            _ => {
+                if difference.has_decreased("iterations") {
+                    let reason = "with fewer iterations, the password is easier to break";
+                    found.add_with_reason(R::ScramWeakened, reason);
+                }
+                let secrets = ["storedKey", "serverKey", "salt"];
+                if secrets.iter().any(|name| difference.field(name).is_some()) {
+                    self.assess_new_keys(&credential, found);
+                }
+            }
+        }
+    }
+
+    /// The nodes that log in with a credential in the second state.
+    fn logins_with(&self, credential: &Credential) -> &[(i32, Login)] {
+        self.access_facts().logins.get(credential).map_or(&[], Vec::as_slice)
+    }
+
+    fn assess_deleted_user(&self, user: &Principal, found: &mut RiskList) {
+        let facts = self.access_facts();
+        if !facts.deleted_users.contains(user) {
+            return;
+        }
+        if self.is_node(user) {
+            found.add_with_reason(R::NodesCutOff, NODES_CANNOT_LOG_IN);
+        }
+
+        let deleted = facts.deleted_users.len();
+        if deleted > 1 && deleted * 2 > facts.former_user_count {
+            let total = facts.former_user_count;
+            let reason = format!("{deleted} of {total} users can no longer log in");
+            found.add_with_reason(R::ClientsCutOff, reason);
+        }
+        self.assess_lost_credential(user, found);
+    }
+
+    pub(super) fn assess_former_super_users(&self, values: &ValueChange<'_>, found: &mut RiskList) {
+        for name in values.old_items().difference(&values.new_items()) {
+            let principal = Principal::new(name);
+            let scope = Scope { principal, ..Scope::from(Resources::cluster()) };
+            let acls = &self.derived_after.authorizer().acls;
+
+            // No file shows the name in a node's certificate.
+            let is_unknown = self.access_facts().nodes.is_empty() || name.contains("CN=");
+            let may_be_node = self.is_node(&scope.principal)
+                || (is_unknown && !self.can_log_in(&scope.principal));
+            let has_acl = acls.allows(&scope, AclOperation::CLUSTER_ACTION);
+            if may_be_node && !has_acl {
+                let reason = "nodes that connect as the former super user lose CLUSTER_ACTION";
+                found.add_with_reason(R::NodesCutOff, reason);
+            }
+        }
+    }
+
+    /// For a setting that decides about the resources without ACLs.
+    pub(super) fn assess_closed_default(&self, found: &mut RiskList) {
+        self.assess_lost_permission(&every_topic(), &CLIENT_OPERATIONS, found);
+        self.assess_node_rights(&Principal::Everyone, found);
+    }
+
+    /// Reports the nodes among these principals that have lost CLUSTER_ACTION.
+    fn assess_node_rights(&self, principals: &Principal, found: &mut RiskList) {
+        for node in &self.access_facts().nodes {
+            let scope = Scope { principal: node.clone(), ..Scope::from(Resources::cluster()) };
+            let [was_allowed, is_allowed] = [&self.derived_before, &self.derived_after]
+                .map(|state| state.authorizer().decide(&scope, AclOperation::CLUSTER_ACTION));
+            let is_meant = [&Principal::Everyone, node].contains(&principals);
+            if is_meant && was_allowed.is_allowed && !is_allowed.is_allowed {
+                found.add_with_reason(R::NodesCutOff, "the nodes' own user loses CLUSTER_ACTION");
+            }
+        }
+    }
+
+    /// Whether a principal has a SCRAM credential in the second state.
+    fn can_log_in(&self, principal: &Principal) -> bool {
+        let Some(user) = principal.describe().strip_prefix("User:") else { return false };
+        has_credential(self.after, &user.into())
+    }
+
+    fn is_node(&self, principal: &Principal) -> bool {
+        self.access_facts().nodes.contains(principal)
+    }
+
+    fn access_facts(&self) -> &AccessFacts {
+        self.access_facts.get_or_init(|| {
+            let users: BTreeSet<_> = self.before.scram().keys().map(|(_, user)| user).collect();
+            let deleted = users.iter().filter(|user| !has_credential(self.after, user));
+            AccessFacts {
+                nodes: self.find_node_principals(),
+                logins: self.index_logins(),
+                deleted_users: deleted.map(|user| user_principal(user)).collect(),
+                former_user_count: users.len(),
+            }
+        })
+    }
+
+    fn index_logins(&self) -> HashMap<Credential, Vec<(i32, Login)>> {
+        let mut logins = HashMap::<_, Vec<_>>::new();
+        // The credentials of two clusters have nothing to do with each other.
+        if self.is_cross_cluster {
+            return logins;
+        }
+        for file in self.derived_after.server_properties() {
+            let Some(node) = file.node_id() else { continue };
+            for login in find_logins(file) {
+                logins.entry(login.credential()).or_default().push((node, login));
+            }
+        }
+        logins
+    }
+
+    /// The users in the nodes' files. Without any, those whom an ACL gives CLUSTER_ACTION.
+    fn find_node_principals(&self) -> BTreeSet<Principal> {
+        let logins = self.derived_after.server_properties().iter().flat_map(find_logins);
+        let from_files: BTreeSet<_> = logins.map(|login| user_principal(&login.user)).collect();
+        if !from_files.is_empty() {
+            return from_files;
+        }
+
+        let mut with_that_right = BTreeSet::new();
+        let mut with_all_rights = BTreeSet::new();
+        let acls = self.derived_before.authorizer().acls.for_resources(&Resources::cluster());
+        for acl in acls.filter(|acl| acl.is_allow()) {
+            match acl.binding.operation {
+                AclOperation::CLUSTER_ACTION => with_that_right.insert(acl.scope.principal.clone()),
+                AclOperation::ALL_OPERATIONS => with_all_rights.insert(acl.scope.principal.clone()),
+                _ => false,
+            };
+        }
+        // Administrators have all rights too.
+        if with_that_right.is_empty() && with_all_rights.len() == 1 {
+            return with_all_rights;
+        }
+        with_that_right
+    }
+}
+
+fn has_credential(image: &Image, user: &Arc<str>) -> bool {
+    let mechanisms = [ScramMechanism::SHA_256, ScramMechanism::SHA_512];
+    mechanisms.iter().any(|mechanism| image.scram().contains_key(&(mechanism.0, user.clone())))
+}
+
+fn user_principal(user: &str) -> Principal {
+    Principal::Named(format!("User:{user}").into())
+}
