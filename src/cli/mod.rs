@@ -225,8 +225,10 @@ impl Cli {
             }
         }
 
-        self.global.needs_no_state =
-            matches!(self.command, Some(Command::Records(_) | Command::Bundle(_)));
+        self.global.needs_no_state = match &self.command {
+            Some(Command::Records(args)) => !args.changes,
+            command => matches!(command, Some(Command::Bundle(_))),
+        };
 
         // The two paths of `diff` are always two states, and it groups the files of each.
         let mut inputs = Vec::new();

@@ -6,13 +6,13 @@ use super::matching::ImagePair;
 use super::record_losses::RecordLosses;
 use super::risk::{Reach, RiskAssessor};
 use super::routine::strip_routine;
-use super::selection::Implied;
+use super::selection::Effects;
 use super::server_properties::ReportedKeys;
 use super::summary::{SummaryBuilder, SummaryRow};
 use super::whole_topics::{TopicPart, WholeTopics, add_topic_contents};
 use super::{
-    Action, AssessedDifference, Difference, RiskCode, RiskLevel, Selection, SelectionTerm,
-    compare_pair, for_each_difference, server_properties_differences,
+    Action, AssessedDifference, Difference, RiskCode, RiskLevel, Selection, compare_pair,
+    for_each_difference, server_properties_differences,
 };
 use crate::image::{Image, State};
 use crate::kafka::codes::ConfigResourceType;
@@ -155,7 +155,7 @@ impl<'a> Comparison<'a> {
                 if is_reported || is_local {
                     continue;
                 }
-                outcomes.push(if self.selects(difference.id.clone()) {
+                outcomes.push(if self.selects_with(&difference, Effects::default()) {
                     self.assess(difference, Reach::AllTopics)
                 } else if self.is_inherited(&difference) {
                     self.assess(difference, Reach::SelectedTopics)
@@ -169,37 +169,32 @@ impl<'a> Comparison<'a> {
 
     /// Whether a term selects this object, which must not be an ACL, a topic or a partition.
     fn selects(&self, id: Id) -> bool {
-        self.selection.selects_object(&subject_of(id))
+        self.selection.selects_object(&RecordSubject::of(id))
+    }
+
+    /// Like [`Self::selects`], for a difference.
+    fn selects_with(&self, difference: &Difference, effects: Effects) -> bool {
+        let subject = [RecordSubject::of(difference.id.clone())];
+        let parts = self.selection.parts_with_effects(&subject, difference.action, Some(effects));
+        parts.has_any(&difference.fields)
     }
 
     /// Whether a difference is selected only because it reaches a selected topic.
     pub(crate) fn is_inherited(&self, difference: &Difference) -> bool {
-        matches!(difference.kind(), Kind::Config | Kind::StaticConfig | Kind::Broker)
+        let reaching = Effects { reaches_selected_topic: true, ..Effects::default() };
+        !matches!(difference.kind(), Kind::Topic | Kind::Partition | Kind::Acl)
             && self.selection.asks_for_topics()
-            && !self.selects(difference.id.clone())
-            && !self.selection.ignores_object(&subject_of(difference.id.clone()))
+            && !self.selects_with(difference, Effects::default())
+            && self.selects_with(difference, reaching)
             && self.assessor.reaches_selected_topic(difference)
     }
 
-    /// What `settings` means of a node. A restart with the same file changes none of it.
-    fn implied_by_settings(&self, difference: &Difference) -> Implied {
-        if !matches!(difference.kind(), Kind::Broker | Kind::Controller | Kind::Voter)
-            || !self.selection.only.contains(&SelectionTerm::AdminSettings)
-            // Two clusters have different nodes.
-            || self.selection.is_cross_cluster
-        {
-            return Implied::Nothing;
+    fn cuts_clients_off(&self, difference: &Difference) -> bool {
+        if !matches!(difference.kind(), Kind::Broker | Kind::Controller | Kind::Voter) {
+            return false;
         }
-        match difference.action {
-            Action::Changed => {
-                let risks = self.assessor.assess(difference.clone(), Reach::AllTopics).risks;
-                let with_addresses = risks.iter().any(|risk| risk.code == RiskCode::ClientsCutOff);
-                Implied::NodeSettings { with_addresses }
-            }
-            // Nodes register on their own.
-            Action::Added if difference.kind() != Kind::Voter => Implied::Nothing,
-            _ => Implied::Object,
-        }
+        let risks = self.assessor.assess(difference.clone(), Reach::AllTopics).risks;
+        risks.iter().any(|risk| risk.code == RiskCode::ClientsCutOff)
     }
 
     /// The risks that a masked input could hide: both states have a selected secret that cannot
@@ -309,12 +304,14 @@ impl<'a> Comparison<'a> {
         let is_change = self.selection.include_volatile || !difference.is_volatile();
         let is_doubtful = self.losses.is_some_and(|losses| losses.may_explain(&difference));
 
-        let (implied, reach) = if self.is_inherited(&difference) {
-            (Implied::Object, Reach::SelectedTopics)
-        } else {
-            (self.implied_by_settings(&difference), Reach::AllTopics)
+        let effects = Effects {
+            reaches_selected_topic: self.is_inherited(&difference),
+            cuts_clients_off: !self.selection.selects_everything()
+                && self.cuts_clients_off(&difference),
         };
-        match self.selection.narrow(difference, object, implied) {
+        let reach =
+            if effects.reaches_selected_topic { Reach::SelectedTopics } else { Reach::AllTopics };
+        match self.selection.narrow(difference, object, Some(effects)) {
             None => (is_change && !is_doubtful).then_some(DifferenceOutcome::Unselected),
             Some(_) if is_doubtful => Some(DifferenceOutcome::HiddenByDamage),
             Some(difference) => Some(self.assess(difference, reach)),
@@ -474,10 +471,6 @@ impl<'a> Comparison<'a> {
             is_cross_cluster: self.selection.is_cross_cluster,
         }
     }
-}
-
-fn subject_of(id: Id) -> RecordSubject<'static> {
-    RecordSubject { kind: Some(id.kind()), id: Some(id), ..RecordSubject::default() }
 }
 
 /// Whether a static config is in its broker's registration.

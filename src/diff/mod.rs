@@ -41,7 +41,7 @@ use crate::model::{
 use crate::source::RecordRef;
 use matching::{ImagePair, ObjectPair};
 use rayon::prelude::*;
-use selection::{Implied, compared_kinds};
+use selection::compared_kinds;
 
 named! {
     /// How an object changed from the first state to the second.
@@ -166,8 +166,7 @@ pub fn diff<E>(
     selection: &Selection,
     emit: &mut dyn FnMut(Difference) -> Result<(), E>,
 ) -> Result<(), E> {
-    let narrow =
-        |difference, object: &Object<'_>| selection.narrow(difference, object, Implied::Nothing);
+    let narrow = |difference, object: &Object<'_>| selection.narrow(difference, object, None);
     let states = ImagePair { before: before.image(), after: after.image() };
     for_each_difference(
         states,

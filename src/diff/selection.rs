@@ -4,10 +4,9 @@ use super::cross_cluster::{is_comparable_across_clusters, is_cross_cluster_field
 use super::{Action, Difference};
 use crate::base::text::distance_if_similar;
 use crate::image::{Image, Topic};
-use crate::kafka::codes::AclResourceType;
 use crate::model::{
-    FieldChange, Id, Kind, Object, RecordSubject, Selector, Value, diff_fields, find_data_in_image,
-    ids_in_image,
+    FieldChange, Id, Kind, Object, RecordSubject, Selector, TopicNames, Value, diff_fields,
+    find_data_in_image, ids_in_image,
 };
 use crate::record::Text;
 use std::str::FromStr;
@@ -16,8 +15,8 @@ use std::str::FromStr;
 #[derive(Clone, Debug, PartialEq)]
 pub enum SelectionTerm {
     /// `settings`: what an administrator sets. Topics, partitions and their replicas, dynamic and
-    /// static configs, quotas, ACLs, SCRAM credentials and feature levels. A
-    /// [`Comparison`](super::Comparison) adds voters, listeners, racks and unregistered brokers.
+    /// static configs, quotas, ACLs, SCRAM credentials, feature levels and voters. Also the racks
+    /// and listeners of nodes, and their unregistration.
     AdminSettings,
     /// `image`: every field of the objects in Kafka's image tree, except the provenance.
     KafkaImage,
@@ -79,7 +78,7 @@ fn is_within_field(name: &str, parent: &str) -> bool {
 }
 
 impl SelectionTerm {
-    fn can_match(&self, kind: Kind) -> bool {
+    pub(crate) fn can_match(&self, kind: Kind) -> bool {
         match self {
             Self::AdminSettings => matches!(
                 kind,
@@ -91,6 +90,9 @@ impl SelectionTerm {
                     | Kind::Quota
                     | Kind::Acl
                     | Kind::Scram
+                    | Kind::Broker
+                    | Kind::Controller
+                    | Kind::Voter
             ),
             Self::KafkaImage => kind.is_in_kafka_tree(),
             Self::Objects(selector) => selector.can_match(kind),
@@ -100,27 +102,31 @@ impl SelectionTerm {
         }
     }
 
-    /// Whether the term covers the object itself, which includes its creation and removal.
-    fn covers_object(&self, subject: &RecordSubject<'_>) -> bool {
-        match self {
-            Self::AdminSettings => subject.kind.is_some_and(|kind| self.can_match(kind)),
-            Self::KafkaImage => subject.id.as_ref().is_some_and(Id::is_in_kafka_tree),
-            Self::Objects(selector) => selector.matches(subject),
-            Self::Field(_) => false,
+    /// Whether the term selects every field of an object.
+    fn selects(&self, subject: &RecordSubject<'_>, effects: Option<Effects>) -> bool {
+        let Self::Objects(selector) = self else { return self.owns(subject) };
+        match effects {
+            // The states show which defaults a topic really inherits.
+            Some(effects)
+                if self.explicitly_targets(Kind::Topic) && subject.kind != Some(Kind::Acl) =>
+            {
+                effects.reaches_selected_topic || selector.owns(subject)
+            }
+            _ => selector.matches(subject),
         }
     }
 
-    /// Whether the term covers a field of an object. `covers_object` is the result of
-    /// [`Self::covers_object`].
-    fn covers_field(&self, kind: Kind, field: &str, covers_object: bool) -> bool {
+    /// Whether ignoring the term drops every field of an object.
+    fn owns(&self, subject: &RecordSubject<'_>) -> bool {
         match self {
-            Self::Field(name) => is_within_field(field, name),
-            // The controller decides the rest.
-            Self::AdminSettings if kind == Kind::Partition => {
-                matches!(field, "replicas" | "addingReplicas" | "removingReplicas")
-            }
-            _ => covers_object,
+            Self::KafkaImage => subject.id.as_ref().is_some_and(Id::is_in_kafka_tree),
+            Self::Objects(selector) => selector.owns(subject),
+            Self::AdminSettings | Self::Field(_) => false,
         }
+    }
+
+    fn names_field(&self, field: &str) -> bool {
+        matches!(self, Self::Field(name) if is_within_field(field, name))
     }
 
     /// Whether the term asks for volatile objects of this kind, and does not just happen to include
@@ -134,40 +140,94 @@ impl SelectionTerm {
     }
 }
 
-/// The parts of a difference that a selection means without naming them.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Implied {
-    Nothing,
-    /// What an administrator sets on a node. A restart may well change an address, so a new one
-    /// counts only `with_addresses`.
-    NodeSettings {
-        with_addresses: bool,
-    },
-    Object,
+/// What only the two states of a comparison can tell about a difference.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Effects {
+    /// It is not a part of a selected topic, but changes how that behaves.
+    pub(super) reaches_selected_topic: bool,
+    /// A restart may well change the host of a listener, so that is a setting only if it does this.
+    pub(super) cuts_clients_off: bool,
 }
 
-impl Implied {
-    fn has_field(self, field: &FieldChange) -> bool {
-        let Self::NodeSettings { with_addresses } = self else { return self == Self::Object };
-        if !is_within_field(&field.name, "endpoints") {
-            return matches!(&*field.name, "rack" | "directoryId");
+/// Which parts of one change to an object are selected.
+pub(crate) struct SelectedParts<'s> {
+    /// `objects`, `only` and `ignore`, each with whether it covers the whole object.
+    lists: [(&'s [SelectionTerm], bool); 3],
+    /// `None` if no part of the change is a setting.
+    settings_kind: Option<Kind>,
+    action: Action,
+    is_host_a_setting: bool,
+}
+
+impl SelectedParts<'_> {
+    /// Whether the change is listed at all. An object that comes or goes is one change, whichever
+    /// of its fields are selected.
+    pub(crate) fn has_any(&self, fields: &[FieldChange]) -> bool {
+        if self.action == Action::Changed && !fields.is_empty() {
+            return fields.iter().any(|field| self.has_change(field));
         }
-        match (&field.before, &field.after) {
-            (Some(Value::Endpoint(.., old)), Some(Value::Endpoint(.., new))) => {
-                with_addresses || old != new
+
+        let is_setting = match self.settings_kind {
+            Some(Kind::Broker | Kind::Controller) => self.action == Action::Removed,
+            kind => kind.is_some(),
+        };
+        let [is_object, is_wanted, is_ignored] = self.covered(None, is_setting);
+        !is_ignored && ((is_object && is_wanted) || fields.iter().any(|it| self.has_change(it)))
+    }
+
+    /// `settings` includes a partition's `replicas`, but not its `leader`.
+    pub(crate) fn has_field(&self, name: &str) -> bool {
+        let is_setting = match self.settings_kind {
+            Some(Kind::Partition) => {
+                matches!(name, "replicas" | "addingReplicas" | "removingReplicas")
             }
-            _ => true,
+            Some(Kind::Broker | Kind::Controller) => {
+                name == "rack" || is_within_field(name, "endpoints")
+            }
+            kind => kind.is_some(),
+        };
+        self.has(name, is_setting)
+    }
+
+    /// Whether the host of a listener is selected, and not just its port and protocol.
+    pub(super) fn has_host(&self, field: &str) -> bool {
+        self.has(field, self.is_host_a_setting && self.settings_kind.is_some())
+    }
+
+    fn has_change(&self, field: &FieldChange) -> bool {
+        if let Some(Value::Endpoint(_, old_port, old_protocol)) = &field.before
+            && let Some(Value::Endpoint(_, port, protocol)) = &field.after
+            && (old_port, old_protocol) == (port, protocol)
+        {
+            return self.has_host(&field.name);
         }
+        self.has_field(&field.name)
+    }
+
+    fn has(&self, field: &str, is_setting: bool) -> bool {
+        let [is_object, is_wanted, is_ignored] = self.covered(Some(field), is_setting);
+        is_object && is_wanted && !is_ignored
+    }
+
+    /// For each of the lists, whether it covers a field, or else the object itself.
+    fn covered(&self, field: Option<&str>, is_setting: bool) -> [bool; 3] {
+        let covers = |term: &SelectionTerm| match term {
+            SelectionTerm::AdminSettings => is_setting,
+            _ => field.is_some_and(|field| term.names_field(field)),
+        };
+        self.lists.map(|(terms, is_whole)| is_whole || terms.iter().any(covers))
     }
 }
 
-/// Which objects and fields to include: those that any term of `only` covers and no term of
-/// `ignore` does.
+/// Which objects and fields to include: those that a term of `objects` and a term of `only` cover,
+/// and that no term of `ignore` owns.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Selection {
+    /// Narrows `only`, as the OBJECT of a command does. Empty means everything.
+    pub objects: Vec<SelectionTerm>,
     /// Empty means everything.
     pub only: Vec<SelectionTerm>,
-    /// Takes precedence over `only`.
+    /// Takes precedence, but never drops what an object shares with others, such as a prefixed ACL.
     pub ignore: Vec<SelectionTerm>,
     /// Includes values that change on their own: epochs, incarnation ids, the provenance, epoch
     /// leaders and ACL ids. Without it they are included only if a term of `only` names them.
@@ -240,125 +300,144 @@ impl Selection {
         }
     }
 
-    /// Adds the ACLs that apply to the topics that `only` names. `ignore` gets no such terms,
-    /// because an ACL on every topic would then vanish with any one of them.
-    pub(crate) fn with_acls_of_topics(mut self) -> Self {
-        for term in self.only.clone() {
-            if let SelectionTerm::Objects(Selector::Named(Kind::Topic, name)) = term {
-                let acls = Selector::AclsForResource(AclResourceType::TOPIC, name);
-                self.only.push(SelectionTerm::Objects(acls));
-            }
-        }
-        self
+    /// The terms that ask for something.
+    pub(crate) fn wanted_terms(&self) -> impl Iterator<Item = &SelectionTerm> {
+        self.objects.iter().chain(&self.only)
     }
 
     /// Whether a comparison lists every object and every difference as it is stored.
     pub(crate) fn is_exact(&self) -> bool {
-        self.include_volatile || self.only.contains(&SelectionTerm::KafkaImage)
+        self.include_volatile || self.wanted_terms().any(|term| *term == SelectionTerm::KafkaImage)
     }
 
     /// Whether a term of `only` names the producer IDs or their field.
     pub(super) fn asks_for_producer_ids(&self) -> bool {
-        self.only.iter().any(|term| match term {
+        self.wanted_terms().any(|term| match term {
             SelectionTerm::Field(_) => term.can_match(Kind::ProducerIds),
             _ => term.explicitly_targets(Kind::ProducerIds),
         })
     }
 
-    /// Whether `only` asks for topics, and so for what they inherit.
+    /// Whether it asks for topics, and so for what they inherit.
     pub(crate) fn asks_for_topics(&self) -> bool {
-        self.only.iter().any(|term| term.explicitly_targets(Kind::Topic))
+        self.wanted_terms().any(|term| term.explicitly_targets(Kind::Topic))
     }
 
-    /// Whether `only` asks for this topic, and `ignore` does not exclude it.
+    /// Whether it asks for this topic, and `ignore` does not exclude it.
     pub(super) fn names_topic(&self, topic: &Topic) -> bool {
-        let subject = RecordSubject {
-            kind: Some(Kind::Topic),
-            id: Some(Id::Topic(topic.id())),
-            topic: Some(Text::new(topic.name().as_bytes())),
-            ..RecordSubject::default()
-        };
-        self.selects_object(&subject)
-    }
+        let name = Some(Text::new(topic.name().as_bytes()));
+        let subject = RecordSubject { topic: name, ..RecordSubject::of(Id::Topic(topic.id())) };
 
-    pub(super) fn ignores_object(&self, subject: &RecordSubject<'_>) -> bool {
-        self.ignore.iter().any(|term| term.covers_object(subject))
+        // In `topic:orders --only configs`, the object alone says which topic is meant.
+        let has_topics = self.objects.iter().any(|term| term.explicitly_targets(Kind::Topic));
+        let terms = if has_topics { &self.objects } else { &self.only };
+        terms.iter().any(|term| term.owns(&subject))
+            && !self.ignore.iter().any(|term| term.owns(&subject))
     }
 
     /// Whether it has no terms.
     pub(crate) fn selects_everything(&self) -> bool {
-        self.only.is_empty() && self.ignore.is_empty()
+        self.objects.is_empty() && self.only.is_empty() && self.ignore.is_empty()
     }
 
     /// Whether it can include anything of an object of this kind.
     pub(crate) fn can_select(&self, kind: Kind) -> bool {
-        (self.only.is_empty() || self.only.iter().any(|term| term.can_match(kind)))
+        let can_match = |terms: &[SelectionTerm]| {
+            terms.is_empty() || terms.iter().any(|term| term.can_match(kind))
+        };
+        can_match(&self.objects)
+            && can_match(&self.only)
             && !self.ignore.contains(&SelectionTerm::Objects(Selector::Kind(kind)))
     }
 
-    /// Whether it includes the object itself. Fields are not considered: see
-    /// [`Self::selects_field`].
+    /// Whether it includes the object itself, whatever its fields.
     pub(crate) fn selects_object(&self, subject: &RecordSubject<'_>) -> bool {
-        (self.only.is_empty() || self.only.iter().any(|term| term.covers_object(subject)))
-            && !self.ignores_object(subject)
+        self.parts_of(subject, Action::Changed).has_any(&[])
     }
 
-    /// Whether it includes a field of an object, volatile or not. `settings` includes a partition's
-    /// `replicas`, but not its `leader`.
-    pub(crate) fn selects_field(&self, subject: &RecordSubject<'_>, field: &str) -> bool {
-        let covers = |term: &SelectionTerm| {
-            subject
-                .kind
-                .is_some_and(|kind| term.covers_field(kind, field, term.covers_object(subject)))
+    /// Whether it includes a difference that one record made. `image` is any image of its log.
+    pub(crate) fn selects_difference(&self, difference: &Difference, image: &Image) -> bool {
+        let mut subject = RecordSubject::of(difference.id.clone());
+        if matches!(difference.kind(), Kind::Acl | Kind::Token)
+            && let Some(definition) = difference.after_record.or(difference.before_record)
+            && let Some(record) = image.records().read(definition)
+        {
+            subject = TopicNames::default().record_subject(&record);
+        }
+        self.parts_of(&subject, difference.action).has_any(&difference.fields)
+    }
+
+    /// What it includes of a change to an object, volatile or not.
+    pub(crate) fn parts_of(
+        &self,
+        subject: &RecordSubject<'_>,
+        action: Action,
+    ) -> SelectedParts<'_> {
+        self.parts_with_effects(std::slice::from_ref(subject), action, None)
+    }
+
+    /// `subjects` are one object, under its current and its former ID.
+    pub(super) fn parts_with_effects(
+        &self,
+        subjects: &[RecordSubject<'_>],
+        action: Action,
+        effects: Option<Effects>,
+    ) -> SelectedParts<'_> {
+        let selects = |terms: &[SelectionTerm]| {
+            terms.is_empty()
+                || terms.iter().any(|term| subjects.iter().any(|it| term.selects(it, effects)))
         };
-        (self.only.is_empty() || self.only.iter().any(covers)) && !self.ignore.iter().any(covers)
+        let is_ignored = self.ignore.iter().any(|term| subjects.iter().any(|it| term.owns(it)));
+        let settings_kind = match subjects.first().and_then(|subject| subject.kind) {
+            // Nodes register on their own, and two clusters have different nodes.
+            Some(Kind::Broker | Kind::Controller) if action == Action::Added => None,
+            Some(Kind::Broker | Kind::Controller | Kind::Voter) if self.is_cross_cluster => None,
+            kind => kind.filter(|kind| SelectionTerm::AdminSettings.can_match(*kind)),
+        };
+        SelectedParts {
+            lists: [
+                (&self.objects, selects(&self.objects)),
+                (&self.only, selects(&self.only)),
+                (&self.ignore, is_ignored),
+            ],
+            settings_kind,
+            action,
+            is_host_a_setting: effects.is_some_and(|effects| effects.cuts_clients_off),
+        }
     }
 
     /// Reduces a difference to its selected parts, or `None` if nothing remains. `object` may be
-    /// from either state. `implied` says what counts as selected although no term names it.
+    /// from either state.
     pub(super) fn narrow(
         &self,
         mut difference: Difference,
         object: &Object<'_>,
-        implied: Implied,
+        effects: Option<Effects>,
     ) -> Option<Difference> {
-        let kind = difference.kind();
-        let covers = |term: &SelectionTerm| {
-            [Some(&difference.id), difference.former_id.as_ref()]
-                .into_iter()
-                .flatten()
-                .any(|id| term.covers_object(&object.subject_with_id(id.clone())))
-        };
-        let [only, ignore] = [&self.only, &self.ignore]
-            .map(|terms| Vec::from_iter(terms.iter().map(|term| (term, covers(term)))));
-        let volatile = self.include_volatile
-            || only.contains(&(&SelectionTerm::KafkaImage, true))
-            || (kind.is_volatile()
-                && only.iter().any(|(term, covers)| *covers && term.explicitly_targets(kind)));
-        // An object that comes or goes is one change, whichever of its fields are selected.
-        let is_added_or_removed = difference.action != Action::Changed;
-        if (!volatile && (kind.is_volatile() || difference.action == Action::IdChanged))
-            || (is_added_or_removed && ignore.iter().any(|(_, covers)| *covers))
-        {
-            return None;
+        let mut subjects = Vec::new();
+        if !self.selects_everything() {
+            let ids = std::iter::once(&difference.id).chain(&difference.former_id);
+            subjects.extend(ids.map(|id| object.subject_with_id(id.clone())));
         }
-        difference.fields.retain(|field| {
-            let covers = |(term, covers): &(&SelectionTerm, bool)| {
-                term.covers_field(kind, &field.name, *covers)
-            };
-            let is_named = || {
-                only.iter().any(|(term, _)| match term {
-                    SelectionTerm::Field(name) => is_within_field(&field.name, name),
-                    _ => false,
-                })
-            };
-            (only.is_empty() || only.iter().any(covers) || implied.has_field(field))
-                && (volatile || !field.is_volatile || is_named())
-                && !ignore.iter().any(covers)
-        });
-        let is_selected =
-            only.is_empty() || implied == Implied::Object || only.iter().any(|(_, covers)| *covers);
-        ((is_added_or_removed && is_selected) || !difference.fields.is_empty())
-            .then_some(difference)
+
+        let kind = difference.kind();
+        let asks_for_volatile = |term: &SelectionTerm| {
+            (*term == SelectionTerm::KafkaImage
+                || (kind.is_volatile() && term.explicitly_targets(kind)))
+                && subjects.iter().any(|subject| term.owns(subject))
+        };
+        if !self.include_volatile && !self.wanted_terms().any(asks_for_volatile) {
+            if kind.is_volatile() || difference.action == Action::IdChanged {
+                return None;
+            }
+            difference.fields.retain(|field| {
+                !field.is_volatile || self.wanted_terms().any(|term| term.names_field(&field.name))
+            });
+        }
+
+        let parts = self.parts_with_effects(&subjects, difference.action, effects);
+        difference.fields.retain(|field| parts.has_change(field));
+        let is_unchanged = difference.action == Action::Changed && difference.fields.is_empty();
+        (!is_unchanged && parts.has_any(&difference.fields)).then_some(difference)
     }
 }

@@ -2,15 +2,14 @@
 
 use super::matching::is_unset;
 use super::routine::is_unordered;
-use super::selection::Implied;
 use super::selection::compared_kinds;
 use super::{Action, Difference, Selection};
 use crate::base::sort::{sort_by_key, sorted_by_key};
 use crate::base::text::escape;
 use crate::image::Image;
 use crate::model::{
-    FieldChange, Id, Kind, Object, Value, ValueFormat, ValueWriter, WriteValue as _, diff_fields,
-    find_data_in_image, ids_in_image,
+    FieldChange, Id, Kind, Object, RecordSubject, Value, ValueFormat, ValueWriter, WriteValue as _,
+    diff_fields, find_data_in_image, ids_in_image,
 };
 use itertools::Itertools as _;
 use rayon::prelude::*;
@@ -23,6 +22,7 @@ use rayon::prelude::*;
 /// same lines exactly when [`diff`](super::diff) with this selection finds no difference in what
 /// they show: not in masked secrets, the id of an unselected topic, or the order of an ISR or an
 /// ELR. Those are sorted, unless the selection is exact, so that a restart changes no line.
+/// Under `settings`, a new node has lines although it is no difference, and its host is `*`.
 ///
 /// # Errors
 /// Stops at the first error from `write` and returns it.
@@ -84,16 +84,26 @@ fn object_lines(
     let part = find_data_in_image(image, id).filter(|part| !is_unset(id, Some(*part)))?;
     let object = Object::new(image.log(), id.clone(), part);
     let fields = || diff_fields(id.kind(), None, Some(&object));
-    let added = Difference {
+    // A node is a setting only when it goes, so the facts are those that a removal would take away.
+    let removal = Difference {
         id: id.clone(),
         former_id: None,
         topic_name: None,
-        action: Action::Added,
+        action: Action::Removed,
         before_record: None,
         after_record: None,
         fields: fields(),
     };
-    let mut selected = selection.narrow(added, &object, Implied::Nothing)?.fields;
+    let mut selected = selection.narrow(removal, &object, None)?.fields;
+    for field in &mut selected {
+        if let Some(Value::Endpoint(host, ..)) = &mut field.after
+            && !selection
+                .parts_of(&RecordSubject::of(id.clone()), Action::Changed)
+                .has_host(&field.name)
+        {
+            "*".clone_into(host);
+        }
+    }
     if id.kind() == Kind::Partition && !selection.is_exact() {
         for field in selected.iter_mut().filter(|field| is_unordered(&field.name)) {
             if let Some(Value::List(brokers)) = &mut field.after {

@@ -2,8 +2,8 @@
 
 use crate::image::QuotaEntity;
 use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType};
-use crate::model::ObjectKey;
-use crate::record::MetadataRecord;
+use crate::model::{AclPattern, Id, ObjectKey, RecordSubject};
+use crate::record::{MetadataRecord, Text};
 use serde::Serialize;
 
 /// The object of an event. The keys that its kind does not have are left out.
@@ -71,6 +71,23 @@ impl EventSubject {
             _ => {}
         }
         subject
+    }
+
+    /// The form in which a selector matches it.
+    pub(crate) fn to_record_subject(&self, id: Id) -> RecordSubject<'_> {
+        RecordSubject {
+            principal_or_leader: self.principal.as_deref().map(Into::into),
+            acl_pattern: self.acl_pattern(),
+            ..RecordSubject::of(id)
+        }
+    }
+
+    fn acl_pattern(&self) -> Option<AclPattern<'_>> {
+        Some(AclPattern {
+            resource_type: AclResourceType::from_name(self.key.resource_type.as_deref()?)?,
+            pattern_type: AclPatternType::from_name(self.pattern_type.as_deref()?)?,
+            resource_name: Text::new(self.resource_name.as_deref()?.as_bytes()),
+        })
     }
 }
 

@@ -23,7 +23,8 @@ pub mod shutdown;
 
 pub use crate::model::nodes::BrokerPhase;
 pub(crate) use cluster::importance::{
-    EventRanking, Importance, changed_object, find_short_lived, is_short_lived_acl, isolated_risk,
+    EventRanking, Importance, RankedEvent, changed_object, describe_fold, is_short_lived_acl,
+    split_into_folds,
 };
 pub use cluster::{AffectedPartitions, ClusterHistory, HistoryOptions, IntervalKind, Reassignment};
 pub(crate) use cluster::{Interval, watched};
@@ -38,6 +39,7 @@ pub(crate) use events::event::{
     TopicChange,
 };
 pub use events::index::HistoryIndex;
+pub(crate) use events::select::has_events_for;
 pub(crate) use log_activity::silence;
 pub use moment::last_healthy::find_last_healthy;
 pub(crate) use moment::{MomentError, MomentResolver, MomentSpec, parse_moment, parse_start};

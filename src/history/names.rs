@@ -232,7 +232,7 @@ impl ResolvedName {
                 Some(format!("add --at {before} to see it as it was"))
             }
             Presence::CreatedLater(_) => None,
-            Presence::Mentioned => Some("`kraftlens history` shows these records".to_owned()),
+            Presence::Mentioned => Some("`kraftlens records` shows these records".to_owned()),
             Presence::NeverMentioned(Some(hint)) | Presence::Unknown(Some(hint)) => {
                 Some(hint.to_string())
             }

@@ -1,18 +1,14 @@
 //! The history of selected objects, record by record.
 
-use super::events::node_changes::{BrokerLife, controller_change};
+use super::events::node_changes::BrokerLife;
 use super::events::unseen;
 use super::log_events::log_events;
-use super::{
-    BrokerChange, ControllerChange, HistoryBounds, ObjectEvent, ObjectEventKind, TopicChange,
-};
+use super::{HistoryBounds, ObjectEvent, ObjectEventKind};
 use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::base::problem::{Code, Defect};
-use crate::base::text::join_and;
-use crate::diff::{Action, describe_as_sentence, describe_setting_change, for_each_record_diff};
 use crate::image::{
-    Change, DecodedRecord, EventFilter, Image, Observer, Progress, RecordResolver, ReplayPass,
-    State, Transaction,
+    Change, DecodedRecord, EventFilter, Observer, Progress, RecordResolver, ReplayPass, State,
+    Transaction,
 };
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::log::{Batch, Log};
@@ -25,22 +21,18 @@ use crate::record::{self, MetadataRecord};
 use crate::source::RecordRef;
 use std::collections::HashMap;
 use std::iter::Peekable;
-use std::ops::Range;
 use std::sync::Arc;
 
 /// Observes a pass over a log and sends the events of the selected objects to a sink.
 pub struct ObjectHistory<'a, S> {
     log: &'a Log,
-    /// Records are described through it.
-    empty_image: Image,
-    reveals_secrets: bool,
-    is_in_snapshot: bool,
     /// Whether records may be about objects that the image does not have.
     lacks_earlier_records: bool,
     broker_lives: HashMap<i32, BrokerLife>,
     /// The only topics whose partitions can be selected. `None` if every record has to be seen.
     watched_topics: Option<foldhash::HashSet<Uuid>>,
     selector: Selector,
+    selects: fn(&Selector, &RecordSubject<'_>) -> bool,
     bounds: HistoryBounds,
     topic_names: TopicNames<'a>,
     leaders: HashMap<Epoch, NodeId>,
@@ -55,7 +47,6 @@ pub struct ObjectHistory<'a, S> {
 #[derive(Default)]
 struct EventDetails {
     field_changes: Vec<FieldChange>,
-    title: Option<String>,
     definition: Option<RecordRef>,
     note: Option<String>,
 }
@@ -65,13 +56,11 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     pub fn new(log: &'a Arc<Log>, selector: Selector, bounds: HistoryBounds, sink: S) -> Self {
         Self {
             log,
-            empty_image: Image::empty(Arc::clone(log)),
-            reveals_secrets: false,
-            is_in_snapshot: false,
             lacks_earlier_records: unseen::lacks_earlier_records(log),
             broker_lives: HashMap::new(),
             watched_topics: None,
             selector,
+            selects: Selector::names,
             bounds,
             topic_names: TopicNames::default(),
             leaders: HashMap::new(),
@@ -84,37 +73,9 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         }
     }
 
-    /// Whether the titles of events show secrets.
-    pub fn reveal_secrets(mut self, reveals: bool) -> Self {
-        self.reveals_secrets = reveals;
-        self
-    }
-
-    /// Resumes after the log has grown. `before` is the previous image, `new_ignored_files` the
-    /// range of new entries in [`Log::ignored_files`], and `event_count` the number of events so
-    /// far.
-    pub(crate) fn resume_from(
-        mut self,
-        before: &'a Image,
-        new_ignored_files: Range<usize>,
-        event_count: u64,
-    ) -> Self {
-        let files = self.log.ignored_files().get(new_ignored_files).unwrap_or_default();
-        self.log_events =
-            log_events(self.log, files, before.provenance().offset).into_iter().peekable();
-        self.topic_names = TopicNames::from_image(before);
-        self.leaders =
-            before.quorum().leader_history().iter().map(|l| (l.epoch, l.leader)).collect();
-        for (id, broker) in before.cluster().brokers() {
-            self.broker_lives.entry(*id).or_default().advance(
-                None,
-                Some(broker),
-                true,
-                before.records(),
-            );
-        }
-        self.seen_event_count = event_count;
-        self
+    /// Also reports what the objects share with others, such as a prefixed ACL.
+    pub(crate) fn with_what_affects_it(self) -> Self {
+        Self { selects: Selector::matches, ..self }
     }
 
     /// Skips unselected partitions, for callers that need only the events. The resulting image is
@@ -164,7 +125,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     fn watch_if_selected(&mut self, topic: Uuid) {
         let number = if let Selector::Partition(_, number) = self.selector { number } else { 0 };
         if let Some(watched) = &mut self.watched_topics
-            && self.selector.matches(&self.topic_names.subject(Id::Partition(topic, number)))
+            && self.selector.names(&self.topic_names.subject(Id::Partition(topic, number)))
         {
             watched.insert(topic);
         }
@@ -181,7 +142,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     }
 
     /// Emits the log records that precede the initial snapshot. Call this before the pass.
-    pub(crate) fn emit_pre_snapshot_records(mut self) -> Self {
+    fn emit_pre_snapshot_records(mut self) -> Self {
         let log = self.log;
         if log.snapshot().is_none() {
             return self;
@@ -208,7 +169,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     }
 
     /// Emits the log events that follow the last object event.
-    pub(crate) fn finish(&mut self) {
+    fn finish(&mut self) {
         if self.seen_event_count > 0 {
             self.emit_log_events(None);
         }
@@ -238,7 +199,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         subject: RecordSubject<'a>,
         details: EventDetails,
     ) {
-        let EventDetails { field_changes, title, definition, note } = details;
+        let EventDetails { field_changes, definition, note } = details;
         let origin = self.log.origin(record_ref);
         let (offset, time) =
             origin.as_ref().map_or((Offset(-1), None), |o| (o.offset, Some(o.time)));
@@ -266,7 +227,6 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             origin,
             quorum_leader,
             field_changes,
-            title,
             definition: definition
                 .and_then(|record| RecordResolver::from_log(self.log).read(record)),
             note,
@@ -284,7 +244,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         note: &str,
     ) {
         let subject = self.topic_names.record_subject(record);
-        if self.selector.matches(&subject) {
+        if (self.selects)(&self.selector, &subject) {
             let details = EventDetails {
                 definition: Some(record_ref),
                 note: Some(note.to_owned()),
@@ -315,8 +275,13 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         };
 
         let subject = self.topic_names.record_subject(&record);
-        if self.selector.matches(&subject) {
-            self.emit(kind, record_ref, subject, EventDetails { title, ..EventDetails::default() });
+        if (self.selects)(&self.selector, &subject) {
+            self.emit(
+                kind,
+                record_ref,
+                subject,
+                EventDetails { note: title, ..EventDetails::default() },
+            );
         }
     }
 
@@ -356,7 +321,6 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         record_ref: RecordRef,
         subject: RecordSubject<'a>,
         change: &ObjectChange<'c>,
-        title: Option<String>,
     ) where
         'a: 'c,
     {
@@ -367,17 +331,13 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             side(change.before).as_ref(),
             side(change.after).as_ref(),
         );
-        // The controller may fence a broker that is fenced already.
-        let is_repeated_step = change.id.kind() == Kind::Broker && title.is_none();
-        if fields.is_empty() && (change.is_side_effect || is_repeated_step) {
+        if fields.is_empty() && change.is_side_effect {
             return;
         }
         let is_in_snapshot =
             self.log.batch_of_record(record_ref).is_some_and(|batch| batch.in_snapshot());
         let is_migrated =
             change.before.is_none() && self.log.origin(record_ref).is_some_and(|it| it.is_migrated);
-        // The title would call it new.
-        let title = if is_migrated { None } else { title };
         let kind = match (change.before, change.after) {
             _ if is_in_snapshot => ObjectEventKind::InSnapshot,
             _ if is_migrated => ObjectEventKind::Migrated,
@@ -392,87 +352,8 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             kind,
             record_ref,
             subject,
-            EventDetails { field_changes: fields, title, definition, note },
+            EventDetails { field_changes: fields, definition, note },
         );
-    }
-
-    /// What the history of the cluster calls the change of an object. `None` if it has no event for
-    /// it. `step` is what the record means for its broker.
-    fn title(
-        &self,
-        object: &ObjectChange<'_>,
-        change: &Change,
-        step: Option<BrokerChange>,
-    ) -> Option<String> {
-        match change {
-            _ if object.is_side_effect => None,
-            Change::Broker { id, before, after } => {
-                let Some(step) = step else {
-                    let is_amended = before.as_ref()?.registration != after.as_ref()?.registration;
-                    return is_amended
-                        .then(|| format!("broker {id} registered again without a restart"));
-                };
-                let title = format!("broker {id} {}", step.label());
-                let configs = self.describe_static_configs(change);
-                if configs.is_empty() {
-                    return Some(title);
-                }
-                Some(format!("{title} with different static configs: {}", join_and(configs)))
-            }
-            Change::Controller { id, before, after } => {
-                let step = controller_change(
-                    before.as_deref(),
-                    after.as_deref(),
-                    self.empty_image.records(),
-                )?;
-                Some(format!("controller {id} {}", step.label()))
-            }
-            Change::Voters { .. } => {
-                let step = match (object.before, object.after) {
-                    (None, _) => ControllerChange::VoterAdded,
-                    (_, None) => ControllerChange::VoterRemoved,
-                    _ => return None,
-                };
-                Some(format!("controller {} {}", object.id.name(None), step.label()))
-            }
-            Change::QuorumLeader { after } => {
-                Some(format!("controller {} becomes leader (epoch {})", after.leader, after.epoch))
-            }
-            Change::TopicRemoved { before, .. } => {
-                Some(TopicChange::Deleted.describe(before.name(), before.partitions().len() as u64))
-            }
-            Change::Feature { .. }
-            | Change::KraftVersion { .. }
-            | Change::Config { .. }
-            | Change::Quota { .. }
-            | Change::AclScramOrToken { .. }
-            | Change::ZkMigration { .. } => {
-                let mut title = None;
-                for_each_record_diff(change, &self.empty_image, &mut |difference, _| {
-                    title = Some(describe_as_sentence(
-                        &difference,
-                        &self.empty_image,
-                        self.reveals_secrets,
-                    ));
-                });
-                title
-            }
-            _ => None,
-        }
-    }
-
-    fn describe_static_configs(&self, change: &Change) -> Vec<String> {
-        let mut phrases = Vec::new();
-        for_each_record_diff(change, &self.empty_image, &mut |difference, _| {
-            // When a broker begins or ceases to report a key, its value has not changed.
-            if let Id::StaticConfig(_, key) = &difference.id
-                && difference.action == Action::Changed
-            {
-                let [before, after] = difference.old_and_new("value");
-                phrases.push(describe_setting_change(key, before, after));
-            }
-        });
-        phrases
     }
 }
 
@@ -502,7 +383,6 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
     }
 
     fn on_batch(&mut self, batch: &Batch<'_>) {
-        self.is_in_snapshot = batch.in_snapshot();
         if batch.may_be_applied() {
             return;
         }
@@ -527,7 +407,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
 
     fn accepts_partition(&self, topic: Uuid, number: i32) -> bool {
         !self.skips_unselected_partitions
-            || self.selector.matches(&self.topic_names.subject(Id::Partition(topic, number)))
+            || self.selector.names(&self.topic_names.subject(Id::Partition(topic, number)))
     }
 
     fn on_change(&mut self, record_ref: RecordRef, change: &Change) {
@@ -536,18 +416,12 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
         }
 
         let records = RecordResolver::from_log(self.log);
-        let mut step = None;
         match change {
             Change::Topic { after, .. } => {
                 if let Some(record) = records.read(record_ref) {
                     self.topic_names.insert(&record);
                 }
                 self.watch_if_selected(after.id());
-            }
-            Change::Broker { id, before, after } => {
-                let life = self.broker_lives.entry(*id).or_default();
-                step =
-                    life.advance(before.as_deref(), after.as_deref(), self.is_in_snapshot, records);
             }
             Change::QuorumLeader { after } => {
                 self.leaders.insert(after.epoch, after.leader);
@@ -561,11 +435,11 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
                 return;
             }
             let subject = self.change_subject(&object);
-            if self.selector.matches(&subject) {
+            // Each registration repeats the defaults of topics, which is no news for a topic.
+            let selects = if object.is_side_effect { Selector::names } else { self.selects };
+            if selects(&self.selector, &subject) {
                 is_reported |= !object.is_side_effect;
-                let title =
-                    if self.is_in_snapshot { None } else { self.title(&object, change, step) };
-                self.emit_change(record_ref, subject, &object, title);
+                self.emit_change(record_ref, subject, &object);
             }
         });
     }

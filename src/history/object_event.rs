@@ -38,20 +38,26 @@ named! {
         SnapshotTaken = "snapshot" => "",
         /// Offsets are missing: what changed there is unknown.
         MissingOffsets = "missing" => "",
-        /// The followed log was truncated, invalidating events from this offset on.
-        LogTruncated = "cut" => "",
-        /// The cluster was restored, wiped or repaired. Earlier events are from its former log.
-        LogReset = "reset" => "",
     }
 }
 
 impl ObjectEventKind {
+    /// Whether its record had no effect, or would stop a controller.
+    pub(crate) fn is_unapplied(self) -> bool {
+        matches!(
+            self,
+            Self::Refused
+                | Self::AppliedWithWarning
+                | Self::Undecoded
+                | Self::InDamagedBatch
+                | Self::Aborted
+                | Self::InOpenTransaction
+        )
+    }
+
     /// Whether the event concerns an object rather than the log.
     pub(crate) fn is_object_event(self) -> bool {
-        !matches!(
-            self,
-            Self::SnapshotTaken | Self::MissingOffsets | Self::LogTruncated | Self::LogReset
-        )
+        !matches!(self, Self::SnapshotTaken | Self::MissingOffsets)
     }
 }
 
@@ -70,8 +76,6 @@ pub struct ObjectEvent<'a> {
     pub quorum_leader: Option<NodeId>,
     /// The fields that changed.
     pub field_changes: Vec<FieldChange>,
-    /// What happened, as the history of the cluster calls it: `broker 2 down`.
-    pub title: Option<String>,
     /// The record that defines the object, or that did until this event.
     pub(crate) definition: Option<MetadataRecord<'a>>,
     /// Additional human-readable detail.
@@ -105,7 +109,6 @@ impl ObjectEvent<'_> {
             quorum_leader: None,
             field_changes: Vec::new(),
             note: Some(note),
-            title: None,
             definition: None,
             offset,
             time: None,

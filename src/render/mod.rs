@@ -15,9 +15,7 @@ pub(crate) mod time_axis;
 mod wrap;
 
 pub(crate) use link::Link;
-pub(crate) use pages::change::{
-    UNKNOWN_DELETER_NOTE, action_mark, event_summary, event_tone, field_rows,
-};
+pub(crate) use pages::change::{UNKNOWN_DELETER_NOTE, action_mark, field_rows};
 pub(crate) use pages::cluster_names::{cluster_label, describe_id_collisions};
 pub(crate) use pages::details::fields_page;
 pub(crate) use pages::details::stopped_cluster_note;

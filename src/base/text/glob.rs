@@ -60,6 +60,11 @@ impl GlobPattern {
         self.is_match(prefix, true)
     }
 
+    /// Whether every name that starts with `prefix` matches. In doubt, it is false.
+    pub(crate) fn matches_all_with_prefix(&self, prefix: &str) -> bool {
+        self.0.last() == Some(&Token::AnySequence) && self.matches(prefix)
+    }
+
     fn is_match(&self, name: &str, is_prefix: bool) -> bool {
         // Most names differ in the literal start, which needs no allocation to check.
         let start = self

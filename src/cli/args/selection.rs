@@ -18,6 +18,10 @@ pub(crate) struct SelectionArgs {
     /// Exclude these; takes the same values as --only
     #[arg(long, value_name = "WHAT,...")]
     pub(crate) ignore: Vec<String>,
+
+    /// The operands that narrow the selection, each with its kind.
+    #[arg(skip)]
+    pub(crate) objects: Vec<String>,
 }
 
 impl SelectionArgs {
@@ -30,7 +34,26 @@ impl SelectionArgs {
         };
         let only = parse("--only", &self.only)?;
         let ignore = parse("--ignore", &self.ignore)?;
-        Ok(Selection { only, ignore, ..Selection::default() }.with_acls_of_topics())
+        let mut objects: Vec<SelectionTerm> = Vec::new();
+        for text in &self.objects {
+            objects.push(text.parse().map_err(|error| usage_error(format!("OBJECT: {error}")))?);
+        }
+
+        for (text, term) in terms(&self.only).zip(&only) {
+            let mut kinds = Kind::ALL.into_iter().filter(|kind| term.can_match(*kind));
+            if !objects.is_empty() && !kinds.any(|kind| objects.iter().any(|it| it.can_match(kind)))
+            {
+                let objects = self.objects.join(" ");
+                return Err(usage_error(format!("--only: {text} does not apply to {objects}")));
+            }
+        }
+        Ok(Selection { objects, only, ignore, ..Selection::default() })
+    }
+
+    /// The text of each of [`Selection::wanted_terms`], after what an error calls its argument.
+    pub(crate) fn wanted_texts(&self) -> impl Iterator<Item = (&str, &str)> {
+        let objects = self.objects.iter().map(|text| ("OBJECT", text.as_str()));
+        objects.chain(terms(&self.only).map(|text| ("--only", text)))
     }
 
     /// Takes out the codes of risks, which only `diff` accepts. Returns the other terms first.
@@ -48,7 +71,10 @@ impl SelectionArgs {
                 "--only: {code} can never show a difference, because --ignore leaves it out"
             )));
         }
-        Ok((Self { only, ignore }, RiskFilter { only: only_risks, ignore: ignored_risks }))
+        Ok((
+            Self { only, ignore, ..self.clone() },
+            RiskFilter { only: only_risks, ignore: ignored_risks },
+        ))
     }
 
     /// Fails if a comparison with `selection`, which was parsed from these arguments, cannot find
@@ -62,23 +88,23 @@ impl SelectionArgs {
         let is_in_files = |selector: &Selector| {
             has_server_properties && selector.targets_directly(Kind::StaticConfig)
         };
-        let mut terms = terms(&self.only).zip(&selection.only).filter(
+        let mut terms = self.wanted_texts().zip(selection.wanted_terms()).filter(
             |(_, term)| !matches!(term, SelectionTerm::Objects(selector) if is_in_files(selector)),
         );
         match terms
             .find_map(|(text, term)| Some((text, selection.unmatchable_reason(term, images)?)))
         {
-            Some((text, reason)) => Err(usage_error(format!(
-                "--only: {text} can never show a difference, because {reason}"
+            Some(((flag, text), reason)) => Err(usage_error(format!(
+                "{flag}: {text} can never show a difference, because {reason}"
             ))),
             None => self.check_names_exist(&images, is_in_files),
         }
     }
 
-    /// The objects that `--only` names without a wildcard.
+    /// The objects that are named without a wildcard.
     pub(crate) fn named_objects(&self) -> Vec<Selector> {
         let mut selectors = Vec::new();
-        for text in terms(&self.only) {
+        for (_, text) in self.wanted_texts() {
             if let Ok(SelectionTerm::Objects(selector)) = text.parse()
                 && selector.names_specific_objects()
             {
@@ -88,14 +114,14 @@ impl SelectionArgs {
         selectors
     }
 
-    /// Fails if `--only` names an object, without a wildcard, that none of the images has and that
+    /// Fails if it names an object, without a wildcard, that none of the images has and that
     /// never `existed`.
     pub(crate) fn check_names_exist(
         &self,
         images: &[&Image],
         existed: impl Fn(&Selector) -> bool,
     ) -> Result<(), Failure> {
-        for text in terms(&self.only) {
+        for (flag, text) in self.wanted_texts() {
             let Ok(SelectionTerm::Objects(selector)) = text.parse() else { continue };
             if !selector.names_specific_objects()
                 || images.iter().any(|image| is_mentioned(&selector, image))
@@ -114,7 +140,7 @@ impl SelectionArgs {
                 }
                 _ => advice.to_owned(),
             };
-            return Err(usage_error(format!("--only: nothing matches {text}; {hint}")));
+            return Err(usage_error(format!("{flag}: nothing matches {text}; {hint}")));
         }
         Ok(())
     }
@@ -144,7 +170,7 @@ fn split_off_risk_codes(values: &[String]) -> (Vec<String>, Vec<RiskCode>) {
     (others, codes)
 }
 
-fn terms(values: &[String]) -> impl Iterator<Item = &str> {
+pub(crate) fn terms(values: &[String]) -> impl Iterator<Item = &str> {
     values.iter().flat_map(|value| split_terms(value))
 }
 

@@ -268,9 +268,9 @@ fn select_rows(table: &Table<'_>, selector: &Selector, filters: &[Filter]) -> Ve
     if !matches!(selector, Selector::Kind(_)) {
         let mut cursor = table.cursor();
         rows.retain(|row| {
-            cursor.seek(*row).is_some_and(|object| {
-                selector.matches(&object.subject_with_id(object.id().clone()))
-            })
+            cursor
+                .seek(*row)
+                .is_some_and(|object| selector.names(&object.subject_with_id(object.id().clone())))
         });
     }
     rows

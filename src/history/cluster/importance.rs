@@ -1,16 +1,20 @@
 //! Ranks events, so that a long list can fold those that matter least.
 
 use crate::base::problem::Severity;
-use crate::base::text::DAY_MS;
+use crate::base::text::{DAY_MS, Thousands, counted};
 use crate::diff::{Action, RiskCode, rate_lone_acl};
 use crate::history::{ClusterEvent, ClusterEventKind, ClusterHistory, PointInTime, TopicChange};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::Id;
 use crate::model::access::Acl;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 /// What exists for longer may have been relied on, so its removal matters.
 const MAX_SHORT_LIFE_MS: i64 = DAY_MS;
+/// In a longer list, the less important events are folded.
+const MAX_UNFOLDED_EVENTS: usize = 50;
+
+pub(crate) type RankedEvent<'a> = (Importance, &'a ClusterEvent);
 
 /// How much a reader would miss an event, the most first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,6 +40,10 @@ impl EventRanking {
         Self { short_lived: find_short_lived(&history.expanded_events()) }
     }
 
+    pub(crate) fn rank<'a>(&self, events: &'a [ClusterEvent]) -> Vec<RankedEvent<'a>> {
+        events.iter().map(|event| (self.importance(event), event)).collect()
+    }
+
     pub(crate) fn importance(&self, event: &ClusterEvent) -> Importance {
         if event.severity() == Some(Severity::Error) {
             return Importance::High;
@@ -59,6 +67,52 @@ impl EventRanking {
             _ => Importance::High,
         }
     }
+}
+
+/// Splits events into those that are listed, each by itself, and the runs that are folded.
+pub(crate) fn split_into_folds<'s, 'a>(
+    events: &'s [RankedEvent<'a>],
+) -> Vec<&'s [RankedEvent<'a>]> {
+    let Some(least_listed) = least_listed_importance(events) else { return Vec::new() };
+    events.chunk_by(|(a, _), (b, _)| *a > least_listed && *b > least_listed).collect()
+}
+
+/// Events of one importance are all listed or all folded. The most important are always listed.
+fn least_listed_importance(events: &[RankedEvent<'_>]) -> Option<Importance> {
+    let mut counts: BTreeMap<Importance, usize> = BTreeMap::new();
+    for (importance, _) in events {
+        *counts.entry(*importance).or_default() += 1;
+    }
+
+    let mut least = None;
+    let mut listed = 0;
+    for (importance, count) in counts {
+        listed += count;
+        if least.is_some() && listed > MAX_UNFOLDED_EVENTS {
+            break;
+        }
+        least = Some(importance);
+    }
+    least
+}
+
+/// `11 other changes and 312 routine events`, or `312 events of short-lived objects`.
+pub(crate) fn describe_fold(events: &[RankedEvent<'_>]) -> String {
+    let count = |wanted| events.iter().filter(|(importance, _)| *importance == wanted).count();
+    if count(Importance::ShortLived) == events.len() {
+        return format!("{} events of short-lived objects", Thousands(events.len() as u64));
+    }
+
+    let changes = count(Importance::Ordinary) as u64;
+    let routine = events.len() as u64 - changes;
+    let mut parts = Vec::new();
+    if changes > 0 {
+        parts.push(counted(Thousands(changes), "other change", "other changes"));
+    }
+    if routine > 0 {
+        parts.push(counted(Thousands(routine), "routine event", "routine events"));
+    }
+    parts.join(" and ")
 }
 
 fn importance_of_change(id: &Id, action: Action, risk: Option<RiskCode>) -> Importance {
@@ -105,7 +159,7 @@ pub(crate) fn changed_object(event: &ClusterEvent) -> Option<(Id, Action)> {
     }
 }
 
-pub(crate) fn isolated_risk(event: &ClusterEvent) -> Option<RiskCode> {
+fn isolated_risk(event: &ClusterEvent) -> Option<RiskCode> {
     match &event.kind {
         ClusterEventKind::Topic { change: TopicChange::Deleted, .. } => {
             Some(RiskCode::TopicRemoved)
@@ -116,7 +170,7 @@ pub(crate) fn isolated_risk(event: &ClusterEvent) -> Option<RiskCode> {
 }
 
 /// The changes to objects that were created, and soon removed again.
-pub(crate) fn find_short_lived(events: &[&ClusterEvent]) -> BTreeSet<(Id, PointInTime)> {
+fn find_short_lived(events: &[&ClusterEvent]) -> BTreeSet<(Id, PointInTime)> {
     let mut short_lived = BTreeSet::new();
     // The events of each object since it was created.
     let mut lives: HashMap<Id, Vec<&ClusterEvent>> = HashMap::new();

@@ -3,7 +3,7 @@
 //! history.
 
 use crate::base::ids::Offset;
-use crate::diff::SelectionTerm;
+use crate::diff::{Selection, SelectionTerm};
 use crate::history::{
     ClusterEvent, ClusterEventKind, ClusterHistory, HistoryOptions, Interval, IntervalKind,
 };
@@ -48,17 +48,20 @@ impl ClusterHistory {
 /// selected by that too.
 fn with_topic_ids(options: &HistoryOptions, log: &Log) -> HistoryOptions {
     let mut options = options.clone();
-    if options.selection.only.is_empty() {
+    if options.selection.selects_everything() {
         return options;
     }
 
     let snapshot_end = log.first_applied_offset().plus(-1);
     let snapshot = State::read(Arc::new(log.with_cutoff(Some(snapshot_end))));
-    for term in options.selection.only.clone() {
-        if let SelectionTerm::Objects(selector) = term
-            && let Some(by_id) = selector.by_topic_id(snapshot.image())
-        {
-            options.selection.only.push(SelectionTerm::Objects(by_id));
+    let Selection { objects, only, ignore, .. } = &mut options.selection;
+    for terms in [objects, only, ignore] {
+        for term in terms.clone() {
+            if let SelectionTerm::Objects(selector) = term
+                && let Some(by_id) = selector.by_topic_id(snapshot.image())
+            {
+                terms.push(SelectionTerm::Objects(by_id));
+            }
         }
     }
     options

@@ -6,18 +6,16 @@
 use super::HistoryRecorder;
 use super::partitions::PartitionTransition;
 use crate::base::ids::Uuid;
-use crate::diff::{Selection, SelectionTerm, for_each_record_diff};
-use crate::history::event_finder::EventFinder;
+use crate::diff::{Selection, SelectionTerm};
 use crate::history::{
-    BrokerPhase, ClusterEvent, ClusterEventKind, ClusterHistory, ControllerChange, Coverage,
-    HistoryOptions, IntervalKind, PartitionEffects,
+    ClusterEvent, ClusterEventKind, ClusterHistory, Coverage, HistoryOptions, IntervalKind,
+    PartitionEffects, TopicChange,
 };
-use crate::image::{Change, Progress, ReplayPass, State, Topic};
+use crate::image::{Progress, ReplayPass, State, Topic};
 use crate::log::Log;
-use crate::model::{Id, RecordSubject, Selector};
+use crate::model::Selector;
 use crate::source::RecordRef;
 use foldhash::HashMap;
-use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -36,8 +34,6 @@ pub struct HistoryIndex {
 #[derive(Debug, Default)]
 pub(super) struct IndexEntries {
     steps_by_topic: HashMap<Uuid, Vec<Step>>,
-    /// The record that defines an ACL or a token, which names its principal and resource.
-    definitions: HashMap<Id, RecordRef>,
 }
 
 /// Something that happened to a partition. A rolling restart has millions of these.
@@ -146,10 +142,10 @@ impl HistoryIndex {
     }
 
     /// The history of brokers, controllers or users. Events keep their effects on all partitions.
-    pub(crate) fn of_objects(&self, selectors: Vec<Selector>) -> ClusterHistory {
-        let mut recorder = self.recorder(selectors);
+    pub(crate) fn of_objects(&self, selector: Selector) -> ClusterHistory {
+        let mut recorder = self.recorder(selector);
         for event in &self.events {
-            if self.is_selected(event, &recorder) {
+            if recorder.selects_event(&event.kind) {
                 recorder.events.push(ClusterEvent { is_object_selected: true, ..event.clone() });
             }
         }
@@ -157,49 +153,51 @@ impl HistoryIndex {
     }
 
     /// The history of a topic, or of one of its partitions. Events count only these partitions.
-    /// `selectors` name the same, and any configs and ACLs that are to be included.
+    /// `selector` names the same. Earlier topics of that name are left out.
     pub(crate) fn of_partitions(
         &self,
         topic: &Topic,
         partition: Option<i32>,
-        selectors: Vec<Selector>,
+        selector: Selector,
     ) -> ClusterHistory {
         let all_steps = self.entries.steps_by_topic.get(&topic.id()).into_iter().flatten();
         let steps: Vec<&Step> = all_steps
             .filter(|step| partition.is_none_or(|number| step.partitions().contains(&number)))
             .collect();
         let mut first_records = BTreeMap::new();
-        let finder = LazyCell::new(|| EventFinder::new(&self.events));
         for step in &steps {
-            let event = match step.kind {
-                StepKind::RefusesWrites(true) => self.broker_event_of(step.record, &finder),
-                _ => step.event(),
-            };
-            if let Some(event) = event {
+            if let Some(event) = step.event() {
                 first_records.entry(event).or_insert(step.record);
             }
         }
 
-        let mut recorder = self.recorder(selectors);
+        let mut recorder = self.recorder(selector);
+        recorder.name_topic(topic);
         let mut positions = HashMap::default();
         for (old_position, event) in (0..).zip(&self.events) {
             let first_record = first_records.get(&old_position);
-            let is_selected = self.is_selected(event, &recorder);
+            let is_selected = match event.kind {
+                ClusterEventKind::Topic { id, .. } if id != topic.id() => continue,
+                ClusterEventKind::Topic { change: TopicChange::PartitionsAdded, .. } => {
+                    first_record.is_some()
+                }
+                _ => {
+                    recorder.selects_event(&event.kind)
+                        || event.children.iter().any(|child| recorder.selects_event(&child.kind))
+                }
+            };
             // It takes all events of brokers to tell which restarts belong together.
             let is_of_broker = matches!(event.kind, ClusterEventKind::Broker(..));
             if first_record.is_none() && !is_selected && !is_of_broker {
                 continue;
             }
 
-            let is_creation = matches!(event.kind, ClusterEventKind::Topic { .. });
             let mut event = ClusterEvent {
                 effects: PartitionEffects::default(),
-                is_object_selected: is_selected || is_creation,
+                is_object_selected: is_selected,
                 ..event.clone()
             };
-            if !is_selected {
-                event.children.clear();
-            }
+            event.children.retain(|child| recorder.selects_event(&child.kind));
             // Without a cause, an event is no more than the changes that it counts.
             if let (ClusterEventKind::OtherPartitionChanges, Some(record)) =
                 (&event.kind, first_record)
@@ -216,51 +214,9 @@ impl HistoryIndex {
         recorder.into_history(offline_counts, self.cluster.coverage.clone())
     }
 
-    /// The position of the broker event that a record belongs to. If that only shrank an ISR, the
-    /// partition has no step for it.
-    fn broker_event_of(&self, record: RecordRef, finder: &EventFinder) -> Option<u32> {
-        let origin = self.log.origin(record).filter(|origin| !origin.in_snapshot)?;
-        let position = finder.find(origin.offset)?;
-        let is_of_broker = matches!(self.events[position].kind, ClusterEventKind::Broker(..));
-        is_of_broker.then_some(position as u32)
-    }
-
-    /// Adds to the history of some partitions the broker events because of which they are still
-    /// under-replicated, or one of their `replicas` is still away. It has no other event that only
-    /// shrank an ISR.
-    pub(crate) fn add_causes_of_under_replication(
-        &self,
-        history: &mut ClusterHistory,
-        replicas: &[i32],
-    ) {
-        let absences = self.cluster.intervals.iter().filter(|it| match it.kind {
-            IntervalKind::Broker { id, state } => {
-                state != BrokerPhase::Up && replicas.contains(&id)
-            }
-            _ => false,
-        });
-        let under_replicated = history
-            .intervals
-            .iter()
-            .filter(|it| matches!(it.kind, IntervalKind::UnderReplicated { .. }));
-
-        for interval in under_replicated.chain(absences).filter(|it| it.is_ongoing) {
-            let Some(cause) = self.cluster.cause(interval) else { continue };
-
-            let is_listed = history.expanded_events().iter().any(|event| {
-                event.kind == cause.kind && event.start <= cause.end && cause.start <= event.end
-            });
-            if !is_listed && matches!(cause.kind, ClusterEventKind::Broker(..)) {
-                let position = history.events.partition_point(|event| event.start <= cause.start);
-                let event = ClusterEvent { effects: PartitionEffects::default(), ..cause.clone() };
-                history.events.insert(position, event);
-            }
-        }
-    }
-
     /// A recorder at the end of the log, with the intervals of all nodes and nothing else.
-    fn recorder(&self, selectors: Vec<Selector>) -> HistoryRecorder {
-        let only = selectors.into_iter().map(SelectionTerm::Objects).collect();
+    fn recorder(&self, selector: Selector) -> HistoryRecorder {
+        let only = vec![SelectionTerm::Objects(selector)];
         let selection = Selection { only, ..Selection::default() };
         let options = HistoryOptions { selection, ..HistoryOptions::default() };
 
@@ -272,30 +228,6 @@ impl HistoryIndex {
         });
         recorder.intervals = of_nodes.cloned().collect();
         recorder
-    }
-
-    fn is_selected(&self, event: &ClusterEvent, recorder: &HistoryRecorder) -> bool {
-        use ClusterEventKind as K;
-        use ControllerChange::{VoterAdded, VoterRemoved};
-        match &event.kind {
-            K::Election { leader, epoch, .. } => {
-                let subject = RecordSubject::from_epoch_leader(*epoch, Some(*leader));
-                recorder.options.selection.selects_object(&subject)
-            }
-            K::Broker(id, _) | K::StaticConfigChange { broker: id } => {
-                recorder.selects_object(Id::Broker(*id))
-            }
-            K::Controller(id, VoterAdded | VoterRemoved) => recorder.selects_object(Id::Voter(*id)),
-            K::Controller(id, _) => recorder.selects_object(Id::Controller(*id)),
-            K::Topic { id, .. } => recorder.selects_object(Id::Topic(*id)),
-            K::OtherObject(update) => {
-                let definition = self.entries.definitions.get(&update.id).copied();
-                recorder.selects_defined_object(&update.id, definition)
-            }
-            K::VotersSet(ids) => ids.iter().any(|id| recorder.selects_object(Id::Voter(*id))),
-            K::MissingOffsets { .. } | K::Reset(_) => true,
-            K::OtherPartitionChanges | K::Restart { .. } | K::RollingRestart | K::Group => false,
-        }
     }
 }
 
@@ -321,21 +253,8 @@ impl HistoryRecorder {
         }
     }
 
-    pub(super) fn index_definitions(&mut self, change: &Change) {
-        let (Some(entries), Change::AclScramOrToken { .. }) = (&mut self.index_entries, change)
-        else {
-            return;
-        };
-        for_each_record_diff(change, &self.empty_image, &mut |difference, _| {
-            if let Some(record) = difference.after_record.or(difference.before_record) {
-                entries.definitions.insert(difference.id, record);
-            }
-        });
-    }
-
     /// `positions` leads from the events of the index to those of this recorder.
     fn replay_steps(&mut self, topic: &Topic, steps: &[&Step], positions: &HashMap<u32, usize>) {
-        self.name_topic(topic);
         for step in steps {
             if self.is_loading_initial_state && !step.is_initial {
                 self.end_initial_state();
@@ -392,7 +311,6 @@ impl HistoryRecorder {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::kafka::codes::AclResourceType;
     use crate::log::LogOptions;
     use crate::model::Kind;
 
@@ -419,8 +337,8 @@ mod tests {
             let state = State::read(Arc::clone(&log));
             let log = ClusterHistory::longest_log(&log);
             let index = HistoryIndex::replay(&log, &HistoryOptions::default(), &()).unwrap();
-            let replay = |selectors: &[Selector]| {
-                let only = selectors.iter().cloned().map(SelectionTerm::Objects).collect();
+            let replay = |selector: &Selector| {
+                let only = vec![SelectionTerm::Objects(selector.clone())];
                 let selection = Selection { only, ..Selection::default() };
                 let options = HistoryOptions { selection, ..HistoryOptions::default() };
                 outline(&ClusterHistory::replay(&log, &options, &()).unwrap())
@@ -428,26 +346,24 @@ mod tests {
 
             for topic in state.image().topics().iter() {
                 let id = topic.id().to_string();
-                let mut of_topic = vec![
-                    Selector::Named(Kind::Topic, id.as_str().into()),
-                    Selector::AclsForResource(AclResourceType::TOPIC, (**topic.name()).into()),
-                ];
-                // By its configs, a replay also finds an earlier topic of the same name.
-                if state.image().configs().for_topic(topic.name()).is_some() {
-                    let resource = format!("TOPIC:{}", topic.name());
-                    of_topic.push(Selector::Named(Kind::Config, resource.into()));
-                }
-                let of_partition = vec![Selector::Partition(id.into(), 0)];
-                for (partition, selectors) in [(None, of_topic), (Some(0), of_partition)] {
-                    let expected = replay(&selectors);
-                    let found = outline(&index.of_partitions(topic, partition, selectors));
+                // By its name, a replay also finds an earlier topic.
+                let is_recreated = index.events.iter().any(|event| {
+                    event.kind_name() == "topic-deleted"
+                        && event.selector_text() == Some(format!("topic:{}", topic.name()))
+                });
+                let name = if is_recreated { id.as_str() } else { topic.name() };
+                let of_topic = Selector::Named(Kind::Topic, name.into());
+                let of_partition = Selector::Partition(name.into(), 0);
+                for (partition, selector) in [(None, of_topic), (Some(0), of_partition)] {
+                    let expected = replay(&selector);
+                    let found = outline(&index.of_partitions(topic, partition, selector));
                     assert_eq!(found, expected, "{} {partition:?}", topic.name());
                 }
             }
             for name in ["broker:2", "broker:3", "controller:3002", "user:billing", "user:alice"] {
-                let selectors = vec![name.parse().unwrap()];
-                let expected = replay(&selectors);
-                assert_eq!(outline(&index.of_objects(selectors)), expected, "{name}");
+                let selector = name.parse().unwrap();
+                let expected = replay(&selector);
+                assert_eq!(outline(&index.of_objects(selector)), expected, "{name}");
             }
         }
     }

@@ -9,10 +9,10 @@ pub(super) mod index;
 mod isr_absences;
 pub(super) mod node_changes;
 mod nodes;
-mod overlap;
 mod partitions;
 mod reassignments;
 mod refused_writes;
+pub(super) mod select;
 pub(super) mod unseen;
 
 use super::cluster::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
@@ -25,14 +25,14 @@ use crate::diff::{
     for_each_record_diff,
 };
 use crate::history::events::event::{
-    BrokerChange, ClusterEvent, ClusterEventKind, Elapsed, ObjectUpdate, PointInTime, TopicChange,
+    ClusterEvent, ClusterEventKind, Elapsed, ObjectUpdate, PointInTime, TopicChange,
 };
 use crate::history::events::fold::fold_and_select;
 use crate::image::{Change, EventFilter, Image, Observer, Partition, Progress, ReplayPass};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::codes::ZkMigrationState;
 use crate::log::{BaseSnapshot, Batch, BridgedGap, Log};
-use crate::model::{Id, Kind, ObjectKey, RecordSubject, TopicNames, Value};
+use crate::model::{Id, Kind, ObjectKey, Value};
 use crate::source::RecordRef;
 use index::IndexEntries;
 use isr_absences::IsrAbsences;
@@ -40,7 +40,7 @@ use nodes::NodeTracker;
 use partitions::PartitionTracker;
 use reassignments::ReassignmentTracker;
 use refused_writes::RefusalTracker;
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use unseen::UnseenPartitions;
 
@@ -247,8 +247,8 @@ impl HistoryRecorder {
     /// Folds the events, and applies the bounds and the selection.
     fn select_and_fold(&self, mut events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
         let selects_partitions = self.options.selection.can_select(Kind::Partition);
-        if selects_partitions && !self.options.selection.selects_everything() {
-            self.select_returns_after_outages(&mut events);
+        if self.asks_for_partitions() {
+            select::select_returns(&mut events);
         }
         let is_selected = |event: &ClusterEvent| {
             let gap = self.log().gap_ending_at(event.start.offset);
@@ -263,30 +263,9 @@ impl HistoryRecorder {
         let mut events = fold_and_select(events, &is_selected);
         self.mark_inferred(&mut events);
         if events.iter().any(|event| event.kind == ClusterEventKind::RollingRestart) {
-            overlap::mark_overlaps(&mut events, &self.intervals);
+            fold::overlap::mark_overlaps(&mut events, &self.intervals);
         }
         events
-    }
-
-    /// Selects the return of each broker that was shut down when the selected partitions failed.
-    /// Otherwise, of several that restarted together, only the last to stop would be blamed.
-    fn select_returns_after_outages(&self, events: &mut [ClusterEvent]) {
-        let outages = self.intervals.iter().filter(|it| it.affected_partitions().is_some());
-        let outage_starts: BTreeSet<Offset> = outages.map(|it| it.start.offset).collect();
-
-        let mut shutdowns = BTreeMap::new();
-        for event in events {
-            let ClusterEventKind::Broker(id, change) = event.kind else { continue };
-            if change == BrokerChange::ShuttingDown && !event.effects.is_empty() {
-                shutdowns.insert(id, event.start.offset);
-            } else if change == BrokerChange::UpAgain
-                && let Some(shutdown) = shutdowns.remove(&id)
-                && let Some(outage) = outage_starts.range(shutdown..).next()
-                && *outage <= event.end.offset
-            {
-                event.is_object_selected = true;
-            }
-        }
     }
 
     fn mark_inferred(&self, events: &mut [ClusterEvent]) {
@@ -308,23 +287,6 @@ impl HistoryRecorder {
         self.end_leadership_in_gap(epoch, start, end);
     }
 
-    fn selects_interval(&self, interval: &Interval) -> bool {
-        let selection = &self.options.selection;
-        let is_selected = match interval.kind {
-            IntervalKind::QuorumLeader { id, epoch } => {
-                selection.selects_object(&RecordSubject::from_epoch_leader(epoch, id))
-            }
-            IntervalKind::NoQuorumLeader => selection.can_select(Kind::EpochLeader),
-            IntervalKind::Broker { id, .. } => self.selects_object(Id::Broker(id)),
-            IntervalKind::PartitionsOffline(_)
-            | IntervalKind::WritesRefused(_)
-            | IntervalKind::Reassignment(_)
-            | IntervalKind::UnderReplicated { .. } => selection.can_select(Kind::Partition),
-            IntervalKind::ClusterStateUnknown => true,
-        };
-        is_selected && self.options.bounds.overlaps(interval.start, interval.end)
-    }
-
     fn log(&self) -> &Log {
         self.empty_image.log()
     }
@@ -342,14 +304,9 @@ impl HistoryRecorder {
     }
 
     /// Adds an event and returns its index.
-    fn push_event(
-        &mut self,
-        kind: ClusterEventKind,
-        record_ref: RecordRef,
-        is_object_selected: bool,
-    ) -> usize {
+    fn push_event(&mut self, kind: ClusterEventKind, record_ref: RecordRef) -> usize {
         self.events.push(ClusterEvent {
-            is_object_selected,
+            is_object_selected: self.selects_event(&kind),
             ..ClusterEvent::new(kind, self.log_point_of(record_ref))
         });
         self.events.len() - 1
@@ -424,7 +381,6 @@ impl HistoryRecorder {
             return;
         }
         self.flush_transitions();
-        self.index_definitions(change);
         self.note_certificate_reload(record_ref, change);
         for event in self.object_events(record_ref, change, false) {
             let topic = event.object_update().and_then(|update| match &update.id {
@@ -466,7 +422,7 @@ impl HistoryRecorder {
                 difference.kind() == Kind::Voter && difference.action != Action::Changed;
             if is_side_effect == only_side_effects
                 && !has_own_event_kind
-                && self.selects_difference(&difference)
+                && self.options.selection.selects_difference(&difference, &self.empty_image)
             {
                 let update = Box::new(self.object_update(difference, is_side_effect, is_migrated));
                 events.push(ClusterEvent::new(
@@ -476,21 +432,6 @@ impl HistoryRecorder {
             }
         });
         events
-    }
-
-    fn selects_difference(&self, difference: &Difference) -> bool {
-        let record = difference.after_record.or(difference.before_record);
-        self.selects_defined_object(&difference.id, record)
-    }
-
-    /// The record that defines an ACL or a token names its principal.
-    fn selects_defined_object(&self, id: &Id, record: Option<RecordRef>) -> bool {
-        let record = record.and_then(|record| self.empty_image.records().read(record));
-        let subject =
-            record.map(|record| TopicNames::default().record_subject(&record)).unwrap_or_default();
-        let kind = Some(id.kind());
-        let id = Some(id.clone());
-        self.options.selection.selects_object(&RecordSubject { kind, id, ..subject })
     }
 
     fn object_update(

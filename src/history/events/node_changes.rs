@@ -1,5 +1,4 @@
-//! What a record means in the life of a node. The histories of clusters and of objects both ask
-//! here, so they call it the same.
+//! What a record means in the life of a node.
 
 use crate::history::{BrokerChange, BrokerPhase, ControllerChange};
 use crate::image::{Broker, Controller, RecordResolver};

@@ -13,7 +13,7 @@ use crate::history::{
 use crate::image::{Broker, Change, Controller, EpochLeader};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::Batch;
-use crate::model::{Id, Object, ObjectData, RecordSubject};
+use crate::model::{Id, Object, ObjectData};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -73,11 +73,8 @@ impl HistoryRecorder {
                 }
                 _ => None,
             };
-            let index = self.push_event(
-                ClusterEventKind::Broker(id, change),
-                record,
-                self.selects_object(Id::Broker(id)),
-            );
+            let index = self.push_event(ClusterEventKind::Broker(id, change), record);
+            self.select_by_fields(index, image_change);
             self.events[index].release_change = release;
             if matches!(change, BrokerChange::Started | BrokerChange::StartedUncleanly) {
                 self.events[index].registration_changes = self.registration_changes(image_change);
@@ -167,7 +164,6 @@ impl HistoryRecorder {
                 let index = self.push_event(
                     ClusterEventKind::StaticConfigChange { broker: after.id },
                     after.registration,
-                    true,
                 );
                 self.events[index].children = keys;
             }
@@ -202,7 +198,7 @@ impl HistoryRecorder {
             && self.empty_image.config_value(*before) == self.empty_image.config_value(*after)
         {
             let kind = ClusterEventKind::Broker(id, BrokerChange::CertificatesReloaded);
-            self.push_event(kind, record, self.selects_object(Id::Broker(id)));
+            self.push_event(kind, record);
         }
     }
 
@@ -239,11 +235,8 @@ impl HistoryRecorder {
         };
 
         self.flush_transitions();
-        let index = self.push_event(
-            ClusterEventKind::Controller(id, change),
-            record,
-            self.selects_object(Id::Controller(id)),
-        );
+        let index = self.push_event(ClusterEventKind::Controller(id, change), record);
+        self.select_by_fields(index, image_change);
         self.events[index].release_change = release;
         if has_started {
             self.events[index].registration_changes = self.registration_changes(image_change);
@@ -266,11 +259,7 @@ impl HistoryRecorder {
             } else {
                 ControllerChange::VoterRemoved
             };
-            self.push_event(
-                ClusterEventKind::Controller(id, change),
-                record,
-                self.selects_object(Id::Voter(id)),
-            );
+            self.push_event(ClusterEventKind::Controller(id, change), record);
         }
     }
 
@@ -337,10 +326,8 @@ impl HistoryRecorder {
         }
         let election_event_index = (!self.is_loading_initial_state).then(|| {
             let no_leader_ms = silent_since.map(|last| start.millis_since(last));
-            let subject = RecordSubject::from_epoch_leader(epoch, Some(leader));
-            let is_selected = self.options.selection.selects_object(&subject);
             let kind = ClusterEventKind::Election { leader, epoch, previous_leader, no_leader_ms };
-            self.push_event(kind, new.record, is_selected)
+            self.push_event(kind, new.record)
         });
         let interval_index =
             self.open_interval(IntervalKind::QuorumLeader { id: Some(leader), epoch }, start);

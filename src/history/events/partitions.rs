@@ -10,7 +10,7 @@ use super::effects::Effect;
 use super::index::StepKind;
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::sort::sort_by_key;
-use crate::diff::{ReplicaChange, SelectionTerm};
+use crate::diff::{Action, ReplicaChange};
 use crate::history::{
     AffectedPartitions, BrokerChange, ClusterEventKind, IntervalKind, PointInTime, TopicChange,
 };
@@ -154,14 +154,20 @@ impl PartitionTracker {
 }
 
 impl HistoryRecorder {
-    fn subject(&self, id: Id) -> RecordSubject<'_> {
+    pub(super) fn subject(&self, id: Id) -> RecordSubject<'_> {
         let name = id.topic().and_then(|topic| self.partitions.topic_names.get(&topic));
         let topic = name.map(|name| Text::new(name.as_bytes()));
-        RecordSubject { kind: Some(id.kind()), id: Some(id), topic, ..RecordSubject::default() }
+        RecordSubject { topic, ..RecordSubject::of(id) }
     }
 
-    pub(super) fn selects_object(&self, id: Id) -> bool {
-        self.options.selection.selects_object(&self.subject(id))
+    fn selects_any_partition<'p>(
+        &self,
+        topic: Uuid,
+        partitions: impl IntoIterator<Item = &'p Partition>,
+    ) -> bool {
+        let mut subjects =
+            partitions.into_iter().map(|it| self.subject(Id::Partition(topic, it.id())));
+        subjects.any(|subject| self.options.selection.selects_object(&subject))
     }
 
     /// Which changes of a partition are counted. A selection without partitions still shows what
@@ -171,9 +177,10 @@ impl HistoryRecorder {
         if selection.selects_everything() || !selection.can_select(Kind::Partition) {
             return SelectedFields { leader: true, isr: true, replicas: true };
         }
-        let subject = self.subject(Id::Partition(topic, partition));
+        let parts =
+            selection.parts_of(&self.subject(Id::Partition(topic, partition)), Action::Changed);
         let [leader, isr, replicas] =
-            ["leader", "isr", "replicas"].map(|field| selection.selects_field(&subject, field));
+            ["leader", "isr", "replicas"].map(|field| parts.has_field(field));
         SelectedFields { leader, isr, replicas }
     }
 
@@ -202,7 +209,7 @@ impl HistoryRecorder {
             let is_migrated = self.is_migrated(record);
             let change = if is_migrated { TopicChange::Migrated } else { TopicChange::Created };
             let kind = self.topic_event_kind(change, topic.id(), 0);
-            self.push_event(kind, record, self.selects_object(Id::Topic(topic.id())));
+            self.push_event(kind, record);
         }
     }
 
@@ -210,9 +217,7 @@ impl HistoryRecorder {
         self.flush_transitions();
         let id = topic.id();
         let point = self.log_point_of(record);
-        let mut is_selected = self.selects_object(Id::Topic(id));
         for partition in topic.partitions() {
-            is_selected = is_selected || self.selects_object(Id::Partition(id, partition.id()));
             self.mark_online(id, partition.id(), point);
             self.end_isr_absences((id, partition.id()), record);
             if partition.is_reassigning() {
@@ -227,7 +232,9 @@ impl HistoryRecorder {
         if !self.is_loading_initial_state {
             let kind =
                 self.topic_event_kind(TopicChange::Deleted, id, topic.partitions().len() as u64);
-            let index = self.push_event(kind, record, is_selected);
+            let index = self.push_event(kind, record);
+            self.events[index].is_object_selected |=
+                self.selects_any_partition(id, topic.partitions());
             self.events[index].children = self.object_events(record, change, true);
         }
     }
@@ -293,16 +300,16 @@ impl HistoryRecorder {
         });
         if !continues {
             let kind = self.topic_event_kind(TopicChange::PartitionsAdded, id, 0);
-            self.push_event(kind, first, self.selects_object(Id::Topic(id)));
+            self.push_event(kind, first);
         }
-        let has_selected =
-            partitions.iter().any(|new| self.selects_object(Id::Partition(id, new.id())));
+        let has_selected = self.selects_any_partition(id, partitions);
         let event = self.events.last_mut()?;
         if let ClusterEventKind::Topic { partition_count, .. } = &mut event.kind {
             *partition_count += partitions.len() as u64;
         }
         event.extend_to(last, last);
-        event.is_object_selected |= has_selected;
+        // New partitions do not affect the older ones of their topic.
+        event.is_object_selected = has_selected || (continues && event.is_object_selected);
         Some(self.events.len() - 1)
     }
 
@@ -454,7 +461,7 @@ impl HistoryRecorder {
             let first = &run[0];
             let event = cause_of(first).unwrap_or_else(|| {
                 *without_cause.entry(topic_of(first)).or_insert_with(|| {
-                    self.push_event(ClusterEventKind::OtherPartitionChanges, first.record, false)
+                    self.push_event(ClusterEventKind::OtherPartitionChanges, first.record)
                 })
             });
             self.add_transitions_to_event(event, run);
@@ -482,14 +489,12 @@ impl HistoryRecorder {
     ) {
         let [first, last] =
             [0, transitions.len() - 1].map(|index| self.log_point_of(transitions[index].record));
-        let is_isr = |term: &SelectionTerm| matches!(term, SelectionTerm::Field(it) if it == "isr");
-        let asks_for_isr = self.options.selection.only.iter().any(is_isr);
+        let asks_for_partitions = self.asks_for_partitions();
         let event = &mut self.events[index];
         event.extend_to(first, last);
         // A smaller ISR is not counted as an effect of the broker event that explains it.
         event.is_object_selected |=
-            asks_for_isr && transitions.iter().any(|it| it.transition.has_isr_shrunk);
-        let has_cause = event.kind != ClusterEventKind::OtherPartitionChanges;
+            asks_for_partitions && transitions.iter().any(|it| it.transition.has_isr_shrunk);
         for &RecordedTransition { topic, partition, transition: change, .. } in transitions {
             let was_online = change.old_leader.0 >= 0;
             let is_online = change.new_leader.0 >= 0;
@@ -516,10 +521,8 @@ impl HistoryRecorder {
             }
         }
         for &RecordedTransition { record, topic, partition, transition, .. } in transitions {
-            if !has_cause || transition.does_more_than_shrink_isr() {
-                let step = StepKind::Transition { event: index as u32, transition };
-                self.index_step(topic, partition, record, step);
-            }
+            let step = StepKind::Transition { event: index as u32, transition };
+            self.index_step(topic, partition, record, step);
 
             let was_online = transition.old_leader.0 >= 0;
             let is_online = transition.new_leader.0 >= 0;

@@ -233,7 +233,7 @@ impl HistoryRecorder {
                 self.flush_transitions();
                 let id = removal.controller_id;
                 let kind = ClusterEventKind::Controller(id, ControllerChange::Unregistered);
-                self.push_event(kind, record_ref, self.selects_object(Id::Controller(id)));
+                self.push_event(kind, record_ref);
             }
             _ => self.unseen_object_removed(record_ref, &record),
         }
@@ -245,8 +245,7 @@ impl HistoryRecorder {
         {
             let mut ids: Vec<i32> = voters.voters.iter().map(|voter| voter.id.0).collect();
             ids.sort_unstable();
-            let is_selected = ids.iter().any(|id| self.selects_object(Id::Voter(*id)));
-            self.push_event(ClusterEventKind::VotersSet(ids), record_ref, is_selected);
+            self.push_event(ClusterEventKind::VotersSet(ids), record_ref);
         }
     }
 
@@ -257,7 +256,7 @@ impl HistoryRecorder {
         let phase = life.phase;
 
         let kind = ClusterEventKind::Broker(id, change);
-        let event = self.push_event(kind, record_ref, self.selects_object(Id::Broker(id)));
+        let event = self.push_event(kind, record_ref);
         self.flush_transitions();
 
         // Kafka may fence a broker again, so this need not be when its outage began. A first
@@ -289,14 +288,13 @@ impl HistoryRecorder {
         self.record_offline_count(point);
 
         let kind = self.topic_event_kind(TopicChange::Deleted, id, 0);
-        let event = self.push_event(kind, record_ref, self.selects_object(Id::Topic(id)));
+        let event = self.push_event(kind, record_ref);
         self.events[event].is_object_unseen = true;
     }
 
     fn unseen_object_removed(&mut self, record_ref: RecordRef, record: &MetadataRecord<'_>) {
         let Some(description) = describe_removal(record) else { return };
         let Some(id) = TopicNames::default().record_subject(record).id else { return };
-        let is_selected = self.selects_defined_object(&id, Some(record_ref));
 
         let mut subject = EventSubject::new(ObjectKey::new(&id, None), Some(record));
         if let Id::Scram(_, user) = &id {
@@ -314,7 +312,7 @@ impl HistoryRecorder {
             after: None,
         };
         self.flush_transitions();
-        self.push_event(ClusterEventKind::OtherObject(Box::new(update)), record_ref, is_selected);
+        self.push_event(ClusterEventKind::OtherObject(Box::new(update)), record_ref);
     }
 
     fn unseen_partition_changed(

@@ -1,24 +1,23 @@
 //! The object selector syntax shared by all commands: `broker:3`, `topic:orders`, `configs`,
 //! `/image/topics/byName/orders/3`.
 
+mod belonging;
 pub(super) mod subject;
 pub(super) mod suggest;
 
-use super::{Id, Kind, Object, RecordSubject, find_data_in_image, ids, ids_in_image};
+use super::{Id, Kind, Object, find_data_in_image, ids, ids_in_image};
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::text::tree_path::{Component, split};
 use crate::base::text::{GlobPattern, distance_if_similar};
 use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State, Topic};
-use crate::kafka::codes::{AclPatternType, AclResourceType, ConfigResourceType};
-use crate::record::Text;
+use crate::kafka::codes::{AclResourceType, ConfigResourceType};
 use itertools::Itertools;
 use std::str::FromStr;
-use subject::AclPattern;
 
 /// Help text for the selector syntax.
 pub(crate) const SELECTOR_HELP: &str = "\
 Objects:
-  orders, topic:orders            a topic with its partitions and configs
+  orders, topic:orders            a topic with its partitions, configs and ACLs
   topic:ID                        one of several topics that had this name
   orders-3, partition:orders-3    one partition
   3, broker:3, controller:3       a node with its configs
@@ -35,9 +34,10 @@ Names take the wildcards * ? and {a,b}: 'topic:pay*', 'config:TOPIC:*'.
 Without one, a topic, partition or node that the files never mention is an
 error.
 
-An object comes after PATH, in cat, list, records, history and tree.
+An object comes after PATH, in cat, list, records, history, tree and diff.
 --only and --ignore filter the changes in diff and history. They take the same
-names with their kinds, and also fields.";
+names with their kinds, and also fields. An object includes what affects it,
+such as a default or an ACL on all topics, but --ignore never drops those.";
 
 /// A selection of objects.
 #[derive(Clone, Debug, PartialEq)]
@@ -76,17 +76,6 @@ impl NamePattern {
 
     fn matches(&self, name: &str) -> bool {
         self.text == name || self.glob.as_ref().is_some_and(|pattern| pattern.matches(name))
-    }
-
-    /// Whether an ACL applies to a resource of this name.
-    // Kafka: StandardAuthorizerData.checkSection.
-    fn is_covered_by(&self, acl: AclPattern<'_>) -> bool {
-        let acl_name = acl.resource_name.to_str();
-        match (acl.pattern_type, &self.glob) {
-            (AclPatternType::PREFIXED, Some(pattern)) => pattern.can_match_prefix(&acl_name),
-            (AclPatternType::PREFIXED, None) => self.starts_with(&*acl_name),
-            _ => acl_name == "*" || self.matches(&acl_name),
-        }
     }
 
     /// Whether it matches an [`Id::name`], or its part before or after a slash.
@@ -245,21 +234,6 @@ fn normalize_resource_type(typed: &str) -> String {
     typed.to_ascii_uppercase().replace('-', "_")
 }
 
-/// The kind of the object that `subject` belongs to, if any.
-fn owner_kind(subject: &RecordSubject<'_>) -> Option<Kind> {
-    match (subject.kind?, &subject.id) {
-        (_, Some(Id::Config(resource, _))) => match ConfigResourceType(resource.kind) {
-            ConfigResourceType::TOPIC => Some(Kind::Topic),
-            ConfigResourceType::BROKER | ConfigResourceType::BROKER_LOGGER => Some(Kind::Broker),
-            _ => None,
-        },
-        (Kind::Partition, _) => Some(Kind::Topic),
-        (Kind::StaticConfig, _) => Some(Kind::Broker),
-        (Kind::Voter | Kind::EpochLeader, _) => Some(Kind::Controller),
-        _ => None,
-    }
-}
-
 impl Selector {
     /// Parses a tree path.
     pub(crate) fn from_path(text: &str) -> Self {
@@ -282,73 +256,6 @@ impl Selector {
         Self::Path(path)
     }
 
-    /// Whether the selector matches `subject`.
-    pub(crate) fn matches(&self, subject: &RecordSubject<'_>) -> bool {
-        let Some(kind) = subject.kind else { return *self == Self::All };
-        let topic = || subject.topic.map(Text::to_str);
-        let is_topic = |name: &NamePattern| {
-            topic().is_some_and(|topic| name.matches(&topic))
-                || subject.id.as_ref().and_then(Id::topic).is_some_and(|id| name.parse() == Ok(id))
-                // An empty name clears the ELR of all topics.
-                || (subject.id.is_none() && subject.topic.is_some_and(Text::is_empty))
-        };
-        let is_named =
-            |part: Option<&str>, name: &NamePattern| part.is_some_and(|part| name.matches(part));
-        match self {
-            Self::All => true,
-            Self::Kind(wanted) => kind == *wanted || owner_kind(subject) == Some(*wanted),
-            Self::Partition(name, number) => {
-                matches!(&subject.id, Some(Id::Partition(_, n)) if n == number) && is_topic(name)
-            }
-            Self::Named(wanted, _) if kind != *wanted && owner_kind(subject) != Some(*wanted) => {
-                false
-            }
-            Self::Named(wanted, name) => match (wanted, &subject.id) {
-                (Kind::Topic | Kind::Broker, Some(Id::Config(resource, _))) => {
-                    name.matches(&resource.name)
-                }
-                (Kind::Topic, _) => is_topic(name),
-                (Kind::Broker, Some(Id::StaticConfig(id, _))) => name.matches(&id.to_string()),
-                (Kind::Controller, Some(Id::EpochLeader(_))) => {
-                    is_named(subject.principal_or_leader.as_deref(), name)
-                }
-                (_, id) => {
-                    id.as_ref().is_some_and(|id| name.matches_id_name(&id.name(topic().as_deref())))
-                }
-            },
-            Self::AclsForResource(kind, name) => subject
-                .acl_pattern
-                .is_some_and(|acl| acl.resource_type == *kind && name.is_covered_by(acl)),
-            Self::User(name) => match &subject.id {
-                Some(Id::Scram(_, user)) => name.matches(user),
-                Some(id @ Id::User(_)) => name.matches(&id.name(None)),
-                Some(Id::Quota(entity, _)) => is_named(entity.part_name("user").flatten(), name),
-                _ => is_named(
-                    subject
-                        .principal_or_leader
-                        .as_deref()
-                        .and_then(|owner| owner.strip_prefix("User:")),
-                    name,
-                ),
-            },
-            Self::Client(name) => match &subject.id {
-                Some(Id::Quota(entity, _)) => {
-                    is_named(entity.part_name("client-id").flatten(), name)
-                }
-                _ => false,
-            },
-            Self::Path(path) => subject.id.as_ref().is_some_and(|id| {
-                let is_below = |topic: Option<&str>| {
-                    let mut path = path.iter();
-                    id.visit_path(topic, &mut |name| {
-                        path.next().is_none_or(|part| part.matches(name))
-                    }) && path.next().is_none()
-                };
-                is_below(None) || topic().is_some_and(|topic| is_below(Some(&topic)))
-            }),
-        }
-    }
-
     /// Whether the selector targets `kind` directly, as opposed to including it as part of another
     /// object.
     pub(crate) fn targets_directly(&self, kind: Kind) -> bool {
@@ -358,23 +265,6 @@ impl Selector {
             Self::AclsForResource(..) => kind == Kind::Acl,
             Self::User(_) => kind == Kind::User,
             _ => false,
-        }
-    }
-
-    /// Whether the selector can match any object of this kind.
-    pub(crate) fn can_match(&self, kind: Kind) -> bool {
-        match self {
-            Self::All => true,
-            Self::Kind(selected) | Self::Named(selected, _) if *selected != kind => matches!(
-                (selected, kind),
-                (Kind::Topic, Kind::Partition | Kind::Config)
-                    | (Kind::Broker, Kind::Config | Kind::StaticConfig)
-                    | (Kind::Controller, Kind::Voter | Kind::EpochLeader)
-            ),
-            Self::User(_) => matches!(kind, Kind::Scram | Kind::Quota | Kind::Acl | Kind::Token),
-            Self::Client(_) => kind == Kind::Quota,
-            Self::Path(path) => object_dirs_along_path(path).any(|(_, selected)| *selected == kind),
-            _ => self.targets_directly(kind),
         }
     }
 
@@ -429,11 +319,8 @@ impl Selector {
             name.parse().is_ok_and(|id| image.quorum().voter_ids().contains(&NodeId(id)))
         };
         match self {
-            Self::Named(Kind::Topic, name) if name.glob.is_none() => {
-                find_topic(image, name).is_some()
-            }
-            Self::Partition(name, number) if name.glob.is_none() => {
-                find_topic(image, name).is_some_and(|topic| topic.partition(*number).is_some())
+            Self::Named(Kind::Topic, name) | Self::Partition(name, _) if name.glob.is_none() => {
+                self.look_up_in_topics(image).is_some()
             }
             Self::Named(Kind::Controller | Kind::Voter, name) if is_voter(name) => true,
             Self::Named(kind, _) => self.find(image).any(|id| id.kind() == *kind),
@@ -441,13 +328,47 @@ impl Selector {
         }
     }
 
-    /// The objects of `image` that match, by kind.
+    /// Finds one topic or partition without visiting the others.
+    fn look_up_in_topics(&self, image: &Image) -> Option<Id> {
+        match self {
+            Self::Named(Kind::Topic, name) => Some(Id::Topic(find_topic(image, name)?.id())),
+            Self::Partition(name, number) => {
+                let topic = find_topic(image, name)?;
+                Some(Id::Partition(topic.id(), topic.partition(*number)?.id()))
+            }
+            _ => None,
+        }
+    }
+
+    /// Where the tree has the named objects themselves, for navigation. Empty for a path or a kind.
+    pub(crate) fn tree_paths(&self, state: &State) -> Vec<String> {
+        let path = |id: &Id| id.path(id.topic_name_unless_taken(state.image()));
+        let mut kinds = Kind::ALL.to_vec();
+        match self {
+            Self::Named(Kind::Topic, name) | Self::Partition(name, _) if name.glob.is_none() => {
+                return self.look_up_in_topics(state.image()).iter().map(path).collect();
+            }
+            // There is only one of each of these, so the kind is its name.
+            Self::Kind(kind) if !matches!(kind, Kind::ProducerIds | Kind::ZkMigration) => {
+                kinds.clear()
+            }
+            Self::User(_) | Self::Client(_) => kinds.retain(|kind| self.can_match(*kind)),
+            _ => kinds.retain(|kind| self.targets_directly(*kind)),
+        }
+
+        let ids = kinds.into_iter().flat_map(|kind| ids(state, kind));
+        let objects = ids.filter_map(|id| Object::find(state, id));
+        let named = objects.filter(|it| self.names(&it.subject_with_id(it.id().clone())));
+        named.map(|object| path(object.id())).collect()
+    }
+
+    /// The objects of `image` that it [names](Self::names), by kind.
     pub(crate) fn find<'a>(&'a self, image: &'a Image) -> impl Iterator<Item = Id> + 'a {
         let kinds = Kind::ALL.iter().filter(|kind| self.can_match(**kind));
         kinds.flat_map(|kind| ids_in_image(image, *kind)).filter(|id| {
             let object = find_data_in_image(image, id)
                 .map(|data| Object::new(image.log(), id.clone(), data));
-            object.is_some_and(|object| self.matches(&object.subject_with_id(id.clone())))
+            object.is_some_and(|object| self.names(&object.subject_with_id(id.clone())))
         })
     }
 }
@@ -457,41 +378,6 @@ pub(crate) fn find_topic<'a>(image: &'a Image, name_or_id: &str) -> Option<&'a T
     let topics = image.topics();
     let topic = topics.by_name(name_or_id).or_else(|| topics.by_id(name_or_id.parse().ok()?))?;
     Some(topic)
-}
-
-/// The tree paths of the objects that a selector such as `topic:orders` names. Empty for kind and
-/// path selectors.
-pub(crate) fn selected_paths(selector: &Selector, state: &State) -> Vec<String> {
-    let image = state.image();
-    let topic = |name: &str| find_topic(image, name);
-    let kinds: &[Kind] = match selector {
-        Selector::Named(Kind::Topic, name) if selector.names_specific_objects() => {
-            return topic(name)
-                .map(|topic| Id::Topic(topic.id()).path(Some(topic.name())))
-                .into_iter()
-                .collect();
-        }
-        Selector::Partition(name, number) if selector.names_specific_objects() => {
-            let topic = topic(name).filter(|topic| topic.partition(*number).is_some());
-            let path =
-                topic.map(|topic| Id::Partition(topic.id(), *number).path(Some(topic.name())));
-            return path.into_iter().collect();
-        }
-        Selector::Named(kind, _) => &[*kind],
-        // There is only one of each, so the kind is its name.
-        Selector::Kind(kind @ (Kind::ProducerIds | Kind::ZkMigration)) => &[*kind],
-        Selector::Partition(..) => &[Kind::Partition],
-        Selector::AclsForResource(..) => &[Kind::Acl],
-        Selector::User(_) | Selector::Client(_) => {
-            &[Kind::Scram, Kind::Quota, Kind::Acl, Kind::Token]
-        }
-        Selector::All | Selector::Kind(_) | Selector::Path(_) => &[],
-    };
-    let objects =
-        kinds.iter().flat_map(|kind| ids(state, *kind)).filter_map(|id| Object::find(state, id));
-    let found =
-        objects.filter(|object| selector.matches(&object.subject_with_id(object.id().clone())));
-    found.map(|object| object.id().path(object.id().topic_name_unless_taken(image))).collect()
 }
 
 #[cfg(test)]

@@ -4,7 +4,9 @@ use crate::base::ids::{Epoch, NodeId, Uuid};
 use crate::base::text::Append as _;
 use crate::image::{ConfigResource, Image, KRAFT_VERSION, QuotaEntity};
 use crate::kafka::codes::{AclPatternType, AclResourceType, ConfigResourceType};
-use crate::model::{Id, Kind, Object, ObjectData, mechanism_dir_name, quota_entity_name};
+use crate::model::{
+    Id, Kind, Object, ObjectData, find_data_in_image, mechanism_dir_name, quota_entity_name,
+};
 use crate::record::{ControlRecord, MetadataRecord, Text};
 use serde::Serialize;
 use std::borrow::Cow;
@@ -112,17 +114,16 @@ impl Id {
     /// is the topic name, if known.
     pub(crate) fn selector_text(&self, topic: Option<&str>) -> String {
         let topic = topic.map(|name| Text::new(name.as_bytes()));
-        RecordSubject {
-            kind: Some(self.kind()),
-            id: Some(self.clone()),
-            topic,
-            ..RecordSubject::default()
-        }
-        .selector_text()
+        RecordSubject { topic, ..RecordSubject::of(self.clone()) }.selector_text()
     }
 }
 
 impl RecordSubject<'_> {
+    /// Only the ID, without the name of a topic or the contents of an ACL.
+    pub(crate) fn of(id: Id) -> Self {
+        Self { kind: Some(id.kind()), id: Some(id), ..Self::default() }
+    }
+
     /// The leader of an epoch, with its id if that is known.
     pub(crate) fn from_epoch_leader(epoch: Epoch, leader: Option<NodeId>) -> Self {
         let principal_or_leader = leader.map(|id| id.to_string().into());
@@ -196,10 +197,12 @@ impl Object<'_> {
     }
 }
 
-/// Topic names by id, from the records seen so far.
+/// What later records name only by an ID, from the records seen so far: the names of topics, and
+/// the subjects of ACLs and tokens.
 #[derive(Debug, Default)]
 pub(crate) struct TopicNames<'l> {
     seen: HashMap<Uuid, Text<'l>, foldhash::fast::RandomState>,
+    grants: HashMap<Id, RecordSubject<'l>, foldhash::fast::RandomState>,
     /// The image before the first record seen.
     base_image: Option<&'l Image>,
 }
@@ -207,13 +210,29 @@ pub(crate) struct TopicNames<'l> {
 impl<'l> TopicNames<'l> {
     /// Starts with the topic names in `before`.
     pub(crate) fn from_image(before: &'l Image) -> Self {
-        Self { seen: HashMap::default(), base_image: Some(before) }
+        Self { base_image: Some(before), ..Self::default() }
     }
 
     pub(crate) fn insert(&mut self, record: &MetadataRecord<'l>) {
         if let MetadataRecord::Topic(topic) = record {
             self.seen.insert(topic.topic_id, topic.name);
         }
+        if let MetadataRecord::AccessControlEntry(_) | MetadataRecord::DelegationToken(_) = record
+            && let subject = self.record_subject(record)
+            && let Some(id) = subject.id.clone()
+        {
+            self.grants.insert(id, subject);
+        }
+    }
+
+    /// The removal of an ACL or a token has the subject of what it removes, if that is known.
+    fn removed_subject(&self, id: Id) -> RecordSubject<'l> {
+        let known = self.grants.get(&id).cloned().or_else(|| {
+            let before = self.base_image?;
+            let definition = find_data_in_image(before, &id)?.sole_defining_record()?;
+            Some(self.record_subject(&before.records().read(definition)?))
+        });
+        known.unwrap_or_else(|| self.subject(id))
     }
 
     /// Records a name only if none is known yet, such as for a topic whose creation was never
@@ -244,7 +263,7 @@ impl<'l> TopicNames<'l> {
     /// Builds the subject for `id`, resolving its topic name.
     pub(crate) fn subject(&self, id: Id) -> RecordSubject<'l> {
         let topic = id.topic().and_then(|topic| self.name(topic));
-        RecordSubject { kind: Some(id.kind()), topic, id: Some(id), ..RecordSubject::default() }
+        RecordSubject { topic, ..RecordSubject::of(id) }
     }
 
     /// The subject of a control record written in `epoch`.
@@ -322,9 +341,11 @@ impl<'l> TopicNames<'l> {
                 });
                 RecordSubject { acl_pattern, ..with_owner(Id::Acl(r.id), r.principal) }
             }
-            R::RemoveAccessControlEntry(r) => self.subject(Id::Acl(r.id)),
+            R::RemoveAccessControlEntry(r) => self.removed_subject(Id::Acl(r.id)),
             R::DelegationToken(r) => with_owner(Id::Token(r.token_id.to_str().into()), r.owner),
-            R::RemoveDelegationToken(r) => self.subject(Id::Token(r.token_id.to_str().into())),
+            R::RemoveDelegationToken(r) => {
+                self.removed_subject(Id::Token(r.token_id.to_str().into()))
+            }
             R::FeatureLevel(r) => self.subject(Id::Feature(r.name.to_str().into())),
             R::ProducerIds(_) => self.subject(Id::ProducerIds),
             R::ZkMigrationState(_) => self.subject(Id::ZkMigration),

@@ -42,7 +42,9 @@ impl RemainingVoters {
     pub(super) fn predict(cluster: &ServingCluster<'_>, failed: &FailedComponents) -> Self {
         let image = cluster.image;
         let all = voter_ids(image);
-        let broken = find_broken_voters(cluster, &all);
+        let down = cluster.readiness.down_voters(image);
+        let mut broken = all.clone();
+        broken.retain(|id| down.contains(id) || cluster.readiness.without_vote.contains(id));
         let mut remaining = all.clone();
         remaining.retain(|id| !failed.controllers.contains(id));
 
@@ -109,25 +111,6 @@ fn may_have_stopped(voter: i32, cluster: &ServingCluster<'_>) -> bool {
         return false;
     }
     readiness.log_ends.get(&voter).is_some_and(|end| *end <= image.provenance().offset)
-}
-
-fn find_broken_voters(cluster: &ServingCluster<'_>, voters: &[i32]) -> Vec<i32> {
-    let ServingCluster { image, readiness, .. } = cluster;
-
-    // A combined node is one process, so its controller is down with its broker. But a quorum that
-    // has outlived most of its brokers shows that these nodes are only controllers now.
-    let mut fenced = voters.to_vec();
-    fenced.retain(|id| image.cluster().brokers().get(id).is_some_and(|broker| broker.fenced));
-    if fenced.len() * 2 >= voters.len() {
-        fenced.clear();
-    }
-    fenced.retain(|id| !readiness.running.contains(id));
-
-    let mut broken = voters.to_vec();
-    broken.retain(|id| {
-        fenced.contains(id) || readiness.is_down(*id) || readiness.without_vote.contains(id)
-    });
-    broken
 }
 
 /// An address that several voters of a dynamic quorum have, as `host:port`. A static quorum

@@ -1,7 +1,9 @@
 //! What the outcome of a start says about who can take over when something fails.
 
+use super::component::voter_ids;
 use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::evidence::{Assumption, Cluster, Node};
+use crate::image::Image;
 use crate::predict::{IncompleteReplica, NodeStart, Outcome, ReplicaRecovery};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -78,6 +80,19 @@ impl Readiness {
 
     pub(super) fn may_not_restart(&self, id: i32) -> bool {
         self.has_fatal_config || self.cannot_start.contains(&id)
+    }
+
+    /// The voters that nobody can count on. The metadata does not record that a controller stops.
+    pub(crate) fn down_voters(&self, image: &Image) -> Vec<i32> {
+        // A combined node is one process, so its controller is down with its broker. But a quorum
+        // that has outlived most of its brokers shows that these nodes are only controllers now.
+        let mut voters = voter_ids(image);
+        let is_fenced = |id: &i32| image.cluster().brokers().get(id).is_some_and(|it| it.fenced);
+        let are_combined = voters.iter().filter(|id| is_fenced(id)).count() * 2 < voters.len();
+        voters.retain(|id| {
+            self.is_down(*id) || (are_combined && is_fenced(id) && !self.running.contains(id))
+        });
+        voters
     }
 
     /// Whether nobody can count on a node, although the metadata may have it up.

@@ -1,11 +1,10 @@
-//! Changes field by field, for `history`, `diff -v` and the browser.
+//! Changes field by field, for `records --changes`, `diff -v` and the browser.
 
 use crate::base::text::HumanTime;
 use crate::diff::Action;
 use crate::history::{ObjectEvent, ObjectEventKind};
 use crate::image::METADATA_VERSION;
 use crate::kafka::levels::MetadataVersionText;
-use crate::model::nodes::EventTime;
 use crate::model::{FieldChange, Id, Kind, Value};
 use crate::render::{Page, Row, Tone};
 
@@ -57,86 +56,19 @@ pub(crate) fn field_rows<'a>(
 }
 
 /// The color of an event in the history of an object.
-pub(crate) fn event_tone(event: &ObjectEvent<'_>) -> Option<Tone> {
+fn event_tone(event: &ObjectEvent<'_>) -> Option<Tone> {
     let is_offline = event
         .field_changes
         .iter()
         .any(|field| field.name == "leader" && field.after == Some(Value::Null));
     use ObjectEventKind as K;
     match event.kind {
-        K::Removed
-        | K::Refused
-        | K::InDamagedBatch
-        | K::Undecoded
-        | K::MissingOffsets
-        | K::LogTruncated
-        | K::LogReset => Some(Tone::Error),
+        K::Removed | K::Refused | K::InDamagedBatch | K::Undecoded | K::MissingOffsets => {
+            Some(Tone::Error)
+        }
         K::Aborted | K::InOpenTransaction | K::AppliedWithWarning => Some(Tone::Warning),
         _ => is_offline.then_some(Tone::Error),
     }
-}
-
-/// An event in the history of an object on one line, unescaped:
-/// `partition orders-0 changed: leader 3 -> 2`.
-pub(crate) fn event_summary(event: &ObjectEvent<'_>, reveal: bool) -> String {
-    let summary = summary_without_time(event, reveal);
-    match &event.origin {
-        Some(origin) if origin.after.is_some() => {
-            format!("{summary} ({})", EventTime::from(origin))
-        }
-        _ => summary,
-    }
-}
-
-fn summary_without_time(event: &ObjectEvent<'_>, reveal: bool) -> String {
-    const MAX_FIELDS: usize = 4;
-    if !event.kind.is_object_event() {
-        return event.note.clone().unwrap_or_default();
-    }
-    if let Some(title) = &event.title {
-        return summary_with_title(title, event, reveal);
-    }
-
-    // Epochs and ids are shown only if nothing else changed, and flags only if they changed or are
-    // set.
-    let has_stable = event.field_changes.iter().any(|field| !field.is_volatile);
-    let is_unset = |field: &FieldChange| {
-        [&field.before, &field.after].into_iter().flatten().eq([&Value::Bool(false)])
-    };
-    let fields = event
-        .field_changes
-        .iter()
-        .filter(|f| f.is_volatile != has_stable && f.name != "name" && !is_unset(f));
-    let rows = field_rows(event.subject.id.as_ref(), fields, reveal);
-    let phrase = |row: &Row| {
-        if row.label == "value" { row.text.clone() } else { format!("{} {}", row.label, row.text) }
-    };
-    let mut parts: Vec<String> = rows.iter().take(MAX_FIELDS).map(phrase).collect();
-    if rows.len() > MAX_FIELDS {
-        parts.push(format!("{} more", rows.len() - MAX_FIELDS));
-    } else if event.field_changes.is_empty() && event.kind == ObjectEventKind::Changed {
-        parts.push("same value as before".to_owned());
-    }
-    parts.extend(event.note.clone());
-    let separator = if parts.is_empty() { "" } else { ": " };
-    format!("{} {}{separator}{}", event.subject.describe(), event.kind.label(), parts.join("; "))
-}
-
-/// The title of a node's event does not say if the node has also moved or been upgraded.
-fn summary_with_title(title: &str, event: &ObjectEvent<'_>, reveal: bool) -> String {
-    let mut summary = title.to_owned();
-    let is_node = matches!(event.subject.kind, Some(Kind::Broker | Kind::Controller));
-    if is_node && event.kind != ObjectEventKind::Removed {
-        let fields = event.field_changes.iter().filter(|field| {
-            ["rack", "endpoints.", "features.metadata.version"]
-                .iter()
-                .any(|name| field.name.starts_with(name))
-        });
-        for row in field_rows(event.subject.id.as_ref(), fields, reveal) {
-            summary += &format!("; {} {}", row.label, row.text);
-        }
-    }
-    summary
 }
 
 impl Page {
@@ -150,8 +82,10 @@ impl Page {
             );
         }
         let tone = event_tone(event).unwrap_or(Tone::Heading);
-        // A snapshot does not say when its objects were set.
-        let before = if event.kind == ObjectEventKind::InSnapshot { "before " } else { "" };
+        // A snapshot does not say when its objects were set, and neither does a gap.
+        let is_in_gap = event.origin.as_ref().is_some_and(|origin| origin.after.is_some());
+        let before =
+            if event.kind == ObjectEventKind::InSnapshot || is_in_gap { "before " } else { "" };
         let time = event.time.filter(|time| time.0 >= 0);
         let time = time.map_or_else(String::new, |time| format!("{before}{}  ", HumanTime(time)));
         self.line(

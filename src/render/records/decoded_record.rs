@@ -6,7 +6,7 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Defect};
 use crate::image::DecodedRecord;
 use crate::log::{Batch, Log, Record};
-use crate::model::{Id, RecordSubject, Selector, TopicNames};
+use crate::model::{Id, RecordSubject, TopicNames};
 use crate::record::{self, ControlRecord, ControlRecordError, MetadataRecord, ParsedControlRecord};
 use crate::source::RecordRef;
 
@@ -91,30 +91,14 @@ impl<'l> RecordContext<'_, 'l> {
         }
     }
 
-    /// Whether the record matches `selector`, including through any voter or static config that it
-    /// contains.
-    pub(crate) fn matches(&self, selector: &Selector) -> bool {
-        let matches_id = |id: Id| selector.matches(&self.topic_names.subject(id));
-        if selector.matches(&self.subject()) {
-            return true;
-        }
-        if let RecordContent::Control(Ok(ParsedControlRecord {
-            record: ControlRecord::Voters(set),
-            ..
-        })) = self.content
-        {
-            return set.voters.iter().any(|voter| matches_id(Id::Voter(voter.voter_id)));
-        }
-        match self.content.metadata_record() {
-            Some(MetadataRecord::RegisterBroker(broker)) => {
-                let mut keys =
-                    broker.static_configs.present().into_iter().flat_map(|configs| configs.iter());
-                keys.any(|config| {
-                    matches_id(Id::StaticConfig(broker.broker_id, config.name.to_str().into()))
-                })
-            }
-            _ => false,
-        }
+    /// The static configs that it reports, if it is the registration of a broker.
+    pub(crate) fn static_configs(&self) -> Vec<RecordSubject<'l>> {
+        let Some(MetadataRecord::RegisterBroker(broker)) = self.content.metadata_record() else {
+            return Vec::new();
+        };
+        let configs = broker.static_configs.present().into_iter().flat_map(|it| it.iter());
+        let ids = configs.map(|it| Id::StaticConfig(broker.broker_id, it.name.to_str().into()));
+        ids.map(RecordSubject::of).collect()
     }
 }
 

@@ -1,5 +1,6 @@
 //! Checks that each leaf's path selects its object, both in the history and among the records.
 
+use super::formats::filter::RecordFilter;
 use super::with_record;
 use crate::history::{HistoryBounds, ObjectEvent, ObjectHistory};
 use crate::log::{Log, LogOptions};
@@ -127,9 +128,10 @@ fn check_leaf_paths(directories: impl IntoIterator<Item = PathBuf>) -> HashSet<K
             // Several topics may have had the same name.
             let is_match = found == [&id] || (path.contains("/byName/") && found.contains(&&id));
             assert!(is_match, "{directory:?} {path}: {found:?}");
+            let filter = RecordFilter { object: Some(selector), ..RecordFilter::default() };
             let is_found = with_record(&log, record, &names, |step| {
                 // A ClearElrRecord changes partitions but names at most their topic.
-                step.matches(&selector) || (kind == Kind::Partition && step.subject().id.is_none())
+                filter.matches(step) || (kind == Kind::Partition && step.subject().id.is_none())
             });
             assert_eq!(is_found, Some(true), "{directory:?} {path}");
         }

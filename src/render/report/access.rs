@@ -1,12 +1,12 @@
 //! The report's tables of who has access, and who lost it.
 
-use super::importance::{Importance, Ratings};
 use super::markup::{
     HeadingZone, MAX_ROWS, name_to_html, prose_to_html, ranked_table, text_to_html, truncation_note,
 };
+use super::ratings::Ratings;
 use crate::base::text::capitalize;
 use crate::diff::{RiskCode, rate_lone_acl};
-use crate::history::{HistoryBounds, PointInTime};
+use crate::history::{HistoryBounds, Importance, is_short_lived_acl};
 use crate::image::Image;
 use crate::log::ServerProperties;
 use crate::model::Id;
@@ -51,14 +51,10 @@ fn importance(right: &Right<'_>, ratings: &Ratings) -> Importance {
         return Importance::High;
     }
 
-    let id = Id::Acl(acl.id);
-    if let Some(until) = acl.period.until
-        && ratings
-            .is_short_lived(id.clone(), PointInTime { offset: until.offset, time: until.time })
-    {
+    if is_short_lived_acl(acl) {
         return Importance::ShortLived;
     }
-    ratings.of_object(&id)
+    if ratings.has_high_risk(&Id::Acl(acl.id)) { Importance::High } else { Importance::Ordinary }
 }
 
 fn rights_to_html(

@@ -1,10 +1,10 @@
 //! The report's grid of the broker configs that differ.
 
-use super::importance::Importance;
 use super::markup::{
     MAX_ROWS, nothing_found, ranked_table, severity_class, text_to_html, truncation_note,
 };
 use crate::base::problem::Severity;
+use crate::history::Importance;
 use crate::model::DerivedState;
 use crate::render::config_grid::{ConfigCell, ConfigGrid, ConfigRow, format_id_ranges};
 use crate::render::subject::ProblemMarks;
@@ -42,8 +42,8 @@ pub(super) fn to_html(derived: &DerivedState<'_>, marks: &ProblemMarks) -> Marku
     for &row in &notable {
         let importance = match severity(row) {
             Some(Severity::Error) => Importance::High,
-            Some(Severity::Warning) => Importance::Medium,
-            _ => Importance::Low,
+            Some(Severity::Warning) => Importance::Ordinary,
+            _ => Importance::Routine,
         };
         ranked.push((importance, row));
     }

@@ -1,10 +1,10 @@
 //! The report's table of events.
 
-use super::importance::Ratings;
 use super::is_access_change;
 use super::markup::{
     HeadingZone, MAX_ROWS, ranked_table, severity_class, text_to_html, truncation_note,
 };
+use super::ratings::Ratings;
 use crate::base::ids::Offset;
 use crate::base::text::capitalize;
 use crate::diff::RiskCode;

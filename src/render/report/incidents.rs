@@ -4,7 +4,8 @@ use super::markup::{HeadingZone, MAX_ROWS, table, text_to_html, truncation_note}
 use super::timeline::{BarSeverity, LaneInterval};
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, capitalize, counted};
-use crate::history::{ClusterEvent, ClusterHistory, Coverage, Elapsed, IntervalKind, PointInTime};
+use crate::history::{ClusterEvent, ClusterHistory, Coverage, Elapsed, PointInTime};
+use crate::render::lanes::Lane;
 use maud::{Markup, html};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -119,14 +120,10 @@ impl Incident<'_> {
         titles.join("; ")
     }
 
-    /// The worst outage, together with the others that did the same to partitions.
+    /// The worst outage, or all in which partitions were not writable.
     fn heading(&self, worst: &LaneInterval) -> Markup {
-        let mut alike = Vec::new();
-        for outage in &self.outages {
-            if outage.interval.kind_name() == worst.interval.kind_name() {
-                alike.extend(outage.interval.affected_partitions());
-            }
-        }
+        let intervals = || self.outages.iter().map(|outage| &outage.interval);
+        let alike: Vec<_> = intervals().filter_map(|it| it.affected_partitions()).collect();
         if alike.len() < 2 {
             return html! { (describe(worst)) " (" (worst.duration_text()) ")" };
         }
@@ -139,15 +136,11 @@ impl Incident<'_> {
         if unnamed > 0 {
             partitions = format!("Up to {partitions}");
         }
-        let state = match worst.interval.kind {
-            IntervalKind::WritesRefused(_) => "refusing writes with acks=all",
-            _ => "offline",
-        };
         let outages = Thousands(alike.len() as u64);
         html! {
-            (partitions) " " (state) " in " (outages) " outages"
+            (partitions) " not writable in " (outages) " outages"
             (worst.interval.ongoing_suffix())
-            " (longest: " (worst.duration_text()) ")"
+            (format!(" ({:#} in total)", Lane::writable(intervals()).downtime()))
         }
     }
 

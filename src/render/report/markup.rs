@@ -1,12 +1,13 @@
 //! Pages, rows and tables as HTML.
 
-use super::importance::{Importance, Ratings};
+use super::ratings::Ratings;
 use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
 use crate::base::text::{
     BareTime, HumanTime, Thousands, capitalize, counted, escape, escape_keeping_shell_quotes,
     zone_label,
 };
+use crate::history::Importance;
 use crate::image::BrokerState;
 use crate::model::nodes::ControllerState;
 use crate::model::{DerivedState, Field, Id, Kind, Value, ValueFormat};
@@ -182,7 +183,7 @@ fn choose_unfolded(
     for level in ranked.chunk_by(|a, b| importance(*a) == importance(*b)) {
         let share = match importance(level[0]) {
             Importance::High => 30,
-            Importance::Medium | Importance::Low => 3,
+            Importance::Ordinary => 3,
             Importance::Routine | Importance::ShortLived => 0,
         };
         let (first, rest) = level.split_at(share.min(level.len()));
@@ -244,7 +245,7 @@ pub(super) fn object_table(
     ids.sort_by_cached_key(|id| {
         let severity = worst_mark(id, marks).map(|mark| mark.severity);
         let is_up = matches!(id, Id::Broker(id) if derived.is_broker_unfenced(*id));
-        let has_high_risk = ratings.of_object(id) == Importance::High;
+        let has_high_risk = ratings.has_high_risk(id);
         (Reverse(severity), is_up, Reverse(has_high_risk))
     });
 

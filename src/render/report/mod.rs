@@ -6,11 +6,11 @@
 mod access;
 mod configs;
 mod events;
-mod importance;
 mod incidents;
 mod input_files;
 mod markup;
 mod problems;
+mod ratings;
 mod timeline;
 
 use super::pages::info::cluster_summary_rows;
@@ -23,17 +23,17 @@ use crate::diff::RiskCode;
 use crate::evidence::describe_lost_records;
 use crate::evidence::series::CopyReceipt;
 use crate::evidence::{IncompleteState, NodeIndex};
-use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, PointInTime};
+use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, Importance, PointInTime};
 use crate::image::Image;
 use crate::log::ServerProperties;
 use crate::model::{DerivedState, Kind};
 use crate::plan::Assessment;
-use importance::{Importance, Ratings};
 use markup::{
     HeadingZone, MAX_ROWS, object_table, page_to_html, prose_to_html, ranked_table, table,
     text_to_html,
 };
 use maud::{DOCTYPE, Markup, PreEscaped, html};
+use ratings::Ratings;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use timeline::Timeline;

@@ -19,7 +19,11 @@ impl PageBuilder<'_, '_> {
         };
         let state = format!("{}{}", controller.state.name(), self.since(controller.state_since));
         let mut page = Page::default();
-        self.add_state(symbol, &state, tone, &mut page);
+        if self.options.marks.is_some_and(|marks| marks.down_voters.contains(&controller.id)) {
+            self.add_state("✗", &format!("{state}, but its node is down"), Tone::Error, &mut page);
+        } else {
+            self.add_state(symbol, &state, tone, &mut page);
+        }
 
         let mut upgrades = Vec::new();
         if let Some(blocked) = controller.describe_blocked_upgrades() {

@@ -1,13 +1,12 @@
 //! The lanes and events of one subject.
 
 use super::{PageBuilder, Subject};
-use crate::base::text::Thousands;
+use crate::base::text::{Thousands, counted};
 use crate::history::{
-    BrokerChange, ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBounds, HistoryIndex,
-    HistoryOptions, IntervalKind, PointInTime,
+    ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBounds, HistoryIndex, HistoryOptions,
+    IntervalKind, PointInTime,
 };
-use crate::image::{Progress, State};
-use crate::kafka::codes::AclResourceType;
+use crate::image::{Image, Progress, State};
 use crate::log::ServerProperties;
 use crate::model::nodes::EventTime;
 use crate::model::{DerivedState, Kind, Object, Selector, find_topic};
@@ -52,43 +51,37 @@ fn index_options(server_properties: &[ServerProperties], secrets: Secrets) -> Hi
     }
 }
 
+impl Subject {
+    /// Its events and intervals. `None` if it is a topic that `image` lacks.
+    pub(crate) fn history(&self, image: &Image, index: &HistoryIndex) -> Option<ClusterHistory> {
+        Some(match self {
+            Self::Topic(name) => {
+                let topic = find_topic(image, name)?;
+                index.of_partitions(
+                    topic,
+                    None,
+                    Selector::Named(Kind::Topic, (**topic.name()).into()),
+                )
+            }
+            Self::Partition(name, number) => {
+                let selector = Selector::Partition((**name).into(), *number);
+                index.of_partitions(find_topic(image, name)?, Some(*number), selector)
+            }
+            // A wildcard in the name of a user is none.
+            Self::User(name) => {
+                index.of_objects(Selector::User(name.strip_prefix("User:")?.into()))
+            }
+            Self::Broker(_) | Self::Controller(_) => {
+                index.of_objects(self.to_string().parse().ok()?)
+            }
+        })
+    }
+}
+
 impl<'a> PageBuilder<'_, 'a> {
     /// The history of the subject alone. `None` without an index.
     pub(super) fn read_history(&self) -> Option<ClusterHistory> {
-        let index = self.options.history?;
-        let selectors = self.selectors()?;
-        Some(match self.subject {
-            Subject::Topic(name) => {
-                index.of_partitions(find_topic(self.image(), name)?, None, selectors)
-            }
-            Subject::Partition(name, number) => {
-                index.of_partitions(find_topic(self.image(), name)?, Some(*number), selectors)
-            }
-            _ => index.of_objects(selectors),
-        })
-    }
-
-    /// A topic is selected by its id, since an earlier one may have had its name.
-    fn selectors(&self) -> Option<Vec<Selector>> {
-        Some(match self.subject {
-            Subject::Topic(name) => {
-                let topic = find_topic(self.image(), name)?;
-                vec![
-                    Selector::Named(Kind::Topic, topic.id().to_string().into()),
-                    Selector::Named(Kind::Config, format!("TOPIC:{}", topic.name()).into()),
-                    Selector::AclsForResource(AclResourceType::TOPIC, (**topic.name()).into()),
-                ]
-            }
-            Subject::Partition(name, number) => {
-                let topic = find_topic(self.image(), name)?;
-                vec![Selector::Partition(topic.id().to_string().into(), *number)]
-            }
-            Subject::Broker(id) => vec![Selector::Named(Kind::Broker, id.to_string().into())],
-            Subject::Controller(id) => {
-                vec![Selector::Named(Kind::Controller, id.to_string().into())]
-            }
-            Subject::User(name) => vec![Selector::User(name.strip_prefix("User:")?.into())],
-        })
+        self.subject.history(self.image(), self.options.history?)
     }
 
     /// Adds the lanes that have anything to show, and the events, newest first.
@@ -131,17 +124,25 @@ impl<'a> PageBuilder<'_, 'a> {
 
     /// A rolling restart moves each leader twice, which would bury all other events of a topic.
     fn event_rows(&self, events: &[ClusterEvent]) -> Vec<Row> {
+        let to_row = |event: &ClusterEvent| event_row(self.timestamp(event.start.time), event);
         let mut rows = Vec::new();
         for run in events.chunk_by(|a, b| only_moves_leaders(a) && only_moves_leaders(b)).rev() {
-            if run.len() < MIN_FOLDED_EVENTS || self.options.lists_all_rows {
-                rows.extend(run.iter().rev().map(|event| self.event_row(event)));
+            let is_of_broker = matches!(self.subject, Subject::Broker(_));
+            if run.len() < MIN_FOLDED_EVENTS || is_of_broker || self.options.lists_all_rows {
+                rows.extend(run.iter().rev().map(|event| to_row(event)));
                 continue;
             }
 
-            let count = Thousands(run.iter().map(|event| event.effects.leader_changes).sum());
+            let moves = Thousands(run.iter().map(|event| event.effects.leader_changes).sum());
+            let mut what =
+                counted(moves, "planned leader change", "planned leader changes").to_string();
+            let restarts = run.iter().filter(|event| event.is_aggregate()).count();
+            if restarts > 0 {
+                what = format!("{} and {what}", counted(restarts, "restart", "restarts"));
+            }
             let end = self.timestamp(run[run.len() - 1].end.time);
-            let text = format!("{count} planned leader changes, until {end}");
-            rows.push(Row { text, ..self.event_row(&run[0]) });
+            let text = format!("{what}, until {end}");
+            rows.push(Row { text, ..to_row(&run[0]) });
         }
 
         let total = rows.len();
@@ -150,35 +151,19 @@ impl<'a> PageBuilder<'_, 'a> {
         rows
     }
 
-    fn event_row(&self, event: &ClusterEvent) -> Row {
-        let text = event.summary();
-        Row::new(self.timestamp(event.start.time), text)
-            .with_tone(event.severity().and_then(Tone::from_severity))
-            .with_link(Link::Event(event.start.offset))
-    }
-
     /// Adds the history of a topic or a partition.
     pub(super) fn add_availability_history(&self, object: &Object<'a>, page: &mut Page) {
-        let Some(mut history) = self.read_history() else { return };
-        if let Some(index) = self.options.history {
-            let view = object.partition().map(|it| self.image().partition_view(it));
-            let replicas: Vec<i32> = view.iter().flat_map(|view| view.replicas.iter()).collect();
-            index.add_causes_of_under_replication(&mut history, &replicas);
-        }
+        let Some(history) = self.read_history() else { return };
         let created = self.derived.lifetime(object).map(|lifetime| lifetime.created);
 
-        let mut writable = Lane::with_share("writable");
+        let mut writable = Lane::writable(&history.intervals);
         let mut in_sync = Lane::with_share("all in sync");
         add_period(&mut writable, created, None, &history);
         add_period(&mut in_sync, created, None, &history);
         for interval in &history.intervals {
             match interval.kind {
                 IntervalKind::PartitionsOffline(_) => {
-                    writable.add(LaneState::Down, interval.start, interval.end);
                     in_sync.add(LaneState::Down, interval.start, interval.end);
-                }
-                IntervalKind::WritesRefused(_) => {
-                    writable.add(LaneState::Down, interval.start, interval.end);
                 }
                 // A reassignment lasts only as long as one of its replicas is not in sync.
                 IntervalKind::UnderReplicated { .. } | IntervalKind::Reassignment(_) => {
@@ -191,14 +176,20 @@ impl<'a> PageBuilder<'_, 'a> {
     }
 }
 
-/// Whether it is a controlled shutdown or an election that did nothing but move leaders.
+/// An event after its formatted `time`, with a link to the timeline.
+pub(crate) fn event_row(time: String, event: &ClusterEvent) -> Row {
+    Row::new(time, event.summary())
+        .with_tone(event.severity().and_then(Tone::from_severity))
+        .with_link(Link::Event(event.start.offset))
+}
+
+/// Whether it is a restart or an election that did nothing to partitions but move leaders.
 fn only_moves_leaders(event: &ClusterEvent) -> bool {
     let is_planned = matches!(
         event.kind,
-        ClusterEventKind::Broker(_, BrokerChange::ShuttingDown)
-            | ClusterEventKind::OtherPartitionChanges
+        ClusterEventKind::Restart { .. } | ClusterEventKind::OtherPartitionChanges
     );
-    is_planned && event.effects.only_moves_leaders()
+    is_planned && (event.effects.is_empty() || event.effects.only_moves_leaders())
 }
 
 /// Marks a lane as up between two times. They default to the ends of the history.

@@ -6,6 +6,7 @@ use crate::base::text::{join_and, to_sentence};
 use crate::diagnosis::{Cause, Situation};
 use crate::evidence::Cluster;
 use crate::plan::Assessment;
+use crate::predict::outage::Readiness;
 use crate::predict::{AdminObject, Loss, ReplicaLoss};
 use crate::render::{Link, Page, Row, Tone};
 use std::cmp::Reverse;
@@ -48,6 +49,8 @@ pub(crate) struct ProblemMarks {
     marks: BTreeMap<MarkedObject, Vec<Mark>>,
     /// The nodes whose files are those of a broker, whether or not they have registered.
     pub(crate) nodes_with_broker_files: BTreeSet<i32>,
+    /// The voters that `whatif` takes to be down, unless a problem says what is wrong with them.
+    pub(crate) down_voters: Vec<i32>,
     /// Whether the quorum cannot elect a leader, or had none in the end.
     pub(crate) has_no_leader: bool,
     /// Whether nothing kept the state up to date in the end. It then only shows how nodes and
@@ -72,6 +75,13 @@ impl ProblemMarks {
         for (index, cause) in assessment.diagnosis.causes.iter().enumerate() {
             marks.add_cause(index, cause, &assessment.cluster);
         }
+
+        let Assessment { cluster, diagnosis, .. } = assessment;
+        marks.down_voters = Readiness::new(cluster, &diagnosis.outcome)
+            .down_voters(cluster.best_node().state().image());
+        marks.down_voters.retain(|id| {
+            !marks.marks.contains_key(&MarkedObject::Subject(Subject::Controller(*id)))
+        });
 
         // The lack of votes is the quorum's problem. A node's own says what is wrong with it.
         for of_object in marks.marks.values_mut() {

@@ -13,7 +13,7 @@ mod topic;
 mod user;
 
 pub(crate) use broker::{LeaderBalance, StopPredictions, simulate_stop};
-pub(crate) use history::{build_history_index, build_history_index_for};
+pub(crate) use history::{build_history_index, build_history_index_for, event_row};
 pub(crate) use marks::{Mark, ProblemMarks};
 pub(crate) use name::Subject;
 

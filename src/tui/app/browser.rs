@@ -5,7 +5,7 @@ use super::Focus;
 use super::following::LiveUpdates;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::shell_quote;
-use crate::model::{Id, Kind, selected_paths};
+use crate::model::{Id, Kind, Selector};
 use crate::query::tree::{Node, Secrets};
 use crate::render::subject::Subject;
 use crate::tui::data::context::Context;
@@ -639,7 +639,7 @@ impl Browser {
     pub(super) fn find_node(&self, object: &str) -> Option<Node> {
         let path = match object.chars().next()? {
             '/' => object.to_owned(),
-            _ => selected_paths(&object.parse().ok()?, &self.ctx.state).into_iter().next()?,
+            _ => object.parse::<Selector>().ok()?.tree_paths(&self.ctx.state).into_iter().next()?,
         };
         self.ctx.tree().find(&path).into_iter().next()
     }

@@ -2,10 +2,9 @@
 
 use super::context::Context;
 use crate::base::ids::Offset;
-use crate::base::text::{Thousands, counted};
 use crate::history::{
-    ClusterEvent, ClusterEventKind, ClusterHistory, EventRanking, HistoryOptions, Importance,
-    Interval, IntervalKind, PointInTime,
+    ClusterEvent, ClusterEventKind, ClusterHistory, EventRanking, HistoryOptions, Interval,
+    IntervalKind, PointInTime, RankedEvent, describe_fold, split_into_folds,
 };
 use crate::log::BaseSnapshot;
 use crate::query::tree::Secrets;
@@ -13,9 +12,6 @@ use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-
-/// In a longer list, the less important events are folded.
-const MAX_UNFOLDED_EVENTS: usize = 50;
 
 #[derive(Debug, Default)]
 pub(crate) struct EventHistory {
@@ -103,9 +99,7 @@ impl EventHistory {
             history.expanded_events().iter().map(|event| event.start.time.0).collect();
         event_times_ms.sort_unstable();
         let mut rows = Vec::new();
-        let ranking = EventRanking::new(history);
-        let mut ranked: Vec<_> =
-            history.events.iter().map(|event| (ranking.importance(event), event)).collect();
+        let mut ranked = EventRanking::new(history).rank(&history.events);
         // The last event is what one sees while following a node, or stepping through time.
         let last = ranked.pop();
         append_folded_rows(&ranked, 0, &mut rows);
@@ -170,7 +164,7 @@ impl EventHistory {
     }
 }
 
-fn history_options(ctx: &Context) -> HistoryOptions {
+pub(crate) fn history_options(ctx: &Context) -> HistoryOptions {
     HistoryOptions {
         reveals_secrets: ctx.secrets == Secrets::Revealed,
         server_properties: ctx.input.server_properties.clone(),
@@ -203,12 +197,9 @@ fn append_steps(events: &[ClusterEvent], steps: &mut Vec<EventStep>) {
     }
 }
 
-type RankedEvent<'a> = (Importance, &'a ClusterEvent);
-
 /// Lists the most important events, and folds those between them.
 fn append_folded_rows(events: &[RankedEvent<'_>], depth: usize, rows: &mut Vec<EventRow>) {
-    let Some(least_listed) = least_listed_importance(events) else { return };
-    for run in events.chunk_by(|(a, _), (b, _)| *a > least_listed && *b > least_listed) {
+    for run in split_into_folds(events) {
         if let [(_, event)] = run {
             append_event_rows(event, depth, rows);
             continue;
@@ -219,25 +210,6 @@ fn append_folded_rows(events: &[RankedEvent<'_>], depth: usize, rows: &mut Vec<E
         append_folded_rows(run, depth + 1, rows);
         rows[index].subtree_end = rows.len();
     }
-}
-
-/// Events of one importance are all listed or all folded. The most important are always listed.
-fn least_listed_importance(events: &[RankedEvent<'_>]) -> Option<Importance> {
-    let mut counts: BTreeMap<Importance, usize> = BTreeMap::new();
-    for (importance, _) in events {
-        *counts.entry(*importance).or_default() += 1;
-    }
-
-    let mut least = None;
-    let mut listed = 0;
-    for (importance, count) in counts {
-        listed += count;
-        if least.is_some() && listed > MAX_UNFOLDED_EVENTS {
-            break;
-        }
-        least = Some(importance);
-    }
-    least
 }
 
 fn fold_row(events: &[RankedEvent<'_>], depth: usize) -> EventRow {
@@ -254,25 +226,6 @@ fn fold_row(events: &[RankedEvent<'_>], depth: usize) -> EventRow {
         object_selector: None,
         is_fold: true,
     }
-}
-
-/// `11 other changes and 312 routine events`, or `312 events of short-lived objects`.
-fn describe_fold(events: &[RankedEvent<'_>]) -> String {
-    let count = |wanted| events.iter().filter(|(importance, _)| *importance == wanted).count();
-    if count(Importance::ShortLived) == events.len() {
-        return format!("{} events of short-lived objects", Thousands(events.len() as u64));
-    }
-
-    let changes = count(Importance::Ordinary) as u64;
-    let routine = events.len() as u64 - changes;
-    let mut parts = Vec::new();
-    if changes > 0 {
-        parts.push(counted(Thousands(changes), "other change", "other changes"));
-    }
-    if routine > 0 {
-        parts.push(counted(Thousands(routine), "routine event", "routine events"));
-    }
-    parts.join(" and ")
 }
 
 fn append_event_rows(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {

@@ -2,21 +2,24 @@
 //! record.
 
 mod bytes;
-mod history;
 mod summary;
 
 use super::data::context::Context;
+use super::data::event_history::history_options;
+use super::task::TaskProgress;
 use super::theme;
 use super::views::subject::PageLoader;
-use super::views::{Response, Selection, Target};
+use super::views::{Response, Selection, Target, short_time};
 use super::widgets::canvas::Canvas;
 use super::widgets::page_view::PageView;
 use crate::base::ids::Offset;
 use crate::base::text::{capitalize, escape};
+use crate::diff::SelectionTerm;
+use crate::history::{ClusterHistory, has_events_for};
 use crate::model::TopicNames;
-use crate::record::Text;
 use crate::render::records::with_record;
-use crate::render::{Page, StyledLine, Tone};
+use crate::render::subject::{Subject, event_row};
+use crate::render::{Page, Row, StyledLine, Tone};
 use crate::source::RecordRef;
 use crate::tui::keymap::Command;
 use bytes::HexView;
@@ -88,7 +91,7 @@ impl DetailPane {
     /// The equivalent command without PATH, if there is one.
     pub(super) fn command_args(&self, ctx: &Context) -> Option<Vec<String>> {
         let arguments = match (self.current_section?, &self.selection) {
-            (Section::History, _) => vec!["history".to_owned(), self.history_selector(ctx)?],
+            (Section::History, _) => vec!["history".to_owned(), self.object_name(ctx)?],
             (Section::Bytes, _) | (_, Selection::Record(_)) => {
                 // All records of a snapshot share one offset.
                 let origin = ctx
@@ -178,14 +181,19 @@ impl DetailPane {
                 return;
             }
             (Section::History, _) => {
-                match self.history_selector(ctx).and_then(|subject| subject.parse().ok()) {
-                    Some(query) => {
+                match self
+                    .object_name(ctx)
+                    .and_then(|name| name.parse().ok())
+                    .filter(has_events_for)
+                {
+                    Some(term) => {
+                        let subject = self.selection.subject(ctx);
                         self.loader = PageLoader::for_page(ctx, |ctx, progress| {
-                            history::load(query, ctx, progress)
+                            history_page(subject, term, ctx, progress)
                         });
                         return;
                     }
-                    None => "It has no history: select a single object.",
+                    None => "It has no events: select a topic, node, user or setting.",
                 }
             }
             (Section::Bytes, Some(record_ref)) => {
@@ -199,23 +207,23 @@ impl DetailPane {
         self.page_view = PageView::new(page);
     }
 
-    /// The object whose history is shown, as `kraftlens history` takes it.
-    fn history_selector(&self, ctx: &Context) -> Option<String> {
-        let subject = match &self.selection {
-            Selection::Node(node) => ctx.tree().path(node),
-            Selection::Subject(subject) => subject.to_string(),
-            Selection::Custom(details) => details.path_or_selector.clone(),
-            Selection::Record(record_ref) => {
-                let names = TopicNames::from_image(ctx.state.image());
-                with_record(ctx.state.image().log(), *record_ref, &names, |record| {
-                    match &record.subject().id {
-                        Some(id) => id.path(record.subject().topic.map(Text::to_str).as_deref()),
-                        None => record.subject().selector_text(),
-                    }
-                })?
+    /// The selection as commands take it.
+    fn object_name(&self, ctx: &Context) -> Option<String> {
+        match (&self.selection, self.selection.subject(ctx)) {
+            (_, Some(subject)) => Some(subject.to_string()),
+            (Selection::Node(node), _) => Some(ctx.tree().path(node)),
+            (Selection::Custom(details), _) => Some(details.path_or_selector.clone()),
+            _ => {
+                let image = ctx.state.image();
+                with_record(
+                    image.log(),
+                    self.origin_record?,
+                    &TopicNames::from_image(image),
+                    |record| record.subject().selector_text(),
+                )
             }
-        };
-        Some(subject).filter(|subject| !subject.is_empty())
+        }
+        .filter(|name| !name.is_empty())
     }
 
     /// Handles a command; None if it does not apply.
@@ -260,4 +268,34 @@ impl DetailPane {
             None => self.page_view.draw(canvas),
         }
     }
+}
+
+/// The events on the page of `subject`. What has no page takes a replay. None if canceled.
+fn history_page(
+    subject: Option<Subject>,
+    term: SelectionTerm,
+    ctx: &Context,
+    progress: &TaskProgress,
+) -> Option<Page> {
+    const MAX_EVENTS: usize = 2000;
+    let image = ctx.state.image();
+    let of_page = subject.and_then(|it| it.history(image, ctx.history_index(progress)?));
+    let history = of_page.or_else(|| {
+        let mut options = history_options(ctx);
+        options.selection.objects.push(term);
+        ClusterHistory::replay_from_earliest(image.log(), &options, progress)
+    })?;
+
+    let mut rows = Vec::new();
+    for event in history.events.iter().rev().take(MAX_EVENTS) {
+        rows.push(event_row(short_time(event.start.time, ctx.time_with_obvious_date()), event));
+    }
+    rows.extend(Row::and_n_more((history.events.len() - rows.len()) as u64));
+
+    let mut page = Page::default();
+    if rows.is_empty() {
+        page.line("It has no events up to this point.", Tone::Dim);
+    }
+    page.rows(rows);
+    Some(page)
 }

@@ -12,16 +12,17 @@ use crate::base::text::{Thousands, counted};
 use crate::cli::args::at_flag::{MomentSpec, parse_moment, parse_start};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
-use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::diff::{
-    AssessedDifference, Comparison, RiskFilter, Selection, Totals, is_reversed,
+    AssessedDifference, Comparison, RiskFilter, Selection, SelectionTerm, Totals, is_reversed,
     server_properties_differences,
 };
 use crate::evidence::describe_lost_records;
 use crate::model::Kind;
 use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::rows::{RowFormat, RowWriter};
+use crate::source::Storage;
 use clap::{ArgAction, Args, ValueEnum};
 use gate::FailOn;
 use inputs::DiffInputs;
@@ -37,17 +38,18 @@ use std::sync::atomic::Ordering;
 ///
 /// `--only settings` selects what an administrator sets: topics, replica assignments, configs,
 /// quotas, ACLs, SCRAM users, feature levels, voters and listeners.
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 #[command(mut_arg("only", |arg| arg.help("Only these: settings, a kind (acls), an object ('topic:pay*'), a field or a risk code")))]
 #[command(after_help = "\
 Examples:
   kraftlens diff monday.checkpoint tuesday.checkpoint
   kraftlens diff /var/lib/kafka --from yesterday --only settings
   kraftlens diff before after --only settings --fail-on high
+  kraftlens diff before after 'topic:pay*' --only settings
   kraftlens diff prod standby --by-name --only topics,acls --ignore 'topic:__*'
   kraftlens diff before after -o commands > revert.sh")]
 pub(crate) struct DiffArgs {
-    /// One or two directories, files or archives
+    /// One or two directories, files or archives, and optionally an object such as topic:orders
     #[arg(required = true, value_name = "PATH")]
     paths: Vec<PathBuf>,
 
@@ -84,6 +86,32 @@ pub(crate) struct DiffArgs {
     format: DiffFormat,
 }
 
+impl DiffArgs {
+    /// Moves an OBJECT from the paths to the selection. It needs its kind, so that a misspelled
+    /// path is never taken for a topic.
+    fn with_object(&self) -> Result<Self, Failure> {
+        let mut args = self.clone();
+        if let [_, .., last] = self.paths.as_slice()
+            && let Some(text) = last.to_str()
+            && text.contains(':')
+            && Storage::Disk.is_missing(last)
+            && (self.paths.len() > 2 || text.parse::<SelectionTerm>().is_ok())
+        {
+            args.selection.objects.push(text.to_owned());
+            args.paths.pop();
+        }
+
+        if let Some(extra) = args.paths.get(2) {
+            return Err(usage_error(format!(
+                "unexpected argument '{}': diff takes two paths, and an object with its kind, such \
+                 as topic:orders",
+                extra.display()
+            )));
+        }
+        Ok(args)
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum DiffFormat {
     /// Readable text; the layout may change
@@ -105,9 +133,7 @@ pub(crate) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    if let Some(extra) = args.paths.get(2) {
-        return Err(usage_error(format!("unexpected argument '{}'", extra.display())));
-    }
+    let args = &args.with_object()?;
     let (terms, risks) = args.selection.split_off_risks()?;
     let selection = terms.parse()?;
     if let Some(code) = risks.ignore.iter().find(|it| args.fail_on.contains(&FailOn::Code(**it))) {
@@ -228,7 +254,7 @@ fn outcome_of_reading(inputs: &DiffInputs<'_>, global: &GlobalArgs) -> Outcome {
 
 /// Whether a line of a `server.properties` can be selected, if only because a topic inherits it.
 fn depends_on_files(selection: &Selection) -> bool {
-    selection.can_select(Kind::StaticConfig) || selection.asks_for_topics()
+    selection.can_select(Kind::StaticConfig)
 }
 
 /// Returns whether a change of a `server.properties` that may be in the period would fail the gate,

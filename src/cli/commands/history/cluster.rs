@@ -1,32 +1,29 @@
-//! The history of the whole cluster.
+//! Reads the events, and prints them in each format.
 
 use super::rows::{DocumentFooter, EventRow, IntervalRow, begin_rows, event_rows};
-use super::{
-    DayHeadings, HistoryArgs, HistoryFormat, check_contradictions, gaps_before_following,
-    gaps_page, markdown,
-};
+use super::{DayHeadings, HistoryArgs, HistoryFormat, gaps_page, markdown};
 use crate::base::ids::Timestamp;
-use crate::base::text::{HumanTime, Thousands};
+use crate::base::text::{DAY_MS, HumanTime, Thousands, counted, shell_quote, wall_clock};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::object_name::absence_error;
-use crate::cli::exit_status::{CommandResult, Outcome};
+use crate::cli::exit_status::{CommandResult, Failure, Outcome};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
-use crate::diff::{SelectionTerm, describe_state};
+use crate::diff::describe_state;
 use crate::history::{
-    ClusterEvent, ClusterHistory, Coverage, Gap, HistoryBounds, HistoryOptions, HistoryRecorder,
-    Interval, Presence, is_mentioned_in_log,
+    ClusterEvent, ClusterEventKind, ClusterHistory, Coverage, EventRanking, Gap, HistoryBounds,
+    HistoryOptions, HistoryRecorder, Interval, ObjectEvent, ObjectHistory, ObjectName, Presence,
+    TopicChange, describe_fold, is_mentioned_in_log, split_into_folds,
 };
-use crate::image::{Image, LiveUpdate, ReplayPass, State};
+use crate::image::{Image, LiveUpdate, ReplayPass, State, TransactionEnd};
 use crate::log::{BaseSnapshot, Log, Moment};
 use crate::model::{Kind, Selector};
 use crate::render::formats::caveats::{Caveats, Damage};
 use crate::render::formats::rows::RowFormat;
 use crate::render::records::formats::formatter::describe_divergence;
 use crate::render::time_axis::format_since;
-use crate::render::{Page, Row, Tone};
+use crate::render::{Page, Row, Tone, UNKNOWN_DELETER_NOTE};
 use std::io;
-use std::sync::Arc;
 
 pub(super) fn run(
     args: &HistoryArgs,
@@ -36,29 +33,57 @@ pub(super) fn run(
 ) -> CommandResult {
     let log = global.open_log_with_base(&args.path, BaseSnapshot::EarliestWithDeleted)?;
     let bounds = options.bounds;
-    let contradictions = check_contradictions(args, &options, &log, global);
-    let mut pass = ReplayPass::new(&log, HistoryRecorder::new(&log, options));
-    pass.read_all();
+    let selects = |kind| options.selection.can_select(kind);
+    let contradictions =
+        global.find_contradictions(std::slice::from_ref(&args.path), &log, bounds, &selects);
+    global.warn_of_contradictions(&contradictions);
+
+    let mut pass = ReplayPass::new(&log, HistoryRecorder::new(&log, options.clone()));
+    let mut state_at_start = Vec::new();
+    if let Some(object) = &args.object
+        && args.format == HistoryFormat::Text
+        && !args.intervals
+    {
+        let first_batch = first_batch_of_period(&log, bounds);
+        pass.read_batches(0..first_batch);
+        state_at_start = describe_state_at_start(&object.selector, pass.replay().image(), &options);
+        pass.read_batches(first_batch..log.batch_count());
+    } else {
+        pass.read_all();
+    }
     let (state, recorder) = pass.finish_with_observer();
     global.warnings.warn_if_damaged(&state);
     let may_exist =
         |selector: &Selector| state.has_unaccepted_damage() || is_mentioned_in_log(selector, &log);
     args.selection.check_names_exist(&[state.image()], may_exist)?;
-    if let Some(object) = &args.object
-        && object.selector.names_specific_objects()
-        && !state.has_unaccepted_damage()
-    {
-        let resolved = object.resolve(state.image());
-        if matches!(resolved.presence, Presence::NeverMentioned(_)) {
-            return Err(absence_error(&resolved, &log));
-        }
+    if let Some(object) = &args.object {
+        check_object(object, &state, bounds, global)?;
     }
 
     let history = recorder.finish();
     let gaps = history.coverage.gaps(bounds);
     let damage = Damage::of_state(&state);
     let caveats = Caveats { gaps: &gaps, contradictions: &contradictions, damage: &damage };
-    print(args, &state, &history, bounds, caveats, console)?;
+    if args.format == HistoryFormat::Text {
+        let mut page = gaps_page(&gaps);
+        if !state_at_start.is_empty() && is_state_known_at_start(&log, bounds, &gaps) {
+            page.blank_line();
+            page.line("At the start", Tone::Heading);
+            page.rows(state_at_start);
+        }
+        if args.intervals {
+            add_intervals(&history, args.verbose, &mut page);
+        } else {
+            let folds =
+                console.is_terminal && !args.verbose && options.selection.selects_everything();
+            add_problems_at_start(&history.problems_at_start(bounds), args.verbose, &mut page);
+            add_events(args, &history, folds, &mut page);
+        }
+        add_end_of_period(bounds, &mut page);
+        console.show(&page)?;
+    } else {
+        print_table(args, &state, &history, bounds, caveats, console)?;
+    }
 
     let is_covered = history.coverage.covers_any(bounds);
     if !is_covered {
@@ -68,7 +93,7 @@ pub(super) fn run(
         console.note(hint)?;
     } else if history.events.is_empty() && !args.intervals && damage.is_empty() {
         let note = if history.problems_at_start(bounds).is_empty() {
-            "no events; with an object and -v, all of its records are listed"
+            "no events; `kraftlens records` lists every record"
         } else {
             "the problems of this period began before it; --intervals lists them with their causes"
         };
@@ -83,7 +108,46 @@ pub(super) fn run(
     Ok(outcome)
 }
 
-fn print(
+/// Fails for a name that the files never mention, and notes the object's records that are no events
+/// because they were not applied.
+fn check_object(
+    object: &ObjectName,
+    state: &State,
+    bounds: HistoryBounds,
+    global: &GlobalArgs,
+) -> Result<(), Failure> {
+    let log = state.image().log();
+    if object.selector.names_specific_objects() {
+        let resolved = object.resolve(state.image());
+        match resolved.presence {
+            Presence::NeverMentioned(_) if !state.has_unaccepted_damage() => {
+                return Err(absence_error(&resolved, log));
+            }
+            Presence::NeverMentioned(_) | Presence::Unknown(_) => {
+                global.note_absence(&resolved, log)
+            }
+            _ => {}
+        }
+    }
+
+    // Counting them takes another pass.
+    if state.defects().is_empty()
+        && state.transactions().iter().all(|it| matches!(it.end, TransactionEnd::Committed(_)))
+    {
+        return Ok(());
+    }
+    let mut count = 0;
+    let add = |event: &ObjectEvent<'_>| count += u64::from(event.kind.is_unapplied());
+    ObjectHistory::new(log, object.selector.clone(), bounds, add).read(log, &());
+    if count > 0 {
+        let records = counted(Thousands(count), "record was", "records were");
+        let command = format!("kraftlens records PATH {} --changes", shell_quote(&object.text));
+        global.queue_note(format!("{records} not applied normally; see `{command}`"));
+    }
+    Ok(())
+}
+
+fn print_table(
     args: &HistoryArgs,
     state: &State,
     history: &ClusterHistory,
@@ -97,9 +161,6 @@ fn print(
         .map(|interval| IntervalRow::new(interval, history.cause(interval)));
 
     match args.format.row_format() {
-        None if args.format == HistoryFormat::Text => {
-            console.show(&build_page(args, history, bounds, caveats.gaps))
-        }
         None => {
             markdown::begin(args, bounds, caveats, console.out)?;
             if args.intervals {
@@ -144,7 +205,9 @@ pub(super) fn follow(
 ) -> CommandResult {
     let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeleted)?;
     let log = following.live_state.log();
-    let gaps = gaps_before_following(log, options.bounds);
+    // A followed log will still grow, so what is after its end is no gap.
+    let mut gaps = Coverage::of_log(log).gaps(options.bounds);
+    gaps.retain(|gap| gap.last_offset.is_some());
     let mut writer = None;
     match args.format.row_format() {
         Some(format) => {
@@ -179,7 +242,20 @@ pub(super) fn follow(
             None => break,
             Some(LiveUpdate::Appended { .. }) => recorder.extend_log(following.live_state.log()),
             Some(LiveUpdate::Reopened(diverged)) => {
-                console.note(&describe_divergence(&diverged))?;
+                let summary = describe_divergence(&diverged);
+                console.note(&summary)?;
+                if let Some(writer) = &mut writer
+                    && diverged.has_truncation_or_gap()
+                {
+                    let row = EventRow::cut(
+                        diverged.diverges_at,
+                        following.live_state.log(),
+                        summary,
+                        next_id,
+                    );
+                    writer.write(&row, console.out)?;
+                    next_id += 1;
+                }
                 options.bounds.from = Some(Moment::Offset(diverged.diverges_at));
                 recorder = HistoryRecorder::new(following.live_state.log(), options.clone());
             }
@@ -188,81 +264,79 @@ pub(super) fn follow(
     Ok(Outcome::from_state(&following.live_state.to_state()))
 }
 
-fn build_page(
-    args: &HistoryArgs,
-    history: &ClusterHistory,
-    bounds: HistoryBounds,
-    gaps: &[Gap],
-) -> Page {
-    let mut page = gaps_page(gaps);
+fn add_intervals(history: &ClusterHistory, verbose: bool, page: &mut Page) {
     let mut days = DayHeadings::default();
-    if args.intervals {
-        for interval in history.intervals.iter().filter(|it| args.verbose || !it.is_broker_up()) {
-            let cause = match history.cause(interval) {
-                Some(cause) if interval.is_partition_problem() => {
-                    format!("; began with: {}", cause.title_without_duration())
-                }
-                _ => String::new(),
-            };
-            let earlier = if interval.began_before_log {
-                "; began earlier".to_owned()
-            } else if interval.not_before.is_some() {
-                format!("; began {}", interval.start_time())
-            } else {
-                String::new()
-            };
-            let text =
-                format!("{} {}{cause}{earlier}", interval.title(), interval.describe_length());
-            days.add_line(
-                interval.start.time,
-                text,
-                interval.severity().and_then(Tone::from_severity),
-                &mut page,
-            );
-        }
-        return page;
+    for interval in history.intervals.iter().filter(|it| verbose || !it.is_broker_up()) {
+        let cause = match history.cause(interval) {
+            Some(cause) if interval.is_partition_problem() => {
+                format!("; began with: {}", cause.title_without_duration())
+            }
+            _ => String::new(),
+        };
+        let earlier = if interval.began_before_log {
+            "; began earlier".to_owned()
+        } else if interval.not_before.is_some() {
+            format!("; began {}", interval.start_time())
+        } else {
+            String::new()
+        };
+        let text = format!("{} {}{cause}{earlier}", interval.title(), interval.describe_length());
+        days.add_line(
+            interval.start.time,
+            text,
+            interval.severity().and_then(Tone::from_severity),
+            page,
+        );
     }
-    add_problems_at_start(&history.problems_at_start(bounds), args.verbose, &mut page);
-    history.events.iter().for_each(|event| add_event(event, 0, args.verbose, &mut days, &mut page));
-    if !args.verbose && history.events.iter().any(ClusterEvent::is_aggregate) {
+}
+
+/// With `folds`, a long history lists only its most important events, as the browser does.
+fn add_events(args: &HistoryArgs, history: &ClusterHistory, folds: bool, page: &mut Page) {
+    let ranked = EventRanking::new(history).rank(&history.events);
+    let runs = if folds { split_into_folds(&ranked) } else { ranked.chunks(1).collect() };
+    let mut days = DayHeadings::default();
+    for run in &runs {
+        if let [(_, first), .., (_, last)] = run {
+            let text = format!("{}, until {}", describe_fold(run), HumanTime(last.end.time));
+            days.add_line(first.start.time, text, Some(Tone::Dim), page);
+        } else {
+            add_event(run[0].1, 0, args.verbose, &mut days, page);
+        }
+    }
+
+    let is_deletion = |event: &ClusterEvent| {
+        matches!(event.kind, ClusterEventKind::Topic { change: TopicChange::Deleted, .. })
+    };
+    let hint = if runs.len() < ranked.len() {
+        "Less important events are folded. Use -v to list them all, or select some with --only."
+    } else if args.object.is_some() && history.events.iter().any(is_deletion) {
+        &format!("Who deleted it? {UNKNOWN_DELETER_NOTE}")
+    } else if !args.verbose && history.events.iter().any(ClusterEvent::is_aggregate) {
+        "Use -v to expand restarts and groups, or --intervals to list the outages."
+    } else {
+        return;
+    };
+    page.blank_line();
+    page.line(hint, Tone::Dim);
+}
+
+/// A date in `--to` is easily taken to include that day.
+fn add_end_of_period(bounds: HistoryBounds, page: &mut Page) {
+    if let Some(Moment::Time(end)) = bounds.to
+        && wall_clock(end).0 % DAY_MS == 0
+    {
         page.blank_line();
         page.line(
-            "Use -v to expand restarts and groups, or --intervals to list the outages.",
+            format!("The period ends at {}, when that day begins.", HumanTime(end)),
             Tone::Dim,
         );
     }
-    page
 }
 
-/// How an object was when the period began, and its events since then. `options` select it.
-pub(super) fn story_page(object: &Selector, options: &HistoryOptions, log: &Arc<Log>) -> Page {
-    let mut pass = ReplayPass::new(log, HistoryRecorder::new(log, options.clone()));
-    let first_batch = first_batch_of_period(log, options.bounds);
-    pass.read_batches(0..first_batch);
-    let state_at_start = describe_state_at_start(object, pass.replay().image(), options);
-
-    pass.read_batches(first_batch..log.batch_count());
-    let history = pass.finish_with_observer().1.finish();
-    let gaps = history.coverage.gaps(options.bounds);
-    let mut page = gaps_page(&gaps);
-
-    // No state is known before a reset, or for the records that are older than the snapshot.
-    let begins_before_reset =
-        log.former().is_some_and(|former| options.bounds.before_reset(&former.reset).is_some());
-    let begins_before_snapshot =
-        Coverage::with_former_logs(log).gaps(options.bounds).first() != gaps.first();
-    if !begins_before_reset && !begins_before_snapshot && !state_at_start.is_empty() {
-        page.blank_line();
-        page.line("At the start", Tone::Heading);
-        page.rows(state_at_start);
-    }
-
-    add_problems_at_start(&history.problems_at_start(options.bounds), false, &mut page);
-    let mut days = DayHeadings::default();
-    for event in &history.events {
-        add_event(event, 0, false, &mut days, &mut page);
-    }
-    page
+/// No state is known before a reset, or for the records that are older than the snapshot.
+fn is_state_known_at_start(log: &Log, bounds: HistoryBounds, gaps: &[Gap]) -> bool {
+    log.former().is_none_or(|former| bounds.before_reset(&former.reset).is_none())
+        && Coverage::with_former_logs(log).gaps(bounds).first() == gaps.first()
 }
 
 /// The index of the first batch that has a record of the period. A snapshot is before any period.
@@ -283,8 +357,9 @@ fn describe_state_at_start(object: &Selector, image: &Image, options: &HistoryOp
     const MAX_ROWS: usize = 20;
     // A topic stands for its partitions, and a broker for its hundreds of static configs.
     let is_shown = |kind| match kind {
-        Kind::Partition => !object.can_match(Kind::Topic),
-        Kind::StaticConfig => !object.can_match(Kind::Broker),
+        Kind::Topic => !object.targets_directly(Kind::Partition),
+        Kind::Partition => !object.targets_directly(Kind::Topic),
+        Kind::StaticConfig => !object.can_match(Kind::Config),
         _ => true,
     };
     let (lines, omitted_count) =
@@ -295,26 +370,6 @@ fn describe_state_at_start(object: &Selector, image: &Image, options: &HistoryOp
         rows.push(Row::prose("-", format!("and {} more", Thousands(omitted_count))));
     }
     rows
-}
-
-/// What was already wrong with an object when a period began. Finding out takes a replay.
-pub(super) fn problems_at_start_page(
-    object: &Selector,
-    options: &HistoryOptions,
-    log: &Arc<Log>,
-) -> Page {
-    let mut page = Page::default();
-    let can_fail = object.can_match(Kind::Partition) || object.can_match(Kind::Broker);
-    if !can_fail || options.bounds.from.is_none() || !options.selection.selects_everything() {
-        return page;
-    }
-
-    let mut options = options.clone();
-    options.selection.only.push(SelectionTerm::Objects(object.clone()));
-    if let Some(history) = ClusterHistory::replay(log, &options, &()) {
-        add_problems_at_start(&history.problems_at_start(options.bounds), false, &mut page);
-    }
-    page
 }
 
 /// Without these, a period in the middle of an outage would look calm.

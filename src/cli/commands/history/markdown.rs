@@ -2,13 +2,11 @@
 
 use super::HistoryArgs;
 use crate::base::text::HumanTime;
-use crate::history::{
-    ClusterEvent, ClusterHistory, HistoryBounds, Interval, ObjectEvent, ObjectEventKind,
-};
+use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, Interval};
 use crate::log::Moment;
 use crate::render::formats::caveats::Caveats;
 use crate::render::formats::markdown::{write_header, write_page, write_row};
-use crate::render::{Page, Row, event_summary};
+use crate::render::{Page, Row};
 use std::io::{self, Write};
 
 /// Writes the question, the gaps in its answer, and the head of the table.
@@ -19,6 +17,9 @@ pub(super) fn begin(
     out: &mut dyn Write,
 ) -> io::Result<()> {
     let mut rows = vec![Row::new("Source", args.path.display().to_string())];
+    if let Some(object) = &args.object {
+        rows.push(Row::new("Object", &object.text));
+    }
     for (label, bound) in [("From", bounds.from), ("To", bounds.to)] {
         match bound {
             Some(Moment::Time(time)) => rows.push(Row::new(label, HumanTime(time).to_string())),
@@ -106,18 +107,4 @@ pub(super) fn write_intervals(
         write_row(&cells, out)?;
     }
     Ok(())
-}
-
-pub(super) fn write_object_event(
-    event: &ObjectEvent<'_>,
-    reveal: bool,
-    out: &mut dyn Write,
-) -> io::Result<()> {
-    let before = match event.kind {
-        ObjectEventKind::SnapshotTaken => return Ok(()),
-        ObjectEventKind::InSnapshot => "before ",
-        _ => "",
-    };
-    let time = event.time.map(|time| format!("{before}{}", HumanTime(time))).unwrap_or_default();
-    write_row(&[time, event.offset.to_string(), event_summary(event, reveal)], out)
 }

@@ -2,7 +2,6 @@
 
 mod cluster;
 mod markdown;
-mod object;
 pub(super) mod rows;
 
 use crate::base::ids::Timestamp;
@@ -12,12 +11,12 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::operands::path_and_object;
 use crate::cli::args::period::NeededCopies;
 use crate::cli::args::selection::SelectionArgs;
-use crate::cli::exit_status::{CommandResult, usage_error};
+use crate::cli::exit_status::{CommandResult, Failure, usage_error};
 use crate::cli::output::console::Console;
-use crate::diff::SelectionTerm;
+use crate::diff::Selection;
 use crate::history::{
-    ClusterHistory, Contradiction, Coverage, Gap, HistoryBounds, HistoryOptions, IntervalKind,
-    ObjectName, is_mentioned_in_log,
+    ClusterHistory, Gap, HistoryOptions, IntervalKind, ObjectName, has_events_for,
+    is_mentioned_in_log,
 };
 use crate::log::Log;
 use crate::render::formats::rows::RowFormat;
@@ -60,27 +59,17 @@ pub(crate) struct HistoryArgs {
     #[arg(long, conflicts_with = "follow")]
     intervals: bool,
 
-    /// Expand restarts and groups; with OBJECT, show every record
+    /// List every event, and expand restarts and groups
     #[arg(short, long)]
     verbose: bool,
 
-    /// Keep printing new records, like tail -f
+    /// Keep printing new events, like tail -f
     #[arg(short, long)]
     follow: bool,
 
     /// Output format
     #[arg(short = 'o', long, value_enum, default_value_t = HistoryFormat::Text)]
     format: HistoryFormat,
-}
-
-impl HistoryArgs {
-    /// Whether the answer has an entry for each record of OBJECT, instead of events. With `--only`,
-    /// it is about some of their fields.
-    fn lists_records(&self) -> bool {
-        let wants_details =
-            self.verbose || self.format != HistoryFormat::Text || !self.selection.only.is_empty();
-        self.object.is_some() && !self.intervals && wants_details
-    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
@@ -122,17 +111,7 @@ pub(crate) fn run(
     let object = object.map(|name| global.disambiguate(&name, &path));
     let args = &HistoryArgs { path, object, ..args.clone() };
 
-    let mut selection = args.selection.parse()?;
-    if let Some(object) = &args.object
-        && !args.lists_records()
-    {
-        if !selection.only.is_empty() {
-            return Err(usage_error("--intervals takes OBJECT or --only, but not both"));
-        }
-        selection.only.push(SelectionTerm::Objects(object.selector.clone()));
-        selection = selection.with_acls_of_topics();
-    }
-
+    let selection = parse_selection(args)?;
     let bounds = args.bounds.resolve(&args.path, global)?;
     let options = HistoryOptions {
         bounds,
@@ -144,18 +123,29 @@ pub(crate) fn run(
     let global = &global.for_period(&args.path, bounds, |log| needed_copies(args, &options, log));
     global.print_queued_messages(console);
 
-    match &args.object {
-        None if args.follow => cluster::follow(args, options, global, console),
-        None => cluster::run(args, options, global, console),
-        Some(_) if args.intervals => cluster::run(args, options, global, console),
-        Some(_) if args.follow && !args.lists_records() => {
-            cluster::follow(args, options, global, console)
-        }
-        Some(object) if args.follow => {
-            object::follow(args, &object.selector, &options, global, console)
-        }
-        Some(object) => object::run(args, object, &options, global, console),
+    if args.follow {
+        cluster::follow(args, options, global, console)
+    } else {
+        cluster::run(args, options, global, console)
     }
+}
+
+/// Refuses what no event is about, since the empty answer would say that nothing has changed.
+fn parse_selection(args: &HistoryArgs) -> Result<Selection, Failure> {
+    let mut terms = args.selection.clone();
+    let readings = args.object.iter().flat_map(ObjectName::readings);
+    terms.objects = readings.take(1).map(|name| name.text).collect();
+    let selection = terms.parse()?;
+
+    for ((flag, text), term) in terms.wanted_texts().zip(selection.wanted_terms()) {
+        if !has_events_for(term) {
+            return Err(usage_error(format!(
+                "{flag}: history has no events for {text}; `kraftlens records PATH OBJECT \
+                 --changes` shows every field"
+            )));
+        }
+    }
+    Ok(selection)
 }
 
 /// What the answer needs beyond `log`, which has the copies around the period.
@@ -168,10 +158,6 @@ fn needed_copies(args: &HistoryArgs, options: &HistoryOptions, log: &Arc<Log>) -
     }
 
     let mut needed = NeededCopies::default();
-    if args.lists_records() {
-        return needed;
-    }
-
     let Some(history) = ClusterHistory::replay(log, options, &()) else { return NeededCopies::ALL };
     let shows_intervals = args.intervals || args.format == HistoryFormat::Json;
     for interval in &history.intervals {
@@ -190,30 +176,6 @@ fn needed_copies(args: &HistoryArgs, options: &HistoryOptions, log: &Arc<Log>) -
         needed.later |= is_leader && is_elected_in_period && interval.is_ongoing;
     }
     needed
-}
-
-/// Finds the contradictions that the answer depends on, and warns of them.
-fn check_contradictions(
-    args: &HistoryArgs,
-    options: &HistoryOptions,
-    log: &Log,
-    global: &GlobalArgs,
-) -> Vec<Contradiction> {
-    let selects = |kind| {
-        options.selection.can_select(kind)
-            && args.object.as_ref().is_none_or(|object| object.selector.can_match(kind))
-    };
-    let found =
-        global.find_contradictions(std::slice::from_ref(&args.path), log, options.bounds, &selects);
-    global.warn_of_contradictions(&found);
-    found
-}
-
-/// A followed log will still grow, so what is after its end is no gap.
-fn gaps_before_following(log: &Log, bounds: HistoryBounds) -> Vec<Gap> {
-    let mut gaps = Coverage::of_log(log).gaps(bounds);
-    gaps.retain(|gap| gap.last_offset.is_some());
-    gaps
 }
 
 fn gaps_page(gaps: &[Gap]) -> Page {

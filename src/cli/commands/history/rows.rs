@@ -6,12 +6,11 @@ use crate::base::sort::sort_by_key;
 use crate::export::tables::ColumnSpec;
 use crate::history::{
     ClusterEvent, ClusterEventKind, Elapsed, EventSubject, Gap, Interval, IntervalKind,
-    ObjectEvent, ObjectEventKind,
 };
 use crate::image::State;
+use crate::log::Log;
 use crate::model::{FieldType as T, Value};
 use crate::render::formats::caveats::{CaveatColumns, Caveats, Envelope};
-use crate::render::formats::json::{ChangedField, OriginJson, changed_fields};
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use serde::Serialize;
 use std::io::{self, Write};
@@ -52,15 +51,14 @@ struct Snapshot {
     time: Option<Timestamp>,
 }
 
-#[derive(Default, Serialize)]
+#[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(super) struct DocumentFooter {
-    /// Empty in the history of an OBJECT.
     pub(super) intervals: Vec<IntervalRow>,
 }
 
-/// An event in the history of the cluster. The counts are of partitions.
-#[derive(Serialize)]
+/// An event. The counts are of partitions.
+#[derive(Default, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "camelCase")]
 pub(crate) struct EventRow<'a> {
@@ -191,6 +189,21 @@ impl<'a> EventRow<'a> {
         durationMs,ongoing,moved,offline,offlineMs,stillOffline,online,unclean,before,after,id,\
         parent,principal,permissionType,operation,resourceType,resourceName,patternType,host,\
         clientId,resource,name,notBefore";
+
+    /// Tells a script to discard the events from `offset` on, because the log was truncated.
+    pub(super) fn cut(offset: Offset, log: &Log, summary: String, id: usize) -> Self {
+        let last_kept = log.trusted_batch_at(offset.plus(-1));
+        let time = last_kept.map_or(Timestamp(-1), |batch| batch.header.max_timestamp);
+        Self {
+            event: "cut".to_owned(),
+            offset,
+            last_offset: offset,
+            time,
+            summary,
+            id,
+            ..Self::default()
+        }
+    }
 }
 
 /// A row for each event and each of its parts, in log order. Groups exist only to save lines, and
@@ -375,64 +388,6 @@ impl IntervalRow {
     }
 }
 
-/// An event in the history of an OBJECT. docs/json.md lists the values of `event`.
-#[derive(Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-pub(super) struct ChangeRow<'a> {
-    event: &'static str,
-    offset: Offset,
-    /// Null if only a snapshot has the object, which does not say when it was set.
-    time: Option<Timestamp>,
-    /// Set if it happened in a gap between two copies, at some point from this time to `time`.
-    #[serde(rename = "notBefore")]
-    not_before: Option<Timestamp>,
-    /// Absent for a snapshot, missing offsets and a truncation.
-    #[serde(flatten)]
-    object: Option<EventSubject>,
-    /// For people; the wording may change.
-    summary: String,
-    fields: Vec<ChangedField<'a>>,
-    /// The old value of a config, quota or feature, if it existed.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    before: Option<Value>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    after: Option<Value>,
-    record: Option<&'static str>,
-    note: Option<&'a str>,
-    #[serde(flatten)]
-    origin: Option<OriginJson>,
-}
-
-impl<'a> ChangeRow<'a> {
-    pub(super) const CSV_HEADER: &'static str = "time,offset,event,object,summary,record,\
-        originEpoch,originLeader,before,after,\
-        principal,permissionType,operation,resourceType,resourceName,patternType,host,\
-        clientId,resource,name,notBefore";
-
-    pub(super) fn new(event: &'a ObjectEvent<'_>, reveal: bool) -> Self {
-        let setting =
-            event.field_changes.iter().find(|it| it.name == "value" || it.name == "level");
-        let shown = |value: Value| if reveal { value.revealed() } else { value };
-        Self {
-            event: event.kind.name(),
-            before: setting.and_then(|field| field.before.clone()).map(shown),
-            after: setting.and_then(|field| field.after.clone()).map(shown),
-            offset: event.offset,
-            time: if event.kind == ObjectEventKind::InSnapshot { None } else { event.time },
-            not_before: event.origin.as_ref().and_then(|origin| origin.after),
-            object: event.subject_fields(),
-            summary: crate::render::event_summary(event, reveal),
-            fields: changed_fields(&event.field_changes, reveal),
-            record: event.record_type,
-            note: event.note.as_deref(),
-            origin: event
-                .origin
-                .as_ref()
-                .map(|origin| OriginJson::new(origin, event.quorum_leader)),
-        }
-    }
-}
-
 /// Writes the head of a JSON document, or the header of a CSV file, and the caveats. Only a
 /// document needs `final_state`.
 pub(super) fn begin_rows(
@@ -453,17 +408,9 @@ pub(super) fn begin_rows(
 #[cfg(test)]
 #[test]
 fn the_schema_matches_the_types() {
-    /// With `-o jsonl` each line is one of these.
-    #[derive(schemars::JsonSchema)]
-    #[serde(untagged)]
-    #[allow(dead_code, reason = "only its schema is used")]
-    enum Item<'a> {
-        Cluster(EventRow<'a>),
-        Object(ChangeRow<'a>),
-    }
     use crate::cli::json_schemas::check_streamed_schema;
 
-    check_streamed_schema::<DocumentHeader<'static>, Item<'static>, DocumentFooter>(
+    check_streamed_schema::<DocumentHeader<'static>, EventRow<'static>, DocumentFooter>(
         "history", "events",
     );
 }

@@ -1,10 +1,11 @@
 //! `records`: batches and records, one by one. `growth` adds them up.
 
+mod changes;
 mod follow;
 pub(super) mod growth;
 
 use crate::base::ids::Offset;
-use crate::base::text::{Escaped, join_and};
+use crate::base::text::{Escaped, counted, join_and};
 use crate::cli::args::at_flag::{
     MomentSpec, check_from_not_after_to, parse_moment, parse_start, resolve_period,
 };
@@ -20,7 +21,7 @@ use crate::log::{BaseSnapshot, Log, LogFile, Moment, file_name};
 use crate::model::{Kind, TopicNames};
 use crate::render::records::formats::filter::{RecordFilter, parse_type};
 use crate::render::records::formats::formatter::RecordFormatter;
-use crate::render::records::formats::walk::{Printer, RecordWalker};
+use crate::render::records::formats::walk::{Printer, RecordWalker, WalkSummary};
 use crate::render::records::formats::{csv, dump_log, jsonl, text};
 use crate::render::records::transactions::Transactions;
 use crate::source::Storage;
@@ -38,6 +39,7 @@ use std::sync::Arc;
 #[command(after_help = "\
 Examples:
   kraftlens records /var/lib/kafka topic:orders
+  kraftlens records /var/lib/kafka partition:orders-3 --changes
   kraftlens records /var/lib/kafka --type REMOVE_TOPIC_RECORD --from yesterday
   kraftlens records /var/lib/kafka -f --from end
   kraftlens records __cluster_metadata-0/*.log -o dump-log")]
@@ -76,6 +78,10 @@ pub(crate) struct RecordsArgs {
         allow_hyphen_values = true
     )]
     to: Option<MomentSpec>,
+
+    /// Show what each record changed in OBJECT, with the old and new values
+    #[arg(long, conflicts_with_all = ["types", "raw", "follow"])]
+    pub(crate) changes: bool,
 
     /// Show the bytes of every field as well
     #[arg(long)]
@@ -123,6 +129,16 @@ pub(crate) fn run(
             .map_err(|why| usage_error(format!("--type {text}: {why}")))
     };
     let types = args.types.iter().map(parse).collect::<Result<_, _>>()?;
+    let from = args.from.filter(|from| *from != MomentSpec::Start);
+    let mut bounds = resolve_period(from, args.to, &path, global)?;
+    check_from_not_after_to(bounds.from, bounds.to)?;
+    let object = object.map(|name| global.disambiguate(&name, &path));
+    if args.changes {
+        let name =
+            object.ok_or_else(|| usage_error("--changes needs an OBJECT, such as topic:orders"))?;
+        return changes::run(args, &path, &name, bounds, global, console);
+    }
+
     let follow = || FollowSession::open(&path, global, BaseSnapshot::Earliest);
     let mut session = args.follow.then(follow).transpose()?;
     let log = match &session {
@@ -130,14 +146,9 @@ pub(crate) fn run(
         // An older snapshot precedes the log and has the names of topics deleted since.
         None => global.open_log_with_base(&path, BaseSnapshot::Earliest)?,
     };
-    let mut bounds = resolve_period(args.from, args.to, &path, global)?;
     if args.from == Some(MomentSpec::End) {
         bounds.from = log.segments_end().map(Moment::Offset);
-    } else if args.from == Some(MomentSpec::Start) {
-        bounds.from = None;
     }
-    check_from_not_after_to(bounds.from, bounds.to)?;
-    let object = object.map(|name| global.disambiguate(&name, &path));
     let selector = object.as_ref().map(|name| name.selector.clone());
     let mut filter = RecordFilter { types, object: selector, bounds };
     let files = files_to_print(&log);
@@ -181,7 +192,7 @@ pub(crate) fn run(
     }
     printer.emit(|formatter, out| formatter.finish(out))?;
     if !filter.matches_everything() && session.is_none() {
-        explain_missing_records(object.as_ref(), summary.shown_count, &log, global)?;
+        explain_missing_records(object.as_ref(), &summary, &log, global)?;
     }
     defects.extend(summary.defects);
 
@@ -200,14 +211,15 @@ pub(crate) fn run(
 /// the files never mention.
 fn explain_missing_records(
     object: Option<&ObjectName>,
-    shown_count: u64,
+    summary: &WalkSummary,
     log: &Arc<Log>,
     global: &GlobalArgs,
 ) -> Result<(), Failure> {
+    let shown_count = summary.shown_count;
     if let Some(name) = object.filter(|name| name.selector.names_specific_objects()) {
         let may_have_only_id = name.selector.can_match(Kind::Partition) && has_unnamed_topics(log);
         // An ID is all that the records of a partition need.
-        if shown_count == 0 || (may_have_only_id && !name.selector.names_topic_by_id()) {
+        if !summary.has_named_object || (may_have_only_id && !name.selector.names_topic_by_id()) {
             let resolved = name.resolve(State::read(Arc::clone(log)).image());
             if resolved.is_mistake() {
                 return Err(absence_error(&resolved, log));
@@ -219,6 +231,13 @@ fn explain_missing_records(
         }
     }
 
+    if summary.unknown_removal_count > 0 {
+        let removals = counted(summary.unknown_removal_count, "removal", "removals");
+        global.queue_note(format!(
+            "not shown: {removals} of ACLs or tokens that are older than these files, and may \
+             have applied"
+        ));
+    }
     if shown_count == 0 {
         let first = log.batches().next().map_or(Offset(0), |first| first.header.base_offset);
         let mut note = "no record matches".to_owned();

@@ -4,7 +4,7 @@ use super::suggest::{object_in_path, report_missing};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::output::console::{Console, Tone};
 use crate::history::{ObjectName, Presence, ResolvedName};
-use crate::model::{Fields, Id, Kind, Selector, selected_paths};
+use crate::model::{Fields, Id, Kind, Selector};
 use crate::query::tree::{Node, StatusMark, Tree, push_component};
 use crate::render::formats::caveats::{Caveats, Envelope};
 use crate::render::formats::rows::{RowFormat, RowWriter};
@@ -165,7 +165,7 @@ impl<'a> WorkingDir<'a> {
         let name = argument.parse::<ObjectName>().ok();
         for reading in name.iter().flat_map(ObjectName::readings) {
             if nodes.is_empty() {
-                let paths = selected_paths(&reading.selector, self.tree.state());
+                let paths = reading.selector.tree_paths(self.tree.state());
                 nodes = paths.iter().flat_map(|path| self.tree.find(path)).collect();
             }
         }

@@ -2,7 +2,7 @@
 
 use super::entries::{self, EntryArgs, TreeEntryJson, WorkingDir};
 use crate::base::text::{Append as _, Escaped, escape};
-use crate::cli::args::selection::SelectionArgs;
+use crate::cli::args::selection::{self, SelectionArgs};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::{Colorizer, Console, Tone};
 use crate::diff::write_state_lines;
@@ -110,7 +110,7 @@ pub(super) fn show(
 
 fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>) -> CommandResult {
     let mut terms = args.selection.clone();
-    terms.only.extend_from_slice(&args.entries.nodes);
+    terms.objects = selection::terms(&args.entries.nodes).map(str::to_owned).collect();
     let selection = terms.parse()?;
 
     let image = tree.state().image();

@@ -215,9 +215,12 @@ impl Past {
         let states = states.map_or(&[][..], Vec::as_slice);
         match condition {
             Condition::Offline => self.outages(states, |it| it.is_offline, Circumstance::Offline),
-            Condition::UnderMinIsr => {
-                self.outages(states, |it| it.refuses_writes, Circumstance::UnderMinIsr)
-            }
+            // For a producer it is not over when the partition goes offline.
+            Condition::UnderMinIsr => self.outages(
+                states,
+                |it| it.refuses_writes || it.is_offline,
+                Circumstance::UnderMinIsr,
+            ),
             Condition::UnderReplicated => {
                 self.outages(states, |it| !it.out_of_sync.is_empty(), Circumstance::UnderReplicated)
             }

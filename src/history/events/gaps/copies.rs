@@ -27,7 +27,7 @@ impl HistoryRecorder {
             }
 
             for difference in server_properties_differences(&previous.file, &copy.file) {
-                if self.selects_difference(&difference) {
+                if self.options.selection.selects_difference(&difference, &self.empty_image) {
                     let update = Box::new(self.object_update(difference, false, false));
                     let event = ClusterEvent {
                         not_before: Some(previous.time),

@@ -4,7 +4,8 @@ use super::formatter::CONTROL_TYPE_NAMES;
 use crate::base::text::distance_if_similar;
 use crate::history::HistoryBounds;
 use crate::history::log_activity::RecordType;
-use crate::model::Selector;
+use crate::model::{Kind, Selector};
+use crate::record::MetadataRecord;
 use crate::record::schema::Schemas;
 use crate::render::records::RecordContext;
 
@@ -27,10 +28,31 @@ impl RecordFilter {
 
     #[inline]
     pub(crate) fn matches(&self, context: &RecordContext<'_, '_>) -> bool {
+        self.has_time_and_type(context)
+            && self.object.as_ref().is_none_or(|object| {
+                // Each registration repeats the defaults of topics, which is no news for a topic.
+                object.matches(&context.subject())
+                    || context.static_configs().iter().any(|config| object.owns(config))
+            })
+    }
+
+    /// Whether it removes an ACL or a token that may have been the object's, but is not in the files.
+    pub(crate) fn may_match_removal(&self, context: &RecordContext<'_, '_>) -> bool {
+        let kind = match context.content.metadata_record() {
+            Some(MetadataRecord::RemoveAccessControlEntry(_)) => Kind::Acl,
+            Some(MetadataRecord::RemoveDelegationToken(_)) => Kind::Token,
+            _ => return false,
+        };
+        self.object.as_ref().is_some_and(|object| object.can_match(kind))
+            && self.has_time_and_type(context)
+            && context.subject().principal_or_leader.is_none()
+    }
+
+    #[inline]
+    fn has_time_and_type(&self, context: &RecordContext<'_, '_>) -> bool {
         self.bounds.contains(context.origin_offset(), Some(context.origin_time()))
             && (self.types.is_empty()
                 || self.types.contains(&RecordType::from_record(context.batch, context.record)))
-            && self.object.as_ref().is_none_or(|query| context.matches(query))
     }
 }
 

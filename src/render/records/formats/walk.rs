@@ -9,7 +9,7 @@ use crate::base::problem::{Defect, Defects};
 use crate::base::sort::sort_by_key;
 use crate::log::{Batch, Log, LogFile, Record, slice_or_empty};
 use crate::model::TopicNames;
-use crate::record::TopicRecord;
+use crate::record::{AccessControlEntryRecord, DelegationTokenRecord, TopicRecord};
 use crate::render::formats::parallel::{CHUNK_BYTES, format_chunks_in_parallel, new_chunk_buffer};
 use crate::render::records::transactions::Transactions;
 use crate::render::records::{RecordContent, RecordContext};
@@ -48,6 +48,10 @@ pub(crate) struct WalkSummary {
     pub(crate) defects: Defects,
     /// How many records were shown.
     pub(crate) shown_count: u64,
+    /// Whether any of them is about the object itself, and does not just affect it.
+    pub(crate) has_named_object: bool,
+    /// How many were not, because the ACL or token that they remove is unknown.
+    pub(crate) unknown_removal_count: u64,
 }
 
 /// The bytes after the last batch of a file.
@@ -165,7 +169,7 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
         while let (position, Some(record)) = (records.resume_point(), &records.next()) {
             match record {
                 Ok(record) => {
-                    self.track_topic_name(batch, record);
+                    self.track_names(batch, record);
                     let transaction = self.track_transaction(record);
                     pending.push((position, transaction));
                     if pending.len() == MAX_PENDING_RECORDS {
@@ -200,10 +204,12 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
         has_printed_header: &mut bool,
     ) -> io::Result<()> {
         let context = &self.context;
-        let mut print = |printer: &mut Printer<'_>, Chunk { parts, defects, shown_count, .. }| {
-            self.summary.defects.extend(defects);
-            self.summary.shown_count += shown_count;
-            for part in parts {
+        let mut print = |printer: &mut Printer<'_>, chunk: Chunk| {
+            self.summary.defects.extend(chunk.defects);
+            self.summary.shown_count += chunk.shown_count;
+            self.summary.has_named_object |= chunk.has_named_object;
+            self.summary.unknown_removal_count += chunk.unknown_removal_count;
+            for part in chunk.parts {
                 if !std::mem::replace(has_printed_header, true) {
                     printer.emit(|formatter, out| formatter.begin_batch(batch, out))?;
                 }
@@ -236,9 +242,16 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
         Ok(())
     }
 
-    /// Remembers the name from a TopicRecord.
-    fn track_topic_name(&mut self, batch: &Batch<'l>, record: &Record<'l>) {
-        if record.api_key() == Some(TopicRecord::API_KEY)
+    /// Remembers what later records name only by its ID.
+    fn track_names(&mut self, batch: &Batch<'l>, record: &Record<'l>) {
+        let is_needed = match record.api_key() {
+            Some(TopicRecord::API_KEY) => true,
+            Some(AccessControlEntryRecord::API_KEY | DelegationTokenRecord::API_KEY) => {
+                self.context.filter.object.is_some()
+            }
+            _ => false,
+        };
+        if is_needed
             && (batch.is_trusted() || batch.may_be_applied())
             && let Some(record) = RecordContent::decode(batch, record).metadata_record()
         {
@@ -273,6 +286,8 @@ struct Chunk {
     parts: Vec<ChunkPart>,
     defects: Defects,
     shown_count: u64,
+    has_named_object: bool,
+    unknown_removal_count: u64,
 }
 
 enum ChunkPart {
@@ -326,6 +341,13 @@ impl<'l> FormatContext<'_, 'l> {
             };
             if self.filter.matches(&context) {
                 chunk.add(&context, formatter);
+                if let Some(object) = &self.filter.object
+                    && !chunk.has_named_object
+                {
+                    chunk.has_named_object = object.names(&context.subject());
+                }
+            } else if self.filter.may_match_removal(&context) {
+                chunk.unknown_removal_count += 1;
             }
         }
         (chunk, rows.end)

@@ -107,7 +107,10 @@ fn row(lifecycle: &ControllerLifecycle, is_overview_panel: bool, ctx: &Context) 
         ControllerState::Unregistered => Status::Inactive,
     };
     let mut state = lifecycle.state.name().to_owned();
-    if matches!(status, Status::Leader | Status::Good) && ctx.is_state_outdated() {
+    if ctx.marks().is_some_and(|marks| marks.down_voters.contains(&lifecycle.id)) {
+        state += ", down";
+        status = Status::Error;
+    } else if matches!(status, Status::Leader | Status::Good) && ctx.is_state_outdated() {
         // The time beside it is when it took that role, not when it was last seen.
         if status == Status::Leader {
             "last leader".clone_into(&mut state);

@@ -1,47 +1,22 @@
-//! Which rows of a long table a reader would miss most, by the risks that `diff` finds.
+//! The risks that `diff` finds for the changes in a report.
 
 use crate::base::ids::Offset;
-use crate::base::problem::Severity;
-use crate::diff::{Comparison, RiskCode, RiskLevel, Selection};
+use crate::diff::{Comparison, RiskCode, Selection};
 use crate::history::{
-    ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBounds, PointInTime, changed_object,
-    find_short_lived, isolated_risk,
+    ClusterEvent, ClusterHistory, EventRanking, HistoryBounds, Importance, changed_object,
 };
 use crate::image::State;
 use crate::log::ServerProperties;
 use crate::model::Id;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 use std::sync::Arc;
-
-/// How much a reader would miss a row. The last are folded or left out first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Importance {
-    /// A failure, or a high risk.
-    High,
-    Medium,
-    Low,
-    /// Leaders or ISRs changed, and all partitions stayed online.
-    Routine,
-    /// It is about an object that came and went, as in a test run.
-    ShortLived,
-}
-
-impl Importance {
-    pub(super) fn of_risk(risk: Option<RiskCode>) -> Self {
-        match risk.map(RiskCode::level) {
-            Some(RiskLevel::High) => Self::High,
-            Some(RiskLevel::Medium) => Self::Medium,
-            Some(RiskLevel::Low) | None => Self::Low,
-        }
-    }
-}
 
 /// What is known about the changes in one history.
 pub(super) struct Ratings {
     /// What `diff` finds between the beginning and the end of the period.
     net_risks: HashMap<Id, RiskCode>,
     change_counts: HashMap<Id, usize>,
-    short_lived: BTreeSet<(Id, PointInTime)>,
+    ranking: EventRanking,
 }
 
 impl Ratings {
@@ -60,12 +35,12 @@ impl Ratings {
         Self {
             net_risks: find_net_risks(&events, state, files, bounds),
             change_counts,
-            short_lived: find_short_lived(&events),
+            ranking: EventRanking::new(history),
         }
     }
 
-    pub(super) fn of_object(&self, id: &Id) -> Importance {
-        Importance::of_risk(self.net_risks.get(id).copied())
+    pub(super) fn has_high_risk(&self, id: &Id) -> bool {
+        self.net_risks.get(id).is_some_and(|risk| risk.is_high())
     }
 
     /// The risk that `diff` finds for the object of an event, unless others have a part in it.
@@ -77,36 +52,12 @@ impl Ratings {
         self.net_risks.get(&id).copied()
     }
 
+    /// A row that is marked as a high risk is never folded.
     pub(super) fn of_event(&self, event: &ClusterEvent) -> Importance {
-        if event.severity() == Some(Severity::Error) {
+        if self.own_risk(event).is_some_and(RiskCode::is_high) {
             return Importance::High;
         }
-
-        if let Some((id, _)) = changed_object(event) {
-            if self.is_short_lived(id.clone(), event.start) {
-                return Importance::ShortLived;
-            }
-            if let Some(risk) = self.own_risk(event) {
-                return Importance::of_risk(Some(risk));
-            }
-            // Two states do not show a change that was undone in between.
-            return self.of_object(&id).min(Importance::of_risk(isolated_risk(event)));
-        }
-
-        match &event.kind {
-            ClusterEventKind::OtherPartitionChanges => Importance::Routine,
-            ClusterEventKind::Group => {
-                let members = event.children.iter().map(|child| self.of_event(child));
-                members.min().unwrap_or(Importance::Low)
-            }
-            _ if event.severity().is_some() => Importance::High,
-            _ => Importance::Medium,
-        }
-    }
-
-    /// Whether the change at this point is to an object that came and went.
-    pub(super) fn is_short_lived(&self, id: Id, change: PointInTime) -> bool {
-        self.short_lived.contains(&(id, change))
+        self.ranking.importance(event)
     }
 }
 

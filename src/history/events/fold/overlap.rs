@@ -1,12 +1,12 @@
 //! Finds the brokers that were down at once during a rolling restart.
 
-use super::event::Overlap;
+use crate::history::events::event::Overlap;
 use crate::history::{BrokerPhase, ClusterEvent, ClusterEventKind, Interval, IntervalKind};
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
 /// Sets [`ClusterEvent::overlap`] of each rolling restart.
-pub(super) fn mark_overlaps(events: &mut [ClusterEvent], intervals: &[Interval]) {
+pub(crate) fn mark_overlaps(events: &mut [ClusterEvent], intervals: &[Interval]) {
     let of_brokers = intervals.iter().filter(|it| matches!(it.kind, IntervalKind::Broker { .. }));
     let of_brokers = of_brokers.sorted_by_key(|it| it.start.offset).collect_vec();
 

@@ -1,5 +1,7 @@
 //! Folds events that belong together into one. The events of one node never change their order.
 
+pub(super) mod overlap;
+
 use crate::base::sort::sort_by_key;
 use crate::history::{BrokerChange, ClusterEvent, ClusterEventKind as Kind, Elapsed};
 use crate::image::METADATA_VERSION;

@@ -1,0 +1,115 @@
+//! Puts events and intervals into the terms of a [`Selection`](crate::diff::Selection), which
+//! decides about them as it does about a difference.
+
+use super::HistoryRecorder;
+use crate::diff::{Action, SelectionTerm, for_each_record_diff};
+use crate::history::{
+    BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Interval, IntervalKind,
+};
+use crate::image::Change;
+use crate::model::{Id, Kind, RecordSubject};
+use std::collections::BTreeSet;
+
+/// Whether any event can be about what a term names.
+pub(crate) fn has_events_for(term: &SelectionTerm) -> bool {
+    let mut kinds =
+        Kind::ALL.into_iter().filter(|kind| kind.appears_in_diffs() && term.can_match(*kind));
+    kinds.any(|kind| match (kind, term) {
+        (Kind::Provenance | Kind::ProducerIds, _) => false,
+        (Kind::Partition, SelectionTerm::Field(name)) => {
+            matches!(name.as_str(), "leader" | "isr" | "replicas")
+        }
+        (Kind::Topic | Kind::EpochLeader, SelectionTerm::Field(_)) => false,
+        _ => true,
+    })
+}
+
+impl HistoryRecorder {
+    /// Whether the object of an event is selected. Its effects on partitions are not considered.
+    pub(super) fn selects_event(&self, event: &ClusterEventKind) -> bool {
+        use ClusterEventKind as K;
+        use ControllerChange::{VoterAdded, VoterRemoved};
+        let selection = &self.options.selection;
+        let subject = match event {
+            K::Election { leader, epoch, .. } => {
+                RecordSubject::from_epoch_leader(*epoch, Some(*leader))
+            }
+            K::Broker(id, _) | K::StaticConfigChange { broker: id } => {
+                RecordSubject::of(Id::Broker(*id))
+            }
+            K::Controller(id, VoterAdded | VoterRemoved) => RecordSubject::of(Id::Voter(*id)),
+            K::Controller(id, _) => RecordSubject::of(Id::Controller(*id)),
+            K::VotersSet(_) => {
+                RecordSubject { kind: Some(Kind::Voter), ..RecordSubject::default() }
+            }
+            K::Topic { id, .. } => self.subject(Id::Topic(*id)),
+            K::OtherObject(update) => update.subject.to_record_subject(update.id.clone()),
+            K::MissingOffsets { .. } | K::Reset(_) => return true,
+            K::OtherPartitionChanges | K::Restart { .. } | K::RollingRestart | K::Group => {
+                return false;
+            }
+        };
+        let action = match event {
+            K::Broker(_, BrokerChange::Unregistered)
+            | K::Controller(_, ControllerChange::Unregistered) => Action::Removed,
+            _ => Action::Changed,
+        };
+        selection.parts_of(&subject, action).has_any(&[])
+    }
+
+    /// Selects the event of a node by the fields that its record changed, such as a listener.
+    pub(super) fn select_by_fields(&mut self, event: usize, change: &Change) {
+        if self.options.selection.selects_everything() {
+            return;
+        }
+        for_each_record_diff(change, &self.empty_image, &mut |difference, is_side_effect| {
+            if !is_side_effect {
+                self.events[event].is_object_selected =
+                    self.options.selection.selects_difference(&difference, &self.empty_image);
+            }
+        });
+    }
+
+    /// Whether particular partitions are asked for, and so every broker event that hits them.
+    pub(super) fn asks_for_partitions(&self) -> bool {
+        let selection = &self.options.selection;
+        selection.wanted_terms().next().is_some() && selection.can_select(Kind::Partition)
+    }
+
+    pub(super) fn selects_interval(&self, interval: &Interval) -> bool {
+        let selection = &self.options.selection;
+        let is_selected = match interval.kind {
+            IntervalKind::QuorumLeader { id, epoch } => {
+                selection.selects_object(&RecordSubject::from_epoch_leader(epoch, id))
+            }
+            IntervalKind::NoQuorumLeader => selection.can_select(Kind::EpochLeader),
+            IntervalKind::Broker { id, .. } => {
+                selection.selects_object(&RecordSubject::of(Id::Broker(id)))
+            }
+            IntervalKind::PartitionsOffline(_)
+            | IntervalKind::WritesRefused(_)
+            | IntervalKind::Reassignment(_)
+            | IntervalKind::UnderReplicated { .. } => selection.can_select(Kind::Partition),
+            IntervalKind::ClusterStateUnknown => true,
+        };
+        is_selected && self.options.bounds.overlaps(interval.start, interval.end)
+    }
+}
+
+/// Selects the return of each broker whose shutdown is listed, or it would seem to be gone.
+pub(super) fn select_returns(events: &mut [ClusterEvent]) {
+    let mut absent = BTreeSet::new();
+    for event in events {
+        match event.kind {
+            ClusterEventKind::Broker(id, BrokerChange::ShuttingDown)
+                if event.is_object_selected || !event.effects.is_empty() =>
+            {
+                absent.insert(id);
+            }
+            ClusterEventKind::Broker(id, BrokerChange::UpAgain) => {
+                event.is_object_selected |= absent.remove(&id)
+            }
+            _ => {}
+        }
+    }
+}
