@@ -11,6 +11,9 @@ use std::os::fd::AsFd as _;
 use std::os::unix::fs::FileTypeExt as _;
 use std::path::Path;
 
+const DUMP_LOG_HINT: &str =
+    "in place of kafka-dump-log and its options, run `kraftlens records FILE... -o dump-log`";
+
 /// The error for a bare word that names neither a command nor a file. Anything else is a path.
 pub(super) fn unknown_command(program: &Command, word: &str) -> Option<Failure> {
     let is_bare_word = !word.is_empty() && word.chars().all(|c| c.is_ascii_alphabetic());
@@ -116,7 +119,13 @@ fn habit_hint(command: &Command, refused: &str) -> Option<String> {
         "--json" if has_argument("format") => "-o chooses a format, as in -o json",
         "--snapshot" => "use `kraftlens shell --snapshot FILE`, or pass the file as PATH",
         "--directory" => "pass the directory as PATH, without --directory",
+        "--files" | "--cluster-metadata-decoder" | "--skip-record-metadata"
+            if name == "records" =>
+        {
+            DUMP_LOG_HINT
+        }
         "--files" => "pass the file or its directory as PATH, without --files",
+        "--cluster-metadata-decoder" => DUMP_LOG_HINT,
         _ => return None,
     };
     Some(hint.to_owned())
@@ -161,6 +170,12 @@ fn hint_with_path_check(
         .find_subcommand(first)?
         .get_positionals()
         .any(|arg| ["paths", "more"].contains(&arg.get_id().as_str()));
+    if takes_several
+        && second
+            .is_some_and(|list| list.contains(',') && !exists(list) && list.split(',').all(exists))
+    {
+        return Some("separate the files with spaces instead of commas".to_owned());
+    }
     let is_log_file = |arg: &String| has_kafka_name(Path::new(arg));
     if !takes_several && second.is_some_and(is_log_file) && third.is_some_and(is_log_file) {
         return Some(format!("{first} takes one PATH: pass the directory of these files"));

@@ -56,6 +56,17 @@ fn describe_minimum(elapsed: Elapsed) -> String {
     format!(" for at least {elapsed:#}{so_far}")
 }
 
+/// The length of an outage that is counted from when Kafka noticed a crash.
+fn describe_after_crash(durations: Durations) -> String {
+    if durations.longest.is_lower_bound() {
+        format!(" {durations}")
+    } else if durations.are_alike() {
+        describe_minimum(durations.shortest)
+    } else {
+        format!(" {durations} after Kafka noticed")
+    }
+}
+
 fn format_partition_count(count: u64) -> String {
     counted(Thousands(count), "partition", "partitions")
 }
@@ -429,6 +440,9 @@ impl PartitionEffects {
             Some(durations) if cause.is_some_and(|it| it.follows_silence) => {
                 describe_minimum(durations.shortest)
             }
+            Some(durations) if cause.is_some_and(ClusterEvent::is_crash) => {
+                describe_after_crash(durations)
+            }
             _ => self.describe_duration(effect),
         };
         Some(text + &duration)
@@ -548,9 +562,12 @@ impl Interval {
     }
 
     /// `for 6m`, or a lower bound if it may have begun before its record.
-    pub(crate) fn describe_length(&self) -> String {
+    pub(crate) fn describe_length(&self, cause: Option<&ClusterEvent>) -> String {
         if self.not_before.is_some() {
             return describe_minimum(self.durations().shortest).trim_start().to_owned();
+        }
+        if self.affected_partitions().is_some() && cause.is_some_and(ClusterEvent::is_crash) {
+            return describe_after_crash(self.durations()).trim_start().to_owned();
         }
         self.durations().to_string()
     }

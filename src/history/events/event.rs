@@ -275,6 +275,11 @@ impl ClusterEvent {
         matches!(self.kind, K::Restart { .. } | K::RollingRestart | K::Group)
     }
 
+    /// Whether a broker failed. Its record shows when Kafka noticed that, and clients failed earlier.
+    pub(crate) fn is_crash(&self) -> bool {
+        matches!(self.kind, K::Broker(_, BrokerChange::Down | BrokerChange::StartedUncleanly))
+    }
+
     pub(crate) fn is_reset(&self) -> bool {
         matches!(self.kind, K::Reset(_))
     }

@@ -121,6 +121,8 @@ impl CandidateCause {
         use BrokerChange as B;
         let has_new_leader = change.old_leader != change.new_leader;
         match self.change {
+            // Only an operator changes the replicas, however soon after a broker's event.
+            _ if change.replica_change.is_some() => false,
             B::FirstUp | B::UpAgain => has_new_leader && change.new_leader == self.broker,
             B::FirstRegistered
             | B::Started

@@ -171,7 +171,7 @@ pub(crate) fn logged_row(entries: &Entries) -> Option<Row> {
     text += &match entries.zone {
         Zone::Known(zone) => format!(" ({zone})"),
         Zone::Assumed(zone) => format!(" (assumed to be {zone})"),
-        Zone::Unknown => " (time zone unknown)".to_owned(),
+        Zone::Unknown => " (time zone unknown; pass it with --time-zone)".to_owned(),
     };
     if let Some(node) = entries.failure.logged_by {
         text += &format!(", by node {node}");

@@ -55,6 +55,7 @@ pub(super) struct LaneInterval {
     pub(super) interval: Interval,
     pub(super) title: String,
     pub(super) cause: Option<String>,
+    follows_crash: bool,
 }
 
 /// Spans of one severity that touch in the picture.
@@ -70,7 +71,7 @@ impl LaneInterval {
         let is_cut = self.interval.duration().is_lower_bound() || self.interval.began_before_log;
         let bound = if !self.interval.durations().are_alike() && !self.interval.ends_at_gap {
             "up to "
-        } else if is_cut {
+        } else if is_cut || self.follows_crash {
             "≥ "
         } else {
             ""
@@ -138,6 +139,7 @@ impl Timeline {
                 severity,
                 interval: interval.clone(),
                 title: interval.title(),
+                follows_crash: cause.is_some_and(|event| event.is_crash()),
                 cause: cause.map(|event| event.title_without_duration()),
             };
             let spans = lanes.entry(lane).or_default();
@@ -181,6 +183,7 @@ impl Timeline {
                 interval,
                 title: event.summary(),
                 cause: None,
+                follows_crash: false,
             });
         }
         Some(Self { from_ms, to_ms, lanes })

@@ -535,8 +535,11 @@ impl Model {
         let (view, _) = browser.active_view_mut();
         view.begin_filter();
         // The word that is typed next must not be run as commands.
-        let Some(filter) = view.filter() else { return self.open_prompt() };
-        self.mode = Mode::Filter { line: Input::new(filter.text().to_owned()) };
+        if view.filter().is_none() {
+            return self.open_prompt();
+        }
+        view.set_filter("");
+        self.mode = Mode::Filter { line: Input::default() };
     }
 
     fn open_sort_menu(&mut self) {

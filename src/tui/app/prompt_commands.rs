@@ -5,7 +5,7 @@ use super::browser::Browser;
 use super::save::SaveRequest;
 use super::search::LineMeaning;
 use super::tree_paths::{self, Completion};
-use crate::base::text::escape;
+use crate::base::text::{capitalize, escape};
 use crate::history::parse_moment;
 use crate::model::Kind;
 use crate::query::tree::Tree;
@@ -48,6 +48,7 @@ fn describe_command(name: &str) -> Option<&'static str> {
         "diff" => "show what changed",
         "history" => "show the timeline",
         "list" => "show a table",
+        "offline" | "urp" | "reassigning" => "list these partitions",
         _ => return None,
     })
 }
@@ -132,6 +133,8 @@ impl Browser {
                     None => PromptOutcome::Failed(usage.to_owned()),
                 };
             }
+            ("offline" | "reassigning", "") => return self.open_partitions(name, name),
+            ("urp", "") => return self.open_partitions("under-replicated", "underReplicated"),
             ("info", "") => self.go(Target::Screen(ScreenId::Overview)),
             ("audit" | "verify" | "problems", "") => self.go(Target::Problems),
             ("preflight", _) => self.go(Target::Screen(ScreenId::Features)),
@@ -182,6 +185,11 @@ impl Browser {
             }
         };
         PromptOutcome::Done(message)
+    }
+
+    fn open_partitions(&mut self, adjective: &str, condition: &str) -> PromptOutcome {
+        let title = format!("{} partitions", capitalize(adjective));
+        self.open_view(TableView::open_where(Kind::Partition, &title, condition.to_owned()))
     }
 
     fn open_view(&mut self, view: Box<dyn View>) -> PromptOutcome {

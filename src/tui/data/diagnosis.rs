@@ -3,7 +3,7 @@
 
 use super::context::Context;
 use crate::base::problem::{Code, Severity, Subjects};
-use crate::base::text::{Thousands, capitalize, join_with_noun};
+use crate::base::text::{Thousands, capitalize, counted, join_with_noun};
 use crate::diagnosis::rule_runner::find_rule;
 use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, IncompleteState};
@@ -188,7 +188,11 @@ fn verdict(assessment: &Assessment, ctx: &Context) -> (Status, String) {
     let worst = diagnosis.causes.iter().map(|cause| cause.problem.severity).max();
     let status = worst.map_or(Status::Plain, Status::from);
     if status == Status::Error || matches!(diagnosis.situation, Situation::Stopped { .. }) {
-        return (status, assessment.headline());
+        let mut lines = assessment.headline_lines();
+        if let Some(outage) = describe_outranked_outage(assessment, ctx) {
+            lines.insert(1.min(lines.len()), outage);
+        }
+        return (status, lines.join(" "));
     }
 
     // A restart needs no action, so an audit leads with any warning instead. But it is what
@@ -206,6 +210,20 @@ fn verdict(assessment: &Assessment, ctx: &Context) -> (Status, String) {
         && diagnosis.situation.has_cluster_state()
         && diagnosis.no_problem_caveat().is_none();
     (if is_fine { Status::Good } else { status }, assessment.headline())
+}
+
+/// A danger in the files leads the verdict, and a small screen has no other place for an outage.
+fn describe_outranked_outage(assessment: &Assessment, ctx: &Context) -> Option<String> {
+    let diagnosis = &assessment.diagnosis;
+    let offline = ctx.state.unbroken()?.get().image().topics().partition_counts().offline;
+    let is_outranked = diagnosis.actionable_causes().next()?.scope != Scope::State;
+    if offline == 0 || !is_outranked || !matches!(diagnosis.situation, Situation::Running { .. }) {
+        return None;
+    }
+    Some(format!(
+        "{} offline.",
+        counted(Thousands(offline as u64), "partition is", "partitions are")
+    ))
 }
 
 /// Says why nodes are marked by a problem in their own files, which need not name them.

@@ -2,6 +2,7 @@
 
 use super::canvas::Canvas;
 use super::cursor::ListCursor;
+use super::text_filter::Matcher;
 use crate::base::text::display_width;
 use crate::render::columns::COLUMN_GAP;
 use crate::render::{self, Page, Tone};
@@ -42,6 +43,7 @@ pub(crate) struct PageView {
     /// Each has one or two cells.
     screen_lines: Vec<Vec<ScreenCell>>,
     pub(crate) list: ListCursor,
+    pub(crate) search: Matcher,
     prefers_right_column: bool,
     was_moved_by_user: bool,
     should_select_first_link: bool,
@@ -176,10 +178,37 @@ impl PageView {
         }
     }
 
-    /// Selects the next or previous link in reading order.
-    fn select_adjacent_link(&mut self, forward: bool) {
+    /// The cells with a text that is searched for, each with its line on the screen.
+    fn matching_cells(&self) -> impl Iterator<Item = (usize, &ScreenCell)> {
+        let lines = self.screen_lines.iter().enumerate();
+        let cells = lines.flat_map(|(y, cells)| cells.iter().map(move |cell| (y, cell)));
+        cells.filter(|(_, cell)| {
+            !self.search.is_empty() && self.search.accepts_row([cell.text.to_string()])
+        })
+    }
+
+    pub(crate) fn match_count(&self) -> usize {
+        self.matching_cells().count()
+    }
+
+    /// Selects the first line that has the text. An empty text ends the search.
+    pub(crate) fn search_for(&mut self, text: &str) {
+        self.search = Matcher::new(text);
+        if let Some((y, cell)) = self.matching_cells().min_by_key(|(_, cell)| cell.page_line) {
+            self.select(cell.x, y);
+            self.was_moved_by_user = true;
+        }
+    }
+
+    /// Selects the next or previous match, or without a search a link, in reading order.
+    fn select_adjacent(&mut self, forward: bool) {
         let Some(current) = self.selected_cell().map(|cell| cell.page_line) else { return };
-        let ahead = self.link_cells().filter(|(_, cell)| {
+        let stops: Vec<_> = if self.search.is_empty() {
+            self.link_cells().collect()
+        } else {
+            self.matching_cells().collect()
+        };
+        let ahead = stops.into_iter().filter(|(_, cell)| {
             if forward { cell.page_line > current } else { cell.page_line < current }
         });
         if let Some((y, cell)) = ahead.min_by_key(|(_, cell)| cell.page_line.abs_diff(current)) {
@@ -192,8 +221,8 @@ impl PageView {
         let has_columns = self.screen_lines.get(self.list.cursor()).is_some_and(|it| it.len() > 1);
         let before = self.list.cursor();
         match command {
-            Command::NextMatch => self.select_adjacent_link(true),
-            Command::PreviousMatch => self.select_adjacent_link(false),
+            Command::NextMatch => self.select_adjacent(true),
+            Command::PreviousMatch => self.select_adjacent(false),
             Command::Left if has_columns && self.prefers_right_column => {
                 self.prefers_right_column = false
             }

@@ -42,12 +42,24 @@ fn facts_of(change: &Value) -> Vec<Fact> {
     if change["action"] == "changed" { fields.collect() } else { vec![fact("")] }
 }
 
-/// `settings` may select any node, and a topic the removal of a broker with one of its replicas.
+/// A topic selects the removal of a broker with one of its replicas.
 fn may_imply_node(term: &str, change: &Value) -> bool {
-    if term.starts_with("topic") {
-        return change["kind"] == "broker" && change["action"] == "removed";
+    term.starts_with("topic") && change["kind"] == "broker" && change["action"] == "removed"
+}
+
+/// Nodes register on their own, and a restart may give them another host.
+fn is_node_setting(change: &Value, name: &str) -> bool {
+    let is_voter = change["kind"] == "voter";
+    if name.is_empty() {
+        return is_voter || change["action"] == "removed";
     }
-    term == "settings" && ["broker", "controller", "voter"].iter().any(|it| change["kind"] == *it)
+    if !name.starts_with("endpoints.") {
+        return is_voter || name == "rack";
+    }
+
+    let field = change["fields"].as_array().unwrap().iter().find(|it| it["name"] == name).unwrap();
+    ["port", "securityProtocol"].iter().any(|key| field["before"][key] != field["after"][key])
+        || change["risks"].to_string().contains("clients-cut-off")
 }
 
 /// The expected selection comes from the keys in the unfiltered JSON, not from the code that
@@ -58,7 +70,10 @@ fn only_and_ignore_partition_changes_and_set_status() {
     type Covers = fn(&Value, &str) -> bool;
     let terms: [(&str, Covers); 9] = [
         ("topics", |change, _| change["topic"].is_string()),
-        ("topic:*1*", |change, _| change["topic"].as_str().is_some_and(|name| name.contains('1'))),
+        ("topic:*1*", |change, _| {
+            let name = change["topic"].as_str().or_else(|| topic_acl_field(change, "resourceName"));
+            name.is_some_and(|name| name.contains('1'))
+        }),
         ("partition:*-0", |change, _| change["partition"] == 0),
         ("config:broker:*", |change, _| change["resourceType"] == "BROKER"),
         ("acls,scram", |change, _| change["kind"] == "acl" || change["kind"] == "scram"),
@@ -74,6 +89,7 @@ fn only_and_ignore_partition_changes_and_set_status() {
         ("quotas,isr", |change, field| change["kind"] == "quota" || field == "isr"),
         ("settings", |change, field| match change["kind"].as_str().unwrap() {
             "partition" => ["", "replicas", "addingReplicas", "removingReplicas"].contains(&field),
+            "broker" | "controller" | "voter" => is_node_setting(change, field),
             kind => ["feature", "topic", "config", "static-config", "quota", "acl", "scram"]
                 .contains(&kind),
         }),
@@ -112,12 +128,19 @@ fn only_and_ignore_partition_changes_and_set_status() {
                             .iter()
                             .any(|field| field["name"] == "isr");
                         let is_named = is_covered && term.ends_with("isr") && has_isr;
-                        let comes_with_topic =
-                            is_covered && *term == "topic:*1*" && is_acl_of_topic_with_1(change);
+                        // Neither option leaves out what an object shares with others.
+                        let is_shared = match *term {
+                            "topic:*1*" => is_covered && is_acl_of_topic_with_1(change),
+                            "partition:*-0" => is_covered && change["kind"] == "topic",
+                            "broker:*" => {
+                                change["resourceType"] == "BROKER" && change["resource"] == ""
+                            }
+                            _ => false,
+                        };
                         let keeps = move |(_, field): &Fact| {
                             covers(change, field) == is_covered
                                 || (is_named && field.is_empty())
-                                || comes_with_topic
+                                || is_shared
                         };
                         facts_of(change).into_iter().filter(keeps)
                     });
@@ -255,17 +278,24 @@ fn lines_are_equal_exactly_when_diff_finds_no_change() {
             let texts: Vec<String> = states.iter().map(|state| lines(state, selection)).collect();
             for (a, b) in (1..states.len()).flat_map(|n| [(n, n - 1), (n, n.saturating_sub(3))]) {
                 let (mut found, _) = changes(&Comparison::new(&states[a], &states[b], selection));
-                // Only a comparison adds nodes to `settings` and to topics, by their effect.
+                // Only a comparison knows which broker had a replica of a topic.
                 if selection.only == terms("topic:*1* acls") {
                     found.retain(|AssessedDifference { difference, .. }| {
                         (difference.kind(), difference.action) != (Kind::Broker, Action::Removed)
                     });
-                } else if selection.only == terms("settings") {
-                    let nodes = [Kind::Broker, Kind::Controller, Kind::Voter];
-                    found.retain(|change| !nodes.contains(&change.difference.kind()));
                 }
-                let is_exempt =
-                    differences(&states[a], &states[b], selection).iter().any(shows_only_in_lines);
+                // A node that registers for the first time has lines, but nobody has set anything.
+                let has_new_node = selection.only == terms("settings")
+                    && differences(&states[a], &states[b], &Selection::default()).iter().any(
+                        |it| {
+                            matches!(it.kind(), Kind::Broker | Kind::Controller)
+                                && it.action == Action::Added
+                        },
+                    );
+                let is_exempt = has_new_node
+                    || differences(&states[a], &states[b], selection)
+                        .iter()
+                        .any(shows_only_in_lines);
                 if found.is_empty() && is_exempt {
                     continue;
                 }
@@ -390,12 +420,16 @@ fn partitions_share_risk_of_their_topic() {
     assert!(lost > sweep::quick_or_full(0, 5), "{lost}");
 }
 
-/// Whether it is an ACL that applies to some topic name with a 1 in it, as every prefix does.
-fn is_acl_of_topic_with_1(change: &Value) -> bool {
+fn topic_acl_field<'a>(change: &'a Value, name: &str) -> Option<&'a str> {
     let text = |name: &str| {
         let field = change["fields"].as_array()?.iter().find(|field| field["name"] == name)?;
         field["after"].as_str().or(field["before"].as_str())
     };
-    let has_name = text("resourceName").is_some_and(|name| name == "*" || name.contains('1'));
-    text("resourceType") == Some("TOPIC") && (has_name || text("patternType") == Some("PREFIXED"))
+    if text("resourceType")? == "TOPIC" { text(name) } else { None }
+}
+
+/// Whether it is an ACL that applies to some topic name with a 1 in it, as every prefix does.
+fn is_acl_of_topic_with_1(change: &Value) -> bool {
+    topic_acl_field(change, "resourceName").is_some_and(|name| name == "*" || name.contains('1'))
+        || topic_acl_field(change, "patternType") == Some("PREFIXED")
 }

@@ -280,7 +280,11 @@ fn add_intervals(history: &ClusterHistory, verbose: bool, page: &mut Page) {
         } else {
             String::new()
         };
-        let text = format!("{} {}{cause}{earlier}", interval.title(), interval.describe_length());
+        let text = format!(
+            "{} {}{cause}{earlier}",
+            interval.title(),
+            interval.describe_length(history.cause(interval))
+        );
         days.add_line(
             interval.start.time,
             text,

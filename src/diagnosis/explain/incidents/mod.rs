@@ -184,10 +184,14 @@ impl LogHistory {
         // Of equally good zones, the one in which the user has asked for times is the likeliest.
         let preferred = zone_offset_ms(self.covered.last()?.1);
         let scored = UtcOffset::all().map(|zone| {
-            let explained = sample
-                .clone()
-                .filter(|(lookup, run)| self.find_episode(lookup, run, zone).is_some());
-            (explained.count(), zone)
+            let episodes =
+                sample.clone().filter_map(|(lookup, run)| self.find_episode(lookup, run, zone));
+            let periods: Vec<Period> = episodes.map(|episode| episode.period).collect();
+
+            // Among some 40 zones, one puts any time into an outage. It takes two separate outages.
+            let is_expected = zone.0 == preferred || zone.0 == 0;
+            let is_credible = is_expected || periods.iter().any(|it| !it.overlaps(periods[0]));
+            (if is_credible { periods.len() } else { 0 }, zone)
         });
         let (count, zone) =
             scored.max_by_key(|(count, zone)| (*count, Reverse(zone.0.abs_diff(preferred))))?;

@@ -26,6 +26,7 @@ use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::Grid;
 use crate::tui::widgets::layout::DetailPlacement;
 use crate::tui::widgets::page_view::PageView;
+use crate::tui::widgets::text_filter::Matcher;
 
 struct SubjectView {
     subject: Subject,
@@ -142,6 +143,21 @@ impl View for SubjectView {
             Subject::Controller(_) => &[NextMatch, ToggleShowAll],
             _ => &[NextMatch, ShowPartitions, ShowConfigs, ToggleShowAll],
         }
+    }
+
+    fn filter(&self) -> Option<&Matcher> {
+        Some(&self.page_view.search)
+    }
+
+    fn set_filter(&mut self, text: &str) {
+        self.page_view.search_for(text);
+    }
+
+    fn filter_hint(&self) -> String {
+        if self.page_view.search.is_empty() {
+            return "text in this page; after Enter, n selects the next match".to_owned();
+        }
+        format!("{} found", self.page_view.match_count())
     }
 
     fn detail_placement(&self) -> DetailPlacement {
