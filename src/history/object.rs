@@ -435,9 +435,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
                 return;
             }
             let subject = self.change_subject(&object);
-            // Each registration repeats the defaults of topics, which is no news for a topic.
-            let selects = if object.is_side_effect { Selector::names } else { self.selects };
-            if selects(&self.selector, &subject) {
+            if (self.selects)(&self.selector, &subject) {
                 is_reported |= !object.is_side_effect;
                 self.emit_change(record_ref, subject, &object);
             }

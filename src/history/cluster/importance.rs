@@ -19,6 +19,8 @@ pub(crate) type RankedEvent<'a> = (Importance, &'a ClusterEvent);
 /// How much a reader would miss an event, the most first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Importance {
+    /// Its row in a report is marked as a failure or a high risk, so it must stay in sight.
+    Marked,
     /// A failure, an event of a node, or a change that `diff` may rate as a high risk.
     High,
     /// Any other change that somebody made.

@@ -96,19 +96,17 @@ impl HistoryRecorder {
     }
 }
 
-/// Selects the return of each broker whose shutdown is listed, or it would seem to be gone.
+/// Selects the end of each shutdown that is listed, or it would seem to go on.
 pub(super) fn select_returns(events: &mut [ClusterEvent]) {
     let mut absent = BTreeSet::new();
     for event in events {
-        match event.kind {
-            ClusterEventKind::Broker(id, BrokerChange::ShuttingDown)
-                if event.is_object_selected || !event.effects.is_empty() =>
-            {
+        let ClusterEventKind::Broker(id, change) = event.kind else { continue };
+        match change {
+            BrokerChange::ShuttingDown if event.is_object_selected || !event.effects.is_empty() => {
                 absent.insert(id);
             }
-            ClusterEventKind::Broker(id, BrokerChange::UpAgain) => {
-                event.is_object_selected |= absent.remove(&id)
-            }
+            BrokerChange::StoppedCleanly => event.is_object_selected |= absent.contains(&id),
+            BrokerChange::UpAgain => event.is_object_selected |= absent.remove(&id),
             _ => {}
         }
     }

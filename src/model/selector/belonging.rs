@@ -107,7 +107,7 @@ impl Selector {
         }
     }
 
-    /// Whether it can match any object of this kind.
+    /// Whether it can select any object of this kind, if only in a comparison.
     pub(crate) fn can_match(&self, kind: Kind) -> bool {
         match self {
             Self::All => true,
@@ -180,14 +180,11 @@ fn is_cluster_default(subject: &RecordSubject<'_>) -> bool {
     resource.kind == ConfigResourceType::BROKER.0 && resource.name.is_empty()
 }
 
-/// Whether it is a config of brokers that topics inherit, such as log.retention.ms.
+/// Whether it is a cluster-wide config that topics inherit, such as log.retention.ms. Only a
+/// comparison knows whether that of a single broker reaches a topic.
 fn is_topic_default(subject: &RecordSubject<'_>) -> bool {
-    let key = match &subject.id {
-        Some(Id::Config(resource, key)) if resource.kind == ConfigResourceType::BROKER.0 => key,
-        Some(Id::StaticConfig(_, key)) => key,
-        _ => return false,
-    };
-    inheriting_topic_configs(key).next().is_some()
+    let Some(Id::Config(_, key)) = &subject.id else { return false };
+    is_cluster_default(subject) && inheriting_topic_configs(key).next().is_some()
 }
 
 fn acl_on<'l>(

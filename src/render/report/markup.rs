@@ -182,7 +182,7 @@ fn choose_unfolded(
     // Each level has rows of its own, or many ordinary grants would hide the one revocation.
     for level in ranked.chunk_by(|a, b| importance(*a) == importance(*b)) {
         let share = match importance(level[0]) {
-            Importance::High => 30,
+            Importance::Marked | Importance::High => 30,
             Importance::Ordinary => 3,
             Importance::Routine | Importance::ShortLived => 0,
         };

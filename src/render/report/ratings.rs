@@ -52,12 +52,13 @@ impl Ratings {
         self.net_risks.get(&id).copied()
     }
 
-    /// A row that is marked as a high risk is never folded.
     pub(super) fn of_event(&self, event: &ClusterEvent) -> Importance {
-        if self.own_risk(event).is_some_and(RiskCode::is_high) {
-            return Importance::High;
+        let importance = self.ranking.importance(event);
+        let is_failure = importance == Importance::High && event.severity().is_some();
+        if is_failure || self.own_risk(event).is_some_and(RiskCode::is_high) {
+            return Importance::Marked;
         }
-        self.ranking.importance(event)
+        importance
     }
 }
 

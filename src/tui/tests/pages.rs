@@ -303,8 +303,7 @@ fn pane_has_the_events_of_its_selection_only() {
     keys(&mut model, "/<C-u>^payments$<Enter>");
     assert!(!line_with(&model, &["writable", "100.0%"]).1.contains('×'));
     assert!(!text(&model).contains("audit-0"));
-    // The rolling restart moved each of its 12 leaders away and back.
-    line_with(&model, &["12:24:00", "24 planned leader changes"]);
+    line_with(&model, &["12:24:00", "rolling restart"]);
     click_on(&mut model, "16:57:02  ", true);
     assert_eq!((&*breadcrumbs(&model), selection(&model).0), ("timeline", "broker:2"));
 }
@@ -361,7 +360,7 @@ fn moving_the_cursor_needs_no_log_files() {
     // Only the older segments have the rolling restart.
     drop(copy);
     keys(&mut model, "/^payments$<Enter>");
-    line_with(&model, &["12:24:00", "24 planned leader changes"]);
+    line_with(&model, &["12:24:00", "rolling restart"]);
 }
 
 #[test]

@@ -246,7 +246,7 @@ fn command_line_matches_view() {
         (DYNAMIC, "1", format!("info {DYNAMIC}")),
         (DYNAMIC, &go, format!("cat {DYNAMIC} partition:orders-0")),
         (DYNAMIC, &format!("{go}pd"), format!("cat {DYNAMIC} {partition}")),
-        (DYNAMIC, &format!("{go}H"), format!("history {DYNAMIC} {partition}")),
+        (DYNAMIC, &format!("{go}H"), format!("history {DYNAMIC} partition:orders-0")),
         (DYNAMIC, &format!("{go}b"), format!("records {DYNAMIC} --from 218 --to 218 --raw")),
         // Offsets 159 to 172 are one batch.
         (DYNAMIC, ":@172<Enter>D", format!("diff {DYNAMIC} --from 158 --to 172")),

@@ -151,3 +151,14 @@ fn manual_has_the_usage_line_as_its_synopsis() {
     assert!(synopsis.contains("kraftlens apply"), "{synopsis}");
     assert!(synopsis.contains("node <ID>"), "{synopsis}");
 }
+
+#[test]
+fn habits_from_kafka_get_an_answer_or_a_hint() {
+    let ran = kraftlens(["records", "--cluster-metadata-decoder", "--files", NODE]);
+    assert!(ran.err.contains("-o dump-log"), "{}", ran.err);
+    let ran = kraftlens(["records", &format!("{NODE},{NODE}")]);
+    assert!(ran.err.contains("commas"), "{}", ran.err);
+
+    assert_eq!(kraftlens(["explain", "NOT_LEADER_OR_FOLLOWER"]).status, 0);
+    assert_eq!(kraftlens(["explain", "NO_SUCH_ERROR"]).status, 2);
+}

@@ -190,11 +190,11 @@ fn history_follows_and_reports_truncation() {
     let event = |expected: &str| -> serde_json::Value {
         serde_json::from_str(&follower.wait_for(expected)).unwrap()
     };
-    assert_eq!(event("created")["fields"][0]["after"], "1");
+    assert_eq!(event("config-added")["after"], "1");
     let kept = std::fs::read(&node.segment).unwrap();
     node.write(&config("orders", "2"));
     let changed = event("changed");
-    assert_eq!((&changed["offset"], &changed["fields"][0]["before"]), (&2.into(), &"1".into()));
+    assert_eq!((&changed["offset"], &changed["before"]), (&2.into(), &"1".into()));
     // A new leader did not have that record, so the log is truncated.
     std::fs::write(&node.segment, &kept).unwrap();
     node.next = 2;
@@ -202,8 +202,8 @@ fn history_follows_and_reports_truncation() {
     node.write(&config("orders", "3"));
     assert_eq!(event("\"cut\"")["offset"], 2);
     let changed = event("changed");
-    assert_eq!(changed["fields"][0]["before"], "1");
-    assert_eq!(changed["fields"][0]["after"], "3");
+    assert_eq!(changed["before"], "1");
+    assert_eq!(changed["after"], "3");
     assert_eq!(follower.interrupt(), (String::new(), Some(0)));
 }
 

@@ -197,10 +197,13 @@ fn terms_select_kinds_objects_paths_and_fields() {
     );
     assert_eq!(paths(&["topic:ord*"]), paths(&["topic:orders"]));
     assert_eq!(paths(&["partition:orders-*"]), orders);
-    assert_eq!(paths(&["topic:*"]), paths(&["topics"]));
+    assert_eq!(paths(&["topic:*"]), paths(&["topics", "acl:topic:*"]));
     assert_eq!(paths(&["broker:{1,3}"]), paths(&["/image/cluster/brokers/{1,3}"]));
     assert!(paths(&["static-configs"]).is_empty());
-    assert_eq!(paths(&["partition:doomed-1"]), ["/image/topics/byName/doomed/1"]);
+    assert_eq!(
+        paths(&["partition:doomed-1"]),
+        ["/image/topics/byName/doomed", "/image/topics/byName/doomed/1"]
+    );
     for (term, hint) in [
         ("partitons", " partitions?"),
         ("imag", " image?"),

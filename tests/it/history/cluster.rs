@@ -576,7 +576,9 @@ fn random_histories_agree_with_their_tables() {
         // Other topics are applied in bulk for a plain name, but not for a pattern.
         if let Some(name) = table["rows"][0]["topic"].as_str() {
             let [plain, pattern] = [format!("topic:{name}"), format!("topic:{{{name},{name}}}")]
-                .map(|object| run_json(&["history", path, &object]));
+                .map(|object| {
+                    kraftlens(["records", path, &object, "--changes", "-o", "jsonl"]).out
+                });
             assert_eq!(plain, pattern, "{seed}");
         }
     }
@@ -693,4 +695,28 @@ fn only_the_election_of_another_replica_is_unclean() {
         assert_eq!(kraftlens(["cat", path, "t-0"]).out.contains("may be lost"), is_unclean);
         assert_eq!(kraftlens(["audit", path]).out.contains("recovering-partition"), is_unclean);
     }
+}
+
+#[test]
+fn an_outage_after_a_crash_is_a_lower_bound() {
+    let back = [leader(1, 3), flag(3, "Fenced", -1)];
+    let crash =
+        LogScript::new().batch_at(1, &[leader(1, -1), flag(3, "Fenced", 1)]).batch_at(9, &back);
+    let restart = LogScript::new().restart(1, 3, &[leader(1, -1)], &[leader(1, 3)]);
+    for (script, is_lower_bound) in [(crash, true), (restart, false)] {
+        let dir = script.write();
+        for option in ["-v", "--intervals"] {
+            let out = kraftlens(["history", arg(dir.path()), option]).out;
+            assert_eq!(out.contains("offline for at least"), is_lower_bound, "{out}");
+        }
+    }
+}
+
+#[test]
+fn a_broker_is_not_blamed_for_new_replicas() {
+    let shrink = leader(0, 2).set("Replicas", vec![2, 3]).set("Isr", vec![2, 3]);
+    let script =
+        |change| LogScript::new().batch_at(1, &[change]).batch_at(2, &[flag(1, "Fenced", 1)]);
+    assert_eq!(lines(script(shrink)), ["partitions-changed partition:t-0", "broker-down broker:1"]);
+    assert_eq!(lines(script(leader(0, 2))), ["broker-down broker:1"]);
 }

@@ -1,8 +1,11 @@
 //! `audit --server-log` judges each error at its own time. The truth is what was done to the real
 //! clusters in `tests/data/operations/past.tar.zst`.
 
+use super::coverage::DEMO;
 use super::one_story::Unpacked;
-use crate::cli::{items, kraftlens, only_cluster, run_json};
+use crate::cli::{arg, items, kraftlens, only_cluster, run_json};
+use crate::support::builder::{LogBuilder, cluster, partition_change};
+use kraftlens::internal::base::ids::Timestamp;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::fs;
@@ -266,4 +269,51 @@ fn the_return_of_the_last_known_leader_is_logged_as_an_unclean_election() {
     insta::assert_snapshot!(answer["headline"].as_str().unwrap());
 
     assert_eq!(incidents(&audit(&files, "one-stopped-cleanly", "server.log")), [""; 0]);
+}
+
+fn audit_lines(path: &str, log: &str, options: &[&str]) -> Vec<String> {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    fs::write(&file, log).unwrap();
+    let args = [&["audit", path, "--server-log", arg(file.path())], options].concat();
+    incidents(&run_json(&args)["serverLog"])
+}
+
+/// Broker 2 of the demo restarts at 12:45 UTC, and fails at 16:57.
+#[test]
+fn one_outage_is_no_evidence_of_a_time_zone() {
+    let line = |clock: &str| {
+        format!(
+            "[2026-12-07 {clock}:00,000] WARN Connection to node 2 (kafka-2/10.0.0.2:9092) could \
+             not be established. Node may not be available. \
+             (org.apache.kafka.clients.NetworkClient)\n"
+        )
+    };
+    assert_eq!(audit_lines(DEMO, &line("10:48"), &[]).len(), 0);
+    assert_eq!(audit_lines(DEMO, &line("10:48"), &["--time-zone=-02:00"]).len(), 1);
+    assert_eq!(audit_lines(DEMO, &(line("10:48") + &line("15:10")), &[]).len(), 2);
+}
+
+#[test]
+fn refused_writes_are_not_over_when_the_partition_goes_offline() {
+    let mut log = LogBuilder::default();
+    let time = |minute: i64| Timestamp(1_767_225_600_000 + minute * 60_000);
+    for record in cluster() {
+        log.append(time(0), &[record]);
+    }
+    log.append(time(1), &[partition_change(0).set("Isr", vec![1])]);
+    log.append(time(3), &[partition_change(0).set("Leader", -1)]);
+    log.append(time(5), &[partition_change(0).set("Leader", 1).set("Isr", vec![1, 2])]);
+    let dir = tempfile::tempdir().unwrap();
+    log.write(dir.path());
+
+    let entry = "[2026-01-01 00:02:00,000] ERROR [ReplicaManager broker=1] Error processing append \
+        operation on partition t-0 (kafka.server.ReplicaManager)\n\
+        org.apache.kafka.common.errors.NotEnoughReplicasException: The size of the current ISR \
+        Set(1) is insufficient to satisfy the min.isr requirement of 2 for partition t-0\n";
+    assert_eq!(
+        audit_lines(arg(dir.path()), entry, &[]),
+        ["under-min-isr [] [t-0] 00:01:00-00:05:00"]
+    );
+    let report = kraftlens(["report", arg(dir.path()), "--out", "-"]).out;
+    assert!(report.contains("(4m in total)"));
 }

@@ -18,6 +18,8 @@ mod same_answers;
 #[cfg(feature = "cli")]
 mod same_facts;
 #[cfg(feature = "cli")]
+mod selections;
+#[cfg(feature = "cli")]
 mod series;
 #[cfg(feature = "cli")]
 mod time_zone;

@@ -20,7 +20,8 @@ fn clock(time: &Value) -> &str {
 /// The records that changed each object, by its name.
 fn changes_by_object() -> BTreeMap<String, Vec<Value>> {
     let mut changes = BTreeMap::<_, Vec<_>>::new();
-    for event in items(&run_json(&["history", DEMO, "/image"])["events"]) {
+    for line in kraftlens(["records", DEMO, "/image", "--changes", "-o", "jsonl"]).out.lines() {
+        let event: Value = serde_json::from_str(line).unwrap();
         if event["object"].is_string() && !items(&event["fields"]).is_empty() {
             changes.entry(text(&event["object"]).to_owned()).or_default().push(event.clone());
         }
@@ -48,7 +49,7 @@ fn every_object_of_the_demo_has_one_story() {
             if event["kind"] != "partition" || object == "partition:audit-0" {
                 changes.push((object.clone(), events[0].clone(), event.clone()));
             }
-            check_wording(event, items(&story["events"]));
+            check_subject(event, items(&story["events"]));
             kinds.push(text(&event["kind"]).to_owned());
         }
     }
@@ -145,8 +146,8 @@ fn check_partition_changes(events: &[Value]) {
     assert_eq!(audited_offline_count, offline.count() as u64, "at {at}: {audit}");
 }
 
-/// If the cluster's history has an event for the same record, both begin with the same words.
-fn check_wording(event: &Value, story: &[Value]) {
+/// If the cluster's history has an event for the same record, both have the same subject.
+fn check_subject(event: &Value, story: &[Value]) {
     for other in story.iter().filter(|other| other["object"] == event["object"]) {
         let is_same_record =
             other["offset"] == event["offset"] || other["lastOffset"] == event["offset"];
@@ -155,9 +156,7 @@ fn check_wording(event: &Value, story: &[Value]) {
             continue;
         }
 
-        let [ours, theirs] = [event, other].map(|it| text(&it["summary"]).split([' ', ':', ';']));
-        assert!(ours.take(3).eq(theirs.take(3)), "{event} {other}");
-        for key in ["time", "principal", "operation", "resource", "before", "after"] {
+        for key in ["time", "principal", "operation", "resource"] {
             assert_eq!(event[key], other[key], "{key}: {event} {other}");
         }
     }

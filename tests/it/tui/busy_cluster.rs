@@ -4,7 +4,9 @@ use crate::support::builder::{
     ALLOW, LogBuilder, T, U, WRITE_TIME, acl, cluster, config, feature, partition, quota,
     remove_acl, remove_scram, scram, topic, write,
 };
+use crate::support::{project, unpack};
 use kraftlens::internal::base::ids::{Timestamp, Uuid};
+use kraftlens::internal::cli::run_in_process;
 use kraftlens::internal::record::{RecordBuilder, record};
 use kraftlens::internal::tui::HeadlessApp;
 use tempfile::TempDir;
@@ -108,4 +110,30 @@ fn names_get_their_width_before_the_counters_and_stay_distinct() {
             }
         }
     }
+}
+
+#[test]
+fn history_folds_like_the_browser_but_only_on_a_terminal() {
+    let (dir, _) = open_with_changes(&[remove_topic(T)]);
+    for (options, is_terminal, is_folded) in [
+        (&[][..], true, true),
+        (&[], false, false),
+        (&["-v"], true, false),
+        (&["--only", "topics"], true, false),
+    ] {
+        let args = [&["history", dir.path().to_str().unwrap()], options].concat();
+        let out = String::from_utf8(run_in_process(args, is_terminal).1).unwrap();
+        assert!(out.contains("topic t deleted"), "{out}");
+        assert_eq!(out.contains("ci-17"), !is_folded, "{out}");
+    }
+}
+
+#[test]
+fn a_danger_in_the_files_does_not_hide_an_outage() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/chaos/incident-moments.tar.zst");
+    let mut browser = HeadlessApp::open(&unpack(&archive, "busy/offline", temp.path())).unwrap();
+    let screen = browser.resize(80, 24).wait_for_screen();
+    let words = Vec::from_iter(screen.split_whitespace()).join(" ");
+    assert!(words.contains("7 partitions are offline"), "{screen}");
 }

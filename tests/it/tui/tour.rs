@@ -81,7 +81,7 @@ fn object_links_to_bytes_record_and_history() {
         .wait_for("Records: ")
         .wait_for("offset 221")
         .wait_for("weird_name-1.2-0");
-    session.press("H").wait_for("History").wait_for("2 -> none");
+    session.press("H").wait_for("History").wait_for("offline");
     session.press("<Esc>").wait_for_absence("History");
     session.press(":offset 163<Enter>").wait_for("? help").wait_for("offset 163 ").press("q");
     assert_eq!(session.wait_for_exit(), Ok(0));

@@ -234,7 +234,13 @@ fn require_failures(subject: &str, is_file: bool) -> Result<Vec<LoggedFailure>, 
             let risks = RiskCode::ALL.map(RiskCode::name);
             check_code_is_among(subject, all_codes().map(Code::as_str).chain(risks).collect())?;
         }
-        ServerLog::read(subject.as_bytes())?
+        let mut log = ServerLog::read(subject.as_bytes())?;
+        // Healthy nodes log some error codes too, so those are known only as clients print them.
+        if log.failures.is_empty() && is_one_word {
+            log = ServerLog::read(format!("Error: {subject}").as_bytes())?;
+            log.failures.retain(|failure| failure.message.is_some());
+        }
+        log
     };
 
     if !log.failures.is_empty() {

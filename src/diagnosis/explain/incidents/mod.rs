@@ -183,13 +183,17 @@ impl LogHistory {
 
         // Of equally good zones, the one in which the user has asked for times is the likeliest.
         let preferred = zone_offset_ms(self.covered.last()?.1);
+        let walls = || sample.clone().filter_map(|(_, run)| Some(run.wall?.0));
+        let fitting_count =
+            UtcOffset::all().filter(|zone| walls().any(|it| self.covers(zone.to_utc(it)))).count();
         let scored = UtcOffset::all().map(|zone| {
             let episodes =
                 sample.clone().filter_map(|(lookup, run)| self.find_episode(lookup, run, zone));
             let periods: Vec<Period> = episodes.map(|episode| episode.period).collect();
 
-            // Among some 40 zones, one puts any time into an outage. It takes two separate outages.
-            let is_expected = zone.0 == preferred || zone.0 == 0;
+            // Among some 40 zones, one puts any time into an outage. It takes two separate
+            // outages, unless the zone is the expected one or the only one that fits the metadata.
+            let is_expected = zone.0 == preferred || zone.0 == 0 || fitting_count == 1;
             let is_credible = is_expected || periods.iter().any(|it| !it.overlaps(periods[0]));
             (if is_credible { periods.len() } else { 0 }, zone)
         });

@@ -30,9 +30,8 @@ impl RecordFilter {
     pub(crate) fn matches(&self, context: &RecordContext<'_, '_>) -> bool {
         self.has_time_and_type(context)
             && self.object.as_ref().is_none_or(|object| {
-                // Each registration repeats the defaults of topics, which is no news for a topic.
                 object.matches(&context.subject())
-                    || context.static_configs().iter().any(|config| object.owns(config))
+                    || context.static_configs().iter().any(|config| object.matches(config))
             })
     }
 

@@ -128,10 +128,23 @@ fn problem_is_found_by_its_consequences() {
 }
 
 #[test]
-fn slash_on_a_page_opens_the_prompt() {
+fn slash_on_a_page_searches_the_page() {
     let mut model = open_overview(DEMO, (80, 24));
-    keys(&mut model, "3<Enter>/retention");
-    assert!(matches!(&model.mode, Mode::Prompt { line, .. } if line.value() == "retention"));
+    keys(&mut model, ":topic:orders<Enter>");
+    let page = breadcrumbs(&model);
+    assert!(!text(&model).contains("rolling restart"));
+
+    keys(&mut model, "/rolling<Enter>");
+    assert!(matches!(model.mode, Mode::Panes));
+    assert_eq!(breadcrumbs(&model), page);
+    line_with(&model, &["rolling restart"]);
+}
+
+#[test]
+fn slash_begins_a_new_filter() {
+    let mut model = open_overview(DEMO, (80, 24));
+    keys(&mut model, "3/ord<Enter>/pay");
+    assert!(matches!(&model.mode, Mode::Filter { line } if line.value() == "pay"));
 }
 
 /// The registration at 483376 has hundreds of static configs, of which its row shows twenty.

@@ -122,7 +122,7 @@ fn field_and_byte_selection_are_linked() {
 }
 
 #[test]
-fn bytes_and_history_open_record() {
+fn bytes_open_the_record_and_history_the_timeline() {
     let mut model = open_tree(DYNAMIC, (120, 40));
     let orders = "/image/topics/byName/orders/3";
     for (text, crumbs, selected) in [
@@ -140,11 +140,8 @@ fn bytes_and_history_open_record() {
             "after {text}"
         );
     }
-    // Opens an earlier change than the last one.
     keys(&mut model, "<PgDn><Enter>");
-    let (path, ..) = selection(&model);
-    assert_eq!(breadcrumbs(&model), "records");
-    assert!(path.strip_prefix("offset ").unwrap().parse::<u64>().unwrap() < 221, "{path}");
+    assert_eq!(breadcrumbs(&model), "timeline");
 }
 
 #[test]

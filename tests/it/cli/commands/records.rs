@@ -170,15 +170,15 @@ fn records_are_chosen_by_type_object_offset_and_time() {
     assert_eq!(chosen(&["--type", "voters,kraft_version", "--to", "2"]), [1, 2]);
     // Topic doomed is created at offset 47 with two partitions, and again at 140 with another id.
     let doomed = chosen(&["doomed", "--to", "141"]);
-    // 55 clears the ELR of all topics.
-    assert_eq!(doomed, [47, 48, 49, 50, 55, 78, 81, 104, 140, 141]);
-    assert_eq!(chosen(&["partition:doomed-0", "--to", "141"]), [49, 78, 141]);
+    // 10 and 53 set a default, 55 clears the ELR of all topics, and 96 is an ACL on this one.
+    assert_eq!(doomed, [10, 47, 48, 49, 50, 53, 55, 78, 81, 96, 104, 140, 141]);
+    assert_eq!(chosen(&["partition:doomed-0", "--to", "141"]), [47, 49, 55, 78, 104, 140, 141]);
     let by_id = ["h0c3gPOFT_u_beeZgf7pJw", "--type", "RemoveTopicRecord"];
     assert_eq!(chosen(&by_id), [104]);
-    assert_eq!(chosen(&["broker:3", "--to", "30"]), [13, 18, 22]);
+    assert_eq!(chosen(&["broker:3", "--to", "30"]), [10, 13, 18, 22]);
     assert_eq!(chosen(&["controller:3002", "--to", "30"]), [2, 15]);
     assert_eq!(chosen(&["config:TOPIC:payments", "--to", "60"]), [41, 51, 52]);
-    assert_eq!(chosen(&["user:alice", "--to", "100"]), [93, 98, 99]);
+    assert_eq!(chosen(&["user:alice", "--to", "100"]), [93, 95, 98, 99, 100]);
     assert_eq!(chosen(&["--from", "12", "--to", "14"]), [12, 13, 14]);
     let times = ["--from", "2026-11-30T06:04:46.613Z", "--to", "2026-11-30T06:04:46.65Z"];
     assert_eq!(chosen(&times), [12, 13, 14, 15]);

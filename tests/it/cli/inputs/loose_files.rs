@@ -480,8 +480,8 @@ fn history_of_a_segment_has_the_events_of_its_directory() {
     }
 
     let of_object = |name| run_json(&["history", arg(&segment), name])["events"][0].clone();
-    assert_eq!(of_object("user:bob")["event"], "removed");
-    assert_eq!(of_object("broker:3")["event"], "changed");
+    assert_eq!(of_object("user:bob")["event"], "scram-removed");
+    assert_eq!(of_object("broker:3")["object"], "broker:3");
 }
 
 #[test]

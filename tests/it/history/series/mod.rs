@@ -120,8 +120,9 @@ fn directories_and_bundles_answer_like_the_complete_log() {
 fn a_change_names_its_place_in_a_real_file() {
     let nights = Nights::new(5, 480);
     let [expected, actual] = [nights.complete(), nights.dir.clone()].map(|path| {
-        let history = ask(&path, "history topic:topic-1");
-        items(&history["events"]).iter().find(|it| it["event"] == "removed").unwrap().clone()
+        let lines = text(&path, "records topic:topic-1 --changes -o jsonl");
+        let mut changes = lines.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
+        changes.find(|it| it["event"] == "removed").unwrap()
     });
     assert_eq!(
         actual["originFile"],

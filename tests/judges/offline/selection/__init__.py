@@ -1,0 +1,1 @@
+"""The inputs and the facts for the judge `selections`."""
