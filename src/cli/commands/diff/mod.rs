@@ -43,7 +43,7 @@ use std::sync::atomic::Ordering;
 #[command(after_help = "\
 Examples:
   kraftlens diff monday.checkpoint tuesday.checkpoint
-  kraftlens diff /var/lib/kafka --from yesterday --only settings
+  kraftlens diff baseline.tar.gz /var/lib/kafka --only settings
   kraftlens diff before after --only settings --fail-on high
   kraftlens diff before after 'topic:pay*' --only settings
   kraftlens diff prod standby --by-name --only topics,acls --ignore 'topic:__*'

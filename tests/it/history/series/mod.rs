@@ -568,6 +568,9 @@ fn the_receipt_has_hashes_periods_and_gaps() {
     let [gap] = items(&receipt["gaps"]) else { panic!("{receipt}") };
     let Day { start: Offset(start), end: Offset(end), .. } = nights.days[6];
     assert_eq!([&gap["firstOffset"], &gap["lastOffset"]], [start, end - 1]);
+    let text = run(&bundles, "verify").out;
+    let offsets = format!("{start}-{}", end - 1);
+    assert!(text.lines().take(2).any(|line| line.contains(&offsets)), "{text}");
 
     // A question about another day does not get as far as the damage.
     assert!(run(&bundles, "history").err.contains("day-007"));
