@@ -109,8 +109,14 @@ fn exit_on_truncated_input() {
 }
 
 fn exit_on_exhaustion(error: &std::io::Error) -> ! {
-    let is_memory = error.kind() == std::io::ErrorKind::OutOfMemory;
-    exit_with_error(if is_memory { NO_MEMORY_MESSAGE } else { NO_DESCRIPTORS_MESSAGE })
+    match error.kind() {
+        std::io::ErrorKind::QuotaExceeded => {
+            let message = format!("error: {}\n", crate::base::text::Escaped(&error.to_string()));
+            exit_with_error(message.as_bytes())
+        }
+        std::io::ErrorKind::OutOfMemory => exit_with_error(NO_MEMORY_MESSAGE),
+        _ => exit_with_error(NO_DESCRIPTORS_MESSAGE),
+    }
 }
 
 /// Ends the process from any thread or from a signal handler, and drops buffered output.

@@ -18,7 +18,7 @@ use crate::image::{Image, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::{is_masked_value, is_secret_config};
 use crate::log::ServerProperties;
-use crate::model::{Id, Kind, Object, RecordSubject, was_set_again};
+use crate::model::{Id, Kind, Object, RecordSubject, compare_secrets};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, HashMap};
 use std::convert::Infallible;
@@ -198,7 +198,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// The risks that a masked input could hide: both states have a selected secret that cannot
-    /// be compared, and the logs do not show whether it was set again.
+    /// be compared, and the logs do not show whether it has changed.
     pub(crate) fn risks_hidden_by_masking(&self) -> Vec<RiskCode> {
         let ImagePair { before, after } = self.images;
         let mut risks = Vec::new();
@@ -208,7 +208,7 @@ impl<'a> Comparison<'a> {
 
         let is_unknown = |old: Option<&RecordRef>, new: &RecordRef| {
             old.is_some_and(|old| {
-                was_set_again((before.log(), *old), (after.log(), *new)).is_none()
+                compare_secrets((before.log(), *old), (after.log(), *new)).is_none()
             })
         };
 

@@ -3,7 +3,10 @@
 use crate::base::ids::Uuid;
 use crate::image::{ConfigResource, Image, KRAFT_VERSION, Topic};
 use crate::kafka::codes::{ConfigResourceType, ZkMigrationState};
-use crate::model::{Id, Kind, Object, ObjectData, diff_fields, find_data_in_image, ids_in_image};
+use crate::log::SecretChange;
+use crate::model::{
+    Id, Kind, Object, ObjectData, compare_secrets, diff_fields, find_data_in_image, ids_in_image,
+};
 use crate::record::{Frame, MetadataRecord};
 use itertools::merge_join_by;
 use rayon::prelude::*;
@@ -103,10 +106,14 @@ impl<'a> ImagePair<'a> {
         else {
             return false;
         };
-        let old = self.before.log().record_value(old);
+        let Some(value) = self.before.log().record_value(old) else { return false };
+        if Some(value) != self.after.log().record_value(new) {
+            return false;
+        }
         // Equal masks do not mean equal secrets.
-        old.is_some_and(|old| old.first() != Some(&Frame::MASKED_FRAME_VERSION))
-            && old == self.after.log().record_value(new)
+        value.first() != Some(&Frame::MASKED_FRAME_VERSION)
+            || compare_secrets((self.before.log(), old), (self.after.log(), new))
+                == Some(SecretChange::NONE)
     }
 
     fn pairs_of_kind(self, kind: Kind) -> impl Iterator<Item = ObjectPair<'a>> {

@@ -3,7 +3,7 @@
 
 use super::comparison::DifferenceOutcome;
 use super::{Action, AssessedDifference, Difference};
-use crate::kafka::secrets::{is_masked_value, is_secret_property, is_setting};
+use crate::kafka::secrets::{is_secret_property, is_setting, mask_property};
 use crate::log::ServerProperties;
 use crate::model::{FieldChange, Id, Value};
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,8 +11,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The key of a change that stands for several static configs. Each is one of its fields.
 pub(super) const SEVERAL_KEYS: &str = "*";
 
-/// A static config that was added, removed or changed for each key that differs. Masked values are
-/// not compared.
+/// A static config that was added, removed or changed for each key that differs. Of a masked value,
+/// only the visible part is compared.
 pub(crate) fn server_properties_differences(
     before: &ServerProperties,
     after: &ServerProperties,
@@ -25,7 +25,9 @@ pub(crate) fn server_properties_differences(
     let mut differences = Vec::new();
     for key in keys {
         let texts = [before, after].map(|file| file.get(key).map(str::trim));
-        if texts[0] == texts[1] || texts.iter().flatten().any(is_masked_value) {
+        if let [Some(old), Some(new)] = texts
+            && may_be_equal(key, old, new)
+        {
             continue;
         }
 
@@ -54,6 +56,14 @@ pub(crate) fn server_properties_differences(
         });
     }
     differences
+}
+
+/// Whether two values are equal, or one is what a bundle makes of the other.
+fn may_be_equal(key: &str, old: &str, new: &str) -> bool {
+    let is_mask_of = |mask: &str, text: &str| {
+        mask_property(key, text).is_some_and(|masked| masked.trim() == mask)
+    };
+    old == new || is_mask_of(old, new) || is_mask_of(new, old)
 }
 
 /// The static configs that brokers began or ceased to report, which are one change for each broker.

@@ -33,6 +33,7 @@ pub(crate) use batch::outline::read_outline;
 pub use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::ScannedFile;
 pub use batch::scan_cache::ScanCache;
+pub(crate) use batch::table::secret_changes::SecretChange;
 pub(crate) use batch::table::transactions::AtomicWrite;
 pub(crate) use batch::torn_tail::Tail;
 pub use checks::stretch::Break;
@@ -323,6 +324,7 @@ pub struct Log {
     defects: Defects,
     side_files: SideFiles,
     is_masked: OnceLock<bool>,
+    secret_changes: Arc<OnceLock<batch::table::secret_changes::SecretChanges>>,
 
     /// Set if it is joined from several copies.
     join_index: Option<Arc<file_selection::joined::JoinIndex>>,

@@ -22,7 +22,7 @@ mod value;
 pub use derived::DerivedState;
 pub(crate) use derived::state_with_elections;
 pub use fields::diff::FieldChange;
-pub(crate) use fields::diff::{diff_fields, was_set_again};
+pub(crate) use fields::diff::{compare_secrets, diff_fields};
 pub(crate) use fields::origin::origin_fields;
 pub(crate) use fields::problems::problem_fields;
 #[cfg(test)]

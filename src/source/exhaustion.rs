@@ -1,10 +1,14 @@
-//! Errors that say nothing about a file: this process has run out of descriptors or of memory.
+//! Errors that say nothing about a file: this process has run out of descriptors, of memory, or of
+//! its budget for an archive.
 //!
 //! Hundreds of readers take a file that they cannot read for a missing or damaged one, as Kafka
 //! would. So such an error is caught here, at the system call, and never reaches them.
 
+use super::UnreadReason;
+use crate::base::error::Error;
 use rustix::io::Errno;
 use std::io;
+use std::path::Path;
 use std::sync::OnceLock;
 
 /// Ends the process, after an error that is in its first argument.
@@ -26,4 +30,14 @@ pub(super) fn checked<T>(result: io::Result<T>) -> io::Result<T> {
         handler(error);
     }
     result
+}
+
+/// Gives up on a file of the metadata, because the budget of its archive has run out. Any answer
+/// from the part that was read would blame the node for the rest.
+pub(crate) fn stop_at_limit(path: &Path) -> Error {
+    let error = Error::io(io::Error::other(UnreadReason::OverLimit), path);
+    if let Some(handler) = HANDLER.get() {
+        handler(&io::Error::new(io::ErrorKind::QuotaExceeded, error.to_string()));
+    }
+    error
 }

@@ -24,12 +24,13 @@ mod storage;
 pub(crate) use archive::{
     Archive, ArchiveOptions, BUNDLE_COMMENT, FilePermissions, Outlined, RetainDecision,
     UnreadReason, decompress_head, decompressed_name, is_archive, is_compressed_stream,
+    member_cost,
 };
 pub(crate) use budget::{
     BUDGET_PER_INPUT_BYTE, BudgetLease, INPUT_BYTES_IN_INITIAL_BUDGET, MemoryBudget,
 };
 use exhaustion::checked;
-pub(crate) use exhaustion::set_exhaustion_handler;
+pub(crate) use exhaustion::{set_exhaustion_handler, stop_at_limit};
 pub(crate) use growing::GrowingFile;
 pub(crate) use links::{
     LinkError, Links, SYMLINK_REASON, is_controlled_by_trusted_users, open_stream,

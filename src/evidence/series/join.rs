@@ -56,6 +56,8 @@ struct Harvest {
     /// The copy whose segments begin first.
     earliest: Option<Arc<Log>>,
     batches: Vec<JoinedBatch>,
+    /// The indexes of those with a masked secret that their bundle could not compare.
+    unmarked_batches: Vec<usize>,
     offsets: OffsetSet,
     /// By exclusive end. The last of each is in the copy that was opened last.
     snapshots: BTreeMap<Offset, Vec<Arc<Path>>>,
@@ -141,6 +143,7 @@ impl Series {
             }
             self.check_snapshots(&log);
             harvest.note_properties(copy, &log);
+            harvest.take_secret_marks(&log);
             harvest.take_batches(&log, end, period.to);
             harvest.note_snapshots(copy, &log);
             harvest.note_log_start(&log);
@@ -241,6 +244,18 @@ impl Harvest {
         }
     }
 
+    /// An older bundle may still have had the predecessors of the first secrets in a newer one.
+    fn take_secret_marks(&mut self, log: &Log) {
+        for index in &self.unmarked_batches {
+            let taken = &mut self.batches[*index];
+            if let Some(batch) = log.trusted_batch_at(taken.last_offset)
+                && batch.has_all_secret_marks_of(&taken.bytes)
+            {
+                taken.bytes = batch.bytes().into();
+            }
+        }
+    }
+
     /// Copies the batches below `end` that no newer copy had. The last one up to `moment` is kept
     /// in any case.
     fn take_batches(&mut self, log: &Log, end: Offset, moment: Option<Moment>) {
@@ -272,6 +287,9 @@ impl Harvest {
             }
 
             let first_offset = first_skipped.take().unwrap_or(header.base_offset);
+            if batch.lacks_secret_marks() {
+                self.unmarked_batches.push(self.batches.len() + taken.len());
+            }
             taken.push(JoinedBatch {
                 file: Arc::clone(&batch.file.path),
                 source: BatchSource { position: batch.position(), first_offset },

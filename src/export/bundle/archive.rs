@@ -5,7 +5,7 @@ use crate::base::ids::Timestamp;
 use crate::base::text::JsonTime;
 use crate::evidence::{Manifest, sha256_hex};
 use crate::log::{BUNDLE_MANIFEST, BUNDLE_START_MARKER};
-use crate::source::{BUNDLE_COMMENT, FilePermissions};
+use crate::source::{BUNDLE_COMMENT, FilePermissions, member_cost};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use tar::{EntryType, Header};
@@ -51,7 +51,7 @@ impl<'a> ArchiveWriter<'a> {
         if name != Path::new("") {
             self.manifest.files.insert(Manifest::file_key(name) + "/", None);
         }
-        let mut header = self.header(EntryType::Directory, permissions, 0);
+        let mut header = self.begin_member(name, EntryType::Directory, permissions, 0);
         self.tar.append_data(&mut header, self.top_dir.join(name), io::empty())
     }
 
@@ -68,7 +68,7 @@ impl<'a> ArchiveWriter<'a> {
         }
 
         // Hashing a snapshot can take longer than compressing it, so both run at once.
-        let mut header = self.header(EntryType::Regular, access, bytes.len());
+        let mut header = self.begin_member(name, EntryType::Regular, access, bytes.len());
         let mut hash = None;
         rayon::in_place_scope(|scope| {
             scope.spawn(|_| hash = Some(sha256_hex(bytes)));
@@ -86,11 +86,20 @@ impl<'a> ArchiveWriter<'a> {
         }
 
         self.manifest.files.insert(key, None);
-        let mut header = self.header(EntryType::Symlink, None, 0);
+        let mut header = self.begin_member(name, EntryType::Symlink, None, 0);
         self.tar.append_link(&mut header, self.top_dir.join(name), "unreadable-when-packed")
     }
 
-    fn header(&self, kind: EntryType, permissions: Option<FilePermissions>, size: usize) -> Header {
+    /// Reserves the budget for a member, and returns its header.
+    fn begin_member(
+        &mut self,
+        name: &Path,
+        kind: EntryType,
+        permissions: Option<FilePermissions>,
+        size: usize,
+    ) -> Header {
+        self.tar.get_mut().reserve_budget(member_cost(&self.top_dir.join(name)));
+
         let mode = if kind.is_dir() { 0o755 } else { 0o644 };
         let FilePermissions { uid, gid, mode } =
             permissions.unwrap_or(FilePermissions { uid: 0, gid: 0, mode });
@@ -105,10 +114,12 @@ impl<'a> ArchiveWriter<'a> {
         header
     }
 
-    pub(super) fn finish(mut self) -> io::Result<()> {
+    /// `budget` is what a reader needs to open the logs, in bytes.
+    pub(super) fn finish(mut self, budget: u64) -> io::Result<()> {
         let manifest = serde_json::to_vec_pretty(&self.manifest)?;
         self.add_file(Path::new(BUNDLE_MANIFEST), None, &manifest)?;
         self.tar.finish()?;
+        self.tar.get_mut().reserve_budget(budget);
         self.tar.get_mut().finish()
     }
 }

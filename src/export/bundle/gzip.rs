@@ -2,7 +2,11 @@
 //!
 //! Like pigz, it deflates chunks separately and joins them into a single gzip member (RFC 1952),
 //! which any reader accepts. The output does not depend on the number of cores.
+//!
+//! Our reader allows an archive memory in proportion to its size. Masked records can compress too
+//! well for that, so the output is padded with empty blocks until its budget is large enough.
 
+use crate::source::BUDGET_PER_INPUT_BYTE;
 use flate2::Crc;
 use rayon::prelude::*;
 use std::io::{self, Write};
@@ -24,6 +28,11 @@ const HEADER: [u8; 10] = [0x1f, 0x8b, 0x08, 0x10, 0, 0, 0, 0, 0, 0xff];
 /// An empty deflate block that is marked as the last one.
 const LAST_BLOCK: [u8; 2] = [0x03, 0x00];
 
+/// A stored deflate block of no bytes.
+const EMPTY_BLOCK: [u8; 5] = [0x00, 0x00, 0x00, 0xff, 0xff];
+/// How much of the budget that even the smallest archive gets is relied on.
+const FREE_BUDGET: u64 = 24 << 20;
+
 /// Only [`Self::finish`] completes the stream, so one that was abandoned never looks complete.
 pub(super) struct GzipWriter<W> {
     out: W,
@@ -31,6 +40,9 @@ pub(super) struct GzipWriter<W> {
     pending: Vec<u8>,
     /// The checksum and length of all input that has been compressed.
     crc: Crc,
+    written_bytes: u64,
+    /// What a reader needs for the output so far, in bytes.
+    needed_budget: u64,
 }
 
 impl<W: Write> GzipWriter<W> {
@@ -39,7 +51,23 @@ impl<W: Write> GzipWriter<W> {
         out.write_all(&HEADER)?;
         out.write_all(comment)?;
         out.write_all(&[0])?;
-        Ok(Self { out, pending: Vec::new(), crc: Crc::new() })
+        Ok(Self { out, pending: Vec::new(), crc: Crc::new(), written_bytes: 0, needed_budget: 0 })
+    }
+
+    /// Makes sure that a reader has this many bytes in its budget, beyond those of the content.
+    pub(super) fn reserve_budget(&mut self, bytes: u64) {
+        self.needed_budget = self.needed_budget.saturating_add(bytes);
+    }
+
+    fn pad(&mut self) -> io::Result<()> {
+        let min_bytes = self.needed_budget.saturating_sub(FREE_BUDGET) / BUDGET_PER_INPUT_BYTE;
+        let missing = min_bytes.saturating_sub(self.written_bytes) as usize;
+        self.write_blocks(&EMPTY_BLOCK.repeat(missing.div_ceil(EMPTY_BLOCK.len())))
+    }
+
+    fn write_blocks(&mut self, blocks: &[u8]) -> io::Result<()> {
+        self.written_bytes += blocks.len() as u64;
+        self.out.write_all(blocks)
     }
 
     /// Writes the remaining input and the trailer.
@@ -55,12 +83,17 @@ impl<W: Write> GzipWriter<W> {
         let chunks: io::Result<Vec<_>> =
             self.pending.par_chunks(CHUNK_BYTES).map(deflate).collect();
         self.crc.update(&self.pending);
+        // A reader needs no memory for zeros, such as those of a preallocated index.
+        let used = self.pending.chunks(CHUNK_BYTES).filter(|it| it.iter().any(|byte| *byte != 0));
+        let used_bytes: usize = used.map(<[u8]>::len).sum();
+        self.reserve_budget(used_bytes as u64);
         self.pending.clear();
 
         for chunk in chunks? {
-            self.out.write_all(&chunk)?;
+            self.write_blocks(&chunk)?;
         }
-        Ok(())
+        // From a pipe, the budget grows only with what has been read so far.
+        self.pad()
     }
 }
 

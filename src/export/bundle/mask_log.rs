@@ -8,12 +8,12 @@ use crate::base::bytes::Cursor;
 use crate::kafka::secrets::{self, MASK_BYTE};
 use crate::log::writer::update_crc;
 use crate::log::{
-    BatchEntry, BatchHeader, FileKind, HEADER_SIZE, LOG_OVERHEAD, MASKED_SECRETS_FLAG, Record,
-    ScannedFile, Tail,
+    BatchEntry, BatchHeader, FileKind, HEADER_SIZE, LOG_OVERHEAD, Log, MASKED_SECRETS_FLAG, Record,
+    ScannedFile, SecretChange, Tail,
 };
 use crate::record::dynamic::{self, Struct, Value};
 use crate::record::schema::Schemas;
-use crate::record::{self, Field, Frame, FrameError};
+use crate::record::{self, ConfigRecord, Field, Frame, FrameError, UserScramCredentialRecord};
 use rayon::prelude::*;
 use std::borrow::Cow;
 use std::ops::Range;
@@ -33,11 +33,12 @@ const ATTRIBUTES: Range<usize> = 21..23;
 /// The only record in the last batch of a snapshot: a SnapshotFooterRecord of version 0.
 const FOOTER_RECORD: [u8; 14] = [0x1a, 0, 0, 0, 8, 0, 0, 0, 4, 6, 0, 0, 0, 0];
 
-/// Returns the masked bytes of a file.
-pub(super) fn mask_log(file: &ScannedFile, schemas: &Schemas) -> Vec<u8> {
+/// Returns the masked bytes of a file. The records that `log` has too are marked with what they
+/// change.
+pub(super) fn mask_log(file: &ScannedFile, log: Option<&Log>, schemas: &Schemas) -> Vec<u8> {
     let bytes = file.bytes();
     let batches: Vec<_> =
-        file.entries.par_iter().map(|entry| mask_entry(file, entry, schemas)).collect();
+        file.entries.par_iter().map(|entry| mask_entry(file, entry, log, schemas)).collect();
 
     let mut out = Vec::with_capacity(bytes.len());
     let mut end = 0;
@@ -63,6 +64,7 @@ pub(super) fn mask_log(file: &ScannedFile, schemas: &Schemas) -> Vec<u8> {
 fn mask_entry<'a>(
     file: &'a ScannedFile,
     entry: &BatchEntry,
+    log: Option<&Log>,
     schemas: &Schemas,
 ) -> Option<Cow<'a, [u8]>> {
     if entry.has_flag(BatchEntry::TRUNCATED) {
@@ -75,7 +77,7 @@ fn mask_entry<'a>(
     if entry.is_idle_run {
         Some(Cow::Borrowed(batch))
     } else if entry.is_readable_by_kafka() {
-        Some(mask_batch(file, entry, &header, batch, schemas))
+        Some(mask_batch(file, entry, &header, batch, log, schemas))
     } else {
         Some(Cow::Owned(blank_batch(file, entry, &header, batch)))
     }
@@ -166,15 +168,23 @@ fn mask_batch<'a>(
     entry: &BatchEntry,
     header: &BatchHeader,
     raw: &'a [u8],
+    log: Option<&Log>,
     schemas: &Schemas,
 ) -> Cow<'a, [u8]> {
     let (buffer, start) = entry.record_buffer_and_start(file.source.bytes(entry.record_buffer));
     let original = &buffer[start..];
     let mut out = [&raw[..HEADER_SIZE], original].concat();
     let mut masker = Masker { original, masked: &mut out[HEADER_SIZE..], schemas };
+    // A running node may have replaced the batch since the file was read.
+    let log = log.filter(|log| {
+        log.trusted_batch_at(header.base_offset).is_some_and(|batch| batch.bytes() == raw)
+    });
     for record in entry.records(buffer, header) {
         match record {
-            Ok(record) => masker.mask_record(&record, header.is_control()),
+            Ok(record) => {
+                masker.mask_record(&record, header.is_control());
+                masker.mark_record(&record, buffer, log);
+            }
             Err(error) => {
                 let mut rest = Cursor::at(buffer, error.position.0 as usize);
                 let end =
@@ -254,6 +264,25 @@ impl Masker<'_> {
         let masked = self.masked_slice(value);
         if masked != value && masked.first() == Some(&1) {
             masked[0] = Frame::MASKED_FRAME_VERSION;
+        }
+    }
+
+    /// Notes what a record changes, if it has just been masked. `buffer` is the one that it is in.
+    fn mark_record(&mut self, record: &Record<'_>, buffer: &[u8], log: Option<&Log>) {
+        let value = record.value.unwrap_or_default();
+        let can_have_mark = matches!(
+            record.api_key(),
+            Some(ConfigRecord::API_KEY | UserScramCredentialRecord::API_KEY)
+        );
+        if !can_have_mark || self.masked_slice(value).first() == value.first() {
+            return;
+        }
+
+        let change = log.and_then(|log| log.secret_changes().at(record.offset));
+        // The attributes follow the length.
+        let mut cursor = Cursor::at(buffer, record.reference.position().0 as usize);
+        if let Ok(attributes) = cursor.varint().and_then(|_| cursor.take(1)) {
+            self.fill(attributes, SecretChange::to_mark(change));
         }
     }
 

@@ -9,6 +9,7 @@ mod contents;
 mod gzip;
 mod mask_log;
 mod mask_side_files;
+mod reading_cost;
 
 pub use contents::BundleContents;
 
@@ -24,10 +25,10 @@ use crate::evidence::{Manifest, Sighting, find_denied_partitions, reread_mismatc
 use crate::image::Progress;
 use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{
-    BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BUNDLED_SERVER_PROPERTIES, BatchEntry,
-    FileContent, FileKind, LOG_DIR_ONLY_FILES, LeaderEpochs, LiveProbe, LogOptions,
-    MASKED_MARKER_FILE, METADATA_DIR, METADATA_DIR_SIDE_FILES, ScannedFile, ServerProperties,
-    file_name, may_be_log_file, parse_log_file_offset, scan_and_salvage_file,
+    BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BUNDLED_SERVER_PROPERTIES, BaseSnapshot,
+    BatchEntry, FileContent, FileKind, LOG_DIR_ONLY_FILES, LeaderEpochs, LiveProbe, Log,
+    LogOptions, MASKED_MARKER_FILE, METADATA_DIR, METADATA_DIR_SIDE_FILES, ScannedFile,
+    ServerProperties, file_name, may_be_log_file, parse_log_file_offset, scan_and_salvage_file,
 };
 use crate::record::schema::Schemas;
 use crate::source::{LinkError, Links, Storage};
@@ -35,6 +36,7 @@ use archive::ArchiveWriter;
 use contents::PartKind;
 use mask_side_files::{LEFT_OUT_PLACEHOLDER, mask_server_properties};
 use rayon::prelude::*;
+use reading_cost::ReadingCost;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -114,6 +116,8 @@ pub fn write_bundle(
         progress,
         storage: Storage::Disk,
         sighting: None,
+        log: None,
+        reading_cost: ReadingCost::default(),
         checks_unflushed_segments: contents.checks_unflushed_segments,
         summary: BundleSummary::default(),
     };
@@ -144,7 +148,7 @@ pub fn write_bundle(
         let name = Manifest::file_key(place.strip_prefix(&base).unwrap_or(place));
         packer.archive.manifest.full_disks.insert(name, *volume);
     }
-    packer.archive.finish()?;
+    packer.archive.finish(packer.reading_cost.total())?;
     Ok(packer.summary)
 }
 
@@ -162,6 +166,9 @@ struct Packer<'a> {
     storage: Storage,
     /// Set if the node of the current part runs.
     sighting: Option<&'a Sighting>,
+    /// The log whose files are being masked. It shows which of their records change a secret.
+    log: Option<Log>,
+    reading_cost: ReadingCost,
     checks_unflushed_segments: bool,
     summary: BundleSummary,
 }
@@ -220,6 +227,8 @@ impl Packer<'_> {
             );
         }
         let loaded = loaded?;
+        // Only now, so that it has every record that was loaded from a running node.
+        self.open_log(dir);
 
         if let Some(sighting) = self.sighting {
             let time = JsonTime(sighting.time).to_string();
@@ -240,6 +249,19 @@ impl Packer<'_> {
             }
         }
         Ok(())
+    }
+
+    /// If this fails, no record is marked, and so each secret counts as set again.
+    fn open_log(&mut self, path: &Path) {
+        self.log = None;
+        if !self.options.reveal {
+            let options = LogOptions {
+                base: BaseSnapshot::EarliestWithDeleted,
+                series: None,
+                ..self.options.log_options.clone()
+            };
+            self.log = Log::open(path, &options).ok();
+        }
     }
 
     fn is_live_link(&self, path: &Path) -> bool {
@@ -349,6 +371,7 @@ impl Packer<'_> {
             Ok(LoadedFile::Log(FileContent::DataTopicLog, _)) => return Ok(()),
             Ok(LoadedFile::Log(content, file)) => {
                 self.advance_progress(file.size as usize)?;
+                self.reading_cost.add(name, &file);
                 let is_metadata = file.entries.iter().any(BatchEntry::is_valid_v2);
                 let is_named = FileKind::find_in_name(&file_name(path)).is_some();
                 if reveal && is_metadata {
@@ -380,6 +403,7 @@ impl Packer<'_> {
             }
             _ => mask_log::mask_log(
                 file,
+                self.log.as_ref(),
                 self.options.log_options.schemas.as_deref().unwrap_or(Schemas::builtin()),
             ),
         })
@@ -387,7 +411,12 @@ impl Packer<'_> {
 
     fn pack_log_file(&mut self, path: &Path, name: &Path) -> PackResult {
         self.mark_as_masked(name.parent().unwrap_or(name))?;
-        self.pack_file(path, name, Ok(self.load_log(path)?))
+        let loaded = self.load_log(path)?;
+        let is_open = self.log.as_ref().is_some_and(|log| log.has_segment(path));
+        if !is_open && matches!(loaded, LoadedFile::Log(FileContent::Segment, _)) {
+            self.open_log(path);
+        }
+        self.pack_file(path, name, Ok(loaded))
     }
 
     fn pack_config(&mut self, path: &Path, name: &Path, is_given: bool) -> PackResult {

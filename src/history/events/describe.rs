@@ -1,7 +1,7 @@
 //! Describes events and intervals. All texts are unescaped.
 
 use crate::base::text::{HumanDuration, HumanTime, Thousands, counted, join_and};
-use crate::diff::{describe_setting_change, format_ids};
+use crate::diff::{Action, describe_setting_change, format_ids};
 use crate::history::durations::Durations;
 use crate::history::events::effects::{Effect, MAX_KEPT_NAMES};
 use crate::history::events::fold::node_id;
@@ -16,6 +16,10 @@ use std::fmt;
 
 /// How many names a text lists.
 const MAX_LISTED_NAMES: usize = 3;
+
+fn replaces_object(event: &ClusterEvent) -> bool {
+    matches!(&event.kind, Kind::OtherObject(update) if update.action == Action::Changed)
+}
 
 /// Durations of a second or more are shown without milliseconds.
 fn rounded_duration(ms: i64) -> HumanDuration {
@@ -235,6 +239,10 @@ impl ClusterEvent {
                 let verb = if update.is_migrated { "migrated from ZooKeeper" } else { "changed" };
                 match update.id.kind() {
                     model::Kind::Acl => format!("{count} ACLs {verb}"),
+                    // With a new salt, the passwords may well be the same.
+                    model::Kind::Scram if group.children.iter().all(replaces_object) => {
+                        format!("{count} credentials set again")
+                    }
                     model::Kind::Scram => format!("{count} credentials {verb}"),
                     kind => format!("{count} {} {verb}", kind.plural()),
                 }

@@ -1,6 +1,6 @@
 //! Splits a file into batches and a tail by following the batch lengths, and checks the CRCs.
 
-use super::decompression_limits::DecompressionLimits;
+use super::decompression_limits::{DecompressionLimits, FILE_COST, ImageCost, batch_cost};
 use super::entry::{BatchEntry, slice_or_empty};
 use super::header::{
     BatchHeader, Codec, HEADER_SIZE, MIN_SIZE_FIELD_V2, has_valid_crc, parse_offset_size_magic,
@@ -8,7 +8,7 @@ use super::header::{
 };
 use super::idle::{IDLE_BATCH_SIZE, count_idle_batches};
 use super::records::Records;
-use super::torn_tail::{Tail, next_batch, uncompressed_records};
+use super::torn_tail::{Tail, next_batch};
 use crate::base::bytes::Cursor;
 use crate::base::error::Location;
 use crate::base::ids::{Offset, Position, Timestamp};
@@ -41,6 +41,8 @@ pub(crate) struct ScannedFile {
     pub(crate) last_contained_time: Option<Timestamp>,
     /// Whether its last batch ends with a snapshot footer. A tail does not invalidate it.
     pub(crate) has_footer: bool,
+    /// Whether the scan stopped early, because the budget of its archive ran out.
+    pub(crate) is_over_budget: bool,
 }
 
 const KAFKA_TRUNCATION_BEHAVIOR: &str =
@@ -70,11 +72,11 @@ impl ScannedFile {
     ) -> Self {
         let bytes = source.bytes(buffer);
         let mut file = Self::new(source, buffer, path, Position(0));
+        let mut image = ImageCost::default();
         for entry in known {
             let batch = slice_or_empty(bytes, entry.position.0, entry.batch(0).end_position().0);
             // Each log has an image of its own, so the memory for it is charged again.
-            if !limits.try_charge_uncompressed_batch(|| image_record_count_and_bytes(batch, buffer))
-            {
+            if !limits.try_charge_uncompressed_batch(|| image.count_and_bytes(batch, buffer)) {
                 break;
             }
             file.entries.push(BatchEntry { record_buffer: buffer, ..*entry });
@@ -99,6 +101,7 @@ impl ScannedFile {
             batch_defects: Defects::default(),
             last_contained_time: None,
             has_footer: false,
+            is_over_budget: false,
         }
     }
 
@@ -106,15 +109,15 @@ impl ScannedFile {
         let source = Arc::clone(&self.source);
         let buffer = self.buffer;
         let bytes = source.bytes(buffer);
+        let mut image = ImageCost::default();
         self.tail = loop {
             let rest = slice_or_empty(bytes, self.tail_start.0, self.size);
             let (header, batch) = match next_batch(rest, buffer, self.entries.last().or(previous)) {
                 Ok(found) => found,
                 Err(tail) => break tail,
             };
-            if !limits.try_charge_uncompressed_batch(|| image_record_count_and_bytes(batch, buffer))
-            {
-                self.report_over_budget(header.base_offset, rest.len() as u64);
+            if !limits.try_charge_uncompressed_batch(|| image.count_and_bytes(batch, buffer)) {
+                self.is_over_budget = true;
                 break Tail::None;
             }
             self.tail_start = self.add_batch(&header, batch, self.tail_start, 0, limits);
@@ -252,20 +255,16 @@ impl ScannedFile {
         entry.end_position()
     }
 
-    fn report_over_budget(&mut self, offset: Offset, bytes: u64) {
-        let message = format!(
-            "the last {bytes} bytes were skipped because the archive exceeds the memory limit; \
-             unpack it and open the directory"
-        );
-        let defect = Defect::new(
-            Code::BatchTooLarge,
-            Location::new(&self.path, self.tail_start, offset),
-            message,
-        )
-        .identified_by(bytes);
-        self.batch_defects.push(
-            defect.lost(DataLoss::from_bytes(bytes)).kafka_behavior("Kafka has no such limit."),
-        );
+    /// What each open log takes from the budget of a compressed archive for this file, in bytes.
+    pub(crate) fn cost_in_archive(&self) -> u64 {
+        let mut image = ImageCost::default();
+        let mut cost = FILE_COST;
+        for entry in &self.entries {
+            let end = entry.batch(0).end_position();
+            let batch = slice_or_empty(self.bytes(), entry.position.0, end.0);
+            cost = cost.saturating_add(batch_cost(image.count_and_bytes(batch, self.buffer)));
+        }
+        cost
     }
 
     fn read_snapshot_time(&self) -> Option<Timestamp> {
@@ -332,25 +331,6 @@ impl ScannedFile {
     pub(crate) fn batch_location(&self, entry: &BatchEntry) -> Location {
         Location::new(&self.path, entry.position, entry.base_offset)
     }
-}
-
-/// The count and bytes of the uncompressed records that can add to the image. Five records about
-/// partitions count as one, since they have no name and need a fifth of the memory at most.
-fn image_record_count_and_bytes(batch: &[u8], buffer: BufferId) -> (u64, u64) {
-    let records = uncompressed_records(batch, buffer)
-        .into_iter()
-        .flat_map(|(_, records)| records.map_while(Result::ok));
-    let (fifths, bytes) = records.fold((0u64, 0u64), |(fifths, bytes), record| {
-        let weight = match record.value {
-            // Frame version 1, and the key of NoOpRecord. Most records of an idle log are no-ops.
-            Some([1, 20, ..]) => return (fifths, bytes),
-            // PartitionRecord and PartitionChangeRecord.
-            Some([1, 3 | 5, ..]) => 1,
-            _ => 5,
-        };
-        (fifths.saturating_add(weight), bytes.saturating_add(record.length.into()))
-    });
-    (fifths.div_ceil(5), bytes)
 }
 
 /// Returns how many bytes of a growing file are ready to scan. `bytes` starts at file position

@@ -179,6 +179,13 @@ pub(crate) fn decide_member_retention(path: &Path, head: &[u8]) -> RetainDecisio
     match has_metadata_records(&file) {
         Some(true) => RetainDecision::Retain,
         Some(false) => RetainDecision::TopicData,
+        // A server log must not use up the budget.
+        None if FileKind::find_in_name(&name).is_none()
+            && !head.is_empty()
+            && classify_text(head).is_some() =>
+        {
+            RetainDecision::Unrelated
+        }
         None if may_be_log_file(path) || !file.entries.is_empty() => RetainDecision::Undecided,
         None => RetainDecision::Unrelated,
     }

@@ -1,14 +1,13 @@
 //! Reads segments and snapshots that were compressed one by one as the files of one log.
 
 use super::loader::LogLoader;
-use crate::base::error::{Error, Result};
+use crate::base::error::Result;
 use crate::base::problem::Defects;
 use crate::log::{DirListing, LogOptions};
 use crate::source::{
-    BUDGET_PER_INPUT_BYTE, INPUT_BYTES_IN_INITIAL_BUDGET, Overlay, Storage, UnreadReason,
-    decompressed_name,
+    BUDGET_PER_INPUT_BYTE, INPUT_BYTES_IN_INITIAL_BUDGET, Overlay, Storage, decompressed_name,
+    stop_at_limit,
 };
-use std::io;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -44,7 +43,7 @@ pub(super) fn loader_for(
         let content = file.join(decompressed_name(file));
         remaining_bytes = remaining_bytes
             .checked_sub(archive.size(&content).unwrap_or(0))
-            .ok_or_else(|| Error::io(io::Error::other(UnreadReason::OverLimit), file))?;
+            .ok_or_else(|| stop_at_limit(file))?;
         defects.extend(archive.archive_defects(file));
         overlay.copy_from(file, archive, file);
         *file = content;

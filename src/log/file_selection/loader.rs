@@ -22,7 +22,7 @@ use crate::log::salvage::tail::salvage_tail;
 use crate::log::salvage::trust_mode::mark_applicable_in_file;
 use crate::log::side_files::{SideFiles, is_data_partition};
 use crate::log::{BufferOwner, FileKind, IgnoredFile, Log, LogFile, LogOptions, TrustMode};
-use crate::source::{BufferId, GrowingFile, SourceBuffers, Storage, UnreadReason};
+use crate::source::{BufferId, GrowingFile, SourceBuffers, Storage, UnreadReason, stop_at_limit};
 use std::io;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
@@ -73,6 +73,7 @@ impl LogLoader {
             defects: storage.archive_defects(dir.unwrap_or(path)),
             side_files: SideFiles::default(),
             is_masked: OnceLock::new(),
+            secret_changes: Arc::default(),
             join_index: None,
             is_continued_elsewhere: false,
             gap_after_cutoff: None,
@@ -89,12 +90,15 @@ impl LogLoader {
         let Self { log, limits } = self;
         limits.is_file_compressed = log.storage.is_compressed(path);
         if !limits.try_charge_file() {
-            return Err(Error::io(io::Error::other(UnreadReason::OverLimit), path));
+            return Err(stop_at_limit(path));
         }
         if log.dir.is_none() && is_plan(&log.storage, path) {
             return Ok((FileContent::Snapshot, self.read_plan(path)?));
         }
-        let mut file = self.scan(path, is_growing)?;
+        let mut file = match self.scan(path, is_growing) {
+            Err(error) if UnreadReason::is_limit(&error) => return Err(stop_at_limit(path)),
+            scanned => scanned?,
+        };
         let Self { log, limits } = self;
         let content = classify(&log.storage, &file);
         // The content decides where the name contradicts it.
@@ -126,6 +130,9 @@ impl LogLoader {
 
         let known = earlier.as_ref().map_or(&[][..], |it| it.entries_of(log.buffers.bytes(buffer)));
         let file = ScannedFile::scan_after_known(&log.buffers, buffer, path, limits, known);
+        if file.is_over_budget {
+            return Err(stop_at_limit(path));
+        }
         if let Some(version) = version {
             scans.insert(&file, version);
         }
@@ -143,6 +150,9 @@ impl LogLoader {
 
         let buffer = log.buffers.add(plan.snapshot.to_vec());
         let mut file = ScannedFile::scan(&log.buffers, buffer, path, limits, (Position(0), None));
+        if file.is_over_budget {
+            return Err(stop_at_limit(path));
+        }
         file.kind = kind;
         salvage_tail(&mut file, log.options.trust == TrustMode::AllReadable, limits);
         Ok(file)
@@ -168,14 +178,11 @@ impl LogLoader {
             }
             // Skipping the file would give a plausible but wrong state.
             Err(error) if error.as_permission_denied().is_some() => return Err(error),
+            Err(error) if UnreadReason::is_limit(&error) => return Err(error),
             Err(error) => {
                 let reason = error.kind().to_string();
                 let unread = UnreadReason::of(&error);
-                let kafka = if unread == Some(&UnreadReason::OverLimit) {
-                    "Kafka has no such limit."
-                } else {
-                    "If Kafka cannot read the file either, it would refuse to start."
-                };
+                let kafka = "If Kafka cannot read the file either, it would refuse to start.";
                 let defect = defect(format!("cannot be read: {reason}"));
                 self.log
                     .defects

@@ -8,7 +8,7 @@ use crate::base::problem::{Code, Defect, Severity};
 use crate::base::text::without_errno;
 use crate::log::batch::header::{BatchHeader, HEADER_SIZE};
 use crate::log::batch::scan::ScannedFile;
-use crate::source::Storage;
+use crate::source::{Storage, UnreadReason};
 use std::io;
 use std::path::Path;
 
@@ -38,6 +38,8 @@ pub(crate) fn probe_header_and_footer(storage: &Storage, path: &Path) -> Option<
         Ok(_) => return None,
         // A running node may have deleted it since the listing.
         Err(error) if error.kind() == io::ErrorKind::NotFound => return None,
+        // Our own limit says nothing about a file that is not needed.
+        Err(error) if UnreadReason::of_io(&error) == Some(&UnreadReason::OverLimit) => return None,
         Err(error) => match PermissionDenied::from_io_error(&error, path) {
             // The state does not depend on it.
             Some(denied) => {

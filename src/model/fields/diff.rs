@@ -1,7 +1,8 @@
 //! The fields that differ between two versions of an object.
 
+use crate::base::ids::Offset;
 use crate::kafka::secrets::is_masked_value;
-use crate::log::{Log, Origin};
+use crate::log::{Log, SecretChange};
 use crate::model::{Kind, Object, Value};
 use crate::source::RecordRef;
 use std::borrow::Cow;
@@ -43,7 +44,8 @@ pub(crate) fn diff_fields(
         let old = value(before);
         let new = value(after);
         let is_same = if is_either_masked(&old, &new) {
-            !is_secret_set_again(kind, before, after)
+            let change = find_secret_change(kind, before, after).unwrap_or(SecretChange::NONE);
+            if field.name == "salt" { !change.salt } else { !change.value }
         } else {
             old == new
         };
@@ -87,51 +89,76 @@ fn is_masked(value: &Option<Value>) -> bool {
     matches!(value, Some(Value::Secret(text)) if is_masked_value(text))
 }
 
-/// Whether a later record set a credential or a config, which shows a change without the values.
-fn is_secret_set_again(
+fn find_secret_change(
     kind: Kind,
     before: Option<&Object<'_>>,
     after: Option<&Object<'_>>,
-) -> bool {
-    let (Some(before), Some(after)) = (before, after) else { return false };
-    let (Some(old), Some(new)) = (before.origin_record(), after.origin_record()) else {
-        return false;
-    };
-    matches!(kind, Kind::Scram | Kind::Config)
-        && was_set_again((before.log(), old), (after.log(), new)) == Some(true)
+) -> Option<SecretChange> {
+    if !matches!(kind, Kind::Scram | Kind::Config) {
+        return None;
+    }
+    let before = before?;
+    let after = after?;
+    compare_secrets((before.log(), before.origin_record()?), (after.log(), after.origin_record()?))
 }
 
-/// Whether different records last set an object in two states, each given with its log. `None` if
-/// a snapshot hides that, or the logs are of different clusters.
-pub(crate) fn was_set_again(
-    (old_log, old): (&Log, RecordRef),
-    (new_log, new): (&Log, RecordRef),
-) -> Option<bool> {
+/// Compares a credential or a config in two states without its values, by the records in between.
+/// Each version is given with its log. `None` if some of those records are missing, or the logs
+/// are of different clusters.
+pub(crate) fn compare_secrets(
+    (log, record): (&Log, RecordRef),
+    (other_log, other_record): (&Log, RecordRef),
+) -> Option<SecretChange> {
+    let mut versions = [
+        (log, record, log.origin(record)?),
+        (other_log, other_record, other_log.origin(other_record)?),
+    ];
+    versions.sort_by_key(|(.., origin)| origin.offset);
+    let [(old_log, old_record, old), (new_log, new_record, new)] = versions;
+
     if std::ptr::eq(old_log, new_log) {
-        return Some(old != new);
+        if old_record == new_record {
+            return Some(SecretChange::NONE);
+        }
+        return new_log.secret_change_since(old.offset, new_record);
     }
     if old_log.side_files().cluster_id()? != new_log.side_files().cluster_id()? {
         return None;
     }
 
-    let old = old_log.origin(old)?;
-    let new = new_log.origin(new)?;
-    let is_exact = |origin: &Origin| !origin.in_snapshot && origin.after.is_none();
-    if is_exact(&old) && is_exact(&new) {
-        return Some((old.offset, old.epoch, old.time) != (new.offset, new.epoch, new.time));
+    // A value holds from its origin to the end of its state.
+    let old_end = last_offset(old_log)?;
+    let new_end = last_offset(new_log)?;
+    let are_exact = [&old, &new].iter().all(|it| !it.in_snapshot && it.after.is_none());
+    if have_different_batches(old_log, new_log, old_end.min(new.offset)) {
+        return are_exact.then_some(SecretChange::SET_AGAIN);
     }
-
-    // A value holds from its origin to the end of its state. If both hold at one offset, they are
-    // the same.
-    let last_offset = |log: &Log| {
-        let last = log.end_offset()?.plus(-1);
-        Some(log.cutoff_offset().map_or(last, |cutoff| cutoff.min(last)))
+    let change = if new.offset > old_end {
+        new_log.secret_change_since(old_end, new_record)?
+    } else if are_exact && new.offset > old.offset {
+        new_log.secret_change_since(old.offset, new_record)?
+    } else {
+        SecretChange::NONE
     };
-    let later = if old.offset > new.offset { &old } else { &new };
-    if later.offset <= last_offset(old_log)?.min(last_offset(new_log)?) {
-        return Some(false);
-    }
-    is_exact(later).then_some(true)
+
+    // A joined log keeps a masked record across a gap, although it may have been replaced there.
+    let mut gaps = old_log.bridged_gaps().iter().chain(new_log.bridged_gaps());
+    let has_gap = gaps.any(|gap| (gap.last_offset <= old_end) != (gap.last_offset <= new_end));
+    (change != SecretChange::NONE || !has_gap).then_some(change)
+}
+
+fn last_offset(log: &Log) -> Option<Offset> {
+    let last = log.end_offset()?.plus(-1);
+    Some(log.cutoff_offset().map_or(last, |cutoff| cutoff.min(last)))
+}
+
+/// Whether two logs have gone separate ways by this offset, as after a restore.
+fn have_different_batches(one: &Log, other: &Log, offset: Offset) -> bool {
+    let [one, other] = [one, other].map(|log| {
+        let batch = log.trusted_batch_at(offset).filter(|batch| !batch.is_inferred())?;
+        Some((batch.header.epoch, batch.header.max_timestamp))
+    });
+    one.zip(other).is_some_and(|(one, other)| one != other)
 }
 
 /// Splits a field into named subfields. If a record repeats a name, the second becomes `NAME#2`.

@@ -44,7 +44,7 @@ pub(super) struct Decompressor<R: BufRead> {
     /// The input between two frames.
     input_between_frames: Option<CountingReader<R>>,
     frame: Option<FrameDecoder<CountingReader<R>>>,
-    compressed_position: u64,
+    pub(super) compressed_position: u64,
     unpacked_bytes: u64,
     max_unpacked_bytes: u64,
 }

@@ -38,9 +38,7 @@ impl Archive {
         permissions: Option<FilePermissions>,
     ) -> bool {
         if !self.budget.try_take(member_cost(&name)) {
-            let count = self.members.len();
-            let message = format!("more than {count} members; the rest are ignored");
-            self.report_damage(ArchiveDamage { position: 0, message });
+            self.is_over_budget = true;
             return false;
         }
         let duplicate_count =
@@ -52,6 +50,8 @@ impl Archive {
     fn add_dir(&mut self, name: PathBuf, permissions: Option<FilePermissions>) {
         if self.budget.try_take(member_cost(&name)) {
             self.explicit_dirs.insert(name, permissions);
+        } else {
+            self.is_over_budget = true;
         }
     }
 
@@ -80,7 +80,7 @@ impl Archive {
                         .budget
                         .try_take(member_cost(&entry.name).saturating_add(member_cost(&target)))
                     {
-                        tar.report_damage("too many links; the rest is ignored");
+                        self.is_over_budget = true;
                         break;
                     }
                     links.push(Link { name: entry.name, target, is_symbolic });
@@ -154,7 +154,10 @@ impl Archive {
         });
         let buffered = match buffered {
             Ok(buffered) => buffered,
-            Err(reason) => return (MemberData::Unreadable(reason), RetainDecision::Undecided),
+            Err(reason) => {
+                self.is_over_budget |= reason == UnreadReason::OverLimit;
+                return (MemberData::Unreadable(reason), RetainDecision::Undecided);
+            }
         };
 
         let decision = buffered.decision;
@@ -398,7 +401,8 @@ fn borrow_member(contents: &Arc<Bytes>, entry: &TarEntry) -> MemberData {
     MemberData::Plain { buffer: Arc::clone(contents), range, damage: None }
 }
 
-fn member_cost(name: &Path) -> u64 {
+/// What a member takes from the budget, apart from its content, in bytes.
+pub(crate) fn member_cost(name: &Path) -> u64 {
     let length = name.as_os_str().len() as u64;
     MEMBER_MEMORY_COST.saturating_add(length.saturating_mul(NAME_COPIES_IN_MEMORY))
 }

@@ -26,6 +26,7 @@ use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::base::text::ByteSize;
 use compressed::{Compression, Decompressor};
 pub(crate) use excerpt::{Excerpt, Outlined, Outliner};
+pub(crate) use index::member_cost;
 use member::DeferredMember;
 pub(crate) use released::Digests;
 pub(crate) use retain::RetainDecision;
@@ -74,6 +75,8 @@ pub(crate) struct Archive {
     max_unpacked_bytes: u64,
     /// Whether reading was given up because of `max_unpacked_bytes`.
     is_over_unpack_limit: bool,
+    /// Whether members are missing because `budget` ran out.
+    is_over_budget: bool,
     keep_member_policy: fn(&Path, &[u8]) -> RetainDecision,
     segment_outliner: Outliner,
     /// For damaged segments and the other large files of topics, which must not crowd out the
@@ -224,6 +227,7 @@ impl Archive {
             member_probe_budget: MemoryBudget::new(INITIAL_PROBE_BUDGET),
             max_unpacked_bytes: options.max_unpacked_bytes,
             is_over_unpack_limit: false,
+            is_over_budget: false,
             keep_member_policy: options.keep_member_policy,
             segment_outliner: options.segment_outliner,
             topic_data_budget: MemoryBudget::new(INITIAL_TOPIC_DATA_BUDGET),
@@ -288,6 +292,8 @@ impl Archive {
                     self.index_single_file(name, &mut stream);
                 }
                 self.is_over_unpack_limit = stream.is_over_limit();
+                // A bundle's padding comes after its last member.
+                self.grow_budgets_capped(stream.compressed_position);
             }
             Zip | PipedFile => self.index_single_file(name, count_bytes(input)),
         }
@@ -295,6 +301,9 @@ impl Archive {
 
     /// Fails if reading was given up. What was read until then could pass for a damaged node.
     pub(super) fn check_unpack_limit(&self) -> io::Result<()> {
+        if self.is_over_budget {
+            return Err(io::Error::other(UnreadReason::OverLimit));
+        }
         if !self.is_over_unpack_limit {
             return Ok(());
         }
@@ -493,7 +502,10 @@ impl Archive {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub(crate) enum UnreadReason {
     /// It exceeds our memory budget, so nothing need be wrong with it.
-    #[error("it exceeds the decompression limit; unpack the archive and open the directory")]
+    #[error(
+        "reading it would take more memory than kraftlens allows for an archive of this size; \
+         unpack the archive and open the directory"
+    )]
     OverLimit,
     #[error("it holds a topic's data")]
     TopicData,
@@ -506,9 +518,18 @@ impl UnreadReason {
         Self::Other(reason.into())
     }
 
+    /// Whether an error is [`Self::OverLimit`].
+    pub(crate) fn is_limit(error: &Error) -> bool {
+        Self::of(error) == Some(&Self::OverLimit)
+    }
+
     /// The reason behind an error, if it has one of these.
     pub(crate) fn of(error: &Error) -> Option<&Self> {
         let ErrorKind::Io(error) = error.kind() else { return None };
+        Self::of_io(error)
+    }
+
+    pub(crate) fn of_io(error: &io::Error) -> Option<&Self> {
         error.get_ref()?.downcast_ref()
     }
 }

@@ -1,11 +1,12 @@
 """One cluster, one answer: passes the same real files in other ways, and compares the answers.
 
-same_answer.py KRAFTLENS [FIRST_SEED [COUNT]]      prints each broken law with its seed, and a score
-SAME_KEEP=FOLDER same_answer.py KRAFTLENS SEED 1   keeps that seed's files, and prints the commands
-SAME_LAWS=folders,more same_answer.py KRAFTLENS    tries only these laws
+tests/judge same_answer KRAFTLENS [SEEDS]     prints each broken law with its seed, and a score
 
-It needs no Kafka: the files are the saved moments of tests/data/operations and tests/data/chaos. Each seed
-tries each law once, and the exit status is 1 if any is broken.
+SEEDS is a list such as 0-49, which is the default. SAME_LAWS=folders,more tries only those laws.
+SAME_KEEP=FOLDER keeps the files, and prints the commands.
+
+It needs no Kafka: most files are the saved moments of tests/data/operations and tests/data/chaos.
+Each seed tries each law once, and the exit status is 1 if any is broken.
 
 packing   A snapshot and the segments after it answer alike, however they are named, compressed,
           packed or listed. A snapshot whose name has lost its offset gives that answer too, or is
@@ -25,8 +26,11 @@ more      One more true file never takes an event out of `history`.
 nothing   A path without a metadata record passes no gate, and `diff` cannot tell. A node that was
           only formatted may pass `audit` and `verify`.
 options   `--server-properties` and `--by-name` do not hide a change to server.properties.
+bundles   A masked bundle answers `history`, `diff`, `verify` and `access` like its directory, and
+          does not differ from it, even if an operator rewrites every credential. Across a gap, no
+          gate on credentials passes.
 
-The laws read statuses and JSON, never a sentence. Only the headline of `report` is compared.
+The laws read statuses and JSON. They compare some sentences, but never interpret one.
 """
 
 import collections
@@ -46,8 +50,9 @@ import tempfile
 import zipfile
 from pathlib import Path
 
-from judges.support import kraftlens
+from judges.support import kraftlens, strimzi
 from judges.support.project import PROJECT, TESTS, unpack
+from judges.support.seeds import parse_seeds
 
 ARCHIVES = {
     "incident": TESTS / "data/chaos/incident-moments.tar.zst",
@@ -679,20 +684,120 @@ def options(rng, work):
         return f"with {option}, {key} is not in the diff (status {status})"
 
 
-LAWS = [packing, sides, segments, files, safe, folders, twice, loose, more, nothing, options]
+def masked_bundle(directory, folder):
+    folder.mkdir(exist_ok=True)
+    bundle = folder / f"{directory.name}.tar.gz"
+    kraftlens.output(KRAFTLENS, "bundle", directory, "--out", bundle)
+    return bundle
+
+
+def without_files(value):
+    """A part of a JSON answer, without the names of files."""
+    if isinstance(value, list):
+        return [without_files(item) for item in value]
+    if isinstance(value, dict):
+        return {
+            key: without_files(item)
+            for key, item in value.items()
+            if key not in ("file", "originFile")
+        }
+    return value
+
+
+def full_answer(command, *paths):
+    """The status of a command, and every field of its events, changes or rights."""
+    if command == "verify":
+        return judged(command, paths)
+    status, document, errors = run(command, *paths)
+    if document is None:
+        raise RuntimeError(f"kraftlens {command} gave no answer: {errors}")
+    for change in document["changes"] if command == "diff" else []:
+        # The other risks of a secret config are rated by its value.
+        of_secret = [it for it in change["risks"] if it["code"] == "secret-changed"]
+        change["risks"] = of_secret or change["risks"]
+    rows = {"history": "events", "diff": "changes", "access": "rights"}[command]
+    return status, without_files(document[rows])
+
+
+def compare_with_bundle(directory, bundle, commands=("history", "verify", "access")):
+    """The commands that answer differently."""
+    return [
+        f"{command} of {directory.name}"
+        for command in commands
+        if full_answer(command, directory) != full_answer(command, bundle)
+    ]
+
+
+def strimzi_copies(rng, folder):
+    """Returns two copies of one node, and whether records between them are missing."""
+    node = strimzi.Node(rng, 24)
+    first_end = rng.randint(6, 14)
+    # Kafka may have deleted the first segment in between, and most snapshots at any time.
+    second_start = rng.choice([0, 0, rng.randint(1, first_end - 1), first_end + 3])
+    copies = []
+    for name, start, end in [("monday", 0, first_end), ("tuesday", second_start, 24)]:
+        kept = rng.sample(range(start + 1, end + 1), 2) + rng.choice([[], [start]])
+        copies.append(node.save(folder / name, start, kept, end))
+    return *copies, second_start > first_end
+
+
+def bundles(rng, work):
+    cluster = rng.choice(clusters("operation"))
+    real = rng.choice([it for it in nodes(cluster) if any(it.glob(f"*/{METADATA}/*.log"))])
+    old, new, has_gap = strimzi_copies(rng, work / "copies")
+    old_bundle = masked_bundle(old, work / "trail")
+    new_bundle = masked_bundle(new, work / "trail")
+
+    wrong = []
+    for directory, bundle in [(real, masked_bundle(real, work)), (new, new_bundle)]:
+        wrong += compare_with_bundle(directory, bundle)
+        if full_answer("diff", *rng.sample([directory, bundle], 2)) != (0, []):
+            wrong.append(f"diff of {directory.name} and its bundle")
+
+    pairs = [(old_bundle, new_bundle), (old_bundle, new), (old, new_bundle)]
+    if has_gap:
+        wrong += compare_with_bundle(work / "copies", work / "trail", ["verify"])
+        start = run("list", old, "scram")[1]["source"]["offset"]
+        for words in [*pairs, (work / "trail", "--from", str(start))]:
+            if run("diff", *words, "--only", "scram:app-0", "--fail-on", "low")[0] == 0:
+                wrong.append(f"a gate on {words[0].name} passes across a gap")
+    else:
+        wrong += compare_with_bundle(work / "copies", work / "trail")
+        expected = full_answer("diff", old, new)
+        for before, after in pairs:
+            if full_answer("diff", before, after) != expected:
+                wrong.append(f"diff of {before.name} and {after.name}")
+    return ", ".join(wrong)
+
+
+LAWS = [
+    packing,
+    sides,
+    segments,
+    files,
+    safe,
+    folders,
+    twice,
+    loose,
+    more,
+    nothing,
+    options,
+    bundles,
+]
 
 if __name__ == "__main__":
     if len(sys.argv) < 2 or sys.argv[1] == "--help":
         sys.exit(__doc__)
     KRAFTLENS = kraftlens.find(sys.argv[1])
-    first, count = [*map(int, sys.argv[2:]), *(0, 50)[len(sys.argv) - 2 :]]
+    seeds = parse_seeds(sys.argv[2] if len(sys.argv) > 2 else "0-49")
+    count = len(seeds)
     if names := os.environ.get("SAME_LAWS"):
         LAWS = [law for law in LAWS if law.__name__ in names.split(",")]
     broken = collections.Counter()
     with tempfile.TemporaryDirectory() as scratch:
         UNPACKED = Path(KEEP or scratch) / "moments"
         UNPACKED.mkdir(parents=True)
-        for seed in range(first, first + count):
+        for seed in seeds:
             for law in LAWS:
                 work = UNPACKED.parent / f"{seed}-{law.__name__}"
                 work.mkdir()

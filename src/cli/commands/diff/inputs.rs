@@ -2,21 +2,17 @@
 
 use super::DiffArgs;
 use crate::base::error::ErrorKind;
-use crate::base::problem::Severity;
 use crate::base::text::{Escaped, HumanTime, join_with_noun};
 use crate::cli::args::at_flag::{resolve_period, settle};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{Selection, are_different_clusters, is_reversed};
-use crate::evidence::snapshots_and_epochs::check_snapshot_content;
 use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
 use crate::image::State;
-use crate::log::BaseSnapshot;
 use crate::log::{Moment, ServerProperties};
 use crate::render::formats::caveats::{Caveats, Damage};
 use std::fmt;
 use std::path::Path;
-use std::sync::Arc;
 
 pub(super) struct DiffInput<'a> {
     pub(super) path: &'a Path,
@@ -134,25 +130,6 @@ impl fmt::Display for DiffInput<'_> {
     }
 }
 
-/// The same state, replayed from the oldest snapshot. Whether a masked secret has changed follows
-/// from the record that set it, which a newer snapshot does not show.
-fn with_earliest_origins(state: State) -> State {
-    let log = state.image().log();
-    let is_damaged = |state: &State| state.damage().next().is_some();
-    if !log.may_have_unread_history() || log.is_in_series() || is_damaged(&state) {
-        return state;
-    }
-    let Ok(earliest) = log.reopen(log.cutoff_offset(), BaseSnapshot::Earliest) else {
-        return state;
-    };
-
-    let replayed = State::read(Arc::new(earliest));
-    let is_same = replayed.image().provenance().offset == state.image().provenance().offset
-        && !is_damaged(&replayed)
-        && check_snapshot_content(&replayed, &state).max_severity() <= Some(Severity::Info);
-    if is_same { replayed } else { state }
-}
-
 pub(super) struct DiffInputs<'a> {
     pub(super) before: DiffInput<'a>,
     pub(super) after: DiffInput<'a>,
@@ -236,9 +213,9 @@ impl<'a> DiffInputs<'a> {
             }
             (before, _) => before?,
         };
-        let mut after = after?;
+        let after = after?;
         if before.image().log().is_masked() || after.image().log().is_masked() {
-            after = with_earliest_origins(after);
+            after.image().log().trace_secrets_back_to(before.image().provenance().offset);
         }
 
         // One copy has the same files for both of its states.

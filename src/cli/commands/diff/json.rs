@@ -20,8 +20,7 @@ pub(super) struct DocumentHeader<'a> {
     /// The states are from different clusters, so IDs, epochs and addresses are ignored.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     by_name: bool,
-    /// A state is from a masked bundle, so a secret counts as changed only if the log shows that it
-    /// was set again.
+    /// A state is from a masked bundle, so a secret counts as changed only if the log shows it.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     masked: bool,
     /// With a gap in `--from` or `--to`, the exit status is not 0.

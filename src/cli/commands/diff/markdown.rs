@@ -52,7 +52,10 @@ fn introduction(inputs: &DiffInputs<'_>) -> Page {
         page.line("The comparison is incomplete: an input is damaged, or partly unreadable.", None);
     }
     if inputs.is_masked() {
-        page.line("An input is masked, so a secret counts as changed only if the log shows that it was set again.", None);
+        page.line(
+            "An input is masked, so a secret counts as changed only if the log shows it.",
+            None,
+        );
     }
     page
 }

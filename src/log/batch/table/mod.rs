@@ -2,6 +2,7 @@
 //! has a single entry.
 
 pub(crate) mod chunked_list;
+pub(crate) mod secret_changes;
 pub(crate) mod transactions;
 
 use super::entry::BatchEntry;

@@ -2,6 +2,7 @@
 
 mod command;
 mod masking;
+mod rewritten_secrets;
 mod same_answers;
 
 use kraftlens::internal::export::bundle::{BundleContents, BundleOptions, write_bundle};

@@ -1,6 +1,10 @@
 //! Decompression limits, per batch and in total. The total scales with the size on disk, so a small
 //! file cannot exhaust memory.
 
+mod image_cost;
+
+pub(super) use image_cost::ImageCost;
+
 use super::codec::{DecompressError, decompress};
 use super::entry::BatchEntry;
 use super::header::{BatchHeader, MIN_RECORD_SIZE};
@@ -34,7 +38,7 @@ const MIN_RECORD_COST: u64 = 1000;
 /// What a batch costs in the table of all batches.
 const BATCH_COST: u64 = size_of::<BatchEntry>() as u64 * 2;
 /// Fixed cost of a file: its tables and defects.
-const FILE_COST: u64 = 4 << 10;
+pub(super) const FILE_COST: u64 = 4 << 10;
 /// After this many rejected batches, further ones are limited by [`MAX_RATIO_AFTER_REJECTIONS`].
 const REJECTIONS_BEFORE_RATIO_LIMIT: u32 = 8;
 /// Maximum expansion ratio after [`REJECTIONS_BEFORE_RATIO_LIMIT`] rejections.
@@ -69,11 +73,7 @@ impl DecompressionLimits {
         &self,
         records: impl FnOnce() -> (u64, u64),
     ) -> bool {
-        if !self.is_file_compressed {
-            return true;
-        }
-        let (count, bytes) = records();
-        self.lease.try_take(BATCH_COST.saturating_add(estimate_image_bytes(count, bytes)))
+        !self.is_file_compressed || self.lease.try_take(batch_cost(records()))
     }
 
     /// Returns the decompression limit for a batch with `compressed_bytes` of compressed records.
@@ -124,6 +124,11 @@ impl DecompressionLimits {
         self.rejected_batch_count = self.rejected_batch_count.saturating_add(1);
         Err(error)
     }
+}
+
+/// The cost of an uncompressed batch, from the count and bytes that it adds to the image.
+pub(super) fn batch_cost((count, bytes): (u64, u64)) -> u64 {
+    BATCH_COST.saturating_add(estimate_image_bytes(count, bytes))
 }
 
 /// Estimates the image memory that these records may need.
