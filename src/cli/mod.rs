@@ -146,6 +146,7 @@ fn run(
         Err(error) => return handle_parse_error(error, name, &tokens, console),
     };
     cli.global.exits_after_command = exits_after_command;
+    cli.global.exits_with_verdict = exit_status::exits_with_verdict(name);
     if exits_after_command {
         threads::start_pool();
         cli.note_unread_stdin(&matches);

@@ -24,6 +24,10 @@ impl Diagnosis {
             if let Some(lines) = &self.unchecked_data_lines {
                 return lines.to_vec();
             }
+            if cluster.has_unreadable_input {
+                let line = "No problems found in the files that could be read.";
+                return vec![line.to_owned(), self.describe_situation()];
+            }
             return self.no_problem_lines();
         };
 
@@ -38,6 +42,7 @@ impl Diagnosis {
                 lines[0] = format!("{} {}", self.describe_situation(), lines[0]);
             }
         }
+        lines.extend(self.describe_doubt_about_copy(cluster));
         if let Some(unchecked) = &self.unchecked_data_lines {
             lines.push(unchecked.join(" "));
         }
@@ -59,6 +64,7 @@ impl Diagnosis {
                 "Pass the entire __cluster_metadata-0 directory."
             }
             Break::Lost(..) | Break::DamagedSnapshot => "Pass the metadata of another node too.",
+            Break::UndecodedRecords => "To judge the other records anyway, add --include-damaged.",
             Break::DamagedArchive => "Copy it again.",
         };
         Some([

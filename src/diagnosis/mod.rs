@@ -170,6 +170,7 @@ pub fn diagnose(
     causes.extend(to_causes(CopiedWhileRunning::find(cluster), cluster));
     causes.extend(to_causes(OldLastRecord::find(cluster, options.max_age), cluster));
     severity_ranking::sort_by_harm(&mut causes, &outcome);
+    causes::copying::put_outage_first(&mut causes, cluster);
     let verdict = start_verdict::confirm(verdict, cluster, &outcome, &causes);
 
     let worst = causes.iter().find(|cause| !cause.lists_denied_paths());
@@ -178,7 +179,7 @@ pub fn diagnose(
     let shutdown = audit.shutdown_and_prior_state.as_ref().map(|(found, _)| found);
     let mut diagnosis = Diagnosis {
         situation,
-        broken_by: cluster.find_break(),
+        broken_by: cluster.find_break().or_else(|| audit.state.find_break()),
         operations: audit.operations.clone(),
         running_nodes_summary: describe_running_nodes(cluster),
         causes,

@@ -16,7 +16,7 @@ use super::{
 };
 use crate::image::{Image, State};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::secrets::{is_masked_value, is_secret_config};
+use crate::kafka::secrets::{is_masked_value, is_redacted_by_hand, is_secret_config};
 use crate::log::ServerProperties;
 use crate::model::{Id, Kind, Object, RecordSubject, compare_secrets};
 use crate::source::RecordRef;
@@ -248,9 +248,11 @@ impl<'a> Comparison<'a> {
             };
             new.entries().any(|(key, value)| {
                 is_secret_config(ConfigResourceType::BROKER, key, value)
-                    && old
-                        .get(key)
-                        .is_some_and(|former| [former, value].iter().any(is_masked_value))
+                    && old.get(key).is_some_and(|former| {
+                        [former, value]
+                            .iter()
+                            .any(|it| is_masked_value(it) || is_redacted_by_hand(it))
+                    })
                     && self.selects(Id::StaticConfig(node, key.into()))
             })
         })

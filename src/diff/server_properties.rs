@@ -3,7 +3,10 @@
 
 use super::comparison::DifferenceOutcome;
 use super::{Action, AssessedDifference, Difference};
-use crate::kafka::secrets::{is_secret_property, is_setting, mask_property};
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::secrets::{
+    is_redacted_by_hand, is_secret_config, is_secret_property, is_setting, mask_property,
+};
 use crate::log::ServerProperties;
 use crate::model::{FieldChange, Id, Value};
 use std::collections::{BTreeMap, BTreeSet};
@@ -58,10 +61,12 @@ pub(crate) fn server_properties_differences(
     differences
 }
 
-/// Whether two values are equal, or one is what a bundle makes of the other.
+/// Whether two values are equal, or one may be a masked form of the other.
 fn may_be_equal(key: &str, old: &str, new: &str) -> bool {
     let is_mask_of = |mask: &str, text: &str| {
         mask_property(key, text).is_some_and(|masked| masked.trim() == mask)
+            || (is_redacted_by_hand(mask)
+                && is_secret_config(ConfigResourceType::BROKER, key, text))
     };
     old == new || is_mask_of(old, new) || is_mask_of(new, old)
 }

@@ -23,7 +23,7 @@ mod storage;
 
 pub(crate) use archive::{
     Archive, ArchiveOptions, BUNDLE_COMMENT, FilePermissions, Outlined, RetainDecision,
-    UnreadReason, decompress_head, decompressed_name, is_archive, is_compressed_stream,
+    UnreadReason, decompress_head, decompressed_name, is_archive, is_compressed_stream, is_tar,
     member_cost,
 };
 pub(crate) use budget::{

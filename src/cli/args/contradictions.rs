@@ -45,7 +45,7 @@ impl GlobalArgs {
         caveats
     }
 
-    /// The same without a warning, and without an effect on the exit status.
+    /// The same without a warning about contradictions, or their effect on the exit status.
     pub(crate) fn find_caveats(
         &self,
         paths: &[PathBuf],
@@ -77,6 +77,7 @@ impl GlobalArgs {
         period: HistoryBounds,
         selects: &dyn Fn(Kind) -> bool,
     ) -> Vec<Contradiction> {
+        self.note_unread_archives(paths);
         let is_about_past = period != HistoryBounds::of_state(None);
         let mut found = self.catalog(paths).contradictions(log, is_about_past);
 
@@ -89,6 +90,14 @@ impl GlobalArgs {
         }
         found.retain(|contradiction| contradiction.affects(period, selects));
         found
+    }
+
+    /// An archive that was not opened could contradict anything, so no check passes beside one.
+    fn note_unread_archives(&self, paths: &[PathBuf]) {
+        for archive in self.catalog(paths).describe_unread_archives() {
+            self.queue_note(format!("not read: {archive}"));
+            self.is_answer_in_doubt.fetch_or(self.exits_with_verdict, Ordering::Relaxed);
+        }
     }
 
     /// Makes text output begin with these contradictions, and the command exit with 2.

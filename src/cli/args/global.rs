@@ -128,6 +128,9 @@ pub(crate) struct GlobalArgs {
     /// Set when the answer depends on files that contradict each other.
     #[arg(skip)]
     pub(crate) is_answer_in_doubt: Arc<AtomicBool>,
+    /// Whether the command is a check, which must not pass on a part of its input.
+    #[arg(skip)]
+    pub(crate) exits_with_verdict: bool,
 
     /// Which loose files are read together.
     #[arg(skip)]

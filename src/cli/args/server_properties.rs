@@ -165,7 +165,9 @@ impl GlobalArgs {
             return Ok(Vec::new());
         }
         let Ok(found) = discover(&Storage::Disk, dir) else { return Ok(Vec::new()) };
-        let has_more = !found.archives.is_empty() || !found.unreadable_dirs.is_empty();
+        let has_more = !found.archives.is_empty()
+            || !found.unsupported_archives.is_empty()
+            || !found.unreadable_dirs.is_empty();
         if found.has_kafka_data()
             || has_more
             || found.properties_files.is_empty()
@@ -186,7 +188,7 @@ impl GlobalArgs {
         let Ok(found) = discover(&storage, path) else { return Vec::new() };
 
         // A damaged archive may have lost its metadata.
-        let has_more = !found.archives.is_empty() || !found.manifests.is_empty();
+        let has_more = !found.unsupported_archives.is_empty() || !found.manifests.is_empty();
         if found.has_kafka_data() || has_more || !storage.archive_defects(path).is_empty() {
             return Vec::new();
         }

@@ -1,7 +1,7 @@
 //! `whatif`: what a cluster would be without some of its parts.
 
 use super::check::premises::CheckedCluster;
-use crate::base::text::{Escaped, join_with_noun};
+use crate::base::text::{Escaped, HumanTime, join_with_noun};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::max_age::MaxAgeArg;
@@ -199,9 +199,13 @@ pub(crate) fn run(
 
     match args.format {
         RowFormat::Text => {
+            let time = image.provenance().time;
             if let Some(note) = describe_shutdown(premises) {
                 page.blank_line();
                 page.line(note, None);
+            } else if time.0 > 0 {
+                page.blank_line();
+                page.line(format!("This is based on the state at {}.", HumanTime(time)), None);
             }
             console.show(&checked.finish_page(page))?;
         }

@@ -288,8 +288,8 @@ pub(super) fn is_about_setting(message: &KnownMessage, subjects: &Subjects, key:
         key == named || (key.starts_with("listener.name.") && key.ends_with(named))
     });
     is_named
-        || message.settings.iter().any(|setting| match setting.strip_prefix('*') {
-            Some(ending) => key.ends_with(ending),
+        || message.settings.iter().any(|setting| match setting.split_once('*') {
+            Some((start, ending)) => key.starts_with(start) && key.ends_with(ending),
             None => key == *setting,
         })
 }

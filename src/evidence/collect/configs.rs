@@ -120,6 +120,21 @@ impl Collector<'_> {
         node.id().is_none_or(|id| config.node_id() == Some(id.0)).then_some(config)
     }
 
+    /// The only one of `found` that has a node's ID and the path of its log directory, as in a
+    /// backup with `etc/kafka/server.properties` and `var/lib/kafka/data`.
+    pub(super) fn config_by_path(
+        &self,
+        node: &Node,
+        found: &[PathBuf],
+    ) -> Option<ServerProperties> {
+        let id = node.id()?;
+        let dir = &node.log_dirs.first()?.path;
+        let files =
+            found.iter().filter_map(|it| ServerProperties::load(node.log.storage(), it).ok());
+        let matching = files.filter(|it| it.node_id() == Some(id.0) && it.names_copied_dir(dir));
+        matching.exactly_one().ok()
+    }
+
     /// The `given` files, and those of `found` that belong to loose segments and snapshots as they
     /// would among the arguments. Beside a real node, a file that it does not claim could be an
     /// example or an old version, and only gets a note.
@@ -149,9 +164,11 @@ impl Collector<'_> {
             configs.append(&mut unclaimed);
         }
         if let Some((first, others)) = unclaimed.split_first() {
-            let mut reason =
-                "no log directory here is known to use it; pass it with --server-properties"
-                    .to_owned();
+            let is_packed = self.storage_for(&first.path).archive().is_some();
+            let advice = if is_packed { "unpack it and pass it" } else { "pass it" };
+            let mut reason = format!(
+                "no log directory here is known to use it; {advice} with --server-properties"
+            );
             if !others.is_empty() {
                 reason += &format!(" (likewise {})", counted(others.len(), "other", "others"));
             }

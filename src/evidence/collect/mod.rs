@@ -183,6 +183,7 @@ impl Collector<'_> {
             None => DiscoveredPaths::default(),
         };
         let mut has_kafka_data = found.has_kafka_data() || !found.unreadable_dirs.is_empty();
+        let mut unread = found.unread_archive_errors(&files, path);
         let groups = &*self.options.file_groups;
         found.loose_files = groups.logs_of(&files, &found.loose_files);
 
@@ -192,6 +193,9 @@ impl Collector<'_> {
             let inside = open_unless_damaged_bundle(&archive, self.options).and_then(|files| {
                 let mut inside = discover(&files, &archive)?;
                 has_kafka_data |= inside.has_kafka_data();
+                if !found.log_dirs.iter().any(|dir| archive.starts_with(dir)) {
+                    unread.extend(inside.unread_archive_errors(&files, &archive));
+                }
                 inside.loose_files = groups.logs_of(&files, &inside.loose_files);
                 Ok(inside)
             });
@@ -200,7 +204,9 @@ impl Collector<'_> {
                 Err(error) => self.evidence.read_errors.push(error),
             }
         }
-        if has_kafka_data {
+        // A single file gets a more specific error below.
+        if has_kafka_data || (!unread.is_empty() && Storage::Disk.is_dir(path)) {
+            self.evidence.read_errors.append(&mut unread);
             return self.discovery.append(found);
         }
         self.discovery.properties_files.append(&mut found.properties_files);
@@ -213,7 +219,7 @@ impl Collector<'_> {
                 .discovery
                 .loose_files
                 .push(log.files().first().map_or(path, |file| &file.path).to_owned()),
-            Err(error) if is_not_kafka_data(&error, &files, path) => {
+            Err(error) if unread.is_empty() && is_not_kafka_data(&error, &files, path) => {
                 self.evidence.non_kafka_path_errors.push(error)
             }
             Err(error) => self.evidence.read_errors.push(error),
@@ -271,7 +277,10 @@ impl Collector<'_> {
         for node in &mut nodes {
             node.config = self.find_config(node);
             if node.config.is_none() {
-                node.config = self.config_among_files(node, &found.properties_files);
+                let files = &found.properties_files;
+                node.config = self
+                    .config_among_files(node, files)
+                    .or_else(|| self.config_by_path(node, files));
             }
         }
         for path in found.properties_files {

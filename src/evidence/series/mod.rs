@@ -212,6 +212,11 @@ impl Catalog {
         defects
     }
 
+    /// The path of each archive that could not be searched for copies, followed by the reason.
+    pub(crate) fn describe_unread_archives(&self) -> Vec<String> {
+        self.reader.unread_archives()
+    }
+
     /// A sentence for each copy that was found so far not to be part of a history.
     pub(crate) fn describe_left_out(&self) -> Vec<String> {
         if !self.series.iter().any(|series| series.repeats_a_node() || series.adds_history()) {

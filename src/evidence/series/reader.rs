@@ -5,10 +5,10 @@ use super::{LogCopy, lock};
 use crate::base::error::{Error, Result};
 use crate::evidence::{Manifest, open_unless_damaged_bundle};
 use crate::log::{
-    BaseSnapshot, DirListing, FileGroups, Log, LogOptions, Moment, MomentRange, ReadProgress,
-    discover, has_metadata_dir_name,
+    BaseSnapshot, DirListing, DiscoveredPaths, FileGroups, Log, LogOptions, Moment, MomentRange,
+    ReadProgress, discover, has_metadata_dir_name,
 };
-use crate::source::{ArchiveCache, Storage};
+use crate::source::{ArchiveCache, Storage, UnreadReason};
 use std::collections::{BTreeMap, HashSet, VecDeque};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -28,6 +28,8 @@ pub(super) struct CopyReader {
     verified_bundles: Mutex<BTreeMap<PathBuf, VerifiedBundle>>,
     /// Why each of these paths is not part of a history.
     left_out: Mutex<BTreeMap<PathBuf, String>>,
+    /// Names each archive that could not be searched, and says why.
+    unread_archives: Mutex<Vec<String>>,
 }
 
 #[derive(Clone, Debug)]
@@ -41,7 +43,8 @@ impl CopyReader {
     /// Searches the paths. A single directory is not even opened, unless it has only snapshots.
     pub(super) fn find_copies(paths: &[PathBuf], options: &LogOptions) -> (Self, Vec<LogCopy>) {
         let options = &options.covering(paths);
-        let sources = find_sources(paths, &options.file_groups);
+        let mut unread = Vec::new();
+        let sources = find_sources(paths, &options.file_groups, &mut unread);
         let file_count = sources.iter().filter(|path| Storage::Disk.is_file(path)).count();
         let reader = Self {
             options: LogOptions {
@@ -56,11 +59,15 @@ impl CopyReader {
             recent_archives: Mutex::default(),
             verified_bundles: Mutex::default(),
             left_out: Mutex::default(),
+            unread_archives: Mutex::new(unread.iter().map(Error::to_string).collect()),
         };
 
         let mut copies = Vec::new();
         for source in &sources {
             if let Err(error) = reader.add_copies(source, sources.len() == 1, &mut copies) {
+                if UnreadReason::is_limit(&error) {
+                    lock(&reader.unread_archives).push(error.to_string());
+                }
                 reader.leave_out(source, error.kind().to_string());
             }
         }
@@ -82,6 +89,8 @@ impl CopyReader {
         let mut paths = vec![source.to_owned()];
         if storage.archive().is_some() && storage.is_dir(source) {
             let found = discover(&storage, source)?;
+            let unread = found.unread_archive_errors(&storage, source);
+            lock(&self.unread_archives).extend(unread.iter().map(Error::to_string));
             let loose_logs = options.file_groups.logs_of(&storage, &found.loose_files);
             paths = [found.metadata_dirs, loose_logs].concat();
         }
@@ -170,6 +179,10 @@ impl CopyReader {
         lock(&self.left_out).entry(path.to_owned()).or_insert(reason);
     }
 
+    pub(super) fn unread_archives(&self) -> Vec<String> {
+        lock(&self.unread_archives).clone()
+    }
+
     pub(super) fn left_out(&self) -> BTreeMap<PathBuf, String> {
         lock(&self.left_out).clone()
     }
@@ -181,16 +194,22 @@ pub(super) fn enclosing_file(path: &Path) -> Option<&Path> {
 }
 
 /// The metadata directories, loose logs and archives at or below the paths. None is opened.
-fn find_sources(paths: &[PathBuf], groups: &FileGroups) -> Vec<PathBuf> {
+/// `unread` gets an error for each archive that is not supported.
+fn find_sources(paths: &[PathBuf], groups: &FileGroups, unread: &mut Vec<Error>) -> Vec<PathBuf> {
     let mut sources = Vec::new();
     for path in &groups.distinct_inputs(paths) {
         match discover(&Storage::Disk, path) {
             Ok(found) => {
+                unread.extend(found.unread_archive_errors(&Storage::Disk, path));
                 let loose_logs = groups.logs_of(&Storage::Disk, &found.loose_files);
                 sources.extend([found.metadata_dirs, loose_logs, found.archives].concat());
             }
             Err(_) if path.ends_with("server.properties") => {}
-            Err(_) => sources.push(path.clone()),
+            Err(_) => {
+                unread
+                    .extend(DiscoveredPaths::default().unread_archive_errors(&Storage::Disk, path));
+                sources.push(path.clone());
+            }
         }
     }
 

@@ -5,7 +5,7 @@
 use super::unapplied::NewerKafkaRecords;
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, Defect, Defects, Layer, Severity};
-use crate::log::{FileKind, Log, TrustMode, file_name};
+use crate::log::{Break, FileKind, Log, TrustMode, file_name};
 use std::path::Path;
 
 /// The defects because of which the state of `log` may be wrong or incomplete.
@@ -28,6 +28,24 @@ pub(super) fn find(log: &Log, defects: &Defects, newer: &NewerKafkaRecords) -> V
         }
     }
     found
+}
+
+/// Whether one of those defects leaves a state that the cluster never had, although no offset is
+/// missing. A record of an unknown type does not, since no rule knows what it describes.
+pub(super) fn to_break(defect: &Defect, log: &Log) -> Option<Break> {
+    match defect.code {
+        Code::UnknownRecordVersion
+        | Code::BadRecord
+        | Code::BadValueFrame
+        | Code::BadRecordFrame
+        | Code::BadCompression
+        | Code::BatchTooLarge => Some(Break::UndecodedRecords),
+        Code::OffsetGap => {
+            let is_in_snapshot = defect.location.file.as_ref() == Some(&log.snapshot()?.path);
+            is_in_snapshot.then_some(Break::DamagedSnapshot)
+        }
+        _ => None,
+    }
 }
 
 /// Whether the records that a defect is about were applied all the same, on request.

@@ -12,7 +12,7 @@ use crate::image::checks::{defect_refinement, final_state};
 use crate::image::state_machine::transaction::{Transaction, TransactionEnd};
 use crate::image::{Change, Image, Progress, Provenance};
 use crate::log::writer::BatchWriter;
-use crate::log::{HEADER_SIZE, Log, TrustMode};
+use crate::log::{Break, HEADER_SIZE, Log, TrustMode};
 use crate::record::{self, ControlRecord, ParsedRecord, RecordBuilder};
 use crate::source::RecordRef;
 use std::ops::Range;
@@ -85,9 +85,19 @@ impl State {
         &self.image
     }
 
-    /// `None` if it was built across a [`Break`](crate::log::Break).
+    /// `None` if it was built across a [`Break`].
     pub(crate) fn unbroken(&self) -> Option<UnbrokenState<'_>> {
-        self.image.log().find_break().is_none().then_some(UnbrokenState(self))
+        self.find_break().is_none().then_some(UnbrokenState(self))
+    }
+
+    /// The break in its log, or one that only the replay shows.
+    pub(crate) fn find_break(&self) -> Option<Break> {
+        let log = self.image.log();
+        let of_log = log.find_break();
+        if of_log.is_some() || self.accepts_damage() {
+            return of_log;
+        }
+        self.lost_records.iter().find_map(|defect| lost_records::to_break(defect, log))
     }
 
     /// Transactions in the order they began; one that is open comes last.

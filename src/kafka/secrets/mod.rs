@@ -59,7 +59,18 @@ pub(crate) fn is_masked_value(value: impl AsRef<[u8]>) -> bool {
 /// Whether a value in a `server.properties` is masked, at least in part, or comes from a config
 /// provider (KIP-421).
 pub(crate) fn is_masked_or_from_provider(value: Option<&str>) -> bool {
-    value.is_some_and(|value| value.contains("${") || value.contains(REDACTED))
+    value.is_some_and(|value| {
+        value.contains("${") || value.contains(REDACTED) || is_redacted_by_hand(value)
+    })
+}
+
+/// Whether somebody replaced a value, or a part of it, before sharing a `server.properties`.
+pub(crate) fn is_redacted_by_hand(value: &str) -> bool {
+    const PLACEHOLDERS: [&str; 7] =
+        ["***", "REDACTED", "<redacted>", "[hidden]", "<hidden>", "<removed>", "<masked>"];
+    let text = value.trim();
+    let is_crossed_out = text.len() >= 3 && text.chars().all(|c| c.eq_ignore_ascii_case(&'x'));
+    is_crossed_out || text == "redacted" || PLACEHOLDERS.iter().any(|it| text.contains(it))
 }
 
 /// Whether a config value is hidden, in every output. A plugin may call its password anything, so

@@ -5,7 +5,7 @@
 //! type. Any word could be a password, so a text is kept only if it is a path, a URL, a class, a
 //! word that Kafka knows, or a name that the checks compare with the metadata.
 
-use super::{REDACTED, is_secret_config};
+use super::{REDACTED, is_redacted_by_hand, is_secret_config};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Type, parse_java_double};
 use itertools::Itertools as _;
@@ -71,8 +71,8 @@ pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
         return Some(REDACTED.to_owned());
     }
 
-    // No check judges a value with a variable, so the mask has to show that there was one.
-    if text.contains("${")
+    // No check judges a value with a variable or a redaction, so the mask has to show that.
+    if (text.contains("${") || is_redacted_by_hand(text))
         && !NAMING_KEY.is_match(key)
         && !text.split(',').map(str::trim).all(is_harmless)
     {

@@ -18,6 +18,8 @@ pub enum Break {
     DetachedAfter(Offset),
     /// The snapshot that the state begins with is incomplete.
     DamagedSnapshot,
+    /// All batches are there, but some of their records could not be decoded.
+    UndecodedRecords,
     /// The files come from an archive that was cut short or changed, so any of them may be missing.
     DamagedArchive,
 }
@@ -36,6 +38,7 @@ impl fmt::Display for Break {
                 write!(f, "the records after offset {last} are separate from the rest of their log")
             }
             Self::DamagedSnapshot => f.write_str("the snapshot is incomplete"),
+            Self::UndecodedRecords => f.write_str("some records could not be decoded"),
             Self::DamagedArchive => f.write_str("the archive is damaged"),
         }
     }

@@ -1,6 +1,7 @@
 //! Finds metadata directories, log directories and what belongs to them, on disk and in archives
 //! alike.
 
+use super::archives::ArchiveKind;
 use super::file_type::may_be_log_file;
 use super::listing::{DirListing, has_exact_name, has_kafka_name, is_apple_double};
 use crate::base::error::{Error, Result};
@@ -45,8 +46,6 @@ pub(crate) const SINGLE_FILES_SUFFIX: &str = ".single-files";
 
 /// Where the Finder puts a stub for each file that it zips.
 pub(crate) const MAC_ATTRIBUTES_DIR: &str = "__MACOSX";
-
-const ARCHIVE_SUFFIXES: [&str; 5] = [".tar", ".tgz", ".tar.gz", ".tar.zst", ".zip"];
 
 /// Why one of [`DiscoveredPaths::stray_files`] is not used.
 pub(crate) const STRAY_FILE_REASON: &str =
@@ -133,6 +132,8 @@ pub(crate) struct DiscoveredPaths {
     pub stray_files: Vec<PathBuf>,
     /// Files that are named like archives. They were not searched.
     pub archives: Vec<PathBuf>,
+    /// Archives outside the log directories that may hold a node, and cannot be opened.
+    pub unsupported_archives: Vec<PathBuf>,
     /// Files named `*.properties`, other than `meta.properties`.
     pub properties_files: Vec<PathBuf>,
     /// The manifests of bundles.
@@ -142,7 +143,7 @@ pub(crate) struct DiscoveredPaths {
 }
 
 impl DiscoveredPaths {
-    fn lists_mut(&mut self) -> [&mut Vec<PathBuf>; 9] {
+    fn lists_mut(&mut self) -> [&mut Vec<PathBuf>; 10] {
         [
             &mut self.metadata_dirs,
             &mut self.empty_metadata_dirs,
@@ -150,6 +151,7 @@ impl DiscoveredPaths {
             &mut self.loose_files,
             &mut self.stray_files,
             &mut self.archives,
+            &mut self.unsupported_archives,
             &mut self.properties_files,
             &mut self.manifests,
             &mut self.unreadable_dirs,
@@ -243,11 +245,12 @@ impl DiscoveredPaths {
             let name = file_name(&path);
             if BUNDLE_TOP_FILES.contains(&&*name) {
                 self.manifests.push(dir.join(BUNDLE_MANIFEST));
-            } else if !is_log_dir
-                && storage.archive().is_none()
-                && ARCHIVE_SUFFIXES.iter().any(|end| name.ends_with(end))
-            {
-                self.archives.push(path);
+            } else if !is_log_dir {
+                match ArchiveKind::of(storage, &path) {
+                    Some(ArchiveKind::Supported) => self.archives.push(path),
+                    Some(ArchiveKind::Unsupported) => self.unsupported_archives.push(path),
+                    None => {}
+                }
             }
         }
         dirs
@@ -348,6 +351,8 @@ pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredPaths
         }
     }
     found.remove_log_dirs_above_loose_files(storage);
+    let log_dirs: HashSet<&Path> = found.log_dirs.iter().map(PathBuf::as_path).collect();
+    found.unsupported_archives.retain(|path| !path.ancestors().any(|dir| log_dirs.contains(dir)));
     found.lists_mut().into_iter().for_each(|list| list.sort());
     Ok(found)
 }

@@ -156,6 +156,16 @@ impl ServerProperties {
         dirs
     }
 
+    /// Whether `dir` is one of its log directories, in a copy of a host's file system that has this
+    /// file too.
+    pub(crate) fn names_copied_dir(&self, dir: &Path) -> bool {
+        self.metadata_and_log_dirs().iter().any(|named| {
+            let Ok(relative) = named.strip_prefix("/") else { return false };
+            let root = dir.ancestors().nth(relative.components().count());
+            dir.ends_with(relative) && root.is_some_and(|root| self.path.starts_with(root))
+        })
+    }
+
     /// Whether it has the role `broker`, or is an excerpt without any roles.
     pub(crate) fn may_be_of_broker(&self) -> bool {
         self.is_broker() || !self.has_roles()

@@ -555,7 +555,7 @@ fn describe_voters(image: &Image, audited: &Image) -> String {
 
 /// `2 up, 1 down`.
 fn describe_brokers(image: &Image, diagnosis: &Diagnosis) -> String {
-    if let Some(reason) = image.log().find_break() {
+    if let Some(reason) = diagnosis.audited_state.find_break() {
         return format!("unknown, because {reason}");
     }
     let brokers = image.cluster().brokers();

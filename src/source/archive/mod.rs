@@ -174,7 +174,7 @@ impl ArchiveFormat {
 }
 
 /// Detects a tar header by its magic or, for older formats, its checksum.
-fn is_tar(bytes: &[u8]) -> bool {
+pub(crate) fn is_tar(bytes: &[u8]) -> bool {
     bytes
         .first_chunk::<512>()
         .is_some_and(|header| header.get(257..262) == Some(b"ustar") || tar::is_header(header))

@@ -71,6 +71,7 @@ fn copies_made_in_turn_must_not_be_started_but_stop_no_running_node() {
     let answer = check_archives("audit", "copied-in-turn");
     assert_eq!(answer["severity"], "error");
     assert_eq!(answer["plan"]["safety"], "do-not-start");
+    assert!(answer["headline"].as_str().unwrap().contains("still running"), "{answer}");
 
     let stops = stop_steps(&answer);
     assert_eq!(stops[0]["onlyIf"]["kind"], "not-copies");
@@ -118,4 +119,21 @@ fn quorum_state_names_the_leader_only_for_its_own_epoch() {
     let later = fs::read_to_string(&file).unwrap().replace("Epoch\":1", "Epoch\":2");
     fs::write(file, later).unwrap();
     assert!(list_leaders().is_empty());
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn earlier_copy_is_doubted_unless_the_cluster_was_shut_down() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/operations/moments.tar.zst");
+    let moment = |name: &str| support::unpack(&archive, &format!("seed-8/{name}"), temp.path());
+    let earlier = moment("00-begin-done").join("node-4");
+    for (name, is_doubted) in [("05-grow-topics-done", true), ("31-full-restart-stopped", false)] {
+        let cluster = moment(name);
+        fs::remove_dir_all(cluster.join("node-4")).unwrap();
+        let answer = only_cluster(&["audit", arg(&cluster), arg(&earlier)]);
+        assert_eq!(answer["severity"], "error");
+        let headline = answer["headline"].as_str().unwrap();
+        assert_eq!(headline.contains("only for starting Kafka"), is_doubted, "{headline}");
+    }
 }

@@ -53,10 +53,16 @@ fn parse_principal(text: &str) -> Result<Principal, Failure> {
     if !is_principal(text) {
         return Err(usage_error(format!("{text} is not a principal; use the form User:alice")));
     }
+    // Our output doubles the backslash that escapes a character in a certificate's name.
+    let mut text = text.to_owned();
+    for special in [',', '+', '"', '<', '>', ';', '=', '#'] {
+        text = text.replace(&format!(r"\\{special}"), &format!(r"\{special}"));
+    }
+
     // The other commands select a user like this.
     match text.strip_prefix("user:") {
         Some(name) => Ok(Principal::new(&format!("User:{name}"))),
-        None => Ok(Principal::new(text)),
+        None => Ok(Principal::new(&text)),
     }
 }
 

@@ -291,6 +291,7 @@ fn add_first_lines(
         page.optional_line(assessment.verdict_warning(), Some(Tone::Warning));
     }
 
+    page.optional_line(diagnosis.describe_doubt_about_copy(&assessment.cluster), None);
     page.optional_line(unknown_health.map(|[unknown, _]| unknown), None);
     for line in diagnosis.unchecked_data_lines.iter().flatten() {
         page.line(line, Tone::Warning);

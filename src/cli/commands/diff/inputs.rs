@@ -47,6 +47,7 @@ impl<'a> DiffInput<'a> {
 
     fn with_given_files(&self, mut copied: Vec<ServerProperties>) -> Vec<ServerProperties> {
         if self.prefers_given_files {
+            self.note_replaced_files(&copied);
             return self.global.with_given_properties(copied);
         }
         for file in &self.global.server_properties {
@@ -55,6 +56,19 @@ impl<'a> DiffInput<'a> {
             }
         }
         copied
+    }
+
+    fn note_replaced_files(&self, copied: &[ServerProperties]) {
+        for given in &self.global.server_properties {
+            if let Some(file) = copied.iter().find(|file| file.node_id() == given.node_id())
+                && file.entries().ne(given.entries())
+            {
+                let path = file.path.display();
+                self.global.queue_note(format!(
+                    "not compared: {path}, which --server-properties replaces"
+                ));
+            }
+        }
     }
 
     /// Fails if the files have no record of a cluster. Any state would seem to differ from theirs
@@ -306,7 +320,7 @@ impl<'a> DiffInputs<'a> {
             ids.retain(|id| other.server_properties.iter().all(|it| it.node_id() != Some(*id)));
             if !ids.is_empty() {
                 notes.push(format!(
-                    "not compared: the server.properties of {}, which {} does not have",
+                    "not compared: the server.properties of {} (no match was found in {})",
                     join_with_noun("node", &ids),
                     other.path.display()
                 ));

@@ -262,7 +262,13 @@ pub(crate) fn read_server_log(path: &Path) -> Result<ServerLog, Error> {
     } else {
         open_stream(path).and_then(|file| read_plain_or_gzipped(BufReader::new(file)))
     };
-    log.map_err(|error| Error::io(error, path))
+    log.map_err(|error| match error.kind() {
+        io::ErrorKind::NotADirectory => {
+            let reason = "a server log cannot be read inside an archive; unpack it first";
+            Error::io(io::Error::other(reason), path)
+        }
+        _ => Error::io(error, path),
+    })
 }
 
 fn read_plain_or_gzipped(mut input: impl BufRead) -> io::Result<ServerLog> {

@@ -2,7 +2,7 @@ use crate::base::offset_set::OffsetSet;
 use crate::base::problem::{DataLoss, Note};
 use crate::diagnosis::describe_objects;
 use crate::diagnosis::findings::framework::*;
-use crate::evidence::{ForkKind, RunState};
+use crate::evidence::ForkKind;
 use crate::predict::{AdminObject, admin_changes_since};
 
 /// Records that a majority of the voters lacks. They are lost if that majority elects a leader.
@@ -18,8 +18,6 @@ pub struct RecordsAtRisk {
     pub last: Offset,
     /// What those records change.
     pub objects: Vec<AdminObject>,
-    /// Whether all of `nodes` look like copies of running nodes.
-    pub may_be_earlier_copies: bool,
 }
 
 impl QuorumCheck for RecordsAtRisk {
@@ -62,19 +60,12 @@ fn find_records_at_risk(facts: &ClusterFacts<'_>) -> Option<RecordsAtRisk> {
     let nodes: Vec<NodeIndex> = lacking.into_iter().map(|(_, node)| node).collect();
     let (_, end) = election.startups[source].recovered_log_end;
     Some(RecordsAtRisk {
-        may_be_earlier_copies: nodes.iter().all(|&node| may_be_earlier_copy(cluster, node)),
         nodes,
         holders,
         first,
         last: end.plus(-1),
         objects: Vec::from_iter(admin_changes_since(&cluster.nodes[source], first, None)),
     })
-}
-
-fn may_be_earlier_copy(cluster: &Cluster, index: NodeIndex) -> bool {
-    let node = &cluster.nodes[index];
-    let may_be_copy = node.run_state() == RunState::KilledOrCopied && !node.is_in_place();
-    may_be_copy && node.has_records() && !cluster.is_damaged(index)
 }
 
 impl Report for RecordsAtRisk {
@@ -120,12 +111,6 @@ impl Report for RecordsAtRisk {
         if !self.objects.is_empty() {
             let objects = describe_objects(&self.objects);
             problem.notes.push(Note::AtRisk(format!("You could lose changes to {objects}.")));
-        }
-        if self.may_be_earlier_copies {
-            problem = problem.note(
-                "This is harmless if the nodes were copied one after another while Kafka was \
-                 running. Bundles would show whether they were.",
-            );
         }
         problem
     }

@@ -5,7 +5,7 @@ use crate::base::sort::sort_by_key;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::valid_values::static_value_error;
 use crate::kafka::configs::{ConfigKey, Scope, Type, definition, exact_definition};
-use crate::kafka::secrets::REDACTED;
+use crate::kafka::secrets::{REDACTED, is_redacted_by_hand};
 
 const PROVIDERS: &str = "config.providers";
 const AUTHORIZER: &str = "authorizer.class.name";
@@ -33,6 +33,9 @@ pub(super) fn check(checker: &mut Checker<'_>) {
 /// Checks the value of `key`, which may have a listener's prefix.
 pub(super) fn check_value(checker: &mut Checker<'_>, key: &str, known: &ConfigKey) {
     let Some(value) = checker.settings.values.get(key).copied() else { return };
+    if is_redacted_by_hand(value) {
+        return;
+    }
     let (check, reason) = match static_value_error(known, value, checker.release) {
         Some(reason) => (Check::Value, reason),
         None if lacks_class_name(checker, key, known) => {

@@ -1,6 +1,7 @@
 //! Kinds of input: archives, stdin, several copies, files without read permission.
 
 pub(crate) mod archives;
+mod attachments;
 pub(crate) mod blind_gates;
 mod copies;
 mod loose_files;

@@ -1,0 +1,243 @@
+//! What people attach to a ticket: archives of all kinds, redacted files and incomplete copies.
+
+use super::archives::{write_tar, write_zip};
+use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json, write_raw_segment};
+use crate::support::builder::{WRITE_TIME, acl, broker, cluster, write};
+use crate::support::{copy_dir, project, samples, unpack, walk};
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use kraftlens::internal::log::writer::BatchWriter;
+use kraftlens::{Epoch, Log, LogOptions, Offset, Uuid};
+use std::fs::{self, File};
+use std::io::Write as _;
+use std::path::Path;
+
+const XZ: &[u8] = b"\xfd7zXZ\0 and more";
+const CUT_ZIP: &[u8] = b"PK\x03\x04 and no more";
+
+fn gzip(bytes: &[u8]) -> Vec<u8> {
+    let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
+    encoder.write_all(bytes).unwrap();
+    encoder.finish().unwrap()
+}
+
+fn tar_gz(dir: &Path) -> Vec<u8> {
+    let mut tar = Vec::new();
+    write_tar(dir, &mut tar);
+    gzip(&tar)
+}
+
+fn write_file(path: &Path, content: impl AsRef<[u8]>) {
+    fs::create_dir_all(path.parent().unwrap()).unwrap();
+    fs::write(path, content).unwrap();
+}
+
+fn write_log_dir(dir: &Path) {
+    write(&dir.join("__cluster_metadata-0"), &cluster());
+    write_file(&dir.join("meta.properties"), "version=1\nnode.id=1\ncluster.id=c\n");
+}
+
+/// Checks that exactly the `expected` archive is named, and that only then the checks fail.
+#[track_caller]
+fn assert_unread(ticket: &Path, expected: Option<&str>) {
+    let answer = run_json(&["audit", arg(ticket)]);
+    let unread = items(&answer["unreadable"]);
+    assert_eq!(unread.len(), usize::from(expected.is_some()), "{expected:?}: {unread:?}");
+
+    let status = if expected.is_some() { 2 } else { 0 };
+    for words in [["audit", "--fail-on=never"], ["diff", arg(ticket)]] {
+        let output = kraftlens([words[0], words[1], arg(ticket)]);
+        let text = output.out + &output.err;
+        assert_eq!(output.status, status, "{text}");
+        assert!(expected.is_none_or(|name| text.contains(name)), "{text}");
+    }
+}
+
+#[test]
+fn archive_that_is_not_opened_is_named_unless_it_cannot_be_a_node() {
+    let files = [
+        ("node-2.tar.xz", XZ, true),
+        ("kafka-logs.7z", XZ, true),
+        ("node-2.zip", CUT_ZIP, true),
+        ("00000000000000000000.log.xz", XZ, true),
+        ("server.log.2026-03-01.xz", XZ, false),
+        ("server.log.zip", CUT_ZIP, false),
+        ("data/old.tar.xz", XZ, false),
+        ("data/backup/old.tar.xz", XZ, false),
+    ];
+    for (name, content, is_named) in files {
+        let temp = tempfile::tempdir().unwrap();
+        write_log_dir(&temp.path().join("data"));
+        write_file(&temp.path().join(name), content);
+        assert_unread(temp.path(), is_named.then_some(name));
+
+        let paths = ["data", name].map(|name| temp.path().join(name));
+        if is_named {
+            assert_eq!(kraftlens(["info", arg(&paths[0]), arg(&paths[1])]).status, 2, "{name}");
+        }
+    }
+}
+
+#[test]
+fn archive_inside_an_archive_is_named() {
+    let temp = tempfile::tempdir().unwrap();
+    let ticket = temp.path().join("ticket");
+    let zip = temp.path().join("ticket.zip");
+    write_log_dir(&ticket.join("data"));
+    write_file(&ticket.join("broker-1.gz"), gzip(b"[2026-03-01 00:00:00,000] INFO Started\n"));
+    write_zip(&ticket, &zip, true);
+    assert_unread(&zip, None);
+
+    write_file(&ticket.join("controller.tgz"), tar_gz(&ticket.join("data")));
+    write_zip(&ticket, &zip, true);
+    assert_unread(&zip, Some("controller.tgz"));
+
+    let output = kraftlens(["audit", arg(&ticket), "--server-log", arg(&zip.join("broker-1.gz"))]);
+    assert!(output.err.contains("unpack"), "{}", output.err);
+}
+
+#[test]
+fn file_under_etc_belongs_to_the_directory_that_it_names() {
+    let temp = tempfile::tempdir().unwrap();
+    let now = temp.path().join("now");
+    write_log_dir(&now.join("data"));
+    let properties =
+        |dir: &str, count: u32| format!("node.id=1\nlog.dirs={dir}\nqueued.max.requests={count}\n");
+    write_file(&now.join("server.properties"), properties("/var/lib/kafka/data", 600));
+
+    let host = temp.path().join("host");
+    let file = host.join("etc/kafka/server.properties");
+    write_log_dir(&host.join("var/lib/kafka/data"));
+    for (number, (dir, status)) in [("/srv/data", 0), ("/var/lib/kafka/data", 1)].iter().enumerate()
+    {
+        write_file(&file, properties(dir, 500));
+        let backup = temp.path().join(format!("backup-{number}.tar.gz"));
+        write_file(&backup, tar_gz(&host));
+        let bundle = temp.path().join(format!("bundle-{number}.tar.gz"));
+        kraftlens(["bundle", arg(&host), "--out", arg(&bundle)]);
+        for before in [backup, bundle] {
+            assert_eq!(kraftlens(["diff", arg(&before), arg(&now)]).status, *status, "{before:?}");
+        }
+    }
+
+    let output = kraftlens(["diff", arg(&host), arg(&now), "--server-properties", arg(&file)]);
+    assert!(output.err.contains("now/server.properties"), "{}", output.err);
+}
+
+#[test]
+fn redacted_value_is_unknown_and_only_a_related_mistake_explains_an_error() {
+    const FILE: &str = "process.roles=broker\nnode.id=1\nlog.dirs=/data\n\
+        controller.quorum.voters=3000@c0:9093\ncontroller.listener.names=CONTROLLER\n\
+        listeners=CLIENT://:9092,INTERNAL://:9091\ninter.broker.listener.name=INTERNAL\n\
+        listener.security.protocol.map=CLIENT:SASL_PLAINTEXT,INTERNAL:PLAINTEXT,CONTROLLER:PLAINTEXT\n\
+        sasl.enabled.mechanisms=PLAIN\n";
+    const JAAS: &str = "listener.name.client.plain.sasl.jaas.config";
+    let temp = tempfile::tempdir().unwrap();
+    let file = temp.path().join("server.properties");
+    for (value, status) in [("*****", 0), ("<redacted>", 0), ("nonsense", 1)] {
+        for key in [JAAS, "num.io.threads"] {
+            write_file(&file, format!("{FILE}{key}={value}\n"));
+            let output = kraftlens(["audit", arg(&file), "--release=4.1", "--fail-on=error"]);
+            assert_eq!(output.status, status, "{}", output.out);
+        }
+    }
+
+    write_log_dir(&temp.path().join("data"));
+    let log = temp.path().join("server.log");
+    write_file(
+        &log,
+        "[2026-03-01 00:00:00,000] ERROR [BrokerLifecycleManager id=1] Shutting down because we \
+         were unable to register with the controller quorum. (kafka.server.BrokerLifecycleManager)\n",
+    );
+    for (key, is_cause) in [(JAAS, false), ("controller.quorum.voters", true)] {
+        write_file(&file, format!("{FILE}{key}=nonsense\n"));
+        let answer = run_json(&["audit", arg(temp.path()), "--server-log", arg(&log)]);
+        let found = &answer["serverLog"];
+        assert_eq!(found.to_string().contains(r#""confirmed""#), is_cause, "{found}");
+    }
+}
+
+#[test]
+fn broker_whose_record_cannot_be_decoded_is_not_called_unregistered() {
+    let registration = broker(3, 3, 33, "c", &[]).to_bytes().unwrap();
+    let data = cluster().into_iter().filter(|record| record.control_key().unwrap().is_none());
+    let mut values: Vec<_> = data.map(|record| record.to_bytes().unwrap()).collect();
+    let index = values.iter().position(|value| *value == registration).unwrap();
+    let is_reported = |values: &[Vec<u8>]| {
+        let temp = tempfile::tempdir().unwrap();
+        write_raw_segment(temp.path(), values);
+        codes(&only_cluster(&["audit", arg(temp.path())])).contains(&"unregistered-broker")
+    };
+
+    // The third byte of the frame is the version.
+    values[index][2] = 9;
+    assert!(!is_reported(&values));
+    values.remove(index);
+    assert!(is_reported(&values));
+}
+
+#[test]
+fn broker_whose_batch_is_missing_from_a_snapshot_is_not_called_unregistered() {
+    let log = Log::open(&samples().join("before.checkpoint"), &LogOptions::default()).unwrap();
+    for has_gap in [true, false] {
+        let mut bytes = Vec::new();
+        let mut offset = 0;
+        for batch in log.batches() {
+            for record in batch.records().flatten() {
+                let mut writer = BatchWriter::new(Offset(offset), Epoch(1), WRITE_TIME);
+                if batch.header.is_control() {
+                    writer = writer.control();
+                } else if record.value.unwrap().starts_with(&[1, 0]) {
+                    // A RegisterBrokerRecord.
+                    offset += i64::from(has_gap);
+                    continue;
+                }
+                writer.record(record.key, record.value).write(&mut bytes);
+                offset += 1;
+            }
+        }
+
+        let temp = tempfile::tempdir().unwrap();
+        let path = temp.path().join("copy.checkpoint");
+        write_file(&path, bytes);
+        let answer = only_cluster(&["audit", arg(&path)]);
+        assert_eq!(
+            codes(&answer).contains(&"unregistered-broker"),
+            !has_gap,
+            "{:?}",
+            codes(&answer)
+        );
+    }
+}
+
+#[test]
+fn copy_without_snapshots_is_doubted() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/running/rewritten-credentials.tar.zst");
+    let node = temp.path().join("node");
+    copy_dir(&unpack(&archive, "start", temp.path()), &node);
+    for path in walk(&node).iter().filter(|path| arg(path).ends_with(".checkpoint")) {
+        fs::remove_file(path).unwrap();
+    }
+    let tar = temp.path().join("node.tar");
+    write_tar(&node, File::create(&tar).unwrap());
+    for command in ["info", "audit"] {
+        let text = kraftlens([command, arg(&tar)]).out;
+        assert!(text.contains("*.checkpoint"), "{text}");
+    }
+}
+
+#[test]
+fn principal_can_be_pasted_as_it_is_printed() {
+    const PRINCIPAL: &str = r"User:CN=app,O=Shop\, Inc";
+    let temp = tempfile::tempdir().unwrap();
+    let grant = acl(Uuid([42; 16]), ("t", 3), (PRINCIPAL, "*"), 3, 3);
+    write(temp.path(), &[cluster(), vec![grant]].concat());
+    let printed = PRINCIPAL.replace('\\', r"\\");
+    assert!(kraftlens(["access", arg(temp.path())]).out.contains(&printed));
+
+    for (principal, count) in [(PRINCIPAL, 1), (&printed, 1), ("User:CN=app,O=Shop, Inc", 0)] {
+        let answer = run_json(&["access", arg(temp.path()), principal]);
+        assert_eq!(items(&answer["rights"]).len(), count, "{principal}");
+    }
+}
