@@ -61,7 +61,7 @@ fn bundles_show_which_rewrites_changed_a_key_or_a_salt() {
         }
     }
     let history = |path| kraftlens(["history", arg(path), "-v"]).out;
-    assert!(history(&dirs[3]).contains("app-7"));
+    assert_eq!(history(&dirs[3]).matches("new password").count(), 1);
     assert_eq!(history(&bundles[3]), history(&dirs[3]));
 }
 
