@@ -3,7 +3,7 @@
 
 use super::coverage::DEMO;
 use super::one_story::Unpacked;
-use crate::cli::{arg, items, kraftlens, only_cluster, run_json};
+use crate::cli::{arg, command, items, kraftlens, only_cluster, run_json};
 use crate::support::builder::{LogBuilder, cluster, partition_change};
 use kraftlens::internal::base::ids::Timestamp;
 use serde_json::{Value, json};
@@ -275,7 +275,9 @@ fn audit_lines(path: &str, log: &str, options: &[&str]) -> Vec<String> {
     let file = tempfile::NamedTempFile::new().unwrap();
     fs::write(&file, log).unwrap();
     let args = [&["audit", path, "--server-log", arg(file.path())], options].concat();
-    incidents(&run_json(&args)["serverLog"])
+    // A time zone applies to the whole process.
+    let output = command().args(args).arg("-ojson").output().unwrap();
+    incidents(&serde_json::from_slice::<Value>(&output.stdout).unwrap()["serverLog"])
 }
 
 /// Broker 2 of the demo restarts at 12:45 UTC, and fails at 16:57.

@@ -122,7 +122,7 @@ fn a_change_names_its_place_in_a_real_file() {
     let [expected, actual] = [nights.complete(), nights.dir.clone()].map(|path| {
         let lines = text(&path, "records topic:topic-1 --changes -o jsonl");
         let mut changes = lines.lines().map(|line| serde_json::from_str::<Value>(line).unwrap());
-        changes.find(|it| it["event"] == "removed").unwrap()
+        changes.find(|it| it["event"] == "removed" && it["kind"] == "topic").unwrap()
     });
     assert_eq!(
         actual["originFile"],
