@@ -30,7 +30,9 @@ pub use situation::Situation;
 use crate::base::ids::Offset;
 use crate::base::problem::{BoundedProblemList, Code, Problems, Severity};
 use crate::base::sort::sorted_by_key;
-use crate::evidence::snapshots_and_epochs::{check_snapshot_content, log_and_snapshots_size};
+use crate::evidence::snapshots_and_epochs::{
+    check_snapshot_content, log_and_snapshots_size, reopen_from_earliest,
+};
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::history::PointInTime;
 use crate::image::{Progress, State};
@@ -45,14 +47,15 @@ pub(crate) use consequences::{
 pub(crate) use cross_node::config_files;
 use cross_node::{rule_causes, start_checks};
 use findings::{
-    ClusterFacts, CopiedWhileRunning, Finding, IncompleteReplicas, InterruptedApply, NoSegments,
-    NotPermitted, OldLastRecord, StrayedTopics, TooNewRecord, UnsafeStart,
+    ClusterFacts, CopiedWhileRunning, Finding, IncompleteReplicas, InterruptedApply, LostUsers,
+    NoSegments, NotPermitted, OldLastRecord, StrayedTopics, TooNewRecord, UnsafeStart,
 };
 pub(crate) use headline::{Impact, count_strayed_messages};
 use node_files::{liveness, metadata_files};
 pub(crate) use not_checked::{SERVER_PROPERTIES_NOT_CHECKED, describe_assumptions};
 use rule_runner::operations::{Operation, Operations};
 use rule_runner::{Audit, AuditOptions, UnknownPriorState};
+use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::sync::Arc;
 
@@ -141,7 +144,9 @@ pub fn diagnose(
     let (audit, replayed) = audit_longest_replay(cluster.best_node(), &audit_options, progress)?;
     let of_rules = rule_causes::check_rules(cluster, &audit, options);
     let too_new = TooNewRecord::find(cluster, &options.audit_options.overrides);
-    let checks = start_checks::collect(cluster, &of_rules, too_new.as_ref(), options);
+    let release = options.audit_options.overrides.active_controller_release;
+    let of_restarts = to_causes(findings::check_restarts(cluster, release), cluster);
+    let checks = start_checks::collect(cluster, &of_rules, &of_restarts, too_new.as_ref(), options);
 
     // What a start would do.
     let election = QuorumElection::new(cluster);
@@ -159,6 +164,7 @@ pub fn diagnose(
     let situation = Situation::new(&audit, lacks_log_end(&of_nodes, cluster.best_node_index));
     of_nodes.extend(to_causes(too_new, cluster));
     of_nodes.extend(of_rules);
+    of_cluster.extend(of_restarts);
     of_cluster.extend(to_causes(NotPermitted::find(cluster, &of_nodes), cluster));
 
     // Which problem follows from which, and which comes first. Nothing in the files explains a
@@ -252,14 +258,21 @@ fn check_nodes(
             continue;
         }
 
-        let mut in_files = if index == cluster.best_node_index {
-            metadata_files::check_files(node, start, replayed, options)
+        let full_replay = if index == cluster.best_node_index {
+            replayed.map(Cow::Borrowed)
         } else if node.has_shared_log {
-            metadata_files::check_files(node, start, None, options)
+            None
         } else {
-            let state = metadata_files::reopen_from_earliest(&node.log).map(State::read);
-            metadata_files::check_files(node, start, state.as_ref(), options)
+            reopen_from_earliest(&node.log).map(State::read).map(Cow::Owned)
         };
+        let mut in_files =
+            metadata_files::check_files(node, start, full_replay.as_deref(), options);
+        if let Some(full_replay) = &full_replay {
+            for lost in LostUsers::find_in_snapshot(cluster, index, full_replay) {
+                in_files.retain_stored(|problem| !lost.reports(problem));
+                causes.push(Cause::from_finding(lost, cluster));
+            }
+        }
         if let Some(record) = too_new {
             in_files.retain_stored(|problem| !record.reports(problem));
         }
@@ -282,7 +295,7 @@ fn audit_longest_replay(
     progress: &dyn Progress,
 ) -> Option<(Audit, Option<State>)> {
     let mut replayed = None;
-    if let Some(earliest) = metadata_files::reopen_from_earliest(&node.log) {
+    if let Some(earliest) = reopen_from_earliest(&node.log) {
         let mut options = options.clone();
         options.node_states.push((node.id(), node.state().clone()));
         let audit = rule_runner::audit_with_progress(&earliest, &options, progress)?;

@@ -7,7 +7,7 @@ use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::lazy::get_or_init_racing;
 use crate::base::problem::{Code, Defects, Severity};
 use crate::evidence::log_dirs::{DirName, LogDir, PartitionDir};
-use crate::evidence::snapshots_and_epochs::{check_epochs, check_startup_files};
+use crate::evidence::snapshots_and_epochs::{ContradictingLog, check_epochs, check_startup_files};
 use crate::history::shutdown::{NodeExit, has_outlived_its_broker};
 use crate::image::State;
 use crate::log::{
@@ -61,6 +61,7 @@ pub struct Node {
     pub(crate) has_shared_log: bool,
     state: OnceLock<State>,
     defects: OnceLock<Defects>,
+    contradicting_log: OnceLock<Option<Box<ContradictingLog>>>,
 }
 
 impl Node {
@@ -77,6 +78,7 @@ impl Node {
             has_shared_log: false,
             state: OnceLock::new(),
             defects: OnceLock::new(),
+            contradicting_log: OnceLock::new(),
         }
     }
 
@@ -152,6 +154,7 @@ impl Node {
         self.log = Arc::new(log);
         self.state = OnceLock::new();
         self.defects = OnceLock::new();
+        self.contradicting_log = OnceLock::new();
     }
 
     /// A node with the same metadata on other disks, the first of which gives it its identity. The
@@ -304,6 +307,12 @@ impl Node {
     /// anyway.
     pub(crate) fn cache_state(&self, state: &State) {
         self.state.get_or_init(|| state.clone());
+    }
+
+    /// What its log gives, if its newest snapshot contradicts that. The first call replays the log.
+    pub(crate) fn contradicting_log(&self) -> Option<&ContradictingLog> {
+        let find = || ContradictingLog::find(self.state()).map(Box::new);
+        get_or_init_racing(&self.contradicting_log, find).as_deref()
     }
 
     /// What is wrong with the files that Kafka loads at a start.

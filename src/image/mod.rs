@@ -297,6 +297,12 @@ impl Image {
         self.records().broker_view(broker)
     }
 
+    /// Whether a broker has reported a log directory that takes no new replicas (KIP-1066).
+    pub(crate) fn has_cordoned_dirs(&self, broker: &Broker) -> bool {
+        let dirs = self.broker_view(broker).and_then(|view| view.cordoned_dirs);
+        dirs.is_some_and(|dirs| dirs.iter().next().is_some())
+    }
+
     /// Decommissioned controllers by id, each with the record that decommissioned it.
     pub(crate) fn decommissioned_controllers(
         &self,

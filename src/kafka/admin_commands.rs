@@ -4,7 +4,7 @@
 //! check.
 
 use crate::base::ids::{NodeId, Uuid};
-use crate::base::problem::Command;
+use crate::base::problem::{Command, ConfigEdit, ConfigScope, Fix};
 
 /// Where the admin tools can connect, as `host:port`. A command shows `HOST:PORT` in place of an
 /// unknown address.
@@ -104,6 +104,32 @@ impl ConfigChange {
             delete: vec![key.to_owned()],
             ..Self::default()
         }
+    }
+
+    /// The fix that runs it. `purpose` says what it does.
+    pub(crate) fn into_fix(self, purpose: String, endpoints: &Endpoints) -> Fix {
+        let config_edits = self.broker_edits();
+        let command = AdminCommand::AlterConfigs(self).command(endpoints);
+        Fix { config_edits, ..Fix::new(purpose).command(command) }
+    }
+
+    /// What it does to broker configs. Empty for any other entity.
+    pub(crate) fn broker_edits(&self) -> Vec<ConfigEdit> {
+        let [("brokers", name)] = self.entity.as_slice() else { return Vec::new() };
+        let scope = match name.as_deref().map(str::parse) {
+            None => ConfigScope::ClusterDefault,
+            Some(Ok(id)) => ConfigScope::Broker(id),
+            Some(Err(_)) => return Vec::new(),
+        };
+
+        let mut edits = Vec::new();
+        for (key, value) in &self.set {
+            edits.push(ConfigEdit { scope, key: key.clone(), value: Some(value.clone()) });
+        }
+        for key in &self.delete {
+            edits.push(ConfigEdit { scope, key: key.clone(), value: None });
+        }
+        edits
     }
 
     /// Sets one key of an entity.

@@ -8,9 +8,10 @@ use crate::base::sort::sort_by_key;
 use crate::diagnosis::Cause;
 use crate::evidence::log_dirs::{PartitionDir, TopicIdFile};
 use crate::evidence::{Node, NodeIndex};
-use crate::image::Image;
+use crate::image::{Image, TransactionEnd};
 use crate::log::FileKind;
 use crate::predict::StartupPrediction;
+use crate::predict::replay_bugs::ReplayBugs;
 use std::path::{Path, PathBuf};
 
 /// Each simulated edit reads the node again, and a directory can have thousands of bad files.
@@ -41,7 +42,46 @@ pub(super) fn simulate_node_repair(
             .filter(|next| is_no_worse(simulation.node(node), next.node(node)));
         simulation = next.unwrap_or(simulation);
     }
+
+    if has_wrong_snapshot(causes, node) {
+        return remove_wrong_snapshots(&simulation, node).unwrap_or(simulation);
+    }
     simulation
+}
+
+/// Whether a node's log contradicts its newest snapshot, according to the diagnosis.
+pub(super) fn has_wrong_snapshot(causes: &[Cause], node: NodeIndex) -> bool {
+    let of_node = causes.iter().filter(|cause| cause.nodes.contains(&node));
+    of_node.flat_map(Cause::problems).any(|problem| {
+        problem.code == Code::SnapshotDiffersFromLog && problem.severity == Severity::Error
+    })
+}
+
+/// Moves the newest snapshots away, until the remaining files give the state of the whole log.
+/// Returns `None` if they never do.
+fn remove_wrong_snapshots(before: &Simulation, index: NodeIndex) -> Option<Simulation> {
+    let mut simulation = before.clone();
+    let mut paths = Vec::new();
+    while simulation.node(index).contradicting_log().is_some() {
+        if paths.len() == MAX_EDITS_PER_NODE {
+            return None;
+        }
+        paths.push(simulation.node(index).log.snapshot()?.path.to_path_buf());
+        simulation = before.with_edit(index, FileEdit::MoveAway { paths: paths.clone() })?;
+    }
+
+    let repaired = simulation.node(index);
+    (is_no_worse(before.node(index), repaired) && replays_correctly(repaired)).then_some(simulation)
+}
+
+/// Whether Kafka would get the same state from a node's files as we do. If one of its bugs has
+/// caused the wrong snapshot, replaying those records would only cause it again.
+// Kafka: MetadataBatchLoader keeps the records of an aborted transaction if more follow at once.
+fn replays_correctly(node: &Node) -> bool {
+    let has_aborted_records = node.state().transactions().iter().any(|transaction| {
+        matches!(transaction.end, TransactionEnd::Aborted { .. }) && transaction.record_count > 0
+    });
+    !has_aborted_records && ReplayBugs::predict_alone(node).is_empty()
 }
 
 /// Repairs each `leader-epoch-checkpoint` and `partition.metadata` of a node that Kafka cannot
@@ -157,8 +197,9 @@ fn is_dispensable(path: &Path, problem: &Problem, node: &Node) -> bool {
         }
         // An older snapshot that is damaged does no harm, and is no error.
         Some(FileKind::Snapshot { .. }) => {
-            let is_bad = code.is_data_damage() || code == Code::SnapshotDiffersFromLog;
-            is_bad && problem.severity == Severity::Error && !code.is_undecodable_record()
+            code.is_data_damage()
+                && problem.severity == Severity::Error
+                && !code.is_undecodable_record()
         }
         // Kafka writes the small files again.
         _ => code == Code::BadSideFile || path.ends_with("partition.metadata"),
@@ -188,6 +229,11 @@ pub(super) fn fall_back_to_snapshot(
     simulation: &Simulation,
     node: NodeIndex,
 ) -> Option<Simulation> {
+    // Then the segments are right, and the snapshot is at fault.
+    if simulation.node(node).contradicting_log().is_some() {
+        return None;
+    }
+
     let log = &simulation.node(node).log;
     let snapshot = &log.snapshot().filter(|file| !file.kind.is_bootstrap())?.path;
     let newer = log.snapshot_paths().filter(|path| path.file_name() > snapshot.file_name());

@@ -3,7 +3,7 @@
 //!
 //! Predictions contain no advice, and are tested against real nodes (`tests/data/cases/starts.jsonl`).
 
-mod data_ahead;
+pub(crate) mod config_hazards;
 mod data_loss;
 mod no_segments;
 mod node_start;
@@ -18,9 +18,9 @@ pub mod upgrade;
 mod verdict;
 mod worst_copies;
 
-pub(crate) use data_ahead::find_later_message;
-pub use data_ahead::{DataAhead, UnknownNumber};
 pub(crate) use data_loss::admin_changes_since;
+pub(crate) use data_loss::data_ahead::find_later_message;
+pub use data_loss::data_ahead::{DataAhead, UnknownNumber};
 pub use data_loss::{AdminObject, Loss, MessageLoss, ReplicaFate, ReplicaLoss};
 pub use node_start::{ConditionStatus, NodeStart, Obstacle, StartChecks, StartCondition};
 pub(crate) use outcome::metadata_for_node;
@@ -32,6 +32,6 @@ pub use quorum_election::QuorumElection;
 pub(crate) use retention::time_retention;
 pub use retention::{TopicExpiry, first_topic_to_expire};
 pub(crate) use startup::truncated_ranges;
-pub use startup::{StartupEvent, StartupPrediction};
+pub use startup::{StartupEvent, StartupPrediction, replay_bugs};
 pub use verdict::{MissingInput, Safety, StartFailure, Unknown, Verdict, verdict};
 pub(crate) use worst_copies::choose_worst_copies;

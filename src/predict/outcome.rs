@@ -3,7 +3,7 @@
 //! An outcome is complete when it is made, and [`verdict`](super::verdict) judges it. A question
 //! about a change is an edit of the evidence, and then the same function.
 
-use super::data_ahead::{DataAhead, find_data_ahead};
+use super::data_loss::data_ahead::{DataAhead, find_data_ahead};
 use super::no_segments::lacks_all_segments;
 use super::node_start::{NodeStart, StartChecks};
 use super::partition_start::{IncompleteReplica, PartitionOutcome, predict_partitions};

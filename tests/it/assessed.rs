@@ -1,7 +1,7 @@
 //! Runs the whole pipeline on paths, and extracts the parts of the assessment that tests compare.
 
 use crate::support::copy_dir;
-use kraftlens::internal::base::problem::{Problem, Severity};
+use kraftlens::internal::base::problem::{FixAction, Problem, Severity};
 use kraftlens::internal::diagnosis::DiagnoseOptions;
 use kraftlens::internal::evidence::{Cluster, Evidence, NodeIndex, collect};
 use kraftlens::internal::log::{Log, LogOptions, ServerProperties};
@@ -22,9 +22,44 @@ pub(crate) fn assess_all(evidence: Evidence, options: &DiagnoseOptions) -> Vec<A
     for cluster in evidence.clusters {
         let answer = assess(cluster, options, &()).unwrap();
         assert_shared_texts_are_true(&answer);
+        for cause in &answer.diagnosis.causes {
+            cause.problems().for_each(assert_drastic_advice_has_condition);
+        }
         answers.push(answer);
     }
     answers
+}
+
+/// The planner guards the steps that stop or change a node by their type, and cannot read text.
+pub(crate) fn assert_drastic_advice_has_condition(problem: &Problem) {
+    for fix in problem.fixes.iter().filter(|fix| fix.when.is_none()) {
+        if let FixAction::Manual(text) = &fix.action {
+            assert!(!is_drastic_without_condition(text), "{}: {text}", problem.code);
+        }
+    }
+}
+
+/// Whether a text says to stop, format or delete, with no condition in that sentence or before it.
+pub(crate) fn is_drastic_without_condition(text: &str) -> bool {
+    const VERBS: [&str; 5] = ["stop", "format", "reformat", "delete", "wipe"];
+    const CONDITIONS: [&str; 5] = ["if", "unless", "once", "when", "while"];
+    for sentence in text.to_lowercase().replace('\n', " ").split(". ") {
+        let words = Vec::from_iter(sentence.split(' '));
+        if words.iter().any(|word| CONDITIONS.contains(word)) {
+            return false;
+        }
+
+        // An imperative begins a clause, and whatever follows "do not" is forbidden.
+        let mut begins_clause = true;
+        for word in words.into_iter().take_while(|word| *word != "not") {
+            if begins_clause && VERBS.contains(&word.trim_end_matches([',', '.'])) {
+                return true;
+            }
+            begins_clause =
+                word.ends_with([',', ';', ':']) || ["and", "or", "then", "first"].contains(&word);
+        }
+    }
+    false
 }
 
 /// A cause that several nodes share has the text of the first. So a fingerprint must have every

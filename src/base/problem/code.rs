@@ -289,6 +289,10 @@ codes! {
     [Quorum]
     /// A start that would lose data, although no single file has an error.
     UnsafeStart = "unsafe-start", Error;
+    /// SCRAM users that a node loses when it replays its log.
+    LostUsers = "lost-users", Error;
+    /// A sound log that the node's release cannot replay.
+    ReplayFailure = "replay-failure", Error;
     /// A recovery plan that is applied only on some nodes, or only in part.
     PartlyAppliedPlan = "partly-applied-plan", Error;
     /// Two groups of nodes that each continued with their own log.

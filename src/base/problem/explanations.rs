@@ -203,11 +203,9 @@ impl Code {
                 "The snapshot does not contain the same objects as the log at that offset.",
                 "Kafka starts from the snapshot. Brokers treat the partitions of missing topics \
                  as strays.",
-                "Check whether the log is complete. If so, move the snapshot elsewhere before \
-                 starting the node.",
-            )
-            .editing_files()
-            .multi_controller_advice("Otherwise, compare it with the other controllers."),
+                "Audit the log directories of all nodes together before you change anything. Older \
+                 snapshots can have the same fault.",
+            ),
             Self::MissingLogEnd => help(
                 "The newest segments are missing, or the *.log files were left out of the copy.",
                 "Kafka opens the remaining log without noticing the loss. If no log remains, it \

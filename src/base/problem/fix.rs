@@ -17,6 +17,36 @@ pub struct Fix {
     pub when: Option<When>,
     /// What it takes while the cluster is running. Only a plan sets this.
     pub timing: Option<Timing>,
+    /// The broker configs that it changes, so that the state after it can be checked.
+    pub config_edits: Vec<ConfigEdit>,
+}
+
+/// A change to one broker config.
+#[derive(Clone, PartialEq, Eq)]
+pub struct ConfigEdit {
+    /// Where it is made.
+    pub scope: ConfigScope,
+    /// Such as `log.retention.ms`.
+    pub key: String,
+    /// `None` deletes the key. It can be a secret, so `Debug` leaves it out.
+    pub value: Option<String>,
+}
+
+impl fmt::Debug for ConfigEdit {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} in {:?}", self.key, self.scope)
+    }
+}
+
+/// Where a broker config is set.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ConfigScope {
+    /// The dynamic default of all brokers.
+    ClusterDefault,
+    /// The dynamic config of the broker with this ID.
+    Broker(i32),
+    /// The `server.properties` of the node with this ID.
+    File(i32),
 }
 
 /// The kinds of things that somebody can do. Each text is an instruction without a capital or a
@@ -198,6 +228,16 @@ impl Fix {
         Self { when: warning.into().map(When::Dangerous).or(self.when), ..self }
     }
 
+    /// Declares that it sets a key in the `server.properties` of these nodes.
+    pub(crate) fn setting_in_files(mut self, nodes: &[i32], key: &str, value: &str) -> Self {
+        for &node in nodes {
+            let scope = ConfigScope::File(node);
+            let value = Some(value.to_owned());
+            self.config_edits.push(ConfigEdit { scope, key: key.to_owned(), value });
+        }
+        self
+    }
+
     /// Limits it to a quorum without a leader.
     pub(crate) fn when_no_leader(self) -> Self {
         Self { when: Some(When::NoLeader), ..self }
@@ -268,7 +308,7 @@ impl Fix {
 
 impl From<FixAction> for Fix {
     fn from(action: FixAction) -> Self {
-        Self { action, when: None, timing: None }
+        Self { action, when: None, timing: None, config_edits: Vec::new() }
     }
 }
 

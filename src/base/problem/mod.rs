@@ -15,7 +15,7 @@ pub use code::{Code, RuleCode};
 pub use diagnosed::{Consequence, ConsequenceKind, Note, Problem};
 pub(crate) use explanations::CodeHelp;
 pub(crate) use fingerprint::Fingerprint;
-pub use fix::{Command, Fix, FixAction, MissingVolume, Timing, When};
+pub use fix::{Command, ConfigEdit, ConfigScope, Fix, FixAction, MissingVolume, Timing, When};
 pub(crate) use list::Problems;
 pub use list::{BoundedProblemList, Defects};
 pub(crate) use subject::SubjectRole;
@@ -154,6 +154,8 @@ pub enum DefectSpecialCase {
     InUnusedSnapshot,
     /// The snapshot lacks a controller's registration that the log has.
     SnapshotLacksController,
+    /// A snapshot lacks a credential of this SCRAM mechanism.
+    SnapshotLacksUser(i8),
     /// A configured log directory has other things in it, and nothing of Kafka's.
     ForeignLogDir,
 }

@@ -42,6 +42,8 @@ pub struct Subject {
     pub event: Option<Offset>,
     /// If it is a loss, how many offsets it takes. A gap can grow without its end moving.
     pub lost_count: Option<u64>,
+    /// If the problem is the value of a config, that value. Never a secret.
+    pub(crate) value: Option<Box<str>>,
     /// The display name, such as `broker 2` or `orders-0`.
     pub name: String,
     /// If it is only one registration of a node, which one.
@@ -181,6 +183,7 @@ impl Subject {
             id,
             event: None,
             lost_count: None,
+            value: None,
             name,
             role: None,
             selector: None,
@@ -210,6 +213,11 @@ impl Subject {
         Self { name: name.into(), ..self }
     }
 
+    /// Makes a baseline accept it only with this value.
+    pub(crate) fn with_value(self, value: String) -> Self {
+        Self { value: Some(value.into()), ..self }
+    }
+
     /// What a baseline knows it by. It has no path of the machine, and none of the problem's words.
     pub(crate) fn baseline_key(&self) -> String {
         let mut key = match &self.id {
@@ -229,6 +237,9 @@ impl Subject {
         }
         if let Some(count) = self.lost_count {
             key += &format!(" ({count} lost)");
+        }
+        if let Some(value) = &self.value {
+            key += &format!(" = {value}");
         }
         key
     }

@@ -196,12 +196,24 @@ pub(crate) fn run(
         _ => None,
     };
     let assumption = if shows_table { assumed_min_isr_note(&table, &request) } else { None };
+    let cordons = if shows_table && *kind == Kind::Broker { cordon_note(&state) } else { None };
     if !global.quiet {
-        for note in empty_note.into_iter().chain(note).chain(assumption) {
+        for note in empty_note.into_iter().chain(note).chain(cordons).chain(assumption) {
             console.note(&note)?;
         }
     }
     Ok(Outcome { has_failed: unreadable > 0, ..Outcome::from_state(&state) })
+}
+
+fn cordon_note(state: &State) -> Option<String> {
+    let image = state.image();
+    let brokers = image.cluster().brokers().values();
+    let ids = Vec::from_iter(brokers.filter(|it| image.has_cordoned_dirs(it)).map(|it| it.id));
+    if ids.is_empty() {
+        return None;
+    }
+    let brokers = join_with_noun("broker", &ids);
+    Some(format!("log directories are cordoned on {brokers}, and get no new replicas"))
 }
 
 fn broker_config_note(derived: &DerivedState<'_>, files: &[ServerProperties]) -> Option<String> {
@@ -415,8 +427,7 @@ fn refused_thread_count_note(state: &State, files: &[ServerProperties]) -> Optio
     let mut keys =
         state.image().configs().iter().flat_map(|(_, configs)| configs.iter()).map(|(key, _)| key);
     keys.find(|key| key.contains("threads") || key.ends_with("fetchers"))?;
-    let mut options = AuditOptions::default();
-    options.set_server_properties(files.first().cloned());
+    let options = AuditOptions { node_configs: files.to_vec(), ..AuditOptions::default() };
     let problems = audit(&Arc::new(Log::clone(state.image().log())), &options).rule_problems;
     let refused =
         problems.into_iter().find(|problem| problem.code == Code::REFUSED_THREAD_COUNT)?;

@@ -134,7 +134,10 @@ pub(crate) fn run(
     };
 
     if matches!(args.kafka, Some(KafkaVariantArg::Stock)) && !args.decommission.is_empty() {
-        return Err(usage_error("stock Kafka cannot decommission a controller; use --unregister"));
+        return Err(usage_error(
+            "stock Kafka cannot decommission a controller. Leave it registered until the cluster is \
+             at metadata.version 4.4-IV2, and then use --unregister",
+        ));
     }
 
     let mut request = Request::parse(&args.targets, kind).map_err(usage_error)?;

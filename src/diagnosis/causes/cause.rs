@@ -88,6 +88,14 @@ impl Cause {
         self.finding().is_some_and(Finding::may_explain_anything)
     }
 
+    /// Whether Kafka would get it wrong on startup, although the files are sound.
+    pub(crate) fn is_replay_bug(&self) -> bool {
+        matches!(
+            self.finding(),
+            Some(Finding::LostUsers(_) | Finding::ReplayFailure(_) | Finding::ReturningConfigs(_))
+        )
+    }
+
     /// Whether it is a warning or an error.
     pub(crate) fn needs_action(&self) -> bool {
         self.problem.severity > Severity::Info

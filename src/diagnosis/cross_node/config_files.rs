@@ -1,6 +1,6 @@
 //! Checks `server.properties` files by themselves, before any node has a log directory.
 
-use super::voter_addresses::check_ports;
+use super::voter_addresses::check_addresses;
 use crate::base::error::{Location, Result};
 use crate::base::problem::{Fix, Problem, Severity};
 use crate::base::sort::sort_by_key;
@@ -125,19 +125,19 @@ pub(super) fn check_files_without_nodes(
             problems.push(problem);
         }
     }
-    problems.extend(check_ports_of_files(&sound_files, state.image(), &options.node_configs));
+    problems.extend(check_addresses_of_files(&sound_files, state.image(), &options.node_configs));
     problems
 }
 
-/// One problem for each wrong port, however many of `files` have it.
-fn check_ports_of_files(
+/// One problem for each wrong address, however many of `files` have it.
+fn check_addresses_of_files(
     files: &[&ServerProperties],
     image: &Image,
     all_files: &[ServerProperties],
 ) -> Vec<Problem> {
     let all_files = Vec::from_iter(all_files);
     let mut problems: Vec<Problem> = Vec::new();
-    for found in files.iter().filter_map(|file| check_ports(image, &all_files, file)) {
+    for found in files.iter().filter_map(|file| check_addresses(image, &all_files, file)) {
         let Some(same) = problems.iter_mut().find(|known| known.is_same_fault(&found)) else {
             problems.push(found);
             continue;

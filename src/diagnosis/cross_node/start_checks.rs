@@ -10,6 +10,7 @@ use crate::predict::{StartChecks, StartCondition};
 pub(in crate::diagnosis) fn collect(
     cluster: &Cluster,
     rule_causes: &[Cause],
+    restart_causes: &[Cause],
     too_new: Option<&TooNewRecord>,
     options: &DiagnoseOptions,
 ) -> StartChecks {
@@ -29,10 +30,17 @@ pub(in crate::diagnosis) fn collect(
         }
     }
 
+    let mut release_caveats = too_new.map(|record| record.caveats(cluster)).unwrap_or_default();
+    for cause in restart_causes {
+        if let Some(behavior) = &cause.problem.kafka_behavior {
+            release_caveats.extend(cause.nodes.iter().map(|&node| (node, behavior.clone())));
+        }
+    }
+
     StartChecks {
         are_configs_checked: rule_causes.iter().all(|cause| cause.fatal_config().is_none()),
         is_release_checked,
         refusals,
-        release_caveats: too_new.map(|record| record.caveats(cluster)).unwrap_or_default(),
+        release_caveats,
     }
 }

@@ -4,18 +4,20 @@
 use crate::base::error::Location;
 use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Fix, Problem, Severity};
+use crate::base::text::join_with_noun;
 use crate::diagnosis::{Cause, Scope};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Image;
 use crate::kafka::configs::BOOTSTRAP_SERVERS_KEY;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
+use std::collections::BTreeSet;
 
 /// A controller's id, and a host and port at which it can be reached.
 type ControllerAddress = (i32, String, u16);
 
-/// Finds nodes whose `server.properties` has the host of a controller with another port. Other
-/// hosts prove nothing: they may be aliases or proxies. Files in which `known` has found a mistake
-/// are skipped.
+/// Finds nodes whose `server.properties` has the host of a controller with another port, or only
+/// retired controllers. Other hosts prove nothing: they may be aliases or proxies. Files in which
+/// `known` has found a mistake are skipped.
 // Checked with Kafka 4.4.0: a broker with wrong ports for all voters never catches up. With one it
 // can start.
 pub(in crate::diagnosis) fn check_voter_addresses(
@@ -36,7 +38,7 @@ pub(in crate::diagnosis) fn check_voter_addresses(
     for node in cluster.one_copy_per_node() {
         if !is_reported(node)
             && let Some(file) = &cluster.nodes[node].config
-            && let Some(problem) = check_ports(image, &files, file)
+            && let Some(problem) = check_addresses(image, &files, file)
         {
             causes.push(Cause::new(problem, Scope::Node, [node]));
         }
@@ -45,7 +47,7 @@ pub(in crate::diagnosis) fn check_voter_addresses(
 }
 
 /// Finds the nodes outside the quorum whose `server.properties` has no known address of any voter.
-/// The files cannot tell an alias or a proxy from a typo or a retired controller.
+/// The files cannot tell an alias or a proxy from a typo or an unregistered controller.
 // Checked with Kafka 4.4.0: a broker that lists only a removed voter cannot find a new leader.
 pub(in crate::diagnosis) fn find_nodes_with_unknown_addresses(cluster: &Cluster) -> Vec<NodeIndex> {
     let image = cluster.best_node().state().image();
@@ -108,7 +110,59 @@ fn quorum_key(image: &Image, file: &ServerProperties) -> &'static str {
 }
 
 /// Compares `file` with `files`, which are those of all nodes.
-pub(in crate::diagnosis) fn check_ports(
+pub(in crate::diagnosis) fn check_addresses(
+    image: &Image,
+    files: &[&ServerProperties],
+    file: &ServerProperties,
+) -> Option<Problem> {
+    check_ports(image, files, file).or_else(|| check_lists_a_voter(image, files, file))
+}
+
+/// Finds a broker of a dynamic quorum that knows only controllers outside the quorum. The address
+/// that such a controller has registered is no alias of a voter.
+// Checked with Kafka 4.4.0: the broker is fenced at the next election.
+fn check_lists_a_voter(
+    image: &Image,
+    files: &[&ServerProperties],
+    file: &ServerProperties,
+) -> Option<Problem> {
+    let voters = image.quorum().voter_ids();
+    let is_voter = file.node_id().is_some_and(|id| voters.contains(&NodeId(id)));
+    let is_past_state = image.log().cutoff_offset().is_some();
+    if image.quorum().voters().is_none() || !file.is_broker() || is_voter || is_past_state {
+        return None;
+    }
+
+    // The voters come first, because one may have taken over the address of its predecessor.
+    let mut known = voter_addresses(image, files, &voters);
+    known.extend(registered_endpoints(image));
+    let key = quorum_key(image, file);
+    let mut listed = BTreeSet::new();
+    for (_, host, port) in file.addresses(key) {
+        let (id, ..) = known
+            .iter()
+            .find(|(_, name, number)| name.eq_ignore_ascii_case(host) && *number == port)?;
+        listed.insert(*id);
+    }
+    if listed.is_empty() || voters.iter().any(|voter| listed.contains(&voter.0)) {
+        return None;
+    }
+
+    let listed = Vec::from_iter(listed);
+    let summary =
+        format!("{key} lists no voter, but only {}", join_with_noun("controller", &listed));
+    let fix = format!("list the addresses of {} in {key}", join_with_noun("voter", &voters));
+    let problem = Problem::new(Code::SERVER_PROPERTIES, Location::file(&*file.path), summary)
+        .identified_by((key, &listed))
+        .about_setting(key)
+        .severity(Severity::Warning)
+        .kafka_behavior(
+            "After an election or a restart, the broker could fail to find the leader.",
+        );
+    Some(problem.fix(Fix::new(format!("{fix}, and restart the broker"))))
+}
+
+fn check_ports(
     image: &Image,
     files: &[&ServerProperties],
     file: &ServerProperties,

@@ -7,8 +7,9 @@ use super::catalog::{Condition, KnownMessage, MessageKind};
 use super::incidents::{Incident, LogHistory};
 use super::server_log::{LoggedFailure, Subjects, partition_dir};
 use crate::base::ids::{NodeId, Timestamp};
-use crate::base::problem::{Code, Problem, Subject, SubjectId};
+use crate::base::problem::{Code, Problem, Severity, Subject, SubjectId};
 use crate::diagnosis::rules::Property;
+use crate::diagnosis::rules::configs::orphan_broker_config;
 use crate::diagnosis::rules::static_configs::{config_mismatch, unread_config};
 use crate::diagnosis::rules::topics::no_offsets_topic;
 use crate::diagnosis::{Cause, Diagnosis, Scope};
@@ -244,6 +245,10 @@ fn is_about_other_config(problem: &Problem, message: &KnownMessage, subjects: &S
             return false;
         }
         return find_named_setting(problem, message, subjects).is_none();
+    }
+    // Such a config has no effect until a broker inherits it.
+    if problem.code == orphan_broker_config::RULE.code() {
+        return problem.severity == Severity::Info;
     }
     if problem.code == unread_config::RULE.code() {
         let keys = problem.subjects.ids().filter_map(SubjectId::config_key);

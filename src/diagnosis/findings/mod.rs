@@ -73,6 +73,7 @@ mod partition_dirs {
 
 mod framework;
 mod incomplete_replicas;
+mod restarts;
 
 pub(crate) use framework::{ClusterFacts, DirFacts, NodeFacts, Symptom};
 pub use histories::fork_sides::ForkSides;
@@ -83,6 +84,8 @@ pub use partition_dirs::metadata_behind_data::NewerData;
 pub use partition_dirs::orphan_directory::{FormerTopic, OrphanReason};
 pub use partition_dirs::stray_directory::StrayOrigin;
 pub use quorum::too_few_voters::LostVote;
+pub(super) use restarts::check_restarts;
+pub use restarts::lost_users::LossStage;
 
 use super::Scope;
 use crate::base::ids::Offset;
@@ -148,5 +151,8 @@ findings! {
         partition_dirs::stuck_retention => StuckRetention,
         partition_dirs::unread_directory => UnreadDirectory,
         partition_dirs::wrong_directory => WrongDirectory,
+        restarts::lost_users => LostUsers,
+        restarts::replay_failure => ReplayFailure,
+        restarts::returning_configs => ReturningConfigs,
     ],
 }

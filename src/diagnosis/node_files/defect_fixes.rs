@@ -7,16 +7,16 @@ use crate::base::problem::{Code, Defect, DefectSpecialCase, Fix, Problem, Severi
 impl From<Defect> for Problem {
     fn from(defect: Defect) -> Self {
         let fix = match &defect.special_case {
-            Some(detail) => Some(advise_on_detail(detail, &defect)),
+            Some(detail) => advise_on_detail(detail, &defect),
             None => advise_on_code(&defect),
         };
         Self { fixes: Vec::from_iter(fix), ..Self::without_advice(defect) }
     }
 }
 
-fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> Fix {
+fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> Option<Fix> {
     const MOVE_AWAY: &str = "move it elsewhere before starting the node";
-    match detail {
+    Some(match detail {
         DefectSpecialCase::LogDroppedForSnapshot => {
             let last = defect.lost_offsets().map(|(_, last)| last);
             let inspect = last.map_or_else(String::new, |last| {
@@ -47,7 +47,8 @@ fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> Fix {
         DefectSpecialCase::SnapshotLacksController => {
             Fix::new("before the next upgrade, restart any of these controllers that still exist")
         }
-    }
+        DefectSpecialCase::SnapshotLacksUser(_) => return None,
+    })
 }
 
 fn advise_on_code(defect: &Defect) -> Option<Fix> {
@@ -73,8 +74,10 @@ fn advise_on_code(defect: &Defect) -> Option<Fix> {
             "look for a copy that contains the record. Upgrading through Kafka 3.9 will not help"
         }
         Code::SharedDirectoryId => {
-            "find out which of the two runs on a copy of the other's log directory. Stop it, and \
-             reformat that directory so that it gets new IDs"
+            let reformat = "stop the broker that runs on a copy of the other's log directory, and \
+                 reformat that directory so that it gets new IDs";
+            let condition = "if other brokers have all the messages in the copy";
+            return Some(Fix::edit_files(reformat).dangerous(condition));
         }
         Code::UnrepresentableState => {
             "look for an older copy, and check it before starting from it. No Kafka tool can \

@@ -10,28 +10,13 @@ use crate::diagnosis::DiagnoseOptions;
 use crate::evidence::snapshots_and_epochs::{check_every_record, check_snapshot_content};
 use crate::evidence::{Node, NodeIndex};
 use crate::image::State;
-use crate::log::{BaseSnapshot, Log, file_name};
+use crate::log::{Log, file_name};
 use crate::predict::{NodeStart, QuorumElection, StartupEvent, admin_changes_since};
 use crate::source::EntryKind;
 use std::cmp::Reverse;
-use std::sync::Arc;
-
-/// Reopens a log from an earlier snapshot or from its beginning, if it has one and that part is
-/// undamaged.
-pub(crate) fn reopen_from_earliest(log: &Log) -> Option<Arc<Log>> {
-    if log.starts_from_earliest_base() || log.defects().has_damaged_records() {
-        return None;
-    }
-    let base = |log: &Log| log.snapshot().map(|file| Arc::clone(&file.path));
-    let earliest = log.reopen(log.cutoff_offset(), BaseSnapshot::Earliest).ok()?;
-    // On a running node, both replays must still end at the same record.
-    let earliest = earliest.without_batches_after(log);
-    let is_intact = !earliest.defects().has_damaged_records() && earliest.find_break().is_none();
-    (base(&earliest) != base(log) && is_intact).then(|| Arc::new(earliest))
-}
 
 /// Runs all checks of a node's metadata directory. `full_replay` is its state as read from
-/// [`reopen_from_earliest`].
+/// its earliest base.
 pub(crate) fn check_files(
     node: &Node,
     start: &NodeStart,

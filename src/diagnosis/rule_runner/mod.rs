@@ -179,6 +179,7 @@ fn run_state_rule<'a>(
     let Check::State(check) = rule.check else { return None };
     let mut violations = options.new_violations(rule, context.image());
     check(context, &mut violations);
+    violations.check_config_edits(context);
     Some(violations)
 }
 
@@ -404,6 +405,7 @@ fn run_rules_once(
     for violations in &mut all {
         if let Check::Partitions { add_fixes: Some(add_fixes), .. } = violations.rule.check {
             add_fixes(&context, violations);
+            violations.check_config_edits(&context);
         }
     }
     all.extend(RULES.iter().filter_map(|rule| run_state_rule(rule, &context, options)));
@@ -411,6 +413,7 @@ fn run_rules_once(
         let Check::Log { check, .. } = rule.check else { continue };
         let mut violations = options.new_violations(rule, state.image());
         check(&context, kept, &mut violations);
+        violations.check_config_edits(&context);
         all.push(violations);
     }
     if state.image().features().distribution().is_some() {

@@ -14,7 +14,9 @@ pub(crate) use leftover_configs::{
     TopicConfigKey, find_configs_of_only_one, topic_with_extra_config,
 };
 pub use snapshot_against_replay::check_snapshot_content;
-pub(crate) use snapshot_against_replay::find_unexplained_differences;
+pub(crate) use snapshot_against_replay::{
+    ContradictingLog, find_unexplained_differences, reopen_from_earliest,
+};
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Defects, Severity};

@@ -6,17 +6,77 @@
 
 use super::topic_with_extra_config;
 use crate::base::error::Location;
-use crate::base::problem::{Code, Defect, DefectSpecialCase, Defects, Severity};
+use crate::base::problem::{Code, Defect, DefectSpecialCase, Defects, Layer, Severity};
 use crate::diff::{Action, Difference, Selection, diff};
 use crate::image::{Image, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs;
 use crate::kafka::features::ELR_VERSION;
+use crate::log::{BaseSnapshot, Log};
 use crate::model::{FieldChange, Id, Lifetimes, Value};
 use std::cell::LazyCell;
 use std::collections::HashSet;
 use std::convert::Infallible;
 use std::sync::Arc;
+
+/// Reopens a log from an earlier snapshot or from its beginning, if it has one and that part is
+/// undamaged.
+pub(crate) fn reopen_from_earliest(log: &Log) -> Option<Arc<Log>> {
+    if log.starts_from_earliest_base() || log.defects().has_damaged_records() {
+        return None;
+    }
+    let base = |log: &Log| log.snapshot().map(|file| Arc::clone(&file.path));
+    let earliest = log.reopen(log.cutoff_offset(), BaseSnapshot::Earliest).ok()?;
+    // On a running node, both replays must still end at the same record.
+    let earliest = earliest.without_batches_after(log);
+    let is_intact = !earliest.defects().has_damaged_records() && earliest.find_break().is_none();
+    (base(&earliest) != base(log) && is_intact).then(|| Arc::new(earliest))
+}
+
+/// What a node's log gives, where its newest snapshot contradicts that.
+#[derive(Debug)]
+pub(crate) struct ContradictingLog {
+    /// The state as read from the earliest base.
+    pub state: State,
+    /// From that state to the one that the node loads. Empty if they differ only in that the node
+    /// cannot apply a record.
+    pub differences: Vec<Difference>,
+}
+
+impl ContradictingLog {
+    /// `loaded` is the state as read from the newest snapshot. This replays the log again.
+    pub(crate) fn find(loaded: &State) -> Option<Self> {
+        let state = State::read(reopen_from_earliest(loaded.image().log())?);
+        let has_same_end = state.image().provenance().offset == loaded.image().provenance().offset;
+        if !has_same_end || state.image().is_incomplete() || has_inapplicable_record(&state) {
+            return None;
+        }
+
+        let mut differences = Vec::new();
+        let Ok(()) = diff(&state, loaded, &Selection::for_snapshot_contents(), &mut |difference| {
+            let has_no_effect = topic_with_extra_config(&difference)
+                .is_some_and(|topic| state.image().topics().by_name(topic).is_none());
+            if !has_no_effect && is_unexplained(&difference, &state) {
+                differences.push(difference);
+            }
+            Ok::<_, Infallible>(())
+        });
+        if differences.is_empty() && !has_inapplicable_record(loaded) {
+            return None;
+        }
+        Some(Self { state, differences })
+    }
+}
+
+fn has_inapplicable_record(state: &State) -> bool {
+    state.defects().counts().any(|(code, severity, _)| {
+        severity == Severity::Error && code.layer() == Layer::Image && code.is_data_damage()
+    })
+}
+
+fn is_unexplained(difference: &Difference, replayed: &State) -> bool {
+    difference_defect(difference, replayed, Location::default()).severity == Severity::Error
+}
 
 /// Reports each object that differs between `replayed`, read from an earlier base, and `loaded`,
 /// read from the newest snapshot. Nothing if they end at different offsets: the log then does not
@@ -39,8 +99,7 @@ pub fn check_snapshot_content(replayed: &State, loaded: &State) -> Defects {
 pub(crate) fn find_unexplained_differences(replayed: &State, loaded: &State) -> Vec<Difference> {
     let mut found = Vec::new();
     for_each_difference(replayed, loaded, |difference| {
-        let defect = difference_defect(&difference, replayed, Location::default());
-        if defect.severity == Severity::Error {
+        if is_unexplained(&difference, replayed) {
             found.push(difference);
         }
     });
@@ -153,6 +212,9 @@ fn difference_defect(difference: &Difference, replayed: &State, location: Locati
                  startup.",
             )
             .special_case(DefectSpecialCase::SnapshotLacksController),
+        Id::Scram(mechanism, _) if difference.action == Action::Removed => defect
+            .kafka_behavior("Kafka would load the snapshot without a warning.")
+            .special_case(DefectSpecialCase::SnapshotLacksUser(mechanism)),
         Id::Topic(_) | Id::Partition(..) if difference.action != Action::Changed => defect
             .kafka_behavior(
                 "Kafka would load the snapshot without a warning, and treat unknown partitions as \

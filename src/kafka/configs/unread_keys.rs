@@ -163,7 +163,7 @@ pub(crate) fn find_wrong_key(key: &str) -> Option<WrongKey> {
 fn with_dots(key: &str) -> String {
     let mut dotted = String::new();
     let mut follows_lower_case = false;
-    for letter in key.chars() {
+    for letter in key.trim().chars() {
         if follows_lower_case && letter.is_ascii_uppercase() {
             dotted.push('.');
         }

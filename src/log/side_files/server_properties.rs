@@ -125,6 +125,15 @@ impl ServerProperties {
         })
     }
 
+    /// Sets a key in memory, or with `None` removes it.
+    pub(crate) fn edit(&mut self, key: &str, value: Option<&str>) {
+        self.has_original_lines = false;
+        match value {
+            Some(value) => self.properties.insert(key.to_owned(), (0, value.to_owned())),
+            None => self.properties.remove(key),
+        };
+    }
+
     /// Declares that this is no excerpt, however few settings it has.
     #[must_use]
     pub fn into_complete(self) -> Self {

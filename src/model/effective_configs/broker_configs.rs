@@ -406,6 +406,13 @@ impl<'a> BrokerConfigs<'a> {
         Some(Setting { key: key.to_owned(), ..setting })
     }
 
+    /// Whether a key such as `log.retention.hours` gives way to one such as `log.retention.ms`.
+    pub(crate) fn is_overridden_by_synonym(&self, broker: i32, key: &str) -> bool {
+        let earlier = synonyms_of(key).iter().take_while(|name| **name != key);
+        let mut settings = earlier.filter_map(|name| self.effective_setting(broker, name));
+        settings.any(|setting| setting.source != ConfigSource::Default && setting.value.is_some())
+    }
+
     /// The setting that a broker runs with; `None` if that is unknown.
     pub(crate) fn effective_setting(&self, broker: i32, key: &str) -> Option<Setting> {
         self.layers(broker, key).into_iter().find(|layer| layer.is_effective)?.setting

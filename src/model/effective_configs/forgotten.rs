@@ -13,6 +13,11 @@ const LAST_WITHOUT_FIX: Release = Release::new(3, 6);
 /// Only the early patch releases up to this one have it, and the log does not tell them apart.
 const LAST_WITH_BUG: Release = Release::new(3, 8);
 
+/// The topic configs whose default can be set in hours or minutes, each with its broker config in
+/// milliseconds.
+pub(crate) const FORGETTABLE_KEYS: [(&str, &str); 2] =
+    [("retention.ms", "log.retention.ms"), ("segment.ms", "log.roll.ms")];
+
 /// A static config such as `log.retention.hours` that a broker still describes, but does not apply.
 #[derive(Debug)]
 pub(crate) struct ForgottenSetting {

@@ -370,7 +370,7 @@ pub(crate) fn topic_config_override<'a>(
 
 /// The factor that converts the unit of a key to that of a synonym that takes precedence.
 // Kafka: ServerTopicConfigSynonyms and ConfigSynonym.
-pub(super) fn unit_factor(from_key: &str, to_key: &str) -> i64 {
+pub(crate) fn unit_factor(from_key: &str, to_key: &str) -> i64 {
     let unit_ms = |key: &str| match key.rsplit('.').next() {
         Some("hours") => 3_600_000,
         Some("minutes") => 60_000,
@@ -381,7 +381,7 @@ pub(super) fn unit_factor(from_key: &str, to_key: &str) -> i64 {
 
 /// Multiplies a numeric value. Non-numeric values and negative ones (no limit) are not scaled.
 // Kafka: AbstractKafkaConfig.logRetentionTimeMillis.
-pub(super) fn scale(value: &str, factor: i64) -> String {
+pub(crate) fn scale(value: &str, factor: i64) -> String {
     if factor == 1 {
         return value.to_owned();
     }

@@ -45,6 +45,8 @@ const DEFAULT: Field = Field::text(
 
 /// The source of a key that Kafka ignores.
 const UNREAD_SOURCE: &str = "not-read";
+/// The source of `log.retention.hours` if `log.retention.ms` is set.
+const OVERRIDDEN_SOURCE: &str = "overridden";
 
 const NON_DEFAULT: Field =
     Field::flag("nonDefault", "the value is not the default; null if that is unknown")
@@ -131,9 +133,11 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
         .derive_from_state(|o, d, to| write_layer(effective_layer(o, d).as_ref(), d, to)),
     Field::text(
         "source",
-        "where that is set: broker, cluster-default, broker-static, file or default; assumed-default or assumed-static if it is not certain; not-read if Kafka ignores the key",
+        "where that is set: broker, cluster-default, broker-static, file or default; assumed-default or assumed-static if it is not certain; not-read if Kafka ignores the key; overridden if the same setting in another unit takes precedence",
     )
-    .one_of(|| [ConfigSource::names_with_assumed(), vec![UNREAD_SOURCE]].concat())
+    .one_of(|| {
+        [ConfigSource::names_with_assumed(), vec![UNREAD_SOURCE, OVERRIDDEN_SOURCE]].concat()
+    })
     .default_column()
     .derive_from_state(|o, d, to| to.put(effective_source(o, d))),
     Field::text("dynamic", "the dynamic config of this broker")
@@ -313,6 +317,9 @@ fn layers(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<ConfigLayer> {
 
 fn effective_layer(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<ConfigLayer> {
     let Id::EffectiveConfig(broker, key) = object.id() else { return None };
+    if derived.broker_configs().is_overridden_by_synonym(*broker, key) {
+        return None;
+    }
     let layer = layers(object, derived).into_iter().find(|layer| layer.is_effective)?;
 
     let is_null = layer.setting.as_ref().is_none_or(|setting| setting.value.is_none());
@@ -330,6 +337,9 @@ fn effective_layer(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<Co
 fn effective_source(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<&'static str> {
     let Id::EffectiveConfig(broker, key) = object.id() else { return None };
     let configs = derived.broker_configs();
+    if configs.is_overridden_by_synonym(*broker, key) {
+        return Some(OVERRIDDEN_SOURCE);
+    }
     let Some(layer) = effective_layer(object, derived) else {
         return (!configs.is_read(*broker, key)).then_some(UNREAD_SOURCE);
     };

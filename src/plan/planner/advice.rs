@@ -272,7 +272,9 @@ impl Planner<'_> {
 
     fn is_covered_by_steps(&self, cause: &Cause) -> bool {
         if self.plan.has_only_advice_steps() {
-            return false;
+            // For a wrong snapshot, the only step may be the advice to run `recover`.
+            return cause.problem.code == Code::SnapshotDiffersFromLog
+                && !self.nodes_covered_by_steps.is_empty();
         }
         match cause.scope {
             Scope::Quorum => true,

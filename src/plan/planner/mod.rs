@@ -13,11 +13,11 @@ mod restart;
 mod unsafe_start;
 
 use super::node_repair::{
-    fall_back_to_snapshot, simulate_node_repair, simulate_partition_file_repair,
+    fall_back_to_snapshot, has_wrong_snapshot, simulate_node_repair, simulate_partition_file_repair,
 };
 use super::replica_repair::{simulate_replica_repair, simulate_restore};
 use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
-use crate::base::problem::Code;
+use crate::base::problem::{Code, FixAction};
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, ForkKind, NodeIndex, Voters, state_changing_records};
 use crate::predict::{
@@ -42,7 +42,12 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         verdict: None,
     };
     planner.add_steps();
-    let safety = planner.verdict.map_or(Safety::Unknown, |verdict| verdict.safety());
+
+    // The simulated startup does not have Kafka's replay bugs.
+    let mut safety = planner.verdict.map_or(Safety::Unknown, |verdict| verdict.safety());
+    if safety == Safety::Safe && diagnosis.causes.iter().any(Cause::is_replay_bug) {
+        safety = Safety::Unknown;
+    }
     planner.plan.set_safety(safety, diagnosis);
     planner.plan
 }
@@ -192,6 +197,10 @@ impl Planner<'_> {
 
     fn plan_repair(&mut self) {
         self.simulate_local_repairs();
+        if self.lacks_voters_with_right_state() {
+            return self.plan_without_right_state();
+        }
+
         let repaired = self.simulation.cluster();
         let election = QuorumElection::new(&repaired);
         if self.depends_on_absent_voters(&election) {
@@ -209,6 +218,33 @@ impl Planner<'_> {
             Some(source) => self.plan_restart_from(&election, source),
             None => self.plan_without_usable_log(&election),
         }
+    }
+
+    /// Whether a node's snapshot contradicts its log even after the edits.
+    fn keeps_wrong_snapshot(&self, node: NodeIndex) -> bool {
+        has_wrong_snapshot(&self.diagnosis.causes, node)
+            && self.simulation.node(node).contradicting_log().is_some()
+    }
+
+    /// Whether so many voters keep a wrong snapshot that the others cannot elect a leader.
+    fn lacks_voters_with_right_state(&self) -> bool {
+        let mut wrong = self.present_voters();
+        wrong.retain(|&node| self.keeps_wrong_snapshot(node));
+        !wrong.is_empty() && wrong.len() + self.voters.majority() > self.voters.ids.len()
+    }
+
+    /// No step by hand helps, so this drops the edits and advises new metadata.
+    fn plan_without_right_state(&mut self) {
+        self.simulation = Simulation::new(self.cluster);
+        self.plan_start_without_repair();
+        if !self.is_start_forbidden() {
+            self.verdict = Some(Verdict::Unknown(Unknown::Problems));
+        }
+
+        let recover = "stop all nodes, and run `kraftlens recover`, which follows the log. Moving \
+             the newest snapshot away would not help";
+        self.plan.steps.push(Step::advice(FixAction::Recover(recover.to_owned()).into()));
+        self.nodes_covered_by_steps = self.present_nodes.clone();
     }
 
     /// Simulates the repairs that need no files from another node.
@@ -399,6 +435,7 @@ impl Planner<'_> {
             !election.has_usable_log(node)
                 || has_diverged(election.cluster, node)
                 || standalone.contains(&node)
+                || self.keeps_wrong_snapshot(node)
                 || source.is_some_and(|source| has_gap(node) && !has_gap(source))
                 || source.is_some_and(|source| election.fails_to_fetch_from(node, source))
                 || leaders.iter().any(|&leader| election.must_fetch_damage(node, leader))

@@ -139,6 +139,9 @@ note_codes! {
     Lost(MayBeLost) OnlyInOtherCopy
         "Another copy has these objects, or different values for them."
         "To start from that copy, use --source.";
+    Lost(MayBeLost) OnlyInNewestSnapshot
+        "Only the newest snapshot has these objects or their values."
+        "The plan follows the oldest snapshot and the log after it, which contradict it.";
     Unwanted OpenAccess
         "Every user will have access to everything."
         "No ACLs are left, and allow.everyone.if.no.acl.found is true. Create them again before \
@@ -195,6 +198,7 @@ note_codes! {
     Changed UncleanElectionOff
         "The plan disables unclean leader election here."
         "It could elect a replica that is behind.";
+    Changed WrongSnapshot "The plan follows the log where the newest snapshot contradicts it.";
     Changed DroppedConfig "The plan removes these configs.";
     Changed SkippedRecord "The plan skips these records, which cannot be applied.";
     Changed RestoredTopic

@@ -4,16 +4,14 @@ use super::{Difference, RevertCommand, RevertPhase, RevertPlanner, TEMP_FILE_VAR
 use crate::base::sort::{sort_by, sort_by_key};
 use crate::base::text::join_all;
 use crate::diff::decides_what_is_kept;
-use crate::image::{ConfigResource, Image, QuotaEntity};
+use crate::image::{ConfigResource, QuotaEntity};
 use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::{
-    DangerousConfig, Scope, THREAD_COUNT_KEYS, can_resize_thread_pool, exact_definition,
-};
+use crate::kafka::configs::{DangerousConfig, Scope, THREAD_COUNT_KEYS, exact_definition};
 use crate::kafka::secrets::is_masked_value;
 use crate::model::Value;
-use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 use crate::model::nodes::ConfigRoute;
+use crate::predict::config_hazards::Hazard;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -104,13 +102,6 @@ impl RevertPlanner<'_> {
 
         let danger = DangerousConfig::of(kind, key);
         let keys = if kind == ConfigResourceType::BROKER && THREAD_COUNT_KEYS.contains(&&**key) {
-            if let Some((now, former)) = self.too_large_resize(resource, key) {
-                let reason = format!(
-                    "Kafka can at most double or halve it, so take it from {now} to {former} in \
-                     steps"
-                );
-                return self.leave_over(difference, &reason);
-            }
             BatchKeys::ThreadCount(key.clone())
         } else if decides_what_is_kept(kind, key) {
             BatchKeys::Retention
@@ -164,13 +155,7 @@ impl RevertPlanner<'_> {
         key: &str,
         value: Option<&str>,
     ) -> Option<&'static str> {
-        let mut change = ConfigChange { entity: entity.clone(), ..ConfigChange::default() };
-        match value {
-            Some(value) => change.set.push((key.to_owned(), value.to_owned())),
-            None => change.delete.push(key.to_owned()),
-        }
-
-        match ConfigRoute::find(&change, self.after) {
+        match ConfigRoute::find(&to_change(entity, &[(key, value)]), self.after) {
             ConfigRoute::Brokers => None,
             ConfigRoute::Controllers => {
                 Some("the node is not up as a broker, so this needs --bootstrap-controller")
@@ -183,33 +168,6 @@ impl RevertPlanner<'_> {
                 Some("Kafka refuses this while eligible leader replicas are enabled")
             }
         }
-    }
-
-    /// The present and the former thread count of a broker that is known to refuse the step.
-    fn too_large_resize(&self, resource: &ConfigResource, key: &str) -> Option<(u32, u32)> {
-        for &broker in self.after.cluster().brokers().keys() {
-            if !resource.name.is_empty() && *resource.name != broker.to_string() {
-                continue;
-            }
-            if let Some(now) = self.thread_count(self.after, broker, key)
-                && let Some(former) = self.thread_count(self.before, broker, key)
-                && !can_resize_thread_pool(now, former)
-            {
-                return Some((now, former));
-            }
-        }
-        None
-    }
-
-    /// `None` if it depends on a static config that is unknown.
-    fn thread_count(&self, image: &Image, broker: i32, key: &str) -> Option<u32> {
-        let file = self.server_properties.iter().find(|file| file.node_id() == Some(broker));
-        let configs = EffectiveConfigs::new(image, file);
-        let setting = configs.broker_settings(broker, key).into_iter().next()?;
-        if setting.source == ConfigSource::Default && !configs.knows_static_config(broker, key) {
-            return None;
-        }
-        setting.value?.trim().parse().ok()
     }
 
     pub(super) fn restore_quota(
@@ -257,14 +215,28 @@ impl RevertPlanner<'_> {
     pub(super) fn add_config_commands(&mut self) {
         let mut batches = Vec::from_iter(std::mem::take(&mut self.config_edits));
         sort_by_key(&mut batches, |(batch, edits)| batch.phase(edits));
+        self.configured.has_pending_deletion =
+            self.commands.contains_key(&RevertPhase::DeleteTopics);
 
         for (batch, edits) in batches {
             let steps = edits.steps();
             let is_linked = matches!(batch.keys, BatchKeys::Retention | BatchKeys::Listeners);
             let mut plain = ConfigEdits::default();
             let mut guarded = ConfigEdits::default();
+            let mut warnings = Vec::new();
             for together in steps.chunks(if is_linked { steps.len() } else { 1 }) {
+                let broker_edits = to_change(&batch.entity, together).broker_edits();
+                let hazards = self.configured.find_hazards(&broker_edits);
+                if let Some(hazard) = hazards.iter().find(|hazard| !is_acceptable(hazard)) {
+                    let entity = describe_entity(&batch.entity);
+                    for (key, _) in together {
+                        self.left_over.insert(format!("config {key} of {entity}: {hazard}"));
+                    }
+                    continue;
+                }
+
                 let is_safe = match &edits.resource {
+                    _ if !hazards.is_empty() => false,
                     Some(resource)
                         if resource.kind == ConfigResourceType::TOPIC.0
                             && self.topics.is_creation_guarded(&resource.name) =>
@@ -274,6 +246,11 @@ impl RevertPlanner<'_> {
                     Some(resource) => self.rater.try_config_steps(resource, together),
                     None => together.iter().all(|(key, _)| !edits.risky_quotas.contains(*key)),
                 };
+                if is_safe {
+                    self.configured.apply(&broker_edits);
+                }
+                warnings.extend(hazards);
+
                 let part = if is_safe { &mut plain } else { &mut guarded };
                 for (key, value) in together {
                     part.add(key, value.map(str::to_owned));
@@ -282,7 +259,10 @@ impl RevertPlanner<'_> {
 
             for (part, is_dangerous) in [(plain, false), (guarded, true)] {
                 if !part.steps().is_empty() {
-                    let command = RevertCommand { is_dangerous, ..batch.command(&part) };
+                    let mut command = RevertCommand { is_dangerous, ..batch.command(&part) };
+                    if is_dangerous && !warnings.is_empty() {
+                        command.purpose += &format!(", although {}", join_all(&warnings));
+                    }
                     self.add_command(batch.phase(&edits), command);
                 }
             }
@@ -303,6 +283,23 @@ impl ConfigEdits {
         let to_set = self.to_set.iter().map(|(key, value)| (&**key, Some(value.as_str())));
         to_set.chain(self.to_delete.iter().map(|key| (&**key, None))).collect()
     }
+}
+
+/// Each step sets a key, or with `None` deletes it.
+fn to_change(entity: &ConfigEntity, steps: &[(&str, Option<&str>)]) -> ConfigChange {
+    let mut change = ConfigChange { entity: entity.clone(), ..ConfigChange::default() };
+    for &(key, value) in steps {
+        match value {
+            Some(value) => change.set.push((key.to_owned(), value.to_owned())),
+            None => change.delete.push(key.to_owned()),
+        }
+    }
+    change
+}
+
+/// Whether the guard of the script is enough. Any other hazard takes a preparation.
+fn is_acceptable(hazard: &Hazard) -> bool {
+    matches!(hazard, Hazard::RefusedWrites { .. } | Hazard::RefusedOnStartup { .. })
 }
 
 fn config_entity(resource: &ConfigResource) -> Option<ConfigEntity> {

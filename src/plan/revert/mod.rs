@@ -14,6 +14,7 @@ use crate::image::{Image, State};
 use crate::kafka::admin_commands::AdminCommand;
 use crate::log::ServerProperties;
 use crate::model::{Id, Value};
+use crate::predict::config_hazards::ConfiguredCluster;
 use configs::{ConfigBatch, ConfigEdits};
 use itertools::Itertools as _;
 use security::AclStep;
@@ -102,6 +103,8 @@ pub(crate) struct RevertPlanner<'a> {
     after: &'a Image,
     /// The files that the nodes of the second state run with.
     server_properties: &'a [ServerProperties],
+    /// The second state, with the broker configs that the unguarded commands have restored so far.
+    configured: ConfiguredCluster<'a>,
     options: RevertOptions,
     rater: StepRater<'a>,
     topics: TopicChanges,
@@ -131,6 +134,7 @@ impl<'a> RevertPlanner<'a> {
             before: before.image(),
             after: after.image(),
             server_properties,
+            configured: ConfiguredCluster::new(after, server_properties),
             options,
             rater: StepRater::new(before, after, server_properties, options.is_cross_cluster),
             topics: TopicChanges::default(),

@@ -297,10 +297,10 @@ impl Adviser<'_> {
 
         let change = ConfigChange::set("brokers", None, MIN_ISR_KEY, &value.to_string());
         let action = format!("keep {MIN_ISR_KEY} at {value} by setting a cluster-wide default");
-        Some(self.fix_with_command(action, AdminCommand::AlterConfigs(change)))
+        Some(change.into_fix(action, self.endpoints))
     }
 
-    /// The voters that are marked as decommissioned, if the request raises a level. Their
+    /// The voters that are decommissioned or have open ranges, if the request raises a level. Their
     /// registrations no longer say whether they can read it.
     pub(super) fn unchecked_voters(&self) -> Vec<BlockingNode> {
         let cluster = self.cluster;
@@ -309,7 +309,11 @@ impl Adviser<'_> {
             return voters;
         }
         for &id in cluster.live_voters.iter().flatten() {
-            if cluster.controllers.get(&id).is_some_and(|voter| voter.decommissioned) {
+            if cluster
+                .controllers
+                .get(&id)
+                .is_some_and(|voter| voter.decommissioned || voter.has_unbounded_ranges())
+            {
                 voters.push(BlockingNode::Controller(id));
             }
         }
@@ -378,7 +382,8 @@ impl Adviser<'_> {
                     .to_owned();
             if self.cluster.controllers.get(&id).is_some_and(|it| !it.decommissioned) {
                 advice += &format!(
-                    ". Until then, patched Kafka can decommission it (--decommission {id})"
+                    ". Until then, it stays registered. Only patched Kafka can decommission it \
+                     (--decommission {id})"
                 );
             }
             steps.push(Fix::new(advice));

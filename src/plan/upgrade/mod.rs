@@ -26,6 +26,7 @@ use crate::kafka::releases::{NEWEST_RELEASE, Release};
 use crate::log::ServerProperties;
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::nodes::admin_endpoints_without;
+use crate::predict::config_hazards::ConfiguredCluster;
 use crate::predict::upgrade::{
     Aftermath, Blocker, BlockingNode, ClusterFeatures, ClusterOverrides, DowngradeLoss,
     FeatureChange, FeatureVerdict, KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, MinIsrRewrite, Note,
@@ -210,7 +211,11 @@ impl Preflight {
     }
 
     /// The steps that prepare and send the feature changes.
-    fn feature_update_steps(&self, adviser: &Adviser<'_>) -> Vec<UpgradeStep> {
+    fn feature_update_steps(
+        &self,
+        adviser: &Adviser<'_>,
+        mut configured: ConfiguredCluster<'_>,
+    ) -> Vec<UpgradeStep> {
         let Some(deciding) = self.deciding_verdict() else { return Vec::new() };
         let mut steps: Vec<UpgradeStep> = Vec::new();
         if self.is_kraft_version_ignored() && self.unconfirmed_controller_release.is_none() {
@@ -243,6 +248,15 @@ impl Preflight {
             return steps;
         }
 
+        // This comes after the new software, because a dynamic default makes brokers up to 3.8.0
+        // forget their retention. Eligible leader replicas need Kafka 4 on every broker.
+        if let Some(rewrite) = &self.afterwards.min_isr
+            && let Some(fix) = adviser.keep_min_isr(rewrite)
+        {
+            configured.is_upgraded_first = true;
+            steps.push(configured.check_fix(fix).into());
+        }
+
         // Checked with Kafka 4.4.0: a new leader may not know yet what the other voters support.
         let mut update = "update the features".to_owned();
         if self.restarts_controllers(deciding) {
@@ -273,9 +287,15 @@ impl Preflight {
     fn add_hazards(&mut self, adviser: &Adviser<'_>) {
         for voter in adviser.unchecked_voters() {
             let name = format_nodes([voter]);
+            let is_marked =
+                adviser.cluster.registered_node(voter).is_some_and(|it| it.decommissioned);
+            let fault = if is_marked {
+                "is decommissioned but still a voter"
+            } else {
+                "is a voter that claims to support every level"
+            };
             self.breaks.push(format!(
-                "{name} is decommissioned but still a voter, so Kafka could finalize a level that \
-                 it cannot read"
+                "{name} {fault}, so Kafka could finalize a level that it cannot read"
             ));
             let restart =
                 format!("restart {name} on the new release, so that Kafka checks it again");
@@ -283,10 +303,9 @@ impl Preflight {
         }
 
         if let Some(rewrite) = &self.afterwards.min_isr
-            && let Some(fix) = adviser.keep_min_isr(rewrite)
+            && rewrite.replaced_values().next().is_some()
         {
             self.breaks.push(describe_replaced_min_isr(rewrite));
-            self.steps.push(fix.into());
         }
     }
 
@@ -427,7 +446,8 @@ pub(crate) fn preflight(
 
     if is_possible {
         preflight.add_wait_before_upgrade(copies);
-        preflight.steps.extend(preflight.feature_update_steps(&adviser));
+        let configured = ConfiguredCluster::new(state, files);
+        preflight.steps.extend(preflight.feature_update_steps(&adviser, configured));
         preflight.add_wait_before_rollback(copies);
         preflight.add_note_on_possibly_new(&adviser, &overrides.new_or_retired_controllers);
     }

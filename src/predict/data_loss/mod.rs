@@ -2,6 +2,7 @@
 //! brokers' disks.
 
 mod admin_object;
+pub(super) mod data_ahead;
 
 pub use admin_object::AdminObject;
 

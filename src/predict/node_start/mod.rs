@@ -86,7 +86,7 @@ pub struct NodeStart {
     pub may_have_more_disks: bool,
     /// What stops it, or fails one of its log directories.
     pub obstacles: Vec<Obstacle>,
-    /// What may stop it, depending on a patch that the files cannot show. Completes "Kafka ...".
+    /// What its release may get wrong although the files are sound, in complete sentences.
     pub release_caveat: Option<String>,
     /// The conditions that could be checked in full.
     checked: Vec<StartCondition>,

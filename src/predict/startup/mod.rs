@@ -3,6 +3,7 @@
 
 mod read_loop;
 mod reapplied_records;
+pub mod replay_bugs;
 
 use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Position};

@@ -61,7 +61,16 @@ impl Retirement {
         let is_static_voter = cluster.static_voters.ids.contains(&id);
         let may_be_static_voter =
             cluster.static_voters.source == VoterSource::Unknown && cluster.is_voter(id);
+        let knows_voters =
+            cluster.live_voters.is_some() || cluster.static_voters.source != VoterSource::Unknown;
+        let voter = knows_voters.then(|| cluster.is_voter(id));
+        // Controllers register only from Kafka 3.7 on.
+        let is_only_broker = cluster.brokers.contains_key(&id)
+            && !cluster.controllers.contains_key(&id)
+            && !voter.unwrap_or(cluster.controllers.is_empty());
+
         let outcome = match cluster.controllers.get(&id) {
+            _ if is_only_broker => Outcome::NotRegistered,
             _ if level < needed => Outcome::LevelTooLow,
             _ if cluster.active_controller.id() == Some(id) => Outcome::ActiveController,
             _ if is_static_voter && kind == RetirementKind::Decommission => Outcome::StaticVoter,
@@ -71,9 +80,6 @@ impl Retirement {
             Some(controller) if controller.decommissioned => Outcome::Unchanged,
             Some(_) => Outcome::Decommissions,
         };
-        let knows_voters =
-            cluster.live_voters.is_some() || cluster.static_voters.source != VoterSource::Unknown;
-        let voter = knows_voters.then(|| cluster.is_voter(id));
 
         let message = match outcome {
             Outcome::LevelTooLow => {
@@ -81,6 +87,7 @@ impl Retirement {
                 let level = MetadataVersionText(level);
                 format!("that needs metadata.version {needed}, and the cluster is at {level}")
             }
+            Outcome::NotRegistered if is_only_broker => "it is a broker".to_owned(),
             Outcome::NotRegistered => "no controller is registered with that ID".to_owned(),
             Outcome::ActiveController => "it is the active controller".to_owned(),
             Outcome::StaticVoter => "it is in controller.quorum.voters".to_owned(),

@@ -13,7 +13,7 @@ use crate::plan::with_condition;
 use crate::predict::upgrade::{
     Blocker, BlockerCause, BlockingNode, Caveat, ConfigProblem, FeatureVerdict,
     KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, MinIsrRewrite, NodeStatus, RangeSource, Retirement,
-    RetirementKind, UpgradeType, VoterSource, format_nodes, gained_capabilities,
+    RetirementKind, RetirementOutcome, UpgradeType, VoterSource, format_nodes, gained_capabilities,
 };
 use crate::query::tree::metadata_version_name;
 use crate::render::{Page, Row, TextTable, Tone};
@@ -151,9 +151,15 @@ impl PreflightPageBuilder<'_> {
             "Unknown: some records could not be applied, and they may change the answer.".to_owned()
         } else if let Some(refused) = retirements.iter().find(|retirement| retirement.is_refused())
         {
-            let Retirement { kind, id, message, .. } = refused;
+            let Retirement { kind, id, message, outcome, .. } = refused;
+            let node = match outcome {
+                RetirementOutcome::NotRegistered if preflight.cluster.brokers.contains_key(id) => {
+                    format!("node {id} as a controller")
+                }
+                _ => format!("controller {id}"),
+            };
             format!(
-                "No: {} would refuse to {kind} controller {id}, because {message}.",
+                "No: {} would refuse to {kind} {node}, because {message}.",
                 required_kafka_label(*kind)
             )
         } else if let Some(unknown) = retirements.iter().find(|it| !it.is_accepted()) {

@@ -12,7 +12,8 @@ mod node_files;
 mod ordinary_day;
 #[cfg(feature = "cli")]
 mod partition_counts;
-pub(crate) mod rules;
+pub(crate) mod real_advice;
+mod rules;
 #[cfg(feature = "cli")]
 mod separate_causes;
 #[cfg(feature = "cli")]

@@ -390,8 +390,14 @@ fn refused_thread_count_holds_up_no_other_config() {
     assert_eq!(actual_calls.len(), 1, "{actual_calls:?}");
     assert!(has_facts(&report, &["num.io.threads", "8", "2"]), "{report}");
 
+    // A running broker goes from 4 to 2, but after a restart it would have to go there from 8.
     let doubled = after(vec![with_threads("4"), throttle]);
     let (actual_calls, report) = calls(&script(&before, &doubled, &[]), &[]);
+    assert_eq!(actual_calls.len(), 1, "{actual_calls:?}");
+    assert!(has_facts(&report, &["DELETE=yes", "num.io.threads", "8", "2"]), "{report}");
+
+    let (actual_calls, report) =
+        calls(&script(&after(vec![with_threads("6")]), &doubled, &[]), &[]);
     assert_eq!((actual_calls.len(), report.as_str()), (2, ""));
 }
 
@@ -683,4 +689,37 @@ fn partitions_that_are_left_over_get_one_line_per_topic() {
     after.extend((0..50).map(|id| partition_change(id).set("TopicId", U).set("Leader", 1)));
     let (_, report) = calls(&script(&before, &after, &[]), &[]);
     assert!(report.lines().count() == 1 && has_facts(&report, &["u", "leader", "50"]), "{report}");
+}
+
+/// On Kafka 3.7.1, any dynamic default of topics made a broker forget log.retention.hours.
+#[test]
+fn default_is_left_over_if_an_old_broker_would_forget_its_retention() {
+    for (level, is_restored) in [(19, false), (21, true)] {
+        let old_broker = broker(1, 3, level, "a", &[("log.retention.hours", Some("720"))]);
+        let after = vec![feature("metadata.version", 19), old_broker];
+        let mut before = after.clone();
+        before.push(config(4, "", "compression.type", Some("lz4")));
+
+        let (calls, report) = calls(&script(&before, &after, &[]), &[("DELETE", "yes")]);
+        assert_eq!(calls.len(), usize::from(is_restored), "{report}");
+        assert_eq!(report.contains("KAFKA-17584"), !is_restored, "{report}");
+    }
+}
+
+#[test]
+fn min_isr_is_left_over_if_the_script_also_deletes_a_topic_on_kafka_4_1() {
+    for (level, is_restored) in [(27, false), (29, true)] {
+        let before = vec![
+            feature("metadata.version", 27),
+            feature("eligible.leader.replicas.version", 1),
+            broker(1, 3, level, "a", &[]),
+            config(4, "", "min.insync.replicas", Some("2")),
+        ];
+        let mut after = before.clone();
+        after.push(config(4, "", "min.insync.replicas", Some("1")));
+        after.extend([topic("scratch", U), partition(U, 0, &[1])]);
+
+        let (calls, report) = calls(&script(&before, &after, &[]), &[("DELETE", "yes")]);
+        assert_eq!(calls.iter().any(|call| call[0] == "kafka-configs.sh"), is_restored, "{report}");
+    }
 }

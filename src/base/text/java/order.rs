@@ -23,6 +23,21 @@ pub(crate) fn java_cmp(a: &str, b: &str) -> Ordering {
     }
 }
 
+/// Puts distinct keys, given in the order of their insertion, into the order in which a
+/// `java.util.HashMap` iterates over them. Buckets that Java turns into trees are not modeled.
+pub(crate) fn sort_like_hash_map(keys: &mut [&str]) {
+    const INITIAL_CAPACITY: usize = 16;
+    // The table doubles once it is more than three quarters full.
+    let capacity = (keys.len() * 4).div_ceil(3).next_power_of_two().max(INITIAL_CAPACITY);
+    keys.sort_by_cached_key(|key| {
+        let mut hash = 0u32;
+        for unit in key.encode_utf16() {
+            hash = hash.wrapping_mul(31).wrapping_add(unit.into());
+        }
+        (hash ^ (hash >> 16)) as usize % capacity
+    });
+}
+
 /// A key that sorts numbers like their decimal strings: 10 before 2.
 pub(crate) fn lexicographic_sort_key(number: i32) -> (bool, u64, u32) {
     const DIGITS: u32 = i32::MAX.ilog10();
@@ -35,6 +50,20 @@ pub(crate) fn lexicographic_sort_key(number: i32) -> (bool, u64, u32) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    /// Java printed these orders. `BB` and `Aa` have the same hash, and key 13 doubles the table.
+    #[test]
+    fn keys_are_in_the_order_of_a_hash_map() {
+        let inserted = "admin billing test BB Aa app connect mirror zoë ops etl web audit";
+        for (count, expected) in [
+            (12, "BB Aa app mirror ops test web zoë admin etl connect billing"),
+            (13, "BB Aa app mirror test admin billing ops web audit zoë etl connect"),
+        ] {
+            let mut keys = Vec::from_iter(inserted.split(' ').take(count));
+            sort_like_hash_map(&mut keys);
+            assert_eq!(keys.join(" "), expected);
+        }
+    }
 
     #[test]
     fn numbers_sort_like_decimal_strings() {

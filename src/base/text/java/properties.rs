@@ -2,6 +2,9 @@
 
 use std::collections::BTreeMap;
 
+/// Any other space, such as U+00A0, is part of a key or a value.
+const WHITESPACE: [char; 3] = [' ', '\t', '\x0c'];
+
 /// Parses properties, with comments, escapes, backslash continuations, and `=`, `:` or whitespace
 /// as the separator. The last value of a repeated key wins.
 ///
@@ -20,19 +23,20 @@ pub(crate) fn parse_numbered_properties(
     let mut entries = BTreeMap::new();
     let mut lines = (1..).zip(text.lines().flat_map(|line| line.split('\r')));
     while let Some((number, line)) = lines.next() {
-        let mut line = line.trim_start().to_owned();
+        let mut line = line.trim_start_matches(WHITESPACE).to_owned();
         if line.is_empty() || line.starts_with(['#', '!']) {
             continue;
         }
         while line.chars().rev().take_while(|c| *c == '\\').count() & 1 == 1 {
             line.pop();
             let (_, next) = lines.next().unwrap_or_default();
-            line.push_str(next.trim_start());
+            line.push_str(next.trim_start_matches(WHITESPACE));
         }
-        let (key, rest) = unescape_until(&line, |c| c == '=' || c == ':' || c.is_whitespace())
-            .ok_or_else(|| describe_bad_escape(number))?;
-        let rest = rest.trim_start();
-        let rest = rest.strip_prefix(['=', ':']).unwrap_or(rest).trim_start();
+        let (key, rest) =
+            unescape_until(&line, |c| c == '=' || c == ':' || WHITESPACE.contains(&c))
+                .ok_or_else(|| describe_bad_escape(number))?;
+        let rest = rest.trim_start_matches(WHITESPACE);
+        let rest = rest.strip_prefix(['=', ':']).unwrap_or(rest).trim_start_matches(WHITESPACE);
         let (value, _) =
             unescape_until(rest, |_| false).ok_or_else(|| describe_bad_escape(number))?;
         entries.insert(key, (number, value));
@@ -98,6 +102,7 @@ mod tests {
         // A continuation ends at a blank line, and CRLF is no blank line.
         assert_eq!(parse_properties("a=1\\\n\nb=2").unwrap()["a"], "1");
         assert_eq!(parse_properties("a=1\\\r\n2").unwrap()["a"], "12");
+        assert_eq!(parse_properties("\x0c\u{a0}a=\u{a0}1").unwrap()["\u{a0}a"], "\u{a0}1");
         assert!(parse_properties("a=\\u00").is_err());
     }
 }

@@ -55,8 +55,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 id.describe(None),
                 join_and(&hosts)
             ));
-            violations
-                .add_fix("stop all but one of the processes and give the others their own node.id");
+            violations.add_fix_when(
+                "if they are still running",
+                "stop all but one of the processes and give the others their own node.id",
+            );
         }
     }
 

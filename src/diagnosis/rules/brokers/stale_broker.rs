@@ -1,4 +1,5 @@
 use crate::diagnosis::rule_runner::operations::MAX_LEAVE_MS;
+use crate::diagnosis::rules::directory_assignment::ineffective_cordon::CORDON_KEY;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("stale-broker", Severity::Warning, Check::State(check), {
@@ -19,6 +20,7 @@ pub(crate) const RULE: Rule = rule!("stale-broker", Severity::Warning, Check::St
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut with_replicas = Vec::new();
+    let mut cordoned = Vec::new();
     let mut is_any_stale = false;
     for broker in context.registered_brokers() {
         let placement = context.broker_partition_counts(broker.id);
@@ -34,6 +36,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             if placement.first_partition.is_some() {
                 with_replicas.push(broker.id);
             }
+            let name = broker.id.to_string();
+            if context.configs.dynamic_setting(ConfigSource::Broker, &name, CORDON_KEY, 1).is_some()
+            {
+                cordoned.push(broker.id);
+            }
         }
     }
 
@@ -48,6 +55,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if counts.online_under_min_isr.count > 0 {
             violations.set_severity(Severity::Error);
         }
+    }
+    if !cordoned.is_empty() {
+        violations.add_note(format!(
+            "Unregistering does not delete {CORDON_KEY} of {}. A new broker with the same ID \
+             would inherit the cordon.",
+            join_with_noun("broker", &cordoned)
+        ));
     }
     if !with_replicas.is_empty() {
         let action = format!(

@@ -11,8 +11,8 @@ pub(crate) const RULE: Rule = rule!("connection-limit", Severity::Error, Check::
          connections may keep the cluster running, but after a restart no broker can register, and \
          Kafka's tools cannot connect to undo the change.",
     advice:
-        "Do not restart single nodes, and do not reformat. Stop all nodes, and remove the config \
-         with `kraftlens recover --drop-config KEY`.",
+        "Do not restart single nodes, and do not reformat. If Kafka's tools cannot connect, stop \
+         all nodes, and remove the config with `kraftlens recover --drop-config KEY`.",
     kafka_references: "ConnectionQuotas, DynamicListenerConfig",
     properties: [FatalConfig],
 });

@@ -11,8 +11,9 @@ pub(crate) const RULE: Rule = rule!("dropped-config", Severity::Info, Check::Sta
          next snapshot. Kafka 4.0 and 4.1 keep them, but reject any config change that would leave \
          one on a topic.",
     advice:
-        "On releases before 4.2, delete all of a topic's unknown keys in a single command. If the \
-         key never existed in Kafka, check for a typo, or for other software that reads it.",
+        "No action is needed unless Kafka 4.0 or 4.1 rejects a config change. If it does, delete \
+         all of that topic's unknown keys in a single command, provided that no other software \
+         reads them.",
     kafka_references: "DefaultSupportedConfigChecker, ConfigurationDelta, KAFKA-19851",
     properties: [ApacheKafkaOnly],
 });
@@ -49,11 +50,11 @@ fn warn_of_frozen_topics(context: &Context<'_>, violations: &mut Violations<'_>)
             "Kafka {release} rejects config changes to {} because of a key it no longer supports",
             join_with_noun("topic", &topics)
         ));
+        violations.add_fix_per_object(None, |id| delete_dropped_keys_fix(context, id));
     }
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    warn_of_frozen_topics(context, violations);
     for (resource, configs) in context.image().configs().iter() {
         let kind = ConfigResourceType(resource.kind);
         for (key, record) in configs.iter().filter(|(key, _)| !survives_kafka_replay(kind, key)) {
@@ -68,9 +69,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             });
         }
     }
-    violations.add_fix_per_object("if you run a release before 4.2", |id| {
-        delete_dropped_keys_fix(context, id)
-    });
+    warn_of_frozen_topics(context, violations);
 }
 
 /// Deletes all dropped keys of a config's resource, since Kafka validates what would be left.

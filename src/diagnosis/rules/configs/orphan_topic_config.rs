@@ -8,12 +8,12 @@ pub(crate) const RULE: Rule = rule!("orphan-topic-config", Severity::Warning, Ch
     summary: SummaryTemplate::WithCount("config(s) outlived {its topic|their topics}"),
     meaning:
         "Kafka deletes a topic's configs along with the topic. But a node that replays a topic's \
-         creation and deletion at once, as it does on startup, keeps the configs and writes them \
-         into its snapshots. That node applies them to any new topic with the same name. \
-         Restarting it or removing its snapshots does not help.",
+         first config and its deletion at once, as it does on startup, keeps the configs and \
+         writes them into its snapshots. That node applies them to any new topic with the same \
+         name. Restarting it or removing its snapshots does not help.",
     advice:
-        "Create a topic with that name, and delete it again. If the topic exists, set the config \
-         to the value that it should have instead. You can then delete the config.",
+        "If the topic exists, set the config to the value that it should have. You can then delete \
+         the config. Otherwise, create a topic with that name, and delete it again.",
     kafka_references: "ConfigurationsDelta.replay(RemoveTopicRecord), MetadataBatchLoader",
 });
 
@@ -128,39 +128,48 @@ fn describe(
     format!("{nodes} {setting} to the current topic, which appears to have inherited it")
 }
 
+/// The steps that rid existing topics of inherited configs, given as topics and keys.
 // Checked with Kafka 3.9.2 and 4.4.0, by tests/judges/live/leftover_config.py. Deleting the
 // config is not enough: the active controller writes no record for one that it does not have.
+pub(crate) fn overwrite_fixes(image: &Image, configs: &[(&str, &str)]) -> Vec<Fix> {
+    let mut fixes = Vec::new();
+    for (topic, key) in configs.iter().take(Violations::MAX_NAMED_OBJECTS) {
+        let set = ConfigChange::set("topics", Some(topic), key, "VALUE");
+        let action = format!("set {key} to the value that topic {topic} should have");
+        fixes.extend(config_change_fixes(image, action, set));
+    }
+    if configs.len() > Violations::MAX_NAMED_OBJECTS {
+        fixes.push(Fix::new("do the same for the other configs of existing topics"));
+    }
+    if !configs.is_empty() {
+        let delete =
+            "delete the config after you have set it. Deleting it without that has no effect";
+        fixes.push(Fix::new(delete).when("if the topic should use the broker's default"));
+    }
+    fixes
+}
+
 fn add_fixes(
     context: &Context<'_>,
     inherited: &[&TopicConfigKey],
     unused: &[&TopicConfigKey],
     violations: &mut Violations<'_>,
 ) {
-    for (resource, key) in inherited.iter().take(Violations::MAX_NAMED_OBJECTS) {
-        let topic = &resource.name;
-        let set = ConfigChange::set("topics", Some(topic), key, "VALUE");
-        let action = format!("set {key} to the value that topic {topic} should have");
-        let command = context.admin_command(AdminCommand::AlterConfigs(set));
-        violations.add_fix(Fix::new(action).command(command));
-    }
-    if inherited.len() > Violations::MAX_NAMED_OBJECTS {
-        violations.add_fix("do the same for the other configs of existing topics");
-    }
-    if !inherited.is_empty() {
-        violations.add_fix_when(
-            "if the topic should use the broker's default",
-            "delete the config after you have set it. Deleting it without that has no effect",
-        );
+    let keys = Vec::from_iter(inherited.iter().map(|(resource, key)| (&*resource.name, &**key)));
+    for fix in overwrite_fixes(context.image(), &keys) {
+        violations.add_fix(fix);
     }
 
     let names: Vec<&str> = unused.iter().map(|(resource, _)| &*resource.name).dedup().collect();
     match names.as_slice() {
         [] => {}
         [""] => violations.add_fix("ignore it. It applies to no topic"),
-        [name] => violations.add_fix(format!(
-            "create a topic named {name}, and delete it again while all nodes are running"
-        )),
-        _ => violations.add_fix(
+        [name] => violations.add_fix_when(
+            "if there is still no such topic",
+            format!("create a topic named {name}, and delete it again while all nodes are running"),
+        ),
+        _ => violations.add_fix_when(
+            "if there are still no such topics",
             "create a topic with each of these names, and delete it again while all nodes are \
              running",
         ),

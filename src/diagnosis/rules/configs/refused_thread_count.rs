@@ -1,5 +1,5 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::configs::{THREAD_COUNT_KEYS, can_resize_thread_pool};
+use crate::kafka::configs::THREAD_COUNT_KEYS;
 
 pub(crate) const RULE: Rule = rule!("refused-thread-count", Severity::Warning, CHECK, {
     title: "Dynamic thread counts that a broker would reject on restart",
@@ -42,16 +42,10 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
         let saved =
             if runs_4_1_or_later { value_in_snapshot(context, kept, &resource, key) } else { None };
         let is_known = saved.is_some() || context.configs.knows_static_config(broker, key);
-        let file = settings.iter().find(|other| other.source >= ConfigSource::BrokerStatic);
-        let number = |value: &str| value.trim().parse::<u32>().ok();
-        let start = saved.or_else(|| file?.value.clone()).as_deref().and_then(number);
-        let Some((start, requested)) = start.zip(setting.value.as_deref().and_then(number)) else {
-            continue;
-        };
+        let refused = context.configs.refused_resize_on_startup(broker, key, saved.as_deref());
+        let Some((start, requested)) = refused else { continue };
+
         let id = Id::Config(resource, key.into());
-        if can_resize_thread_pool(start, requested) {
-            continue;
-        }
         refusing.entry((key, requested)).or_default().push(broker);
         if !reported.insert(id.clone()) {
             continue;
@@ -74,10 +68,10 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
     }
 
     for ((key, count), brokers) in refusing {
-        let brokers = join_all_with_noun("broker", &brokers);
-        violations.add_fix(format!(
-            "set {key}={count} in server.properties on {brokers} before the next restart"
-        ));
+        let names = join_all_with_noun("broker", &brokers);
+        let set =
+            format!("set {key}={count} in server.properties on {names} before the next restart");
+        violations.add_fix(Fix::new(set).setting_in_files(&brokers, key, &count.to_string()));
     }
 }
 

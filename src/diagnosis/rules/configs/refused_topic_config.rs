@@ -14,7 +14,7 @@ pub(crate) const RULE: Rule = rule!("refused-topic-config", Severity::Error, Che
          upgrade if the new release has a higher minimum. Values are checked against the \
          release that the brokers run, or else Kafka 4.4.",
     advice:
-        "Set a valid value or delete the config before you restart or upgrade any broker. \
+        "Set a valid value before you restart or upgrade any broker. \
          Another retention or cleanup policy can delete messages, and so can the inherited one.\n\
          With metadata.version 3.7-IV0 or later, the controllers accept this change even when \
          no broker is up.",

@@ -1,6 +1,6 @@
 use crate::diagnosis::rules::framework::*;
 
-const CORDON_KEY: &str = "cordoned.log.dirs";
+pub(crate) const CORDON_KEY: &str = "cordoned.log.dirs";
 
 pub(crate) const RULE: Rule = rule!("ineffective-cordon", Severity::Warning, Check::State(check), {
     title: "Cordoned log directories that still receive new replicas",

@@ -63,6 +63,21 @@ pub(crate) fn lost_data_fix(
         return Some(Fix::from(restore).when("if a broker's data is lost"));
     }
 
+    if !view.replicas.iter().any(|id| context.brokers.state(id) == BrokerState::Active) {
+        let is_complete = |id| view.isr.iter().chain(view.elr.iter()).any(|member| member == id);
+        let behind = Vec::from_iter(replicas.filter(|id| !is_complete(id.0)));
+        if behind.is_empty() {
+            return None;
+        }
+        let start = format!(
+            "start {}, so that a replica of {name} that is behind can become the leader",
+            join_with_noun("broker", &behind)
+        );
+        return Some(Fix::start(behind, start).dangerous(
+            "if all complete replicas are lost, and you accept losing the messages that only they had",
+        ));
+    }
+
     // With several ELR members, other complete replicas are down as well.
     let warning = if view.elr.len() < 2 {
         "if a broker's data is lost, and you accept losing the messages that only it had"
@@ -70,13 +85,6 @@ pub(crate) fn lost_data_fix(
         "if the data of all these brokers is lost, and you accept losing the messages that only \
          they had"
     };
-    if !view.replicas.iter().any(|id| context.brokers.state(id) == BrokerState::Active) {
-        let start = format!(
-            "start the other replicas of {name}, so that one of them can become the leader"
-        );
-        return Some(Fix::start(replicas, start).dangerous(warning));
-    }
-
     let mut action = "run an unclean election".to_owned();
     if let count @ 2.. = offline_count {
         action += &format!(". This command is for one of the {} partitions", Thousands(count));
@@ -155,11 +163,10 @@ pub(crate) fn config_change_fixes(
     let endpoints = admin_endpoints(image);
     let route = ConfigRoute::find(&change, image);
     change.is_sent_to_controllers |= route == ConfigRoute::Controllers;
-    let command = AdminCommand::AlterConfigs(change).command(&endpoints);
 
     let text = match route {
         ConfigRoute::Brokers | ConfigRoute::Controllers => {
-            return vec![Fix::new(action).command(command)];
+            return vec![change.into_fix(action, &endpoints)];
         }
         ConfigRoute::NeedsElrDisabled => {
             let disable = vec![(ELR_VERSION.to_owned(), 0)];
@@ -167,7 +174,7 @@ pub(crate) fn config_change_fixes(
             let first = "disable eligible leader replicas, which forbid any change to this config";
             return vec![
                 Fix::new(first).command(disable.command(&endpoints)),
-                Fix::new(format!("then {action}")).command(command),
+                change.into_fix(format!("then {action}"), &endpoints),
             ];
         }
         ConfigRoute::NeedsRunningBroker(id) => format!(
@@ -181,7 +188,7 @@ pub(crate) fn config_change_fixes(
             format!("ignore it. No command can {action}, because the name is not a node ID")
         }
     };
-    vec![Fix::new(text)]
+    vec![Fix { config_edits: change.broker_edits(), ..Fix::new(text) }]
 }
 
 pub(crate) fn delete_config_fix(object: &Id) -> Option<(String, AdminCommand)> {

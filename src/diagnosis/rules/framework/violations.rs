@@ -15,6 +15,7 @@ use crate::log::file_name;
 use crate::model::availability::AvailabilityCounts;
 use crate::model::nodes::admin_endpoints;
 use crate::model::{Id, Kind};
+use crate::predict::config_hazards::ConfiguredCluster;
 use crate::source::RecordRef;
 use itertools::Itertools as _;
 use rayon::prelude::*;
@@ -133,6 +134,23 @@ impl<'a> Violations<'a> {
         });
         if is_counted && self.first_ids.len() < Self::MAX_NAMED_OBJECTS {
             self.first_ids.extend(id);
+        }
+        is_counted
+    }
+
+    /// Like `add`, for an object that a baseline accepts only with this value, which must not be a
+    /// secret. Returns false if the baseline accepts it.
+    pub(crate) fn add_with_value(
+        &mut self,
+        object: Id,
+        value: String,
+        record: Option<RecordRef>,
+        detail: String,
+    ) -> bool {
+        let subject = subjects::from_object(&object, self.image).with_value(value);
+        let is_counted = self.add_subject(subject, record, detail);
+        if is_counted && self.first_ids.len() < Self::MAX_NAMED_OBJECTS {
+            self.first_ids.push(object);
         }
         is_counted
     }
@@ -312,6 +330,18 @@ impl<'a> Violations<'a> {
         if self.fixes.len() > before && self.subjects.count > self.first_ids.len() as u64 {
             self.add_fix(Fix::new("do the same for the others").when(when));
         }
+    }
+
+    /// Guards or withholds each fix whose change to a broker config would do harm.
+    pub(crate) fn check_config_edits(&mut self, context: &Context<'_>) {
+        if self.subjects.count == 0 {
+            return;
+        }
+        let mut cluster = ConfiguredCluster::new(context.state, context.node_configs);
+        for (_, state) in context.node_states {
+            cluster.other_logs.push(state.image().log());
+        }
+        self.fixes = self.fixes.drain(..).map(|fix| cluster.check_fix(fix)).collect();
     }
 
     /// Overrides the rule's severity.

@@ -42,7 +42,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     });
     let mut bytes = 0u64;
     let mut batches = 0u64;
-    // Find the longest time that one process ran. A restart resets the snapshot interval, and a
+    // Find how long the node's last process has run. A restart resets the snapshot interval, and a
     // pause stops it.
     let activity = context.activity();
     let pauses: HashSet<Offset> = activity.controller_gaps.iter().map(|gap| gap.after).collect();
@@ -63,6 +63,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         // Kafka: SnapshotGenerator counts only the bytes that arrive once the node has caught up.
         if restarts.contains(&before.last_offset()) {
             bytes = 0;
+            // The log does not show when the previous process ended.
+            longest_run = 0;
         }
         let is_pause = pauses.contains(&before.last_offset());
         if restarts.contains(&before.last_offset()) || is_pause && header.epoch > before.epoch {

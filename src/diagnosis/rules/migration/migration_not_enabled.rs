@@ -14,7 +14,8 @@ pub(crate) const RULE: Rule = rule!("migration-not-enabled", Severity::Error, Ch
     advice:
         "Do not restart any broker in KRaft mode. Leave them all in ZooKeeper mode, where they \
          keep working.\n\
-         Stop the controllers, empty their metadata log directories, and reformat them with the \
+         If the controllers have no topics that you need, \
+         stop them, empty their metadata log directories, and reformat them with the \
          cluster ID from ZooKeeper.\n\
          Set zookeeper.metadata.migration.enable=true and zookeeper.connect before you start \
          them again.",
@@ -58,13 +59,16 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     if violations.first_ids().is_empty() {
         check_controllers(context, &format!("{state}; {topics}"), violations);
-    } else if !image.topics().is_empty() {
-        violations.add_fix("leave all brokers in ZooKeeper mode, where they keep working");
-        violations.add_dangerous_fix(
-            "if you accept losing the topics that exist only in KRaft",
-            START_OVER,
-        );
+        return;
     }
+
+    let condition = if image.topics().is_empty() {
+        "if the controllers still have no topics"
+    } else {
+        "if you accept losing the topics that exist only in KRaft"
+    };
+    violations.add_fix("leave all brokers in ZooKeeper mode, where they keep working");
+    violations.add_dangerous_fix(condition, Fix::edit_files(START_OVER));
 }
 
 /// A controller with the setting exits as soon as it becomes active, before any broker can
@@ -100,7 +104,10 @@ fn check_controllers(context: &Context<'_>, detail: &str, violations: &mut Viola
     violations.set_kafka_behavior("The controller would exit as soon as it became active.");
     // Emptying the directories is only safe while they hold nothing.
     if image.topics().is_empty() {
-        violations.add_fix_when("if these controllers are only for the migration", START_OVER);
+        violations.add_fix_when(
+            "if these controllers are only for the migration",
+            Fix::edit_files(START_OVER),
+        );
         violations
             .add_fix_when("if they serve a cluster of their own", format!("remove {ENABLE_KEY}"));
     } else {

@@ -27,9 +27,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
     }
     if has_no_migrated_data(context) {
-        violations.add_fix(
-            "stop the controllers and reformat them with unused IDs, since nothing has been copied \
-             yet. Do not change the broker's ID or give it the controller role",
+        let reformat = "stop the controllers and reformat them with unused IDs. Do not change the \
+             broker's ID or give it the controller role";
+        violations.add_dangerous_fix(
+            "if the controllers still have no topics, configs or ACLs",
+            Fix::edit_files(reformat),
         );
     }
 }

@@ -10,8 +10,7 @@ pub(crate) const RULE: Rule = rule!("at-min-isr", Severity::Info, CHECK, {
          here.",
     advice:
         "Get any missing replicas back into the ISR before the next restart. If all replicas are \
-         already in sync, the partition has no headroom, so add replicas or lower \
-         min.insync.replicas.",
+         already in sync, the partition needs more of them to accept writes during a restart.",
     kafka_references:
         "TopicCommand.PartitionDescription.isAtMinIsrPartitions, Partition.isAtMinIsr",
 });

@@ -8,8 +8,8 @@ pub(crate) const RULE: Rule = rule!("shadowed-acl", Severity::Info, Check::State
          denies what this one allows, and DENY always wins. A shadowed ALLOW may still imply \
          DESCRIBE.",
     advice:
-        "Check whether the broader ACL is intended. If so, remove the narrower one with \
-         kafka-acls.sh. If access is being denied by mistake, remove or narrow the DENY.",
+        "No action is needed if the broader ACL is intended. If access is being denied by mistake, \
+         remove or narrow the DENY.",
     kafka_references: "StandardAuthorizerData.authorize",
 });
 

@@ -55,7 +55,13 @@ pub(super) fn report_outliers(
             value.as_deref().unwrap_or("not set"),
             other_brokers(count)
         );
-        violations.add(Id::Broker(*broker), context.broker_registration(*broker), detail);
+        let record = context.broker_registration(*broker);
+        violations.add_with_value(
+            Id::Broker(*broker),
+            value.clone().unwrap_or_default(),
+            record,
+            detail,
+        );
     }
 }
 

@@ -4,6 +4,7 @@ use crate::diagnosis::rules::framework::*;
 use crate::kafka::configs::{
     ALLOW_EVERYONE_KEY, ConfigReader, SHARED_CONFIGS, SUPER_USERS_KEY, reader_of,
 };
+use crate::kafka::releases::Release;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
 use crate::log::ServerProperties;
 use crate::model::availability::MIN_ISR_KEY;
@@ -48,6 +49,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add_fix(fix);
     }
 
+    check_min_isr_of_new_cluster(context, violations);
     let misplaced_keys = report_misplaced(context, violations);
 
     let mut differing_keys = Vec::new();
@@ -76,11 +78,49 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     add_fixes(&differing_keys, violations);
 }
 
+/// Once the cluster exists, shadowed-static-config reports the result.
+// Kafka: from 4.1 on, a new cluster has eligible leader replicas, and its first active controller
+// makes its own value the cluster-wide default.
+fn check_min_isr_of_new_cluster(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let release = context.overrides.active_controller_release;
+    if context.metadata_version() > 0 || release < Some(Release::new(4, 1)) {
+        return;
+    }
+
+    let mut of_brokers = Vec::new();
+    let mut of_controllers = Vec::new();
+    for (id, file) in context.configs_by_node().filter(|(_, file)| file.is_complete()) {
+        let Ok(value) = file.get(MIN_ISR_KEY).unwrap_or("1").trim().parse::<i32>() else { return };
+        if file.is_broker() {
+            of_brokers.push(value);
+        } else {
+            of_controllers.push((id, value));
+        }
+    }
+    let Some(wanted) = of_brokers.into_iter().min() else { return };
+    of_controllers.retain(|(_, value)| *value < wanted);
+    let ids = Vec::from_iter(of_controllers.into_iter().map(|(id, _)| id).sorted());
+    if ids.is_empty() {
+        return;
+    }
+
+    let names = join_with_noun("controller", &ids);
+    let detail = format!(
+        "{wanted} on the brokers, but not on {names}; the first active controller's value would \
+         override that of the brokers"
+    );
+    violations
+        .set_summary_if_one(format!("a new cluster needs {MIN_ISR_KEY} on its controllers too"));
+    add_key(MIN_ISR_KEY, detail, violations);
+    let set = Fix::new(format!("set {MIN_ISR_KEY}={wanted} on {names} before the first start"));
+    violations.add_fix(set.setting_in_files(&ids, MIN_ISR_KEY, &wanted.to_string()));
+}
+
 /// Reports the keys that are not set on the nodes that read them, and returns them.
 fn report_misplaced<'a>(context: &Context<'a>, violations: &mut Violations<'_>) -> Vec<&'a str> {
     let configs = &context.broker_configs;
     let mut keys = Vec::new();
-    let mut keys_by_fix: BTreeMap<_, Vec<&str>> = BTreeMap::new();
+    let mut keys_by_fix: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for key in configs.keys_in_files() {
         let Some(misplaced) = find_misplaced(context, key) else { continue };
         let (readers, others) = match reader_of(key) {
@@ -96,13 +136,22 @@ fn report_misplaced<'a>(context: &Context<'a>, violations: &mut Violations<'_>) 
         violations.set_summary_if_one(format!("{key} is not set on the {readers}s, which read it"));
         add_key(key, detail, violations);
         keys.push(key);
-        keys_by_fix.entry((broker_config_warning(key), readers)).or_default().push(key);
+        keys_by_fix
+            .entry((broker_config_warning(key), readers))
+            .or_default()
+            .push((key, misplaced));
     }
 
     for ((warning, readers), keys) in keys_by_fix {
-        let keys = join_all(keys);
-        let action = format!("set {keys} on the {readers}s, and restart them one at a time");
-        violations.add_fix(Fix::new(action).dangerous(warning));
+        let names = join_all(keys.iter().map(|(key, _)| key));
+        let mut fix =
+            Fix::new(format!("set {names} on the {readers}s, and restart them one at a time"));
+        for (key, MisplacedConfig { set_on, missing_on }) in keys {
+            if let Some(value) = set_on.iter().find_map(|id| configs.file(*id)?.get(key)) {
+                fix = fix.setting_in_files(&missing_on, key, value);
+            }
+        }
+        violations.add_fix(fix.dangerous(warning));
     }
     keys
 }
@@ -240,6 +289,9 @@ fn report(
     mut groups: Vec<BrokersWithValue>,
     violations: &mut Violations<'_>,
 ) {
+    let subject =
+        Subject::new(SubjectId::Setting(key.to_owned())).with_value(identify_values(&groups));
+
     groups.sort_by(|one, other| one.value.cmp(&other.value));
     let describe = |BrokersWithValue { value, brokers }: &BrokersWithValue| {
         let nodes = join_with_noun("node", brokers);
@@ -262,7 +314,17 @@ fn report(
     };
 
     violations.set_summary_if_one(format!("{key} differs between nodes"));
-    add_key(key, format!("{values}; {effect}"), violations);
+    violations.add_subject(subject, None, format!("{values}; {effect}"));
+}
+
+/// What a baseline accepts. It leaves out the nodes with the most common value, which comes first
+/// in `groups`, so that another such node is no news.
+fn identify_values(groups: &[BrokersWithValue]) -> String {
+    let mut parts = Vec::from_iter(groups.first().map(|common| common.value.to_string()));
+    for BrokersWithValue { value, brokers } in groups.iter().skip(1) {
+        parts.push(format!("{value} on {}", brokers.iter().join(",")));
+    }
+    parts.join("; ")
 }
 
 fn add_key(key: &str, detail: String, violations: &mut Violations<'_>) {

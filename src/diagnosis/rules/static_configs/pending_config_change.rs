@@ -63,7 +63,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             detail = format!("{detail}; {clause}");
         }
 
-        if violations.add_subject(Subject::new(SubjectId::Setting(key.to_string())), None, detail) {
+        let subject = Subject::new(SubjectId::Setting(key.to_string()));
+        let value = format!("{next} on {}", brokers.iter().join(","));
+        if violations.add_subject(subject.with_value(value), None, detail) {
             violations.set_full_summary_if_one(format!(
                 "at {owner} next restart, {names} {verb} {key} from {current} to {next}"
             ));

@@ -12,7 +12,7 @@ pub(crate) const RULE: Rule = rule!("reported-secret", Severity::Warning, Check:
          secret is now in every node's metadata log and snapshots, and in any backups of them. \
          Secrets in a file passed with --server-properties are not affected.",
     advice:
-        "First find the build or plugin that reports the value, and stop it from doing so. Then \
+        "First find the build or plugin that reports the value, and keep it from doing so. Then \
          rotate the secret, because the old records still contain it.",
     kafka_references: "RegisterBrokerRecord, KIP-1326",
 });

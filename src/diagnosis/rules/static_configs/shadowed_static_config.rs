@@ -1,8 +1,8 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::configs::{THREAD_COUNT_KEYS, can_resize_thread_pool, definition};
+use crate::kafka::configs::definition;
 use crate::kafka::secrets::is_masked_or_from_provider;
-use crate::model::effective_configs::{ConfigValue, ForgottenSetting, Setting};
-use crate::model::nodes::ConfigRoute;
+use crate::model::availability::MIN_ISR_KEY;
+use crate::model::effective_configs::{FORGETTABLE_KEYS, ForgottenSetting, Setting};
 use std::cell::LazyCell;
 
 pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Check::State(check), {
@@ -11,39 +11,143 @@ pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Ch
         "static config(s) {is|are} overridden by {a dynamic config|dynamic configs}",
     ),
     meaning:
-        "A dynamic config overrides server.properties, even after a restart, so editing the file \
-         has no effect. This is reported when the value in the file is neither Kafka's default nor \
-         the value that most other brokers use. It is a warning if a broker has dropped a duration \
-         in hours or minutes, as Kafka up to 3.8.0 does with any dynamic default of topics.",
-    advice:
-        "Removing the line from server.properties changes nothing. Letting the file's value \
-         apply can delete messages, open access or cut off a node, depending on the key.\n\
-         Do not delete a cluster-wide default for the sake of one broker, because the others \
-         would lose it too.",
+        "A dynamic config overrides server.properties, even after a restart. This is a warning if \
+         it lowers min.insync.replicas or allows unclean elections. It is also a warning if a \
+         broker has dropped a duration in hours or minutes, as Kafka up to 3.8.0 does with any \
+         dynamic default of topics.",
+    advice: "No action is needed if the effective value is the one that you want.",
     kafka_references: "DynamicBrokerConfig, RegisterBrokerRecord, KAFKA-17584",
 });
 
 /// The default of both retention.ms and segment.ms.
 const DEFAULT_DURATION_MS: i64 = 7 * 24 * 3_600_000;
 
+const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
+
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    if !check_forgotten(context, violations) {
+    let has_forgotten = check_forgotten(context, violations);
+    let mut summaries = Vec::new();
+    for key in [MIN_ISR_KEY, UNCLEAN_ELECTION_KEY] {
+        summaries.extend(check_weakened(context, key, violations));
+    }
+
+    if !summaries.is_empty() {
+        if has_forgotten {
+            summaries.push("a duration may be ignored because of KAFKA-17584".to_owned());
+        }
+        violations.set_severity(Severity::Warning);
+        violations.set_summary(summaries.join("; "));
+    } else if !has_forgotten {
         check_overridden(context, violations);
     }
 }
 
+/// Reports the brokers on which a dynamic config makes messages less safe than their files ask for.
+/// Returns a summary if there are any.
+fn check_weakened(
+    context: &Context<'_>,
+    key: &str,
+    violations: &mut Violations<'_>,
+) -> Option<String> {
+    let configs = &context.broker_configs;
+    let mut first = None;
+    for broker in configs.broker_ids() {
+        if let Some(configured) = configs.static_setting(broker, key)
+            && let Some(effective) = configs.effective_setting(broker, key)
+            && is_weaker(context, &effective, &configured)
+            && add_override(context, broker, &configured, &effective, violations)
+        {
+            first.get_or_insert((configured, effective));
+        }
+    }
+    let (configured, effective) = first?;
+    let wanted = configs.display_value(&configured).to_string();
+
+    // If the files disagree, nothing shows which of them is right for the whole cluster.
+    let known = configs.broker_ids().filter(|id| configs.knows_static_value(*id, key));
+    let mut values = known.map(|id| Some(configs.display_value(&configs.static_setting(id, key)?)));
+    if effective.source == ConfigSource::ClusterDefault && values.all_equal() {
+        let action = format!("set the cluster-wide default of {key} to {wanted}");
+        let change = ConfigChange::set("brokers", None, key, &wanted);
+        for fix in config_change_fixes(context.image(), action, change) {
+            violations.add_fix(fix);
+        }
+    }
+
+    if key == UNCLEAN_ELECTION_KEY {
+        return Some(
+            "unclean elections are allowed, although server.properties forbids them".into(),
+        );
+    }
+    if let Some(origin) = describe_default_of_controller(context, &effective) {
+        violations.add_note(origin);
+    }
+    let needed = configs.display_value(&effective).to_string();
+    let replicas = if needed == "1" { "replica" } else { "replicas" };
+    Some(format!(
+        "writes with acks=all need only {needed} {replicas}, although server.properties asks for \
+         {wanted}"
+    ))
+}
+
+fn is_weaker(context: &Context<'_>, effective: &Setting, configured: &Setting) -> bool {
+    let Some(actual) = context.redacted_value(effective) else { return false };
+    let Some(wanted) = context.redacted_value(configured) else { return false };
+    if configured.key == UNCLEAN_ELECTION_KEY {
+        // A broker reports `false` even if nobody has set it.
+        return configured.source == ConfigSource::File
+            && wanted.eq_ignore_ascii_case("false")
+            && actual.eq_ignore_ascii_case("true");
+    }
+    let Ok(actual) = actual.parse::<i32>() else { return false };
+    wanted.parse().is_ok_and(|wanted: i32| actual < wanted)
+}
+
+/// Explains a min.insync.replicas that nobody may have set.
+// Kafka: ConfigurationControlManager.maybeGenerateElrSafetyRecords.
+fn describe_default_of_controller(context: &Context<'_>, effective: &Setting) -> Option<String> {
+    let feature = context.log().origin(context.image().features().record(ELR_VERSION)?)?;
+    let config = context.log().origin(effective.record?)?;
+    if !context.elr_enabled || config.time != feature.time {
+        return None;
+    }
+    let took = if config.in_snapshot { "may have taken" } else { "took" };
+    Some(format!(
+        "Kafka {took} this default from the active controller when it enabled eligible leader \
+         replicas."
+    ))
+}
+
+/// Returns false if the baseline accepts it.
+fn add_override(
+    context: &Context<'_>,
+    broker: i32,
+    configured: &Setting,
+    effective: &Setting,
+    violations: &mut Violations<'_>,
+) -> bool {
+    let value = context.broker_configs.display_value(configured);
+    let actual = context.broker_configs.display_value(effective);
+    let source = match effective.source {
+        ConfigSource::Broker => "its dynamic config",
+        _ => "the cluster-wide default",
+    };
+    let since = effective.record.map(|record| context.format_since(record)).unwrap_or_default();
+
+    let detail = format!("set to {value}, but {source} has been {actual} {since}");
+    let id = Id::StaticConfig(broker, configured.key.as_str().into());
+    violations.add_with_value(id, actual.to_string(), configured.record, detail)
+}
+
 /// Returns whether it has found any.
 fn check_forgotten(context: &Context<'_>, violations: &mut Violations<'_>) -> bool {
-    // Each of these has a broker config in hours or minutes too.
-    const TOPIC_KEYS: [(&str, &str); 2] =
-        [("retention.ms", "log.retention.ms"), ("segment.ms", "log.roll.ms")];
     if context.overrides.is_past_state || context.image().configs().for_brokers().next().is_none() {
         return false;
     }
 
     let mut brokers_by_line: BTreeMap<_, Vec<i32>> = BTreeMap::new();
     for ((topic_key, broker_key), broker) in
-        TOPIC_KEYS.into_iter().cartesian_product(context.registered_brokers().map(|it| it.id))
+        FORGETTABLE_KEYS.into_iter().cartesian_product(context.registered_brokers().map(|it| it.id))
     {
         let Some(forgotten) = context.configs.forgotten_setting(broker, topic_key) else {
             continue;
@@ -73,15 +177,15 @@ fn check_forgotten(context: &Context<'_>, violations: &mut Violations<'_>) -> bo
         "static config(s) may be ignored because of KAFKA-17584",
     ));
     for ((key, millis), brokers) in brokers_by_line {
-        let brokers = join_all_with_noun("broker", &brokers);
+        let names = join_all_with_noun("broker", &brokers);
         let mut fix = Fix::new(format!(
-            "set {key}={millis} in server.properties on {brokers} and restart, or upgrade to \
+            "set {key}={millis} in server.properties on {names} and restart, or upgrade to \
              Kafka 3.9 or later"
         ));
         if (0..DEFAULT_DURATION_MS).contains(&millis) {
             fix = fix.dangerous(broker_config_warning(key));
         }
-        violations.add_fix(fix);
+        violations.add_fix(fix.setting_in_files(&brokers, key, &millis.to_string()));
     }
     true
 }
@@ -104,7 +208,6 @@ fn check_overridden(context: &Context<'_>, violations: &mut Violations<'_>) {
     let configs = &context.broker_configs;
     let keys: BTreeSet<_> =
         context.image().configs().for_brokers().flat_map(|(_, configs)| configs.keys()).collect();
-    let mut brokers_by_key: BTreeMap<&str, Vec<i32>> = BTreeMap::new();
     for key in keys {
         let common =
             LazyCell::new(|| configs.compare(key.clone()).static_groups.into_iter().next());
@@ -137,114 +240,11 @@ fn check_overridden(context: &Context<'_>, violations: &mut Violations<'_>) {
                 continue;
             }
 
-            let by = if effective.source == ConfigSource::Broker {
-                "its dynamic config"
-            } else {
-                "the cluster-wide default"
-            };
-            let detail =
-                format!("set to {value}, but the effective value is {effective_value}, from {by}");
-            let id = Id::StaticConfig(broker, key.clone());
-            if violations.add_lazy(|| (id, configured.record, detail)) {
-                brokers_by_key.entry(key).or_default().push(broker);
+            // `check_weakened` has seen these, and the baseline has accepted them.
+            let is_about_durability = [MIN_ISR_KEY, UNCLEAN_ELECTION_KEY].contains(&&**key);
+            if !(is_about_durability && is_weaker(context, &effective, configured)) {
+                add_override(context, broker, configured, &effective, violations);
             }
         }
     }
-
-    violations
-        .add_fix("remove the overridden lines from server.properties to keep the cluster as it is");
-    let mut changes = Vec::new();
-    for (key, brokers) in brokers_by_key {
-        if let Some(change) = change_for_all_brokers(context, key, &brokers) {
-            changes.push((key, change));
-            continue;
-        }
-        for &broker in brokers.iter().take(Violations::MAX_NAMED_OBJECTS) {
-            changes.extend(change_for_one_broker(context, key, broker).map(|change| (key, change)));
-        }
-    }
-    for (key, (action, change)) in changes.into_iter().take(Violations::MAX_NAMED_OBJECTS) {
-        for fix in config_change_fixes(context.image(), action, change) {
-            let fix = fix.when("if you want the value in server.properties to apply");
-            violations.add_fix(fix.dangerous(broker_config_warning(key)));
-        }
-    }
-}
-
-/// Changes the cluster-wide default, if it overrides one and the same value on every broker.
-fn change_for_all_brokers(
-    context: &Context<'_>,
-    key: &str,
-    brokers: &[i32],
-) -> Option<(String, ConfigChange)> {
-    let configs = &context.broker_configs;
-    if brokers.len() < configs.broker_ids().count() {
-        return None;
-    }
-    let mut values = BTreeSet::new();
-    for &broker in brokers {
-        if configs.effective_setting(broker, key)?.source != ConfigSource::ClusterDefault {
-            return None;
-        }
-        values.insert(settable_static_value(context, key, broker)?);
-    }
-    let value = values.into_iter().exactly_one().ok()?;
-
-    // The default that eligible leader replicas need can be changed, but not deleted.
-    let delete = ConfigChange::delete("brokers", None, key);
-    if ConfigRoute::find(&delete, context.image()) == ConfigRoute::NeedsElrDisabled {
-        let action = format!("set the cluster-wide default of {key} to {value}");
-        return Some((action, ConfigChange::set("brokers", None, key, &value)));
-    }
-    Some((
-        format!("delete the cluster-wide default of {key}, so that all brokers use {value}"),
-        delete,
-    ))
-}
-
-/// Gives a broker the value in its file, and leaves the others as they are.
-fn change_for_one_broker(
-    context: &Context<'_>,
-    key: &str,
-    broker: i32,
-) -> Option<(String, ConfigChange)> {
-    let name = broker.to_string();
-    let default = context.configs.dynamic_setting(ConfigSource::ClusterDefault, "", key, 1);
-    if default.is_none() {
-        if !can_switch_to_static_value(context, key, broker) {
-            return None;
-        }
-        let action = format!("delete the dynamic config {key} of broker {broker}");
-        return Some((action, ConfigChange::delete("brokers", Some(&name), key)));
-    }
-
-    // Only a config of its own takes precedence over the default.
-    let value = settable_static_value(context, key, broker)?;
-    let change = ConfigChange::set("brokers", Some(&name), key, &value);
-    if ConfigRoute::find(&change, context.image()) == ConfigRoute::NeedsElrDisabled {
-        return None;
-    }
-    Some((format!("set {key}={value} as a dynamic config of broker {broker}"), change))
-}
-
-/// A broker's static value, if a command line can have it and the running broker would take it.
-fn settable_static_value(context: &Context<'_>, key: &str, broker: i32) -> Option<String> {
-    let configs = &context.broker_configs;
-    let ConfigValue::Text(value) = configs.display_value(&configs.static_setting(broker, key)?)
-    else {
-        return None;
-    };
-    // Kafka: ConfigCommand.parseConfigsToBeAdded gives these characters a meaning.
-    let fits_command = !value.contains(['[', ']', '=']);
-    (fits_command && can_switch_to_static_value(context, key, broker)).then_some(value)
-}
-
-/// A thread pool can only be doubled or halved.
-fn can_switch_to_static_value(context: &Context<'_>, key: &str, broker: i32) -> bool {
-    let configs = &context.broker_configs;
-    let count = |setting: Option<Setting>| setting?.value?.trim().parse::<u32>().ok();
-    let from = count(configs.effective_setting(broker, key));
-    let to = count(configs.static_setting(broker, key));
-    !THREAD_COUNT_KEYS.contains(&key)
-        || from.zip(to).is_some_and(|(from, to)| can_resize_thread_pool(from, to))
 }

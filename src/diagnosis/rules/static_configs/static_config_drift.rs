@@ -7,6 +7,8 @@ use crate::diagnosis::rules::framework::*;
 use crate::kafka::configs::definition;
 use crate::log::STATIC_VOTERS_KEY;
 use crate::model::effective_configs::BrokersWithValue;
+use crate::model::nodes::NodeHistory;
+use std::cell::OnceCell;
 
 pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Check::State(check), {
     title: "Static configs that differ between brokers",
@@ -17,11 +19,11 @@ pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Ch
         "A broker's static configs are known from its server.properties, or because it reported \
          them when it registered (RegisterBrokerRecord version 5, a draft). Defaults are compared \
          only within a release. Per-node configs (node.id, listeners, log.dirs, ...) and \
-         dynamically overridden ones are ignored, and secrets are not compared.",
+         dynamically overridden ones are ignored, and secrets are not compared. Changing a \
+         retention, listener or security setting can delete messages, open access or cut off a \
+         broker.",
     advice:
-        "Correct server.properties on the brokers that differ, before their next restart. \
-         Another retention, listener or security setting can delete messages, open access or cut \
-         off the broker, so check which value is right first.",
+        "Check which value is intended. It need not be the most common one.",
     kafka_references: "RegisterBrokerRecord, AbstractKafkaConfig",
     properties: [NeedsStaticConfigs],
 });
@@ -96,7 +98,8 @@ fn is_written_in_a_file(context: &Context<'_>, key: &str) -> bool {
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut reported = Vec::new();
-    let mut keys_by_correction: BTreeMap<Correction, Vec<Arc<str>>> = BTreeMap::new();
+    let mut needs_decision = false;
+    let history = OnceCell::new();
     for (key, releases) in differing_static_configs(context) {
         for (common, others) in releases.values().filter_map(|groups| groups.split_first()) {
             let mut is_reported = false;
@@ -107,11 +110,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                     common.value
                 );
                 for &broker in brokers {
-                    is_reported |= violations.add_lazy(|| {
-                        let id = Id::StaticConfig(broker, Arc::clone(&key));
-                        let setting = context.broker_configs.static_setting(broker, &key);
-                        (id, setting.and_then(|it| it.record), detail.clone())
-                    });
+                    let id = Id::StaticConfig(broker, Arc::clone(&key));
+                    let setting = context.broker_configs.static_setting(broker, &key);
+                    let record = setting.and_then(|it| it.record);
+                    let values = format!("{value}, elsewhere {}", common.value);
+                    is_reported |= violations.add_with_value(id, values, record, detail.clone());
                 }
             }
             if !is_reported {
@@ -122,8 +125,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             if let Some(brokers) = find_corrected_brokers(context, &key) {
                 violations.add_fix(restart_fix(&key, &brokers));
             } else {
-                let correction = Correction::new(&key, common, others);
-                keys_by_correction.entry(correction).or_default().push(Arc::clone(&key));
+                needs_decision = true;
             }
         }
     }
@@ -135,47 +137,34 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if let [(_, values)] = reported.as_slice() {
         violations.set_explanation(values.clone());
     }
-    for (correction, keys) in keys_by_correction {
-        let names_keys = keys.len() < reported.len();
-        violations.add_fix(correction.to_fix(&keys, names_keys));
+    for key in reported.iter().map(|(key, _)| key).dedup().take(Violations::MAX_NAMED_OBJECTS) {
+        if let Some(change) = describe_last_change(context, &history, key) {
+            violations.add_note(change);
+        }
+    }
+    if needs_decision {
+        violations.add_general_advice();
     }
 }
 
-/// Where a key is corrected. Those without a warning sort first.
-#[derive(PartialEq, Eq, PartialOrd, Ord)]
-struct Correction {
-    warning: Option<&'static str>,
-    brokers: Vec<i32>,
-    /// Without a most common value, nothing shows which of the brokers is wrong.
-    is_tie: bool,
-}
-
-impl Correction {
-    fn new(key: &str, common: &BrokersWithValue, others: &[BrokersWithValue]) -> Self {
-        let is_tie = others.iter().any(|other| other.brokers.len() == common.brokers.len());
-        let mut brokers = Vec::from_iter(others.iter().flat_map(|it| &it.brokers).copied());
-        if is_tie {
-            brokers.extend(&common.brokers);
+/// Says which broker was the last to register with a new value, if the log shows that.
+fn describe_last_change(
+    context: &Context<'_>,
+    history: &OnceCell<NodeHistory>,
+    key: &str,
+) -> Option<String> {
+    let configs = &context.broker_configs;
+    let mut changes = Vec::new();
+    for broker in configs.broker_ids().filter(|id| configs.reported_static_configs(*id).is_some()) {
+        let history = history.get_or_init(|| NodeHistory::read(context.image()));
+        if let Some((time, Some(previous))) = history.last_static_config_change(broker, key) {
+            changes.push((time, broker, previous));
         }
-        brokers.sort_unstable();
-        Self { warning: broker_config_warning(key), brokers, is_tie }
     }
 
-    fn to_fix(&self, keys: &[Arc<str>], names_keys: bool) -> Fix {
-        let brokers = join_all_with_noun("broker", &self.brokers);
-        let mut place = "server.properties".to_owned();
-        if names_keys {
-            place = format!("{} in {place}", join_and(keys));
-        }
-
-        // Drift is no reason to restart a broker while the cluster may need it.
-        let action = if self.is_tie {
-            format!("make {place} agree on {brokers} before the next restart")
-        } else {
-            format!("correct {place} on {brokers} before the next restart")
-        };
-        Fix::new(action).dangerous(self.warning)
-    }
+    let (time, broker, previous) = changes.into_iter().max_by_key(|(time, ..)| time.offset)?;
+    let previous = configs.display_value(&previous);
+    Some(format!("Broker {broker} was the last to change {key} (from {previous}), {time}."))
 }
 
 /// `It is 2 on broker 3, but 8 on brokers 1 and 2.`

@@ -4,9 +4,9 @@ use crate::kafka::configs::{
     CorrectedLine, DangerousConfig, Type, WrongKey, definition, find_wrong_key,
     inheriting_topic_configs,
 };
-use crate::kafka::secrets::{is_masked_value, is_setting};
+use crate::kafka::secrets::{is_masked_value, is_secret_property, is_setting};
 use crate::log::ServerProperties;
-use crate::model::effective_configs::NO_NODE;
+use crate::model::effective_configs::{NO_NODE, scale, unit_factor};
 
 pub(crate) const RULE: Rule = rule!("unread-config", Severity::Warning, Check::State(check), {
     title: "Keys in server.properties that Kafka does not read",
@@ -15,11 +15,11 @@ pub(crate) const RULE: Rule = rule!("unread-config", Severity::Warning, Check::S
         "Kafka accepts any key in server.properties, and ignores those that it does not know. The \
          node starts, but the setting has no effect. This is reported for the names of topic \
          configs, and for keys that resemble a known one. Other unknown keys may belong to a \
-         plugin. If the right key is set too, this is only a note.",
+         plugin. If the right key has the same value, this is only a note.",
     advice:
-        "Removing the line changes nothing. Under the right name, the setting takes effect at the \
-         next restart, and can then delete messages, open access or cut off a node. Check its \
-         value before you correct the name.",
+        "No action is needed if the right key is set too. Otherwise, check the value before you \
+         correct the name: it takes effect at the next restart, and can then delete messages, open \
+         access or cut off a node.",
     kafka_references: "AbstractConfig, ServerTopicConfigSynonyms",
     properties: [ApacheKafkaOnly, NeedsStaticConfigs],
 });
@@ -43,9 +43,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let places = files.iter().map(|file| describe_place(file, key));
         let places = if context.lists_every_place { join_all(places) } else { join_and(places) };
         let detail = match wrong {
+            _ if key.trim() != key => {
+                format!(
+                    "an invisible character, such as a no-break space, is part of the key in {places}"
+                )
+            }
             WrongKey::TopicConfig { .. } => format!("it is a topic config, but is set in {places}"),
             WrongKey::Misspelled(_) | WrongKey::Similar(_) => {
-                format!("Kafka has no such config, but it is set in {places}")
+                format!("it is not a broker config, but it is set in {places}")
             }
             WrongKey::Capitalized => {
                 format!("Kafka reads this prefix only in lower case, but it is set in {places}")
@@ -56,10 +61,16 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if violations.add_subject(subject, None, detail) {
             violations
                 .set_summary_if_one(format!("Kafka does not read {key} in server.properties"));
-            let remedies = files.iter().map(|file| find_remedy(context, file, key, &wrong));
-            for remedy in remedies.unique() {
-                lacks_right_key |= !matches!(remedy, Remedy::AlreadySet(_));
-                add_fixes(key, remedy, violations);
+            let mut files_by_remedy: BTreeMap<_, Vec<_>> = BTreeMap::new();
+            for file in files {
+                files_by_remedy
+                    .entry(find_remedy(context, file, key, &wrong))
+                    .or_default()
+                    .push(file);
+            }
+            for (remedy, files) in files_by_remedy {
+                lacks_right_key |= remedy != Remedy::AlreadySet;
+                add_fixes(key, remedy, &files, violations);
             }
         }
     }
@@ -78,10 +89,12 @@ fn describe_place(file: &ServerProperties, key: &str) -> String {
 }
 
 /// What to do about one line with a wrong key.
-#[derive(Clone, PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Remedy<'a> {
-    /// The file has this key too, which was meant or would take precedence.
-    AlreadySet(&'a str),
+    /// The file has the right key too, and nothing suggests that another value was meant.
+    AlreadySet,
+    /// The file has another value under this key, which was meant or would take precedence.
+    Contradicted(&'a str),
     Rename(String),
     /// The amount as it is written, and the right key with the amount in its unit.
     Convert {
@@ -108,12 +121,19 @@ fn find_remedy<'a>(
     let value = file.get(key).unwrap_or_default();
     let Some(CorrectedLine { key: name, converted_value }) = wrong.correct(key, value) else {
         return match wrong.meant_keys() {
-            [only] if file.get(only).is_some() => Remedy::AlreadySet(only),
+            [only] if file.get(only).is_some() => Remedy::AlreadySet,
             _ => Remedy::Unknown,
         };
     };
+    let new_value = converted_value.map_or_else(|| value.to_owned(), |it| it.to_string());
     if let Some(other) = find_overriding_key(file, &name) {
-        return Remedy::AlreadySet(other);
+        let meant = scale(new_value.trim(), unit_factor(&name, other));
+        let actual = file.get(other).unwrap_or_default().trim();
+        let is_hidden = is_secret_property(key, value) || is_masked_value(value);
+        if is_hidden || meant.eq_ignore_ascii_case(actual) {
+            return Remedy::AlreadySet;
+        }
+        return Remedy::Contradicted(other);
     }
 
     let releases = context.broker_configs.releases(file.node_id().unwrap_or(NO_NODE));
@@ -125,7 +145,6 @@ fn find_remedy<'a>(
 
     // A bundle masks any text under a key that Kafka does not know.
     if !is_masked_value(value) {
-        let new_value = converted_value.map_or_else(|| value.to_owned(), |it| it.to_string());
         let is_accepted =
             Settings::from_file(file).accepts_in_place_of(key, (&name, &new_value), release);
         let lacks_package = known.is_some_and(|it| it.kind == Type::Class) && !value.contains('.');
@@ -149,33 +168,45 @@ fn find_overriding_key<'a>(file: &'a ServerProperties, key: &str) -> Option<&'a 
     keys.find(|name| *name == key || earlier.contains(name))
 }
 
-fn add_fixes(key: &str, remedy: Remedy<'_>, violations: &mut Violations<'_>) {
-    let (action, warning) = match remedy {
-        Remedy::AlreadySet(name) => {
-            (format!("remove {key}, and check the value of {name}, which is also set"), None)
-        }
+fn add_fixes(
+    key: &str,
+    remedy: Remedy<'_>,
+    files: &[&ServerProperties],
+    violations: &mut Violations<'_>,
+) {
+    let fix = match remedy {
+        Remedy::AlreadySet => return,
+        Remedy::Contradicted(name) => Fix::new(format!(
+            "check which value is intended. Kafka uses that of {name}, which differs from {key}"
+        )),
         Remedy::Rename(name) => {
-            (format!("replace {key} with {name}"), broker_config_warning(&name))
+            let mut fix = Fix::new(format!("replace {key} with {name}"));
+            for file in files {
+                let value = file.get(key).unwrap_or_default();
+                fix = fix.setting_in_files(file.node_id().as_slice(), &name, value);
+            }
+            fix.dangerous(broker_config_warning(&name))
         }
         Remedy::Convert { amount, line: (name, converted) } => {
-            let action = format!("replace {key}={amount} with {name}={converted}");
-            (action, broker_config_warning(&name))
+            let nodes = Vec::from_iter(files.iter().filter_map(|file| file.node_id()));
+            Fix::new(format!("replace {key}={amount} with {name}={converted}"))
+                .setting_in_files(&nodes, &name, &converted.to_string())
+                .dangerous(broker_config_warning(&name))
         }
         Remedy::Rejected(name) => {
-            (format!("remove {key}. Kafka would reject its value for {name}"), None)
+            Fix::new(format!("remove {key}. Kafka would reject its value for {name}"))
         }
         Remedy::SetOnTopics => {
             let danger = DangerousConfig::of(ConfigResourceType::TOPIC, key);
-            let action = format!("remove {key}, and set it on each topic with kafka-configs.sh");
-            (action, danger.map(DangerousConfig::warning))
+            Fix::new(format!("remove {key}, and set it on each topic with kafka-configs.sh"))
+                .dangerous(danger.map(DangerousConfig::warning))
         }
-        Remedy::Unknown => (
-            format!("remove {key}, or look up the right name and unit in Kafka's documentation"),
-            None,
-        ),
+        Remedy::Unknown => Fix::new(format!(
+            "remove {key}, or look up the right name and unit in Kafka's documentation"
+        )),
     };
-    if warning.is_some() {
+    if fix.when.is_some() {
         violations.add_fix(format!("remove {key} to keep the cluster as it is"));
     }
-    violations.add_fix(Fix::new(action).dangerous(warning));
+    violations.add_fix(fix);
 }

@@ -8,7 +8,8 @@ pub(crate) const RULE: Rule = rule!("reserved-topic", Severity::Warning, Check::
          Its partition would need the same directory as the metadata log, so it can never hold \
          data. The metadata is intact.",
     advice:
-        "Find out which client creates the topic, and delete it with kafka-topics.sh. This does \
+        "Find out which client creates the topic. Once it no longer does, \
+         delete the topic with kafka-topics.sh. This does \
          not touch the directory. Do not delete, move or rename __cluster_metadata-0 manually.",
     kafka_references: "Topic.CLUSTER_METADATA_TOPIC_NAME",
     properties: [OfMetadataLogDir],

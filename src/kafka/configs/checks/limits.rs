@@ -115,14 +115,10 @@ pub(super) fn check(checker: &mut Checker<'_>, roles: Roles) {
         let Some(value) = checker.number(key) else { continue };
         if value < min {
             let fault = format!("{key} is {value}, but must be {min} or more");
-            checker
-                .refuse(Check::Limit, key, fault, format!("raise {key}, or remove it"))
-                .identified_by(value);
+            checker.refuse(Check::Limit, key, fault, format!("raise {key}")).identified_by(value);
         } else if value > max {
             let fault = format!("{key} is {value}, but must be {max} or less");
-            checker
-                .refuse(Check::Limit, key, fault, format!("lower {key}, or remove it"))
-                .identified_by(value);
+            checker.refuse(Check::Limit, key, fault, format!("lower {key}")).identified_by(value);
         }
     }
     check_retention(checker);

@@ -51,7 +51,7 @@ pub(super) fn check_value(checker: &mut Checker<'_>, key: &str, known: &ConfigKe
             format!("remove the quotes around the value of {key}")
         }
         Some(default) if !default.is_empty() && !known.required => {
-            format!("correct {key}, or remove it to use the default")
+            format!("correct the value of {key}")
         }
         _ => format!("correct {key}"),
     };

@@ -13,6 +13,8 @@ use std::sync::Arc;
 
 pub(in crate::plan::repair) struct MetadataCopy<'a> {
     pub node: &'a Node,
+    /// The node's state, or that of its log after [`Self::prefer_log_to_snapshot`].
+    pub state: &'a State,
     pub has_damaged_batch_header: bool,
     /// The defects that cost it records.
     pub lost_records: Vec<&'a Defect>,
@@ -41,6 +43,7 @@ impl<'a> MetadataCopy<'a> {
 
         Self {
             node,
+            state: node.state(),
             has_damaged_batch_header,
             lost_records,
             skipped_records,
@@ -50,8 +53,16 @@ impl<'a> MetadataCopy<'a> {
         }
     }
 
+    /// The quorum has agreed on the log, whereas a snapshot is what one node made of it.
+    pub(super) fn prefer_log_to_snapshot(&mut self) {
+        if let Some(log) = self.node.contradicting_log() {
+            self.state = &log.state;
+            self.skipped_records.clear();
+        }
+    }
+
     pub(in crate::plan::repair) fn image(&self) -> &'a Image {
-        self.node.state().image()
+        self.state.image()
     }
 
     pub(in crate::plan::repair) fn has_topic(&self, id: Uuid) -> bool {
@@ -129,7 +140,7 @@ impl<'a> MetadataCopy<'a> {
     }
 
     pub(super) fn check_no_unknown_records(&self) -> Result<(), Refusal> {
-        let state = self.node.state();
+        let state = self.state;
         let has_unknown_fields =
             state.defects().counts().any(|(code, ..)| code == Code::UnknownTag);
         if has_unknown_fields || state.newer_kafka_records().count > 0 {

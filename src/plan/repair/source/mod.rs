@@ -7,6 +7,7 @@ use super::topic_ids::DirsByTopic;
 use super::{EPOCH_MARGIN, NoteCode, Notes, Reason, RecoverOptions, Refusal, TopicDefinition};
 use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::base::sort::sort_by_key;
+use crate::diff::Action;
 use crate::evidence::Cluster;
 use crate::image::Image;
 use copy::MetadataCopy;
@@ -72,6 +73,7 @@ impl<'a> MetadataCopies<'a> {
                 copies.superseded.push(copy);
             } else {
                 copy.check_no_unknown_records()?;
+                copy.prefer_log_to_snapshot();
                 copy.match_disk_topics(dirs);
                 copies.branch_tips.push(copy);
             }
@@ -196,7 +198,7 @@ impl<'a> MetadataCopies<'a> {
         Some(SourceCopy { path, offset: last.offset, epoch: last.epoch, time: last.time, reason })
     }
 
-    /// Announces what the source cannot read or apply.
+    /// Announces what the source cannot read or apply, and where it contradicts itself.
     pub(super) fn note_source_damage(&self, notes: &mut Notes) {
         let Some(source) = self.source() else { return };
         for defect in &source.lost_records {
@@ -205,8 +207,21 @@ impl<'a> MetadataCopies<'a> {
         for defect in &source.skipped_records {
             notes.add_defect(NoteCode::SkippedRecord, defect);
         }
-        if source.node.state().open_transaction().is_some() {
+        if source.state.open_transaction().is_some() {
             notes.add(NoteCode::SkippedRecord, "the last transaction", "it never ended");
+        }
+
+        let Some(log) = source.node.contradicting_log() else { return };
+        // Unless the log is complete, its older snapshot may be the wrong one.
+        let is_complete = log.state.image().log().first_applied_offset() == Offset(0);
+        for difference in &log.differences {
+            let (code, detail) = match difference.action {
+                Action::Removed => (NoteCode::WrongSnapshot, "the snapshot lacks it"),
+                _ if !is_complete => (NoteCode::OnlyInNewestSnapshot, ""),
+                Action::Added => (NoteCode::WrongSnapshot, "only the snapshot has it"),
+                _ => (NoteCode::WrongSnapshot, "the snapshot has different values"),
+            };
+            notes.add(code, difference.object_description(), detail);
         }
     }
 }

@@ -73,15 +73,13 @@ impl MetadataCopies<'_> {
         for other in others {
             let branch = Branch { source, other, fork: find_fork(source, other), handled_topics };
             let everything = Selection::default();
-            let Ok(()) =
-                diff(source.node.state(), other.node.state(), &everything, &mut |change| {
-                    if let Some(code) = branch.note_code(&change) {
-                        has_disputed_config |=
-                            branch.fork.is_some() && change.kind() == Kind::Config;
-                        notes.add(code, change.selector_text(), other.node.path().display());
-                    }
-                    Ok::<(), Infallible>(())
-                });
+            let Ok(()) = diff(source.state, other.state, &everything, &mut |change| {
+                if let Some(code) = branch.note_code(&change) {
+                    has_disputed_config |= branch.fork.is_some() && change.kind() == Kind::Config;
+                    notes.add(code, change.selector_text(), other.node.path().display());
+                }
+                Ok::<(), Infallible>(())
+            });
         }
         has_disputed_config
     }

@@ -80,7 +80,7 @@ impl TopicPlanner<'_, '_> {
 
     pub(super) fn note_what_stale_metadata_hides(&mut self, topics: &[TopicDefinition]) {
         if let Some(source) = self.copies.source() {
-            let state = source.node.state();
+            let state = source.state;
             for kind in [Kind::Acl, Kind::Scram, Kind::Token] {
                 for id in ids(state, kind) {
                     let subject = id.selector_text(None);

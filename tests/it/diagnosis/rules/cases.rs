@@ -22,7 +22,7 @@ const EXPECTED: &[Expectation] = &[
             ("static-config-by-release", &[]),
             (
                 "shadowed-static-config",
-                &["static config num.io.threads of broker 1: 2 4 cluster-wide default"],
+                &["static config num.io.threads of broker 1: 2 default 4 2026-01-01 00:00:04"],
             ),
         ],
     ),
@@ -106,8 +106,8 @@ const EXPECTED: &[Expectation] = &[
             (
                 "shadowed-static-config",
                 &[
-                    "static config min.insync.replicas of broker 4: 1 2 cluster-wide default",
-                    "static config num.io.threads of broker 3: 4 16 dynamic",
+                    "static config min.insync.replicas of broker 4: 1 default 2 2026-01-01 00:00:07",
+                    "static config num.io.threads of broker 3: 4 dynamic 16 2026-01-01 00:00:07",
                 ],
             ),
             ("client-push-policy", &["broker 4: org.example.PolicyÜ 3"]),

@@ -92,7 +92,9 @@ pub(super) fn examples() -> Vec<Example> {
                 brokers(33, [eight, four, eight]),
                 vec![config(4, "2", THREADS, Some("16")), config(4, "", THREADS, Some("9"))],
             ),
-            expected: &["static config num.io.threads of broker 2: 4 16 dynamic"],
+            expected: &[
+                "static config num.io.threads of broker 2: 4 dynamic 16 2023-11-14 22:13:48",
+            ],
             // 8 is Kafka's default, and the static value of broker 2 equals its dynamic one.
             near_miss: concat(
                 brokers(33, [eight, four, eight]),
@@ -106,7 +108,7 @@ pub(super) fn examples() -> Vec<Example> {
                 vec![config(4, "", "my.password", Some("hunter3"))],
             ),
             expected: &[
-                "static config my.password of broker 1: [redacted] [redacted] cluster-wide default",
+                "static config my.password of broker 1: [redacted] default [redacted] 2023-11-14 22:13:48",
             ],
             near_miss: brokers(33, [secret, &[], &[]]),
         },

@@ -2,13 +2,14 @@
 //! and no advice reaches further than its problem. `follow_advice.py` follows it on real Kafka.
 
 use super::{audit_records, problem, reported, reported_objects};
+use crate::assessed::{assess_path, find, is_drastic_without_condition};
 use crate::cli::{arg, items, kraftlens, only_cluster, run_json};
 use crate::support::builder::*;
 use crate::support::{case, numbers};
 use kraftlens::internal::base::problem::{Fix, Severity, When};
-use kraftlens::internal::diagnosis::rule_runner::{Audit, AuditOptions};
+use kraftlens::internal::diagnosis::rule_runner::{Audit, AuditOptions, RULES};
 use kraftlens::internal::log::ServerProperties;
-use kraftlens::internal::record::RecordBuilder;
+use kraftlens::internal::record::{RecordBuilder, record};
 use std::path::Path;
 
 /// Audits the base cluster and `more`, with these lines in the files of brokers 1, 2 and 3.
@@ -47,12 +48,9 @@ fn only_dangerous_keys_get_a_warning_and_the_harmless_way_comes_first() {
         ("unread-config", ["super.user=User:a", "", ""], &[false, true]),
         ("unread-config", ["max.message.bytes=1000", "", ""], &[false]),
         ("unread-config", ["listener.name.A.ssl.client.auth=required", "", ""], &[false, true]),
-        ("static-config-drift", ["config.providers=env", "", ""], &[true]),
         ("config-mismatch", ["log.retention.hours=1", "", ""], &[true]),
         ("config-mismatch", ["authorizer.class.name=com.acme.Authorizer", "", ""], &[true]),
         ("config-mismatch", ["log.retention.hours=1", "message.max.bytes=9", ""], &[false, true]),
-        ("static-config-drift", ["log.retention.bytes=1", "", ""], &[true]),
-        ("static-config-drift", ["log.retention.bytes=1", "num.io.threads=2", ""], &[false, true]),
         ("unenforced-acls", ["", "", ""], &[false, true]),
     ] {
         assert_eq!(dangers(&audit_with_files(lines, &[]), code), expected, "{code}: {lines:?}");
@@ -68,40 +66,95 @@ fn invalid_value_is_not_moved_to_the_right_key() {
     }
 }
 
+/// Every assessment in these tests checks its own fixes. This covers the general advice, which a
+/// rule falls back on.
 #[test]
-fn drift_is_corrected_on_the_broker_that_differs() {
+fn no_text_says_to_stop_format_or_delete_without_a_condition() {
+    assert!(is_drastic_without_condition("Check it. Then stop the nodes. If not, wait."));
+    assert!(!is_drastic_without_condition("Do not stop or format it. If it is empty, delete it."));
+
+    let drastic = RULES.iter().filter(|rule| is_drastic_without_condition(rule.advice));
+    assert_eq!(Vec::from_iter(drastic.map(|rule| rule.code.id)), [""; 0]);
+
+    let answer = assess_path(&case("migration/controller-with-broker-id/id-3-twice"));
+    assert!(find(&answer, "shared-node-id").unwrap().fixes.iter().all(is_dangerous));
+}
+
+#[test]
+fn drift_does_not_blame_the_minority() {
     let audit = audit_with_files(["", "", "num.io.threads=2"], &[]);
     let [fix] = &problem(&audit, "static-config-drift").fixes[..] else { panic!() };
-    assert_eq!((numbers(&fix.text()), fix.command_to_run()), (vec![3], None));
+    assert_eq!((numbers(&fix.text()), fix.command_to_run()), (vec![], None));
 }
 
 #[test]
-fn default_of_all_brokers_is_deleted_only_if_it_overrides_one_value_on_all() {
+fn override_gets_a_command_only_if_it_weakens_what_all_files_ask_for() {
     const CODE: &str = "shadowed-static-config";
-    let default = [config(4, "", "log.retention.ms", Some("9000"))];
-    let line = "log.retention.ms=5000";
+    let min_isr = "min.insync.replicas=2";
+    let clean = "unclean.leader.election.enable=false";
+    for (lines, value, severity, has_command) in [
+        (["log.retention.ms=5000"; 3], "9000", Severity::Info, false),
+        ([min_isr; 3], "3", Severity::Info, false),
+        ([min_isr; 3], "1", Severity::Warning, true),
+        ([min_isr, "", ""], "1", Severity::Warning, false),
+        ([clean; 3], "true", Severity::Warning, true),
+    ] {
+        let (key, _) = lines[0].split_once('=').unwrap();
+        let audit = audit_with_files(lines, &[config(4, "", key, Some(value))]);
+        assert_eq!(problem(&audit, CODE).severity, severity, "{lines:?}");
 
-    let on_one = audit_with_files(["", "", line], &default);
-    let set = "--entity-type brokers --entity-name 3 --add-config log.retention.ms=5000";
-    assert_eq!(config_changes(&on_one, CODE), [set]);
-    assert_eq!(dangers(&on_one, CODE), [false, true]);
-
-    let on_all = audit_with_files([line; 3], &default);
-    let delete = "--entity-type brokers --entity-default --delete-config log.retention.ms";
-    assert_eq!(config_changes(&on_all, CODE), [delete]);
-
-    let unequal = audit_with_files([line, line, "log.retention.ms=7000"], &default);
-    assert!(config_changes(&unequal, CODE).iter().all(|it| it.contains("--entity-name")));
+        let set = format!("--entity-type brokers --entity-default --add-config {}", lines[0]);
+        assert_eq!(config_changes(&audit, CODE), Vec::from_iter(has_command.then_some(set)));
+    }
 }
 
 #[test]
-fn no_command_asks_for_a_thread_count_that_the_broker_refuses() {
-    let default = [config(4, "", "num.io.threads", Some("8"))];
-    for (line, is_offered) in [("num.io.threads=2", false), ("num.io.threads=4", true)] {
+fn higher_min_isr_has_a_warning_if_writes_or_a_restart_would_fail() {
+    const CODE: &str = "shadowed-static-config";
+    let lagging = vec![topic("u", U), partition(U, 0, &[1, 2]).set("Isr", vec![1])];
+    let in_sync = vec![topic("u", U), partition(U, 0, &[1, 2])];
+    let short_lived_topic = |level| {
+        vec![
+            feature("eligible.leader.replicas.version", 1),
+            broker(3, 3, level, "c", &[]),
+            topic("u", U),
+            record("RemoveTopicRecord", 0).set("TopicId", U),
+        ]
+    };
+
+    // Kafka 4.1 supports level 27, and 4.2 level 29.
+    for (mut records, has_warning) in [
+        (lagging, true),
+        (in_sync, false),
+        (short_lived_topic(27), true),
+        (short_lived_topic(29), false),
+    ] {
+        records.push(config(4, "", "min.insync.replicas", Some("1")));
+        let audit = audit_with_files(["min.insync.replicas=2"; 3], &records);
+        assert_eq!(dangers(&audit, CODE), [has_warning]);
+    }
+}
+
+#[test]
+fn thread_count_is_not_moved_to_the_right_key_if_a_restart_would_then_fail() {
+    let default = [config(4, "", "num.io.threads", Some("16"))];
+    for (line, is_offered) in [("num.io.thread=2", false), ("num.io.thread=12", true)] {
         let audit = audit_with_files(["", "", line], &default);
-        let fixes = audit.rule_problems.iter().flat_map(|problem| &problem.fixes);
-        let mut arguments = fixes.filter_map(Fix::command_to_run).flat_map(|it| &it.argv);
-        assert_eq!(arguments.any(|argument| argument == line), is_offered, "{line}");
+        let [fix] = &problem(&audit, "unread-config").fixes[..] else { panic!() };
+        assert_eq!(!fix.config_edits.is_empty(), is_offered, "{line}");
+    }
+}
+
+#[test]
+fn unread_key_is_only_a_note_if_the_right_key_has_its_value() {
+    for (lines, severity) in [
+        ("log.retention.days=30\nlog.retention.hours=72", Severity::Warning),
+        ("log.retention.days=3\nlog.retention.hours=72", Severity::Info),
+        ("log.retention.days=1\nlog.retention.ms=86400000", Severity::Info),
+        ("\u{a0}log.dirs=/data", Severity::Warning),
+    ] {
+        let audit = audit_with_files([lines; 3], &[]);
+        assert_eq!(problem(&audit, "unread-config").severity, severity, "{lines}");
     }
 }
 
@@ -128,7 +181,6 @@ fn changing_an_acl_has_a_warning() {
         ("denied-to-everyone", acl(U, ("*", 3), ("User:*", "*"), 2, 2)),
         ("unmatched-acl-host", acl(U, ("t", 3), ("User:eve", "app.example"), 4, 3)),
         ("untyped-principal", acl(U, ("t", 3), ("eve", "*"), 4, 3)),
-        ("duplicate-acl", acl(U, ("t", 3), ("User:alice", "*"), 3, 3)),
     ] {
         let audit = audit_with_files([""; 3], &[record]);
         assert_eq!(dangers(&audit, code).last(), Some(&true), "{code}");

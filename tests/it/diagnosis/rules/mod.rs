@@ -81,7 +81,9 @@ fn audit_records(records: &[(i64, RecordBuilder)], parameters: &AuditOptions) ->
     let dir = temp.path().join("__cluster_metadata-0");
     std::fs::create_dir(&dir).unwrap();
     LogBuilder::from_timed(timed).write(&dir);
-    audit(&open(&dir), parameters)
+    let audit = audit(&open(&dir), parameters);
+    audit.rule_problems.iter().for_each(crate::assessed::assert_drastic_advice_has_condition);
+    audit
 }
 
 fn open(path: &Path) -> Arc<Log> {

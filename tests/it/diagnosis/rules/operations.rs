@@ -227,7 +227,15 @@ fn tiered_storage_may_be_switched_off_once_no_topic_uses_it() {
 #[test]
 fn unknown_topic_configs_are_deleted_in_one_command() {
     let keys = ["message.format.version", "message.timestamp.difference.max.ms"];
-    let audit = audit_with(&keys.map(|key| config(2, "t", key, Some("3"))), &[]);
+    let kafka_4_0 = vec![feature_range("metadata.version", 7, 25)];
+    let mut records = vec![
+        feature("metadata.version", 25),
+        controller(3000, 3, false).set("Features", kafka_4_0),
+        topic("t", T),
+    ];
+    records.extend(keys.map(|key| config(2, "t", key, Some("3"))));
+
+    let audit = audit_records(&(0..).zip(records).collect_vec(), &AuditOptions::default());
     let [fix] = &problem(&audit, "dropped-config").fixes[..] else { panic!("not one fix") };
     let argv = &fix.command_to_run().unwrap().argv;
     assert!(argv.ends_with(&["--delete-config".to_owned(), keys.join(",")]), "{argv:?}");

@@ -43,7 +43,10 @@ pub enum UnknownNumber {
     },
 }
 
-pub(super) fn find_data_ahead(cluster: &Cluster, inventory: &Inventory<'_>) -> Vec<DataAhead> {
+pub(in crate::predict) fn find_data_ahead(
+    cluster: &Cluster,
+    inventory: &Inventory<'_>,
+) -> Vec<DataAhead> {
     // An absent voter may have newer records. And if records are known to be missing, that is the
     // better description of the same loss.
     let lacks_records = missing_records_error(cluster.best_node().state()).is_some();

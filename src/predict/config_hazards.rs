@@ -1,0 +1,264 @@
+//! What a change to a broker config would do besides its purpose.
+//!
+//! `audit`, `preflight` and the revert script all ask here before they advise one. The change is
+//! made in memory, and a hazard counts if the state has it afterwards, but not before.
+
+use super::replay_bugs::{fails_to_clear_elrs, has_short_lived_topic};
+use crate::base::problem::{ConfigEdit, ConfigScope, Fix};
+use crate::base::text::join_all;
+use crate::image::State;
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::{THREAD_COUNT_KEYS, can_resize_thread_pool};
+use crate::kafka::features::ELR_VERSION;
+use crate::log::{Log, ServerProperties};
+use crate::model::availability::{MIN_ISR_KEY, MinIsrResolver, refuses_writes};
+use crate::model::effective_configs::{EffectiveConfigs, FORGETTABLE_KEYS};
+use crate::model::nodes::possible_releases;
+use crate::record::record;
+use itertools::Itertools as _;
+use std::borrow::Cow;
+use std::fmt;
+
+/// A harm that a change would do. `Display` gives a clause that can follow "because".
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Hazard {
+    /// A running broker refuses to go from one thread count to the other.
+    RefusedResize { from: u32, to: u32 },
+    /// It would refuse that on startup, and ignore the other dynamic configs of that scope.
+    RefusedOnStartup { broker: i32, from: u32, to: u32 },
+    /// A broker would drop this static duration (KAFKA-17584).
+    ForgottenDuration { broker: i32, key: String },
+    /// A node could not replay the change until it has a new snapshot (KAFKA-19497).
+    ReplayFailure,
+    /// This partition, and maybe others, would reject writes with acks=all.
+    RefusedWrites { partition: String },
+}
+
+impl Hazard {
+    /// The condition under which the change is still worth advising, if there is one.
+    fn condition(&self) -> Option<&'static str> {
+        match self {
+            Self::ReplayFailure => Some(
+                "if no node restarts before its next snapshot, since Kafka 4.0 and 4.1 would fail \
+                 to start until then (KAFKA-19497)",
+            ),
+            Self::RefusedWrites { .. } => Some(
+                "if you accept that some partitions would reject writes with acks=all until they \
+                 have more replicas in sync",
+            ),
+            _ => None,
+        }
+    }
+}
+
+impl fmt::Display for Hazard {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::RefusedResize { from, to } => write!(
+                f,
+                "Kafka can at most double or halve it, so take it from {from} to {to} in steps"
+            ),
+            Self::RefusedOnStartup { broker, from, to } => write!(
+                f,
+                "broker {broker} could refuse to go from {from} to {to} threads on restart, and \
+                 would then ignore other dynamic configs too"
+            ),
+            Self::ForgottenDuration { broker, key } => write!(
+                f,
+                "broker {broker} could then ignore its {key}, unless you upgrade it to Kafka 3.9 \
+                 first (KAFKA-17584)"
+            ),
+            Self::ReplayFailure => f.write_str(
+                "Kafka 4.0 and 4.1 could fail to restart, unless every node has written a snapshot \
+                 since the last topic was deleted (KAFKA-19497)",
+            ),
+            Self::RefusedWrites { partition } => {
+                write!(f, "{partition} would reject writes with acks=all")
+            }
+        }
+    }
+}
+
+/// A cluster, as far as it decides what a change to a broker config does.
+#[derive(Clone, Debug)]
+pub(crate) struct ConfiguredCluster<'a> {
+    state: Cow<'a, State>,
+    files: Cow<'a, [ServerProperties]>,
+    /// The logs of the other nodes, which have their own snapshots.
+    pub other_logs: Vec<&'a Log>,
+    /// Whether an earlier step deletes a topic.
+    pub has_pending_deletion: bool,
+    /// Whether an earlier step upgrades all brokers to Kafka 4.
+    pub is_upgraded_first: bool,
+}
+
+impl<'a> ConfiguredCluster<'a> {
+    /// `files` are those of any nodes.
+    pub(crate) fn new(state: &'a State, files: &'a [ServerProperties]) -> Self {
+        Self {
+            state: Cow::Borrowed(state),
+            files: Cow::Borrowed(files),
+            other_logs: Vec::new(),
+            has_pending_deletion: false,
+            is_upgraded_first: false,
+        }
+    }
+
+    /// Returns a fix as it is, with a warning as its condition, or the reason for withholding it.
+    pub(crate) fn check_fix(&self, fix: Fix) -> Fix {
+        let hazards = self.find_hazards(&fix.config_edits);
+        if hazards.is_empty() {
+            return fix;
+        }
+        if let [only] = hazards.as_slice()
+            && let Some(condition) = only.condition()
+        {
+            return fix.dangerous(condition);
+        }
+
+        let keys = join_all(fix.config_edits.iter().map(|edit| &edit.key).unique());
+        Fix::new(format!("do not change {keys} yet, because {}", hazards.iter().join(", and ")))
+    }
+
+    /// The hazards of making these edits together, at most one of each kind.
+    pub(crate) fn find_hazards(&self, edits: &[ConfigEdit]) -> Vec<Hazard> {
+        if edits.is_empty() {
+            return Vec::new();
+        }
+        let mut edited = self.clone();
+        edited.apply(edits);
+        let change = Change { before: self.configs(), after: edited.configs() };
+
+        let mut hazards = Vec::new();
+        hazards.extend(edits.iter().find_map(|edit| change.check_thread_count(edit)));
+        if !self.is_upgraded_first {
+            hazards.extend(change.check_durations());
+        }
+        if let Some(edit) = edits.iter().find(|edit| edit.key == MIN_ISR_KEY) {
+            if edit.scope == ConfigScope::ClusterDefault && self.cannot_replay_new_min_isr() {
+                hazards.push(Hazard::ReplayFailure);
+            }
+            hazards.extend(change.check_writes());
+        }
+        hazards
+    }
+
+    /// Makes these edits, so that later ones are checked on top of them.
+    pub(crate) fn apply(&mut self, edits: &[ConfigEdit]) {
+        let mut records = Vec::new();
+        for ConfigEdit { scope, key, value } in edits {
+            let name = match *scope {
+                ConfigScope::ClusterDefault => String::new(),
+                ConfigScope::Broker(id) => id.to_string(),
+                ConfigScope::File(id) => {
+                    let mut files = self.files.to_mut().iter_mut();
+                    if let Some(file) = files.find(|file| file.node_id() == Some(id)) {
+                        file.edit(key, value.as_deref());
+                    }
+                    continue;
+                }
+            };
+            records.push(
+                record("ConfigRecord", 0)
+                    .set("ResourceType", ConfigResourceType::BROKER.0)
+                    .set("ResourceName", name.as_str())
+                    .set("Name", key.as_str())
+                    .set("Value", value.as_deref()),
+            );
+        }
+
+        if !records.is_empty()
+            && let Some(state) = self.state.with_records(&records)
+        {
+            self.state = Cow::Owned(state);
+        }
+    }
+
+    fn configs(&self) -> EffectiveConfigs<'_> {
+        EffectiveConfigs::from_files(self.state.image(), &self.files)
+    }
+
+    fn cannot_replay_new_min_isr(&self) -> bool {
+        let image = self.state.image();
+        let mut nodes =
+            image.cluster().brokers().keys().chain(image.cluster().controllers().keys());
+        let mut logs = self.other_logs.iter().copied().chain([&**image.log()]);
+
+        image.features().level(ELR_VERSION) > 0
+            && nodes.any(|&id| fails_to_clear_elrs(possible_releases(image, id)))
+            && (self.has_pending_deletion || logs.any(has_short_lived_topic))
+    }
+}
+
+struct Change<'a> {
+    before: EffectiveConfigs<'a>,
+    after: EffectiveConfigs<'a>,
+}
+
+impl Change<'_> {
+    fn brokers(&self) -> impl Iterator<Item = i32> {
+        self.before.image.cluster().brokers().keys().copied()
+    }
+
+    fn check_thread_count(&self, edit: &ConfigEdit) -> Option<Hazard> {
+        let key = edit.key.as_str();
+        if !THREAD_COUNT_KEYS.contains(&key) {
+            return None;
+        }
+        let brokers = match edit.scope {
+            ConfigScope::ClusterDefault => self.brokers().collect(),
+            ConfigScope::Broker(id) | ConfigScope::File(id) => vec![id],
+        };
+
+        for &broker in &brokers {
+            if !matches!(edit.scope, ConfigScope::File(_))
+                && let Some(from) = self.before.thread_count(broker, key)
+                && let Some(to) = self.after.thread_count(broker, key)
+                && !can_resize_thread_pool(from, to)
+            {
+                return Some(Hazard::RefusedResize { from, to });
+            }
+        }
+
+        // Nothing guarantees that a snapshot has the dynamic value by the time of a restart.
+        for broker in brokers {
+            if let Some((from, to)) = self.after.refused_resize_on_startup(broker, key, None)
+                && self.before.refused_resize_on_startup(broker, key, None).is_none()
+            {
+                return Some(Hazard::RefusedOnStartup { broker, from, to });
+            }
+        }
+        None
+    }
+
+    fn check_durations(&self) -> Option<Hazard> {
+        for broker in self.brokers() {
+            for (key, _) in FORGETTABLE_KEYS {
+                if let Some(forgotten) = self.after.forgotten_setting(broker, key)
+                    && self.before.forgotten_setting(broker, key).is_none()
+                {
+                    return Some(Hazard::ForgottenDuration { broker, key: forgotten.setting.key });
+                }
+            }
+        }
+        None
+    }
+
+    fn check_writes(&self) -> Option<Hazard> {
+        let image = self.before.image;
+        let before = MinIsrResolver::from_configs(self.before);
+        let after = MinIsrResolver::from_configs(self.after);
+
+        for topic in image.topics().iter().filter(|topic| before.topic_override(topic).is_none()) {
+            for partition in topic.partitions() {
+                let (old, _) = before.resolve(None, partition.leader().0);
+                let (new, _) = after.resolve(None, partition.leader().0);
+                if refuses_writes(partition, new, image) && !refuses_writes(partition, old, image) {
+                    let partition = format!("{}-{}", topic.name(), partition.id());
+                    return Some(Hazard::RefusedWrites { partition });
+                }
+            }
+        }
+        None
+    }
+}
