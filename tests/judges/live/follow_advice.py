@@ -18,7 +18,8 @@ import time
 import traceback
 from pathlib import Path
 
-from judges.live.advice import brokers, configs, quorum, security  # noqa: F401 (they register their stories)
+# These register their stories.
+from judges.live.advice import brokers, configs, quorum, restarts, security  # noqa: F401
 from judges.live.advice.cluster import Cluster, Servers
 from judges.live.advice.story import STORIES, AdviceChanged
 from judges.support import kafka, kraftlens
@@ -29,7 +30,7 @@ HOSTS = "127.0.0.1 localhost\n127.0.0.9 app.example\n"
 
 def enter(out):
     """Continues in OUT, as /srv, without a network. All JVMs end with this script."""
-    kafka.isolate_in(out, [Servers.RELEASE])
+    kafka.isolate_in(out, [Servers.RELEASE, Servers.OLD_RELEASE])
 
     # librdkafka resolves no name on a machine whose only address is 127.0.0.1.
     subprocess.run(["ip", "address", "add", "127.0.0.2/8", "dev", "lo"], check=True)

@@ -61,7 +61,7 @@ def min_isr(c):
     c.create(brokers={"replica.lag.time.max.ms": 2000})
     c.topic("wider", "4:5", "min.insync.replicas=2")
     c.topic("lower", "4:5", "min.insync.replicas=2")
-    c.audit("before").advises("at-min-isr", "add replicas or lower")
+    c.audit("before").advises("at-min-isr", "needs more of them")
     c.follow(
         c.reassignment({("wider", 0): [4, 5, 6]}),
         "kafka-configs --alter --topic lower --add-config min.insync.replicas=1",

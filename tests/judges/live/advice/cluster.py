@@ -59,11 +59,13 @@ class Servers:
     """The JVMs, which serve one story after the other."""
 
     RELEASE = "4.4.0"
+    OLD_RELEASE = "3.7.1"
 
     def __init__(self):
         addresses = ",".join(f"localhost:910{node}" for node in BROKERS)
         self.tools = Tools(addresses, ".", "work/tools.log")
-        self.nodes = Nodes(lambda _: self.RELEASE)
+        self.old_nodes = set()
+        self.nodes = Nodes(lambda it: self.OLD_RELEASE if it in self.old_nodes else self.RELEASE)
         self.nodes.ignore_halts(1)
 
     def replace_jvm_of_nodes(self):
@@ -86,6 +88,7 @@ class Cluster(Clients):
 
     def end(self):
         has_stopped = self.stop(*self.running_brokers()) and self.stop(*self.running)
+        self.servers.old_nodes.clear()
         shutil.copy(KAFKA_LOG, self.folder)
         # Such a node may still hold its ports.
         log = KAFKA_LOG.read_text(errors="replace")
@@ -180,6 +183,16 @@ class Cluster(Clients):
             self.settle()
         return True
 
+    def upgrade(self, *nodes):
+        """Restarts them on the new release, one at a time. Returns whether all came back."""
+        for node in nodes:
+            self.stop(node)
+            self.servers.old_nodes.remove(node)
+            if not self.start(node):
+                return False
+            self.settle()
+        return True
+
     def settle(self):
         """Waits until the running brokers, and no others, are in sync."""
 
@@ -238,6 +251,12 @@ class Cluster(Clients):
         self.note(f"audit {name}: status {page.returncode}\n{page.stdout}{page.stderr}")
         answer = kraftlens.run(self.binary, "audit", "live", "-v", "-o", "json")
         return Audit(json.loads(answer.stdout))
+
+    def preflight(self, target):
+        """Returns the steps."""
+        self.note(kraftlens.output(self.binary, "preflight", "live", target))
+        answer = kraftlens.output(self.binary, "preflight", "live", target, "-o", "json")
+        return json.loads(answer)["steps"]
 
     def check_silence(self, *codes):
         """There must be no error or warning, and not even a note with one of these codes."""

@@ -1,10 +1,11 @@
 """Stories about server.properties, dynamic configs and quotas."""
 
+import shlex
 import time
 
 from judges.live.advice.clients import within
 from judges.live.advice.cluster import SMALL_CLUSTER
-from judges.live.advice.story import story
+from judges.live.advice.story import AdviceChanged, story
 
 DAY_MS = 24 * 3_600_000
 # The size of a message that Kafka's default limit refuses.
@@ -80,7 +81,7 @@ def drift(c):
     c.create(brokers=common, each={6: other})
 
     audit = c.audit("before")
-    audit.advises("static-config-drift", "correct server.properties on broker 6 before the next")
+    audit.advises("static-config-drift", "check which value is intended")
     c.edit([6], {"compression.type": "lz4", "num.io.threads": 8})
     c.restart(6)
     c.check(
@@ -100,7 +101,7 @@ def drift_threads(c):
     c.topic("on-5", "5")
     c.topic("on-6", "6")
     audit = c.audit("before")
-    audit.advises("static-config-drift", "correct server.properties on broker 6 before the next")
+    audit.advises("static-config-drift", "check which value is intended")
     c.check("no default is offered", "default" not in str(audit.fixes("static-config-drift")))
 
     # Somebody sets one all the same. It is refused only if the tool happens to ask broker 6.
@@ -169,6 +170,7 @@ def shadowed_min_isr(c):
     c.topic("wide", "4:5:6")
     audit = c.audit("before")
     audit.advises("shadowed-static-config", "set the cluster-wide default")
+    c.check("it is a warning", "shadowed-static-config" in audit.alarms, audit)
     c.stop(5)
     c.given("one replica acknowledges", c.can_write("orders"))
     c.start(5)
@@ -176,31 +178,65 @@ def shadowed_min_isr(c):
 
     c.follow(*audit.commands("shadowed-static-config"))
     c.check_silence("shadowed-static-config")
+    c.check("the nodes restart", c.restart(1, 4))
+    c.check("the message is still there", within(10, lambda: c.read("orders") == 1))
     c.stop(5)
     is_enforced = c.write("orders") == "NOT_ENOUGH_REPLICAS" and c.can_write("wide")
     c.check("two replicas are needed", is_enforced)
 
 
 @story
-def shadowed_retention(c):
-    """The cluster keeps messages for 90 days. Only the file of broker 6 has 180."""
-    c.create(each={6: {"log.retention.ms": 180 * DAY_MS}})
-    c.do(set_default(f"log.retention.ms={90 * DAY_MS}"))
-    c.topic("orders", "4:5:6")
-    c.write("orders", 100, age_ms=30 * DAY_MS)
-    time.sleep(2)
-    c.given("the messages are kept", c.read("orders") == 100)
+def shadowed_threads(c):
+    """The file has 4 fetchers. The cluster's defaults are 8 fetchers, and 90 days of retention."""
+    c.create([4], brokers=SMALL_CLUSTER | {"num.replica.fetchers": 4})
+    c.do(set_default(f"num.replica.fetchers=8,log.retention.ms={90 * DAY_MS}"))
+    c.topic("orders", "4")
+    c.write("orders", 100, age_ms=10 * DAY_MS)
 
     audit = c.audit("before")
-    warning = audit.warning("shadowed-static-config", "as a dynamic config of broker 6")
-    c.check("the command has a warning", "delete messages" in warning, warning)
-    c.follow(*audit.commands("shadowed-static-config"))
+    fix = audit.advises("shadowed-static-config", "no action is needed")
+    c.check("there is no other advice", audit.fixes("shadowed-static-config") == [fix])
+    c.check("the broker restarts", c.restart(4))
     time.sleep(3)
-    c.check("broker 6 has its value", c.config(6, "log.retention.ms") == str(180 * DAY_MS))
-    c.check("broker 4 keeps the default", c.config(4, "log.retention.ms") == str(90 * DAY_MS))
     c.check("no message is deleted", c.read("orders") == 100)
-    audit = c.audit("after")
-    c.check("nothing is shadowed", "shadowed-static-config" not in audit.codes, audit)
+
+    # Somebody tidies up all the same.
+    c.edit([4], {"num.replica.fetchers": None})
+    c.check("audit warns before the restart", "refused-thread-count" in c.audit("tidy").alarms)
+    c.restart(4)
+    c.given("that deletes the messages", within(10, lambda: c.read("orders") == 0))
+
+
+@story
+def upgrade_min_isr(c):
+    """Brokers of 3.7.1 have log.retention.hours=720, and only broker 5 has a min ISR of 2."""
+    c.servers.old_nodes.update([1, 4, 5])
+    # Kafka 3.7 forgets the hours only if a default differs from the text in the file.
+    settings = SMALL_CLUSTER | {"log.retention.hours": 720}
+    c.create([4, 5], brokers=settings, each={5: {"min.insync.replicas": 2}})
+    first_retention_check = time.monotonic() + 30
+    c.topic("orders", "4:5")
+    c.write("orders", 100, age_ms=10 * DAY_MS)
+    time.sleep(max(0, first_retention_check - time.monotonic()))
+
+    for step in c.preflight("4.1"):
+        if step["command"]:
+            command = shlex.join(step["command"]["argv"])
+            c.check(
+                "Kafka accepts the command", within(20, lambda it=command: c.tool(it).is_accepted)
+            )
+        elif "set it as the cluster-wide default" in step["summary"]:
+            c.follow(set_default("min.insync.replicas=2"))
+            time.sleep(3)
+        elif "to Kafka 4.1 or later" in step["summary"]:
+            c.check("the nodes start on the new release", c.upgrade(1, 4, 5))
+        else:
+            raise AdviceChanged(step["summary"])
+
+    c.check("the broker restarts", c.restart(4))
+    time.sleep(3)
+    c.check("no message is deleted", c.read("orders") == 100)
+    c.check("two replicas are needed", c.config(4, "min.insync.replicas") == "2")
 
 
 @story

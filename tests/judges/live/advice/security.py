@@ -130,7 +130,7 @@ def acls(c):
     deny_all = ("*", "--topic '*' --operation all", "deny")
     replace("denied-to-everyone", "remove the ACL", deny_all, [], None, alice)
     narrower = ("alice", f"{WRITE_ORDERS} --allow-host 127.0.0.1")
-    replace("shadowed-acl", "remove the narrower one", narrower, alice, None, alice)
+    replace("shadowed-acl", "no action is needed", narrower, alice, None, alice)
     dangling = ("bob", "--topic gone --operation write")
     replace("dangling-acl", "remove its ACLs", dangling, alice, None, alice)
     by_name = ("bob", f"{WRITE_ORDERS} --allow-host localhost")
