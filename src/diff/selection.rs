@@ -388,9 +388,14 @@ impl Selection {
                 || terms.iter().any(|term| subjects.iter().any(|it| term.selects(it, effects)))
         };
         let is_ignored = self.ignore.iter().any(|term| subjects.iter().any(|it| term.owns(it)));
+        let cuts_clients_off = effects.is_some_and(|effects| effects.cuts_clients_off);
         let settings_kind = match subjects.first().and_then(|subject| subject.kind) {
             // Nodes register on their own, and two clusters have different nodes.
-            Some(Kind::Broker | Kind::Controller) if action == Action::Added => None,
+            Some(Kind::Broker | Kind::Controller)
+                if action == Action::Added && !cuts_clients_off =>
+            {
+                None
+            }
             Some(Kind::Broker | Kind::Controller | Kind::Voter) if self.is_cross_cluster => None,
             kind => kind.filter(|kind| SelectionTerm::AdminSettings.can_match(*kind)),
         };
@@ -402,7 +407,7 @@ impl Selection {
             ],
             settings_kind,
             action,
-            is_host_a_setting: effects.is_some_and(|effects| effects.cuts_clients_off),
+            is_host_a_setting: cuts_clients_off,
         }
     }
 

@@ -252,6 +252,17 @@ impl RiskAssessor<'_> {
         }
     }
 
+    /// The SASL mechanisms that some broker is known to accept in the second state.
+    pub(super) fn enabled_mechanisms(&self) -> BTreeSet<String> {
+        let mut enabled = BTreeSet::new();
+        for broker in self.broker_ids() {
+            for listener in Listeners::configured(&self.configs_after, broker).all {
+                enabled.extend(listener.mechanisms(&self.configs_after, broker));
+            }
+        }
+        enabled
+    }
+
     fn configured_change(&self, node: i32) -> ListenerChange {
         let before = Listeners::configured(&self.configs_before, self.former_node(node));
         ListenerChange { node, before, after: Listeners::configured(&self.configs_after, node) }

@@ -46,6 +46,8 @@ fn base() -> Vec<RecordBuilder> {
         partition(U, 0, &[1, 2, 3]),
         config(2, "u", "retention.ms", Some("604800000")),
         scram("kafka", 2, 1, 8192),
+        scram("app", 1, 1, 8192),
+        scram("app", 2, 1, 8192),
         acl(D1, ("t", 3), ("User:app", "*"), 3, 3),
         group_acl(D2, "app"),
         acl(Uuid([77; 16]), ("*", 3), ("User:mirror", "*"), 3, 3),
@@ -128,6 +130,8 @@ pub(super) fn edits() -> Vec<Edit> {
         in_file(R::ListenerWeakened, ["name=INSIDE", "name=OLD", "name=OUTSIDE"]),
         in_log(R::NodesCutOff, scram("kafka", 2, 9, 8192), scram("eve", 2, 9, 8192)),
         in_log(R::LockedOut, remove_acl(D2), group_acl(D2, "renamed")),
+        // The listeners accept only SCRAM-SHA-512.
+        in_log(R::LockedOut, remove_scram("app", 2), remove_scram("app", 1)),
         // The mirror still reads the topic.
         in_log(R::LockedOut, remove_acl(D1), acl(D1, ("t", 4), ("User:app", "*"), 3, 3)),
         in_log(R::LockedOut, deny_describe("User:app"), deny_describe("User:stranger")),
@@ -206,6 +210,16 @@ fn rows_of_a_user_stand_together() {
         let rows = text.lines().filter(|line| line.starts_with("medium"));
         let users = Vec::from_iter(rows.map(|row| if row.contains("ann") { "ann" } else { "bob" }));
         assert_eq!(users, ["ann", "ann", "ann", "bob", "bob", "bob"], "{text}");
+    }
+}
+
+#[test]
+fn new_broker_may_take_only_the_address_of_a_fenced_one() {
+    let clone = broker(2, 3, 33, "b", &[]).set("BrokerId", 6);
+    let fenced = broker(2, 3, 33, "b", &[]).set("Fenced", true);
+    for (changes, status) in [(vec![clone.clone()], 1), (vec![fenced, clone], 0)] {
+        let output = diff(&changes, SAME_FILE, &["--only", "settings", "--fail-on", "high"]);
+        assert_eq!(output.status, status, "{}{}", output.out, output.err);
     }
 }
 

@@ -16,6 +16,7 @@ use lockout::{CLIENT_OPERATIONS, every_topic};
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
+const MECHANISMS: [ScramMechanism; 2] = [ScramMechanism::SHA_256, ScramMechanism::SHA_512];
 const NODES_CANNOT_LOG_IN: &str = "the nodes log in as this user";
 
 /// Facts about access that many differences ask for.
@@ -25,7 +26,7 @@ pub(super) struct AccessFacts {
     nodes: BTreeSet<Principal>,
     /// The nodes that log in with each credential in the second state.
     logins: HashMap<Credential, Vec<(i32, Login)>>,
-    /// The SCRAM users of the first state that have no credential in the second.
+    /// The SCRAM users of the first state that have no usable credential in the second.
     deleted_users: BTreeSet<Principal>,
     former_user_count: usize,
 }
@@ -61,7 +62,7 @@ impl RiskAssessor<'_> {
                 }
                 let secrets = ["storedKey", "serverKey", "salt"];
                 if secrets.iter().any(|name| difference.field(name).is_some()) {
-                    self.assess_new_keys(&credential, found);
+                    self.assess_new_keys(difference, &credential, found);
                 }
             }
         }
@@ -130,7 +131,7 @@ impl RiskAssessor<'_> {
     /// Whether a principal has a SCRAM credential in the second state.
     fn can_log_in(&self, principal: &Principal) -> bool {
         let Some(user) = principal.describe().strip_prefix("User:") else { return false };
-        has_credential(self.after, &user.into())
+        has_credential(self.after, &user.into(), &MECHANISMS)
     }
 
     fn is_node(&self, principal: &Principal) -> bool {
@@ -140,7 +141,15 @@ impl RiskAssessor<'_> {
     fn access_facts(&self) -> &AccessFacts {
         self.access_facts.get_or_init(|| {
             let users: BTreeSet<_> = self.before.scram().keys().map(|(_, user)| user).collect();
-            let deleted = users.iter().filter(|user| !has_credential(self.after, user));
+            // A credential that no listener accepts is no substitute for one that was deleted.
+            let enabled = self.enabled_mechanisms();
+            let mut usable = MECHANISMS.to_vec();
+            usable.retain(|mechanism| mechanism.name().is_some_and(|it| enabled.contains(it)));
+            let deleted = users.iter().filter(|user| {
+                let had_usable = has_credential(self.before, user, &usable);
+                !has_credential(self.after, user, if had_usable { &usable } else { &MECHANISMS })
+            });
+
             AccessFacts {
                 nodes: self.find_node_principals(),
                 logins: self.index_logins(),
@@ -191,8 +200,7 @@ impl RiskAssessor<'_> {
     }
 }
 
-fn has_credential(image: &Image, user: &Arc<str>) -> bool {
-    let mechanisms = [ScramMechanism::SHA_256, ScramMechanism::SHA_512];
+fn has_credential(image: &Image, user: &Arc<str>, mechanisms: &[ScramMechanism]) -> bool {
     mechanisms.iter().any(|mechanism| image.scram().contains_key(&(mechanism.0, user.clone())))
 }
 

@@ -3,6 +3,7 @@
 //! Kafka's tools pick a new salt for every request, so new keys do not imply a new password. Only
 //! the password itself can tell, and a node's is in its `server.properties`.
 
+use crate::diff::Difference;
 use crate::diff::risk::{RiskAssessor, RiskCode as R, RiskList};
 use crate::kafka::scram::accepts_password;
 use crate::model::access::{Credential, Login, find_logins};
@@ -38,7 +39,15 @@ impl fmt::Debug for CheckedPasswords {
 
 impl RiskAssessor<'_> {
     /// For a credential that has another salt or other keys.
-    pub(super) fn assess_new_keys(&self, credential: &Credential, found: &mut RiskList) {
+    pub(super) fn assess_new_keys(
+        &self,
+        difference: &Difference,
+        credential: &Credential,
+        found: &mut RiskList,
+    ) {
+        // Nothing else goes into the keys.
+        let is_new_password = difference.field("salt").or(difference.field("iterations")).is_none();
+
         let mut is_same_password = false;
         for (node, login) in self.logins_with(credential) {
             let worked = self.password_works(Side::Before, *node, login) == Some(true);
@@ -48,6 +57,9 @@ impl RiskAssessor<'_> {
                 Some(true) => is_same_password |= worked && is_unchanged,
                 Some(false) if worked => found.add_with_reason(R::NodesCutOff, WRONG_PASSWORD),
                 None if !is_unchanged => {}
+                _ if is_new_password && is_unchanged => {
+                    found.add_with_reason(R::NodesCutOff, WRONG_PASSWORD)
+                }
                 // A password that matches neither credential is probably a placeholder.
                 _ => found.add_with_reason(
                     R::NodesCutOff,
@@ -56,7 +68,12 @@ impl RiskAssessor<'_> {
                 ),
             }
         }
-        found.add_if(!is_same_password, R::ScramPasswordChanged);
+
+        if is_new_password {
+            found.add_with_reason(R::ScramPasswordChanged, "the former password no longer works");
+        } else if !is_same_password {
+            found.add(R::ScramPasswordChanged);
+        }
     }
 
     /// For a changed JAAS entry of a node.
