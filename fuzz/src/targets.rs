@@ -321,7 +321,7 @@ pub const COMMANDS: &[&str] = &[
     "diff @ --from 5 -o commands",
     "access @ --from 4 -o markdown",
     "access @ User:alice topic:t* --operation read --host 10.0.0.7 -o json",
-    "diff @ --from 4 -o markdown --ignore topic-removed",
+    "diff @ --from 4 -o markdown --ignore topic-removed --fail-on low",
 ];
 
 /// Asserts that the text has no characters that a terminal would interpret.

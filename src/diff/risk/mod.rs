@@ -156,8 +156,8 @@ impl<'a> RiskAssessor<'a> {
         self.configs_after = ConfigView::new(self.after, after);
     }
 
-    /// Whether a selected topic inherits a changed default, has a replica on a removed broker, or is
-    /// put at risk by the cleaner or the authorizer.
+    /// Whether a selected topic inherits a changed default, has a replica on a removed broker, or
+    /// is put at risk by the cleaner or the authorizer.
     pub(super) fn reaches_selected_topic(&self, difference: &Difference) -> bool {
         if let (Id::Broker(id), Action::Removed) = (&difference.id, difference.action) {
             let mut topics = self.after.topics().iter();

@@ -1,7 +1,8 @@
 //! Compares the diff of two states with Kafka's trees of both: every node that differs is reported,
 //! and nothing else is.
 
-pub(crate) mod command;
+pub(crate) mod approval;
+mod command;
 mod counting;
 mod effects;
 mod meanings;

@@ -21,7 +21,7 @@ fn compare(before: &State, after: &State, selection: &Selection) -> Vec<Assessed
 /// The records of each change, and the risks of all resulting differences, worst first within a
 /// difference.
 #[expect(clippy::too_many_lines, reason = "a table of changes")]
-fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
+pub(super) fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
     let remove_topic = || record("RemoveTopicRecord", 0).set("TopicId", T);
     let set = |key: &str, value: &str| config(2, "t", key, Some(value));
     let broker_config =

@@ -13,7 +13,8 @@ planned step leave the same two states, and then both answers are right.
 
 A change counts as right only if all of its gates are: without a selection, with `--only settings`,
 and with `--only topic:NAME` if it affects that topic. A topic that a dangerous change does not
-reach must pass its own gate, which is the check `other-topic`.
+reach must pass its own gate, which is the check `other-topic`. A gate that stops a change
+must suggest an --ignore, and pass with it.
 
 `shapes` also checks these laws for a gate that stops a dangerous change:
 
@@ -23,6 +24,7 @@ ignore    It still does under an --ignore of something unrelated, even if that h
 
 import collections
 import copy
+import re
 import shlex
 import sys
 import tempfile
@@ -111,6 +113,15 @@ def find_fault(binary, gate):
     result = kraftlens.run(binary, "diff", *gate.paths, *gate.options)
     if result.returncode not in gate.statuses:
         return f"exits with {result.returncode}"
+    if result.returncode != 1 or gate.check not in (DANGEROUS, EITHER):
+        return None
+
+    approval = re.search(r"`(--ignore .*)`", result.stderr)
+    if not approval:
+        return "suggests no --ignore"
+    approved = kraftlens.run(binary, "diff", *gate.paths, *gate.options, *shlex.split(approval[1]))
+    if approved.returncode != 0:
+        return f"exits with {approved.returncode} despite {approval[1]}"
     return None
 
 

@@ -1,8 +1,40 @@
 //! `--fail-on`: the changes that cause exit status 1.
 
+use super::blind_spots::is_always_ignored;
+use super::{DiffArgs, DiffInputs};
 use crate::base::text::distance_if_similar;
-use crate::diff::{RiskCode, RiskLevel, Totals};
+use crate::cli::exit_status::{Failure, usage_error};
+use crate::diff::{RiskCode, RiskLevel, Selection, Totals};
+use crate::model::{Kind, Selector};
 use std::str::FromStr;
+
+/// Fails if the arguments ask for something that a comparison of these inputs could never find.
+pub(super) fn check_gate(args: &DiffArgs, inputs: &DiffInputs<'_>) -> Result<(), Failure> {
+    let (terms, risks) = args.selection.split_off_risks()?;
+    let selection = Selection { is_cross_cluster: inputs.compares_by_name, ..terms.parse()? };
+    let sides = [&inputs.before, &inputs.after];
+    let images = sides.map(|input| input.state.image());
+    let has_files = sides.iter().all(|input| !input.server_properties.is_empty());
+
+    let reported_configs = Selector::Kind(Kind::StaticConfig);
+    for gate in &args.fail_on {
+        let FailOn::Code(code) = *gate else { continue };
+        let has_static_configs =
+            has_files || images.iter().all(|image| reported_configs.exists_in(image));
+        if is_always_ignored(code, &selection, &risks, has_static_configs) {
+            return Err(usage_error(format!(
+                "--fail-on {code} would never fail, because --ignore leaves out the changes that \
+                 have this risk"
+            )));
+        }
+    }
+
+    // Damage may be why an object is absent, and is the more important thing to report.
+    if inputs.is_damaged() {
+        return Ok(());
+    }
+    terms.check_terms_can_differ(&selection, images, has_files)
+}
 
 /// One value of `--fail-on`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,5 +1,7 @@
 //! `diff`: what differs between two states.
 
+mod approval;
+mod blind_spots;
 mod gate;
 mod inputs;
 mod json;
@@ -136,9 +138,6 @@ pub(crate) fn run(
     let args = &args.with_object()?;
     let (terms, risks) = args.selection.split_off_risks()?;
     let selection = terms.parse()?;
-    if let Some(code) = risks.ignore.iter().find(|it| args.fail_on.contains(&FailOn::Code(**it))) {
-        return Err(usage_error(format!("--fail-on {code} would never fail: it is ignored")));
-    }
     let is_exact = args.exact || selection.is_exact();
     let inputs = global.leak_if_exiting(DiffInputs::load(args, &selection, is_exact, global)?);
     let before = &inputs.before.state;
@@ -155,12 +154,7 @@ pub(crate) fn run(
     }
     global.print_queued_messages(console);
     global.warn_of_contradictions(&inputs.contradictions);
-    // Damage may be why an object is absent, and is the more important thing to report.
-    if !inputs.is_damaged() {
-        let has_files =
-            [&inputs.before, &inputs.after].iter().all(|it| !it.server_properties.is_empty());
-        terms.check_terms_can_differ(&selection, [before.image(), after.image()], has_files)?;
-    }
+    gate::check_gate(args, &inputs)?;
     let mut comparison = Comparison::new(before, after, &selection)
         .with_server_properties_of_each(
             &inputs.before.server_properties,
@@ -214,12 +208,7 @@ pub(crate) fn run(
                 .to_owned(),
         );
     }
-    for input in [&inputs.before, &inputs.after].into_iter().filter(|it| it.is_damaged()) {
-        let reason = describe_lost_records(&input.state)
-            .unwrap_or_else(|| "some data is damaged or unreadable".to_owned());
-        let path = input.path.display();
-        global.queue_note(format!("the comparison is incomplete: in {path}, {reason}"));
-    }
+    note_damage(&inputs, &totals, global);
     if is_gate_blind {
         let codes: Vec<&str> = hidden_risks.iter().map(|risk| risk.name()).collect();
         global.queue_note(format!(
@@ -230,13 +219,29 @@ pub(crate) fn run(
     } else if !hidden_risks.is_empty() && !global.quiet {
         global.queue_note("some secrets were not compared: an input is masked".to_owned());
     }
+    if outcome.is_negative_verdict
+        && !outcome.has_failed
+        && !global.quiet
+        && let Some(note) = approval::describe_approval(args, &inputs, &comparison, &totals)
+    {
+        global.queue_note(note);
+    }
+    Ok(outcome)
+}
+
+fn note_damage(inputs: &DiffInputs<'_>, totals: &Totals, global: &GlobalArgs) {
+    for input in [&inputs.before, &inputs.after].into_iter().filter(|it| it.is_damaged()) {
+        let reason = describe_lost_records(&input.state)
+            .unwrap_or_else(|| "some data is damaged or unreadable".to_owned());
+        let path = input.path.display();
+        global.queue_note(format!("the comparison is incomplete: in {path}, {reason}"));
+    }
     if totals.hidden_by_damage > 0 {
         let count = counted(Thousands(totals.hidden_by_damage), "difference", "differences");
         global.queue_note(format!(
             "omitted {count} that the damage may have caused; use --include-damaged to show all"
         ));
     }
-    Ok(outcome)
 }
 
 /// An outcome with the defects of both states.

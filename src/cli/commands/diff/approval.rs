@@ -1,0 +1,130 @@
+//! The `--ignore` with which a failed gate passes. No program can tell a planned change from a
+//! mistake, so a person has to approve it, and should not have to approve anything else.
+
+use super::gate::{FailOn, check_gate};
+use super::{DiffArgs, DiffInputs};
+use crate::base::text::tree_path::{self, Component};
+use crate::base::text::{escape, shell_quote};
+use crate::diff::{Comparison, Difference, RiskCode, Totals};
+use crate::model::Id;
+use itertools::Itertools as _;
+use std::collections::BTreeSet;
+
+/// Nobody reviews a longer list, so its codes are offered instead.
+const MAX_TERMS: usize = 50;
+const MAX_NUMBERS_PER_TERM: usize = 500;
+
+/// The note for a gate that has failed. `None` if it fails on any change, or if it would refuse the
+/// `--ignore`.
+pub(super) fn describe_approval(
+    args: &DiffArgs,
+    inputs: &DiffInputs<'_>,
+    comparison: &Comparison<'_>,
+    totals: &Totals,
+) -> Option<String> {
+    if args.fail_on.contains(&FailOn::Any) {
+        return None;
+    }
+    let mut codes = BTreeSet::from_iter(totals.by_risk_code.keys().copied());
+    codes.retain(|code| args.fail_on.iter().any(|gate| gate.is_about(*code)));
+
+    // An object cannot be ignored if `--only` names it, nor a code if `--fail-on` does.
+    let candidates = [list_objects(comparison, &codes), Some(codes.iter().join(","))];
+    let terms = candidates.into_iter().flatten().find(|terms| {
+        let mut approved = args.clone();
+        approved.selection.ignore.push(terms.clone());
+        check_gate(&approved, inputs).is_ok()
+    })?;
+    Some(format!(
+        "if these changes are planned, approve this run with `--ignore {}`. Do not keep that in a \
+         script, where it could hide later changes.",
+        shell_quote(&terms)
+    ))
+}
+
+/// The terms for the changes that have one of these risks. `None` if there are too many.
+fn list_objects(comparison: &Comparison<'_>, codes: &BTreeSet<RiskCode>) -> Option<String> {
+    let mut terms: Vec<Term> = Vec::new();
+    let result = comparison.run(&mut |change| {
+        if !change.risks.iter().any(|risk| codes.contains(&risk.code)) {
+            return Ok(());
+        }
+
+        let term = Term::new(&change.difference);
+        let similar =
+            terms.iter_mut().find(|it| it.prefix == term.prefix && it.suffix == term.suffix);
+        let is_too_long = if let Some(similar) = similar {
+            similar.numbers.extend(term.numbers);
+            similar.numbers.len() > MAX_NUMBERS_PER_TERM
+        } else {
+            terms.push(term);
+            terms.len() > MAX_TERMS
+        };
+        if is_too_long { Err(()) } else { Ok(()) }
+    });
+
+    result.ok()?;
+    Some(terms.iter().map(Term::to_text).join(","))
+}
+
+/// Objects whose names differ only in a number: `static-config:{1,2,3}/listeners`.
+#[derive(Default)]
+struct Term {
+    prefix: String,
+    /// Empty if the prefix is the whole name.
+    numbers: BTreeSet<i32>,
+    suffix: String,
+}
+
+impl Term {
+    fn new(difference: &Difference) -> Self {
+        let text = difference.selector_text();
+        if !is_plain(&text) {
+            return Self { prefix: literal_path(difference), ..Self::default() };
+        }
+
+        match &difference.id {
+            // `broker:3` would also hide the broker's configs.
+            Id::Broker(id) | Id::Controller(id) => Self::ending_in(&difference.path(), *id),
+            Id::Partition(_, number) => Self::ending_in(&text, *number),
+            Id::StaticConfig(node, key) => Self {
+                prefix: format!("{}:", difference.kind()),
+                numbers: BTreeSet::from([*node]),
+                suffix: format!("/{key}"),
+            },
+            _ => Self { prefix: text, ..Self::default() },
+        }
+    }
+
+    fn ending_in(text: &str, number: i32) -> Self {
+        let prefix = text.strip_suffix(&number.to_string()).unwrap_or(text).to_owned();
+        Self { prefix, numbers: BTreeSet::from([number]), suffix: String::new() }
+    }
+
+    fn to_text(&self) -> String {
+        let mut numbers = self.numbers.iter().join(",");
+        if self.numbers.len() > 1 {
+            numbers = format!("{{{numbers}}}");
+        }
+        format!("{}{numbers}{}", self.prefix, self.suffix)
+    }
+}
+
+/// Whether a text has no wildcard, no comma, and nothing that needs escaping.
+fn is_plain(text: &str) -> bool {
+    text.chars().all(|c| c.is_ascii_alphanumeric() || "._-:/=@<>".contains(c))
+}
+
+/// Only a tree path can quote a name.
+fn literal_path(difference: &Difference) -> String {
+    let mut path = String::new();
+    for component in tree_path::split(&difference.path()) {
+        path += &match component {
+            Component::Unquoted(name) if is_plain(&name) => format!("/{name}"),
+            Component::Unquoted(name) | Component::Quoted(name) => {
+                format!("/\"{}\"", escape(&name).replace('"', "\\\""))
+            }
+        };
+    }
+    path
+}
