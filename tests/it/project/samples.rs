@@ -4,13 +4,14 @@ use crate::support::{files, is_data_partition, samples, trees, walk};
 use std::path::{Path, PathBuf};
 
 /// The samples with goldens. The demo and its two snapshots have a script instead, the broken
-/// cluster has a drill, and the patched clusters have the answers that they gave.
+/// cluster has a drill, the aged one has a story, and the patched clusters have their answers.
 fn written_by_kafka() -> impl Iterator<Item = PathBuf> {
     walk(&samples())
         .into_iter()
         .filter(|path| !path.starts_with(samples().join("demo")))
         .filter(|path| !path.ends_with("before.checkpoint") && !path.ends_with("after.checkpoint"))
         .filter(|path| !path.starts_with(samples().join("broken")))
+        .filter(|path| !path.starts_with(samples().join("aged")))
         .filter(|path| !path.starts_with(samples().join("decommissioned-by-fork")))
         .filter(|path| !path.starts_with(samples().join("static-configs-by-draft")))
 }
