@@ -7,6 +7,7 @@ use crate::cli::output::console::Console;
 use crate::evidence::log_dirs::UNFINISHED_APPLY_MARKER;
 use crate::image::State;
 use crate::log::{BACKUP_DIR_PREFIX, file_name};
+use crate::model::OLDER_SNAPSHOT_HELP;
 use crate::recover::Refusal;
 use crate::source::Storage;
 use itertools::Itertools as _;
@@ -198,6 +199,12 @@ pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
              __cluster_metadata-0 on the node (20 digits, then 10). Until then, you can pass the \
              snapshot or the segments by themselves"
         }
+        ErrorKind::MomentUnavailable(_) => &format!(
+            "{OLDER_SNAPSHOT_HELP}. How much Kafka keeps depends on metadata.max.retention.bytes"
+        ),
+        ErrorKind::MomentPartlyKnown(_) => &format!(
+            "`info`, `list`, `cat`, `diff` and `history` show what is known; {OLDER_SNAPSHOT_HELP}"
+        ),
         ErrorKind::InvalidSchema(_) => {
             "--schema takes kafka-metadata-VERSION.jar, the directory where Kafka is installed, \
              or record schemas as .json files"

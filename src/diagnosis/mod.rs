@@ -35,8 +35,9 @@ use crate::evidence::snapshots_and_epochs::{
 };
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::history::PointInTime;
+use crate::image::rewind::rewind;
 use crate::image::{Progress, State};
-use crate::log::Break;
+use crate::log::{Break, Log};
 use crate::model::availability::AvailabilityCounts;
 use crate::predict::{Outcome, QuorumElection, Scenario, Verdict};
 pub(crate) use causes::start_verdict::needs_absent_votes;
@@ -294,25 +295,46 @@ fn audit_longest_replay(
     options: &AuditOptions,
     progress: &dyn Progress,
 ) -> Option<(Audit, Option<State>)> {
+    let earliest = reopen_from_earliest(&node.log);
+    let mut with_node_state = options.clone();
+    let oldest = earliest.as_ref().unwrap_or(&node.log);
+    if earliest.is_some() || oldest.may_be_rewound() {
+        with_node_state.node_states.push((node.id(), node.state().clone()));
+    }
+
+    // The records before the oldest snapshot only add dates and past events. Kafka never loads
+    // them, so they are left out if anything is wrong with them.
+    if oldest.may_be_rewound() && !oldest.defects().has_damaged_records() {
+        let rewound = Arc::new(rewind(Log::clone(oldest)));
+        if rewound.rewind().is_some() {
+            let audit = rule_runner::audit_with_progress(&rewound, &with_node_state, progress)?;
+            if leads_to(&audit.state, node.state()) {
+                let replayed = earliest.map(|_| audit.state.clone());
+                return Some((audit, replayed));
+            }
+        }
+    }
+
     let mut replayed = None;
-    if let Some(earliest) = reopen_from_earliest(&node.log) {
-        let mut options = options.clone();
-        options.node_states.push((node.id(), node.state().clone()));
-        let audit = rule_runner::audit_with_progress(&earliest, &options, progress)?;
-        let state = replayed.insert(audit.state.clone());
-        let has_same_end =
-            state.image().provenance().offset == node.state().image().provenance().offset;
-        let agrees =
-            || check_snapshot_content(state, node.state()).max_severity() <= Some(Severity::Info);
-        if has_same_end && !state.defects().has_damaged_records() && agrees() {
+    if let Some(earliest) = earliest {
+        let audit = rule_runner::audit_with_progress(&earliest, &with_node_state, progress)?;
+        if leads_to(replayed.insert(audit.state.clone()), node.state()) {
             return Some((audit, replayed));
         }
     }
+
     let audit = rule_runner::audit_with_progress(&node.log, options, progress)?;
     if Arc::ptr_eq(audit.state.image().log(), &node.log) {
         node.cache_state(&audit.state);
     }
     Some((audit, replayed))
+}
+
+/// Whether a longer replay has ended in the state that Kafka would load.
+fn leads_to(replayed: &State, loaded: &State) -> bool {
+    replayed.image().provenance().offset == loaded.image().provenance().offset
+        && !replayed.defects().has_damaged_records()
+        && check_snapshot_content(replayed, loaded).max_severity() <= Some(Severity::Info)
 }
 
 fn node_causes(

@@ -15,7 +15,9 @@ pub(crate) fn are_different_clusters(before: &Image, after: &Image) -> bool {
         return true;
     }
     let have_topics = !before.topics().is_empty() && !after.topics().is_empty();
-    have_topics && !share_any_id(before, after)
+    // The IDs that they share may be among the unknown ones.
+    let is_known = before.unknowns().is_none() && after.unknowns().is_none();
+    is_known && have_topics && !share_any_id(before, after)
 }
 
 fn share_any_id(before: &Image, after: &Image) -> bool {

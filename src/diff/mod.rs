@@ -19,7 +19,7 @@ mod summary;
 mod whole_topics;
 
 pub(crate) use comparison::RiskFilter;
-pub use comparison::{Comparison, Totals};
+pub use comparison::{Comparison, Totals, UnratedChange};
 pub(crate) use cross_cluster::are_different_clusters;
 pub(crate) use describe::{
     describe_as_sentence, describe_migrated, describe_registration_changes,
@@ -63,6 +63,8 @@ named! {
         /// A static config that its broker does not report in the second state. It may still be
         /// set.
         Unreported = "unreported" => "no longer reported",
+        /// A record has set it, and its earlier value is unknown. It may be new, or unchanged.
+        Set = "set" => "set",
     }
 }
 
@@ -119,6 +121,14 @@ impl Difference {
         };
         let principal = new.or(old)?.as_text()?;
         Some(principal.strip_prefix("User:").unwrap_or(principal))
+    }
+
+    /// Turns an addition into the first record of an object that may have existed before.
+    pub(crate) fn mark_as_set(&mut self) {
+        self.action = Action::Set;
+        for field in &mut self.fields {
+            field.before = Some(Value::Unknown);
+        }
     }
 
     /// Whether all that differs changes on its own in normal operation.

@@ -19,6 +19,8 @@ pub struct SummaryRow {
     pub action: Action,
     /// The worst risk of what the message says.
     pub risk: Option<RiskCode>,
+    /// Whether the risk depends on a value from before the oldest snapshot.
+    pub is_unrated: bool,
     /// `topic payments`, `12 partitions`.
     pub subject: String,
     /// What happened: `leader 3 -> 1, because broker 3 is shutting down`.
@@ -32,6 +34,11 @@ pub struct SummaryRow {
 impl SummaryRow {
     pub(crate) fn risk_level(&self) -> Option<RiskLevel> {
         self.risk.map(RiskCode::level)
+    }
+
+    /// What the column of risks shows.
+    pub(crate) fn risk_label(&self) -> &'static str {
+        if self.is_unrated { "unrated" } else { self.risk_level().map_or("", RiskLevel::name) }
     }
 
     fn section(&self) -> Section<'_> {
@@ -357,6 +364,7 @@ impl Group {
         let row = |subject, message, count, sample_changes| SummaryRow {
             action,
             risk,
+            is_unrated: false,
             subject,
             message,
             count,

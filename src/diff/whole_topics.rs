@@ -5,7 +5,7 @@ use super::matching::ImagePair;
 use super::{Action, AssessedDifference, Difference, RiskCode};
 use crate::base::ids::Uuid;
 use crate::base::sort::sort_by_key;
-use crate::image::Image;
+use crate::image::{FieldSet, Image};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{FieldChange, Id, Value};
 use itertools::izip;
@@ -97,7 +97,9 @@ impl WholeTopics {
                 risks.extend(change.risks.iter().map(|risk| risk.code));
                 TopicOutcome::Listed
             }
-            DifferenceOutcome::Unselected => TopicOutcome::Unselected,
+            DifferenceOutcome::Unrated(_) | DifferenceOutcome::Unselected => {
+                TopicOutcome::Unselected
+            }
             DifferenceOutcome::HiddenByDamage => TopicOutcome::HiddenByDamage,
         };
         if let Some(name) = name {
@@ -113,6 +115,7 @@ fn accounts_for(topic: TopicOutcome, part: &DifferenceOutcome) -> bool {
         DifferenceOutcome::Change(_) => topic == TopicOutcome::Listed,
         DifferenceOutcome::HiddenByDamage => topic == TopicOutcome::HiddenByDamage,
         DifferenceOutcome::Unselected => true,
+        DifferenceOutcome::Unrated(_) => false,
     }
 }
 
@@ -128,7 +131,11 @@ pub(super) fn add_topic_contents(
         let Some(topic) = id.topic().and_then(|id| image.topics().by_id(id)) else {
             return [None, None];
         };
-        let first = topic.partitions().first().map(|first| image.partition_view(first));
+        let first = topic
+            .partitions()
+            .first()
+            .and_then(|it| image.known_of_partition(topic.id(), it).get(FieldSet::ASSIGNMENT))
+            .map(|first| image.partition_view(first));
         let replication_factor = first.map(|first| first.target_replicas().len());
         [Some(topic.partitions().len()), replication_factor]
     };

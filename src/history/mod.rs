@@ -3,7 +3,7 @@
 //! by record).
 //!
 //! History starts at offset 0 or at a snapshot, which does not record when its objects were set.
-//! For the longest history, open the log with [`crate::log::BaseSnapshot::EarliestWithDeleted`].
+//! For the longest history, replay [`crate::image::rewind::longest_log`].
 //! Records that had no effect, later snapshots and missing offsets are events too.
 
 mod cluster;

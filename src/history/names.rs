@@ -1,9 +1,10 @@
 //! Resolves the name of an object as a person types it, for every command that takes one.
 
 use super::{HistoryBounds, ObjectEvent, ObjectEventKind, ObjectHistory};
-use crate::base::text::Rfc3339;
+use crate::base::text::{HumanTime, Rfc3339};
 use crate::image::Image;
-use crate::log::{BaseSnapshot, Log};
+use crate::image::rewind::{Key, longest_log, removals_of_unknown};
+use crate::log::Log;
 use crate::model::nodes::EventTime;
 use crate::model::{Kind, NameHint, Selector, suggest_names};
 use std::str::FromStr;
@@ -86,7 +87,7 @@ impl ObjectName {
         if !self.selector.names_specific_objects() {
             readings.truncate(1);
         }
-        let log = whole_log(image);
+        let log = longest_log(image.log(), None);
         let mut former_topics = Vec::new();
         for name in readings {
             let mentions = Mentions::find(&name.selector, &log);
@@ -104,16 +105,6 @@ impl ObjectName {
         };
         ResolvedName { name: self.clone(), presence }
     }
-}
-
-/// All records that the files have, whatever moment `image` is of.
-fn whole_log(image: &Image) -> Arc<Log> {
-    let log = image.log();
-    if !log.may_have_unread_history() && log.cutoff_offset().is_none() {
-        return Arc::clone(log);
-    }
-    let longest = log.reopen(None, BaseSnapshot::EarliestWithDeleted);
-    Arc::new(longest.unwrap_or_else(|_| log.with_cutoff(None)))
 }
 
 /// Whether any record is about the object, which may have been deleted since.
@@ -222,6 +213,19 @@ impl ResolvedName {
 
     /// What to try next, as an unescaped clause. `log` is the one that was searched.
     pub(crate) fn help(&self, log: &Log) -> Option<String> {
+        let is_missing = matches!(
+            self.presence,
+            Presence::Mentioned | Presence::NeverMentioned(_) | Presence::Unknown(_)
+        );
+        let mut clauses = Vec::new();
+        if is_missing && self.name.selector.can_match(Kind::Partition) {
+            clauses.extend(describe_nameless_deletions(log));
+        }
+        clauses.extend(self.next_step(log));
+        (!clauses.is_empty()).then(|| clauses.join("; "))
+    }
+
+    fn next_step(&self, log: &Log) -> Option<String> {
         match &self.presence {
             Presence::Exists => None,
             Presence::Removed(Milestone { time, .. }) => {
@@ -242,6 +246,17 @@ impl ResolvedName {
             }
         }
     }
+}
+
+/// A topic that is older than the files and was deleted in them has left only its ID.
+fn describe_nameless_deletions(log: &Log) -> Option<String> {
+    let log = longest_log(&Arc::new(log.clone()), None);
+    let deletions = removals_of_unknown(&log, Key::is_topic);
+    let time = HumanTime(deletions.last()?.time);
+    Some(match deletions.len() {
+        1 => format!("a topic of unknown name was deleted at {time}"),
+        count => format!("{count} topics of unknown name were deleted, the last at {time}"),
+    })
 }
 
 const UNNAMED_TOPICS_HELP: &str = "a topic that is older than these records appears in them only \

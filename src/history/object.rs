@@ -7,14 +7,14 @@ use super::{HistoryBounds, ObjectEvent, ObjectEventKind};
 use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::base::problem::{Code, Defect};
 use crate::image::{
-    Change, DecodedRecord, EventFilter, Observer, Progress, RecordResolver, ReplayPass, State,
-    Transaction,
+    Change, DecodedRecord, EventFilter, Observer, PartialChange, Partition, PartlyKnown, Progress,
+    RecordResolver, ReplayPass, State, Transaction,
 };
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::log::{Batch, Log};
 use crate::model::{
     FieldChange, Id, Kind, Object, ObjectChange, ObjectData, RecordSubject, Selector, TopicNames,
-    diff_fields, for_each_changed_object,
+    Value, diff_fields, diff_partly_known, for_each_changed_object,
 };
 use crate::record::schema::Schemas;
 use crate::record::{self, MetadataRecord};
@@ -26,6 +26,8 @@ use std::sync::Arc;
 /// Observes a pass over a log and sends the events of the selected objects to a sink.
 pub struct ObjectHistory<'a, S> {
     log: &'a Log,
+    /// Whether the current record sets an object whose earlier value is unknown.
+    is_first_record: bool,
     /// Whether records may be about objects that the image does not have.
     lacks_earlier_records: bool,
     broker_lives: HashMap<i32, BrokerLife>,
@@ -56,6 +58,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     pub fn new(log: &'a Arc<Log>, selector: Selector, bounds: HistoryBounds, sink: S) -> Self {
         Self {
             log,
+            is_first_record: false,
             lacks_earlier_records: unseen::lacks_earlier_records(log),
             broker_lives: HashMap::new(),
             watched_topics: None,
@@ -285,6 +288,30 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         }
     }
 
+    fn emit_partly_known_partition(
+        &mut self,
+        record_ref: RecordRef,
+        topic: Uuid,
+        before: Option<PartlyKnown<'_, Partition>>,
+        after: PartlyKnown<'_, Partition>,
+    ) {
+        let subject = self.topic_names.subject(Id::Partition(topic, after.id()));
+        if self.selector.matches(&subject) {
+            let kind = if before.is_some() {
+                ObjectEventKind::Changed
+            } else {
+                ObjectEventKind::InSnapshot
+            };
+            let field_changes = diff_partly_known(self.log, topic, before, after);
+            self.emit(
+                kind,
+                record_ref,
+                subject,
+                EventDetails { field_changes, ..EventDetails::default() },
+            );
+        }
+    }
+
     /// Emits events for records that had no effect.
     fn emit_unapplied(&mut self, kind: ObjectEventKind, held_records: &[RecordRef], note: &str) {
         let records = RecordResolver::from_log(self.log);
@@ -326,11 +353,16 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     {
         let log: &'c Log = self.log;
         let side = |part: Option<ObjectData<'c>>| Some(Object::new(log, change.id.clone(), part?));
-        let fields = diff_fields(
+        let mut fields = diff_fields(
             change.id.kind(),
             side(change.before).as_ref(),
             side(change.after).as_ref(),
         );
+        if self.is_first_record {
+            for field in &mut fields {
+                field.before = Some(Value::Unknown);
+            }
+        }
         if fields.is_empty() && change.is_side_effect {
             return;
         }
@@ -341,6 +373,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
         let kind = match (change.before, change.after) {
             _ if is_in_snapshot => ObjectEventKind::InSnapshot,
             _ if is_migrated => ObjectEventKind::Migrated,
+            _ if self.is_first_record => ObjectEventKind::Changed,
             (None, _) => ObjectEventKind::Created,
             (Some(_), Some(_)) => ObjectEventKind::Changed,
             (Some(_), None) => ObjectEventKind::Removed,
@@ -370,6 +403,20 @@ fn metadata_version_name(id: &Id, after: Option<ObjectData<'_>>) -> Option<Strin
 }
 
 impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
+    fn on_partial_change(&mut self, record: RecordRef, change: PartialChange<'_>) {
+        match change {
+            PartialChange::Set(change) => {
+                self.is_first_record = true;
+                self.on_change(record, change);
+                self.is_first_record = false;
+            }
+            PartialChange::Partition { topic, before, after } => {
+                self.emit_partly_known_partition(record, topic, before, after)
+            }
+            PartialChange::Broker(_) | PartialChange::Unseen => self.emit_unseen(record),
+        }
+    }
+
     fn event_filter(&self) -> EventFilter {
         if self.watched_topics.is_some() {
             EventFilter::SkipRoutineChanges

@@ -16,6 +16,7 @@ mod record_data;
 mod record_resolver;
 mod replay;
 mod retired_records;
+pub mod rewind;
 mod state_machine;
 mod timeline;
 
@@ -26,6 +27,8 @@ pub use live::{LiveState, LiveUpdate};
 pub use record_resolver::RecordResolver;
 pub(crate) use replay::observer::EventFilter;
 pub use replay::observer::{NoObserver, Observer};
+pub use rewind::PartialChange;
+pub(crate) use rewind::{FieldSet, PartlyKnown, Unknowns};
 pub use state_machine::broker_lists::BrokerList;
 pub use state_machine::cluster::{Broker, Cluster, Controller};
 pub(crate) use state_machine::cluster::{BrokerState, BrokerView};
@@ -55,7 +58,7 @@ pub use timeline::{StepSize, Timeline, TimelinePoint};
 
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::kafka::codes::ZkMigrationState;
-use crate::log::{BaseSnapshot, Batch, Log};
+use crate::log::{Batch, Log};
 use crate::source::RecordRef;
 use std::sync::Arc;
 
@@ -98,6 +101,7 @@ pub struct Image {
     delegation_tokens: RecordMap<Arc<str>>,
     quorum: Quorum,
     zk_migration: Option<(ZkMigrationState, RecordRef)>,
+    unknowns: Option<Box<Unknowns>>,
 }
 
 impl Image {
@@ -118,6 +122,7 @@ impl Image {
             scram: RecordMap::default(),
             delegation_tokens: RecordMap::default(),
             zk_migration: None,
+            unknowns: None,
         }
     }
 
@@ -143,12 +148,13 @@ impl Image {
             last_offset = last_offset.max(origin.offset);
         }
 
-        if self.log.may_have_unread_history()
-            && let Ok(log) = self.log.reopen(Some(last_offset), BaseSnapshot::EarliestWithDeleted)
-        {
-            return Arc::new(log);
-        }
-        Arc::clone(&self.log)
+        rewind::longest_log(&self.log, Some(last_offset))
+    }
+
+    /// What is unknown about a state before the oldest snapshot; see [`rewind`].
+    #[inline]
+    pub(crate) fn unknowns(&self) -> Option<&Unknowns> {
+        self.unknowns.as_deref()
     }
 
     /// Resolves the image's handles to records.

@@ -162,6 +162,9 @@ pub(crate) const CONTROLLED_SHUTDOWN: i16 = 7;
 /// From this level on, brokers may migrate from ZooKeeper: 3.4-IV0.
 pub(crate) const ZK_MIGRATION: i16 = 8;
 
+/// 3.6-IV0: a smaller ISR no longer gives the leader a new epoch (KAFKA-15021).
+pub(crate) const SHRINK_KEEPS_LEADER_EPOCH: i16 = 12;
+
 /// The first level with SCRAM credentials (KIP-900).
 const SCRAM: i16 = 11;
 

@@ -57,6 +57,7 @@ pub(crate) use file_selection::joined::{
 };
 pub use file_selection::joined::{CopySeries, MomentRange};
 pub(crate) use file_selection::reset::{FormerLog, Reset, ResetKind};
+pub(crate) use file_selection::rewound::Rewind;
 pub(crate) use file_selection::scan_and_salvage_file;
 pub use follow::Divergence;
 pub(crate) use follow::{LogFollower, LogUpdate};
@@ -331,6 +332,7 @@ pub struct Log {
     /// Whether a newer copy has later records.
     is_continued_elsewhere: bool,
     gap_after_cutoff: Option<BridgedGap>,
+    rewind: Option<Arc<Rewind>>,
 }
 
 // The contents can include secrets.
@@ -546,7 +548,9 @@ impl Log {
     pub(crate) fn starts_from_earliest_base(&self) -> bool {
         let from_start = FileKind::Segment { base_offset: Offset(0) };
         let first = self.segments().first().map(|file| file.kind);
-        self.snapshot().is_none() || (!self.has_other_snapshots() && first != Some(from_start))
+        self.rewind.is_some()
+            || self.snapshot().is_none()
+            || (!self.has_other_snapshots() && first != Some(from_start))
     }
 
     /// The base snapshot.
@@ -813,6 +817,7 @@ impl Log {
             in_snapshot: true,
             after: None,
             is_migrated: false,
+            may_be_repeat: false,
         })
     }
 

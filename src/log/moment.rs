@@ -98,17 +98,22 @@ impl Moment {
             }
             return Err(format!("{self} is not available: no state is available"));
         };
-        let mut message =
-            format!("{self} is not available: the earliest available state is at offset {offset}");
         let earliest_time = match snapshot {
             Some(file) => file.last_contained_time,
             None => first_batch.map(|header| header.max_timestamp),
         };
+        Err(self.describe_as_too_early(offset, earliest_time))
+    }
+
+    /// Says that the earliest state is the later one at `offset` and `time`.
+    pub(crate) fn describe_as_too_early(self, offset: Offset, time: Option<Timestamp>) -> String {
+        let mut message =
+            format!("{self} is not available: the earliest available state is at offset {offset}");
         if let Self::Time(_) = self
-            && let Some(time) = earliest_time
+            && let Some(time) = time
         {
             message += &format!(", {}", Self::Time(time));
         }
-        Err(message)
+        message
     }
 }

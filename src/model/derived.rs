@@ -4,7 +4,7 @@ use super::{Id, Kind, Lifetimes, Object, ObjectData, Replica};
 use crate::base::lazy::get_or_init_parallel;
 use crate::base::sort::sorted_by_key;
 use crate::base::text::humanize_config_value;
-use crate::image::{ConfigResource, State};
+use crate::image::{ConfigResource, FieldSet, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self as kafka_configs, Scope};
 use crate::log::ServerProperties;
@@ -26,6 +26,7 @@ pub struct DerivedState<'a> {
     min_isr: OnceLock<MinIsrResolver<'a>>,
     unfenced_brokers: OnceLock<HashSet<i32, foldhash::fast::RandomState>>,
     broker_load: OnceLock<foldhash::HashMap<i32, BrokerLoad>>,
+    unknown_in_any_partition: OnceLock<FieldSet>,
     server_properties: &'a [ServerProperties],
     replicas: &'a [Replica],
     reveals_secrets: bool,
@@ -69,6 +70,7 @@ impl<'a> DerivedState<'a> {
             min_isr: OnceLock::new(),
             unfenced_brokers: OnceLock::new(),
             broker_load: OnceLock::new(),
+            unknown_in_any_partition: OnceLock::new(),
             server_properties,
             replicas: &[],
             reveals_secrets: false,
@@ -267,15 +269,30 @@ impl<'a> DerivedState<'a> {
         live.contains(&broker)
     }
 
-    /// A broker's load. The first call computes all loads in one pass over the partitions.
+    /// Whether any of these fields is unknown in any partition.
+    pub(crate) fn lacks_in_partitions(&self, fields: FieldSet) -> bool {
+        let Some(unknowns) = self.state.image().unknowns() else { return false };
+        let union = || unknowns.of_each_partition().fold(FieldSet::NONE, |all, one| all | one);
+        unknowns.has_nameless_topic()
+            || self.unknown_in_any_partition.get_or_init(union).has_any(fields)
+    }
+
+    /// A broker's known load. The first call computes all loads in one pass over the partitions.
     pub(crate) fn broker_load(&self, broker: i32) -> BrokerLoad {
         let all = self.broker_load.get_or_init(|| {
             let image = self.state.image();
             let mut all = foldhash::HashMap::<i32, BrokerLoad>::default();
-            for partition in image.topics().iter().flat_map(|topic| topic.partitions()) {
-                all.entry(partition.leader().0).or_default().leader_count += 1;
-                for replica in image.partition_view(partition).replicas.iter() {
-                    all.entry(replica).or_default().replica_count += 1;
+            for topic in image.topics().iter() {
+                for partition in topic.partitions() {
+                    let partition = image.known_of_partition(topic.id(), partition);
+                    if let Some(known) = partition.get(FieldSet::LEADER) {
+                        all.entry(known.leader().0).or_default().leader_count += 1;
+                    }
+                    if let Some(known) = partition.get(FieldSet::REPLICAS) {
+                        for replica in image.partition_view(known).replicas.iter() {
+                            all.entry(replica).or_default().replica_count += 1;
+                        }
+                    }
                 }
             }
             all

@@ -2,11 +2,12 @@
 //! drops all this, so it is read from the oldest files.
 
 use super::{
-    DerivedState, Id, Object, ObjectChange, ObjectData, diff_fields, for_each_changed_object,
+    DerivedState, Id, Object, ObjectChange, ObjectData, TopicNames, diff_fields,
+    for_each_changed_object,
 };
 use crate::base::ids::{Offset, Uuid};
 use crate::image::{
-    Change, EventFilter, Image, Observer, RecordResolver, ReplayPass, State, Topic,
+    Change, EventFilter, Image, Observer, PartialChange, RecordResolver, ReplayPass, State, Topic,
 };
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::{Log, Origin};
@@ -88,11 +89,7 @@ impl Recorder<'_> {
             return;
         }
 
-        if let Id::Config(resource, _) = &change.id
-            && resource.kind == ConfigResourceType::TOPIC.0
-        {
-            self.changes.last_config_changes.insert(resource.name.clone(), time);
-        }
+        self.note_if_topic_config(&change.id, time);
         if after.is_none() {
             self.changes.by_object.remove(&change.id);
             return;
@@ -116,6 +113,20 @@ impl Recorder<'_> {
         }
     }
 
+    fn note_if_topic_config(&mut self, id: &Id, time: EventTime) {
+        if let Id::Config(resource, _) = id
+            && resource.kind == ConfigResourceType::TOPIC.0
+        {
+            self.changes.last_config_changes.insert(resource.name.clone(), time);
+        }
+    }
+
+    /// Notes an upper bound for the last change of an object whose earlier value is unknown.
+    fn changed_by(&mut self, id: Id, time: EventTime) {
+        self.note_if_topic_config(&id, time);
+        self.changes.by_object.entry(id).or_insert(Lifetime::unchanged(time)).changed = time;
+    }
+
     /// Whether the first record that the replay has of an object shows that it is new.
     fn is_creation(&self, id: &Id) -> bool {
         match id {
@@ -129,6 +140,30 @@ impl Recorder<'_> {
 }
 
 impl Observer for Recorder<'_> {
+    fn on_partial_change(&mut self, record: RecordRef, change: PartialChange<'_>) {
+        let Some(origin) = self.log.origin(record).filter(|origin| !origin.in_snapshot) else {
+            return;
+        };
+        // The object may have been the same before.
+        let time = EventTime { is_exact: false, ..EventTime::from(&origin) };
+        let records = RecordResolver::from_log(self.log);
+        match change {
+            PartialChange::Set(change) => for_each_changed_object(change, records, &mut |change| {
+                self.changed_by(change.id, time);
+            }),
+            PartialChange::Broker(broker) => self.changed_by(Id::Broker(broker.id()), time),
+            PartialChange::Unseen => {
+                let subject =
+                    records.read(record).map(|it| TopicNames::default().record_subject(&it));
+                if let Some(id) = subject.and_then(|subject| subject.id) {
+                    self.note_if_topic_config(&id, time);
+                    self.changes.by_object.remove(&id);
+                }
+            }
+            PartialChange::Partition { .. } => {}
+        }
+    }
+
     fn event_filter(&self) -> EventFilter {
         EventFilter::NoPartitions
     }

@@ -13,6 +13,7 @@ impl<'a> Object<'a> {
     pub fn find(state: &'a State, id: Id) -> Option<Self> {
         let image = state.image();
         let data = match &id {
+            id if image.unknowns().is_some_and(|it| it.object(id).is_some()) => ObjectData::Unknown,
             Id::Transaction(n) => ObjectData::Transaction(state.transactions().get(*n)?),
             Id::File(n) => ObjectData::File(image.log().files().get(*n)?),
             Id::IgnoredFile(n) => ObjectData::IgnoredFile(image.log().ignored_files().get(*n)?),
@@ -32,7 +33,7 @@ impl<'a> Object<'a> {
             }
             id => find_data_in_image(image, id)?,
         };
-        Some(Self::new(image.log(), id, data))
+        Some(Self::in_image(image, id, data))
     }
 }
 
@@ -102,9 +103,18 @@ pub fn ids(state: &State, kind: Kind) -> Vec<Id> {
 }
 
 impl DerivedState<'_> {
-    /// Like [`Self::ids`], with the features that a node supports but that are not enabled.
+    /// Like [`Self::ids`], with unknown objects, or features that are supported but not enabled.
     pub(crate) fn table_ids(&self, kind: Kind) -> Vec<Id> {
         let mut ids = self.ids(kind);
+        if let Some(unknowns) = self.state().image().unknowns() {
+            ids.retain(|id| unknowns.object(id).is_none());
+            ids.extend(unknowns.ids(kind));
+            // Topics and ACLs are listed by name, and these have none.
+            if !matches!(kind, Kind::Topic | Kind::Acl) {
+                ids.sort();
+            }
+            return ids;
+        }
 
         // The record that enables a feature may be among those that are lost.
         if kind != Kind::Feature || self.state().image().is_incomplete() {

@@ -7,6 +7,7 @@ pub(crate) mod config_grid;
 pub(crate) mod formats;
 mod lanes;
 mod link;
+pub(crate) mod open_outages;
 pub(crate) mod pages;
 pub(crate) mod records;
 pub(crate) mod report;

@@ -110,6 +110,13 @@ pub enum ErrorKind {
     /// The requested offset or time precedes the earliest available state.
     #[error("{0}")]
     MomentUnavailable(String),
+    /// The requested offset has not been written yet.
+    #[error("{0}")]
+    OffsetPastEnd(String),
+    /// The requested offset or time precedes the oldest snapshot, and the records do not show all
+    /// of the state there.
+    #[error("{0}")]
+    MomentPartlyKnown(String),
     /// The log was truncated or replaced after it was read.
     #[error("the log changed after it was read")]
     LogReplaced,

@@ -116,7 +116,7 @@ fn find_split_write(
     path: &Path,
     global: &GlobalArgs,
 ) -> Option<(Offset, AtomicWrite)> {
-    let log = global.with_moment(Some(moment)).open_log(path).ok()?;
+    let log = global.with_moment(Some(moment)).accepting_unknowns().open_log(path).ok()?;
 
     // A time after the records of a copy stays one, so that the answer says what is missing.
     let is_after_records = !log.has_records_past_cutoff() || log.gap_after_cutoff().is_some();

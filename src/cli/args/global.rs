@@ -144,6 +144,10 @@ pub(crate) struct GlobalArgs {
     #[arg(skip)]
     pub(crate) needs_no_state: bool,
 
+    /// Whether the command can answer from a state that is only partly known.
+    #[arg(skip)]
+    pub(super) accepts_unknowns: bool,
+
     /// The schemas loaded from `--schema`.
     #[arg(skip)]
     schemas: Option<Arc<Schemas>>,

@@ -9,7 +9,7 @@ use crate::evidence::series::Catalog;
 use crate::image::State;
 use crate::log::writer::segment_name;
 use crate::log::{BaseSnapshot, Log};
-use crate::model::Kind;
+use crate::model::{Kind, OLDER_SNAPSHOT_HELP};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -51,6 +51,22 @@ impl GlobalArgs {
         }
     }
 
+    /// The same flags, for code that asks `Image::unknowns` before it shows a value. Without them,
+    /// a state that is only partly known is an error.
+    pub(crate) fn accepting_unknowns(&self) -> Self {
+        let mut global = self.clone();
+        global.accepts_unknowns = true;
+        global
+    }
+
+    /// Says how much of a state is unknown, if anything is.
+    pub(crate) fn note_unknowns(&self, state: &State) {
+        if let Some(unknowns) = state.image().unknowns() {
+            self.queue_note(unknowns.describe());
+            self.queue_note(OLDER_SNAPSHOT_HELP.to_owned());
+        }
+    }
+
     /// Opens a log.
     pub(crate) fn open_log(&self, path: &Path) -> Result<Arc<Log>> {
         self.open_log_with_base(path, BaseSnapshot::Newest)
@@ -59,6 +75,7 @@ impl GlobalArgs {
     pub(crate) fn opener(&self) -> LogOpener<'_> {
         LogOpener {
             options: self.log_options(),
+            accepts_unknowns: self.accepts_unknowns,
             several_inputs: &self.several_inputs,
             cache: &self.copies,
             notes: &self.notes,

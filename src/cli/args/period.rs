@@ -3,6 +3,7 @@
 
 use super::global::GlobalArgs;
 use crate::history::HistoryBounds;
+use crate::image::rewind::open_log;
 use crate::log::{BaseSnapshot, Log, LogOptions, MomentRange};
 use std::path::Path;
 use std::sync::Arc;
@@ -52,6 +53,6 @@ impl GlobalArgs {
         // An error is reported when the command opens the history.
         let base = BaseSnapshot::EarliestWithDeleted;
         let options = LogOptions { base, period, ..self.with_series(&paths).log_options() };
-        Log::open(series.newest_path(), &options).ok()
+        Some(open_log(series.newest_path(), &options).ok()?.into_partly_known())
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{RiskCode, RiskFilter, Selection, SelectionTerm};
-use crate::history::{ObjectName, Presence};
+use crate::history::{ObjectName, Presence, is_mentioned_in_log};
 use crate::image::Image;
 use crate::kafka::codes::AclResourceType;
 use crate::model::access::{AclSet, Resources};
@@ -97,6 +97,16 @@ impl SelectionArgs {
             Some(((flag, text), reason)) => Err(usage_error(format!(
                 "{flag}: {text} can never show a difference, because {reason}"
             ))),
+            // It may name an object that is unknown in one state, and absent from the other.
+            None if images
+                .iter()
+                .filter_map(|image| image.unknowns())
+                .any(|it| !it.objects().is_empty()) =>
+            {
+                self.check_names_exist(&images, |selector| {
+                    is_in_files(selector) || is_mentioned_in_log(selector, images[0].log())
+                })
+            }
             None => self.check_names_exist(&images, is_in_files),
         }
     }

@@ -130,6 +130,9 @@ pub(crate) fn run(
         Kind::Problem => {
             super::check::read_diagnosed_state(path, &global.server_properties, global)?
         }
+        _ if kind.can_be_partly_known() => {
+            (global.accepting_unknowns().read_unchecked_state(path)?, 0)
+        }
         _ => (global.read_unchecked_state(path)?, 0),
     };
     let state = global.leak_if_exiting(state);
@@ -145,8 +148,15 @@ pub(crate) fn run(
         Table::from_derived(derived, *kind, global.reveal).with_keys_named_by(&request.filters);
     let rows = select_rows(&table, &name.selector, &request.filters);
     let row_count = rows.len();
-    let empty_note =
-        if rows.is_empty() { explain_empty_table(&table, name, &request, global)? } else { None };
+    let is_affected_by_unknowns = is_affected_by_unknowns(&table, &rows, name, &request);
+    if is_affected_by_unknowns {
+        global.note_unknowns(&state);
+    }
+    let empty_note = if rows.is_empty() && !is_affected_by_unknowns {
+        explain_empty_table(&table, name, &request, global)?
+    } else {
+        None
+    };
     let envelope = Envelope::new(&state, caveats.as_caveats());
     print(&table, rows, &request, &envelope, args, console)?;
     console.out.flush()?;
@@ -202,7 +212,72 @@ pub(crate) fn run(
             console.note(&note)?;
         }
     }
-    Ok(Outcome { has_failed: unreadable > 0, ..Outcome::from_state(&state) })
+    let mut outcome = Outcome { has_failed: unreadable > 0, ..Outcome::from_state(&state) };
+    outcome.is_negative_verdict |= is_affected_by_unknowns;
+    Ok(outcome)
+}
+
+/// Whether an unknown value is in the table, or could add a row to it or change its order.
+fn is_affected_by_unknowns(
+    table: &Table<'_>,
+    rows: &[RowIndex],
+    name: &ObjectName,
+    request: &ListRequest,
+) -> bool {
+    let image = table.state().image();
+    let Some(unknowns) = image.unknowns() else { return false };
+
+    // A topic or an ACL of which only the ID is known may match any name that nothing else has.
+    let has_nameless =
+        matches!(table.kind, Kind::Topic | Kind::Acl) && unknowns.ids(table.kind).next().is_some();
+    let selector = &name.selector;
+    let is_one_object = selector.names_topic_or_node() && selector.exists_in(image);
+    if table.has_undecided_rows()
+        || ((has_nameless || unknowns.may_hide(table.kind)) && !is_one_object)
+    {
+        return true;
+    }
+
+    let mut fields = request.count_by.map_or_else(|| request.columns.clone(), |field| vec![field]);
+    fields.extend(request.sort.iter().map(|(field, _)| *field));
+    let mut cursor = table.cursor();
+    rows.iter().any(|row| {
+        cursor.seek(*row).is_some_and(|object| {
+            unknowns.object(object.id()).is_some()
+                || !object.unknown_fields(fields.iter().copied(), table.derived()).is_empty()
+        })
+    })
+}
+
+/// In JSON, an unknown value is null, so each row also names its unknown fields.
+fn print_partly_known(
+    table: &Table<'_>,
+    rows: &[RowIndex],
+    fields: &[&'static Field],
+    writer: TableWriter<'_>,
+    out: &mut dyn io::Write,
+) -> io::Result<()> {
+    let is_json = matches!(writer.format, RowFormat::Json | RowFormat::Jsonl);
+    let mut columns = writer.columns.to_vec();
+    if is_json {
+        columns.push(Column("unknownFields", FieldType::Texts));
+    }
+
+    let write = |buffer: &mut RowBuffer<'_>| {
+        let mut cursor = table.cursor();
+        while let Some(row) = buffer.next_row(rows) {
+            let Some(object) = cursor.seek(*row) else { continue };
+            for field in fields {
+                buffer.push_cell(|sink| field.write(object, Some(table.derived()), sink));
+            }
+            if is_json {
+                buffer.push_cell(|sink| {
+                    sink.put(object.unknown_fields(fields.iter().copied(), table.derived()))
+                });
+            }
+        }
+    };
+    TableWriter { columns: &columns, ..writer }.print(rows.len(), &write, out)
 }
 
 fn cordon_note(state: &State) -> Option<String> {
@@ -565,6 +640,16 @@ fn print(
     }
     rows.truncate(limit);
     let columns: Vec<Column> = request.columns.iter().map(|field| Column::from(*field)).collect();
+    if table.state().image().unknowns().is_some() {
+        return print_partly_known(
+            table,
+            &rows,
+            &request.columns,
+            writer("rows", &columns),
+            console.out,
+        );
+    }
+
     let shared = |field: &Field| (field.same_per_topic, field.same_for_snapshot_objects);
     let runs: Vec<_> = request.columns.chunk_by(|one, next| shared(one) == shared(next)).collect();
     let has_snapshot_fields = !table.derived().is_full_replay_enabled()
@@ -601,7 +686,7 @@ fn print(
                 for field in run {
                     buffer.push_cell(
                         #[inline(always)]
-                        |sink| field.write(object, Some(table.derived()), sink),
+                        |sink| field.write_known(object, Some(table.derived()), sink),
                     );
                 }
                 written.end = buffer.position();

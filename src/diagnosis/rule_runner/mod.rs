@@ -22,13 +22,17 @@ use super::causes::links::demote_rule_symptoms;
 use super::rules::framework::{
     Check, CollectedChanges, Context, DecommissionHistory, Rule, Violations,
 };
+use super::rules::partitions::unclean_election::Election;
 use super::rules::{Property, static_configs};
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::problem::{Code, ConsequenceKind, Defect, Problem, Severity};
 use crate::base::sort::sort_by_key;
 use crate::evidence::snapshots_and_epochs::check_epochs;
 use crate::history::shutdown::Shutdown;
-use crate::image::{Change, EventFilter, Observer, Progress, ReplayPass, State, UnbrokenState};
+use crate::image::{
+    Change, EventFilter, Observer, PartialChange, Progress, RecordResolver, ReplayPass, State,
+    UnbrokenState,
+};
 use crate::log::{BaseSnapshot, Log, may_be_log_file};
 use crate::model::access::AclSet;
 use crate::model::availability::AvailabilityCounts;
@@ -295,7 +299,8 @@ fn replay_and_run_rules(
     progress: &dyn Progress,
 ) -> Option<Audit> {
     let log = &log.without_detached_records().map_or_else(|| Arc::clone(log), Arc::new);
-    let mut pass = ReplayPass::new(log, LogRuleObserver::new());
+    let observer = LogRuleObserver { log: Some(Arc::clone(log)), ..LogRuleObserver::new() };
+    let mut pass = ReplayPass::new(log, observer);
     let mut batch_index = 0;
     let mut shutdown = None;
     if let Some(found) = detect_shutdown(log).filter(|found| !found.began_before_snapshot(log)) {
@@ -399,6 +404,7 @@ fn run_rules_once(
     context.degraded_partitions = scan.degraded_partitions;
     context.unexplained_offline = scan.unexplained_offline;
     context.decommissions = observer.decommissions.clone();
+    context.early_elections.clone_from(&observer.early_elections);
     context.acls = AclSet::from_image(state.image());
     context.operations = Operations::find(&context, &observer.earlier_registrations);
     let mut all = scan.violations;
@@ -441,6 +447,9 @@ fn run_rules_once(
 struct LogRuleObserver {
     by_rule: Vec<(&'static Rule, CollectedChanges)>,
     decommissions: DecommissionHistory,
+    /// Set during a replay.
+    log: Option<Arc<Log>>,
+    early_elections: Vec<Election>,
     earlier_registrations: EarlierRegistrations,
 }
 
@@ -451,12 +460,30 @@ impl LogRuleObserver {
         Self {
             by_rule,
             decommissions: DecommissionHistory::default(),
+            log: None,
+            early_elections: Vec::new(),
             earlier_registrations: EarlierRegistrations::default(),
         }
     }
 }
 
 impl Observer for LogRuleObserver {
+    fn on_partial_change(&mut self, record: RecordRef, change: PartialChange<'_>) {
+        match (change, &self.log) {
+            // A rule takes a change without `before` as it takes a record of a snapshot.
+            (PartialChange::Set(change), _) => self.on_change(record, change),
+            (PartialChange::Partition { topic, before: Some(before), after }, Some(log)) => {
+                self.early_elections.extend(Election::new(
+                    topic,
+                    before,
+                    after,
+                    RecordResolver::from_log(log),
+                ));
+            }
+            _ => {}
+        }
+    }
+
     fn event_filter(&self) -> EventFilter {
         EventFilter::SkipRoutineChanges
     }

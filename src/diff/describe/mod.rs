@@ -1,6 +1,7 @@
 //! Describes changes in plain language.
 
 mod state_sentences;
+mod unrated;
 
 pub(crate) use state_sentences::describe_state;
 
@@ -43,6 +44,10 @@ pub(super) struct Describer<'a> {
 impl Describer<'_> {
     /// What happened to the object, and why that is a risk if it is not evident.
     pub(super) fn describe(self, change: &AssessedDifference) -> String {
+        if self.before.unknowns().is_some_and(|it| it.object(&change.difference.id).is_some()) {
+            return self.describe_unrated(&change.difference);
+        }
+
         let message = self.describe_change(change);
         let Some(risk) = change.risks.first() else { return message };
         let is_evident = match change.difference.kind() {
@@ -470,6 +475,7 @@ impl Describer<'_> {
                 let mechanism = ScramMechanism(*mechanism).display_name();
                 match action {
                     Action::Added => format!("can log in with {mechanism}"),
+                    Action::Set => format!("{mechanism} credential was set"),
                     Action::Removed => format!("can no longer log in with {mechanism}"),
                     _ if self.is_cross_cluster => format!("has another {mechanism} credential"),
                     _ if ["salt", "iterations"].iter().all(|it| difference.field(it).is_none()) => {
@@ -727,6 +733,7 @@ pub(crate) fn describe_setting_change(
     match (old.map(text), new.map(text)) {
         (Some(old), Some(new)) if old == new => format!("{key} changed"),
         (Some(old), Some(new)) => format!("{key} {old} -> {new}"),
+        (Some(_), None) if old == Some(&Value::Unknown) => format!("{key} ? -> not set"),
         (Some(old), None) => format!("{key} no longer set; it was {old}"),
         (None, new) => format!("{key}={}", new.unwrap_or_default()),
     }

@@ -10,7 +10,7 @@ use crate::model::nodes::BrokerPhase;
 use crate::model::{Id, Kind, Object, diff_fields, find_data_in_image, ids_in_image};
 
 /// An unescaped line for each of the first `max` selected objects of these `kinds`, and how many
-/// more there are. Topics come before all else.
+/// more there are. Topics come before all else. What is only partly known is left out.
 pub(crate) fn describe_state(
     image: &Image,
     selection: &Selection,
@@ -26,6 +26,10 @@ pub(crate) fn describe_state(
     let mut omitted_count = 0;
     for id in selected_kinds.into_iter().flat_map(|kind| ids_in_image(image, kind)) {
         let Some(data) = find_data_in_image(image, &id) else { continue };
+        if image.unknowns().is_some_and(|unknowns| unknowns.affects(&id, image)) {
+            continue;
+        }
+
         let object = Object::new(image.log(), id.clone(), data);
         if is_unset(&id, Some(data)) || !selection.selects_object(&object.subject_with_id(id)) {
             continue;

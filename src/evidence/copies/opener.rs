@@ -9,6 +9,7 @@ use crate::evidence::{
     retain_clusters_with_records,
 };
 use crate::history::Gap;
+use crate::image::rewind::open_log;
 use crate::log::{BaseSnapshot, Break, Log, LogOptions, Moment, ReadDepth, TrustMode};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -25,6 +26,8 @@ pub(crate) struct CopyCache {
 #[derive(Clone)]
 pub(crate) struct LogOpener<'a> {
     pub(crate) options: LogOptions,
+    /// Unless this is set, a state that is only partly known is an error.
+    pub(crate) accepts_unknowns: bool,
     /// The inputs, if there are several. The first stands for all.
     pub(crate) several_inputs: &'a [PathBuf],
     pub(crate) cache: &'a CopyCache,
@@ -179,7 +182,8 @@ impl LogOpener<'_> {
         if self.options.series.is_none() {
             open_unless_damaged_bundle(path, &options)?;
         }
-        let log = Log::open(path, &options)?;
+        let log = open_log(path, &options)?;
+        let log = if self.accepts_unknowns { log.into_partly_known() } else { log.into_known()? };
         let files = log.storage();
         if let Some(manifest) = Manifest::find_above(files, log.dir().unwrap_or(log.path())) {
             let checked = Manifest::load_and_verify_files(files, &manifest);
@@ -219,7 +223,7 @@ impl LogOpener<'_> {
                     "offset {at} is past the end of the log, which ends at {}",
                     end.plus(-1)
                 );
-                Err(Error::new(ErrorKind::MomentUnavailable(message), Location::file(log.path())))
+                Err(Error::new(ErrorKind::OffsetPastEnd(message), Location::file(log.path())))
             }
             _ => Ok(()),
         }

@@ -281,7 +281,11 @@ impl Harvest {
             // The ends of an idle time show how long there was no leader.
             let is_inside_idle_time = is_after_no_op && is_before_no_op;
             is_after_no_op = is_before_no_op && is_no_op(&batch);
-            if is_inside_idle_time && !is_due && !snapshot_ends.contains(&header.base_offset) {
+            if is_inside_idle_time
+                && !is_due
+                && !snapshot_ends.contains(&header.base_offset)
+                && !snapshot_ends.contains(&header.next_offset())
+            {
                 first_skipped.get_or_insert(header.base_offset);
                 continue;
             }
@@ -396,7 +400,10 @@ impl Assembler<'_> {
         let before = self.read_committed_state();
         let snapshot_time = self.stretch_snapshot.as_ref().and_then(|it| it.last_contained_time);
         match self.stretch.last().map(|batch| batch.time).or(snapshot_time) {
-            None => self.parts.snapshot = Some(file.clone()),
+            None => {
+                self.parts.snapshot = Some(file.clone());
+                self.keep_records_before(end);
+            }
             Some(from) => {
                 let gap = BridgedGap {
                     first_offset: self.stretch_end(),
@@ -421,6 +428,19 @@ impl Assembler<'_> {
         }
         self.stretch_snapshot = Some(file);
         Ok(())
+    }
+
+    /// Keeps the records that lead up to the first snapshot, from which they can be rewound.
+    fn keep_records_before(&mut self, mut end: Offset) {
+        let count = self.pending.partition_point(|batch| batch.last_offset < end);
+        for batch in self.pending.drain(..count).rev() {
+            if batch.last_offset.plus(1) != end {
+                break;
+            }
+            end = batch.source.first_offset;
+            self.parts.batches.push(batch);
+        }
+        self.parts.batches.reverse();
     }
 
     /// The state at the end of the stretch. A transaction that is open there becomes part of the

@@ -179,7 +179,9 @@ fn difference_defect(difference: &Difference, replayed: &State, location: Locati
         Action::Recreated | Action::IdChanged => {
             format!("{name} and the log have different IDs for {object}")
         }
-        Action::Changed => format!("{name} and the log have different values for {object}"),
+        Action::Changed | Action::Set => {
+            format!("{name} and the log have different values for {object}")
+        }
     };
     let cause = explain_if_expected(replayed.image(), difference);
     let summary = cause.iter().fold(summary, |summary, cause| format!("{summary}: {cause}"));

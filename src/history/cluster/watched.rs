@@ -8,14 +8,16 @@ use crate::history::events::unseen::lacks_earlier_records;
 use crate::history::log_events::missing_offset_ranges;
 use crate::history::silence::{MAX_FENCING_DELAY_MS, Silence};
 use crate::history::{BrokerPhase, ClusterHistory, Coverage};
+use crate::image::rewind::{Key, removals_of_unknown};
 use crate::image::{
-    Broker, Change, EventFilter, Image, Observer, Partition, RecordResolver, ReplayPass, State,
-    Topic,
+    Broker, Change, EventFilter, FieldSet, Image, Observer, PartialChange, Partition, PartlyKnown,
+    RecordResolver, ReplayPass, State, Topic,
 };
 use crate::log::{Log, ServerProperties};
 use crate::model::access::Period;
 use crate::model::availability::{
-    ElectionLoss, MIN_ISR_KEY, ReplicaSet, inherited_min_isr, refuses_writes, topic_min_isr,
+    ElectionLoss, MIN_ISR_KEY, ReplicaSet, can_tell_refusal, inherited_min_isr, known_leader,
+    refuses_writes, topic_min_isr,
 };
 use crate::model::effective_configs::EffectiveConfigs;
 use crate::model::nodes::EventTime;
@@ -32,6 +34,8 @@ pub(crate) struct WatchedHistory {
     pub covered: Vec<(Timestamp, Timestamp)>,
     /// Whether the absence of an object means that it did not exist.
     pub is_complete: bool,
+    /// When the last topic of unknown name was deleted. Until then, it may have had any name.
+    pub last_nameless_deletion: Option<Timestamp>,
     /// By broker ID, oldest first.
     pub absences: BTreeMap<i32, Vec<Absence>>,
     /// When each controller stopped writing while it was the active one, oldest first.
@@ -100,6 +104,9 @@ impl WatchedHistory {
 
         let mut history = Self {
             covered: covered_periods(&log),
+            last_nameless_deletion: removals_of_unknown(&log, Key::is_topic)
+                .last()
+                .map(|it| it.time),
             is_complete: !lacks_earlier_records(&log) && !state.image().is_incomplete(),
             ..Self::default()
         };
@@ -195,9 +202,13 @@ impl Recorder<'_> {
         }
     }
 
+    fn is_watched(&self, topic: Uuid, number: i32) -> bool {
+        let mut keys = self.keys_by_topic.get(&topic).into_iter().flatten();
+        keys.any(|(_, numbers)| numbers.contains(&number))
+    }
+
     fn partition_changed(&mut self, topic: Uuid, before: Option<&Partition>, after: &Partition) {
-        let Some(keys) = self.keys_by_topic.get(&topic) else { return };
-        if !keys.iter().any(|(_, numbers)| numbers.contains(&after.id())) {
+        if !self.is_watched(topic, after.id()) {
             return;
         }
 
@@ -216,7 +227,15 @@ impl Recorder<'_> {
         }
 
         let mut phase = BrokerPhase::of(broker, RecordResolver::from_log(self.log));
-        let absences = self.history.absences.entry(broker.id).or_default();
+        // A broker that registers while it counts as up has crashed.
+        if phase == BrokerPhase::Starting && !is_new {
+            phase = BrokerPhase::Down;
+        }
+        self.phase_changed(broker.id, phase, time);
+    }
+
+    fn phase_changed(&mut self, broker: i32, phase: BrokerPhase, time: EventTime) {
+        let absences = self.history.absences.entry(broker).or_default();
         if let Some(current) = absences.last_mut().filter(|it| it.end.is_none()) {
             if phase == BrokerPhase::Up {
                 current.end = Some(time);
@@ -227,17 +246,13 @@ impl Recorder<'_> {
             return;
         }
 
-        // A broker that registers while it counts as up has crashed.
-        if phase == BrokerPhase::Starting && !is_new {
-            phase = BrokerPhase::Down;
-        }
         let mut earliest = time.time;
         if phase == BrokerPhase::Down {
             let silence = Silence::before(self.log, time.offset);
             let last_seen = silence.map_or(time.time, |it| it.start.time);
             earliest = Timestamp(last_seen.0.saturating_sub(MAX_FENCING_DELAY_MS));
         }
-        absences.push(Absence { broker: broker.id, phase, start: time, earliest, end: None });
+        absences.push(Absence { broker, phase, start: time, earliest, end: None });
     }
 
     fn quorum_leader_changed(&mut self, record: RecordRef, leader: NodeId) {
@@ -252,6 +267,31 @@ impl Recorder<'_> {
 }
 
 impl Observer for &mut Recorder<'_> {
+    fn on_partial_change(&mut self, record: RecordRef, change: PartialChange<'_>) {
+        match change {
+            PartialChange::Set(change) => self.on_change(record, change),
+            PartialChange::Partition { topic, before, after }
+                if self.is_watched(topic, after.id()) =>
+            {
+                self.changed.insert((topic, after.id()), record);
+                let records = RecordResolver::from_log(self.log);
+                if let Some(before) = before
+                    && let Some(loss) = ElectionLoss::of_partial_change(before, after, records)
+                {
+                    self.unclean_elections.insert((topic, after.id()), loss);
+                }
+            }
+            PartialChange::Broker(broker) => {
+                if let Some(phase) = BrokerPhase::as_far_as_known(broker)
+                    && let Some(time) = self.time_of(record)
+                {
+                    self.phase_changed(broker.id(), phase, time);
+                }
+            }
+            PartialChange::Partition { .. } | PartialChange::Unseen => {}
+        }
+    }
+
     fn event_filter(&self) -> EventFilter {
         EventFilter::BulkNewPartitions
     }
@@ -297,12 +337,14 @@ impl Observer for &mut Recorder<'_> {
             let Some(partition) = topic.partition(number) else { continue };
             let Some(since) = self.time_of(record) else { continue };
 
-            let min_isr = topic_min_isr(image, topic)
-                .unwrap_or_else(|| inherited_min_isr(&configs, partition.leader().0).0);
+            let min_isr = topic_min_isr(image, topic).unwrap_or_else(|| {
+                inherited_min_isr(&configs, known_leader(topic, partition, image)).0
+            });
             let state = PartitionState {
-                refuses_writes: refuses_writes(partition, min_isr, image),
+                refuses_writes: can_tell_refusal(topic, partition, image)
+                    && refuses_writes(partition, min_isr, image),
                 election,
-                ..PartitionState::new(since, partition, image)
+                ..PartitionState::new(since, image.known_of_partition(id, partition), image)
             };
             for (key, _) in self.keys_by_topic.get(&id).into_iter().flatten() {
                 if let Some(watched) = self.history.topics.get_mut(*key) {
@@ -327,21 +369,26 @@ impl PartitionState {
         }
     }
 
-    fn new(since: EventTime, partition: &Partition, image: &Image) -> Self {
-        let view = image.partition_view(partition);
+    /// What is unknown has the default value, so that it explains nothing.
+    fn new(since: EventTime, partition: PartlyKnown<'_, Partition>, image: &Image) -> Self {
         let mut state = Self::absent(since);
-        state.partition_epoch = Some(partition.partition_epoch().0);
-        state.is_offline = partition.is_offline();
-        if state.is_offline {
-            let complete = view.isr.iter().chain(view.elr.iter());
-            state.awaited = complete.chain(view.last_known_elr.iter()).collect();
-        } else {
-            state.leader = Some(partition.leader().0);
+        state.partition_epoch =
+            partition.get(FieldSet::PARTITION_EPOCH).map(|it| it.partition_epoch().0);
+
+        match partition.get(FieldSet::LEADER) {
+            Some(known) if known.is_offline() => {
+                state.is_offline = true;
+                state.awaited = partition.complete_replicas(image.records()).into_iter().collect();
+            }
+            known => state.leader = known.map(|it| it.leader().0),
         }
 
-        let isr = ReplicaSet::new(view.isr);
-        for replica in view.replicas.iter().filter(|id| !isr.contains(*id)) {
-            state.out_of_sync.insert(replica, since.time);
+        if let Some(known) = partition.get(FieldSet::ISR | FieldSet::REPLICAS) {
+            let view = image.partition_view(known);
+            let isr = ReplicaSet::new(view.isr);
+            for replica in view.replicas.iter().filter(|id| !isr.contains(*id)) {
+                state.out_of_sync.insert(replica, since.time);
+            }
         }
         state
     }
@@ -353,7 +400,8 @@ impl PartitionState {
         }
 
         if let Some(last) = states.last() {
-            if self.partition_epoch == last.partition_epoch
+            if self.partition_epoch.is_some()
+                && self.partition_epoch == last.partition_epoch
                 && self.refuses_writes == last.refuses_writes
             {
                 return;

@@ -511,12 +511,18 @@ impl PartitionEffects {
         (text, count == 1)
     }
 
-    fn describe_unclean_elections(&self) -> Option<String> {
-        if self.unclean_elections == 0 {
-            return None;
+    fn describe_unclean_elections(&self) -> Vec<String> {
+        let mut phrases = Vec::new();
+        if self.unclean_elections > 0 {
+            let (partitions, _) = self.describe_partitions(Effect::UncleanElection);
+            phrases.push(format!("unclean election in {partitions}, so messages may be lost"));
         }
-        let (partitions, _) = self.describe_partitions(Effect::UncleanElection);
-        Some(format!("unclean election in {partitions}, so messages may be lost"))
+        phrases.extend(self.describe_effect(
+            Effect::DoubtfulElection,
+            ["may have had an unclean election"; 2],
+            None,
+        ));
+        phrases
     }
 }
 

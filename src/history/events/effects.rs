@@ -45,6 +45,8 @@ pub(super) enum Effect {
     WentOffline,
     BackOnline,
     UncleanElection,
+    /// The files do not show whether the election was unclean, or their last leader returned.
+    DoubtfulElection,
     /// They got another ISR, and the files do not have the earlier one.
     UnknownIsrChange,
     /// They fell below min.insync.replicas.
@@ -189,6 +191,11 @@ impl PartitionEffects {
     /// The first partitions that lost their leader, each once: `orders-3`.
     pub fn offline_names(&self) -> Vec<String> {
         self.names(Effect::WentOffline)
+    }
+
+    /// How many had an unclean election. `None` if the files do not show that for all.
+    pub(crate) fn known_unclean_elections(&self) -> Option<u64> {
+        (self.count(Effect::DoubtfulElection) == 0).then_some(self.unclean_elections)
     }
 
     /// The first partitions with an unclean election, each once.

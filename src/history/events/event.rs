@@ -366,7 +366,7 @@ impl ClusterEvent {
             K::Controller(_, change) => change == ControllerChange::UnknownIdUnregistered,
             K::Reset(_) => true,
             _ => false,
-        };
+        } || self.effects.count(Effect::DoubtfulElection) > 0;
         let without_children = if self.effects.went_offline > 0
             || self.effects.unclean_elections > 0
             || self.effects.count(Effect::RefusedWrites) > 0

@@ -9,6 +9,7 @@ pub(super) mod index;
 mod isr_absences;
 pub(super) mod node_changes;
 mod nodes;
+mod partial;
 mod partitions;
 mod reassignments;
 mod refused_writes;
@@ -28,10 +29,12 @@ use crate::history::events::event::{
     ClusterEvent, ClusterEventKind, Elapsed, ObjectUpdate, PointInTime, TopicChange,
 };
 use crate::history::events::fold::fold_and_select;
-use crate::image::{Change, EventFilter, Image, Observer, Partition, Progress, ReplayPass};
+use crate::image::{
+    Change, EventFilter, Image, Observer, PartialChange, Partition, Progress, ReplayPass, rewind,
+};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::codes::ZkMigrationState;
-use crate::log::{BaseSnapshot, Batch, BridgedGap, Log};
+use crate::log::{Batch, BridgedGap, Log};
 use crate::model::{Id, Kind, ObjectKey, Value};
 use crate::source::RecordRef;
 use index::IndexEntries;
@@ -45,7 +48,7 @@ use std::sync::Arc;
 use unseen::UnseenPartitions;
 
 impl ClusterHistory {
-    /// Replays `log`. Open it with [`BaseSnapshot::EarliestWithDeleted`] for the longest history.
+    /// Replays `log`. Pass it through [`rewind::longest_log`] for the longest history.
     /// Returns `None` if canceled.
     pub fn replay(
         log: &Arc<Log>,
@@ -72,16 +75,11 @@ impl ClusterHistory {
         }
     }
 
-    /// The files of `log` from their oldest snapshot on, up to where `log` ends.
+    /// The files of `log` from as far back as they reach, up to where `log` ends.
     pub(crate) fn longest_log(log: &Arc<Log>) -> Arc<Log> {
         // A running node may have written more since `log` was opened.
         let until = log.cutoff_offset().or(log.end_offset().map(|end| end.plus(-1)));
-        let longest = if log.may_have_unread_history() {
-            log.reopen(until, BaseSnapshot::EarliestWithDeleted).ok()
-        } else {
-            None
-        };
-        longest.map_or_else(|| Arc::clone(log), Arc::new)
+        rewind::longest_log(log, until)
     }
 }
 
@@ -118,6 +116,10 @@ pub(crate) struct HistoryRecorder {
     isr_absences: IsrAbsences,
     /// Whether records may be about objects that the image does not have.
     lacks_earlier_records: bool,
+    /// Whether the state so far is only partly known.
+    has_unknowns: bool,
+    /// The last record that set an object whose earlier value is unknown.
+    first_record_of_object: Option<RecordRef>,
     unseen_partitions: UnseenPartitions,
     unread_snapshot_batches: usize,
     /// `None` unless an index is being built.
@@ -152,6 +154,8 @@ impl HistoryRecorder {
             refusals,
             isr_absences: IsrAbsences::default(),
             lacks_earlier_records: unseen::lacks_earlier_records(log),
+            has_unknowns: false,
+            first_record_of_object: None,
             unseen_partitions: UnseenPartitions::default(),
             unread_snapshot_batches: log.snapshot().map_or(0, |file| file.batch_indexes.len()),
             index_entries: None,
@@ -335,7 +339,7 @@ impl HistoryRecorder {
             end: start,
             not_before: gap.map(|gap| gap.from),
             began_before_log: self.is_loading_initial_state,
-            may_miss_partitions: self.lacks_earlier_records,
+            may_miss_partitions: self.lacks_earlier_records || self.has_unknowns,
             is_ongoing: true,
             ends_at_gap: false,
         });
@@ -416,7 +420,7 @@ impl HistoryRecorder {
     ) -> Vec<ClusterEvent> {
         let is_migrated = self.is_migrated(record_ref);
         let mut events = Vec::new();
-        for_each_record_diff(change, &self.empty_image, &mut |difference, is_side_effect| {
+        for_each_record_diff(change, &self.empty_image, &mut |mut difference, is_side_effect| {
             // Voters that come and go are controller events.
             let has_own_event_kind =
                 difference.kind() == Kind::Voter && difference.action != Action::Changed;
@@ -424,6 +428,9 @@ impl HistoryRecorder {
                 && !has_own_event_kind
                 && self.options.selection.selects_difference(&difference, &self.empty_image)
             {
+                if self.first_record_of_object == Some(record_ref) {
+                    difference.mark_as_set();
+                }
                 let update = Box::new(self.object_update(difference, is_side_effect, is_migrated));
                 events.push(ClusterEvent::new(
                     ClusterEventKind::OtherObject(update),
@@ -478,6 +485,10 @@ fn is_no_op_batch(batch: &Batch<'_>) -> bool {
 }
 
 impl Observer for HistoryRecorder {
+    fn on_partial_change(&mut self, record: RecordRef, change: PartialChange<'_>) {
+        self.partly_known_object_changed(record, change);
+    }
+
     fn event_filter(&self) -> EventFilter {
         EventFilter::BulkNewPartitions
     }
@@ -521,6 +532,7 @@ impl Observer for HistoryRecorder {
     }
 
     fn between_batches(&mut self, image: &Image) {
+        self.has_unknowns = image.unknowns().is_some();
         self.track_refused_writes(image);
     }
 
@@ -563,7 +575,9 @@ impl Observer for HistoryRecorder {
             }
             Change::QuorumLeader { after } => self.leader_changed(after),
             Change::Voters { after, .. } => {
-                self.unseen_voters_changed(record_ref, after);
+                if self.lacks_earlier_records {
+                    self.unseen_voters_changed(record_ref, after);
+                }
                 self.voters_changed(
                     record_ref,
                     after.voters.iter().map(|voter| voter.id).collect(),

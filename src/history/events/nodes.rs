@@ -91,9 +91,11 @@ impl HistoryRecorder {
     }
 
     /// Marks the failure of a broker that may be older than its record, or no failure at all.
-    fn note_doubts_about_failure(&mut self, id: i32, index: usize) {
-        let Some(tracked) = self.nodes.brokers.get(&id) else { return };
-        let last_seen = self.intervals[tracked.interval_index].start.offset;
+    pub(super) fn note_doubts_about_failure(&mut self, id: i32, index: usize) {
+        let last_seen = match self.nodes.brokers.get(&id) {
+            Some(tracked) => self.intervals[tracked.interval_index].start.offset,
+            None => self.history_start.offset,
+        };
         let start = self.events[index].start;
         let silence = Silence::hiding_failure(self.log(), last_seen, start.offset);
         let is_inferred = self.log().gap_ending_at(start.offset).is_some();
@@ -174,7 +176,8 @@ impl HistoryRecorder {
     fn registration_changes(&self, change: &Change) -> Vec<String> {
         let mut phrases = Vec::new();
         for_each_record_diff(change, &self.empty_image, &mut |difference, is_side_effect| {
-            if !is_side_effect {
+            // The files may lack the earlier registration.
+            if !is_side_effect && difference.action == Action::Changed {
                 phrases = describe_registration_changes(&difference, &self.empty_image);
             }
         });

@@ -56,7 +56,8 @@ pub(super) struct PartitionTracker {
 pub(super) struct PartitionTransition {
     pub(super) old_leader: NodeId,
     pub(super) new_leader: NodeId,
-    pub(super) is_unclean: bool,
+    /// Set if Kafka marked an election as unclean.
+    pub(super) election: Option<ElectionLoss>,
     pub(super) has_isr_shrunk: bool,
     /// The ISR has changed, and the files do not have the earlier one.
     pub(super) has_unknown_isr_change: bool,
@@ -82,7 +83,8 @@ impl PartitionTransition {
 
     /// Whether people look for it under the name of its topic.
     fn needs_event_for_topic(&self) -> bool {
-        self.is_unclean || self.replica_change.is_some()
+        self.election.is_some_and(|loss| loss != ElectionLoss::Nothing)
+            || self.replica_change.is_some()
     }
 
     /// Whether it shows in an event that explains a smaller ISR.
@@ -326,34 +328,27 @@ impl HistoryRecorder {
         }
         self.track_isr_returns(topic, after);
         if before.leader() != after.leader() {
-            self.partitions.last_depositions.insert(before.leader(), self.current_batch_end);
+            self.note_deposition(before.leader());
         }
+        let is_unclean = selected.leader
+            && !before.is_recovering()
+            && ElectionLoss::cannot_be_ruled_out(after, self.empty_image.records());
 
         let change = PartitionTransition {
             old_leader: if selected.leader { before.leader() } else { after.leader() },
             new_leader: after.leader(),
-            is_unclean: selected.leader
-                && !before.is_recovering()
-                && ElectionLoss::cannot_be_ruled_out(after, self.empty_image.records()),
+            election: is_unclean.then_some(ElectionLoss::Possible),
             has_isr_shrunk: selected.isr
                 && keeps_replicas
                 && after.isr_count() < before.isr_count(),
             has_unknown_isr_change: false,
             has_changed_directory: selected.replicas && self.has_changed_directory(before, after),
             replica_change: if selected.replicas {
-                self.replica_change(before, after)
+                self.track_reassignment(topic, before, after)
             } else {
                 None
             },
         };
-        if selected.replicas && after.is_reassigning() {
-            if after.last_reassignment_record() == Some(record) || !before.is_reassigning() {
-                self.begin_reassignment(topic, after.id(), record);
-            }
-        } else if before.is_reassigning() {
-            let is_canceled = change.replica_change == Some(ReplicaChange::ReassignmentCanceled);
-            self.end_reassignment(topic, after.id(), record, is_canceled);
-        }
         let is_under_replicated = after.is_under_replicated();
         if selected.isr && is_under_replicated != before.is_under_replicated() {
             let step = StepKind::UnderReplicated(is_under_replicated);
@@ -361,6 +356,30 @@ impl HistoryRecorder {
             self.track_under_replicated(!is_under_replicated, is_under_replicated, record);
         }
         self.queue_transition(change, (topic, after.id()), record, Some(before.isr_record()));
+    }
+
+    pub(super) fn note_deposition(&mut self, leader: NodeId) {
+        self.partitions.last_depositions.insert(leader, self.current_batch_end);
+    }
+
+    /// Begins or ends a reassignment, and returns what the change does to the replicas.
+    pub(super) fn track_reassignment(
+        &mut self,
+        topic: Uuid,
+        before: &Partition,
+        after: &Partition,
+    ) -> Option<ReplicaChange> {
+        let change = self.replica_change(before, after);
+        let record = after.last_record();
+        if after.is_reassigning() {
+            if after.last_reassignment_record() == Some(record) || !before.is_reassigning() {
+                self.begin_reassignment(topic, after.id(), record);
+            }
+        } else if before.is_reassigning() {
+            let is_canceled = change == Some(ReplicaChange::ReassignmentCanceled);
+            self.end_reassignment(topic, after.id(), record, is_canceled);
+        }
+        change
     }
 
     /// Lets a notable change wait for its cause. `former_isr` is the record that set the ISR
@@ -507,7 +526,8 @@ impl HistoryRecorder {
                     is_online && was_online && change.old_leader != change.new_leader,
                 ),
                 (Effect::DirectoryMove, change.has_changed_directory),
-                (Effect::UncleanElection, change.is_unclean),
+                (Effect::UncleanElection, change.election == Some(ElectionLoss::Possible)),
+                (Effect::DoubtfulElection, change.election == Some(ElectionLoss::Unknown)),
                 (Effect::UnknownIsrChange, change.has_unknown_isr_change),
             ];
             if let Some(replicas) = change.replica_change {

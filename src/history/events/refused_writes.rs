@@ -11,7 +11,9 @@ use crate::history::{AffectedPartitions, Elapsed, IntervalKind, PointInTime};
 use crate::image::{Broker, Change, Image, Partition, RecordResolver, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::ServerProperties;
-use crate::model::availability::{MIN_ISR_KEY, inherited_min_isr, refuses_writes, topic_min_isr};
+use crate::model::availability::{
+    MIN_ISR_KEY, can_tell_refusal, inherited_min_isr, known_leader, refuses_writes, topic_min_isr,
+};
 use crate::model::effective_configs::EffectiveConfigs;
 use crate::source::RecordRef;
 use foldhash::HashMap;
@@ -109,11 +111,10 @@ impl RefusalTracker {
     }
 
     fn refuses(&mut self, topic: &Topic, partition: &Partition, image: &Image) -> bool {
-        if !self.may_refuse(partition) {
+        if !self.may_refuse(partition) || !can_tell_refusal(topic, partition, image) {
             return false;
         }
-
-        let leader = partition.leader().0;
+        let leader = known_leader(topic, partition, image);
         let inherited = self.min_isr_by_leader.entry(leader).or_insert_with(|| {
             let configs = EffectiveConfigs::from_files(image, &self.server_properties);
             inherited_min_isr(&configs, leader).0

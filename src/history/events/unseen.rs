@@ -10,12 +10,13 @@ use crate::base::problem::{Code, Defect};
 use crate::diff::{Action, ReplicaChange};
 use crate::history::EventSubject;
 use crate::history::{BrokerChange, BrokerPhase, ControllerChange};
-use crate::image::{Change, Partition, RecordResolver, VoterSet};
+use crate::image::{Change, FieldSet, Partition, PartlyKnown, RecordResolver, VoterSet};
 use crate::kafka::codes::{
     ConfigResourceType, NO_LEADER, NO_LEADER_CHANGE, ScramMechanism, fencing_change,
     leader_recovery, shutdown_change,
 };
 use crate::log::Log;
+use crate::model::availability::ElectionLoss;
 use crate::model::{Id, ObjectKey, TopicNames};
 use crate::record::{MetadataRecord, PartitionChangeRecord};
 use crate::source::RecordRef;
@@ -36,11 +37,33 @@ pub(super) struct UnseenPartitions {
 
 /// `None` until a record sets the field.
 #[derive(Clone, Debug, Default)]
-struct KnownFields {
+pub(super) struct KnownFields {
     leader: Option<NodeId>,
     isr_count: Option<usize>,
-    isr_record: Option<RecordRef>,
+    pub(super) isr_record: Option<RecordRef>,
     directories: Option<Vec<Uuid>>,
+}
+
+impl KnownFields {
+    /// What is known of a partition before or after `change`.
+    pub(super) fn of(
+        partition: PartlyKnown<'_, Partition>,
+        change: &PartitionChangeRecord<'_>,
+        records: RecordResolver<'_>,
+    ) -> Self {
+        let mut directories = None;
+        if change.directories.value().is_some()
+            && let Some(known) = partition.get(FieldSet::DIRECTORIES)
+        {
+            directories = Some(records.partition_view(known).directories.iter().collect());
+        }
+        Self {
+            leader: partition.get(FieldSet::LEADER).map(Partition::leader),
+            isr_count: partition.get(FieldSet::ISR).map(Partition::isr_count),
+            isr_record: partition.get(FieldSet::ISR).map(Partition::isr_record),
+            directories,
+        }
+    }
 }
 
 /// What a record says about a broker, whatever its state was.
@@ -241,8 +264,7 @@ impl HistoryRecorder {
 
     /// The first set of voters in the files does not show who joined or left.
     pub(super) fn unseen_voters_changed(&mut self, record_ref: RecordRef, voters: &VoterSet) {
-        if self.lacks_earlier_records && !self.is_loading_initial_state && !self.nodes.has_voters()
-        {
+        if !self.is_loading_initial_state && !self.nodes.has_voters() {
             let mut ids: Vec<i32> = voters.voters.iter().map(|voter| voter.id.0).collect();
             ids.sort_unstable();
             self.push_event(ClusterEventKind::VotersSet(ids), record_ref);
@@ -257,6 +279,9 @@ impl HistoryRecorder {
 
         let kind = ClusterEventKind::Broker(id, change);
         let event = self.push_event(kind, record_ref);
+        if change == BrokerChange::Down {
+            self.note_doubts_about_failure(id, event);
+        }
         self.flush_transitions();
 
         // Kafka may fence a broker again, so this need not be when its outage began. A first
@@ -329,18 +354,43 @@ impl HistoryRecorder {
         if let Some(isr) = change.isr.value() {
             after.isr_count = Some(isr.len());
             after.isr_record = Some(record_ref);
-            let has_grown = before.isr_count.is_some_and(|count| isr.len() > count);
-            if has_grown && after.leader == before.leader {
-                self.flush_pending_shrinks();
-            }
-            self.end_isr_absences_of(key, isr, record_ref);
         }
         if let Some(directories) = change.directories.value() {
             after.directories = Some(directories.iter().collect());
         }
 
+        let mut transition = self.infer_transition(record_ref, change, &before, &after);
+        if self.selected_fields(change.topic_id, change.partition_id).replicas {
+            transition.replica_change = self.track_unseen_reassignment(record_ref, change);
+        }
+        self.unseen_partitions.fields.insert(key, after);
+        self.queue_transition(transition, key, record_ref, before.isr_record);
+    }
+
+    /// What a change means, apart from the replicas, as far as the known fields show that.
+    pub(super) fn infer_transition(
+        &mut self,
+        record_ref: RecordRef,
+        change: &PartitionChangeRecord<'_>,
+        before: &KnownFields,
+        after: &KnownFields,
+    ) -> PartitionTransition {
+        if let Some(isr) = change.isr.value() {
+            let has_grown = before.isr_count.is_some_and(|count| isr.len() > count);
+            if has_grown && after.leader == before.leader {
+                self.flush_pending_shrinks();
+            }
+            self.end_isr_absences_of((change.topic_id, change.partition_id), isr, record_ref);
+        }
+
         // Where the earlier value is unknown, the broker record of the same batch may show it.
-        let cause = self.find_cause_in_batch(record_ref, change);
+        let is_first_isr = before.isr_count.is_none() && after.isr_count.is_some();
+        let is_first_leader = before.leader.is_none() && after.leader.is_some();
+        let mut cause = None;
+        if is_first_isr || is_first_leader {
+            cause = self.find_cause_in_batch(record_ref, change);
+        }
+
         let new_leader = after.leader.unwrap_or(UNKNOWN_LEADER);
         let old_leader = match (before.leader, cause) {
             (Some(leader), _) => leader,
@@ -349,25 +399,25 @@ impl HistoryRecorder {
             (None, Some((broker, _))) => NodeId(broker),
             (None, None) => UNKNOWN_LEADER,
         };
-        let is_first_isr = before.isr_count.is_none() && after.isr_count.is_some();
+        if old_leader != new_leader {
+            self.note_deposition(old_leader);
+        }
         let has_isr_shrunk = match cause {
             Some((_, kind)) if is_first_isr => kind != BrokerRecord::Unfences,
             _ => after.isr_count < before.isr_count,
         };
 
         let selected = self.selected_fields(change.topic_id, change.partition_id);
-        let replica_change = if selected.replicas {
-            self.track_unseen_reassignment(record_ref, change)
-        } else {
-            None
-        };
-        let keeps_replicas = change.replicas.value().is_none() && replica_change.is_none();
+        let keeps_replicas = change.replicas.value().is_none()
+            && change.adding_replicas.value().is_none()
+            && change.removing_replicas.value().is_none();
+        // Kafka also starts a recovery when the last leader merely returns.
+        let starts_recovery = change.leader_recovery_state.value() == leader_recovery::RECOVERING;
         let is_isr_selected = selected.isr && keeps_replicas;
-        let transition = PartitionTransition {
+        PartitionTransition {
             old_leader: if selected.leader { old_leader } else { new_leader },
             new_leader,
-            is_unclean: selected.leader
-                && change.leader_recovery_state.value() == leader_recovery::RECOVERING,
+            election: (selected.leader && starts_recovery).then_some(ElectionLoss::Unknown),
             has_isr_shrunk: is_isr_selected && has_isr_shrunk,
             has_unknown_isr_change: is_isr_selected
                 && is_first_isr
@@ -375,15 +425,13 @@ impl HistoryRecorder {
                 && old_leader == new_leader,
             has_changed_directory: selected.replicas
                 && keeps_replicas
-                && has_moved_directory(&before, &after),
-            replica_change,
-        };
-        self.unseen_partitions.fields.insert(key, after);
-        self.queue_transition(transition, key, record_ref, before.isr_record);
+                && has_moved_directory(before, after),
+            replica_change: None,
+        }
     }
 
     /// Returns what the record does to the replicas, as far as it shows that by itself.
-    fn track_unseen_reassignment(
+    pub(super) fn track_unseen_reassignment(
         &mut self,
         record_ref: RecordRef,
         change: &PartitionChangeRecord<'_>,
@@ -412,6 +460,9 @@ impl HistoryRecorder {
         if batch_index.replace(batch.index) != Some(batch.index) {
             broker_records.clear();
             for record in batch.records().map_while(Result::ok) {
+                if record.api_key() == Some(PartitionChangeRecord::API_KEY) {
+                    continue;
+                }
                 let decoded = self.empty_image.records().read(record.reference);
                 if let Some((id, kind)) = decoded.as_ref().and_then(BrokerRecord::of) {
                     broker_records.push((record.reference, id, kind));

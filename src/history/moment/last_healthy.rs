@@ -6,6 +6,7 @@ use crate::history::cluster::{ClusterHistory, HistoryOptions, Interval, Interval
 use crate::history::log_events::missing_offset_ranges;
 use crate::history::{BrokerPhase, ClusterEvent, MomentError};
 use crate::image::Progress;
+use crate::image::rewind::longest_log;
 use crate::log::{BaseSnapshot, Log};
 use std::sync::Arc;
 
@@ -21,23 +22,23 @@ pub(crate) enum ProblemOnset<'a> {
 }
 
 /// The offset that `last-healthy` means. `None` if there is none, or the search is canceled.
-pub fn find_last_healthy(log: &Log, progress: &dyn Progress) -> Option<Offset> {
+pub fn find_last_healthy(log: &Arc<Log>, progress: &dyn Progress) -> Option<Offset> {
     Some(search_last_healthy(log, log.cutoff_offset(), progress).ok()?.0)
 }
 
 /// The last offset before the problems at `cutoff` began, and a clause that says what happened
 /// there. A state that lacks damaged or missing records is never healthy.
 pub(super) fn search_last_healthy(
-    log: &Log,
+    log: &Arc<Log>,
     cutoff: Option<Offset>,
     progress: &dyn Progress,
 ) -> Result<(Offset, String), MomentError> {
-    let mut log = log.reopen(cutoff, BaseSnapshot::EarliestWithDeleted)?;
+    let mut log = longest_log(log, cutoff);
     let intact_end = last_intact_offset(&log);
     if intact_end.is_some() {
-        log = log.reopen(intact_end, BaseSnapshot::EarliestWithDeleted)?;
+        log = longest_log(&log, intact_end);
     }
-    let log = Arc::new(log);
+
     let history = ClusterHistory::replay(&log, &HistoryOptions::default(), progress)
         .ok_or(MomentError::Canceled)?;
 

@@ -54,6 +54,13 @@ impl ReplayResult {
         }
     }
 
+    /// Takes over what reading a snapshot gave, for a replay that begins before it at this level.
+    pub(super) fn start_from(&mut self, snapshot: &Self, metadata_version: Option<i16>) {
+        self.record_defects = snapshot.record_defects.clone();
+        self.snapshot_tally = snapshot.snapshot_tally.clone();
+        self.last_metadata_version = metadata_version;
+    }
+
     /// Whether every record that could set metadata.version has been read.
     pub(super) fn has_all_version_records(&self) -> bool {
         self.history_missing_before.is_none() && !self.may_have_missed_version_record

@@ -1,7 +1,7 @@
 //! One pass over a log: decodes its records, applies them to an image and collects defects.
 // Kafka: MetadataLoader.
 
-mod context;
+pub(super) mod context;
 mod lost_records;
 pub(crate) mod observer;
 mod parallel;

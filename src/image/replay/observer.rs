@@ -2,10 +2,10 @@
 
 use crate::base::ids::Uuid;
 use crate::base::problem::Defect;
-use crate::image::Image;
 use crate::image::change::Change;
 use crate::image::state_machine::partition::Partition;
 use crate::image::state_machine::transaction::Transaction;
+use crate::image::{Image, PartialChange};
 use crate::log::Batch;
 use crate::source::RecordRef;
 
@@ -37,11 +37,15 @@ pub trait Observer {
     }
 
     /// The records read so far have led to this image. With `EventFilter::SkipRoutineChanges` its
-    /// partitions may lag behind.
+    /// partitions may lag behind. Before the oldest snapshot, it may have unknowns.
     fn between_batches(&mut self, _image: &Image) {}
 
     /// A record took effect.
     fn on_change(&mut self, _handle: RecordRef, _change: &Change) {}
+
+    /// A record before the oldest snapshot took effect, on an object that was not fully known. It
+    /// has no default, so that no observer misses such records by accident.
+    fn on_partial_change(&mut self, handle: RecordRef, change: PartialChange<'_>);
 
     /// A topic got its first partitions at once. With `EventFilter::All` they come as changes
     /// instead.
@@ -79,6 +83,8 @@ pub enum EventFilter {
 pub struct NoObserver;
 
 impl Observer for NoObserver {
+    fn on_partial_change(&mut self, _: RecordRef, _: PartialChange<'_>) {}
+
     fn event_filter(&self) -> EventFilter {
         EventFilter::SkipRoutineChanges
     }
@@ -89,6 +95,8 @@ impl Observer for NoObserver {
 pub(crate) struct NoDeferralObserver;
 
 impl Observer for NoDeferralObserver {
+    fn on_partial_change(&mut self, _: RecordRef, _: PartialChange<'_>) {}
+
     fn event_filter(&self) -> EventFilter {
         EventFilter::BulkNewPartitions
     }
@@ -98,6 +106,8 @@ impl Observer for NoDeferralObserver {
 pub(crate) struct ChangeCallback<'f>(pub(crate) &'f mut dyn FnMut(RecordRef, &Change));
 
 impl Observer for ChangeCallback<'_> {
+    fn on_partial_change(&mut self, _: RecordRef, _: PartialChange<'_>) {}
+
     fn on_change(&mut self, handle: RecordRef, change: &Change) {
         (self.0)(handle, change);
     }

@@ -10,6 +10,7 @@ use crate::base::ids::Uuid;
 use crate::base::problem::{Code, DataLoss, Defect, Severity};
 use crate::image::conflict::record_location;
 use crate::image::decoded::{DecodedRecord, highest_version, retired_acl_record_defect, type_name};
+use crate::image::rewind::Base;
 use crate::image::{Provenance, RecordResolver};
 use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
 use crate::kafka::releases::NEWEST_RELEASE;
@@ -22,8 +23,14 @@ use crate::source::RecordRef;
 use std::ops::Range;
 
 impl<'a> ReplayContext<'a> {
-    pub(super) fn read_batches(&mut self, batches: Range<usize>, replay: &mut ImageBuilder) {
+    pub(super) fn read_batches(&mut self, mut batches: Range<usize>, replay: &mut ImageBuilder) {
         let log = self.log;
+        if let Some(base) = Base::of(log) {
+            let snapshot_end = log.segment_batch_indexes().start.min(batches.end);
+            self.read_rewound_snapshot(batches.start..snapshot_end, base, replay);
+            batches.start = batches.start.max(snapshot_end);
+        }
+
         let events = self.observer.event_filter();
         let mut consume = |item| self.read_item(item, replay);
         match events {
@@ -37,6 +44,26 @@ impl<'a> ReplayContext<'a> {
         }
         replay.flush_deferred(self);
         self.observer.between_batches(replay.image());
+    }
+
+    /// The base takes the place of the snapshot's records, and comes with its last batch.
+    fn read_rewound_snapshot(
+        &mut self,
+        batches: Range<usize>,
+        base: &Base,
+        replay: &mut ImageBuilder,
+    ) {
+        for batch in self.log.folded_batches_in(batches) {
+            self.observer.on_batch(&batch);
+            if batch.index + 1 == self.log.segment_batch_indexes().start {
+                self.result.start_from(
+                    &base.result,
+                    base.image.features().metadata_version().map(|(level, _)| level),
+                );
+                replay.start_from(&base.image);
+                replay.image().announce(self.observer);
+            }
+        }
     }
 
     fn tally(&mut self, batch: &Batch<'_>) -> &mut Tally {
@@ -144,14 +171,18 @@ impl<'a> ReplayContext<'a> {
         }
     }
 
-    /// Applies the changes of watched topics at once, and defers the others.
+    /// Applies the changes of watched or partly known partitions at once, and defers the others.
     fn read_partition_changes(
         &mut self,
         mut changes: Vec<(Uuid, i32, RecordRef)>,
         replay: &mut ImageBuilder,
     ) {
-        let watched: Vec<_> =
-            changes.extract_if(.., |(topic, ..)| self.observer.watches_topic(*topic)).collect();
+        let unknowns = replay.image().unknowns();
+        let is_watched = |&mut (topic, number, _): &mut (Uuid, i32, RecordRef)| {
+            self.observer.watches_topic(topic)
+                || unknowns.is_some_and(|it| it.concerns_partition(topic, number))
+        };
+        let watched: Vec<_> = changes.extract_if(.., is_watched).collect();
         replay.defer_partition_changes(changes, self);
 
         for (.., handle) in watched {

@@ -85,9 +85,14 @@ impl State {
         &self.image
     }
 
-    /// `None` if it was built across a [`Break`].
+    pub(in crate::image) fn into_image(self) -> Image {
+        self.image
+    }
+
+    /// `None` if it was built across a [`Break`], or is only partly known.
     pub(crate) fn unbroken(&self) -> Option<UnbrokenState<'_>> {
-        self.find_break().is_none().then_some(UnbrokenState(self))
+        (self.image.unknowns().is_none() && self.find_break().is_none())
+            .then_some(UnbrokenState(self))
     }
 
     /// The break in its log, or one that only the replay shows.
@@ -300,6 +305,10 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
         context.read_batches(batches, &mut self.replay);
     }
 
+    pub(in crate::image) fn result(&self) -> &ReplayResult {
+        &self.result
+    }
+
     pub(crate) fn observer(&mut self) -> &mut O {
         &mut self.observer
     }
@@ -348,7 +357,13 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
         } = self.result;
         let open =
             transactions.last().filter(|transaction| transaction.end == TransactionEnd::Open);
-        final_state::check(&image, open, is_version_known, &mut record_defects);
+        // An observer that skips partitions leaves them unknown.
+        if self.log.rewind().is_some_and(|it| self.log.is_within_cutoff(it.snapshot_end.plus(-1))) {
+            image.unknowns = None;
+        }
+        if image.unknowns().is_none() {
+            final_state::check(&image, open, is_version_known, &mut record_defects);
+        }
         let mut defects = self.log.defects().clone();
         defects.extend(record_defects);
         defect_refinement::refine_defects(&mut defects, &image);

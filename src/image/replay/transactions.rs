@@ -12,7 +12,7 @@ use crate::image::state_machine::partition::Partition;
 use crate::image::state_machine::partition_counts::PartitionCounts;
 use crate::image::state_machine::topics::DeferredPartitionChange;
 use crate::image::state_machine::transaction::{Transaction, TransactionEnd};
-use crate::image::{Image, Provenance};
+use crate::image::{Image, PartialChange, Provenance};
 use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::Log;
 use crate::record::{ControlRecord, MetadataRecord, MetadataRecord as R};
@@ -52,6 +52,12 @@ impl ImageBuilder {
     /// Switches the image to a log that contains all of the current one at the same positions.
     pub(crate) fn switch_log(&mut self, log: Arc<Log>) {
         self.image.log = log;
+    }
+
+    /// Replaces the objects with those of `base`.
+    pub(super) fn start_from(&mut self, base: &Image) {
+        let log = Arc::clone(&self.image.log);
+        self.image = Image { log, provenance: self.image.provenance, ..base.clone() };
     }
 
     /// The image so far, excluding pending records.
@@ -238,6 +244,10 @@ impl ImageBuilder {
             if let Some(open) = &mut self.open_transaction {
                 return open.pending_records.push(handle);
             }
+            if self.image.unknowns().is_some_and(|it| it.concerns_partition(topic, partition.id()))
+            {
+                return context.observer.on_partial_change(handle, PartialChange::Unseen);
+            }
         }
         self.flush_deferred(context);
         match self.image.topics.set_partition(topic, partition) {
@@ -323,7 +333,11 @@ impl ImageBuilder {
             | ControlRecord::SnapshotFooter(_)
             | ControlRecord::Unknown { .. } => return,
         };
-        context.observer.on_change(handle, &change);
+        if self.image.note_control_change(&change) {
+            context.observer.on_partial_change(handle, PartialChange::Set(&change));
+        } else {
+            context.observer.on_change(handle, &change);
+        }
     }
 
     fn apply(
@@ -347,6 +361,14 @@ impl ImageBuilder {
         if !is_independent_of_topics {
             self.flush_deferred(context);
         }
+        if self.image.unknowns().is_some() {
+            match self.image.redo(handle, record, context.observer) {
+                Ok(false) => {}
+                Ok(true) => return,
+                Err(conflict) => return context.report_conflict(conflict),
+            }
+        }
+
         let conflict = match self.image.apply(handle, record) {
             Ok((change, conflict)) => {
                 context.observer.on_change(handle, &change);

@@ -5,13 +5,15 @@ use super::static_configs::StaticConfigIndex;
 use crate::base::ids::Uuid;
 use crate::base::problem::Code;
 use crate::base::text::named;
+use crate::image::FieldSet;
 use crate::image::change::Change;
 use crate::image::conflict::Conflict;
 use crate::image::record_resolver::RecordResolver;
 use crate::kafka::codes::{fencing_change, shutdown_change};
 use crate::kafka::decommission_marker;
 use crate::record::{
-    Array, BrokerRegistrationChangeRecord, RegisterBrokerRecord, RegisterControllerRecord,
+    Array, BrokerRegistrationChangeRecord, MetadataRecord, RegisterBrokerRecord,
+    RegisterControllerRecord,
 };
 use crate::source::RecordRef;
 use std::collections::BTreeMap;
@@ -120,21 +122,26 @@ pub(crate) struct BrokerView<'a> {
 }
 
 impl<'a> RecordResolver<'a> {
+    /// A broker's log directories, which a change can show even if its registration is unknown.
+    pub(crate) fn log_dirs(self, broker: &Broker) -> Option<Array<'a, Uuid>> {
+        match self.read(broker.log_dirs_record)? {
+            MetadataRecord::RegisterBroker(record) => Some(record.log_dirs.value()),
+            MetadataRecord::BrokerRegistrationChange(change) => Some(change.log_dirs.value()),
+            _ => None,
+        }
+    }
+
     /// Decodes a broker's records. Returns `None` if the file no longer contains them.
     pub(crate) fn broker_view(self, broker: &'a Broker) -> Option<BrokerView<'a>> {
         let registration = self.broker_record(broker.registration)?;
         let change = |handle: RecordRef| match self.read(handle) {
-            Some(crate::record::MetadataRecord::BrokerRegistrationChange(change)) => Some(change),
+            Some(MetadataRecord::BrokerRegistrationChange(change)) => Some(change),
             _ => None,
         };
         Some(BrokerView {
             broker,
             registration,
-            log_dirs: if broker.log_dirs_record == broker.registration {
-                registration.log_dirs.value()
-            } else {
-                change(broker.log_dirs_record)?.log_dirs.value()
-            },
+            log_dirs: self.log_dirs(broker)?,
             cordoned_dirs: if broker.cordoned_dirs_record == broker.registration {
                 registration.cordoned_log_dirs.value()
             } else {
@@ -379,6 +386,56 @@ impl Cluster {
                 .mark_applied()
         });
         (Change::Controller { id, before, after: None }, conflict)
+    }
+}
+
+/// What a [rewind](crate::image::rewind) needs.
+impl Cluster {
+    pub(in crate::image) fn take_broker(&mut self, id: i32) -> Option<Arc<Broker>> {
+        self.brokers.remove(&id)
+    }
+
+    /// Removes a controller, and returns its registration.
+    pub(in crate::image) fn take_controller(&mut self, id: i32) -> Option<RecordRef> {
+        Some(self.controllers.remove(&id)?.registration)
+    }
+
+    /// Adds a broker of which only a `change` is known. It has no [`BrokerView`].
+    pub(in crate::image) fn add_blank_broker(&mut self, id: i32, epoch: i64, change: RecordRef) {
+        self.put_broker(Broker {
+            id,
+            epoch,
+            incarnation: Uuid::ZERO,
+            fenced: false,
+            in_controlled_shutdown: false,
+            registration: change,
+            last_record: change,
+            fenced_change_record: change,
+            shutdown_change_record: change,
+            start_record: None,
+            log_dirs_record: change,
+            cordoned_dirs_record: change,
+            static_configs: StaticConfigIndex::default(),
+        });
+    }
+
+    /// Dates fields from the first record that sets them, even if their placeholders were equal.
+    pub(in crate::image) fn date_broker_fields(
+        &mut self,
+        id: i32,
+        fields: FieldSet,
+        handle: RecordRef,
+    ) -> Option<Arc<Broker>> {
+        let shared = self.brokers.get_mut(&id)?;
+        let broker = Arc::make_mut(shared);
+        if fields.has_any(FieldSet::FENCED) {
+            broker.fenced_change_record = handle;
+            broker.start_record.take_if(|start| *start != handle);
+        }
+        if fields.has_any(FieldSet::SHUTDOWN) {
+            broker.shutdown_change_record = handle;
+        }
+        Some(Arc::clone(shared))
     }
 }
 

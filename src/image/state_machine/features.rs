@@ -66,6 +66,16 @@ impl Features {
         self.get(name).map(|(_, record)| record)
     }
 
+    /// Removes a level, and returns the record that set it.
+    pub(in crate::image) fn take(&mut self, name: &str) -> Option<RecordRef> {
+        let level = if name == METADATA_VERSION {
+            self.metadata_version.take()
+        } else {
+            self.non_metadata_features.remove(name)
+        };
+        level.map(|(_, record)| record)
+    }
+
     fn get(&self, name: &str) -> Option<(i16, RecordRef)> {
         if name == METADATA_VERSION {
             self.metadata_version

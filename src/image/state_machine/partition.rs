@@ -6,6 +6,7 @@
 use super::broker_lists::{self, BrokerBloomFilter, BrokerList};
 use crate::base::ids::{Epoch, NodeId, Uuid};
 use crate::base::problem::Code;
+use crate::image::FieldSet;
 use crate::image::conflict::Conflict;
 use crate::image::record_resolver::RecordResolver;
 use crate::kafka::codes::leader_recovery as recovery;
@@ -291,6 +292,52 @@ impl Partition {
         record: &PartitionChangeRecord<'_>,
         records: RecordResolver<'_>,
     ) -> Result<(), Conflict> {
+        self.merge_fields(handle, record, records, true)
+    }
+
+    /// Like [`Self::merge`], but nothing is concluded from the `unknown` fields.
+    pub(in crate::image) fn merge_over_placeholders(
+        &mut self,
+        handle: RecordRef,
+        record: &PartitionChangeRecord<'_>,
+        records: RecordResolver<'_>,
+        unknown: FieldSet,
+    ) -> Result<(), Conflict> {
+        // Kafka writes these only to change them.
+        if unknown.has_any(FieldSet::LEADER) && record.leader.value() != NO_LEADER_CHANGE {
+            self.leader = NO_LEADER_CHANGE;
+            self.flags &= !HAS_PREFERRED_LEADER;
+        }
+        if unknown.has_any(FieldSet::RECOVERY) {
+            self.flags &= !RECOVERING;
+        }
+
+        let knows_directories = !unknown.has_any(FieldSet::REPLICAS | FieldSet::DIRECTORIES);
+        self.merge_fields(handle, record, records, knows_directories)?;
+        if unknown.has_any(FieldSet::ISR | FieldSet::ELR | FieldSet::LAST_KNOWN_ELR) {
+            self.flags &= !LAST_LEADER_REELECTED;
+        }
+        Ok(())
+    }
+
+    /// Undoes what a change record does to the epochs.
+    pub(in crate::image) fn count_epochs_back(&mut self, sets_leader: bool) {
+        self.partition_epoch = self.partition_epoch.wrapping_sub(1);
+        self.leader_epoch = self.leader_epoch.wrapping_sub(sets_leader.into());
+    }
+
+    pub(in crate::image) fn set_partition_epoch(&mut self, epoch: i32) {
+        self.partition_epoch = epoch;
+    }
+
+    #[inline(always)]
+    fn merge_fields(
+        &mut self,
+        handle: RecordRef,
+        record: &PartitionChangeRecord<'_>,
+        records: RecordResolver<'_>,
+        checks_directories: bool,
+    ) -> Result<(), Conflict> {
         let state = record.leader_recovery_state.value();
         if !matches!(state, recovery::NO_CHANGE | recovery::RECOVERED | recovery::RECOVERING) {
             return Err(recovery_state_conflict(handle, state));
@@ -329,7 +376,8 @@ impl Partition {
         if record.directories.value().is_some() {
             origins.directories = handle;
         }
-        if (origins.directories == handle || origins.replicas == handle)
+        if checks_directories
+            && (origins.directories == handle || origins.replicas == handle)
             && let ids = record
                 .directories
                 .value()
@@ -490,6 +538,10 @@ pub enum Directories<'a> {
 }
 
 impl<'a> Directories<'a> {
+    pub(crate) fn is_listed(self) -> bool {
+        matches!(self, Self::Listed(_))
+    }
+
     /// One id for each replica.
     pub(crate) fn iter(self) -> impl Iterator<Item = Uuid> + 'a {
         let (count, listed) = match self {

@@ -136,6 +136,16 @@ impl Quorum {
         self.leader_history.iter().rev().find(|l| l.epoch == epoch)
     }
 
+    pub(in crate::image) fn take_kraft_version(&mut self) -> Option<i16> {
+        self.kraft_version.take().map(|(level, _)| level)
+    }
+
+    /// Removes all voter sets, and returns the current one.
+    pub(in crate::image) fn take_voters(&mut self) -> Option<Arc<VoterSet>> {
+        self.voter_and_endpoint_count = 0;
+        std::mem::take(&mut self.voter_history).pop()
+    }
+
     pub(crate) fn set_kraft_version(&mut self, handle: RecordRef, level: i16) -> Change {
         let after = (level, handle);
         let before = self.kraft_version.replace(after);

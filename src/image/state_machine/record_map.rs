@@ -31,7 +31,12 @@ impl<O: Ord + Clone, V: Clone> KeyValuesByOwner<O, V> {
 
     /// Sets a key, or deletes it for `None`, and returns its old value. An owner is removed with
     /// its last key.
-    pub(super) fn replace(&mut self, owner: &O, key: &Arc<str>, value: Option<V>) -> Option<V> {
+    pub(in crate::image) fn replace(
+        &mut self,
+        owner: &O,
+        key: &Arc<str>,
+        value: Option<V>,
+    ) -> Option<V> {
         if let Some(value) = value {
             return Arc::make_mut(self.0.entry(owner.clone()).or_default())
                 .insert(key.clone(), value);

@@ -336,7 +336,7 @@ impl Topics {
 
     /// Removes a topic from the indexes. Its name entry is removed too, even if another topic with
     /// that name remains reachable by id.
-    fn take(&mut self, id: Uuid) -> Option<Arc<Topic>> {
+    pub(in crate::image) fn take(&mut self, id: Uuid) -> Option<Arc<Topic>> {
         if !self.by_id.contains_key(&id) {
             return None;
         }
@@ -417,20 +417,51 @@ impl Topics {
         record: &PartitionChangeRecord<'_>,
         records: RecordResolver<'_>,
     ) -> Result<Change, Conflict> {
+        let (before, after) = self
+            .edit_partition(handle, record, |partition| partition.merge(handle, record, records))?;
+        Ok(Change::Partition { topic: record.topic_id, before: Some(before), after })
+    }
+
+    /// Edits the partition that a change is for, and returns it as it was before and is after.
+    #[inline]
+    pub(in crate::image) fn edit_partition(
+        &mut self,
+        handle: RecordRef,
+        record: &PartitionChangeRecord<'_>,
+        edit: impl FnOnce(&mut Partition) -> Result<(), Conflict>,
+    ) -> Result<(Partition, Partition), Conflict> {
         let topic = self
             .slot(record.topic_id)
             .and_then(|slot| self.topics.get_mut(slot))
             .map(Arc::make_mut);
         let partition = find_partition_mut(topic, handle, record)?;
         let before = partition.clone();
-        partition.merge(handle, record, records)?;
+        edit(partition)?;
         self.partition_counts.remove(&before);
         self.partition_counts.add(partition);
-        Ok(Change::Partition {
-            topic: record.topic_id,
-            before: Some(before),
-            after: partition.clone(),
-        })
+        Ok((before, partition.clone()))
+    }
+
+    /// A partition in which only the epochs may be changed, since the counts are not updated.
+    pub(in crate::image) fn partition_for_epochs(
+        &mut self,
+        topic: Uuid,
+        number: i32,
+    ) -> Option<&mut Partition> {
+        let topic = Arc::make_mut(self.topics.get_mut(self.slot(topic)?)?);
+        let index = topic.find_index(number).ok()?;
+        topic.partitions.get_mut(index)
+    }
+
+    pub(in crate::image) fn take_partition(
+        &mut self,
+        topic: Uuid,
+        number: i32,
+    ) -> Option<Partition> {
+        let topic = Arc::make_mut(self.topics.get_mut(self.slot(topic)?)?);
+        let partition = topic.partitions.remove(topic.find_index(number).ok()?);
+        self.partition_counts.remove(&partition);
+        Some(partition)
     }
 
     /// Creates entry `queue_index` of the queue for [`Self::apply_deferred_changes`] from a

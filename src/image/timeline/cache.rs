@@ -4,7 +4,7 @@ use super::ChangeList;
 use crate::base::ids::Offset;
 use crate::image::replay::observer::{NoObserver, Observer};
 use crate::image::replay::state::{PausedPass, State, total_bytes};
-use crate::image::{Change, Progress};
+use crate::image::{Change, PartialChange, Progress};
 use crate::log::Log;
 use crate::source::RecordRef;
 use itertools::Itertools as _;
@@ -45,6 +45,11 @@ impl ReplayCache {
             }
         };
         let last_offset = requested.map(|requested| {
+            // From the snapshot on, states are read from it.
+            if let Some(rewind) = log.rewind() {
+                return rewind.snapshot_end.plus(-2).max(requested);
+            }
+
             let ranges = log.available_offsets();
             ranges
                 .iter()
@@ -150,6 +155,11 @@ struct ChangeCollector {
 }
 
 impl Observer for ChangeCollector {
+    /// Without its earlier value, a change can only be counted.
+    fn on_partial_change(&mut self, _: RecordRef, _: PartialChange<'_>) {
+        self.changes.total += usize::from(self.records_seen > self.records_to_skip);
+    }
+
     fn on_record(&mut self) {
         self.records_seen += 1;
     }

@@ -5,6 +5,7 @@ mod steps;
 
 pub use steps::StepSize;
 
+use super::rewind::{longest_log, open_log};
 use super::{Change, Progress, State};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::{Offset, Timestamp};
@@ -19,7 +20,8 @@ use std::sync::{Arc, OnceLock};
 
 /// Provides the state after any record of a log at low cost. Images are cached, densely near the
 /// last requested moment and more sparsely further away, and the records in between are replayed.
-/// However a moment is reached, its image equals the one from [`LogOptions::at`].
+/// However a moment is reached, its image equals the one from [`LogOptions::at`]. Before the
+/// oldest snapshot, it may be only partly known: see [`super::rewind`].
 ///
 /// Long operations report to [`Progress`], which can cancel them. Images cached up to that point
 /// are kept.
@@ -137,7 +139,7 @@ impl Timeline {
     fn open_at(&self, at: Option<Moment>) -> Result<Log> {
         let options =
             LogOptions { at, follow: self.options.follow && at.is_none(), ..self.options.clone() };
-        Log::open(&self.path, &options)
+        Ok(open_log(&self.path, &options)?.into_partly_known())
     }
 
     /// Adds a cache for a log that was opened for an offset, or for the end.
@@ -196,8 +198,8 @@ impl Timeline {
             Moment::Offset(offset) => offset.min(last),
             Moment::Time(time) => {
                 let in_log = self.log().last_offset_at(moment);
-                let in_log = in_log
-                    .or_else(|| reopen_with_deleted_files(self.log())?.last_offset_at(moment));
+                let in_log =
+                    in_log.or_else(|| longest_log(self.log(), None).last_offset_at(moment));
                 // A snapshot may cover a time whose log records have been deleted.
                 let snapshot = ranges
                     .iter()
@@ -360,16 +362,16 @@ impl Timeline {
 }
 
 /// The offset ranges for which the files of `log`, or its older copies, have a state.
-pub(crate) fn available_ranges(log: &Log) -> Vec<OffsetRange> {
-    if spans_copies(log) {
-        return log.available_offsets_in_series();
-    }
+pub(crate) fn available_ranges(log: &Arc<Log>) -> Vec<OffsetRange> {
+    let mut ranges =
+        if spans_copies(log) { log.available_offsets_in_series() } else { log.available_offsets() };
+    let Some(first) = ranges.first_mut().filter(|range| range.first > Offset(0)) else {
+        return ranges;
+    };
 
-    let mut ranges = log.available_offsets();
-    let older =
-        reopen_with_deleted_files(log).and_then(|log| log.available_offsets().first().copied());
-    if let Some(first) = ranges.first_mut()
-        && let Some(older) = older
+    // The newer copies need not be unpacked.
+    let until = spans_copies(log).then_some(first.first);
+    if let Some(older) = longest_log(log, until).available_offsets().first()
         && older.last >= first.first
         && (older.first, older.first_time) < (first.first, first.first_time)
     {
@@ -382,12 +384,6 @@ pub(crate) fn available_ranges(log: &Log) -> Vec<OffsetRange> {
 /// Whether it reaches into older copies.
 fn spans_copies(log: &Log) -> bool {
     log.is_in_series() && (log.snapshot().is_some() || log.end_offset().is_some())
-}
-
-/// The log with its `*.deleted` files, if it has any.
-fn reopen_with_deleted_files(log: &Log) -> Option<Log> {
-    log.has_unread_deleted_files()
-        .then(|| log.reopen(None, BaseSnapshot::EarliestWithDeleted).ok())?
 }
 
 fn is_unnamed_snapshot(log: &Log) -> bool {

@@ -3,7 +3,8 @@
 use super::Timeline;
 use crate::base::ids::Offset;
 use crate::image::Progress;
-use crate::log::{BaseSnapshot, Batch, Record};
+use crate::image::rewind::longest_log;
+use crate::log::{Batch, Record};
 use itertools::Either;
 
 /// How far a step goes.
@@ -28,7 +29,7 @@ impl Timeline {
     ) -> Option<Offset> {
         let mut joined = None;
         if super::spans_copies(self.log()) {
-            joined = self.log().reopen(None, BaseSnapshot::EarliestWithDeleted).ok();
+            joined = Some(longest_log(self.log(), None));
         }
         let log = joined.as_ref().unwrap_or(self.log());
 

@@ -349,6 +349,10 @@ impl<'a> Batch<'a> {
             in_snapshot: self.in_snapshot(),
             after: self.log.gap_ending_at(offset).map(|gap| gap.from),
             is_migrated: !self.in_snapshot() && self.log.is_migrated(record),
+            may_be_repeat: self
+                .log
+                .rewind()
+                .is_some_and(|it| it.possible_repeats.contains(&record.reference)),
         }
     }
 
@@ -377,6 +381,8 @@ pub struct Origin {
     pub after: Option<Timestamp>,
     /// Whether the record is a copy of an older object in ZooKeeper, made by a migration (KIP-866).
     pub is_migrated: bool,
+    /// Whether the record may only repeat a value that is older than the files.
+    pub may_be_repeat: bool,
 }
 
 impl Origin {

@@ -7,6 +7,7 @@
 use super::entry::BatchEntry;
 use super::header::BatchHeader;
 use super::scan::ScannedFile;
+use crate::log::file_selection::rewound::{Rewind, RewindKey};
 use crate::source::{Bytes, FileVersion};
 use std::collections::VecDeque;
 use std::path::Path;
@@ -20,7 +21,12 @@ const MAX_ENTRIES: usize = 1 << 18;
 
 /// The files that were scanned, so that each is scanned once while a command runs.
 #[derive(Clone, Default)]
-pub struct ScanCache(Arc<Mutex<VecDeque<Arc<CachedScan>>>>);
+pub struct ScanCache {
+    scans: Arc<Mutex<VecDeque<Arc<CachedScan>>>>,
+    last_rewind: Arc<Mutex<Option<CachedRewind>>>,
+}
+
+type CachedRewind = (RewindKey, Option<Arc<Rewind>>);
 
 impl std::fmt::Debug for ScanCache {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -55,6 +61,24 @@ impl CachedScan {
 }
 
 impl ScanCache {
+    /// The result of `undo`, which is not called again while the key stays the same.
+    pub(crate) fn rewind(
+        &self,
+        key: RewindKey,
+        undo: impl FnOnce() -> Option<Arc<Rewind>>,
+    ) -> Option<Arc<Rewind>> {
+        let lock = || self.last_rewind.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some((last_key, rewind)) = &*lock()
+            && *last_key == key
+        {
+            return rewind.clone();
+        }
+
+        let rewind = undo();
+        *lock() = Some((key, rewind.clone()));
+        rewind
+    }
+
     /// The scan of this version of a file, or of a shorter one that it has grown from.
     pub(crate) fn find(&self, path: &Path, version: FileVersion) -> Option<Arc<CachedScan>> {
         let scans = self.lock();
@@ -94,6 +118,6 @@ impl ScanCache {
     }
 
     fn lock(&self) -> MutexGuard<'_, VecDeque<Arc<CachedScan>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.scans.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

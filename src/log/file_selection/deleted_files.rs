@@ -113,7 +113,11 @@ impl Log {
 
     /// Whether [`BaseSnapshot::EarliestWithDeleted`] may begin earlier than this log does.
     pub(crate) fn may_have_unread_history(&self) -> bool {
+        if self.rewind.is_some() {
+            return false;
+        }
         !self.starts_from_earliest_base()
+            || self.may_be_rewound()
             || self.is_in_series()
             || (self.first_applied_offset.0 > 0 && self.has_unread_deleted_files())
     }

@@ -25,6 +25,9 @@ pub trait CopySeries: Debug + Send + Sync {
     /// is enough.
     fn open(&self, path: &Path, options: &LogOptions) -> Option<Result<Log>>;
 
+    /// Opens the oldest copy that ends after a moment, from its oldest snapshot on.
+    fn open_copy_after(&self, path: &Path, at: Moment) -> Option<Log>;
+
     /// Whether other copies may add to the history of the one at `path`.
     fn extends(&self, path: &Path) -> bool;
 

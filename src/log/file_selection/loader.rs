@@ -77,6 +77,7 @@ impl LogLoader {
             join_index: None,
             is_continued_elsewhere: false,
             gap_after_cutoff: None,
+            rewind: None,
         };
         Self { log, limits }
     }
@@ -278,6 +279,37 @@ impl LogLoader {
         defect
     }
 
+    /// Refuses a moment that no snapshot precedes, if a later one shows that nothing is missing.
+    /// Kafka's cleaner deletes old snapshots, and that is no damage.
+    fn check_moment_has_base(
+        &self,
+        snapshot_end: Option<Offset>,
+        segments: &[ScannedFile],
+    ) -> Result<()> {
+        let log = &self.log;
+        let start = segments.first().and_then(|file| file.kind.base_offset());
+        let Some((moment, start)) = log.options.at.zip(start) else { return Ok(()) };
+        let is_in_snapshot =
+            snapshot_end.is_some() && moment.last_offset_in(segments) < snapshot_end;
+        if !log.options.needs_state || start <= snapshot_end.unwrap_or_default() || is_in_snapshot {
+            return Ok(());
+        }
+
+        // Between loose files, there may be a real gap.
+        let last = segments.iter().rev().find_map(|file| file.entries.last());
+        let is_reached = |end| log.dir.is_some() || last.is_some_and(|it| it.next_offset() >= end);
+        let offset = moment.last_offset_in(segments).unwrap_or(start).max(start);
+        let mut later = log.read_snapshot_ends_and_times();
+        later.retain(|(end, _)| *end >= start);
+        match later.into_iter().min() {
+            Some((end, time)) if offset.plus(1) < end && is_reached(end) => {
+                let message = moment.describe_as_too_early(end.plus(-1), time);
+                Err(Error::new(ErrorKind::MomentUnavailable(message), Location::file(&*log.path)))
+            }
+            _ => Ok(()),
+        }
+    }
+
     /// Kafka reads all segments of a directory as one log, so a gap between them is damage.
     fn check_segments_of_dir(&mut self, snapshot_end: Option<Offset>, segments: &[ScannedFile]) {
         check_segments(segments, &mut self.log.defects);
@@ -305,6 +337,7 @@ impl LogLoader {
             check_snapshot(file, &mut self.log.defects);
         }
         let snapshot_end = snapshot.as_ref().and_then(|file| file.kind.snapshot_end());
+        self.check_moment_has_base(snapshot_end, &segments)?;
         if self.log.dir.is_none() {
             check_loose_segments(snapshot_end, &segments, &mut self.log.defects);
         } else {

@@ -8,6 +8,7 @@ pub(super) mod file_groups;
 pub(super) mod joined;
 pub(super) mod loader;
 pub(super) mod reset;
+pub(super) mod rewound;
 pub(super) mod snapshot_probe;
 mod snapshot_selection;
 mod unreached;

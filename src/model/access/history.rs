@@ -4,8 +4,10 @@ use super::past_settings::{PastSettings, RolePeriods};
 use super::settings::AUTHORIZER_KEY;
 use super::{Acl, AclSet, Authorizer, Deciders, Period, Resources, Scope};
 use crate::base::ids::{Offset, Timestamp, Uuid};
+use crate::image::rewind::{Key, removals_of_unknown};
 use crate::image::{
-    Broker, Change, EventFilter, Image, Observer, RecordResolver, ReplayPass, State,
+    Broker, Change, EventFilter, FieldSet, Image, Observer, PartialChange, RecordResolver,
+    ReplayPass, State,
 };
 use crate::kafka::codes::AclOperation;
 use crate::log::{FormerLog, Log, Reset, ServerProperties};
@@ -25,6 +27,9 @@ pub struct AccessHistory {
     /// Including those that were removed.
     pub(crate) all_acls: AclSet,
     pub(super) all_denies: AclSet,
+    /// The ends of the ACLs that are older than the files, and of which only the ID is known. Until
+    /// then, each could be any ALLOW or DENY. In log order, including those after the state.
+    pub(crate) unknown_acl_removals: Vec<EventTime>,
     pub(super) periods_without_authorizer: RolePeriods,
     pub(super) past_settings: PastSettings,
     /// If the state has no `server.properties`, the time of the last copy whose file was used.
@@ -120,8 +125,10 @@ impl AccessHistory {
             periods.brokers = reported;
         }
 
+        let removals = removals_of_unknown(recorder.log, Key::is_acl);
         Self {
             authorizer,
+            unknown_acl_removals: removals.iter().map(EventTime::from).collect(),
             all_acls: AclSet::new(acls, supports_ranges),
             all_denies: AclSet::new(denies, supports_ranges),
             periods_without_authorizer: periods,
@@ -229,6 +236,23 @@ impl<'a> AccessRecorder<'a> {
 }
 
 impl Observer for AccessRecorder<'_> {
+    fn on_partial_change(&mut self, record: RecordRef, change: PartialChange<'_>) {
+        let broker = match change {
+            PartialChange::Set(Change::Broker { after, .. }) => after.as_deref(),
+            PartialChange::Broker(broker) => broker.get(FieldSet::REGISTRATION),
+            // The ACLs that are removed unseen are in `AccessHistory::unknown_acl_removals`.
+            _ => None,
+        };
+
+        // It is unknown since when the broker has had these settings.
+        let is_later = record_time(self.log, record).is_some_and(|it| it.offset > self.last_offset);
+        if let Some(broker) = broker
+            && !is_later
+        {
+            self.on_broker(broker.id, None, Some(broker), None);
+        }
+    }
+
     fn event_filter(&self) -> EventFilter {
         EventFilter::NoPartitions
     }
@@ -289,6 +313,12 @@ impl AccessHistory {
             && self.all_acls.iter().next().is_some()
     }
 
+    /// The time in which no unknown ACL existed.
+    pub(crate) fn period_with_known_acls(&self) -> Period {
+        let last = self.unknown_acl_removals.last();
+        Period { since: last.map(|last| EventTime { is_exact: false, ..*last }), until: None }
+    }
+
     /// When the ACLs did not allow a request, each time with the DENY if there was one.
     pub(crate) fn denials(
         &self,
@@ -303,14 +333,16 @@ impl AccessHistory {
                 denials.push((acl.period, Some(acl)));
             }
         }
-        denials.extend(Period::default().without(decided).into_iter().map(|it| (it, None)));
+        denials.extend(
+            self.period_with_known_acls().without(decided).into_iter().map(|it| (it, None)),
+        );
         denials
     }
 
     /// When no ACL allowed anybody anything on a resource.
     pub(crate) fn periods_without_grant(&self, resources: &Resources) -> Vec<Period> {
         let grants = self.all_acls.for_resources(resources).filter(|acl| acl.is_allow());
-        Period::default().without(grants.map(|acl| acl.period).collect())
+        self.period_with_known_acls().without(grants.map(|acl| acl.period).collect())
     }
 
     /// Whether any known value of `super.users` has this principal.

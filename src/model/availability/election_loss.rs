@@ -1,6 +1,6 @@
 //! What an election that Kafka marked as unclean has cost. Every command asks here.
 
-use crate::image::{Partition, RecordResolver};
+use crate::image::{FieldSet, Partition, PartlyKnown, RecordResolver};
 
 /// Whether the election from which a partition is recovering lost messages.
 ///
@@ -33,6 +33,34 @@ impl ElectionLoss {
             return Some(Self::Unknown);
         }
         Some(Self::Possible)
+    }
+
+    /// For a change to a partition that is only partly known. `None` unless it starts a recovery.
+    pub(crate) fn of_partial_change(
+        before: PartlyKnown<'_, Partition>,
+        after: PartlyKnown<'_, Partition>,
+        records: RecordResolver<'_>,
+    ) -> Option<Self> {
+        if !after.get(FieldSet::RECOVERY)?.is_recovering()
+            || before.get(FieldSet::RECOVERY).is_some_and(Partition::is_recovering)
+        {
+            return None;
+        }
+        let Some(after) = after.get(FieldSet::LEADER | FieldSet::REPLICAS) else {
+            return Some(Self::Unknown);
+        };
+        if Self::of(after, records) == Some(Self::Nothing) {
+            return Some(Self::Nothing);
+        }
+
+        // The last known leader is elected only from an empty ISR, and is alone in that list.
+        let had_isr = before.get(FieldSet::ISR).is_some_and(|it| it.isr_count() > 0);
+        let is_other_leader = before.get(FieldSet::LAST_KNOWN_ELR).is_some_and(|it| {
+            records.partition_view(it).last_known_elr.iter().ne([after.leader().0])
+        });
+        let knows_lists =
+            before.get(FieldSet::ISR | FieldSet::ELR | FieldSet::LAST_KNOWN_ELR).is_some();
+        Some(if had_isr || is_other_leader || knows_lists { Self::Possible } else { Self::Unknown })
     }
 
     /// Whether a partition is recovering from an election that may have lost messages.

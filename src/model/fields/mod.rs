@@ -280,12 +280,35 @@ impl Field {
 
     /// Whether it is derived from other fields or from the whole state.
     pub(crate) fn is_derived(&self) -> bool {
-        self.is_derived_from_own_fields || matches!(self.getter, Getter::FromState(_))
+        self.is_derived_from_own_fields || self.depends_on_state()
+    }
+
+    pub(super) fn depends_on_state(&self) -> bool {
+        matches!(self.getter, Getter::FromState(_))
+    }
+
+    /// Whether it says when or by which record the object was set.
+    pub(crate) fn is_about_origin(&self) -> bool {
+        origin::LIFETIME.iter().chain(origin::ORIGIN).any(|field| field.name == self.name)
     }
 
     /// Writes the value, or null if it depends on the whole state and `derived` is `None`.
     #[inline(always)]
     pub(crate) fn write<'a>(
+        &self,
+        object: &Object<'a>,
+        derived: Option<&DerivedState<'a>>,
+        sink: &mut dyn ValueSink,
+    ) {
+        match self.unknown_value(object, derived) {
+            Some(unknown) => sink.scalar(&unknown),
+            None => self.write_known(object, derived, sink),
+        }
+    }
+
+    /// Like [`Self::write`], for a state that has no unknowns.
+    #[inline(always)]
+    pub(crate) fn write_known<'a>(
         &self,
         object: &Object<'a>,
         derived: Option<&DerivedState<'a>>,

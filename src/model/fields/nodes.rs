@@ -10,7 +10,7 @@ use crate::model::nodes::{
     BrokerPhase, ControllerLifecycle, ControllerState, EventTime, FeatureRangeRewrite,
 };
 use crate::model::value::DirectoryId;
-use crate::model::{DerivedState, Object, ObjectData, Value, ValueSink};
+use crate::model::{DerivedState, Id, Object, ObjectData, Value, ValueSink};
 use crate::record::{MetadataRecord, Text};
 
 const ENDPOINTS: Field = Field::new("endpoints", T::Endpoints, "", "endpoints by listener name")
@@ -49,7 +49,7 @@ pub(super) static BROKER: &[Field] = &[
     Field::number("id", "broker ID", "its node.id")
         .default_column()
         .identity()
-        .read(|o, to| to.put(broker(o).map(|b| b.id))),
+        .read(|o, to| to.put(extract!(o.id(), Id::Broker(id) => *id))),
     Field::text("state", "up, shutting down, shut down, down or starting; in filters, down also matches the other fenced ones")
         .one_of(|| BrokerPhase::ALL.map(BrokerPhase::label).into())
         .default_column()
@@ -57,13 +57,13 @@ pub(super) static BROKER: &[Field] = &[
     Field::time("since", "when it entered that state; null in JSON if only a snapshot shows it")
         .derive_from_state(|o, d, to| to.put(d.broker_state_since(o))),
     Field::flag("fenced", "fenced: cannot lead partitions or serve clients")
-        .read(|o, to| to.put(o.broker().map(|b| b.broker.fenced))),
+        .read(|o, to| to.put(broker(o).map(|b| b.fenced))),
     Field::flag("inControlledShutdown", "controlled shutdown in progress")
-        .read(|o, to| to.put(o.broker().map(|b| b.broker.in_controlled_shutdown))),
+        .read(|o, to| to.put(broker(o).map(|b| b.in_controlled_shutdown))),
     Field::number("epoch", "broker epoch", "broker epoch of this registration")
         .default_column()
         .volatile()
-        .read(|o, to| to.put(o.broker().map(|b| b.broker.epoch))),
+        .read(|o, to| to.put(broker(o).map(|b| b.epoch))),
     Field::new("incarnationId", T::Uuid, "", "the process that registered")
         .volatile()
         .read(|o, to| to.put(o.broker().map(|b| b.broker.incarnation))),
@@ -79,7 +79,8 @@ pub(super) static BROKER: &[Field] = &[
         .read(|o, to| to.put(o.broker().map(|b| b.registration.is_migrating_zk_broker.value()))),
     Field::new("logDirs", T::Uuids, "", "its log directories").read(|o, to| {
         // Kafka: BrokerRegistration sorts them.
-        let mut dirs: Vec<_> = o.broker().into_iter().flat_map(|b| b.log_dirs.iter()).collect();
+        let listed = broker(o).and_then(|b| o.records().log_dirs(b));
+        let mut dirs = Vec::from_iter(listed.unwrap_or_default());
         dirs.sort_by(Uuid::java_cmp);
         to.put_all(dirs.into_iter().map(DirectoryId));
     }),
@@ -135,7 +136,7 @@ pub(super) static CONTROLLER: &[Field] = &[
     Field::number("id", "controller ID", "its node.id")
         .default_column()
         .identity()
-        .read(|o, to| to.put(controller(o).map(|c| c.id))),
+        .read(|o, to| to.put(extract!(o.id(), Id::Controller(id) => *id))),
     Field::text(
         "state",
         "leader, voter, not a voter, decommissioned; registered if voters are unknown",

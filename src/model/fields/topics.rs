@@ -1,7 +1,7 @@
 //! Fields of topics and partitions.
 
 use super::{Field, FieldType as T};
-use crate::image::{BrokerList, Partition, Topic};
+use crate::image::{BrokerList, Partition};
 use crate::kafka::codes::MirrorState;
 use crate::model::availability::{OfflineCause, is_at_min_isr, is_under_min_isr};
 use crate::model::effective_configs::ConfigSource;
@@ -12,9 +12,7 @@ pub(super) static TOPIC: &[Field] = &[
     Field::text("name", "its name")
         .default_column()
         .read(|o, to| to.put(o.topic().map(|t| &**t.name()))),
-    Field::new("id", T::Uuid, "", "its ID")
-        .default_column()
-        .read(|o, to| to.put(o.topic().map(Topic::id))),
+    Field::new("id", T::Uuid, "", "its ID").default_column().read(|o, to| to.put(o.id().topic())),
     Field::text("mirrorName", "the cluster mirror that it is in; a draft of Kafka 4.5")
         .read(|o, to| to.put(mirror_name_and_state(o).map(|(name, _)| name))),
     Field::text("mirrorDesiredState", "desired mirror state: MIRRORING, PAUSED or STOPPED")

@@ -1,7 +1,7 @@
 //! What a broker is doing, and since when. Every command and screen asks here.
 
 use crate::base::text::named;
-use crate::image::{Broker, RecordResolver};
+use crate::image::{Broker, FieldSet, Image, PartlyKnown, RecordResolver};
 use crate::source::RecordRef;
 
 named! {
@@ -35,6 +35,29 @@ impl BrokerPhase {
                 Some(record) if !records.is_in_snapshot(record) => Self::Starting,
                 _ => Self::Down,
             },
+        }
+    }
+
+    /// Goes by the flags that are known. `None` if these do not show whether it is in service.
+    pub(crate) fn as_far_as_known(broker: PartlyKnown<'_, Broker>) -> Option<Self> {
+        let is_fenced = broker.get(FieldSet::FENCED).map(|it| it.fenced);
+        let is_stopping =
+            broker.get(FieldSet::SHUTDOWN).is_some_and(|it| it.in_controlled_shutdown);
+        match is_fenced {
+            Some(true) if is_stopping => Some(Self::StoppedCleanly),
+            Some(true) => Some(Self::Down),
+            _ if is_stopping => Some(Self::ShuttingDown),
+            Some(false) => Some(Self::Up),
+            None => None,
+        }
+    }
+
+    /// Like [`Self::of`], in an image that may be only partly known.
+    pub(crate) fn if_known(broker: &Broker, image: &Image) -> Option<Self> {
+        let known = image.known_of_broker(broker);
+        match known.get(FieldSet::PHASE | FieldSet::REGISTRATION) {
+            Some(broker) => Some(Self::of(broker, image.records())),
+            None => Self::as_far_as_known(known),
         }
     }
 

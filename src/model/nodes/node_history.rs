@@ -3,12 +3,14 @@
 
 use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::base::text::{HumanTime, named};
-use crate::image::{Change, EventFilter, Image, Observer, RecordResolver, ReplayPass};
+use crate::image::{
+    Change, EventFilter, FieldSet, Image, Observer, PartialChange, RecordResolver, ReplayPass,
+};
 use crate::kafka::configs::parse_reported_value;
 use crate::kafka::levels::METADATA_VERSION;
 use crate::log::{Log, Origin};
 use crate::model::effective_configs::Setting;
-use crate::record::RegisterControllerRecord;
+use crate::record::{MetadataRecord, RegisterControllerRecord};
 use crate::source::RecordRef;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -38,7 +40,10 @@ impl From<&Origin> for EventTime {
         Self {
             offset: origin.offset,
             time: origin.time,
-            is_exact: !origin.in_snapshot && origin.after.is_none() && !origin.is_migrated,
+            is_exact: !origin.in_snapshot
+                && origin.after.is_none()
+                && !origin.is_migrated
+                && !origin.may_be_repeat,
             after: origin.after,
         }
     }
@@ -206,6 +211,32 @@ fn push_bounded<T>(events: &mut VecDeque<T>, event: T) {
 }
 
 impl Observer for &mut NodeHistory {
+    fn on_partial_change(&mut self, record: RecordRef, change: PartialChange<'_>) {
+        match change {
+            // The origin of such a record says that its time is only an upper bound.
+            PartialChange::Set(change) => self.on_change(record, change),
+            PartialChange::Broker(broker) => {
+                if let Some(known) = broker.get(FieldSet::REGISTRATION) {
+                    self.track_static_configs(known.id, known.registration);
+                }
+            }
+            PartialChange::Unseen => {
+                let log = Arc::clone(&self.log);
+                if let Some(MetadataRecord::UnregisterController(removal)) =
+                    RecordResolver::from_log(&log).read(record)
+                    && let Some(origin) = log.origin(record)
+                {
+                    self.add_controller_event(
+                        removal.controller_id,
+                        ControllerEvent::Unregistered,
+                        EventTime::from(&origin),
+                    );
+                }
+            }
+            PartialChange::Partition { .. } => {}
+        }
+    }
+
     fn event_filter(&self) -> EventFilter {
         EventFilter::NoPartitions
     }

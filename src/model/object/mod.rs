@@ -4,11 +4,12 @@
 pub(super) mod changes;
 pub(super) mod configs;
 pub(super) mod replica;
+pub(super) mod unknown;
 
 use super::{Id, Replica};
 use crate::base::problem::{Defect, Problem};
 use crate::image::{
-    Broker, BrokerView, Controller, EpochLeader, Partition, PartitionView, Provenance,
+    Broker, BrokerView, Controller, EpochLeader, Image, Partition, PartitionView, Provenance,
     RecordResolver, Topic, Transaction, Voter,
 };
 use crate::kafka::codes::ZkMigrationState;
@@ -48,6 +49,8 @@ pub(crate) enum ObjectData<'a> {
     File(&'a LogFile),
     IgnoredFile(&'a IgnoredFile),
     Problem(&'a Defect, Option<&'a Problem>),
+    /// Only its ID is known, and it may not even exist.
+    Unknown,
     /// No stored data: everything is derived from other objects.
     Derived,
 }
@@ -73,6 +76,7 @@ impl ObjectData<'_> {
             Self::Transaction(transaction) => Some(transaction.begin_record),
             Self::Provenance(_)
             | Self::Derived
+            | Self::Unknown
             | Self::Replica(_)
             | Self::Problem(..)
             | Self::File(_)
@@ -101,6 +105,8 @@ pub struct Object<'a> {
     log: &'a Log,
     id: Id,
     data: ObjectData<'a>,
+    /// Its image, if that has unknowns.
+    partial_image: Option<&'a Image>,
     partition: OnceCell<PartitionView<'a>>,
     broker: OnceCell<Option<BrokerView<'a>>>,
     record: OnceCell<Option<MetadataRecord<'a>>>,
@@ -125,12 +131,24 @@ impl<'a> Object<'a> {
             log,
             id,
             data,
+            partial_image: None,
             partition: OnceCell::new(),
             broker: OnceCell::new(),
             record: OnceCell::new(),
             origin: OnceCell::new(),
             topic_min_isr_override: OnceCell::new(),
         }
+    }
+
+    /// An object of `image`, whose fields say so if they are unknown.
+    pub(crate) fn in_image(image: &'a Image, id: Id, data: ObjectData<'a>) -> Self {
+        let partial_image = image.unknowns().and(Some(image));
+        Self { partial_image, ..Self::new(image.log(), id, data) }
+    }
+
+    #[inline]
+    pub(crate) fn partial_image(&self) -> Option<&'a Image> {
+        self.partial_image
     }
 
     /// Reuses this object for another partition of the same topic.

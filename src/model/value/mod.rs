@@ -20,6 +20,10 @@ use std::fmt;
 pub enum Value {
     /// No value, such as no rack or no leader.
     Null,
+    /// A value from before the oldest snapshot that no record shows. Text has `?`, and JSON null.
+    Unknown,
+    /// A count of which only a part is known. JSON has null.
+    AtLeast(u64),
     /// Shown as yes or no.
     Bool(bool),
     /// An identifying number: an id, offset, epoch or level.
@@ -290,6 +294,15 @@ impl Value {
         }
     }
 
+    pub(crate) fn is_unknown(&self) -> bool {
+        matches!(self, Self::Unknown | Self::AtLeast(_))
+    }
+
+    /// Whether it is certainly a flag that is set, or a count above zero.
+    pub(crate) fn is_true_or_positive(&self) -> bool {
+        matches!(self, Self::Bool(true) | Self::Count(1..) | Self::Int(1..) | Self::AtLeast(1..))
+    }
+
     /// Converts secrets to plain text.
     pub(crate) fn revealed(self) -> Self {
         match self {
@@ -322,6 +335,8 @@ impl fmt::Debug for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Null => f.write_str("Null"),
+            Self::Unknown => f.write_str("Unknown"),
+            Self::AtLeast(count) => write!(f, "AtLeast({count})"),
             Self::Bool(value) => write!(f, "Bool({value:?})"),
             Self::Int(value) => write!(f, "Int({value:?})"),
             Self::Count(value) => write!(f, "Count({value:?})"),
@@ -348,7 +363,8 @@ impl fmt::Debug for Value {
 impl PartialEq for Value {
     fn eq(&self, other: &Self) -> bool {
         match (self, other) {
-            (Self::Null, Self::Null) => true,
+            (Self::Null, Self::Null) | (Self::Unknown, Self::Unknown) => true,
+            (Self::AtLeast(a), Self::AtLeast(b)) => a == b,
             (Self::Bool(a), Self::Bool(b)) => a == b,
             (Self::Int(a), Self::Int(b)) => a == b,
             (Self::Count(a), Self::Count(b)) | (Self::Size(a), Self::Size(b)) => a == b,
@@ -484,7 +500,9 @@ impl Serialize for Value {
             Self::Real(value) => serializer.collect_str(&JavaDouble(*value)),
             Self::Time(time) => JsonTime(*time).serialize(serializer),
             Self::Command(command) => command.serialize(serializer),
-            Self::Null | Self::TimeAtOrBefore(..) => serializer.serialize_unit(),
+            Self::Null | Self::TimeAtOrBefore(..) | Self::Unknown | Self::AtLeast(_) => {
+                serializer.serialize_unit()
+            }
             Self::Uuid(id) | Self::Directory(id) => id.serialize(serializer),
             Self::LevelRange(min, max) => serializer.collect_map([("min", min), ("max", max)]),
             Self::Endpoint(host, port, protocol) => {

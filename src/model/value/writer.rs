@@ -153,6 +153,10 @@ impl ValueSink for ValueWriter<'_> {
                 self.push_json(value);
                 &mut *self.out
             }
+            Value::AtLeast(count) if !is_machine_readable => {
+                out.add(&format!(">={}", Thousands(*count)))
+            }
+            Value::Unknown | Value::AtLeast(_) => out.add("?"),
             Value::Count(number) => out.add(&Thousands(*number).to_string()),
             Value::Size(bytes) => out.add(&ByteSize(*bytes).to_string()),
             // Quotas are doubles, but people set whole numbers.

@@ -20,6 +20,7 @@ pub struct Table<'a> {
     /// Whether secrets can be read.
     pub(crate) reveal_secrets: bool,
     has_compared_inexact_time: AtomicBool,
+    has_undecided_rows: AtomicBool,
     derived: DerivedState<'a>,
     /// The id of each row. Unused for partitions, of which there can be millions.
     ids: Vec<Id>,
@@ -47,6 +48,7 @@ impl<'a> Table<'a> {
             kind,
             reveal_secrets,
             has_compared_inexact_time: AtomicBool::new(false),
+            has_undecided_rows: AtomicBool::new(false),
             derived,
             ids: Vec::new(),
             first_rows_and_topics: Vec::new(),
@@ -147,6 +149,15 @@ impl<'a> Table<'a> {
         value
     }
 
+    pub(super) fn note_undecided_row(&self) {
+        self.has_undecided_rows.store(true, Ordering::Relaxed);
+    }
+
+    /// Whether a filter has left out a row because of an unknown value.
+    pub(crate) fn has_undecided_rows(&self) -> bool {
+        self.has_undecided_rows.load(Ordering::Relaxed)
+    }
+
     /// Whether a filter or a sort has used the time of a snapshot in place of an unknown one.
     pub(crate) fn has_compared_inexact_time(&self) -> bool {
         self.has_compared_inexact_time.load(Ordering::Relaxed)
@@ -192,8 +203,8 @@ impl<'a> RowCursor<'_, 'a> {
         let partition = topic.partitions().get((row - first) as usize)?;
         self.topic_rows = first..first + partition_count(topic);
         let id = Id::Partition(topic.id(), partition.id());
-        Some(Object::new(
-            self.table.state().image().log(),
+        Some(Object::in_image(
+            self.table.state().image(),
             id,
             ObjectData::Partition(Some(topic), partition),
         ))

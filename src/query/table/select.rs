@@ -40,6 +40,17 @@ fn filter_rows(table: &Table<'_>, mut rows: Range<RowIndex>, filters: &[Filter])
     }
     let mut selected = Vec::new();
     let mut cursor = table.cursor();
+    if table.state().image().unknowns().is_some() {
+        for row in rows {
+            match cursor.seek(row).and_then(|it| Filter::eval_all_if_known(filters, table, it)) {
+                Some(true) => selected.push(row),
+                Some(false) => {}
+                None => table.note_undecided_row(),
+            }
+        }
+        return selected;
+    }
+
     while !rows.is_empty() {
         let run = cursor.leading_rows_of_same_topic(&rows);
         rows.start = run.end;
@@ -89,6 +100,11 @@ pub(crate) fn sort(
             let mut cursor = table.cursor();
             let key = |row: &RowIndex| {
                 let object = cursor.seek(*row)?;
+                match field.unknown_value(object, Some(table.derived())) {
+                    Some(Value::AtLeast(count)) => return Some(key(&Value::Count(count))),
+                    Some(_) => return None,
+                    None => {}
+                }
                 let value = match field.read_int_without_decoding(object) {
                     Some(number) => number.map_or(Value::Null, Value::Int),
                     None => table.sort_value(field, object),

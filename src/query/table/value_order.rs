@@ -171,6 +171,7 @@ fn type_rank(value: &Value) -> u8 {
         | Value::Command(_) => 4,
         Value::List(_) | Value::Fields(_) => 5,
         Value::Null => 6,
+        Value::Unknown | Value::AtLeast(_) => 7,
     }
 }
 

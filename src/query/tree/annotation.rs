@@ -74,6 +74,10 @@ impl Tree<'_> {
     pub(crate) fn annotation(&self, node: &Node) -> Annotation {
         let state = self.state;
         let image = state.image();
+        if let Some(annotation) = self.annotate_partly_known(node) {
+            return annotation;
+        }
+
         let decommissioned = || image.decommissioned_controllers().count();
         let fenced = || image.cluster().brokers().values().filter(|broker| broker.fenced).count();
         let number = |n: usize| Annotation::plain(thousands(n));
@@ -166,6 +170,27 @@ impl Tree<'_> {
             }
             _ => number(self.child_nodes(node).len()),
         }
+    }
+
+    /// Says only what is certain. `None` if the usual annotation reads nothing that is unknown.
+    fn annotate_partly_known(&self, node: &Node) -> Option<Annotation> {
+        let image = self.state.image();
+        image.unknowns()?;
+        let Some(object) = self.object(node) else { return Some(Annotation::default()) };
+
+        let is = |field| object.get(field).is_some_and(|value| value.is_true_or_positive());
+        Some(match object.id().kind() {
+            _ if matches!(object.data(), ObjectData::Unknown) => Annotation::plain("?"),
+            Kind::Topic | Kind::Partition if is("offline") => {
+                StatusMark::Error.with_text("offline")
+            }
+            Kind::Topic | Kind::Partition if is("underReplicated") => {
+                StatusMark::Warning.with_text("under-replicated")
+            }
+            Kind::Broker if is("fenced") => StatusMark::Warning.with_text("fenced"),
+            Kind::Topic | Kind::Partition | Kind::Broker => Annotation::default(),
+            _ => return None,
+        })
     }
 
     fn object_annotation(&self, object: &Object<'_>) -> Annotation {

@@ -41,6 +41,13 @@ impl Tree<'_> {
             Node::Partition(..) | Node::Object(_) => self.object(node)?,
             _ => return None,
         };
+        // Kafka's text has no way to say "unknown".
+        if object.partial_image().is_some()
+            && matches!(object.data(), ObjectData::Broker(_) | ObjectData::Partition(..))
+        {
+            return None;
+        }
+
         let id = object.id();
         let secret = |text: String| if self.reveals_secrets() { text } else { REDACTED.to_owned() };
         Some(match (object.data(), object.record()) {

@@ -122,6 +122,23 @@ impl<'a> Tree<'a> {
     }
 
     fn child_nodes(&self, node: &Node) -> Vec<Node> {
+        let mut children = self.known_child_nodes(node);
+        let Some(unknowns) = self.state.image().unknowns() else { return children };
+
+        let kind = match node {
+            Node::Configs | Node::ConfigResource(_) => Kind::Config,
+            Node::Quotas | Node::QuotaEntity(_) => Kind::Quota,
+            Node::ScramMechanism(_) => Kind::Scram,
+            _ => return children,
+        };
+        for id in unknowns.ids(kind) {
+            let object = Node::Object(id);
+            children.extend(self.self_and_ancestors(&object).find(|it| self.parent(it) == *node));
+        }
+        children.into_iter().unique().collect()
+    }
+
+    fn known_child_nodes(&self, node: &Node) -> Vec<Node> {
         use Node as N;
         let image = self.state.image();
         let objects = |kind| ids(self.state, kind).into_iter().map(N::Object);

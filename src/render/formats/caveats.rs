@@ -9,6 +9,7 @@ use crate::history::{Contradiction, Gap};
 use crate::image::State;
 use serde::Serialize;
 use serde_json::json;
+use std::collections::BTreeMap;
 use std::io::{self, Write};
 
 /// How every JSON document that answers from a state begins, after its `version`.
@@ -19,11 +20,20 @@ pub(crate) struct Envelope<'a> {
     source: CopyIdentity,
     #[serde(flatten)]
     caveats: Caveats<'a>,
+    /// Only before the oldest snapshot: how many objects of each kind have unknown values.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unknown: Option<BTreeMap<&'static str, u64>>,
+}
+
+/// How many objects have unknown values, by the name of their kind.
+pub(crate) fn count_unknown_objects(state: &State) -> Option<BTreeMap<&'static str, u64>> {
+    let counts = state.image().unknowns()?.counts();
+    Some(counts.into_iter().map(|(kind, count)| (kind.name(), count)).collect())
 }
 
 impl<'a> Envelope<'a> {
     pub(crate) fn new(state: &State, caveats: Caveats<'a>) -> Self {
-        Self { source: CopyIdentity::new(state), caveats }
+        Self { source: CopyIdentity::new(state), caveats, unknown: count_unknown_objects(state) }
     }
 }
 

@@ -78,14 +78,22 @@ pub(crate) struct ChangedField<'a> {
     /// Whether it changes in normal operation, like an epoch.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     volatile: bool,
+    /// Whether a null stands for a value from before the oldest snapshot, which is unknown.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    unknown: bool,
 }
 
 pub(crate) fn changed_fields(fields: &[FieldChange], reveal: bool) -> Vec<ChangedField<'_>> {
     let side = |value: &Option<Value>| {
         value.clone().map(|value| if reveal { value.revealed() } else { value })
     };
-    let changed = fields.iter().map(|FieldChange { name, before, after, is_volatile }| {
-        ChangedField { name, before: side(before), after: side(after), volatile: *is_volatile }
-    });
+    let changed =
+        fields.iter().map(|FieldChange { name, before, after, is_volatile }| ChangedField {
+            name,
+            before: side(before),
+            after: side(after),
+            volatile: *is_volatile,
+            unknown: before.iter().chain(after).any(Value::is_unknown),
+        });
     changed.collect()
 }

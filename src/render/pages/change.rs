@@ -14,6 +14,7 @@ pub(crate) fn action_mark(action: Action) -> (&'static str, Option<Tone>) {
         Action::Added | Action::Reported => ("+", Some(Tone::Added)),
         Action::Removed | Action::Unreported => ("-", Some(Tone::Removed)),
         Action::Changed => ("~", None),
+        Action::Set => ("?", None),
         Action::IdChanged => ("=", Some(Tone::Dim)),
         Action::Recreated => ("!", Some(Tone::Error)),
     }

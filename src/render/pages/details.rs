@@ -50,6 +50,7 @@ fn is_shown_by_default(field: &Field, value: &Value) -> bool {
         ("leader" | "value", _) => true,
         (name, _) if name.starts_with("origin") || name == "afterSnapshot" => false,
         (_, Value::Bool(false) | Value::Count(0)) => false,
+        (_, Value::AtLeast(_)) => true,
         (_, value) if value.is_empty() => false,
         (_, Value::Bool(true)) => true,
         ("features", _) => false,
@@ -100,6 +101,7 @@ fn describe_time(since: EventTime) -> String {
 pub(crate) fn stopped_cluster_note(image: &Image) -> Option<String> {
     let brokers = image.cluster().brokers();
     if brokers.is_empty()
+        || image.unknowns().is_some()
         || brokers.values().any(|broker| !broker.fenced && !broker.in_controlled_shutdown)
     {
         return None;

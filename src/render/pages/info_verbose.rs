@@ -9,9 +9,9 @@ use crate::diagnosis::{BackupStatus, Diagnosis};
 use crate::evidence::Node;
 use crate::image::{
     Broker, Image, METADATA_VERSION, Provenance, QuorumKind, State, TransactionEnd, TypeTally,
-    Voter,
+    Voter, available_ranges,
 };
-use crate::log::{BaseSnapshot, Batch, Log, file_name};
+use crate::log::{Batch, Log, file_name};
 use crate::model::nodes::BrokerPhase;
 use crate::model::{reserved_directory_name, static_config_ids};
 use crate::plan::Assessment;
@@ -115,14 +115,7 @@ fn node_rows(node: &Node) -> Vec<Row> {
         }
     }
     rows.push(Row::new("Backup", BackupStatus::from_state(state).describe()));
-    // `--at` also reads the files that Kafka was about to delete.
-    let history = log.reopen(None, BaseSnapshot::EarliestWithDeleted);
-    let ranges = history
-        .as_ref()
-        .unwrap_or(log)
-        .available_offsets()
-        .into_iter()
-        .filter(|run| run.last.0 >= 0);
+    let ranges = available_ranges(state.image().log()).into_iter().filter(|run| run.last.0 >= 0);
     let point = |offset, time| format!("offset {offset}{}", time_suffix(time));
     let ranges = ranges
         .map(|run| point(run.first, run.first_time) + " to " + &point(run.last, run.last_time));

@@ -5,7 +5,7 @@ use crate::base::lazy::get_or_init_parallel;
 use crate::base::text::{Thousands, join_and, join_with_noun};
 use crate::diff::format_setting_value;
 use crate::history::{BrokerPhase, ClusterHistory, IntervalKind};
-use crate::image::{Broker, BrokerState, ConfigResource, Image, State};
+use crate::image::{Broker, BrokerState, ConfigResource, FieldSet, Image, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::effective_configs::{ConfigAgreement, ConfigSource, ConfigValue, KeyComparison};
 use crate::model::{DerivedState, Id, Object, Value};
@@ -25,6 +25,8 @@ const BAR_WIDTH: u64 = 12;
 pub(crate) struct LeaderBalance {
     pub(crate) median: u64,
     pub(crate) max: u64,
+    /// Whether some leaders are unknown, so that each count is a lower bound.
+    is_partial: bool,
 }
 
 impl LeaderBalance {
@@ -32,13 +34,27 @@ impl LeaderBalance {
         let brokers = derived.state().image().cluster().brokers().values();
         let up = brokers.filter(|broker| broker.state() == BrokerState::Active);
         let counts: Vec<u64> = up.map(|it| derived.broker_load(it.id).leader_count).collect();
-        Self { max: counts.iter().copied().max().unwrap_or(0), median: median(counts) }
+        Self {
+            max: counts.iter().copied().max().unwrap_or(0),
+            median: median(counts),
+            is_partial: derived.lacks_in_partitions(FieldSet::LEADER),
+        }
     }
 
     /// Whether a count is off by more than half. A few partitions cannot be spread evenly.
     pub(crate) fn is_outlier(self, leader_count: u64) -> bool {
         const MIN_DIFFERENCE: u64 = 5;
-        leader_count.abs_diff(self.median) > (self.median / 2).max(MIN_DIFFERENCE)
+        !self.is_partial
+            && leader_count.abs_diff(self.median) > (self.median / 2).max(MIN_DIFFERENCE)
+    }
+
+    /// `1,200`, or `>=1,200` for a lower bound.
+    pub(crate) fn describe_count(self, leader_count: u64) -> String {
+        format!("{}{}", if self.is_partial { ">=" } else { "" }, Thousands(leader_count))
+    }
+
+    pub(crate) fn value_of_count(self, leader_count: u64) -> Value {
+        if self.is_partial { Value::AtLeast(leader_count) } else { Value::Int(leader_count as i64) }
     }
 }
 

@@ -9,6 +9,7 @@ mod history;
 mod marks;
 mod name;
 mod partition;
+mod partly_known;
 mod topic;
 mod user;
 
@@ -24,9 +25,9 @@ use crate::base::problem::Severity;
 use crate::base::text::HumanTime;
 use crate::base::text::{capitalize, to_sentence};
 use crate::history::{BrokerChange, ClusterEventKind, HistoryIndex};
+use crate::image::rewind::reopen_at;
 use crate::image::{Image, State};
 use crate::kafka::codes::SecurityProtocol;
-use crate::log::BaseSnapshot;
 use crate::model::nodes::EventTime;
 use crate::model::{DerivedState, Id, Object, find_topic};
 use crate::query::tree::{Secrets, Tree};
@@ -85,6 +86,10 @@ struct PageBuilder<'b, 'a> {
 impl<'a> PageBuilder<'_, 'a> {
     fn build(&self) -> Option<Page> {
         let image = self.image();
+        if image.unknowns().is_some() {
+            return self.partly_known_page();
+        }
+
         match self.subject {
             Subject::Topic(name) => self.topic_page(find_topic(image, name)?),
             Subject::Partition(name, number) => {
@@ -110,11 +115,11 @@ impl<'a> PageBuilder<'_, 'a> {
         {
             before = gap.first_offset.plus(-1);
         }
-        let Ok(log) = self.image().log().reopen(Some(before), BaseSnapshot::Newest) else {
+        let Ok(log) = reopen_at(self.image().log(), before) else {
             page.line("The state before that cannot be read.", Tone::Dim);
             return Some(page);
         };
-        let state = State::read(Arc::new(log));
+        let state = State::read(Arc::new(log.into_partly_known()));
 
         // The times below that have no date are of this day.
         let then = HumanTime(state.image().provenance().time);

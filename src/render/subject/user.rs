@@ -59,6 +59,8 @@ impl PageBuilder<'_, '_> {
             "These rights and quotas apply to everyone.".to_owned()
         } else if user.logins.is_empty() && self.image().is_incomplete() {
             "Its credentials are unknown, because some records could not be read.".to_owned()
+        } else if user.logins.is_empty() && self.image().unknowns().is_some() {
+            "No credential is known for it.".to_owned()
         } else if user.logins.is_empty() {
             "The metadata has no credential for it. It may log in another way.".to_owned()
         } else {

@@ -249,6 +249,11 @@ impl Context {
         history.as_deref()
     }
 
+    /// Whether the state is from before the oldest snapshot, and has unknown values.
+    pub(crate) fn is_partly_known(&self) -> bool {
+        self.state.image().unknowns().is_some()
+    }
+
     /// False if there is only a snapshot.
     pub(crate) fn has_log_history(&self) -> bool {
         let log = self.state.image().log();

@@ -72,7 +72,8 @@ pub(crate) fn node_items(node: &Node, ctx: &Context) -> Vec<CopyItem> {
 
 fn object_items(object: &Object<'_>, ctx: &Context) -> Vec<CopyItem> {
     let field = |name: &str| {
-        let mut value = object.get(name).filter(|value| *value != Value::Null)?;
+        let mut value =
+            object.get(name).filter(|value| *value != Value::Null && !value.is_unknown())?;
         if ctx.tree().reveals_secrets() {
             value = value.revealed();
         }
@@ -93,6 +94,10 @@ fn object_items(object: &Object<'_>, ctx: &Context) -> Vec<CopyItem> {
         ],
         Id::Broker(id) | Id::Controller(id) | Id::Voter(id) => {
             let mut items = vec![CopyItem::new("ID", id)];
+            if object.get("endpoints").is_some_and(|value| value.is_unknown()) {
+                return items;
+            }
+
             for (_, host, port, _) in object.endpoints() {
                 items.push(CopyItem::new("address", host_and_port(&host.to_str(), port)));
             }

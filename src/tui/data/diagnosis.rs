@@ -9,6 +9,7 @@ use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, IncompleteState};
 use crate::log::Moment;
 use crate::plan::{Assessment, InstructionOptions, Premises, assess, assess_until_confirmed};
+use crate::render::open_outages::OpenOutages;
 use crate::render::subject::{ProblemMarks, StopPredictions};
 use crate::render::{
     Link, Page, Row, Tone, consequence_row, describe_not_checked, evidence_rows, fix_rows,
@@ -25,7 +26,7 @@ const MAX_MARKED_SUBJECTS: usize = 10_000;
 const MAX_SUBJECTS_IN_DETAILS: usize = 100;
 
 /// The diagnosis of the state on the screen. Texts are raw.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct DiagnosisSummary {
     /// The state of the cluster, in a sentence or two.
     pub(crate) verdict: String,
@@ -42,7 +43,10 @@ pub(crate) struct DiagnosisSummary {
     pub(crate) is_node_running: bool,
     /// Whether the state lacks records that could not be decoded.
     pub(crate) lacks_newer_kafka_records: bool,
-    pub(crate) stop_predictions: StopPredictions,
+    /// None if the state is only partly known.
+    pub(crate) stop_predictions: Option<StopPredictions>,
+    /// What such a state has in place of problems.
+    pub(crate) open_outages: Option<OpenOutages>,
     pub(crate) marks: ProblemMarks,
 }
 
@@ -60,6 +64,15 @@ pub(crate) struct ProblemSummary {
 impl DiagnosisSummary {
     /// None if canceled.
     pub(crate) fn diagnose(ctx: &Context, progress: &TaskProgress) -> Option<Self> {
+        if ctx.is_partly_known() {
+            let outages = OpenOutages::find(&ctx.state, &ctx.input.server_properties, progress)?;
+            let mut verdict = OpenOutages::HEADLINE.to_owned();
+            if let Some(first) = outages.first_known {
+                verdict += &format!(" All checks are available from {first} on.");
+            }
+            return Some(Self { verdict, open_outages: Some(outages), ..Self::default() });
+        }
+
         let mut options = DiagnoseOptions::default();
         options.audit_options.max_listed_objects = MAX_MARKED_SUBJECTS;
         let assessment = assess_moment(options, ctx, progress)?;
@@ -90,7 +103,8 @@ impl DiagnosisSummary {
             problems: causes.map(|cause| summarize_cause(&assessment, cause)).collect(),
             operations: operations.iter().map(|operation| operation.describe()).collect(),
             is_cluster_stopped,
-            stop_predictions: StopPredictions::new(premises),
+            stop_predictions: Some(StopPredictions::new(premises)),
+            open_outages: None,
             marks: ProblemMarks::new(&assessment),
         })
     }

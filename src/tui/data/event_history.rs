@@ -6,7 +6,7 @@ use crate::history::{
     ClusterEvent, ClusterEventKind, ClusterHistory, EventRanking, HistoryOptions, Interval,
     IntervalKind, PointInTime, RankedEvent, describe_fold, split_into_folds,
 };
-use crate::log::BaseSnapshot;
+use crate::image::rewind::longest_log;
 use crate::query::tree::Secrets;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
@@ -79,8 +79,7 @@ impl EventHistory {
 
         // If the files are gone, the history begins where the state does.
         let state_log = ctx.state.image().log();
-        let longest = state_log.reopen(None, BaseSnapshot::EarliestWithDeleted);
-        let log = Arc::new(longest.unwrap_or_else(|_| state_log.with_cutoff(None)));
+        let log = longest_log(state_log, None);
         Some(Self::new(&ClusterHistory::replay(&log, &history_options(ctx), progress)?))
     }
 

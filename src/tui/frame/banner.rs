@@ -1,6 +1,6 @@
 //! The text above the panels: the verdict, or what is true of all rows.
 
-use crate::base::text::{PadRight, capitalize, escape};
+use crate::base::text::{PadRight, capitalize, escape, to_sentence};
 use crate::diff::format_ids;
 use crate::tui::data::context::Context;
 use crate::tui::data::liveness::{Liveness, describe_staleness};
@@ -41,6 +41,11 @@ pub(crate) fn lines(
         }
         ScreenId::Topics | ScreenId::Partitions => banner.add_brokers_down(ctx),
         _ => {}
+    }
+    if let Some(unknowns) = ctx.state.image().unknowns()
+        && !matches!(screen, ScreenId::Timeline | ScreenId::Outages | ScreenId::Records)
+    {
+        banner.add(Status::Plain, &to_sentence(&unknowns.describe()), theme::DIM);
     }
     banner.lines
 }
@@ -116,7 +121,8 @@ impl Banner {
 
     fn add_brokers_down(&mut self, ctx: &Context) {
         let image = ctx.state.image();
-        let fenced = image.cluster().brokers().values().filter(|broker| broker.fenced);
+        let fenced =
+            image.cluster().brokers().values().filter(|broker| image.is_known_to_be_fenced(broker));
         let ids: Vec<i64> = fenced.map(|broker| broker.id.into()).collect();
         if ids.is_empty() {
             return;

@@ -54,6 +54,9 @@ pub(super) fn draw(
 /// The counts of problems, or why there are none.
 fn status_badges(browser: &Browser, liveness: Option<Liveness>) -> Vec<(String, Style)> {
     let mut parts = Vec::new();
+    if browser.ctx.is_partly_known() {
+        parts.push(("? partly known".to_owned(), theme::ACCENT));
+    }
     if let Some(diagnosis) = &browser.ctx.diagnosis {
         if diagnosis.lacks_newer_kafka_records || browser.ctx.state.image().is_incomplete() {
             parts.push(("✗ incomplete".to_owned(), Status::Error.symbol_style()));

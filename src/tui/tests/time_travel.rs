@@ -440,3 +440,19 @@ fn advice_that_does_not_fit_ends_with_an_ellipsis() {
     assert!(is_cut((60, 15)));
     assert!(!is_cut((160, 50)));
 }
+
+#[test]
+fn a_moment_before_the_oldest_snapshot_shows_outages_and_unknown_values() {
+    let mut model = open_overview("sample-snapshots/aged/kept", (120, 36));
+    keys(&mut model, ":03:33:30<Enter>");
+    let diagnosis = browser(&model).ctx.diagnosis.clone().unwrap();
+    assert!(diagnosis.problems.is_empty() && diagnosis.next_step.is_empty());
+    assert!(text(&model).contains("Broker 6 down"), "{}", text(&model));
+
+    keys(&mut model, "55");
+    line_with(&model, &["retention.bytes", "?"]);
+    keys(&mut model, ":start<Enter>123456781");
+    assert_eq!(offset(&model), 678);
+    keys(&mut model, ":end<Enter>");
+    assert!(!browser(&model).ctx.is_partly_known());
+}

@@ -44,6 +44,7 @@ pub(crate) fn open(subject: Option<Subject>) -> Box<dyn View> {
         let history = ctx.with_derived_state(progress, |derived| derived.access_history())?;
         load(subject.as_ref(), shows_all, history, ctx, progress)
     })
+    .accepting_unknowns()
 }
 
 fn load(

@@ -52,6 +52,7 @@ pub(crate) fn open(source: DiffSource) -> Box<dyn View> {
                 .unwrap_or_else(|reason| Some(Listing::new(Vec::new(), reason).with_summary("")))
         },
     )
+    .accepting_unknowns()
 }
 
 struct ComparedStates {
@@ -150,6 +151,7 @@ fn read_state(path: &Path, ctx: &Context) -> Result<Arc<State>, String> {
             file_groups,
             ..ctx.input.options.log.clone()
         },
+        accepts_unknowns: false,
         several_inputs: &[],
         cache: &CopyCache::default(),
         notes: &MessageQueue::default(),
@@ -256,7 +258,9 @@ impl ComparedStates {
                 }
                 progress.advance(0).then_some(()).ok_or(())
             });
-            (lines, totals.ok()?)
+            let totals = totals.ok()?;
+            lines.extend(comparison.unrated_rows(&totals, false, reveal));
+            (lines, totals)
         } else {
             comparison.summary(reveal, &|| progress.advance(0))?
         };
@@ -264,6 +268,7 @@ impl ComparedStates {
         let notes = [
             (lines.len() >= MAX_LISTED_CHANGES, ", not all listed,"),
             (is_damaged, ", incomplete because of damage,"),
+            (!totals.unrated.is_empty(), ", and unrated ones,"),
         ];
         let notes: String =
             notes.iter().filter(|(applies, _)| *applies).map(|(_, note)| *note).collect();
@@ -309,7 +314,7 @@ fn to_row(line: &SummaryRow, reveal: bool) -> ListRow {
         );
     }
     let (sign, _) = action_mark(line.action);
-    let risk = line.risk_level().map_or("", |level| level.name());
+    let risk = line.risk_label();
     let row =
         ListRow::new(status, [format!("{sign} {}", line.subject).as_str(), risk, &line.message]);
     row.with_details(&line.subject, details, None)

@@ -173,6 +173,13 @@ impl Listing {
         Self { rows, empty_message: empty.into(), ..Self::default() }
     }
 
+    /// What a list shows that needs more than is known of the state.
+    pub(super) fn unknown() -> Self {
+        Self::new(Vec::new(), "Unknown this far before the oldest snapshot.")
+            .with_summary("")
+            .with_command_line("info")
+    }
+
     /// `command` has no spaces inside its arguments.
     pub(super) fn with_command_line(self, command: &str) -> Self {
         Self { command_line: split_args(command), ..self }
@@ -230,6 +237,8 @@ pub(super) struct ListView {
     is_empty: fn(&Context) -> bool,
     /// Whether it keeps its old rows after a move in time, until the new verdict is there.
     waits_for_verdict: bool,
+    /// Unless this is set, it has no rows in a state that is only partly known.
+    accepts_unknowns: bool,
 }
 
 impl ListView {
@@ -238,7 +247,7 @@ impl ListView {
         columns: Vec<Column>,
         commands: &'static [Command],
         load: impl Fn(&Context, bool, &TaskProgress) -> Option<Listing> + Send + Sync + 'static,
-    ) -> Box<dyn View> {
+    ) -> Box<Self> {
         Box::new(Self::new(title, columns, commands, load))
     }
 
@@ -248,7 +257,7 @@ impl ListView {
         columns: Vec<Column>,
         is_empty: fn(&Context) -> bool,
         load: impl Fn(&Context, bool, &TaskProgress) -> Option<Listing> + Send + Sync + 'static,
-    ) -> Box<dyn View> {
+    ) -> Box<Self> {
         Box::new(Self { is_empty, ..Self::new(title, columns, &[], load) })
     }
 
@@ -258,8 +267,14 @@ impl ListView {
         columns: Vec<Column>,
         commands: &'static [Command],
         load: impl Fn(&Context, bool, &TaskProgress) -> Option<Listing> + Send + Sync + 'static,
-    ) -> Box<dyn View> {
+    ) -> Box<Self> {
         Box::new(Self { waits_for_verdict: true, ..Self::new(title, columns, commands, load) })
+    }
+
+    /// For a list whose rows never take a placeholder for a value.
+    pub(super) fn accepting_unknowns(mut self: Box<Self>) -> Box<Self> {
+        self.accepts_unknowns = true;
+        self
     }
 
     fn new(
@@ -289,6 +304,7 @@ impl ListView {
             problem_to_select: None,
             is_empty: |_| false,
             waits_for_verdict: false,
+            accepts_unknowns: false,
         }
     }
 
@@ -484,7 +500,11 @@ impl View for ListView {
             // A filter also searches the rows that are usually hidden.
             let load = self.load.clone();
             let all = self.show_all || !self.matcher.is_empty();
-            self.task = ctx.spawn(move |ctx, progress| load(ctx, all, progress));
+            self.task = if ctx.is_partly_known() && !self.accepts_unknowns {
+                ctx.spawn(|_, _| Some(Listing::unknown()))
+            } else {
+                ctx.spawn(move |ctx, progress| load(ctx, all, progress))
+            };
         }
         if let Some(listing) = take_if_finished(&mut self.task) {
             let subject = self.selected_first_cell();

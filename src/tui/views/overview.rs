@@ -8,8 +8,8 @@ use super::{
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, counted};
 use crate::history::{BrokerPhase, IntervalKind};
-use crate::image::{Broker, Topic};
-use crate::model::{DerivedState, Value};
+use crate::image::{Broker, FieldSet, Image, Partition, Topic};
+use crate::model::{DerivedState, Id, Kind, Value};
 use crate::query::tree::{Node, TopicsBy, metadata_version_name};
 use crate::render::subject::{LeaderBalance, Subject};
 use crate::tui::data::context::Context;
@@ -49,12 +49,13 @@ fn open_brokers() -> Box<dyn View> {
         Column::number("leaders"),
     ];
     columns.extend([Column::bar(), Column::text("rack")]);
-    ListView::open("Brokers", columns, &[], list_brokers)
+    ListView::open("Brokers", columns, &[], list_brokers).accepting_unknowns()
 }
 
 fn open_topics() -> Box<dyn View> {
     let columns = [Column::name("topic"), Column::text("state").with_status_color()];
     ListView::open("Topics", columns.map(Column::with_hidden_title).into(), &[], list_topics)
+        .accepting_unknowns()
 }
 
 fn open_cluster_facts() -> Box<dyn View> {
@@ -65,6 +66,7 @@ fn open_cluster_facts() -> Box<dyn View> {
         &[],
         list_cluster_facts,
     )
+    .accepting_unknowns()
 }
 
 /// Each broker's state and share of the leaders.
@@ -79,7 +81,7 @@ fn broker_listing(derived: &DerivedState<'_>, ctx: &Context) -> Listing {
 
     let mut rows = Vec::new();
     for broker in brokers.values() {
-        let rack = image.broker_view(broker).and_then(|view| view.registration.rack);
+        let rack = describe_rack(broker, image);
         let (status, state) = describe_broker_state(broker, ctx);
         let leader_count = derived.broker_load(broker.id).leader_count;
         let mark = ctx.subject_mark(Subject::Broker(broker.id));
@@ -87,9 +89,9 @@ fn broker_listing(derived: &DerivedState<'_>, ctx: &Context) -> Listing {
             broker.id.to_string(),
             state,
             error_cell(status, mark),
-            Thousands(leader_count).to_string(),
+            balance.describe_count(leader_count),
             render_bar(leader_count as usize, balance.max as usize, BAR_WIDTH),
-            rack.map_or("-".to_owned(), |rack| rack.to_str().into_owned()),
+            rack.clone().unwrap_or_else(|| "-".to_owned()),
         ];
         let marked = status.with_mark(mark);
         let bar_style = match status {
@@ -100,7 +102,7 @@ fn broker_listing(derived: &DerivedState<'_>, ctx: &Context) -> Listing {
         };
         let mut row = ListRow::new(marked, cells)
             .with_cell_style(4, bar_style)
-            .with_saved_value(3, Value::Int(leader_count as i64));
+            .with_saved_value(3, balance.value_of_count(leader_count));
         if leader_count == 0 {
             row = row.with_cell_style(3, theme::DIM);
         }
@@ -110,6 +112,12 @@ fn broker_listing(derived: &DerivedState<'_>, ctx: &Context) -> Listing {
         rows.push(row.with_page(Subject::Broker(broker.id), ctx));
     }
 
+    for id in unknown_brokers(image) {
+        rows.push(
+            ListRow::new(Status::LastSeen, [&id.to_string(), "unknown"])
+                .with_page(Subject::Broker(id), ctx),
+        );
+    }
     for (id, mark) in missing::brokers(ctx) {
         rows.push(missing::row(mark, &[&id.to_string(), "unregistered", mark.label()]));
     }
@@ -122,7 +130,9 @@ fn broker_listing(derived: &DerivedState<'_>, ctx: &Context) -> Listing {
     let shows_only_count =
         ctx.is_cluster_stopped() || ctx.is_state_outdated() || up == brokers.len();
     let listing = Listing::new(rows, "No broker is registered.");
-    let listing = if !shows_only_count {
+    let listing = if ctx.is_partly_known() {
+        listing.with_summary(count_known_brokers(image))
+    } else if !shows_only_count {
         listing.with_summary(qualify_count(format!("{up} of {} up", brokers.len()), ctx))
     } else if ctx.state.image().is_incomplete() {
         listing.with_summary(qualify_count(brokers.len().to_string(), ctx))
@@ -132,9 +142,39 @@ fn broker_listing(derived: &DerivedState<'_>, ctx: &Context) -> Listing {
     Listing { counts_with_clock: up < brokers.len(), ..listing }
 }
 
+/// `?` if it is unknown.
+pub(crate) fn describe_rack(broker: &Broker, image: &Image) -> Option<String> {
+    match image.known_of_broker(broker).get(FieldSet::REGISTRATION) {
+        Some(broker) => Some(image.broker_view(broker)?.registration.rack?.to_str().into_owned()),
+        None => Some("?".to_owned()),
+    }
+}
+
+/// The brokers of which nothing but the ID is known.
+pub(crate) fn unknown_brokers(image: &Image) -> Vec<i32> {
+    let ids = image.unknowns().into_iter().flat_map(|unknowns| unknowns.ids(Kind::Broker));
+    ids.filter_map(|id| if let Id::Broker(id) = id { Some(id) } else { None }).collect()
+}
+
+/// `27 of 30 up, 2 unknown`, in a state that is only partly known.
+pub(crate) fn count_known_brokers(image: &Image) -> String {
+    let brokers = image.cluster().brokers();
+    let phases: Vec<_> =
+        brokers.values().filter_map(|it| BrokerPhase::if_known(it, image)).collect();
+    let up = phases.iter().filter(|phase| **phase == BrokerPhase::Up).count();
+    let total = brokers.len() + unknown_brokers(image).len();
+    match total - phases.len() {
+        0 => format!("{up} of {total} up"),
+        unknown if unknown == total => format!("{total}, state unknown"),
+        unknown => format!("{up} of {total} up, {unknown} unknown"),
+    }
+}
+
 /// `down 48m`. A time that only a snapshot gives is a lower bound.
 pub(crate) fn describe_broker_state(broker: &Broker, ctx: &Context) -> (Status, String) {
-    let phase = BrokerPhase::of(broker, ctx.state.image().records());
+    let Some(phase) = BrokerPhase::if_known(broker, ctx.state.image()) else {
+        return (Status::LastSeen, "unknown".to_owned());
+    };
     let label = phase.label().to_owned();
     match phase {
         BrokerPhase::Up if ctx.is_state_outdated() => (Status::LastSeen, "last seen up".to_owned()),
@@ -184,8 +224,12 @@ impl TopicRank {
         let mut rank = Self { partitions: topic.partitions().len(), ..Self::default() };
         if !ctx.is_cluster_stopped() {
             for partition in topic.partitions() {
-                rank.offline += usize::from(partition.is_offline());
-                rank.under_replicated += usize::from(partition.is_under_replicated());
+                let known = ctx.state.image().known_of_partition(topic.id(), partition);
+                rank.offline +=
+                    usize::from(known.get(FieldSet::LEADER).is_some_and(Partition::is_offline));
+                rank.under_replicated += usize::from(
+                    known.get(FieldSet::REPLICATION).is_some_and(Partition::is_under_replicated),
+                );
             }
         }
         let mark = ctx.subject_mark(Subject::Topic(topic.name().clone()));
@@ -246,7 +290,13 @@ fn list_topics(ctx: &Context, _: bool, progress: &TaskProgress) -> Option<Listin
 
 /// A count from a state that lacks records is not that of the cluster.
 fn qualify_count(count: String, ctx: &Context) -> String {
-    if ctx.state.image().is_incomplete() { count + " (incomplete)" } else { count }
+    if ctx.state.image().is_incomplete() {
+        count + " (incomplete)"
+    } else if ctx.state.image().unknowns().is_some_and(|it| it.has_nameless_topic()) {
+        format!("at least {count}")
+    } else {
+        count
+    }
 }
 
 /// Which cluster it is, and what was read.

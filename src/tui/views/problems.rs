@@ -3,7 +3,8 @@
 use super::list_view::{ListRow, ListView, Listing, MAX_ROWS};
 use super::{Target, View};
 use crate::base::problem::Severity;
-use crate::base::text::counted;
+use crate::base::text::{capitalize, counted};
+use crate::render::open_outages::OpenOutages;
 use crate::tui::data::context::Context;
 use crate::tui::data::copy_items::CopyItem;
 use crate::tui::data::diagnosis::list_affected_objects;
@@ -21,12 +22,17 @@ pub(super) fn open() -> Box<dyn View> {
         &[Command::ToggleShowAll],
         |ctx, shows_notes, _| Some(load(ctx, shows_notes).with_command_line("audit")),
     )
+    .accepting_unknowns()
 }
 
 fn load(ctx: &Context, shows_notes: bool) -> Listing {
     let Some(diagnosis) = &ctx.diagnosis else {
         return Listing::new(Vec::new(), "checking …").with_summary("");
     };
+
+    if let Some(outages) = &diagnosis.open_outages {
+        return list_outages(outages);
+    }
 
     let mut rows = Vec::new();
     // No diagnosis of the files can see that they have stopped changing.
@@ -58,6 +64,18 @@ fn load(ctx: &Context, shows_notes: bool) -> Listing {
     }
 
     Listing::new(rows, "No problems found.").with_count(serious)
+}
+
+fn list_outages(outages: &OpenOutages) -> Listing {
+    let mut rows = Vec::new();
+    for (interval, row) in outages.history.intervals.iter().zip(outages.rows()) {
+        let status = interval.severity().map_or(Status::Plain, Status::from);
+        let text = format!("{}, {}", capitalize(&row.text), row.label);
+        rows.push(
+            ListRow::new(status, [text]).with_target(Target::TimelineEvent(interval.start.offset)),
+        );
+    }
+    Listing::new(rows, "The records show no outage at this time.").with_summary("outages only")
 }
 
 /// All objects of the problem with this index, or the partitions of one of its consequences.

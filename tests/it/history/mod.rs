@@ -14,6 +14,8 @@ mod one_story;
 #[cfg(feature = "cli")]
 mod past;
 #[cfg(feature = "cli")]
+mod rewind;
+#[cfg(feature = "cli")]
 mod same_answers;
 #[cfg(feature = "cli")]
 mod same_facts;

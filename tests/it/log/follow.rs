@@ -4,7 +4,7 @@ use crate::support::live::{open_live, poll_and_apply};
 use crate::support::samples;
 use kraftlens::internal::base::ids::Offset;
 use kraftlens::internal::base::problem::Code;
-use kraftlens::internal::image::{Change, LiveState, LiveUpdate, Observer, State};
+use kraftlens::internal::image::{Change, LiveState, LiveUpdate, Observer, PartialChange, State};
 use kraftlens::internal::log::writer::segment_name;
 use kraftlens::internal::log::{Divergence, Log, LogOptions};
 use kraftlens::internal::query::tree::{Secrets, Tree};
@@ -260,6 +260,8 @@ fn changes_are_reported_once_and_after_commit() {
     #[derive(Default)]
     struct Counter(Vec<RecordRef>);
     impl Observer for Counter {
+        fn on_partial_change(&mut self, _: RecordRef, _: PartialChange<'_>) {}
+
         fn on_change(&mut self, reference: RecordRef, _: &Change) {
             self.0.push(reference);
         }

@@ -9,10 +9,11 @@ use kraftlens::internal::base::problem::Code;
 use kraftlens::internal::evidence::overlap;
 use kraftlens::internal::history::log_activity::LogActivity;
 use kraftlens::internal::history::{ClusterHistory, HistoryOptions};
-use kraftlens::internal::image::{LiveState, Observer, State, StepSize, Timeline};
+use kraftlens::internal::image::{LiveState, Observer, PartialChange, State, StepSize, Timeline};
 use kraftlens::internal::log::writer::{segment_name, snapshot_name, update_crc};
 use kraftlens::internal::log::{Batch, Log, LogOptions, Moment, TrustMode};
 use kraftlens::internal::record::{RecordBuilder, record};
+use kraftlens::internal::source::RecordRef;
 use std::fs;
 use std::io::Write as _;
 use std::ops::Range;
@@ -176,6 +177,8 @@ fn write_intact(dir: &Path, idle: IdleBatches) {
 struct BatchCounter(usize);
 
 impl Observer for BatchCounter {
+    fn on_partial_change(&mut self, _: RecordRef, _: PartialChange<'_>) {}
+
     fn on_batch(&mut self, _batch: &Batch<'_>) {
         self.0 += 1;
     }

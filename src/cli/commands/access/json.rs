@@ -22,6 +22,10 @@ pub(super) struct DocumentHeader<'a> {
     /// `yes`, `no`, or `partly` if it depends on the address or the resource. Null without
     /// `--operation`, and if it is unknown.
     answer: Option<&'static str>,
+    /// How many ACLs existed of which only the ID is known. With any, the exit status is not 0,
+    /// unless `answer` is `yes`.
+    #[serde(rename = "unknownAcls")]
+    unknown_acls: usize,
     settings: &'a AuthorizerSettings,
     /// Whether all nodes enforce ACLs. `assumed` if there are ACLs and no file shows the setting,
     /// and `probably-not` if there are neither.
@@ -46,6 +50,7 @@ impl<'a> DocumentHeader<'a> {
             envelope: Envelope::new(state, review.caveats()),
             summary: &review.summary,
             answer: review.answer.map(Answer::name),
+            unknown_acls: review.unknown_acl_count,
             settings: &history.authorizer.settings,
             enforced: describe_enforcement(&history.authorizer),
         }

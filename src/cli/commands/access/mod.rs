@@ -3,7 +3,7 @@
 mod json;
 mod question;
 
-use crate::base::text::HumanTime;
+use crate::base::text::{HumanTime, counted, to_sentence};
 use crate::cli::args::at_flag::{AtArg, FromToArgs};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::period::NeededCopies;
@@ -12,9 +12,9 @@ use crate::cli::output::console::Console;
 use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
 use crate::image::State;
 use crate::kafka::codes::AclOperation;
-use crate::log::{BaseSnapshot, Log, ServerProperties};
-use crate::model::Kind;
-use crate::model::access::{AccessFilter, AccessHistory, Answer, Principal, Right};
+use crate::log::{BaseSnapshot, Log, Moment, ServerProperties};
+use crate::model::access::{AccessFilter, AccessHistory, Answer, Period, Principal, Right};
+use crate::model::{Kind, OLDER_SNAPSHOT_HELP};
 use crate::render::formats::caveats::{Caveats, Damage};
 use crate::render::formats::markdown;
 use crate::render::formats::rows::RowFormat;
@@ -97,6 +97,8 @@ struct AccessReview<'a> {
     gaps: Vec<Gap>,
     contradictions: Vec<Contradiction>,
     damage: Vec<Damage>,
+    /// How many ACLs existed of which only the ID is known.
+    unknown_acl_count: usize,
     notes: Vec<String>,
 }
 
@@ -105,6 +107,7 @@ pub(crate) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
+    let global = &global.accepting_unknowns();
     let filter = question::parse_filter(args)?;
     let bounds = args.bounds.resolve(&args.path, global)?;
     let state = global.leak_if_exiting(global.read_unchecked_state(&args.path)?);
@@ -136,6 +139,9 @@ pub(crate) fn run(
             format!("Unknown: these files do not cover this time. Last known: {}", review.summary);
         review.answer = None;
     }
+    let last_offset = state.image().provenance().offset;
+    let of_state = HistoryBounds::of_state(Some(Moment::Offset(last_offset.plus(1))));
+    review.note_unknown_acls(&history, if is_period { bounds } else { of_state });
     review.notes.extend(access_notes(&history, state.image(), &filter));
 
     let period = if is_period { bounds } else { HistoryBounds::of_state(global.at) };
@@ -173,6 +179,7 @@ pub(crate) fn run(
     }
 
     let mut outcome = Outcome::from_state(&state);
+    outcome.is_negative_verdict |= review.unknown_acl_count > 0;
     outcome.has_failed = !coverage.covers_any(bounds) || gap_at_moment.is_some();
     outcome.has_failed |= filter.operation.is_some() && review.answer.is_none();
     if let Some(answer) = review.answer {
@@ -289,6 +296,31 @@ impl<'a> AccessReview<'a> {
         review
     }
 
+    /// An ACL that is older than the files leaves only its ID when it is removed.
+    fn note_unknown_acls(&mut self, history: &AccessHistory, bounds: HistoryBounds) {
+        let mut removals = history.unknown_acl_removals.clone();
+        removals.retain(|end| bounds.may_overlap(Period { since: None, until: Some(*end) }));
+        let Some(last) = removals.last() else { return };
+        self.unknown_acl_count = removals.len();
+
+        let acls = counted(removals.len(), "unknown ACL", "unknown ACLs");
+        let until = HumanTime(last.time);
+        self.notes
+            .push(format!("{acls} existed until {until}, and could have been any ALLOW or DENY."));
+        self.notes.push(to_sentence(OLDER_SNAPSHOT_HELP));
+
+        // A right that outlasted them within the period was held in any case.
+        let afterwards = HistoryBounds { from: Some(Moment::Offset(last.offset)), ..bounds };
+        let mut granted = self.rights.iter().filter(|right| right.reason.is_allow());
+        let is_sure = bounds.contains(last.offset.plus(1), Some(last.time))
+            && granted.any(|right| afterwards.surely_overlaps(right.period));
+        if !is_sure {
+            self.summary =
+                format!("Unknown, because of {acls}. By the known ACLs: {}", self.summary);
+            self.answer = None;
+        }
+    }
+
     /// Its answer is whether there is any such access.
     fn new(summary: String, rights: Vec<Right<'a>>, filter: &AccessFilter) -> Self {
         let answer = match filter.operation {
@@ -303,6 +335,7 @@ impl<'a> AccessReview<'a> {
             gaps: Vec::new(),
             contradictions: Vec::new(),
             damage: Vec::new(),
+            unknown_acl_count: 0,
             notes: Vec::new(),
         }
     }

@@ -1,5 +1,6 @@
 //! The one JSON document of `info`, `audit` and `verify`, and its problems as rows.
 
+use super::partly_known::PartlyKnownEntry;
 use super::{CheckReport, ServerLogAnswer};
 use crate::base::error::Error;
 use crate::base::ids::{NodeId, Offset, Uuid};
@@ -23,7 +24,7 @@ use serde::Serialize;
 use std::io::{self, Write};
 use std::path::Path;
 
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 struct Document<'a> {
     clusters: Vec<ClusterEntry<'a>>,
@@ -39,6 +40,9 @@ struct Document<'a> {
     /// From `audit` of nothing but server.properties files.
     #[serde(rename = "configFiles")]
     config_files: Option<&'a ConfigFilesAudit>,
+    /// From `info --at`, in place of a cluster, if that state is only partly known.
+    #[serde(rename = "partlyKnown", skip_serializing_if = "Option::is_none")]
+    partly_known: Option<PartlyKnownEntry<'a>>,
 }
 
 #[derive(Serialize)]
@@ -403,9 +407,17 @@ pub(super) fn print(
             receipts: &report.receipts,
             server_log: report.server_log.as_ref(),
             config_files: report.config_files.as_ref(),
+            partly_known: None,
         },
         out,
     )
+}
+
+pub(super) fn print_partly_known(
+    entry: PartlyKnownEntry<'_>,
+    out: &mut dyn Write,
+) -> io::Result<()> {
+    json::print(&Document { partly_known: Some(entry), ..Document::default() }, out)
 }
 
 /// One row of `-o jsonl`.

@@ -6,6 +6,7 @@ mod blind_check;
 pub(crate) mod config_files;
 mod json;
 mod junit;
+mod partly_known;
 pub(super) mod premises;
 mod receipt;
 mod server_log;
@@ -13,9 +14,10 @@ mod text;
 
 pub(crate) use args::{AuditArgs, InfoArgs, VerifyArgs};
 
-use crate::base::error::Error;
+use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::Timestamp;
 use crate::base::problem::{Problem, Severity};
+use std::sync::Arc;
 
 use crate::cli::args::fail_on::FailOn;
 use crate::cli::args::global::GlobalArgs;
@@ -30,7 +32,7 @@ use crate::evidence::series::{CopyReceipt, Findings, Receipt};
 use crate::evidence::{Cluster, Evidence, IdCollision};
 use crate::history::{ContradictionKind, Gap};
 use crate::image::State;
-use crate::log::{BaseSnapshot, ServerProperties};
+use crate::log::{BaseSnapshot, Log, ServerProperties};
 use crate::model::Replica;
 use crate::plan::{Assessment, assess, assess_until_confirmed};
 use crate::recover::RecoveryPlan;
@@ -319,13 +321,18 @@ fn collect_evidence(
         return Ok(catalog.collect_newest(configs, &log_options));
     }
 
+    Ok(Evidence::from_log(open_past_log(paths, global)?, configs.to_vec()))
+}
+
+/// The log that answers for `--at`.
+fn open_past_log(paths: &[PathBuf], global: &GlobalArgs) -> Result<Arc<Log>, Error> {
     let log = match (global.opener().open_series(paths, BaseSnapshot::Newest)?, paths) {
         (Some(log), _) => log,
         (None, [path]) => global.open_log(path)?,
         (None, _) => global.open_log(&global.opener().choose_copy(paths)?)?,
     };
     global.note_gap_at_moment(&log);
-    Ok(Evidence::from_log(log, configs.to_vec()))
+    Ok(log)
 }
 
 impl CheckReport<'_> {
@@ -521,7 +528,15 @@ pub(crate) fn info(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    CheckRequest::new(CheckCommand::Info, &args.check_args).run(global, console)
+    match CheckRequest::new(CheckCommand::Info, &args.check_args).run(global, console) {
+        Err(Failure::Error(error))
+            if matches!(error.kind(), ErrorKind::MomentPartlyKnown(_))
+                && partly_known::can_answer(&args.check_args) =>
+        {
+            partly_known::info(&args.check_args, global, console)
+        }
+        result => result,
+    }
 }
 
 pub(crate) fn audit(

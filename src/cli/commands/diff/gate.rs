@@ -49,7 +49,7 @@ pub(super) enum FailOn {
 impl FailOn {
     pub(super) fn is_met(self, totals: &Totals) -> bool {
         match self {
-            Self::Any => totals.changes > 0,
+            Self::Any => totals.has_changes(),
             Self::Never => false,
             Self::Level(_) | Self::Code(_) => {
                 totals.by_risk_code.keys().any(|risk| self.is_about(*risk))

@@ -8,7 +8,7 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{Selection, are_different_clusters, is_reversed};
 use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
-use crate::image::State;
+use crate::image::{State, available_ranges};
 use crate::log::{Moment, ServerProperties};
 use crate::render::formats::caveats::{Caveats, Damage};
 use std::fmt;
@@ -207,11 +207,8 @@ impl<'a> DiffInputs<'a> {
             (Err(error), Some(Moment::Time(time)))
                 if matches!(error.kind(), ErrorKind::MomentUnavailable(_)) =>
             {
-                let earliest = *of_first
-                    .open_log(first)?
-                    .available_offsets_in_series()
-                    .first()
-                    .ok_or(error)?;
+                let earliest =
+                    *available_ranges(&of_first.open_log(first)?).first().ok_or(error)?;
                 let start = earliest.first;
                 // Times are printed to the second, and the printed start must be accepted.
                 let is_printed_start =

@@ -10,6 +10,7 @@ use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::json::{ChangedField, OriginJson, changed_fields};
 use serde::Serialize;
 use std::io::{self, Write};
+use std::num::NonZeroUsize;
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -61,6 +62,10 @@ pub(super) struct Change<'a> {
     fields: Vec<ChangedField<'a>>,
     /// Worst first, and empty if none is known.
     risks: Vec<ChangeRisk<'a>>,
+    /// Set if its risk depends on a value from before the oldest snapshot: `certain` if it is a
+    /// change all the same, or `possible`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unrated: Option<&'static str>,
     /// The record that last set it in the first state.
     #[serde(skip_serializing_if = "Option::is_none")]
     before_origin: Option<OriginJson>,
@@ -80,6 +85,15 @@ struct ChangeRisk<'a> {
 }
 
 impl<'a> Change<'a> {
+    pub(super) fn unrated(
+        inputs: &DiffInputs<'_>,
+        unrated: &'a diff::UnratedChange,
+        reveal: bool,
+    ) -> Self {
+        let certainty = if unrated.is_certain { "certain" } else { "possible" };
+        Self { unrated: Some(certainty), ..Self::new(inputs, &unrated.change, reveal) }
+    }
+
     pub(super) fn new(
         inputs: &DiffInputs<'_>,
         change: &'a diff::AssessedDifference,
@@ -108,6 +122,7 @@ impl<'a> Change<'a> {
             former_path: difference.former_id.as_ref().map(|former| former.path(None)),
             fields: changed_fields(&difference.fields, reveal),
             risks: change.risks.iter().map(risk).collect(),
+            unrated: None,
             before_origin: difference
                 .before_record
                 .and_then(|record| OriginJson::from_record(before, record)),
@@ -156,6 +171,7 @@ fn merge_acl_fields(fields: &[FieldChange]) -> FieldChange {
 /// Writes a row for each field that has a value, or a single row if none has.
 pub(super) fn write_csv(
     change: &diff::AssessedDifference,
+    level: Option<&'static str>,
     reveal: bool,
     csv: &CsvWriter,
     out: &mut dyn Write,
@@ -169,7 +185,7 @@ pub(super) fn write_csv(
     let row = |field: Option<&FieldChange>, out: &mut dyn Write| {
         let row = CsvRow {
             action: difference.action.name(),
-            risk: risk.map(|risk| risk.level().name()),
+            risk: level,
             risk_code: risk.map(|risk| risk.name()),
             key: &key,
             field: field.map(|field| &*field.name),
@@ -200,6 +216,9 @@ pub(super) struct Totals {
     /// Differences that `damage` may have caused. They are not in `total`, unless
     /// `--include-damaged` is given.
     withheld: u64,
+    /// How many of the `changes` are unrated. They are in no other count.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    unrated: Option<NonZeroUsize>,
     counts: Vec<Count>,
     /// Worst first. A change counts once for each of its risks.
     risks: Vec<RiskCount>,
@@ -226,13 +245,14 @@ impl Totals {
         let total = totals.changes;
         let counts = totals.by_kind.iter();
         let risks = totals.by_risk_code.iter();
-        let can_tell = inputs.is_complete() && !inputs.are_unrelated;
+        let can_tell = inputs.is_complete() && !inputs.are_unrelated && totals.unrated.is_empty();
         Self {
-            differs: (total > 0 || can_tell).then_some(total > 0),
+            differs: (totals.has_changes() || can_tell).then_some(totals.has_changes()),
             total,
 
             unselected: totals.unselected,
             withheld: totals.hidden_by_damage,
+            unrated: NonZeroUsize::new(totals.unrated.len()),
             counts: counts
                 .map(|((kind, action), &count)| Count {
                     kind: kind.name(),

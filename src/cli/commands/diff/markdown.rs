@@ -1,7 +1,7 @@
 //! The Markdown of `diff`: the rows of its text as a table, with the codes of their risks.
 
 use super::{DiffArgs, DiffInputs, text};
-use crate::diff::{Comparison, RiskCode, RiskLevel, SummaryRow, Totals};
+use crate::diff::{Comparison, RiskCode, SummaryRow, Totals};
 use crate::render::formats::markdown::{write_header, write_page, write_row};
 use crate::render::{Page, Row};
 use std::io::{self, Write};
@@ -17,9 +17,13 @@ pub(super) fn write(
 
     let mut has_header = false;
     let totals = if args.verbose > 0 {
-        comparison.run_worst_first(&mut |change| {
+        let totals = comparison.run_worst_first(&mut |change| {
             write_change(&comparison.row(change, reveal), &mut has_header, out)
-        })?
+        })?;
+        for row in comparison.unrated_rows(&totals, false, reveal) {
+            write_change(&row, &mut has_header, out)?;
+        }
+        totals
     } else {
         let (rows, totals) = comparison.summary(reveal, &|| true).unwrap_or_default();
         for row in &rows {
@@ -65,7 +69,7 @@ fn write_change(row: &SummaryRow, has_header: &mut bool, out: &mut dyn Write) ->
         write_header(&["object", "action", "change", "risk", "code"], out)?;
     }
     *has_header = true;
-    let level = row.risk_level().map_or("", RiskLevel::name);
+    let level = row.risk_label();
     let code = row.risk.map_or("", RiskCode::name);
     write_row(&[row.subject.as_str(), row.action.name(), &row.message, level, code], out)
 }

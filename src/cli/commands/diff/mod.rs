@@ -17,11 +17,11 @@ use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::diff::{
-    AssessedDifference, Comparison, RiskFilter, Selection, SelectionTerm, Totals, is_reversed,
-    server_properties_differences,
+    AssessedDifference, Comparison, RiskCode, RiskFilter, RiskLevel, Selection, SelectionTerm,
+    Totals, is_reversed, server_properties_differences,
 };
 use crate::evidence::describe_lost_records;
-use crate::model::Kind;
+use crate::model::{Kind, OLDER_SNAPSHOT_HELP};
 use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::source::Storage;
@@ -139,7 +139,10 @@ pub(crate) fn run(
     let (terms, risks) = args.selection.split_off_risks()?;
     let selection = terms.parse()?;
     let is_exact = args.exact || selection.is_exact();
-    let inputs = global.leak_if_exiting(DiffInputs::load(args, &selection, is_exact, global)?);
+    // A script cannot restore a value that is unknown.
+    let reader =
+        if args.format == DiffFormat::Commands { global } else { &global.accepting_unknowns() };
+    let inputs = global.leak_if_exiting(DiffInputs::load(args, &selection, is_exact, reader)?);
     let before = &inputs.before.state;
     let after = &inputs.after.state;
     let selection = Selection {
@@ -188,7 +191,10 @@ pub(crate) fn run(
     let misses_file = args.fail_on != [FailOn::Never]
         && depends_on_files(&selection)
         && inputs.describe_file_without_node().is_some();
-    let may_miss_changes = is_gate_blind || misses_file || !inputs.is_complete();
+    let may_miss_changes = is_gate_blind
+        || is_undecided(args, &comparison, &totals)
+        || misses_file
+        || !inputs.is_complete();
     outcome.has_failed =
         inputs.is_damaged() || is_doubtful || (may_miss_changes && !outcome.is_negative_verdict);
 
@@ -208,7 +214,7 @@ pub(crate) fn run(
                 .to_owned(),
         );
     }
-    note_damage(&inputs, &totals, global);
+    note_what_is_missing(&inputs, &totals, global);
     if is_gate_blind {
         let codes: Vec<&str> = hidden_risks.iter().map(|risk| risk.name()).collect();
         global.queue_note(format!(
@@ -229,7 +235,7 @@ pub(crate) fn run(
     Ok(outcome)
 }
 
-fn note_damage(inputs: &DiffInputs<'_>, totals: &Totals, global: &GlobalArgs) {
+fn note_what_is_missing(inputs: &DiffInputs<'_>, totals: &Totals, global: &GlobalArgs) {
     for input in [&inputs.before, &inputs.after].into_iter().filter(|it| it.is_damaged()) {
         let reason = describe_lost_records(&input.state)
             .unwrap_or_else(|| "some data is damaged or unreadable".to_owned());
@@ -242,6 +248,19 @@ fn note_damage(inputs: &DiffInputs<'_>, totals: &Totals, global: &GlobalArgs) {
             "omitted {count} that the damage may have caused; use --include-damaged to show all"
         ));
     }
+    if !totals.unrated.is_empty() {
+        let count = counted(Thousands(totals.unrated.len() as u64), "change is", "changes are");
+        global.queue_note(format!("{count} unrated; {OLDER_SNAPSHOT_HELP}"));
+    }
+}
+
+/// Whether a value from before the oldest snapshot could make the gate fail.
+fn is_undecided(args: &DiffArgs, comparison: &Comparison<'_>, totals: &Totals) -> bool {
+    let has_doubtful_deletion = comparison.may_hide_recreated_topic(totals);
+    args.fail_on.iter().any(|gate| {
+        (*gate != FailOn::Never && !totals.unrated.is_empty())
+            || (has_doubtful_deletion && gate.is_about(RiskCode::TopicRecreated))
+    })
 }
 
 /// An outcome with the defects of both states.
@@ -322,19 +341,23 @@ fn print(
         DiffFormat::Text => {
             let mut table = text::ChangeTable::new(inputs, args, reveal, console.terminal_width());
             let totals = if args.verbose > 0 {
-                comparison.run_worst_first(&mut |change| {
+                let totals = comparison.run_worst_first(&mut |change| {
                     if global.is_output_discarded.load(Ordering::Relaxed) {
                         return Ok(());
                     }
                     table.print_row(&comparison.row(change, reveal), console)
-                })?
+                })?;
+                for row in comparison.unrated_rows(&totals, false, reveal) {
+                    table.print_row(&row, console)?;
+                }
+                totals
             } else {
                 let (rows, totals) = comparison.summary(reveal, &|| true).unwrap_or_default();
                 table.print_summary(&rows, console)?;
                 totals
             };
             // Like diff(1), it prints nothing for a script if there is no difference.
-            if totals.changes > 0 || console.is_terminal {
+            if totals.changes > 0 || !totals.unrated.is_empty() || console.is_terminal {
                 console.show(&text::footer(inputs, args, &totals))?;
             }
             Ok(totals)
@@ -353,13 +376,23 @@ fn print(
             let totals = for_each_change(&mut |change| {
                 rows.write(&json::Change::new(inputs, &change, reveal), console.out)
             })?;
+            for change in &totals.unrated {
+                rows.write(&json::Change::unrated(inputs, change, reveal), console.out)?;
+            }
             rows.end(&json::Totals::new(inputs, &totals), console.out)?;
             Ok(totals)
         }
         DiffFormat::Csv => {
             let csv = CsvWriter::new(json::CSV_HEADER, console.out)?;
             inputs.caveats().write_csv(&csv, json::CAVEAT_COLUMNS, console.out)?;
-            for_each_change(&mut |change| json::write_csv(&change, reveal, &csv, console.out))
+            let totals = for_each_change(&mut |change| {
+                let level = change.worst_risk_level().map(RiskLevel::name);
+                json::write_csv(&change, level, reveal, &csv, console.out)
+            })?;
+            for unrated in &totals.unrated {
+                json::write_csv(&unrated.change, Some("unrated"), reveal, &csv, console.out)?;
+            }
+            Ok(totals)
         }
         DiffFormat::Markdown => markdown::write(args, inputs, comparison, reveal, console.out),
         DiffFormat::Commands => script::write_script(inputs, comparison, global, console.out),

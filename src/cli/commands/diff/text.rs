@@ -56,7 +56,8 @@ impl<'a> ChangeTable<'a> {
     ) -> io::Result<()> {
         let widths = rows.iter().map(|row| display_width(&escape(&row.subject)));
         self.subject_width = widths.filter(|width| *width <= self.subject_width).max().unwrap_or(0);
-        self.risk_width = if rows.iter().any(|row| row.risk.is_some()) { RISK_WIDTH } else { 0 };
+        self.risk_width =
+            if rows.iter().any(|row| !row.risk_label().is_empty()) { RISK_WIDTH } else { 0 };
         rows.iter().try_for_each(|row| self.print_row(row, console))
     }
 
@@ -74,7 +75,7 @@ impl<'a> ChangeTable<'a> {
         let (mark, tone) = action_mark(row.action);
         let subject = format!("{mark} {}  ", PadRight(&escape(&row.subject), self.subject_width));
         let indent = self.risk_width + self.subject_width + 4;
-        let level = PadRight(row.risk_level().map_or("", RiskLevel::name), self.risk_width);
+        let level = PadRight(row.risk_label(), self.risk_width);
         let mut start = paint.colorize(row.risk_level().map_or(Tone::Dim, risk_tone), level);
         start += &tone.map_or_else(|| subject.clone(), |tone| paint.colorize(tone, &subject));
         if self.screen_width.is_some() && self.risk_width + display_width(&subject) > indent {
@@ -174,7 +175,7 @@ pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals) 
         let risks = if levels.is_empty() { levels } else { format!(" Risk: {levels}.") };
         let more = if args.verbose > 0 { "" } else { " -v lists each object." };
         page.line(format!("{changes}{}.{risks}{more}", describe_span(inputs)), Tone::Dim);
-    } else {
+    } else if totals.unrated.is_empty() {
         page.line(
             if inputs.is_complete() {
                 "No differences."
@@ -182,6 +183,13 @@ pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals) 
                 "No differences in what could be read."
             },
             None,
+        );
+    }
+    if !totals.unrated.is_empty() {
+        let objects = counted(Thousands(totals.unrated.len() as u64), "object", "objects");
+        page.line(
+            format!("Unrated: {objects} with unknown values (?) before the oldest snapshot."),
+            Tone::Dim,
         );
     }
     if totals.unselected > 0 {

@@ -68,7 +68,8 @@ pub(super) fn run(
         let mut page = gaps_page(&gaps);
         if !state_at_start.is_empty() && is_state_known_at_start(&log, bounds, &gaps) {
             page.blank_line();
-            page.line("At the start", Tone::Heading);
+            let doubt = if log.rewind().is_some() { ", as far as it is known" } else { "" };
+            page.line(format!("At the start{doubt}"), Tone::Heading);
             page.rows(state_at_start);
         }
         if args.intervals {

@@ -30,7 +30,8 @@ struct DocumentHeader<'a> {
 impl<'a> DocumentHeader<'a> {
     fn new(state: &State, caveats: Caveats<'a>) -> Self {
         let log = state.image().log();
-        let snapshot = log.snapshot().map(|file| Snapshot {
+        let base = if log.rewind().is_some() { None } else { log.snapshot() };
+        let snapshot = base.map(|file| Snapshot {
             path: file.path.to_string_lossy().into_owned(),
             offset: file.kind.snapshot_end().map(|end| end.plus(-1)),
             epoch: file.kind.epoch(),
@@ -91,8 +92,8 @@ pub(crate) struct EventRow<'a> {
     still_offline: bool,
     /// Got a leader after being offline.
     online: u64,
-    /// Had an election that may have lost messages.
-    unclean: u64,
+    /// Had an election that may have lost messages. Null if the files do not show how many.
+    unclean: Option<u64>,
     /// Had a replica moved to another log directory.
     directory_moves: u64,
     /// The first 100 partitions that any of these counts is about, or that were reassigned.
@@ -236,7 +237,7 @@ fn event_rows_of_one_log<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
                 offline_ms: effects.offline_duration().map(|lasted| lasted.ms),
                 still_offline: effects.offline_duration().is_some_and(Elapsed::is_lower_bound),
                 online: effects.back_online,
-                unclean: effects.unclean_elections,
+                unclean: effects.known_unclean_elections(),
                 directory_moves: effects.directory_moves,
                 partition_names: effects.partition_names(),
                 unclean_partitions: effects.unclean_names(),

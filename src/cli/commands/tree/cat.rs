@@ -10,7 +10,7 @@ use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::{Console, Tone};
 use crate::history::HistoryIndex;
 use crate::log::ServerProperties;
-use crate::model::DerivedState;
+use crate::model::{DerivedState, Fields};
 use crate::plan::Premises;
 use crate::query::tree::{Node, Secrets, Tree};
 use crate::render::formats::rows::RowFormat;
@@ -115,15 +115,49 @@ pub(super) fn show(
             );
             has_failed = true;
         } else {
-            let fields = Some(tree.fields(node, &derived));
+            let fields = tree.fields(node, &derived);
+            let unknown_fields =
+                Some(unknown_names(fields.clone())).filter(|names| !names.is_empty());
             rows.write(
-                &TreeEntryJson { fields, ..TreeEntryJson::new(tree, node, &path) },
+                &TreeEntryJson {
+                    fields: Some(fields),
+                    unknown_fields,
+                    ..TreeEntryJson::new(tree, node, &path)
+                },
                 console.out,
             )?;
         }
     }
     rows.end(&(), console.out)?;
     Ok(Outcome::failed_if(has_failed))
+}
+
+/// Whether an entry has an unknown value, or could name an object of which nothing is known.
+pub(super) fn is_affected_by_unknowns(args: &CatArgs, cwd: WorkingDir<'_>) -> bool {
+    let tree = cwd.tree;
+    let image = tree.state().image();
+    if image.unknowns().is_none() {
+        return false;
+    }
+
+    let derived = DerivedState::with_server_properties(tree.state(), &[]);
+    let has_unknown_fields = |node: &Node| !unknown_names(tree.fields(node, &derived)).is_empty();
+    let is_affected = |node: &Node| {
+        let configs = Subject::from_node(node, image).and_then(|it| it.configs_node(&tree));
+        has_unknown_fields(node) || configs.as_ref().is_some_and(has_unknown_fields)
+    };
+    args.entries.nodes.iter().any(|argument| {
+        let nodes = cwd.look_up(argument).nodes;
+        nodes.is_empty()
+            || GlobPattern::new(argument).is_some()
+            || matches!(Subject::parse(argument), Some(Subject::User(_)))
+            || nodes.iter().any(is_affected)
+    })
+}
+
+fn unknown_names(fields: Fields) -> Vec<String> {
+    let unknown = fields.into_iter().filter(|field| field.value.is_unknown());
+    unknown.map(|field| field.name.to_string()).collect()
 }
 
 fn show_text<'a>(

@@ -57,6 +57,9 @@ pub(crate) struct TreeEntryJson<'a> {
     /// In cat, and for leaves in tree: the fields in tables.json.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) fields: Option<Fields>,
+    /// Before the oldest snapshot: the fields that are null because they are unknown.
+    #[serde(rename = "unknownFields", skip_serializing_if = "Option::is_none")]
+    pub(crate) unknown_fields: Option<Vec<String>>,
     /// In ls: the children of a directory, without their fields and children.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) children: Option<Vec<TreeEntryJson<'a>>>,
@@ -70,6 +73,7 @@ impl<'a> TreeEntryJson<'a> {
             directory: node.is_directory(),
             note: listing_note(tree, node).map(|(_, note)| note),
             fields: None,
+            unknown_fields: None,
             children: None,
         }
     }

@@ -67,7 +67,11 @@ impl TreeCommand {
     }
 
     pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-        let (state, caveats) = global.read_state_for(&self.entry_args().path, &|_| true)?;
+        let reader = match self {
+            Self::Cat(args) if !args.has_kafka_format() => &global.accepting_unknowns(),
+            _ => global,
+        };
+        let (state, caveats) = reader.read_state_for(&self.entry_args().path, &|_| true)?;
         let state = global.leak_if_exiting(state);
         let tree = Tree::new(&state, global.secrets_mode());
         let root = WorkingDir { tree, path: "/", caveats: caveats.as_caveats() };
@@ -79,7 +83,12 @@ impl TreeCommand {
             }
             _ => self.show(root, global, console)?,
         };
-        Ok(Outcome { has_failed: outcome.has_failed, ..Outcome::from_state(&state) })
+        let mut total = Outcome { has_failed: outcome.has_failed, ..Outcome::from_state(&state) };
+        if matches!(self, Self::Cat(args) if cat::is_affected_by_unknowns(args, root)) {
+            global.note_unknowns(&state);
+            total.is_negative_verdict = true;
+        }
+        Ok(total)
     }
 
     /// If a part of the request has no answer, the reason is already on stderr.

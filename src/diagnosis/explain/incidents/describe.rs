@@ -175,7 +175,11 @@ fn describe_election(leader: i32, loss: ElectionLoss, partitions: &str, period: 
              unclean.leader.election.enable, and only messages that the broker had not flushed can \
              be lost."
         ),
-        ElectionLoss::Unknown | ElectionLoss::Possible => format!(
+        ElectionLoss::Unknown => format!(
+            "Broker {leader} became the leader of {partitions}{when}, possibly in an unclean \
+             election. Any messages that it did not have are lost."
+        ),
+        ElectionLoss::Possible => format!(
             "Broker {leader} became the leader of {partitions} in an unclean election{when}. Any \
              messages that it did not have are lost."
         ),

@@ -157,7 +157,9 @@ impl Past {
             let name = first.map_or(key, |life| &life.name).to_owned();
             let period = Period { since: None, until: first.and_then(|life| life.period.since) };
             let circumstance = Circumstance::NoTopic { name, was_deleted_offline: false };
-            episodes.push(Episode::new(circumstance, period));
+            let mut episode = Episode::new(circumstance, period);
+            episode.from = self.history.last_nameless_deletion.unwrap_or(episode.from);
+            episodes.push(episode);
         }
 
         for (index, life) in topic.lives.iter().enumerate() {

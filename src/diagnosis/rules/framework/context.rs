@@ -10,6 +10,7 @@ use crate::base::ids::{NodeId, Timestamp, Uuid};
 use crate::base::problem::Command;
 use crate::base::text::HumanTime;
 use crate::diagnosis::rule_runner::operations::{Operations, Presence};
+use crate::diagnosis::rules::partitions::unclean_election::Election;
 use crate::diagnosis::voter_changes::VoterChanges;
 use crate::evidence::NodeProfile;
 use crate::history::log_activity::LogActivity;
@@ -90,6 +91,8 @@ pub struct Context<'a> {
     pub unexplained_offline: Vec<(&'a Arc<Topic>, &'a Partition)>,
     /// Current and past decommissions of controllers. Empty during the partition pass.
     pub decommissions: DecommissionHistory,
+    /// The unclean elections of partly known partitions. Empty during the partition pass.
+    pub(crate) early_elections: Vec<Election>,
     /// Each broker's static configs, from its registration or its file, beside its dynamic ones.
     pub(crate) broker_configs: BrokerConfigs<'a>,
     /// Sorted by resource pattern. Empty during the partition pass.
@@ -151,6 +154,7 @@ impl<'a> Context<'a> {
             lists_every_place: false,
             unexplained_offline: Vec::new(),
             decommissions: DecommissionHistory::default(),
+            early_elections: Vec::new(),
             broker_configs: BrokerConfigs::new(state.image(), current_files)
                 .assuming_release(overrides.active_controller_release),
             acls: AclSet::default(),
@@ -187,7 +191,7 @@ impl<'a> Context<'a> {
     /// is in a snapshot.
     pub(crate) fn format_since(&self, record: RecordRef) -> String {
         match self.log().origin(record) {
-            Some(origin) if origin.in_snapshot => {
+            Some(origin) if origin.in_snapshot || origin.may_be_repeat => {
                 format!("since at least {}", HumanTime(origin.time))
             }
             Some(origin) => format!("since {}", HumanTime(origin.time)),

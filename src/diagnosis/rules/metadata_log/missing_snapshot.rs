@@ -29,6 +29,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
 
+    // The snapshots of that time have been deleted since.
+    if log.rewind().is_some_and(|it| !log.is_within_cutoff(it.snapshot_end.plus(-1))) {
+        return;
+    }
+
     let configs = EffectiveConfigs::new(context.image(), context.server_properties);
     let limit = |key| {
         let setting = configs.broker_settings(NO_NODE, key).into_iter().next()?;

@@ -1,5 +1,6 @@
-use super::partition_event::{MAX_KEPT_EVENTS, PartitionEvent, report_partition_events};
+use super::partition_event::{MAX_KEPT_EVENTS, PartitionEvent};
 use crate::diagnosis::rules::framework::*;
+use crate::image::{FieldSet, PartlyKnown, RecordResolver};
 use crate::model::availability::ElectionLoss;
 
 pub(crate) const RULE: Rule = rule!("unclean-election", Severity::Warning, CHECK, {
@@ -24,14 +25,62 @@ fn is_unclean_election(change: &Change) -> bool {
         .is_some_and(|event| event.after.is_recovering() && !event.before.is_recovering())
 }
 
-fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
-    let mut fix = None;
-    report_partition_events(context, kept, violations, |event| {
-        (!is_harmless_or_reported(context, event)).then(|| {
-            fix = fix.take().or_else(|| backup_advice(context, event));
-            format!("broker {} was elected", event.after.leader())
+/// An election that may have lost messages.
+#[derive(Clone, Debug)]
+pub(crate) struct Election {
+    topic: Uuid,
+    partition: i32,
+    record: RecordRef,
+    leader: i32,
+    /// Whether the new leader may have been the last one, which would have lost nothing.
+    is_doubtful: bool,
+    /// The replicas that are known to have had all messages.
+    complete_replicas: Vec<i32>,
+}
+
+impl Election {
+    /// `None` if the change is no such election.
+    pub(crate) fn new(
+        topic: Uuid,
+        before: PartlyKnown<'_, Partition>,
+        after: PartlyKnown<'_, Partition>,
+        records: RecordResolver<'_>,
+    ) -> Option<Self> {
+        let loss = ElectionLoss::of_partial_change(before, after, records)?;
+        let after = after.get(FieldSet::LEADER)?;
+        (loss != ElectionLoss::Nothing).then(|| Self {
+            topic,
+            partition: after.id(),
+            record: after.last_record(),
+            leader: after.leader().0,
+            is_doubtful: loss == ElectionLoss::Unknown,
+            complete_replicas: before.complete_replicas(records),
         })
-    });
+    }
+}
+
+fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
+    let mut elections = context.early_elections.clone();
+    for event in kept.changes.iter().filter_map(|(_, change)| PartitionEvent::from_change(change)) {
+        let before = PartlyKnown::whole(event.before);
+        let after = PartlyKnown::whole(event.after);
+        elections.extend(Election::new(event.topic, before, after, context.image().records()));
+    }
+    elections.retain(|election| needs_report(context, election));
+
+    for &Election { topic, partition, record, leader, .. } in &elections {
+        violations.add_lazy(|| {
+            let detail = format!("broker {leader} was elected {}", context.format_at(record));
+            (Id::Partition(topic, partition), Some(record), detail)
+        });
+    }
+    violations.add_unlisted(kept.omitted_count);
+    if elections.iter().any(|election| election.is_doubtful) {
+        let phrase = "may have had {an unclean election|unclean elections}";
+        violations.set_summary_template(SummaryTemplate::WithNames("partition", phrase));
+    }
+
+    let fix = elections.iter().find_map(|election| backup_advice(context, election));
     if let Some(fix) = fix {
         violations.add_fix(fix);
         violations.add_general_advice();
@@ -40,17 +89,15 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
 
 /// Advises backing up a replica that is still down and will drop records when it starts.
 // Kafka: a follower truncates its log to match the leader's.
-fn backup_advice(context: &Context<'_>, event: &PartitionEvent<'_>) -> Option<String> {
+fn backup_advice(context: &Context<'_>, election: &Election) -> Option<String> {
     let image = context.image();
-    let topic = image.topics().by_id(event.topic)?;
-    let now = image.partition_view(topic.partition(event.after.id())?);
-    let before = image.partition_view(event.before);
-    let mut complete =
-        before.isr.iter().chain(before.elr.iter()).chain(before.last_known_elr.iter());
-    let down = complete.find(|id| {
-        now.replicas.iter().any(|other| other == *id) && has_been_down_since(context, *id, event)
-    })?;
-    let name = format!("{}-{}", topic.name(), event.after.id());
+    let topic = image.topics().by_id(election.topic)?;
+    let now = image.partition_view(topic.partition(election.partition)?);
+    let down = election
+        .complete_replicas
+        .iter()
+        .find(|id| now.replicas.contains(id) && has_been_down_since(context, **id, election))?;
+    let name = format!("{}-{}", topic.name(), election.partition);
     Some(format!(
         "back up the directory {name} on broker {down} before you start it, because it would \
          truncate its log to match the new leader"
@@ -58,7 +105,7 @@ fn backup_advice(context: &Context<'_>, event: &PartitionEvent<'_>) -> Option<St
 }
 
 /// A broker that has been up since the election has already truncated its log.
-fn has_been_down_since(context: &Context<'_>, id: i32, election: &PartitionEvent<'_>) -> bool {
+fn has_been_down_since(context: &Context<'_>, id: i32, election: &Election) -> bool {
     // The fencing that leads to an election is written just after it.
     const MAX_FENCING_LAG_MS: i64 = 1_000;
     if !context.brokers.is_down(id) {
@@ -67,17 +114,14 @@ fn has_been_down_since(context: &Context<'_>, id: i32, election: &PartitionEvent
     let Some(broker) = context.image().cluster().brokers().get(&id) else { return true };
 
     let time = |record| Some(context.log().origin(record)?.time);
-    let times = time(broker.fenced_change_record).zip(time(election.after.last_record()));
+    let times = time(broker.fenced_change_record).zip(time(election.record));
     times.is_none_or(|(fenced, elected)| fenced.millis_since(elected) <= MAX_FENCING_LAG_MS)
 }
 
-/// Whether the election lost nothing, or recovering-partition already reports it.
-fn is_harmless_or_reported(context: &Context<'_>, event: &PartitionEvent<'_>) -> bool {
+/// Deleted topics no longer matter, and recovering-partition reports what is not over.
+fn needs_report(context: &Context<'_>, election: &Election) -> bool {
     let image = context.image();
-    if !ElectionLoss::cannot_be_ruled_out(event.after, image.records()) {
-        return true;
-    }
-
-    let now = image.topics().by_id(event.topic).and_then(|topic| topic.partition(event.after.id()));
-    now.is_some_and(|now| ElectionLoss::cannot_be_ruled_out(now, image.records()))
+    let topic = image.topics().by_id(election.topic);
+    let now = topic.and_then(|topic| topic.partition(election.partition));
+    now.is_some_and(|now| !ElectionLoss::cannot_be_ruled_out(now, image.records()))
 }

@@ -89,7 +89,20 @@ impl Filter {
         table: &Table<'a>,
         object: &Object<'a>,
     ) -> Option<bool> {
-        three_valued_and(filters.iter().map(|filter| filter.0.eval_for_topic(table, object)))
+        let test = |it: &Predicate| it.is_same_per_topic().then(|| it.eval(table, object));
+        three_valued_and(filters.iter().map(|filter| filter.0.eval_three_valued(&test)))
+    }
+
+    /// The result of the filters, or `None` if it depends on an unknown value.
+    pub(super) fn eval_all_if_known<'a>(
+        filters: &[Self],
+        table: &Table<'a>,
+        object: &Object<'a>,
+    ) -> Option<bool> {
+        let is_known = |field: &Field| field.unknown_value(object, Some(table.derived())).is_none();
+        let test =
+            |it: &Predicate| it.fields().into_iter().all(is_known).then(|| it.eval(table, object));
+        three_valued_and(filters.iter().map(|filter| filter.0.eval_three_valued(&test)))
     }
 
     /// The texts that the filter tests a field for, with `=` or `in`.
@@ -263,20 +276,18 @@ impl Expression {
         }
     }
 
-    /// The result for all partitions of `object`'s topic, or `None` if it depends on the partition.
-    fn eval_for_topic<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
+    /// The result, or `None` if it depends on a predicate for which `test` has none.
+    fn eval_three_valued(&self, test: &impl Fn(&Predicate) -> Option<bool>) -> Option<bool> {
         match self {
             Self::All(parts) => {
-                three_valued_and(parts.iter().map(|part| part.eval_for_topic(table, object)))
+                three_valued_and(parts.iter().map(|part| part.eval_three_valued(test)))
             }
             Self::Any(parts) => {
-                let not = |part: &Self| part.eval_for_topic(table, object).map(|result| !result);
+                let not = |part: &Self| part.eval_three_valued(test).map(|result| !result);
                 three_valued_and(parts.iter().map(not)).map(|none| !none)
             }
-            Self::Not(part) => part.eval_for_topic(table, object).map(|result| !result),
-            Self::Predicate(predicate) => {
-                predicate.is_same_per_topic().then(|| predicate.eval(table, object))
-            }
+            Self::Not(part) => part.eval_three_valued(test).map(|result| !result),
+            Self::Predicate(predicate) => test(predicate),
         }
     }
 

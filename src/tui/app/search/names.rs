@@ -2,9 +2,10 @@
 //! One function names an object for both, so that a deleted object is found as it was before.
 
 use crate::base::ids::Offset;
-use crate::image::{Change, EventFilter, Observer, RecordResolver, ReplayPass};
+use crate::image::rewind::longest_log;
+use crate::image::{Change, EventFilter, Observer, PartialChange, RecordResolver, ReplayPass};
 use crate::kafka::codes::ConfigResourceType;
-use crate::log::{BaseSnapshot, Log};
+use crate::log::Log;
 use crate::model::access::Authorizer;
 use crate::model::effective_configs::BrokerConfigs;
 use crate::model::nodes::EventTime;
@@ -231,8 +232,7 @@ impl LoggedNames {
         if !ctx.has_log_history() {
             return Some(Self { end_offset: state_log.end_offset(), ..Self::default() });
         }
-        let longest = state_log.reopen(None, BaseSnapshot::EarliestWithDeleted);
-        let log = Arc::new(longest.unwrap_or_else(|_| state_log.with_cutoff(None)));
+        let log = longest_log(state_log, None);
 
         let mut pass = ReplayPass::new(&log, Recorder { log: &log, changes: HashMap::default() });
         if !pass.read_unless_canceled(0..log.batch_count(), progress) {
@@ -262,6 +262,9 @@ impl Recorder<'_> {
 }
 
 impl Observer for Recorder<'_> {
+    /// Such a record does not show that a name came or went.
+    fn on_partial_change(&mut self, _: RecordRef, _: PartialChange<'_>) {}
+
     fn event_filter(&self) -> EventFilter {
         EventFilter::NoPartitions
     }

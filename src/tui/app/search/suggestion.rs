@@ -4,7 +4,7 @@ use super::matching::{Fit, Match};
 use super::names::{Absence, Meaning, Name};
 use crate::base::ids::Offset;
 use crate::base::text::{Thousands, counted, humanize_config_value};
-use crate::image::Topic;
+use crate::image::{Image, Topic};
 use crate::model::{Id, Kind, TopicNames};
 use crate::query::table::quote_value;
 use crate::render::records::{record_type_label, with_record};
@@ -108,7 +108,7 @@ fn describe_object(id: &Id, ctx: &Context) -> String {
 
     match id {
         Id::Topic(id) => {
-            image.topics().by_id(*id).map_or(annotation, |topic| describe_topic(topic))
+            image.topics().by_id(*id).map_or(annotation, |topic| describe_topic(topic, image))
         }
         Id::Broker(id) => {
             let broker = image.cluster().brokers().get(id);
@@ -123,9 +123,14 @@ fn describe_object(id: &Id, ctx: &Context) -> String {
     }
 }
 
-fn describe_topic(topic: &Topic) -> String {
+fn describe_topic(topic: &Topic, image: &Image) -> String {
     let all = counted(Thousands(topic.partitions().len() as u64), "partition", "partitions");
-    match topic.partitions().iter().filter(|partition| partition.is_offline()).count() {
+    match topic
+        .partitions()
+        .iter()
+        .filter(|it| image.is_known_to_be_offline(topic.id(), it))
+        .count()
+    {
         0 => all,
         offline => format!("{all}, {} offline", Thousands(offline as u64)),
     }

@@ -19,7 +19,9 @@ use crate::tui::data::context::Context;
 use crate::tui::keymap::Command;
 use crate::tui::task::{Task, take_if_finished};
 use crate::tui::theme::{self, PaneFocus, Status};
-use crate::tui::views::overview::describe_broker_state;
+use crate::tui::views::overview::{
+    count_known_brokers, describe_broker_state, describe_rack, unknown_brokers,
+};
 use crate::tui::views::{Response, Selection, Target, TitleSummary, View, missing, split_args};
 use crate::tui::widgets::canvas::{Canvas, LineWriter};
 use crate::tui::widgets::cursor::ListCursor;
@@ -72,11 +74,11 @@ impl Brokers {
         let image = ctx.state.image();
         let mut cells = Vec::new();
         for broker in image.cluster().brokers().values() {
-            let rack = image.broker_view(broker).and_then(|view| view.registration.rack);
-            let rack = rack.map(|rack| escape(&rack.to_str()).into_owned()).unwrap_or_default();
+            let rack = describe_rack(broker, image);
+            let rack = rack.map(|rack| escape(&rack).into_owned()).unwrap_or_default();
             let (mut status, mut state) = describe_broker_state(broker, ctx);
             let mut is_shown_as_down =
-                BrokerPhase::of(broker, image.records()) == BrokerPhase::Down;
+                BrokerPhase::if_known(broker, image) == Some(BrokerPhase::Down);
             let mut warning = None;
             if let Some(mark) = ctx.subject_mark(Subject::Broker(broker.id))
                 && status.with_mark(Some(mark)) > status
@@ -106,6 +108,10 @@ impl Brokers {
         for (id, mark) in missing::brokers(ctx).into_iter().take(MAX_LISTED_BROKERS) {
             let text = format!("unregistered: {}", mark.label());
             outliers.push(Outliers { status: mark.severity.into(), ids: vec![id], text });
+        }
+        let ids = unknown_brokers(image);
+        if !ids.is_empty() {
+            outliers.push(Outliers { status: Status::LastSeen, ids, text: "unknown".to_owned() });
         }
         outliers.extend(load_outliers(&cells, balance));
         outliers.extend(warning_outliers(&cells));
@@ -312,9 +318,17 @@ impl View for BrokerGrid {
         let brokers = ctx.state.image().cluster().brokers().values();
         let up = brokers.filter(|broker| broker.state() == BrokerState::Active).count();
         let seen = if ctx.is_state_outdated() { "last seen " } else { "" };
-        let mut text = format!("{up} of {} {seen}up", cells.len());
+        let mut text = if ctx.is_partly_known() {
+            count_known_brokers(ctx.state.image())
+        } else {
+            format!("{up} of {} {seen}up", cells.len())
+        };
         if let Some(cell) = self.selected_cell() {
-            text += &format!(" · {} leads {}", cell.id, Thousands(cell.leader_count));
+            text += &format!(
+                " · {} leads {}",
+                cell.id,
+                self.brokers.balance.describe_count(cell.leader_count)
+            );
         }
         Some(TitleSummary::Text(text))
     }
@@ -371,7 +385,7 @@ impl View for BrokerGrid {
     }
 
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
-        if self.brokers.cells.is_empty() {
+        if self.brokers.cells.is_empty() && !ctx.is_partly_known() {
             let text = if self.is_loaded {
                 ctx.empty_message("No broker is registered.")
             } else {

@@ -4,8 +4,8 @@
 use super::{error_cell, error_column};
 use crate::base::text::Thousands;
 use crate::image::QuorumKind;
-use crate::model::Value;
 use crate::model::nodes::{ControllerLifecycle, ControllerState};
+use crate::model::{Kind, Value};
 use crate::render::subject::Subject;
 use crate::render::time_axis::{short_event_time, short_time};
 use crate::tui::data::context::Context;
@@ -23,8 +23,10 @@ pub(crate) fn open(is_overview_panel: bool) -> Box<dyn View> {
         ListView::open_with_verdict("Controllers", columns, &[], |ctx, _, progress| {
             load(true, ctx, progress)
         })
+        .accepting_unknowns()
     } else {
         ListView::open("Controllers", columns, &[], |ctx, _, progress| load(false, ctx, progress))
+            .accepting_unknowns()
     }
 }
 
@@ -41,6 +43,13 @@ fn columns(is_overview_panel: bool) -> Vec<Column> {
 }
 
 fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Option<Listing> {
+    if ctx.state.image().unknowns().is_some_and(|unknowns| {
+        unknowns.may_hide(Kind::Voter)
+            || unknowns.ids(Kind::Controller).chain(unknowns.ids(Kind::Feature)).next().is_some()
+    }) {
+        return Some(Listing::unknown());
+    }
+
     // The verdict comes first, and two replays at once would double the memory.
     if is_overview_panel && ctx.diagnosis.is_none() {
         return Some(Listing::new(Vec::new(), "reading …").with_summary(""));

@@ -19,6 +19,7 @@ pub(crate) fn open() -> Box<dyn View> {
     ListView::open("Copies", columns, &[Command::NextLogCopy], |ctx, _, _| {
         Some(load(ctx).with_command_line("verify"))
     })
+    .accepting_unknowns()
 }
 
 fn load(ctx: &Context) -> Listing {

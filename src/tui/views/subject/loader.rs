@@ -58,7 +58,7 @@ impl PageLoader {
             }
             // Simulating a stop is slow, so it waits for the second step.
             let stop_predictions = match &diagnosis {
-                Some(diagnosis) if is_final => Some(&diagnosis.stop_predictions),
+                Some(diagnosis) if is_final => diagnosis.stop_predictions.as_ref(),
                 _ => None,
             };
             let options = PageOptions {
@@ -161,7 +161,11 @@ fn mistaken_name_page(subject: &Subject, ctx: &Context) -> Option<Page> {
 
 fn missing_page(ctx: &Context) -> Page {
     let mut page = Page::default();
-    let text = "It does not exist at this moment, and these files show no deletion.";
+    let text = if ctx.is_partly_known() {
+        "It is not known to exist at this moment."
+    } else {
+        "It does not exist at this moment, and these files show no deletion."
+    };
     page.line(ctx.empty_message(text), Tone::Dim);
     page
 }

@@ -21,7 +21,8 @@ pub(crate) fn open(broker: i32) -> Box<dyn View> {
 
 fn load(broker: i32, ctx: &Context, progress: &TaskProgress) -> Option<Listing> {
     let diagnosis = DiagnosisSummary::get_or_diagnose(ctx, progress)?;
-    let Some(outage) = simulate_stop(broker, &ctx.state, &diagnosis.stop_predictions.premises)
+    let Some(outage) =
+        simulate_stop(broker, &ctx.state, &diagnosis.stop_predictions.as_ref()?.premises)
     else {
         return Some(Listing::new(Vec::new(), "The broker is not registered at this moment."));
     };

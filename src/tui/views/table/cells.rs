@@ -44,6 +44,10 @@ pub(super) fn health_with_problems<'a>(
 }
 
 fn health<'a>(object: &Object<'a>, table: &Table<'a>) -> Health {
+    if object.partial_image().is_some() {
+        return known_health(object, table);
+    }
+
     let partitions: &[Partition] = match object.data() {
         ObjectData::Topic(topic) => topic.partitions(),
         ObjectData::Partition(_, partition) => std::slice::from_ref(partition),
@@ -69,6 +73,23 @@ fn health<'a>(object: &Object<'a>, table: &Table<'a>) -> Health {
             worst = Health::UnderMinIsr;
         } else if partition.is_under_replicated() {
             worst = worst.min(Health::Degraded);
+        }
+    }
+    worst
+}
+
+/// The worst that is certain in a state that is only partly known.
+fn known_health<'a>(object: &Object<'a>, table: &Table<'a>) -> Health {
+    let mut worst = Health::Fine;
+    for field in table.kind.fields() {
+        let health = match field.name {
+            "offline" | "fenced" => Health::Down,
+            "underMinIsr" => Health::UnderMinIsr,
+            "underReplicated" | "inControlledShutdown" => Health::Degraded,
+            _ => continue,
+        };
+        if field.value(object, Some(table.derived())).is_true_or_positive() {
+            worst = worst.min(health);
         }
     }
     worst
@@ -114,6 +135,7 @@ pub(super) fn cell<'a>(
     let is_zero = value.as_i64() == Some(0);
     let is_nothing = is_zero || matches!(value, Value::Bool(false));
     let style = match field.name {
+        _ if value == Value::Unknown => theme::DIM,
         "leader" if is_running && object.partition().is_some_and(Partition::is_offline) => {
             return Span::styled("none", theme::ERROR).into();
         }
@@ -164,14 +186,20 @@ fn value_with_unit(field: &Field, id: &Id, text: &str) -> Option<String> {
 
 /// `1,2,3`, with the brokers that are down struck out.
 fn styled_broker_ids(ids: &[Value], image: &Image) -> Line<'static> {
-    let is_up = |id: &Value| {
-        let broker = id.as_i64().and_then(|id| image.cluster().brokers().get(&id.try_into().ok()?));
-        broker.is_some_and(|broker| !broker.fenced)
+    let may_be_up = |id: &Value| {
+        let Some(id) = id.as_i64().and_then(|id| id.try_into().ok()) else { return false };
+        match image.cluster().brokers().get(&id) {
+            Some(broker) => !image.is_known_to_be_fenced(broker),
+            None => image.unknowns().is_some_and(|it| it.object(&Id::Broker(id)).is_some()),
+        }
     };
     let spans = ids.iter().flat_map(|id| {
         [
             Span::raw(","),
-            Span::styled(id.to_line(), if is_up(id) { theme::TEXT } else { theme::BROKER_DOWN }),
+            Span::styled(
+                id.to_line(),
+                if may_be_up(id) { theme::TEXT } else { theme::BROKER_DOWN },
+            ),
         ]
     });
     spans.skip(1).collect()

@@ -272,6 +272,7 @@ impl View for TableView {
     fn is_known_empty(&self, ctx: &Context) -> bool {
         let image = ctx.state.image();
         match self.kind {
+            _ if image.unknowns().is_some_and(|it| it.ids(self.kind).next().is_some()) => false,
             Kind::Config => image.configs().iter().next().is_none(),
             Kind::Quota => image.quotas().iter().next().is_none(),
             Kind::Scram => image.scram().is_empty(),
@@ -340,6 +341,9 @@ impl View for TableView {
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
         match (self.visible_rows.is_empty(), &self.result) {
             (false, _) => self.grid.draw(&self.visible_rows, &self.list, canvas),
+            (true, Some(_)) if ctx.is_partly_known() => {
+                Grid::draw_empty("none that is known", canvas)
+            }
             (true, Some(_)) => Grid::draw_empty(ctx.empty_message("none"), canvas),
             (true, None) => Grid::draw_empty("reading …", canvas),
         }

@@ -110,7 +110,10 @@ impl TableView {
             };
             let advance = |done| progress.advance(done);
             owned_table.with_dependent(|_, table| {
-                let range = topic.map_or(table.rows(), |topic| table.topic_rows(topic));
+                let mut range = topic.map_or(table.rows(), |topic| table.topic_rows(topic));
+                if ctx.is_partly_known() && !kind.can_be_partly_known() && kind != Kind::File {
+                    range = 0..0;
+                }
                 let run = |filters: &[Filter]| {
                     progress.set_total(range.len());
                     select(table, range.clone(), filters, &advance)

@@ -35,6 +35,7 @@ pub(crate) fn open(offsets: Option<RangeInclusive<Offset>>) -> Box<dyn View> {
         let listing = load(history, offsets.as_ref(), ctx, progress)?;
         Some(listing.with_command_line("history --intervals"))
     })
+    .accepting_unknowns()
 }
 
 fn load(

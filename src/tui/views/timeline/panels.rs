@@ -16,6 +16,7 @@ const MAX_EVENTS: usize = 100;
 /// The last events up to the moment being shown, in the order of the timeline.
 pub(crate) fn open_latest_events() -> Box<dyn View> {
     ListView::open("Latest events", event_columns(), &[], |ctx, _, _| Some(list_latest_events(ctx)))
+        .accepting_unknowns()
 }
 
 fn list_latest_events(ctx: &Context) -> Listing {

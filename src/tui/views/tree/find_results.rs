@@ -33,6 +33,7 @@ pub(crate) fn open(
             Some(Listing { command_line, ..load(roots, recursive, ctx, progress)? })
         },
     )
+    .accepting_unknowns()
 }
 
 fn load(

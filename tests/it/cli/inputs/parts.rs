@@ -246,7 +246,7 @@ fn story_of_a_topic_has_the_records_before_the_snapshot() {
     // The second segment has the failure of broker 6, but not the name of the topic.
     let with_earlier_segment = story("earlier", &[SECOND, THIRD, FOURTH, SNAPSHOT]);
     assert!(with_earlier_segment.contains("broker 6 down"), "{with_earlier_segment}");
-    assert!(!with_earlier_segment.contains("At the start"), "{with_earlier_segment}");
+    assert!(with_earlier_segment.contains("as far as it is known"), "{with_earlier_segment}");
     assert!(story("snapshot", &[SNAPSHOT]).contains("At the start"));
 }
 

@@ -1,5 +1,9 @@
 //! A diff as people and scripts get it: with risks and totals, and without the artifacts of damage.
 
+mod unrated;
+
+pub use unrated::UnratedChange;
+
 use super::cross_cluster::{find_counterpart, is_local_config};
 use super::describe::{Describer, format_subject, object_name};
 use super::matching::ImagePair;
@@ -26,7 +30,7 @@ use std::convert::Infallible;
 /// The counts of a comparison. A change is one object that differs, however many of its fields do.
 /// A topic that was created or deleted is one change, with its partitions and configs. So are the
 /// static configs that a broker reports for the first time.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Totals {
     /// The selected changes.
     pub changes: u64,
@@ -40,12 +44,20 @@ pub struct Totals {
     pub unselected: u64,
     /// Selected differences that were left out because unreadable records may have caused them.
     pub hidden_by_damage: u64,
+    /// Only before the oldest snapshot. These are in none of the counts.
+    pub unrated: Vec<UnratedChange>,
 }
 
 impl Totals {
+    /// Whether the states certainly differ in something that is selected.
+    pub fn has_changes(&self) -> bool {
+        self.changes > 0 || self.unrated.iter().any(|change| change.is_certain)
+    }
+
     fn add(&mut self, outcome: &DifferenceOutcome) {
         match outcome {
             DifferenceOutcome::Unselected => self.unselected += 1,
+            DifferenceOutcome::Unrated(change) => self.unrated.push(change.clone()),
             DifferenceOutcome::HiddenByDamage => self.hidden_by_damage += 1,
             DifferenceOutcome::Change(change) => {
                 self.changes += 1;
@@ -70,6 +82,7 @@ impl Totals {
 )]
 pub(super) enum DifferenceOutcome {
     Change(AssessedDifference),
+    Unrated(UnratedChange),
     Unselected,
     HiddenByDamage,
 }
@@ -92,6 +105,7 @@ impl RiskFilter {
 /// Two states and what to compare of them. It holds no differences: each run computes them again.
 #[derive(Debug)]
 pub struct Comparison<'a> {
+    states: [&'a State; 2],
     images: ImagePair<'a>,
     selection: &'a Selection,
     assessor: RiskAssessor<'a>,
@@ -111,6 +125,7 @@ impl<'a> Comparison<'a> {
         let mut assessor = RiskAssessor::new(before, after, selection.is_cross_cluster);
         assessor.selection = Some(selection);
         Self {
+            states: [before, after],
             images: ImagePair { before: before.image(), after: after.image() },
             selection,
             assessor,
@@ -301,7 +316,7 @@ impl<'a> Comparison<'a> {
 
     /// Decides what becomes of a difference. `None` if it is not even counted.
     fn judge(&self, difference: Difference, object: &Object<'_>) -> Option<DifferenceOutcome> {
-        let mut difference = strip_routine(difference, self.selection)?;
+        let mut difference = strip_routine(self.known_part(difference)?, self.selection)?;
         self.mark_if_only_reported(&mut difference);
         let is_change = self.selection.include_volatile || !difference.is_volatile();
         let is_doubtful = self.losses.is_some_and(|losses| losses.may_explain(&difference));
@@ -316,6 +331,9 @@ impl<'a> Comparison<'a> {
         match self.selection.narrow(difference, object, Some(effects)) {
             None => (is_change && !is_doubtful).then_some(DifferenceOutcome::Unselected),
             Some(_) if is_doubtful => Some(DifferenceOutcome::HiddenByDamage),
+            Some(difference) if self.is_risk_unknown(&difference) => {
+                Some(unrated::unrated(difference, self.risk_filter.only.is_empty()))
+            }
             Some(difference) => Some(self.assess(difference, reach)),
         }
     }
@@ -376,7 +394,9 @@ impl<'a> Comparison<'a> {
         };
         let is_cross_cluster = self.selection.is_cross_cluster;
         for_each_difference(self.images, is_cross_cluster, |_| true, judge, &mut merge_or_emit)?;
-        for outcome in reported_keys.into_changes().chain(self.server_properties_outcomes()) {
+        let others =
+            self.server_properties_outcomes().into_iter().chain(self.outcomes_of_unknowns());
+        for outcome in reported_keys.into_changes().chain(others) {
             count_and_emit((None, outcome))?;
         }
         Ok(totals)
@@ -449,7 +469,11 @@ impl<'a> Comparison<'a> {
             summary.add(&change);
             if should_continue() { Ok(()) } else { Err(()) }
         });
-        Some((summary.finish(), totals.ok()?))
+        let totals = totals.ok()?;
+
+        let mut rows = summary.finish();
+        rows.extend(self.unrated_rows(&totals, true, reveal));
+        Some((rows, totals))
     }
 
     /// The row of a single change, as in a summary without grouping.
@@ -457,6 +481,7 @@ impl<'a> Comparison<'a> {
         SummaryRow {
             action: change.difference.action,
             risk: change.worst_risk(),
+            is_unrated: false,
             subject: format_subject(change.difference.kind(), &object_name(&change.difference)),
             message: self.describer(reveal).describe(&change),
             count: 1,

@@ -1,0 +1,69 @@
+//! `info` about a moment before the oldest snapshot: the open outages, and no verdict.
+
+use super::args::{CheckArgs, CheckFormat};
+use super::{json, open_past_log};
+use crate::base::ids::{Offset, Timestamp};
+use crate::cli::args::fail_on::FailOn;
+use crate::cli::args::global::GlobalArgs;
+use crate::cli::commands::history::rows::IntervalRow;
+use crate::cli::exit_status::{CommandResult, Outcome, interrupted_error};
+use crate::cli::output::console::Console;
+use crate::cli::output::progress::TerminalProgress;
+use crate::image::State;
+use crate::render::formats::caveats::Envelope;
+use crate::render::open_outages::OpenOutages;
+use crate::render::{Page, Tone, describe_last_record};
+use serde::Serialize;
+
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(super) struct PartlyKnownEntry<'a> {
+    #[serde(flatten)]
+    envelope: Envelope<'a>,
+    /// The outages that had not ended, as in `history`, the worst first.
+    outages: Vec<IntervalRow>,
+    /// The first offset at which nothing is unknown.
+    first_known_offset: Option<Offset>,
+    first_known_time: Option<Timestamp>,
+}
+
+/// A gate needs a verdict, and the other formats list problems.
+pub(super) fn can_answer(args: &CheckArgs) -> bool {
+    matches!(args.fail_on, None | Some(FailOn::Never))
+        && matches!(args.format, CheckFormat::Text | CheckFormat::Json)
+}
+
+pub(super) fn info(
+    args: &CheckArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
+    let state = State::read(open_past_log(&args.paths, &global.accepting_unknowns())?);
+    let caveats = global.check_state(&args.paths, &state, &|_| true);
+    let files = global.find_server_properties(&args.paths[0]);
+    let progress = TerminalProgress::new("reading the history", &global.interrupted);
+    let outages = OpenOutages::find(&state, &files, &progress).ok_or_else(interrupted_error)?;
+    drop(progress);
+
+    if args.format == CheckFormat::Json {
+        let OpenOutages { history, first_known } = outages;
+        let rows = history.intervals.iter().map(|it| IntervalRow::new(it, history.cause(it)));
+        let entry = PartlyKnownEntry {
+            envelope: Envelope::new(&state, caveats.as_caveats()),
+            outages: rows.collect(),
+            first_known_offset: first_known.map(|first| first.offset),
+            first_known_time: first_known.map(|first| first.time),
+        };
+        json::print_partly_known(entry, console.out)?;
+    } else {
+        let mut page = Page::default();
+        page.line(OpenOutages::HEADLINE, Tone::Heading);
+        if let Some(text) = describe_last_record(state.image()) {
+            page.line(text, Tone::Dim);
+        }
+        page.append(outages.page(&state));
+        console.show(&page)?;
+    }
+    Ok(Outcome::default())
+}

@@ -1,0 +1,23 @@
+//! The words for a change of which one side is unknown.
+
+use super::Describer;
+use crate::diff::{Action, Difference};
+use crate::model::Id;
+
+impl Describer<'_> {
+    pub(in crate::diff) fn describe_unrated(self, difference: &Difference) -> String {
+        let action = difference.action;
+        match (&difference.id, action) {
+            (Id::Topic(_), Action::Removed) => "deleted; its name is not in these files".to_owned(),
+            (Id::Acl(id), _) => format!("{id} {}; its rule is not in these files", action.name()),
+            (Id::Broker(_), Action::Set) if difference.field("rack").is_some() => {
+                "registered; any earlier registration is unknown".to_owned()
+            }
+            (Id::Config(..) | Id::Quota(..) | Id::Scram(..), _)
+            | (Id::Broker(_) | Id::Controller(_), Action::Removed) => {
+                self.describe_non_topic(difference)
+            }
+            _ => self.describe_fields(difference),
+        }
+    }
+}

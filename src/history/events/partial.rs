@@ -1,0 +1,134 @@
+//! Events about objects that are only partly known, because they precede the oldest snapshot.
+
+use super::HistoryRecorder;
+use super::index::StepKind;
+use super::unseen::KnownFields;
+use crate::base::ids::Uuid;
+use crate::history::BrokerPhase;
+use crate::image::{
+    Broker, Change, FieldSet, Observer as _, PartialChange, Partition, PartlyKnown, RecordResolver,
+};
+use crate::model::availability::ElectionLoss;
+use crate::record::MetadataRecord;
+use crate::source::RecordRef;
+use std::sync::Arc;
+
+impl HistoryRecorder {
+    pub(super) fn partly_known_object_changed(
+        &mut self,
+        record: RecordRef,
+        change: PartialChange<'_>,
+    ) {
+        match change {
+            PartialChange::Set(change) => self.object_set(record, change),
+            PartialChange::Partition { topic, before: None, after } => {
+                self.note_initial_partition(topic, record, after);
+            }
+            PartialChange::Partition { topic, before: Some(before), after } => {
+                self.partly_known_partition_changed(topic, record, before, after);
+            }
+            PartialChange::Broker(broker) => self.partly_known_broker_changed(record, broker),
+            PartialChange::Unseen => self.unseen_object_changed(record),
+        }
+    }
+
+    fn object_set(&mut self, record: RecordRef, change: &Change) {
+        if let Change::Voters { after, .. } = change {
+            self.unseen_voters_changed(record, after);
+        }
+        self.first_record_of_object = Some(record);
+        self.on_change(record, change);
+    }
+
+    fn partly_known_broker_changed(&mut self, record: RecordRef, broker: PartlyKnown<'_, Broker>) {
+        if !self.is_loading_initial_state {
+            return self.unseen_object_changed(record);
+        }
+
+        if let Some(known) = broker.get(FieldSet::PHASE) {
+            self.broker_changed(record, known.id, None, Some(known), &Change::None);
+        } else if broker.get(FieldSet::SHUTDOWN).is_some_and(|it| it.in_controlled_shutdown) {
+            // Its fencing will be the end of that shutdown, and no crash.
+            let life = self.nodes.broker_lives.entry(broker.id()).or_default();
+            life.phase = Some(BrokerPhase::ShuttingDown);
+        }
+    }
+
+    /// Opens the intervals of what is known to be wrong with a partition where the history begins.
+    fn note_initial_partition(
+        &mut self,
+        topic: Uuid,
+        record: RecordRef,
+        partition: PartlyKnown<'_, Partition>,
+    ) {
+        if let Some(known) = partition.get(FieldSet::ISR) {
+            self.refusals.note_partition(topic, known, record);
+        }
+
+        let number = partition.id();
+        if is_known_under_replicated(partition) && self.selected_fields(topic, number).isr {
+            self.index_step(topic, number, record, StepKind::UnderReplicated(true));
+            self.track_under_replicated(false, true, record);
+        }
+        if partition.get(FieldSet::ASSIGNMENT).is_some_and(Partition::is_reassigning)
+            && self.selected_fields(topic, number).replicas
+        {
+            self.begin_reassignment(topic, number, record);
+        }
+        if partition.get(FieldSet::LEADER).is_some_and(Partition::is_offline)
+            && self.selected_fields(topic, number).leader
+        {
+            self.index_step(topic, number, record, StepKind::CreatedOffline { event: None });
+            self.mark_offline(topic, number, None);
+            self.record_offline_count(self.history_start);
+        }
+    }
+
+    fn partly_known_partition_changed(
+        &mut self,
+        topic: Uuid,
+        record: RecordRef,
+        before: PartlyKnown<'_, Partition>,
+        after: PartlyKnown<'_, Partition>,
+    ) {
+        for known in [before, after].into_iter().filter_map(|it| it.get(FieldSet::ISR)) {
+            self.refusals.note_partition(topic, known, record);
+        }
+
+        let log = Arc::clone(self.empty_image.log());
+        let records = RecordResolver::from_log(&log);
+        let Some(MetadataRecord::PartitionChange(change)) = records.read(record) else { return };
+        let old = KnownFields::of(before, &change, records);
+        let new = KnownFields::of(after, &change, records);
+        let mut transition = self.infer_transition(record, &change, &old, &new);
+
+        let number = after.id();
+        let selected = self.selected_fields(topic, number);
+        if selected.leader {
+            transition.election = ElectionLoss::of_partial_change(before, after, records);
+        }
+        // An ISR that has all replicas cannot have shrunk.
+        if after.get(FieldSet::REPLICATION).is_some_and(|it| !it.is_under_replicated()) {
+            transition.has_unknown_isr_change = false;
+        }
+        let assignments = before.get(FieldSet::ASSIGNMENT).zip(after.get(FieldSet::ASSIGNMENT));
+        match assignments {
+            _ if !selected.replicas => {}
+            Some((before, after)) => {
+                transition.replica_change = self.track_reassignment(topic, before, after);
+            }
+            None => transition.replica_change = self.track_unseen_reassignment(record, &change),
+        }
+
+        let is_under_replicated = is_known_under_replicated(after);
+        if selected.isr && is_under_replicated != is_known_under_replicated(before) {
+            self.index_step(topic, number, record, StepKind::UnderReplicated(is_under_replicated));
+            self.track_under_replicated(!is_under_replicated, is_under_replicated, record);
+        }
+        self.queue_transition(transition, (topic, number), record, old.isr_record);
+    }
+}
+
+fn is_known_under_replicated(partition: PartlyKnown<'_, Partition>) -> bool {
+    partition.get(FieldSet::REPLICATION).is_some_and(Partition::is_under_replicated)
+}

@@ -1,0 +1,246 @@
+//! Reconstructs the past before the oldest snapshot.
+//!
+//! Kafka's cleaner cannot delete the active segment, so it deletes snapshots instead. A production
+//! directory therefore has days of records before its oldest snapshot. `undo` takes them back from
+//! that snapshot, newest first. A record does not say what it replaced, so the value before the
+//! first change of each field is *unknown*. `redo` then applies them like any other log, and each
+//! record makes its fields known.
+//!
+//! [`Log::open`] refuses a moment before the oldest snapshot. The ways to get there are:
+//!
+//! - [`open_log`], whose result gives no log until the caller says whether it handles unknowns.
+//! - [`longest_log`], for an [`Observer`], which must handle each [`PartialChange`].
+
+mod redo;
+mod undo;
+mod unknowns;
+
+pub use redo::{PartialChange, PartlyKnown};
+pub(crate) use unknowns::{FieldSet, Key, UnknownObject, Unknowns};
+
+use super::replay::context::ReplayResult;
+use super::{EventFilter, Image, Observer, ReplayPass};
+use crate::base::error::{Error, ErrorKind, Location, Result};
+use crate::base::ids::{Offset, Timestamp};
+use crate::base::sort::sorted_by_key;
+use crate::base::text::HumanTime;
+use crate::log::{BaseSnapshot, Batch, Log, LogOptions, Moment, Origin};
+use crate::source::RecordRef;
+use std::fmt;
+use std::path::Path;
+use std::sync::{Arc, OnceLock};
+
+/// What a replay of a rewound log begins with, in place of the records of the snapshot.
+pub(super) struct Base {
+    pub(super) image: Image,
+    pub(super) result: ReplayResult,
+    first_known: OnceLock<FirstKnownState>,
+}
+
+impl Base {
+    pub(super) fn of(log: &Log) -> Option<&Self> {
+        log.rewind()?.base.downcast_ref()
+    }
+}
+
+/// The ends of the objects that are older than a rewound log, and that it removes by their IDs:
+/// topics whose names, and ACLs whose rules, are unknown. They are in log order.
+pub(crate) fn removals_of_unknown(log: &Log, is_wanted: fn(&Key) -> bool) -> Vec<Origin> {
+    let Some(unknowns) = Base::of(log).and_then(|base| base.image.unknowns()) else {
+        return Vec::new();
+    };
+    let removed = unknowns.objects().iter().filter(|(key, it)| it.exists && is_wanted(key));
+    sorted_by_key(removed.filter_map(|(_, it)| log.origin(it.next_record)), |it| it.offset)
+}
+
+/// The moment from which nothing is unknown.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct FirstKnownState {
+    pub offset: Offset,
+    pub time: Timestamp,
+}
+
+impl FirstKnownState {
+    /// `None` unless the log is rewound. The first call replays it.
+    pub(crate) fn of(log: &Log) -> Option<Self> {
+        let rewind = log.rewind()?;
+        let find = || {
+            let log = Arc::new(log.with_cutoff(Some(rewind.snapshot_end.plus(-1))));
+            let last = Self { offset: rewind.first_offset.plus(-1), time: rewind.first_time };
+            let mut pass = ReplayPass::new(&log, LastPartialBatch { last, is_partial: false });
+            pass.read_all();
+            pass.observer().last
+        };
+
+        // The replay uses the thread pool, so it must not run while the cell is locked.
+        let cell = &Base::of(log)?.first_known;
+        let found = cell.get().copied().unwrap_or_else(find);
+        Some(*cell.get_or_init(|| found))
+    }
+}
+
+impl fmt::Display for FirstKnownState {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} (offset {})", HumanTime(self.time), self.offset)
+    }
+}
+
+/// Finds the end of the last batch that begins with unknowns.
+struct LastPartialBatch {
+    last: FirstKnownState,
+    is_partial: bool,
+}
+
+impl Observer for LastPartialBatch {
+    fn event_filter(&self) -> EventFilter {
+        EventFilter::SkipRoutineChanges
+    }
+
+    fn between_batches(&mut self, image: &Image) {
+        self.is_partial = image.unknowns().is_some();
+    }
+
+    fn on_batch(&mut self, batch: &Batch<'_>) {
+        if self.is_partial && batch.is_applied() {
+            self.last.offset = batch.header.last_offset();
+            self.last.time = batch.header.max_timestamp;
+        }
+    }
+
+    fn on_partial_change(&mut self, _: RecordRef, _: PartialChange<'_>) {}
+}
+
+/// A log whose state may be only partly known.
+#[derive(Debug)]
+pub struct PastLog(Log);
+
+impl PastLog {
+    /// The log, for code that takes an image at its word.
+    ///
+    /// # Errors
+    /// [`ErrorKind::MomentPartlyKnown`] if anything is unknown at its cutoff.
+    pub fn into_known(self) -> Result<Log> {
+        require_known(&self.0)?;
+        Ok(self.0)
+    }
+
+    /// The log, for code that asks `Image::unknowns` before it shows a value.
+    pub fn into_partly_known(self) -> Log {
+        self.0
+    }
+}
+
+/// Fails if the state at the cutoff of `log` is only partly known.
+pub(crate) fn require_known(log: &Log) -> Result<()> {
+    let Some((rewind, cutoff)) = log.rewind().zip(log.cutoff_offset()) else { return Ok(()) };
+    if cutoff >= rewind.snapshot_end {
+        return Ok(());
+    }
+    match FirstKnownState::of(log) {
+        Some(first) if cutoff < first.offset => {
+            let message = format!(
+                "the state at offset {cutoff} is only partly known, because it is older than the \
+                 oldest snapshot. It is fully known from {first} on"
+            );
+            Err(Error::new(ErrorKind::MomentPartlyKnown(message), Location::file(log.path())))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Like [`Log::open`], but also reaches a moment before the oldest snapshot. With
+/// [`BaseSnapshot::EarliestWithDeleted`], the replay begins with the oldest records.
+///
+/// # Errors
+/// As [`Log::open`].
+pub fn open_log(path: &Path, options: &LogOptions) -> Result<PastLog> {
+    let error = match Log::open(path, options) {
+        Ok(log) if options.base == BaseSnapshot::EarliestWithDeleted => {
+            return Ok(PastLog(rewind(log)));
+        }
+        Ok(log) if log.gap_after_cutoff().is_some() => {
+            return Ok(rewind_into_gap(path, options).unwrap_or(PastLog(log)));
+        }
+        Ok(log) => return Ok(PastLog(log)),
+        Err(error) => error,
+    };
+    let (ErrorKind::MomentUnavailable(_), Some(moment)) = (error.kind(), options.at) else {
+        return Err(error);
+    };
+
+    let in_gap = |error| rewind_into_gap(path, options).ok_or(error);
+
+    let base = BaseSnapshot::EarliestWithDeleted;
+    let options = LogOptions { at: None, base, follow: false, ..options.clone() };
+    let Ok(log) = Log::open(path, &options).map(rewind) else { return Err(error) };
+    let Some(rewind) = log.rewind() else { return in_gap(error) };
+
+    let first = rewind.first_offset.plus(-1);
+    match log.last_offset_at(moment) {
+        Some(offset) if offset >= rewind.snapshot_end => in_gap(error),
+        Some(offset) if offset >= first => Ok(PastLog(log.with_cutoff(Some(offset)))),
+        _ => {
+            let message = moment.describe_as_too_early(first, Some(rewind.first_time));
+            Err(Error::new(ErrorKind::MomentUnavailable(message), error.location().clone()))
+        }
+    }
+}
+
+/// Between two copies, the later one may have records from before its own snapshots.
+fn rewind_into_gap(path: &Path, options: &LogOptions) -> Option<PastLog> {
+    let moment = options.at?;
+    let log = rewind(options.series.as_ref()?.open_copy_after(path, moment)?);
+    let rewind = log.rewind()?;
+    let offset = log.last_offset_at(moment)?;
+    (rewind.first_offset..rewind.snapshot_end)
+        .contains(&offset)
+        .then(|| PastLog(log.with_cutoff(Some(offset))))
+}
+
+/// The files of `log`, for the state at another offset.
+pub(crate) fn reopen_at(log: &Log, offset: Offset) -> Result<PastLog> {
+    let at = Some(Moment::Offset(offset));
+    let base = BaseSnapshot::Newest;
+    open_log(log.path(), &LogOptions { at, base, follow: false, ..log.options().clone() })
+}
+
+/// The files of `log` from as far back as they reach, with older copies and `*.deleted` files, up
+/// to the offset `until` or to their end. If they cannot be opened again, it begins as `log` does.
+pub fn longest_log(log: &Arc<Log>, until: Option<Offset>) -> Arc<Log> {
+    // A newer copy may continue a past state.
+    let needs_later_copies = until.is_none() && log.is_in_series();
+    if log.may_have_unread_history() || needs_later_copies {
+        let options = LogOptions {
+            at: until.map(Moment::Offset),
+            base: BaseSnapshot::EarliestWithDeleted,
+            follow: false,
+            ..log.options().clone()
+        };
+        if let Ok(longest) = open_log(log.path(), &options) {
+            return Arc::new(longest.0);
+        }
+    }
+
+    if until != log.cutoff_offset() {
+        return Arc::new(log.with_cutoff(until));
+    }
+    Arc::clone(log)
+}
+
+/// Makes the replay of `log` begin with the oldest intact records that lead up to its snapshot.
+/// The log is unchanged if there are none, or if they contradict the snapshot.
+pub(crate) fn rewind(log: Log) -> Log {
+    if !log.may_be_rewound() {
+        return log;
+    }
+
+    let undo = || undo::undo_records_before_snapshot(&log).map(Arc::new);
+    let found = match log.rewind_key() {
+        Some(key) => log.options().scans.rewind(key, undo),
+        None => undo(),
+    };
+    match found {
+        Some(rewind) => log.with_rewind(rewind),
+        None => log,
+    }
+}
