@@ -1,7 +1,7 @@
 //! The seed corpus: pieces of the samples, and example texts for the parsers.
 
 use super::cluster;
-use super::targets::{COMMANDS, IDLE_MARK, SEPARATOR, idle_batches};
+use super::targets::{CLEANED, COMMANDS, IDLE_MARK, SEPARATOR, idle_batches};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
 use kraftlens::internal::log::{BatchHeader, Codec, Log, LogOptions};
 use std::collections::BTreeMap;
@@ -167,8 +167,9 @@ impl Seeds {
     /// Seeds of a shape byte and records: each scenario with and without a snapshot, then the
     /// samples.
     fn logs(&self) -> Vec<Vec<u8>> {
-        let scenarios = scenarios_with_idle_runs()
-            .flat_map(|scenario| [8, 0x30].map(|shape| [&[shape], &scenario[..]].concat()));
+        let scenarios = scenarios_with_idle_runs().flat_map(|scenario| {
+            [8, 0x30, CLEANED].map(|shape| [&[shape], &scenario[..]].concat())
+        });
         scenarios
             .chain(self.histories.iter().map(|history| [&[4], &history[..]].concat()))
             .collect()
@@ -177,8 +178,10 @@ impl Seeds {
     /// Each command on each scenario, and one on each sample.
     fn commands(&self) -> Vec<Vec<u8>> {
         let all = || 0..COMMANDS.len() as u8;
-        let scenarios = scenarios_with_idle_runs()
-            .flat_map(|scenario| all().map(move |command| [&[command, 8], &scenario[..]].concat()));
+        let scenarios = scenarios_with_idle_runs().flat_map(|scenario| {
+            let starts = all().flat_map(|command| [[command, 8], [command, CLEANED | 8]]);
+            starts.map(move |start| [&start, &scenario[..]].concat())
+        });
         let samples = all()
             .zip(&self.histories)
             .map(|(command, history)| [&[command, 4], &history[..]].concat());

@@ -12,6 +12,7 @@ use kraftlens::internal::evidence::collect;
 use kraftlens::internal::evidence::series::Catalog;
 use kraftlens::internal::export::bundle::{BundleContents, BundleOptions, write_bundle};
 use kraftlens::internal::image::State;
+use kraftlens::internal::image::rewind::longest_log;
 use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};
 use kraftlens::internal::log::{self, BatchHeader, Codec, Log, LogOptions, TrustMode};
 use kraftlens::internal::model::Kind;
@@ -188,11 +189,14 @@ pub(crate) fn idle_batches(offset: Offset, epoch: Epoch, time: Timestamp, count:
     bytes
 }
 
+/// The shape of a directory after Kafka's cleaner, whose past has to be rewound.
+pub(crate) const CLEANED: u8 = 0xf0;
+
 /// Builds valid files from arbitrary values. A value that begins with zero is a control record's
 /// key and value, and an empty one ends a batch. [`IDLE_MARK`] and one more byte stand for that
 /// many idle batches. The bits of `shape` choose the time between batches (two bits), whether each
 /// record has its own batch, whether there is a meta.properties, and how many records are also in a
-/// snapshot (four bits).
+/// snapshot (four bits). With [`CLEANED`], all are, and the segment lacks the first two batches.
 pub(crate) fn make_files(shape: u8, values: &[&[u8]]) -> Vec<(String, Vec<u8>)> {
     let is_data = |value: &[u8]| !matches!(value, [] | [0, ..] | [IDLE_MARK, _]);
     let pause = [60_000, 100, 86_400_000, -1000][usize::from(shape & 3)];
@@ -202,8 +206,14 @@ pub(crate) fn make_files(shape: u8, values: &[&[u8]]) -> Vec<(String, Vec<u8>)> 
     let mut files = Vec::new();
     let mut segment = Vec::new();
     let mut so_far = Vec::new();
+    let is_cleaned = shape >= CLEANED;
+    let mut first_offset = offset;
     let batches = values.chunk_by(|a, b| shape & 4 == 0 && is_data(a) && is_data(b));
-    for values in batches.filter(|values| !values[0].is_empty()) {
+    for (index, values) in batches.filter(|values| !values[0].is_empty()).enumerate() {
+        if is_cleaned && index == 2 {
+            segment.clear();
+            first_offset = offset;
+        }
         if let [IDLE_MARK, count] = values[0] {
             segment.extend(idle_batches(offset, epoch, time, *count));
             offset = offset.plus(i64::from(*count));
@@ -222,13 +232,14 @@ pub(crate) fn make_files(shape: u8, values: &[&[u8]]) -> Vec<(String, Vec<u8>)> 
         batch.write(&mut segment);
         offset = batch.next_offset();
         so_far.extend(values.iter().copied().filter(|value| is_data(value)));
-        if files.is_empty() && (1..=so_far.len()).contains(&usize::from(shape >> 4)) {
+        if is_cleaned || (files.is_empty() && (1..=so_far.len()).contains(&usize::from(shape >> 4)))
+        {
             let mut snapshot = SnapshotWriter::new(epoch, time, time, &[]);
             so_far.iter().for_each(|value| snapshot.push(value));
-            files.push((snapshot_name(offset, epoch), snapshot.finish()));
+            files = vec![(snapshot_name(offset, epoch), snapshot.finish())];
         }
     }
-    files.push((segment_name(Offset(0)), segment));
+    files.push((segment_name(first_offset), segment));
     if shape & 8 != 0 {
         let node = "version=1\nnode.id=1\ncluster.id=AQEBAQEBAQEBAQEBAQEBAQ\n\
              directory.id=AQEBAQEBAQEBAQEBAQEBAQ\n";
@@ -250,6 +261,12 @@ pub fn image(data: &[u8]) {
         let state = State::read(Arc::clone(&log));
         let tallied = state.snapshot_tally().batch_count() + state.log_tally().batch_count();
         assert_eq!(tallied, log.batch_count() as u64, "each batch of an idle run is counted");
+
+        let rewound = State::read(longest_log(&log, None));
+        if shape >= CLEANED && state.defects().stored().is_empty() {
+            let counts = |state: &State| state.image().topics().partition_counts();
+            assert_eq!(counts(&rewound), counts(&state), "a rewound log leads to its snapshot");
+        }
 
         let single = State::read_with_changes(log, &mut |_, _| {});
         assert_eq!(
@@ -322,6 +339,10 @@ pub const COMMANDS: &[&str] = &[
     "access @ --from 4 -o markdown",
     "access @ User:alice topic:t* --operation read --host 10.0.0.7 -o json",
     "diff @ --from 4 -o markdown --ignore topic-removed --fail-on low",
+    "info @ --at start",
+    "list @ partitions --at start -o json",
+    "cat @ brokers topics --at start",
+    "diff @ --from start -v",
 ];
 
 /// Asserts that the text has no characters that a terminal would interpret.
