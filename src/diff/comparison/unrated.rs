@@ -194,8 +194,13 @@ impl<'a> Comparison<'a> {
             && matches!(kind, Kind::Topic | Kind::Acl | Kind::Token)
         {
             // Names select these, and only the ID is known.
-            let parts =
-                selection.parts_of(&RecordSubject::of(difference.id.clone()), difference.action);
+            let subject = RecordSubject::of(difference.id.clone());
+            let is_ignored_by_id = |term: &SelectionTerm| matches!(term, SelectionTerm::Objects(selector) if selector.names_specific_objects() && selector.owns(&subject));
+            if selection.ignore.iter().any(is_ignored_by_id) {
+                return None;
+            }
+
+            let parts = selection.parts_of(&subject, difference.action);
             let is_selected = parts.has_any(&difference.fields)
                 && !selection.ignore.iter().any(|term| term.can_match(kind));
             let may_be_selected = match kind {

@@ -158,12 +158,9 @@ fn records_before_snapshot_are_reported() {
     let old = old.expect("a partition was created in the log");
     assert!(old["offset"].as_i64().unwrap() < 6489);
     let events = events_of(&dir, &[old["object"].as_str().unwrap()]);
-    assert_eq!(events[0]["event"], "earlier");
-    assert!(events.iter().any(|it| it["event"] == "earlier" && it["offset"] == old["offset"]));
-    let earlier = events.iter().take_while(|e| e["event"] == "earlier");
-    let base = &events[earlier.count()];
-    assert_eq!(base["event"], "held");
-    assert_eq!(base["offset"], 6488);
+    assert_eq!(events[0]["event"], "created");
+    assert!(events.iter().any(|it| it["event"] == "created" && it["offset"] == old["offset"]));
+    assert!(events.iter().all(|it| it["event"] != "held"));
 }
 
 #[test]

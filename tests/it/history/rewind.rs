@@ -139,6 +139,9 @@ fn a_gate_does_not_pass_what_it_cannot_rate() {
 
     let diff = run_json(&["diff", KEPT, "--from", "678", "--only", "acls"]);
     assert_eq!(find(&diff["changes"], "action", "removed")["unrated"], "certain");
+    let removed = find(&diff["changes"], "action", "removed")["object"].as_str().unwrap();
+    let rest = run_json(&["diff", KEPT, "--from", "678", "--only", "acls", "--ignore", removed]);
+    assert!(rest["unrated"].is_null());
     assert_eq!(kraftlens(["diff", KEPT, "--from", "678", "-o", "commands"]).status, 2);
 }
 

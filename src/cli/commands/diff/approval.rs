@@ -22,7 +22,8 @@ pub(super) fn describe_approval(
     comparison: &Comparison<'_>,
     totals: &Totals,
 ) -> Option<String> {
-    if args.fail_on.contains(&FailOn::Any) {
+    // With unrated changes, the approved run would still not pass.
+    if args.fail_on.contains(&FailOn::Any) || !totals.unrated.is_empty() {
         return None;
     }
     let mut codes = BTreeSet::from_iter(totals.by_risk_code.keys().copied());
