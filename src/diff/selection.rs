@@ -149,10 +149,28 @@ pub(super) struct Effects {
     pub(super) cuts_clients_off: bool,
 }
 
+/// One list of terms, applied to one object.
+struct AppliedTerms<'s> {
+    terms: &'s [SelectionTerm],
+    covers_all_fields: bool,
+}
+
+impl AppliedTerms<'_> {
+    /// Whether they cover a field, or else the object itself.
+    fn cover(&self, field: Option<&str>, is_setting: bool) -> bool {
+        self.covers_all_fields
+            || self.terms.iter().any(|term| match term {
+                SelectionTerm::AdminSettings => is_setting,
+                _ => field.is_some_and(|field| term.names_field(field)),
+            })
+    }
+}
+
 /// Which parts of one change to an object are selected.
 pub(crate) struct SelectedParts<'s> {
-    /// `objects`, `only` and `ignore`, each with whether it covers the whole object.
-    lists: [(&'s [SelectionTerm], bool); 3],
+    objects: AppliedTerms<'s>,
+    only: AppliedTerms<'s>,
+    ignore: AppliedTerms<'s>,
     /// `None` if no part of the change is a setting.
     settings_kind: Option<Kind>,
     action: Action,
@@ -171,8 +189,10 @@ impl SelectedParts<'_> {
             Some(Kind::Broker | Kind::Controller) => self.action == Action::Removed,
             kind => kind.is_some(),
         };
-        let [is_object, is_wanted, is_ignored] = self.covered(None, is_setting);
-        !is_ignored && ((is_object && is_wanted) || fields.iter().any(|it| self.has_change(it)))
+        if self.ignore.cover(None, is_setting) {
+            return false;
+        }
+        self.has(None, is_setting) || fields.iter().any(|field| self.has_change(field))
     }
 
     /// `settings` includes a partition's `replicas`, but not its `leader`.
@@ -186,12 +206,12 @@ impl SelectedParts<'_> {
             }
             kind => kind.is_some(),
         };
-        self.has(name, is_setting)
+        self.has(Some(name), is_setting)
     }
 
     /// Whether the host of a listener is selected, and not just its port and protocol.
     pub(super) fn has_host(&self, field: &str) -> bool {
-        self.has(field, self.is_host_a_setting && self.settings_kind.is_some())
+        self.has(Some(field), self.is_host_a_setting && self.settings_kind.is_some())
     }
 
     fn has_change(&self, field: &FieldChange) -> bool {
@@ -204,18 +224,10 @@ impl SelectedParts<'_> {
         self.has_field(&field.name)
     }
 
-    fn has(&self, field: &str, is_setting: bool) -> bool {
-        let [is_object, is_wanted, is_ignored] = self.covered(Some(field), is_setting);
-        is_object && is_wanted && !is_ignored
-    }
-
-    /// For each of the lists, whether it covers a field, or else the object itself.
-    fn covered(&self, field: Option<&str>, is_setting: bool) -> [bool; 3] {
-        let covers = |term: &SelectionTerm| match term {
-            SelectionTerm::AdminSettings => is_setting,
-            _ => field.is_some_and(|field| term.names_field(field)),
-        };
-        self.lists.map(|(terms, is_whole)| is_whole || terms.iter().any(covers))
+    fn has(&self, field: Option<&str>, is_setting: bool) -> bool {
+        self.objects.cover(field, is_setting)
+            && self.only.cover(field, is_setting)
+            && !self.ignore.cover(field, is_setting)
     }
 }
 
@@ -400,11 +412,12 @@ impl Selection {
             kind => kind.filter(|kind| SelectionTerm::AdminSettings.can_match(*kind)),
         };
         SelectedParts {
-            lists: [
-                (&self.objects, selects(&self.objects)),
-                (&self.only, selects(&self.only)),
-                (&self.ignore, is_ignored),
-            ],
+            objects: AppliedTerms {
+                terms: &self.objects,
+                covers_all_fields: selects(&self.objects),
+            },
+            only: AppliedTerms { terms: &self.only, covers_all_fields: selects(&self.only) },
+            ignore: AppliedTerms { terms: &self.ignore, covers_all_fields: is_ignored },
             settings_kind,
             action,
             is_host_a_setting: cuts_clients_off,

@@ -43,9 +43,7 @@ pub(crate) use events::select::has_events_for;
 pub(crate) use log_activity::silence;
 pub use moment::last_healthy::find_last_healthy;
 pub(crate) use moment::{MomentError, MomentResolver, MomentSpec, parse_moment, parse_start};
-pub(crate) use names::{
-    ObjectName, Presence, ResolvedName, has_unnamed_topics, is_mentioned_in_log,
-};
+pub(crate) use names::{ObjectName, Presence, ResolvedName, is_mentioned_in_log};
 pub use object::ObjectHistory;
 pub(crate) use object::record_type_name;
 pub use object_event::ObjectEvent;

@@ -264,6 +264,6 @@ const UNNAMED_TOPICS_HELP: &str = "a topic that is older than these records appe
 
 /// Whether the log begins after offset 0, without a snapshot that has the names of its topics.
 // Kafka: only TopicRecord has both. PartitionChangeRecord and RemoveTopicRecord have the ID.
-pub(crate) fn has_unnamed_topics(log: &Log) -> bool {
+fn has_unnamed_topics(log: &Log) -> bool {
     log.snapshot().is_none() && log.batches().next().is_some_and(|it| it.header.base_offset.0 > 0)
 }

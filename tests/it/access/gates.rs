@@ -82,7 +82,12 @@ fn topic_is_selected_with_its_acls() {
     for (pattern, expected) in [("t", 1), ("t*", 1), ("*", 1), ("tt", 0)] {
         let changes = [rule(1, &format!("ALLOW User:eve READ {pattern}"))];
         assert_eq!(diff(&cluster(), &changes, "--only topic:t").status, expected, "{pattern}");
-        assert_eq!(diff(&cluster(), &changes, "--ignore topic:t").status, 1, "{pattern}");
+        let reaches_others = i32::from(pattern != "t");
+        assert_eq!(
+            diff(&cluster(), &changes, "--ignore topic:t").status,
+            reaches_others,
+            "{pattern}"
+        );
     }
 }
 

@@ -714,7 +714,10 @@ fn an_outage_after_a_crash_is_a_lower_bound() {
 
 #[test]
 fn a_broker_is_not_blamed_for_new_replicas() {
-    let shrink = leader(0, 2).set("Replicas", vec![2, 3]).set("Isr", vec![2, 3]);
+    let shrink = leader(0, 2)
+        .set("Replicas", vec![2, 3])
+        .set("Isr", vec![2, 3])
+        .set("Directories", vec![Uuid::ZERO; 2]);
     let script =
         |change| LogScript::new().batch_at(1, &[change]).batch_at(2, &[flag(1, "Fenced", 1)]);
     assert_eq!(lines(script(shrink)), ["partitions-changed partition:t-0", "broker-down broker:1"]);

@@ -93,6 +93,7 @@ fn a_listener_is_a_setting_but_a_restart_is_not() {
 fn a_term_that_cannot_apply_is_refused() {
     for args in [
         &["history", DEMO, "--only", "elr"][..],
+        &["history", DEMO, "--ignore", "elr"],
         &["history", DEMO, "producer-ids"],
         &["history", DEMO, "user:billing", "--only", "isr"],
         &["diff", DEMO, DEMO, "orders"],
@@ -101,6 +102,16 @@ fn a_term_that_cannot_apply_is_refused() {
         &["records", DEMO, "topic:ordrs"],
     ] {
         assert_eq!(kraftlens(args).status, 2, "{args:?}");
+    }
+}
+
+#[test]
+fn records_counts_the_removals_that_it_cannot_resolve() {
+    for (id, is_unknown) in [(ALLOW, false), (Uuid([0x77; 16]), true)] {
+        let dir = tempfile::tempdir().unwrap();
+        builder::write(dir.path(), &[cluster(), vec![remove_acl(id)]].concat());
+        let ran = kraftlens(["records", arg(dir.path()), "user:bob"]);
+        assert_eq!(ran.err.contains("1 removal"), is_unknown, "{}", ran.err);
     }
 }
 

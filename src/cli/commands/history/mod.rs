@@ -10,7 +10,7 @@ use crate::cli::args::at_flag::FromToArgs;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::operands::path_and_object;
 use crate::cli::args::period::NeededCopies;
-use crate::cli::args::selection::SelectionArgs;
+use crate::cli::args::selection::{self, SelectionArgs};
 use crate::cli::exit_status::{CommandResult, Failure, usage_error};
 use crate::cli::output::console::Console;
 use crate::diff::Selection;
@@ -137,7 +137,9 @@ fn parse_selection(args: &HistoryArgs) -> Result<Selection, Failure> {
     terms.objects = readings.take(1).map(|name| name.text).collect();
     let selection = terms.parse()?;
 
-    for ((flag, text), term) in terms.wanted_texts().zip(selection.wanted_terms()) {
+    let wanted = terms.wanted_texts().zip(selection.wanted_terms());
+    let ignored = selection::terms(&terms.ignore).map(|text| ("--ignore", text));
+    for ((flag, text), term) in wanted.chain(ignored.zip(&selection.ignore)) {
         if !has_events_for(term) {
             return Err(usage_error(format!(
                 "{flag}: history has no events for {text}; `kraftlens records PATH OBJECT \

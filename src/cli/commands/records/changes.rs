@@ -3,12 +3,10 @@
 use super::{RecordsArgs, RecordsFormat};
 use crate::base::ids::{Offset, Timestamp};
 use crate::cli::args::global::GlobalArgs;
-use crate::cli::args::object_name::absence_error;
 use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::history::{
     Coverage, EventSubject, HistoryBounds, ObjectEvent, ObjectEventKind, ObjectHistory, ObjectName,
-    Presence,
 };
 use crate::log::BaseSnapshot;
 use crate::render::Page;
@@ -57,14 +55,6 @@ pub(super) fn run(
     let Some(state) = state else { return Ok(Outcome::default()) };
 
     global.warnings.warn_if_damaged(&state);
-    let resolved = name.resolve(state.image());
-    if resolved.is_mistake() {
-        return Err(absence_error(&resolved, &log));
-    }
-    if matches!(resolved.presence, Presence::NeverMentioned(_) | Presence::Unknown(_)) {
-        global.note_absence(&resolved, &log);
-    }
-
     let mut outcome = Outcome::new(&global.defects_with_newest_snapshot(&log, &state)?);
     outcome.is_negative_verdict = state.has_unaccepted_damage();
     outcome.has_failed = !coverage.covers_any(bounds);

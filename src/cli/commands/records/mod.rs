@@ -15,7 +15,7 @@ use crate::cli::args::operands::path_and_object;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
-use crate::history::{Coverage, ObjectName, Presence, has_unnamed_topics};
+use crate::history::{Coverage, ObjectName, Presence};
 use crate::image::State;
 use crate::log::{BaseSnapshot, Log, LogFile, Moment, file_name};
 use crate::model::{Kind, TopicNames};
@@ -133,12 +133,6 @@ pub(crate) fn run(
     let mut bounds = resolve_period(from, args.to, &path, global)?;
     check_from_not_after_to(bounds.from, bounds.to)?;
     let object = object.map(|name| global.disambiguate(&name, &path));
-    if args.changes {
-        let name =
-            object.ok_or_else(|| usage_error("--changes needs an OBJECT, such as topic:orders"))?;
-        return changes::run(args, &path, &name, bounds, global, console);
-    }
-
     let follow = || FollowSession::open(&path, global, BaseSnapshot::Earliest);
     let mut session = args.follow.then(follow).transpose()?;
     let log = match &session {
@@ -146,6 +140,17 @@ pub(crate) fn run(
         // An older snapshot precedes the log and has the names of topics deleted since.
         None => global.open_log_with_base(&path, BaseSnapshot::Earliest)?,
     };
+    if let Some(name) = &object
+        && !args.follow
+    {
+        check_name(name, &log, global)?;
+    }
+    if args.changes {
+        let name =
+            object.ok_or_else(|| usage_error("--changes needs an OBJECT, such as topic:orders"))?;
+        return changes::run(args, &path, &name, bounds, global, console);
+    }
+
     if args.from == Some(MomentSpec::End) {
         bounds.from = log.segments_end().map(Moment::Offset);
     }
@@ -192,7 +197,7 @@ pub(crate) fn run(
     }
     printer.emit(|formatter, out| formatter.finish(out))?;
     if !filter.matches_everything() && session.is_none() {
-        explain_missing_records(object.as_ref(), &summary, &log, global)?;
+        note_missing_records(&summary, &log, global);
     }
     defects.extend(summary.defects);
 
@@ -207,30 +212,28 @@ pub(crate) fn run(
     Ok(outcome)
 }
 
-/// Says why no record matches, or why some that are about the object may not. Fails for a name that
-/// the files never mention.
-fn explain_missing_records(
-    object: Option<&ObjectName>,
-    summary: &WalkSummary,
-    log: &Arc<Log>,
-    global: &GlobalArgs,
-) -> Result<(), Failure> {
-    let shown_count = summary.shown_count;
-    if let Some(name) = object.filter(|name| name.selector.names_specific_objects()) {
-        let may_have_only_id = name.selector.can_match(Kind::Partition) && has_unnamed_topics(log);
-        // An ID is all that the records of a partition need.
-        if !summary.has_named_object || (may_have_only_id && !name.selector.names_topic_by_id()) {
-            let resolved = name.resolve(State::read(Arc::clone(log)).image());
-            if resolved.is_mistake() {
-                return Err(absence_error(&resolved, log));
-            }
-            if matches!(resolved.presence, Presence::NeverMentioned(_) | Presence::Unknown(_)) {
-                global.note_absence(&resolved, log);
-                return Ok(());
-            }
-        }
+/// Fails for a name that the files never mention, before a default is printed as its record.
+fn check_name(name: &ObjectName, log: &Arc<Log>, global: &GlobalArgs) -> Result<(), Failure> {
+    if !name.selector.names_specific_objects() {
+        return Ok(());
+    }
+    let resolved = name.resolve(State::read(Arc::clone(log)).image());
+    if resolved.is_mistake() {
+        return Err(absence_error(&resolved, log));
     }
 
+    // The records of a partition have only the ID of its topic, and other records need no state.
+    let needs_topic_name =
+        name.selector.can_match(Kind::Partition) && !name.selector.names_topic_by_id();
+    match resolved.presence {
+        Presence::NeverMentioned(_) => global.note_absence(&resolved, log),
+        Presence::Unknown(_) if needs_topic_name => global.note_absence(&resolved, log),
+        _ => {}
+    }
+    Ok(())
+}
+
+fn note_missing_records(summary: &WalkSummary, log: &Log, global: &GlobalArgs) {
     if summary.unknown_removal_count > 0 {
         let removals = counted(summary.unknown_removal_count, "removal", "removals");
         global.queue_note(format!(
@@ -238,7 +241,7 @@ fn explain_missing_records(
              have applied"
         ));
     }
-    if shown_count == 0 {
+    if summary.shown_count == 0 {
         let first = log.batches().next().map_or(Offset(0), |first| first.header.base_offset);
         let mut note = "no record matches".to_owned();
         if first.0 > 0 {
@@ -246,7 +249,6 @@ fn explain_missing_records(
         }
         global.queue_note(note);
     }
-    Ok(())
 }
 
 /// The files to print. The snapshot is included only if the log does not cover it.

@@ -254,6 +254,10 @@ impl Past {
                 self.add_blame(state, &mut blame);
                 let to = end_time(run.get(index + 1).map(|next| next.since).or(until));
                 let circumstance = circumstance(blame.clone());
+                // The time offline only prolongs such an outage, and explains its own errors.
+                if state.is_offline && matches!(circumstance, Circumstance::UnderMinIsr(_)) {
+                    continue;
+                }
                 episodes.push(Episode { circumstance, period, from: state.since.time, to });
             }
         }

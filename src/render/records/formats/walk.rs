@@ -48,8 +48,6 @@ pub(crate) struct WalkSummary {
     pub(crate) defects: Defects,
     /// How many records were shown.
     pub(crate) shown_count: u64,
-    /// Whether any of them is about the object itself, and does not just affect it.
-    pub(crate) has_named_object: bool,
     /// How many were not, because the ACL or token that they remove is unknown.
     pub(crate) unknown_removal_count: u64,
 }
@@ -207,7 +205,6 @@ impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
         let mut print = |printer: &mut Printer<'_>, chunk: Chunk| {
             self.summary.defects.extend(chunk.defects);
             self.summary.shown_count += chunk.shown_count;
-            self.summary.has_named_object |= chunk.has_named_object;
             self.summary.unknown_removal_count += chunk.unknown_removal_count;
             for part in chunk.parts {
                 if !std::mem::replace(has_printed_header, true) {
@@ -286,7 +283,6 @@ struct Chunk {
     parts: Vec<ChunkPart>,
     defects: Defects,
     shown_count: u64,
-    has_named_object: bool,
     unknown_removal_count: u64,
 }
 
@@ -341,11 +337,6 @@ impl<'l> FormatContext<'_, 'l> {
             };
             if self.filter.matches(&context) {
                 chunk.add(&context, formatter);
-                if let Some(object) = &self.filter.object
-                    && !chunk.has_named_object
-                {
-                    chunk.has_named_object = object.names(&context.subject());
-                }
             } else if self.filter.may_match_removal(&context) {
                 chunk.unknown_removal_count += 1;
             }
