@@ -5,7 +5,7 @@ use super::{Action, Difference};
 use crate::base::text::distance_if_similar;
 use crate::image::{Image, Topic};
 use crate::model::{
-    FieldChange, Id, Kind, Object, RecordSubject, Selector, TopicNames, Value, diff_fields,
+    FieldChange, Id, Kind, KnownSubjects, Object, RecordSubject, Selector, Value, diff_fields,
     find_data_in_image, ids_in_image,
 };
 use crate::record::Text;
@@ -374,7 +374,7 @@ impl Selection {
             && let Some(definition) = difference.after_record.or(difference.before_record)
             && let Some(record) = image.records().read(definition)
         {
-            subject = TopicNames::default().record_subject(&record);
+            subject = KnownSubjects::default().record_subject(&record);
         }
         self.parts_of(&subject, difference.action).has_any(&difference.fields)
     }

@@ -4,7 +4,7 @@ use crate::base::ids::Offset;
 use crate::base::problem::Code;
 use crate::base::text::{Thousands, counted, join_and};
 use crate::image::{DecodedRecord, State};
-use crate::model::TopicNames;
+use crate::model::KnownSubjects;
 use crate::record::{self, Frame, decode_with_newest_layout, reencode_as_builtin};
 use crate::source::RecordRef;
 use itertools::Itertools;
@@ -122,7 +122,7 @@ fn describe_object(state: &State, reference: RecordRef) -> Option<String> {
     let decoded = decode_with_newest_layout(schemas, Frame::parse(value).ok()?, value)?;
     let known = reencode_as_builtin(schemas, &decoded).ok()??;
     let parsed = record::read(&known).ok()?;
-    let subject = TopicNames::from_image(state.image()).record_subject(&parsed.record);
+    let subject = KnownSubjects::from_image(state.image()).record_subject(&parsed.record);
     let topic = subject.topic.map(|name| name.to_str());
     match subject.id {
         Some(id) => Some(id.describe(topic.as_deref())),

@@ -13,8 +13,8 @@ use crate::image::{
 use crate::kafka::levels::{self, METADATA_VERSION};
 use crate::log::{Batch, Log};
 use crate::model::{
-    FieldChange, Id, Kind, Object, ObjectChange, ObjectData, RecordSubject, Selector, TopicNames,
-    Value, diff_fields, diff_partly_known, for_each_changed_object,
+    FieldChange, Id, Kind, KnownSubjects, Object, ObjectChange, ObjectData, RecordSubject,
+    Selector, Value, diff_fields, diff_partly_known, for_each_changed_object,
 };
 use crate::record::schema::Schemas;
 use crate::record::{self, MetadataRecord};
@@ -36,7 +36,7 @@ pub struct ObjectHistory<'a, S> {
     selector: Selector,
     selects: fn(&Selector, &RecordSubject<'_>) -> bool,
     bounds: HistoryBounds,
-    topic_names: TopicNames<'a>,
+    topic_names: KnownSubjects<'a>,
     leaders: HashMap<Epoch, NodeId>,
     /// Events about the log itself that are not yet reported, oldest first.
     log_events: Peekable<std::vec::IntoIter<ObjectEvent<'a>>>,
@@ -65,7 +65,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
             selector,
             selects: Selector::names,
             bounds,
-            topic_names: TopicNames::default(),
+            topic_names: KnownSubjects::default(),
             leaders: HashMap::new(),
             log_events: log_events(log, log.ignored_files(), Offset(i64::MIN))
                 .into_iter()
@@ -140,7 +140,7 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> ObjectHistory<'a, S> {
     }
 
     /// The topics seen.
-    pub(crate) fn topic_names(&self) -> &TopicNames<'a> {
+    pub(crate) fn topic_names(&self) -> &KnownSubjects<'a> {
         &self.topic_names
     }
 

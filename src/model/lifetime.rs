@@ -2,7 +2,7 @@
 //! drops all this, so it is read from the oldest files.
 
 use super::{
-    DerivedState, Id, Object, ObjectChange, ObjectData, TopicNames, diff_fields,
+    DerivedState, Id, KnownSubjects, Object, ObjectChange, ObjectData, diff_fields,
     for_each_changed_object,
 };
 use crate::base::ids::{Offset, Uuid};
@@ -154,7 +154,7 @@ impl Observer for Recorder<'_> {
             PartialChange::Broker(broker) => self.changed_by(Id::Broker(broker.id()), time),
             PartialChange::Unseen => {
                 let subject =
-                    records.read(record).map(|it| TopicNames::default().record_subject(&it));
+                    records.read(record).map(|it| KnownSubjects::default().record_subject(&it));
                 if let Some(id) = subject.and_then(|subject| subject.id) {
                     self.note_if_topic_config(&id, time);
                     self.changes.by_object.remove(&id);

@@ -10,7 +10,7 @@ use crate::history::{Contradiction, ContradictionKind, PointInTime, Version};
 use crate::image::{RecordResolver, State};
 use crate::log::{BaseSnapshot, Log};
 use crate::model::access::Acl;
-use crate::model::{Id, Kind, TopicNames};
+use crate::model::{Id, Kind, KnownSubjects};
 use crate::record::{self, MetadataRecord};
 use crate::source::RecordRef;
 use std::collections::BTreeSet;
@@ -84,7 +84,7 @@ pub(crate) fn find_end(contradiction: &Contradiction, log: &Log) -> Option<Point
 /// The object of a record that leaves nothing of what earlier records said about it.
 fn replaced_object(log: &Log, record: RecordRef) -> Option<Id> {
     let parsed = record::read(log.record_value(record)?).ok()?;
-    let id = TopicNames::default().record_subject(&parsed.record).id?;
+    let id = KnownSubjects::default().record_subject(&parsed.record).id?;
     let is_one_record = matches!(
         id.kind(),
         Kind::Acl | Kind::Config | Kind::Feature | Kind::Quota | Kind::Scram | Kind::Token
@@ -131,7 +131,7 @@ fn object_of(log: &Log, record: RecordRef) -> Option<Id> {
         return None;
     }
     let parsed = record::read(log.record_value(record)?).ok()?;
-    TopicNames::default().record_subject(&parsed.record).id
+    KnownSubjects::default().record_subject(&parsed.record).id
 }
 
 /// Says what a record is and where. Values are left out, since they may be secret.

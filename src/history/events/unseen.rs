@@ -17,7 +17,7 @@ use crate::kafka::codes::{
 };
 use crate::log::Log;
 use crate::model::availability::ElectionLoss;
-use crate::model::{Id, ObjectKey, TopicNames};
+use crate::model::{Id, KnownSubjects, ObjectKey};
 use crate::record::{MetadataRecord, PartitionChangeRecord};
 use crate::source::RecordRef;
 use foldhash::HashMap;
@@ -152,7 +152,7 @@ pub(crate) fn describe_removal(record: &MetadataRecord<'_>) -> Option<String> {
             format!("config {resource}: {} no longer set", r.name.to_str())
         }
         R::ClientQuota(r) if r.remove => {
-            let id = TopicNames::default().record_subject(record).id?;
+            let id = KnownSubjects::default().record_subject(record).id?;
             format!("quota {} no longer set", id.name(None))
         }
         _ => return None,
@@ -319,7 +319,7 @@ impl HistoryRecorder {
 
     fn unseen_object_removed(&mut self, record_ref: RecordRef, record: &MetadataRecord<'_>) {
         let Some(description) = describe_removal(record) else { return };
-        let Some(id) = TopicNames::default().record_subject(record).id else { return };
+        let Some(id) = KnownSubjects::default().record_subject(record).id else { return };
 
         let mut subject = EventSubject::new(ObjectKey::new(&id, None), Some(record));
         if let Id::Scram(_, user) = &id {

@@ -4,7 +4,7 @@ use crate::image::{
     Broker, Change, ConfigResource, KRAFT_VERSION, Quota, RecordResolver, VoterSet,
 };
 use crate::kafka::codes::ConfigResourceType;
-use crate::model::{Id, ObjectData, TopicNames};
+use crate::model::{Id, KnownSubjects, ObjectData};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -111,7 +111,7 @@ pub(crate) fn for_each_changed_object<'a>(
         Change::AclScramOrToken { before, after } => {
             let record = after.or(*before).and_then(|record| records.read(record));
             if let Some(id) =
-                record.and_then(|record| TopicNames::default().record_subject(&record).id)
+                record.and_then(|record| KnownSubjects::default().record_subject(&record).id)
             {
                 emit(id, before.map(Data::SingleRecord), after.map(Data::SingleRecord));
             }

@@ -182,7 +182,7 @@ impl Object<'_> {
             }
             (_, Id::Acl(_) | Id::Token(_)) => self
                 .record()
-                .map(|record| TopicNames::default().record_subject(record))
+                .map(|record| KnownSubjects::default().record_subject(record))
                 .unwrap_or_default(),
             _ => RecordSubject::default(),
         };
@@ -200,14 +200,14 @@ impl Object<'_> {
 /// What later records name only by an ID, from the records seen so far: the names of topics, and
 /// the subjects of ACLs and tokens.
 #[derive(Debug, Default)]
-pub(crate) struct TopicNames<'l> {
+pub(crate) struct KnownSubjects<'l> {
     seen: HashMap<Uuid, Text<'l>, foldhash::fast::RandomState>,
     grants: HashMap<Id, RecordSubject<'l>, foldhash::fast::RandomState>,
     /// The image before the first record seen.
     base_image: Option<&'l Image>,
 }
 
-impl<'l> TopicNames<'l> {
+impl<'l> KnownSubjects<'l> {
     /// Starts with the topic names in `before`.
     pub(crate) fn from_image(before: &'l Image) -> Self {
         Self { base_image: Some(before), ..Self::default() }

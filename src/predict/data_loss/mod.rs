@@ -17,7 +17,7 @@ use crate::evidence::{
 use crate::history::shutdown::Shutdown;
 use crate::image::{DecodedRecord, State};
 use crate::kafka::codes::NO_LEADER_CHANGE;
-use crate::model::{Id, TopicNames};
+use crate::model::{Id, KnownSubjects};
 use crate::predict::partition_dirs::{
     DirClass, DirClassification, DirClassifications, DirStartupAction,
 };
@@ -323,8 +323,8 @@ pub(crate) fn admin_changes_since(
     from: Offset,
     other: Option<&State>,
 ) -> BTreeSet<AdminObject> {
-    let names = TopicNames::from_image(node.state().image());
-    let other_names = other.map(|state| TopicNames::from_image(state.image()));
+    let names = KnownSubjects::from_image(node.state().image());
+    let other_names = other.map(|state| KnownSubjects::from_image(state.image()));
     let mut objects = BTreeSet::new();
     for record in state_changing_records(&node.log, from) {
         let decoded = DecodedRecord::decode(&node.log, &record);

@@ -6,7 +6,7 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Code, Defect};
 use crate::image::DecodedRecord;
 use crate::log::{Batch, Log, Record};
-use crate::model::{Id, RecordSubject, TopicNames};
+use crate::model::{Id, KnownSubjects, RecordSubject};
 use crate::record::{self, ControlRecord, ControlRecordError, MetadataRecord, ParsedControlRecord};
 use crate::source::RecordRef;
 
@@ -62,7 +62,7 @@ pub(crate) struct RecordContext<'w, 'l> {
     pub(crate) record: &'w Record<'l>,
     pub(crate) content: &'w RecordContent<'l>,
     /// The topics seen so far.
-    pub(crate) topic_names: &'w TopicNames<'l>,
+    pub(crate) topic_names: &'w KnownSubjects<'l>,
     /// The metadata transaction that it is in.
     pub(crate) transaction: Option<&'w TransactionSpan>,
 }
@@ -107,7 +107,7 @@ impl<'l> RecordContext<'_, 'l> {
 pub(crate) fn with_record<'l, T>(
     log: &'l Log,
     handle: RecordRef,
-    topic_names: &TopicNames<'l>,
+    topic_names: &KnownSubjects<'l>,
     visit: impl FnOnce(&RecordContext<'_, 'l>) -> T,
 ) -> Option<T> {
     let batch = log.batch_of_record(handle)?;

@@ -4,7 +4,7 @@ use super::formats::filter::RecordFilter;
 use super::with_record;
 use crate::history::{HistoryBounds, ObjectEvent, ObjectHistory};
 use crate::log::{Log, LogOptions};
-use crate::model::{Id, Kind, Object, RecordSubject, Selector, TopicNames};
+use crate::model::{Id, Kind, KnownSubjects, Object, RecordSubject, Selector};
 use crate::query::tree::{Node, Secrets, Tree};
 use crate::record::Text;
 use crate::sweep;
@@ -95,7 +95,7 @@ fn check_leaf_paths(directories: impl IntoIterator<Item = PathBuf>) -> HashSet<K
         collect_subjects(&log, Selector::All, &mut subjects);
         collect_subjects(&log, Selector::Kind(Kind::StaticConfig), &mut subjects);
         let state = crate::image::State::read(log.clone());
-        let names = TopicNames::from_image(state.image());
+        let names = KnownSubjects::from_image(state.image());
         let mut all = Vec::new();
         leaves(&Tree::new(&state, Secrets::Masked), &Node::Root, &mut all);
         let mut below: HashMap<_, Vec<_>> = HashMap::new();

@@ -16,7 +16,7 @@ use crate::base::ids::Offset;
 use crate::base::text::{capitalize, escape};
 use crate::diff::SelectionTerm;
 use crate::history::{ClusterHistory, has_events_for};
-use crate::model::TopicNames;
+use crate::model::KnownSubjects;
 use crate::render::records::with_record;
 use crate::render::subject::{Subject, event_row};
 use crate::render::{Page, Row, StyledLine, Tone};
@@ -218,7 +218,7 @@ impl DetailPane {
                 with_record(
                     image.log(),
                     self.origin_record?,
-                    &TopicNames::from_image(image),
+                    &KnownSubjects::from_image(image),
                     |record| record.subject().selector_text(),
                 )
             }

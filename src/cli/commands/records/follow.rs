@@ -4,7 +4,7 @@ use crate::base::problem::Defects;
 use crate::cli::exit_status::Failure;
 use crate::cli::follow::FollowSession;
 use crate::image::{LiveUpdate, NoObserver};
-use crate::model::TopicNames;
+use crate::model::KnownSubjects;
 use crate::render::records::formats::filter::RecordFilter;
 use crate::render::records::formats::walk::{Printer, RecordWalker};
 use crate::render::records::transactions::Transactions;
@@ -49,7 +49,7 @@ pub(super) fn follow(
             transactions.scan_appended(batches.clone().filter_map(|index| log.batch(index)));
         let new_defects = log.defects().stored().get(defect_count..).unwrap_or_default();
         let walk =
-            RecordWalker::new(TopicNames::from_image(&before), filter, &transactions, printer);
+            RecordWalker::new(KnownSubjects::from_image(&before), filter, &transactions, printer);
         defects.extend(walk.print_appended(&log, batches, new_defects, last)?.defects);
         printer.out.flush()?;
     }

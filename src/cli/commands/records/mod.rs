@@ -18,7 +18,7 @@ use crate::cli::output::console::Console;
 use crate::history::{Coverage, ObjectName, Presence};
 use crate::image::State;
 use crate::log::{BaseSnapshot, Log, LogFile, Moment, file_name};
-use crate::model::{Kind, TopicNames};
+use crate::model::{Kind, KnownSubjects};
 use crate::render::records::formats::filter::{RecordFilter, parse_type};
 use crate::render::records::formats::formatter::RecordFormatter;
 use crate::render::records::formats::walk::{Printer, RecordWalker, WalkSummary};
@@ -186,7 +186,7 @@ pub(crate) fn run(
     };
     let mut printer = Printer { formatter, out: console.out };
     let mut defects = log.defects().clone();
-    let summary = RecordWalker::new(TopicNames::default(), &filter, &transactions, &mut printer)
+    let summary = RecordWalker::new(KnownSubjects::default(), &filter, &transactions, &mut printer)
         .print_files(&log, files)?;
     if let Some(session) = &mut session {
         // After a truncation, new records have offsets below the old end.

@@ -8,7 +8,7 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::{Defect, Defects};
 use crate::base::sort::sort_by_key;
 use crate::log::{Batch, Log, LogFile, Record, slice_or_empty};
-use crate::model::TopicNames;
+use crate::model::KnownSubjects;
 use crate::record::{AccessControlEntryRecord, DelegationTokenRecord, TopicRecord};
 use crate::render::formats::parallel::{CHUNK_BYTES, format_chunks_in_parallel, new_chunk_buffer};
 use crate::render::records::transactions::Transactions;
@@ -71,7 +71,7 @@ pub(crate) struct RecordWalker<'w, 'l, 'o> {
 
 impl<'w, 'l, 'o> RecordWalker<'w, 'l, 'o> {
     pub(crate) fn new(
-        topic_names: TopicNames<'l>,
+        topic_names: KnownSubjects<'l>,
         filter: &'w RecordFilter,
         transactions: &'w Transactions,
         printer: &'w mut Printer<'o>,
@@ -294,7 +294,7 @@ enum ChunkPart {
 
 /// The context shared by the threads that format records.
 struct FormatContext<'w, 'l> {
-    topic_names: TopicNames<'l>,
+    topic_names: KnownSubjects<'l>,
     transactions: &'w Transactions,
     filter: &'w RecordFilter,
 }

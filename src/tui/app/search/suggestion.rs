@@ -5,7 +5,7 @@ use super::names::{Absence, Meaning, Name};
 use crate::base::ids::Offset;
 use crate::base::text::{Thousands, counted, humanize_config_value};
 use crate::image::{Image, Topic};
-use crate::model::{Id, Kind, TopicNames};
+use crate::model::{Id, Kind, KnownSubjects};
 use crate::query::table::quote_value;
 use crate::render::records::{record_type_label, with_record};
 use crate::render::subject::Subject;
@@ -69,7 +69,7 @@ impl Suggestion {
         }
 
         let reference = record_at_or_after(image.log(), offset)?;
-        with_record(image.log(), reference, &TopicNames::from_image(image), |record| {
+        with_record(image.log(), reference, &KnownSubjects::from_image(image), |record| {
             let name = format!("offset {}", record.origin_offset());
             let about = format!("{} {}", record_type_label(record), record.subject().name());
             Self::new("record", &name, &about, Target::Record(reference))

@@ -5,7 +5,7 @@ use crate::base::text::{BareTime, WallTime, escape};
 use crate::history::record_type_name;
 use crate::image::{DecodedRecord, Progress as _, RecordResolver, State};
 use crate::log::{Batch, Log, Record};
-use crate::model::TopicNames;
+use crate::model::KnownSubjects;
 use crate::query::tree::Secrets;
 use crate::record::{MetadataRecord, RemoveTopicRecord, TopicRecord};
 use crate::render::records::{
@@ -35,7 +35,7 @@ self_cell::self_cell!(
     pub(super) struct AllTopicNames {
         owner: NameSources,
         #[covariant]
-        dependent: TopicNames,
+        dependent: KnownSubjects,
     }
 );
 
@@ -45,7 +45,7 @@ impl AllTopicNames {
         let sources = NameSources { state, longest_log: OnceLock::new() };
         let names = Self::try_new(sources, |sources| {
             let image = sources.state.image();
-            let mut names = TopicNames::from_image(image);
+            let mut names = KnownSubjects::from_image(image);
             let unnamed_deletions = add_topic_names(image.log(), &mut names, progress).ok_or(())?;
 
             // A deletion has only the id, and the newest snapshot may no longer have the topic.
@@ -62,7 +62,7 @@ impl AllTopicNames {
 /// Returns how many deleted topics still have no name. None if canceled.
 fn add_topic_names<'l>(
     log: &'l Log,
-    names: &mut TopicNames<'l>,
+    names: &mut KnownSubjects<'l>,
     progress: &TaskProgress,
 ) -> Option<usize> {
     let mut unnamed_deletions = 0;
@@ -221,7 +221,7 @@ pub(super) fn read_chunk(
     if !filter.matcher.is_empty() && names.get().is_none() {
         let _ = names.set(AllTopicNames::read(state.clone(), progress)?);
     }
-    let current = TopicNames::from_image(state.image());
+    let current = KnownSubjects::from_image(state.image());
     let names = names.get().map_or(&current, AllTopicNames::borrow_dependent);
     let order = BatchOrder::new(log);
     let began = Instant::now();
@@ -322,7 +322,7 @@ impl RecordFilter {
     fn accepts<'l>(
         &self,
         log: &'l Log,
-        names: &TopicNames<'l>,
+        names: &KnownSubjects<'l>,
         batch: &Batch<'_>,
         record: &Record<'_>,
     ) -> bool {
@@ -405,7 +405,7 @@ pub(super) fn status_and_cells(
     today: Option<Timestamp>,
 ) -> (Status, [String; 6]) {
     let log = ctx.state.image().log();
-    let current = TopicNames::from_image(ctx.state.image());
+    let current = KnownSubjects::from_image(ctx.state.image());
     let listed = row.record_ref.and_then(|record_ref| {
         with_record(
             log,
