@@ -8,10 +8,10 @@ use crate::base::sort::sort_by_key;
 use crate::diagnosis::Cause;
 use crate::evidence::log_dirs::{PartitionDir, TopicIdFile};
 use crate::evidence::{Node, NodeIndex};
-use crate::image::{Image, TransactionEnd};
+use crate::image::Image;
 use crate::log::FileKind;
 use crate::predict::StartupPrediction;
-use crate::predict::replay_bugs::ReplayBugs;
+use crate::predict::replay_bugs::replays_correctly;
 use std::path::{Path, PathBuf};
 
 /// Each simulated edit reads the node again, and a directory can have thousands of bad files.
@@ -70,18 +70,9 @@ fn remove_wrong_snapshots(before: &Simulation, index: NodeIndex) -> Option<Simul
         simulation = before.with_edit(index, FileEdit::MoveAway { paths: paths.clone() })?;
     }
 
+    // If one of Kafka's bugs has caused the wrong snapshot, a replay would only cause it again.
     let repaired = simulation.node(index);
     (is_no_worse(before.node(index), repaired) && replays_correctly(repaired)).then_some(simulation)
-}
-
-/// Whether Kafka would get the same state from a node's files as we do. If one of its bugs has
-/// caused the wrong snapshot, replaying those records would only cause it again.
-// Kafka: MetadataBatchLoader keeps the records of an aborted transaction if more follow at once.
-fn replays_correctly(node: &Node) -> bool {
-    let has_aborted_records = node.state().transactions().iter().any(|transaction| {
-        matches!(transaction.end, TransactionEnd::Aborted { .. }) && transaction.record_count > 0
-    });
-    !has_aborted_records && ReplayBugs::predict_alone(node).is_empty()
 }
 
 /// Repairs each `leader-epoch-checkpoint` and `partition.metadata` of a node that Kafka cannot

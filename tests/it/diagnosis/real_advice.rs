@@ -114,11 +114,14 @@ fn cure_for_lost_users_depends_on_the_snapshot() {
 
 #[test]
 fn snapshot_is_not_moved_away_if_the_replay_would_repeat_its_fault() {
-    let (_temp, root) = recorded("aborted-migration");
-    let on_all = assess_path(&root.join("snapshots"));
-    assert!(edits(&on_all).is_empty());
-    assert_ne!(on_all.plan.safety, Safety::Safe);
+    for name in ["aborted-migration/snapshots", "returned-topic"] {
+        let (_temp, path) = recorded(name);
+        let answer = assess_path(&path);
+        assert!(edits(&answer).is_empty(), "{name}");
+        assert_ne!(answer.plan.safety, Safety::Safe, "{name}");
+    }
 
+    let (_temp, root) = recorded("aborted-migration");
     let on_broker = assess_path(&root.join("broker-only"));
     let paths = vec![root.join("broker-only/node-1/data/__cluster_metadata-0")];
     assert_eq!(edits(&on_broker), [(1, &FileEdit::MoveAway { paths })]);

@@ -16,11 +16,11 @@ pub use users::EmptiedMechanism;
 pub(crate) use users::find_users_lost_in_snapshot;
 
 use crate::evidence::{Cluster, Node, NodeIndex};
-use crate::image::State;
+use crate::image::{State, TransactionEnd};
 use crate::kafka::releases::{Release, ReleaseRange};
 use crate::model::effective_configs::NO_NODE;
 use crate::model::nodes::possible_releases;
-use crate::record::{RemoveTopicRecord, RemoveUserScramCredentialRecord};
+use crate::record::{ClearElrRecord, RemoveTopicRecord, RemoveUserScramCredentialRecord};
 use events::read_deltas;
 
 /// How the state after a node's next start would differ from that of its log.
@@ -49,12 +49,7 @@ impl ReplayBugs {
         alone
     }
 
-    /// For a node that starts on its own files, with the release that it last registered with.
-    pub(crate) fn predict_alone(node: &Node) -> Self {
-        Self::find(node, node, None)
-    }
-
-    pub(crate) fn is_empty(&self) -> bool {
+    fn is_empty(&self) -> bool {
         self.emptied_mechanisms.is_empty()
             && self.old_configs.is_empty()
             && self.fatal_record.is_none()
@@ -81,6 +76,25 @@ impl ReplayBugs {
             fatal_record: cleared_elr::find_fatal_record(&deltas, releases),
         }
     }
+}
+
+/// Whether Kafka is sure to get the same state from a node's own files as we do. This also rules
+/// out two rare bugs that have no prediction.
+pub(crate) fn replays_correctly(node: &Node) -> bool {
+    let state = node.state();
+
+    // Kafka: MetadataBatchLoader keeps the records of an aborted transaction if more follow.
+    let has_aborted_records = state.transactions().iter().any(|transaction| {
+        matches!(transaction.end, TransactionEnd::Aborted { .. }) && transaction.record_count > 0
+    });
+
+    // Kafka: in 4.0.0, a ClearElrRecord brings back a deleted topic (KAFKA-19383).
+    let releases = possible_releases(state.image(), node.id().map_or(NO_NODE, |id| id.0));
+    let may_revive_topic = releases.oldest <= Release::new(4, 0)
+        && has_deletion(state)
+        && state.log_tally().metadata().any(|(api_key, _)| api_key == ClearElrRecord::API_KEY);
+
+    !has_aborted_records && !may_revive_topic && ReplayBugs::find(node, node, None).is_empty()
 }
 
 /// Each of the bugs needs one.
