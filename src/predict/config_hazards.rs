@@ -56,7 +56,8 @@ impl fmt::Display for Hazard {
         match self {
             Self::RefusedResize { from, to } => write!(
                 f,
-                "Kafka can at most double or halve it, so take it from {from} to {to} in steps"
+                "going from {from} to {to} threads takes several steps, each of which can at most \
+                 double or halve the count"
             ),
             Self::RefusedOnStartup { broker, from, to } => write!(
                 f,
@@ -110,7 +111,10 @@ impl<'a> ConfiguredCluster<'a> {
         if hazards.is_empty() {
             return fix;
         }
-        if let [only] = hazards.as_slice()
+
+        // A fix has room for only one condition.
+        if fix.when.is_none()
+            && let [only] = hazards.as_slice()
             && let Some(condition) = only.condition()
         {
             return fix.dangerous(condition);

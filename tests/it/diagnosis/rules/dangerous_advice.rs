@@ -136,6 +136,16 @@ fn higher_min_isr_has_a_warning_if_writes_or_a_restart_would_fail() {
 }
 
 #[test]
+fn fix_that_has_a_condition_is_withheld_instead_of_getting_another() {
+    for (isr, is_offered) in [(vec![1], false), (vec![1, 2], true)] {
+        let records = [topic("u", U), partition(U, 0, &[1, 2]).set("Isr", isr)];
+        let audit = audit_with_files(["min.insync.replica=2"; 3], &records);
+        let fixes = &problem(&audit, "unread-config").fixes;
+        assert_eq!(fixes.iter().any(|fix| !fix.config_edits.is_empty()), is_offered);
+    }
+}
+
+#[test]
 fn thread_count_is_not_moved_to_the_right_key_if_a_restart_would_then_fail() {
     let default = [config(4, "", "num.io.threads", Some("16"))];
     for (line, is_offered) in [("num.io.thread=2", false), ("num.io.thread=12", true)] {
