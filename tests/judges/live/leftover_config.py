@@ -47,8 +47,11 @@ def leave_configs_behind(cluster):
 
 
 def follow_steps(cluster):
-    # Until the node writes a snapshot, no file has the configs.
-    wait_for("a warning", cluster.problems, interval=3)
+    # Until the nodes have written snapshots, audit only predicts what their next start would do.
+    def is_in_snapshot():
+        return [problem["scope"] for problem in cluster.problems()] == ["state"]
+
+    wait_for("a warning about the snapshot", is_in_snapshot, interval=3)
     [problem] = cluster.problems()
     check(problem["code"] == "orphan-topic-config", f"audit reports {problem['code']}")
     check(problem["summary"].startswith(f"node {NODE} "), problem["summary"])
