@@ -1,6 +1,7 @@
 //! Rates the steps that take a cluster from the second state back to the first, as `diff` would
 //! rate each of them afterwards.
 
+use super::access::sorted_topic_names;
 use super::configs::{ConfigPlace, decides_what_is_kept};
 use super::{Action, Difference, Reach, RiskAssessor, RiskCode as R, RiskList};
 use crate::image::{ConfigResource, State};
@@ -34,11 +35,12 @@ impl<'a> StepRater<'a> {
             assessor.set_server_properties(files, files);
             assessor
         };
-        Self {
-            forward: assessor(before, after),
-            backward: assessor(after, before),
-            running: assessor(after, after),
-        }
+
+        // Deleting a topic is a step that may be skipped, so every topic may keep its clients.
+        let mut backward = assessor(after, before);
+        backward.remaining_topics = sorted_topic_names(after.image()).into();
+
+        Self { forward: assessor(before, after), backward, running: assessor(after, after) }
     }
 
     /// Whether a difference is itself a high risk.

@@ -300,6 +300,14 @@ fn step_is_guarded_in_the_direction_in_which_it_is_a_risk() {
 #[test]
 fn even_a_risky_grant_on_topics_is_only_revoked_under_the_guard() {
     assert!(!runs_plainly(&[], &[acl(U, ("*", 3), ("User:*", "*"), 2, 3)]));
+
+    // The topic stays too, unless the guarded steps are run.
+    let grant = acl(D1, ("u", 3), ("User:*", "*"), 2, 3);
+    let with_topic = vec![grant.clone(), topic("u", U), partition(U, 0, &[1, 2, 3])];
+    for (changes, plain_count) in [(with_topic, 0), (vec![grant], 1)] {
+        let script = script(&cluster(), &after(changes), &[]);
+        assert_eq!(calls(&script, &[]).0.len(), plain_count, "{script}");
+    }
 }
 
 /// The brokers may keep messages for less than even a retention that looks like a drastic cut.

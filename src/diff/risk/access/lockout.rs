@@ -4,6 +4,7 @@
 //! mistake leaves the same two states as a planned revocation.
 
 use crate::diff::risk::{RiskAssessor, RiskCode as R, RiskList};
+use crate::image::Image;
 use crate::kafka::INTERNAL_TOPICS;
 use crate::kafka::codes::{AclOperation, AclResourceType};
 use crate::model::access::{Acl, Authorizer, Deciders, Hosts, Principal, Reason, Resources, Scope};
@@ -110,10 +111,8 @@ impl RiskAssessor<'_> {
     /// The names among `resources` that are topics in both states.
     fn remaining_topics_among(&self, resources: &Resources) -> &[Arc<str>] {
         let all = self.remaining_topics.get_or_init(|| {
-            let names = self.after.topics().reachable_by_name().map(|(name, _)| name.clone());
-            let mut names = Vec::from_iter(names);
+            let mut names = sorted_topic_names(self.after);
             names.retain(|name| self.before.topics().by_name(name).is_some());
-            names.sort_unstable();
             names
         });
 
@@ -125,6 +124,13 @@ impl RiskAssessor<'_> {
         };
         &later[..count]
     }
+}
+
+pub(in crate::diff::risk) fn sorted_topic_names(image: &Image) -> Vec<Arc<str>> {
+    let names = image.topics().reachable_by_name().map(|(name, _)| name.clone());
+    let mut names = Vec::from_iter(names);
+    names.sort_unstable();
+    names
 }
 
 /// All requests for topics.

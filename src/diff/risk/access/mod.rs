@@ -5,6 +5,7 @@ mod lockout;
 mod passwords;
 
 pub(crate) use acls::rate_lone_acl;
+pub(super) use lockout::sorted_topic_names;
 pub(super) use passwords::CheckedPasswords;
 
 use super::values::ValueChange;
