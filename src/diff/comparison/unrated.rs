@@ -4,6 +4,7 @@
 use super::{Comparison, DifferenceOutcome, Totals};
 use crate::base::text::{Thousands, counted};
 use crate::diff::describe::{format_subject, kind_nouns, object_name};
+use crate::diff::matching::ImagePair;
 use crate::diff::risk::Reach;
 use crate::diff::selection::Effects;
 use crate::diff::{Action, AssessedDifference, Difference, RiskCode, SelectionTerm, SummaryRow};
@@ -44,6 +45,10 @@ impl<'a> Comparison<'a> {
 
     /// Removes what only placeholders and missing objects have put into a difference.
     pub(super) fn known_part(&self, mut difference: Difference) -> Option<Difference> {
+        if self.went_with_nameless_topic(&difference) {
+            return None;
+        }
+
         let ids = [difference.former_id.as_ref().unwrap_or(&difference.id), &difference.id];
         for (state, id) in self.states.into_iter().zip(ids) {
             let Some(unknowns) = state.image().unknowns() else { continue };
@@ -62,6 +67,17 @@ impl<'a> Comparison<'a> {
         }
         (difference.action != Action::Changed || !difference.fields.is_empty())
             .then_some(difference)
+    }
+
+    /// Whether it is a config of a topic that was deleted by its ID. That deletion stands for it.
+    fn went_with_nameless_topic(&self, difference: &Difference) -> bool {
+        let Id::Config(resource, _) = &difference.id else { return false };
+        let ImagePair { before, after } = self.images;
+        let Some(unknowns) = before.unknowns() else { return false };
+        let is_deleted = |id: Id| after.unknowns().is_none_or(|it| it.object(&id).is_none());
+        difference.action == Action::Removed
+            && before.lacks_topic_of(resource)
+            && unknowns.ids(Kind::Topic).any(is_deleted)
     }
 
     /// Whether the risk of a known difference depends on an unknown value.

@@ -9,7 +9,6 @@ pub(super) mod index;
 mod isr_absences;
 pub(super) mod node_changes;
 mod nodes;
-mod partial;
 mod partitions;
 mod reassignments;
 mod refused_writes;

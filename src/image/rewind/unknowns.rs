@@ -325,7 +325,7 @@ impl Unknowns {
 
 impl Image {
     /// Whether these are the configs of a topic name that no topic in the image has.
-    pub(super) fn lacks_topic_of(&self, resource: &ConfigResource) -> bool {
+    pub(crate) fn lacks_topic_of(&self, resource: &ConfigResource) -> bool {
         resource.kind == ConfigResourceType::TOPIC.0
             && self.topics.by_name(&resource.name).is_none()
     }

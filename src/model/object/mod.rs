@@ -9,8 +9,8 @@ pub(super) mod unknown;
 use super::{Id, Replica};
 use crate::base::problem::{Defect, Problem};
 use crate::image::{
-    Broker, BrokerView, Controller, EpochLeader, Image, Partition, PartitionView, Provenance,
-    RecordResolver, Topic, Transaction, Voter,
+    Broker, BrokerView, Controller, EpochLeader, FieldSet, Image, Partition, PartitionView,
+    Provenance, RecordResolver, Topic, Transaction, Voter,
 };
 use crate::kafka::codes::ZkMigrationState;
 use crate::log::{IgnoredFile, Log, LogFile, Origin};
@@ -231,6 +231,12 @@ impl<'a> Object<'a> {
     /// The endpoints that a broker or controller registered: listener name, host, port and security
     /// protocol code.
     pub(crate) fn endpoints(&self) -> Vec<(Text<'a>, Text<'a>, u16, i16)> {
+        if let (Some(image), ObjectData::Broker(broker)) = (self.partial_image, self.data)
+            && image.known_of_broker(broker).get(FieldSet::REGISTRATION).is_none()
+        {
+            return Vec::new();
+        }
+
         match (self.broker().map(|broker| &broker.registration), self.record()) {
             (Some(r), _) => {
                 r.end_points.iter().map(|e| (e.name, e.host, e.port, e.security_protocol)).collect()

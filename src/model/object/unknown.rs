@@ -228,6 +228,7 @@ impl Partial<'_> {
             }
             ObjectData::Partition(None, _) => false,
             _ if !field.depends_on_state() => true,
+            _ if field.name == "levelName" => !self.unknowns.may_hide(Kind::Voter),
             _ if matches!(object.id(), Id::Scram(..) | Id::Token(_) | Id::EpochLeader(_)) => true,
             _ => self.unknowns.knows_nodes() && self.unknowns.broker_config_keys().next().is_none(),
         };

@@ -94,10 +94,6 @@ fn object_items(object: &Object<'_>, ctx: &Context) -> Vec<CopyItem> {
         ],
         Id::Broker(id) | Id::Controller(id) | Id::Voter(id) => {
             let mut items = vec![CopyItem::new("ID", id)];
-            if object.get("endpoints").is_some_and(|value| value.is_unknown()) {
-                return items;
-            }
-
             for (_, host, port, _) in object.endpoints() {
                 items.push(CopyItem::new("address", host_and_port(&host.to_str(), port)));
             }

@@ -49,6 +49,7 @@ fn statuses_say_whether_the_answer_is_complete() {
         ("list acls", 0),
         ("cat topic:orders", 1),
         ("cat topic:ledger", 0),
+        ("cat config:TOPIC:orders/retention.ms", 1),
         ("info", 0),
         ("info --fail-on error", 2),
         ("audit", 2),
@@ -143,6 +144,17 @@ fn a_gate_does_not_pass_what_it_cannot_rate() {
     let rest = run_json(&["diff", KEPT, "--from", "678", "--only", "acls", "--ignore", removed]);
     assert!(rest["unrated"].is_null());
     assert_eq!(kraftlens(["diff", KEPT, "--from", "678", "-o", "commands"]).status, 2);
+}
+
+/// drafts gets a config at 03:32:00, and is deleted at 03:32:59.
+#[test]
+fn a_topic_that_is_deleted_by_its_id_takes_its_configs_along() {
+    let diff = run_json(&["diff", KEPT, "--from", "03:32:01", "--only", "settings"]);
+    assert!(items(&diff["changes"]).iter().all(|change| change["resource"] != "drafts"));
+    assert_eq!(
+        find(&diff["changes"], "object", "topic:r7gzeyuhRPqZacA1tJ_cTQ")["action"],
+        "removed"
+    );
 }
 
 #[test]

@@ -4,7 +4,6 @@
 use crate::support::samples;
 use kraftlens::internal::base::error::ErrorKind;
 use kraftlens::internal::base::ids::{Offset, Timestamp};
-use kraftlens::internal::base::problem::Severity;
 use kraftlens::internal::image::{Change, State};
 use kraftlens::internal::log::{BaseSnapshot, Log, LogOptions, Moment};
 use kraftlens::internal::query::tree::{Secrets, Tree};
@@ -114,9 +113,9 @@ fn available_offsets_can_be_opened() {
     let later = live_files.path().to_owned();
     assert_eq!(ranges(&later), [(6488, 9016)]);
     let open_at = |path: &Path, offset| open(path, Some(Moment::Offset(Offset(offset))));
-    // An earlier offset gives only a partial state, which is reported as an error.
-    let worst = |offset| open_at(&later, offset).unwrap().defects().max_severity();
-    assert_eq!((worst(6488), worst(6487)), (None, Some(Severity::Error)));
+    assert_eq!(open_at(&later, 6488).unwrap().defects().max_severity(), None);
+    // An earlier state has to be rewound, which `Log::open` does not do.
+    assert!(open_at(&later, 6487).is_err());
     // Without the first segment no log continues the oldest snapshot, so only its last offset is
     // available.
     let copy = tempfile::tempdir().unwrap();

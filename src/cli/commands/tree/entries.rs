@@ -4,7 +4,7 @@ use super::suggest::{object_in_path, report_missing};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::output::console::{Console, Tone};
 use crate::history::{ObjectName, Presence, ResolvedName};
-use crate::model::{Fields, Id, Kind, Selector};
+use crate::model::{Fields, Id, Kind, RecordSubject, Selector};
 use crate::query::tree::{Node, StatusMark, Tree, push_component};
 use crate::render::formats::caveats::{Caveats, Envelope};
 use crate::render::formats::rows::{RowFormat, RowWriter};
@@ -171,6 +171,7 @@ impl<'a> WorkingDir<'a> {
             if nodes.is_empty() {
                 let paths = reading.selector.tree_paths(self.tree.state());
                 nodes = paths.iter().flat_map(|path| self.tree.find(path)).collect();
+                nodes.extend(self.unknown_nodes(&reading.selector, &nodes));
             }
         }
         if !nodes.is_empty() {
@@ -190,6 +191,15 @@ impl<'a> WorkingDir<'a> {
             }),
         };
         Lookup { nodes, is_path, missing_object }
+    }
+
+    /// The objects that a selector names and of which only the ID is known, apart from `found`.
+    fn unknown_nodes(&self, selector: &Selector, found: &[Node]) -> Vec<Node> {
+        let Some(unknowns) = self.tree.state().image().unknowns() else { return Vec::new() };
+        let kinds = Kind::ALL.into_iter().filter(|kind| selector.targets_directly(*kind));
+        let ids = kinds.flat_map(|kind| unknowns.ids(kind));
+        let named = ids.filter(|id| selector.owns(&RecordSubject::of(id.clone())));
+        named.map(|id| self.tree.node_for_object(id)).filter(|node| !found.contains(node)).collect()
     }
 
     /// Reports an argument without a match on stderr. Returns whether the command has failed.

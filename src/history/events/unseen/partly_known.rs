@@ -1,10 +1,10 @@
 //! Events about objects that are only partly known, because they precede the oldest snapshot.
 
-use super::HistoryRecorder;
-use super::index::StepKind;
-use super::unseen::KnownFields;
+use super::KnownFields;
 use crate::base::ids::Uuid;
 use crate::history::BrokerPhase;
+use crate::history::events::HistoryRecorder;
+use crate::history::events::index::StepKind;
 use crate::image::{
     Broker, Change, FieldSet, Observer as _, PartialChange, Partition, PartlyKnown, RecordResolver,
 };
@@ -14,7 +14,7 @@ use crate::source::RecordRef;
 use std::sync::Arc;
 
 impl HistoryRecorder {
-    pub(super) fn partly_known_object_changed(
+    pub(in crate::history::events) fn partly_known_object_changed(
         &mut self,
         record: RecordRef,
         change: PartialChange<'_>,

@@ -1,6 +1,8 @@
 //! Events about objects that were created before the files begin, as in segments without their
 //! snapshot. The image cannot apply such a record, but the record still says what happened.
 
+mod partly_known;
+
 use super::HistoryRecorder;
 use super::event::{ClusterEventKind, ObjectUpdate, TopicChange};
 use super::node_changes::BrokerLife;
