@@ -224,7 +224,7 @@ pub(crate) struct Unknowns {
     pub(super) objects: BTreeMap<Key, UnknownObject>,
     /// These brokers and partitions are in the image, with placeholders in the given fields.
     pub(super) brokers: BTreeMap<i32, FieldSet>,
-    pub(super) partitions: foldhash::HashMap<Uuid, Arc<BTreeMap<i32, FieldSet>>>,
+    pub(super) partitions: Arc<foldhash::HashMap<(Uuid, i32), FieldSet>>,
     /// For each partition, its last ClearElrRecord and its epoch after that. Such a record changes
     /// the epoch only if there is an ELR, so the epoch cannot be counted back across it.
     pub(super) epochs_after_clear: Arc<foldhash::HashMap<(Uuid, i32), (RecordRef, i32)>>,
@@ -254,24 +254,17 @@ impl Unknowns {
     }
 
     pub(crate) fn of_partition(&self, topic: Uuid, number: i32) -> FieldSet {
-        let fields = self.partitions.get(&topic).and_then(|all| all.get(&number));
-        fields.copied().unwrap_or_default()
-    }
-
-    /// The partitions of a topic that have unknown fields, in order.
-    pub(crate) fn partitions_of(&self, topic: Uuid) -> impl Iterator<Item = (i32, FieldSet)> {
-        let all = self.partitions.get(&topic).into_iter().flat_map(|all| all.iter());
-        all.map(|(number, fields)| (*number, *fields))
+        self.partitions.get(&(topic, number)).copied().unwrap_or_default()
     }
 
     /// The partitions that have unknown fields, in no order.
     pub(crate) fn partitions(&self) -> impl Iterator<Item = (Uuid, i32)> {
-        self.partitions.iter().flat_map(|(topic, all)| all.keys().map(|number| (*topic, *number)))
+        self.partitions.keys().copied()
     }
 
     /// The unknown fields of each partition that has any, in no order.
     pub(crate) fn of_each_partition(&self) -> impl Iterator<Item = FieldSet> {
-        self.partitions.values().flat_map(|all| all.values().copied())
+        self.partitions.values().copied()
     }
 
     /// The brokers in the image that have unknown fields, in order.
@@ -281,7 +274,7 @@ impl Unknowns {
 
     /// The keys of a resource's configs that are unknown.
     pub(crate) fn configs_of(&self, resource: ConfigResource) -> impl Iterator<Item = &Arc<str>> {
-        let first = Key::Config(resource.clone(), "".into());
+        let first = Key::Config(resource.clone(), Arc::default());
         self.objects.range(first..).map_while(move |(key, _)| match key {
             Key::Config(owner, name) if *owner == resource => Some(name),
             _ => None,
@@ -302,14 +295,11 @@ impl Unknowns {
     }
 
     pub(super) fn set_partition(&mut self, topic: Uuid, number: i32, fields: FieldSet) {
-        let all = Arc::make_mut(self.partitions.entry(topic).or_default());
+        let all = Arc::make_mut(&mut self.partitions);
         if fields.is_empty() {
-            all.remove(&number);
+            all.remove(&(topic, number));
         } else {
-            all.insert(number, fields);
-        }
-        if all.is_empty() {
-            self.partitions.remove(&topic);
+            all.insert((topic, number), fields);
         }
     }
 

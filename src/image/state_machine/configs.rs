@@ -32,7 +32,10 @@ impl Configs {
     pub(crate) fn for_brokers(
         &self,
     ) -> impl Iterator<Item = (&ConfigResource, &Arc<ResourceConfigs>)> {
-        self.iter().filter(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0)
+        let first = ConfigResource { kind: ConfigResourceType::BROKER.0, name: Arc::default() };
+        self.0
+            .range(first..)
+            .take_while(|(resource, _)| resource.kind == ConfigResourceType::BROKER.0)
     }
 
     pub(crate) fn for_topic(&self, name: &Arc<str>) -> Option<&ResourceConfigs> {

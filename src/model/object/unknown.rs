@@ -12,6 +12,7 @@ use crate::log::Log;
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::{DerivedState, Field, FieldChange, Id, Kind, Object, ObjectData, Value};
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 /// How to get an answer in place of "unknown".
 pub(crate) const OLDER_SNAPSHOT_HELP: &str =
@@ -77,11 +78,12 @@ impl Unknowns {
             Id::Broker(id) => !self.of_broker(*id).is_empty(),
             Id::StaticConfig(id, _) => self.of_broker(*id).has_any(FieldSet::REGISTRATION),
             Id::Partition(topic, number) => !self.of_partition(*topic, *number).is_empty(),
-            Id::Topic(id) => {
-                let topic = image.topics().by_id(*id);
-                topic.is_some_and(|topic| self.topic_config_keys(topic).next().is_some())
-                    || self.partitions_of(*id).any(|(_, it)| it.has_any(FieldSet::ASSIGNMENT))
-            }
+            Id::Topic(id) => image.topics().by_id(*id).is_some_and(|topic| {
+                let mut unknown =
+                    topic.partitions().iter().map(|it| self.of_partition(*id, it.id()));
+                self.topic_config_keys(topic).next().is_some()
+                    || unknown.any(|fields| fields.has_any(FieldSet::ASSIGNMENT))
+            }),
             _ => false,
         }
     }
@@ -109,7 +111,7 @@ impl Unknowns {
 
     /// Whether the features, the registrations and the voters are known.
     fn knows_nodes(&self) -> bool {
-        let features_and_nodes = Key::Feature("".into())..=Key::Controller(i32::MAX);
+        let features_and_nodes = Key::Feature(Arc::default())..=Key::Controller(i32::MAX);
         self.objects().range(features_and_nodes).next().is_none()
             && self.knows_registrations()
             && !self.may_hide(Kind::Voter)
@@ -118,7 +120,7 @@ impl Unknowns {
     /// The keys of the unknown configs of brokers, and of their cluster-wide defaults.
     pub(crate) fn broker_config_keys(&self) -> impl Iterator<Item = &str> {
         let kind = ConfigResourceType::BROKER.0;
-        let first = Key::Config(ConfigResource { kind, name: "".into() }, "".into());
+        let first = Key::Config(ConfigResource { kind, name: Arc::default() }, Arc::default());
         self.objects().range(first..).map_while(move |(key, _)| match key {
             Key::Config(resource, name) if resource.kind == kind => Some(&**name),
             _ => None,
