@@ -34,7 +34,7 @@ pub(crate) use simulation::Simulation;
 use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Command, Fix, When};
 use crate::base::text::{join_with_noun, serialize_path, serialize_paths, to_sentence};
-use crate::diagnosis::{DiagnoseOptions, Diagnosis, Situation, diagnose};
+use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, Situation, diagnose};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Progress;
 use crate::predict::{Loss, MissingInput, choose_worst_copies};
@@ -422,6 +422,15 @@ fn revise_plan(assessment: &mut Assessment) {
     running::keep_cluster_running(assessment);
     // Only now is it known whether the answer says "Do not start".
     assessment.grade_reason_not_to_start();
+
+    // The simulated startup does not have Kafka's replay bugs. They have cures of their own, so
+    // this comes last, where it cannot lead to further steps.
+    let Assessment { diagnosis, plan, .. } = assessment;
+    if plan.safety_of_given_nodes() == Safety::Safe
+        && diagnosis.causes.iter().any(Cause::is_replay_bug)
+    {
+        plan.set_safety(Safety::Unknown, diagnosis);
+    }
 }
 
 /// Like [`assess`], but without trying a repair with new metadata.

@@ -139,6 +139,10 @@ impl Planner<'_> {
             _ if node_to_format.is_some() => {
                 self.present_nodes_where(|node| self.cluster.nodes[node].id() == node_to_format)
             }
+            // Such a cure is for the whole cluster, or names its nodes.
+            _ if cause.is_replay_bug() && !matches!(fix.action, FixAction::EditFiles(_)) => {
+                Vec::new()
+            }
             Scope::Files | Scope::Node => cause.nodes.clone(),
             Scope::Quorum if fix.is_mount() => cause.nodes.clone(),
             Scope::Quorum | Scope::State => Vec::new(),

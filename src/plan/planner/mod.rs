@@ -42,12 +42,7 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
         verdict: None,
     };
     planner.add_steps();
-
-    // The simulated startup does not have Kafka's replay bugs.
-    let mut safety = planner.verdict.map_or(Safety::Unknown, |verdict| verdict.safety());
-    if safety == Safety::Safe && diagnosis.causes.iter().any(Cause::is_replay_bug) {
-        safety = Safety::Unknown;
-    }
+    let safety = planner.verdict.map_or(Safety::Unknown, |verdict| verdict.safety());
     planner.plan.set_safety(safety, diagnosis);
     planner.plan
 }

@@ -97,6 +97,16 @@ fn prediction_is_a_warning_unless_the_node_is_known_to_be_stopped() {
     }
 }
 
+/// The deleted topic's directories are still there, which counts as a loss.
+#[test]
+fn prediction_does_not_send_a_working_cluster_to_recover() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/operations/walks.tar.zst");
+    let answer = assess_path(&unpack(&archive, "3.9-0/06-restart-6", temp.path()));
+    assert_eq!(alarms(&answer), [(Warning, "orphan-topic-config")]);
+    assert!(!answer.offers_recover());
+}
+
 #[test]
 fn release_with_the_fix_replays_the_log() {
     let (_temp, path) = recorded("replay-failure/before");
