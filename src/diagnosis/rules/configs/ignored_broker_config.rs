@@ -10,7 +10,7 @@ pub(crate) const RULE: Rule = rule!("ignored-broker-config",
         "The value is invalid, the key cannot be set at this level, or the brokers' release does \
          not have it. Brokers then fall back to the cluster-wide default, and then to \
          server.properties.",
-    advice: "If you do not need the config, delete it. That changes nothing for the brokers.",
+    advice: "Delete the config if you do not need it. That changes nothing for the brokers.",
     kafka_references: "DynamicBrokerConfig, AbstractKafkaConfig",
     properties: [ApacheKafkaOnly],
 });

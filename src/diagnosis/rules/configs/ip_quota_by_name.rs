@@ -10,7 +10,7 @@ pub(crate) const RULE: Rule = rule!("ip-quota-by-name", Severity::Warning, Check
         "Brokers resolve the hostname on startup. If that fails, the broker logs one line and \
          stops loading quotas, so some unrelated quotas are not enforced either.",
     advice:
-        "If the name still resolves, delete the quota on the hostname with kafka-configs.sh. \
+        "Delete the quota on the hostname with kafka-configs.sh while the name still resolves. \
          Then set it on the IP address. In the other order, the deletion would lift both.",
     kafka_references: "ClientQuotaMetadataManager.handleIpQuota, DynamicClientQuotaPublisher",
 });

@@ -12,7 +12,7 @@ pub(crate) const RULE: Rule = rule!("orphan-topic-config", Severity::Warning, Ch
          writes them into its snapshots. That node applies them to any new topic with the same \
          name. Restarting it or removing its snapshots does not help.",
     advice:
-        "If the topic exists, set the config to the value that it should have. You can then delete \
+        "Set the config to the value that it should have if the topic exists. You can then delete \
          the config. Otherwise, create a topic with that name, and delete it again.",
     kafka_references: "ConfigurationsDelta.replay(RemoveTopicRecord), MetadataBatchLoader",
 });
