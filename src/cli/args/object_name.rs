@@ -1,7 +1,7 @@
 //! The OBJECT of a command, and what is said if the files lack it.
 
 use super::global::GlobalArgs;
-use crate::base::text::Escaped;
+use crate::base::text::{Escaped, counted};
 use crate::cli::exit_status::Failure;
 use crate::history::{ObjectName, ResolvedName};
 use crate::image::State;
@@ -19,6 +19,18 @@ impl GlobalArgs {
         // The command reports the error when it opens the log itself.
         let Ok(log) = self.open_log(path) else { return name.clone() };
         name.resolve(State::read(log).image()).name
+    }
+
+    /// Kafka removes an ACL or a token by its ID, which does not say whose it was.
+    pub(crate) fn note_unknown_removals(&self, count: u64) {
+        if count > 0 {
+            let removals =
+                counted(count, "removal of an ACL or token", "removals of ACLs or tokens");
+            self.queue_note(format!(
+                "not shown: {removals} whose contents are not in these files, and may match; see \
+                 `kraftlens history PATH --only acls,tokens`"
+            ));
+        }
     }
 
     /// Says on stderr why an answer about an object is empty, unless `--quiet`.

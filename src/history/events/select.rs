@@ -70,6 +70,22 @@ impl HistoryRecorder {
         });
     }
 
+    /// How many removed ACLs and tokens may be left out only because their contents are unknown.
+    pub(crate) fn count_unknown_removals(&self) -> u64 {
+        let mut count = 0;
+        for event in self.events.iter().filter(|event| !event.is_object_selected) {
+            if let Some(update) = event.object_update()
+                && matches!(update.id.kind(), Kind::Acl | Kind::Token)
+                && update.subject.principal.is_none()
+                && self.options.selection.can_select(update.id.kind())
+                && self.options.bounds.overlaps(event.start, event.end)
+            {
+                count += 1;
+            }
+        }
+        count
+    }
+
     /// Whether particular partitions are asked for, and so every broker event that hits them.
     pub(super) fn asks_for_partitions(&self) -> bool {
         let selection = &self.options.selection;

@@ -4,10 +4,11 @@ use super::coverage::DEMO;
 use super::one_story::Unpacked;
 use crate::cli::{arg, items, kraftlens, run_json};
 use crate::support::builder::{
-    self, ALLOW, STATIC_CONFIGS, acl, broker, cluster, config, quota, remove_acl,
+    self, ALLOW, LogBuilder, STATIC_CONFIGS, WRITE_TIME, acl, broker, cluster, config, quota,
+    remove_acl,
 };
 use crate::support::samples;
-use kraftlens::internal::base::ids::Uuid;
+use kraftlens::internal::base::ids::{Offset, Uuid};
 use kraftlens::internal::record::RecordBuilder;
 use kraftlens::internal::tui::HeadlessApp;
 use serde_json::Value;
@@ -112,6 +113,19 @@ fn records_counts_the_removals_that_it_cannot_resolve() {
         builder::write(dir.path(), &[cluster(), vec![remove_acl(id)]].concat());
         let ran = kraftlens(["records", arg(dir.path()), "user:bob"]);
         assert_eq!(ran.err.contains("1 removal"), is_unknown, "{}", ran.err);
+    }
+}
+
+#[test]
+fn history_counts_the_removals_that_it_cannot_resolve() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut log = LogBuilder::default();
+    log.end = Offset(100);
+    log.append(WRITE_TIME, &[remove_acl(ALLOW)]);
+    log.write(dir.path());
+    for (term, is_noted) in [("user:*", true), ("acls", false), ("quotas", false)] {
+        let ran = kraftlens(["history", arg(dir.path()), "--only", term]);
+        assert_eq!(ran.err.contains("1 removal"), is_noted, "{term}: {}", ran.err);
     }
 }
 

@@ -60,6 +60,9 @@ pub(super) fn run(
         check_object(object, &state, bounds, global)?;
     }
 
+    if !args.intervals {
+        global.note_unknown_removals(recorder.count_unknown_removals());
+    }
     let history = recorder.finish();
     let gaps = history.coverage.gaps(bounds);
     let damage = Damage::of_state(&state);

@@ -5,7 +5,7 @@ mod follow;
 pub(super) mod growth;
 
 use crate::base::ids::Offset;
-use crate::base::text::{Escaped, counted, join_and};
+use crate::base::text::{Escaped, join_and};
 use crate::cli::args::at_flag::{
     MomentSpec, check_from_not_after_to, parse_moment, parse_start, resolve_period,
 };
@@ -234,13 +234,7 @@ fn check_name(name: &ObjectName, log: &Arc<Log>, global: &GlobalArgs) -> Result<
 }
 
 fn note_missing_records(summary: &WalkSummary, log: &Log, global: &GlobalArgs) {
-    if summary.unknown_removal_count > 0 {
-        let removals = counted(summary.unknown_removal_count, "removal", "removals");
-        global.queue_note(format!(
-            "not shown: {removals} of ACLs or tokens that are older than these files, and may \
-             have applied"
-        ));
-    }
+    global.note_unknown_removals(summary.unknown_removal_count);
     if summary.shown_count == 0 {
         let first = log.batches().next().map_or(Offset(0), |first| first.header.base_offset);
         let mut note = "no record matches".to_owned();
