@@ -21,14 +21,13 @@ impl GlobalArgs {
         name.resolve(State::read(log).image()).name
     }
 
-    /// Kafka removes an ACL or a token by its ID, which does not say whose it was.
+    /// Kafka removes a topic, an ACL or a token by its ID, which does not say what it was.
     pub(crate) fn note_unknown_removals(&self, count: u64) {
         if count > 0 {
-            let removals =
-                counted(count, "removal of an ACL or token", "removals of ACLs or tokens");
+            let removals = counted(count, "removal", "removals");
             self.queue_note(format!(
-                "not shown: {removals} whose contents are not in these files, and may match; see \
-                 `kraftlens history PATH --only acls,tokens`"
+                "not shown: {removals} that may match, because these files have only the ID of the \
+                 topic, ACL or token; `kraftlens history PATH` lists all events"
             ));
         }
     }

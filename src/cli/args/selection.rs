@@ -141,10 +141,13 @@ impl SelectionArgs {
             }
 
             let name = ObjectName { text: text.to_owned(), selector };
-            let Some(resolved) = images.last().map(|image| name.resolve(image)) else { continue };
+            let Some(image) = images.last() else { continue };
+            let resolved = name.resolve(image);
             let advice = "use a wildcard if it may be absent";
             let hint = match &resolved.presence {
-                Presence::NeverMentioned(Some(hint)) => hint.to_string(),
+                Presence::NeverMentioned(_) => {
+                    resolved.help(image.log()).unwrap_or_else(|| advice.to_owned())
+                }
                 Presence::Removed(_) | Presence::CreatedLater(_) => {
                     format!("{}; {advice}", resolved.describe_absence())
                 }

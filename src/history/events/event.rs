@@ -7,7 +7,7 @@ use crate::base::text::named;
 use crate::diff::{Action, RiskCode};
 use crate::history::EventSubject;
 use crate::log::Reset;
-use crate::model::{Id, ObjectKey, Value};
+use crate::model::{Id, Kind, ObjectKey, Value};
 use ClusterEventKind as K;
 use std::sync::Arc;
 
@@ -278,6 +278,19 @@ impl ClusterEvent {
     /// Whether a broker failed. Its record shows when Kafka noticed that, and clients failed earlier.
     pub(crate) fn is_crash(&self) -> bool {
         matches!(self.kind, K::Broker(_, BrokerChange::Down | BrokerChange::StartedUncleanly))
+    }
+
+    /// The kind of object that it removes, if the files have nothing but its ID.
+    pub(crate) fn kind_removed_by_id(&self) -> Option<Kind> {
+        match &self.kind {
+            K::Topic { change: TopicChange::Deleted, .. } if self.is_object_unseen => {
+                Some(Kind::Topic)
+            }
+            K::OtherObject(update) if update.subject.principal.is_none() => {
+                Some(update.id.kind()).filter(|kind| matches!(kind, Kind::Acl | Kind::Token))
+            }
+            _ => None,
+        }
     }
 
     pub(crate) fn is_reset(&self) -> bool {

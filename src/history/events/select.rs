@@ -70,14 +70,12 @@ impl HistoryRecorder {
         });
     }
 
-    /// How many removed ACLs and tokens may be left out only because their contents are unknown.
+    /// How many removed objects may be left out because only their IDs are known.
     pub(crate) fn count_unknown_removals(&self) -> u64 {
         let mut count = 0;
         for event in self.events.iter().filter(|event| !event.is_object_selected) {
-            if let Some(update) = event.object_update()
-                && matches!(update.id.kind(), Kind::Acl | Kind::Token)
-                && update.subject.principal.is_none()
-                && self.options.selection.can_select(update.id.kind())
+            if let Some(kind) = event.kind_removed_by_id()
+                && self.options.selection.can_select(kind)
                 && self.options.bounds.overlaps(event.start, event.end)
             {
                 count += 1;

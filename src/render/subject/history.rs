@@ -1,7 +1,7 @@
 //! The lanes and events of one subject.
 
 use super::{PageBuilder, Subject};
-use crate::base::text::{Thousands, counted};
+use crate::base::text::{HumanTime, Thousands, counted};
 use crate::history::{
     ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBounds, HistoryIndex, HistoryOptions,
     IntervalKind, PointInTime,
@@ -52,6 +52,18 @@ fn index_options(server_properties: &[ServerProperties], secrets: Secrets) -> Hi
 }
 
 impl Subject {
+    /// A warning if its history may lack a revocation.
+    pub(crate) fn describe_unknown_removals(&self, index: &HistoryIndex) -> Option<String> {
+        if !matches!(self, Self::Topic(_) | Self::User(_)) {
+            return None;
+        }
+        let mut removals = index.cluster.expanded_events();
+        removals.retain(|event| event.kind_removed_by_id() == Some(Kind::Acl));
+        let time = HumanTime(removals.last()?.start.time);
+        let acls = counted(removals.len(), "unknown ACL was", "unknown ACLs were");
+        Some(format!("{acls} removed by {time}, and may have applied to it."))
+    }
+
     /// Its events and intervals. `None` if it is a topic that `image` lacks.
     pub(crate) fn history(&self, image: &Image, index: &HistoryIndex) -> Option<ClusterHistory> {
         Some(match self {
@@ -110,7 +122,11 @@ impl<'a> PageBuilder<'_, 'a> {
         }
 
         let rows = self.event_rows(&history.events);
-        if rows.is_empty() {
+        if let Some(index) = self.options.history
+            && let Some(note) = self.subject.describe_unknown_removals(index)
+        {
+            body.note(note);
+        } else if rows.is_empty() {
             body.note("It has no events up to this point.");
         }
         body.rows(rows);

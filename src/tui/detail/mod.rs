@@ -279,7 +279,7 @@ fn history_page(
 ) -> Option<Page> {
     const MAX_EVENTS: usize = 2000;
     let image = ctx.state.image();
-    let of_page = subject.and_then(|it| it.history(image, ctx.history_index(progress)?));
+    let of_page = subject.as_ref().and_then(|it| it.history(image, ctx.history_index(progress)?));
     let history = of_page.or_else(|| {
         let mut options = history_options(ctx);
         options.selection.objects.push(term);
@@ -293,7 +293,11 @@ fn history_page(
     rows.extend(Row::and_n_more((history.events.len() - rows.len()) as u64));
 
     let mut page = Page::default();
-    if rows.is_empty() {
+    if let Some(subject) = &subject
+        && let Some(note) = subject.describe_unknown_removals(ctx.history_index(progress)?)
+    {
+        page.line(note, Tone::Dim);
+    } else if rows.is_empty() {
         page.line("It has no events up to this point.", Tone::Dim);
     }
     page.rows(rows);

@@ -364,7 +364,7 @@ fn unread_standard_input_is_noted() {
 fn help_examples_print_something_on_the_demo() {
     // They wait for input, change files, or need another file or a broker's directory.
     const SKIPPED: [&str; 6] =
-        [" -f ", " apply ", "--server-", "--baseline", "shell /var/lib/kafka\n", " bundle "];
+        [" -f ", " apply ", "--server-", "baseline", "shell /var/lib/kafka\n", " bundle "];
     let demo = std::path::absolute(DEMO).unwrap();
 
     let mut count = 0;

@@ -214,6 +214,12 @@ fn histories_fit_their_schema() {
                 let args = ["history", path, "--format", format].into_iter();
                 kraftlens(args.chain(Some(object).filter(|object| !object.is_empty()))).out
             };
+            // A sample may never have had this object.
+            if object.contains(':')
+                && kraftlens(["history", path, object]).err.contains("nothing in these files")
+            {
+                continue;
+            }
             let document: Value = serde_json::from_str(&history("json")).unwrap();
             schema.check(&document).unwrap();
             events += document["events"].as_array().unwrap().len();

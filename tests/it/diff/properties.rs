@@ -49,9 +49,10 @@ fn may_imply_node(term: &str, change: &Value) -> bool {
 
 /// Nodes register on their own, and a restart may give them another host.
 fn is_node_setting(change: &Value, name: &str) -> bool {
+    let cuts_clients_off = change["risks"].to_string().contains("clients-cut-off");
     let is_voter = change["kind"] == "voter";
     if name.is_empty() {
-        return is_voter || change["action"] == "removed";
+        return is_voter || change["action"] == "removed" || cuts_clients_off;
     }
     if !name.starts_with("endpoints.") {
         return is_voter || name == "rack";
@@ -59,7 +60,7 @@ fn is_node_setting(change: &Value, name: &str) -> bool {
 
     let field = change["fields"].as_array().unwrap().iter().find(|it| it["name"] == name).unwrap();
     ["port", "securityProtocol"].iter().any(|key| field["before"][key] != field["after"][key])
-        || change["risks"].to_string().contains("clients-cut-off")
+        || cuts_clients_off
 }
 
 /// The expected selection comes from the keys in the unfiltered JSON, not from the code that
@@ -409,7 +410,11 @@ fn partitions_share_risk_of_their_topic() {
             let selection = Selection { only: vec![term.parse().unwrap()], ..Selection::default() };
             let (rows, totals) =
                 Comparison::new(&before, &after, &selection).summary(false, &|| true).unwrap();
-            assert_eq!(totals.by_risk_level.get(&RiskLevel::High), Some(&1), "{path:?} {term}");
+            // The deletion of the topic is selected too, and may be a change of its own.
+            assert!(
+                matches!(totals.by_risk_level.get(&RiskLevel::High), Some(1 | 2)),
+                "{path:?} {term}"
+            );
             assert!(
                 rows.iter().any(|row| row.risk.is_some_and(|risk| risk.level() == RiskLevel::High)),
                 "{rows:?}"

@@ -130,6 +130,15 @@ fn history_counts_the_removals_that_it_cannot_resolve() {
 }
 
 #[test]
+fn a_topic_that_was_deleted_by_its_id_is_not_passed_over() {
+    for (copy, is_noted) in [("aged/kept", true), ("aged/whole", false)] {
+        let ran =
+            kraftlens(["history", arg(&samples().join(copy)), "invoices", "--only", "topics"]);
+        assert_eq!(ran.err.contains("not shown"), is_noted, "{}", ran.err);
+    }
+}
+
+#[test]
 fn start_and_now_are_the_ends_of_the_history() {
     let changes = |period: &[&str]| -> Value {
         run_json(&[&["diff", DEMO], period].concat())["changes"].take()
