@@ -203,7 +203,7 @@ pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
             "{OLDER_SNAPSHOT_HELP}. How much Kafka keeps depends on metadata.max.retention.bytes"
         ),
         ErrorKind::MomentPartlyKnown(_) => &format!(
-            "`info`, `list`, `cat`, `diff` and `history` show what is known; {OLDER_SNAPSHOT_HELP}"
+            "`kraftlens info` and `kraftlens history` show what is known; {OLDER_SNAPSHOT_HELP}"
         ),
         ErrorKind::InvalidSchema(_) => {
             "--schema takes kafka-metadata-VERSION.jar, the directory where Kafka is installed, \

@@ -5,6 +5,7 @@ use super::{HistoryBounds, PointInTime};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sort_by_key;
 use crate::base::text::HumanTime;
+use crate::image::rewind::begins_with_unknowns;
 use crate::kafka::timing::MAX_LAG_MS;
 use crate::log::{Log, Moment, Reset};
 use serde::Serialize;
@@ -19,6 +20,8 @@ pub struct Coverage {
     last_lost_offset: Option<Offset>,
     /// Whether its offsets only count snapshots.
     pub(crate) has_ordinal_offsets: bool,
+    /// Whether it begins before the oldest snapshot, where an unknown value may hide an outage.
+    pub(crate) may_miss_outages: bool,
     /// What is on record from before a reset.
     former: Option<Box<(Reset, Self)>>,
 }
@@ -52,6 +55,9 @@ impl Coverage {
     /// What to say unless [`Self::covers_any`].
     pub const NOT_COVERED: &str = "these files have no records of this period";
 
+    pub(crate) const MAY_MISS_OUTAGES: &str = "some outages may be missing before the oldest snapshot, where not every ISR and \
+         min.insync.replicas is known";
+
     /// `None` if the offsets of this history only count snapshots that have lost their names.
     pub(crate) fn real_offset(&self, offset: Offset) -> Option<Offset> {
         (!self.has_ordinal_offsets).then_some(offset)
@@ -64,6 +70,7 @@ impl Coverage {
             stretches: Vec::new(),
             last_lost_offset,
             has_ordinal_offsets: log.has_ordinal_offsets(),
+            may_miss_outages: begins_with_unknowns(log),
             former: None,
         };
 

@@ -92,7 +92,15 @@ impl ObjectName {
         for name in readings {
             let mentions = Mentions::find(&name.selector, &log);
             if mentions.has_any {
-                return ResolvedName { name, presence: mentions.presence_in(image) };
+                let mut presence = mentions.presence_in(image);
+                // An earlier topic of that name may be known only by its ID.
+                if matches!(presence, Presence::CreatedLater(_) | Presence::Mentioned)
+                    && name.selector.can_match(Kind::Partition)
+                    && image.unknowns().is_some_and(|it| it.has_nameless_topic())
+                {
+                    presence = Presence::Unknown(None);
+                }
+                return ResolvedName { name, presence };
             }
             former_topics = mentions.topic_names;
         }

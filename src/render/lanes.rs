@@ -50,11 +50,13 @@ pub(crate) struct Lane {
     name: &'static str,
     periods: Vec<LanePeriod>,
     shows_share: bool,
+    /// Whether the true share may be lower.
+    pub(crate) is_upper_bound: bool,
 }
 
 impl Lane {
     pub(crate) fn new(name: &'static str) -> Self {
-        Self { name, periods: Vec::new(), shows_share: false }
+        Self { name, periods: Vec::new(), shows_share: false, is_upper_bound: false }
     }
 
     /// A lane that ends with the share of the known time in which it was up.
@@ -127,7 +129,9 @@ impl Lane {
         if self.shows_share
             && let Some(share) = self.up_per_mille()
         {
-            spans.push((None, format!(" {:3}.{}%", share / 10, share % 10)));
+            let bound = if self.is_upper_bound { "≤" } else { "" };
+            let text = format!("{bound}{}.{}%", share / 10, share % 10);
+            spans.push((None, format!("{text:>SHARE_WIDTH$}")));
         }
         StyledLine::from_spans(spans)
     }

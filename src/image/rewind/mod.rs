@@ -43,6 +43,11 @@ impl Base {
     }
 }
 
+/// Whether anything is unknown where the replay of `log` begins.
+pub(crate) fn begins_with_unknowns(log: &Log) -> bool {
+    Base::of(log).is_some_and(|base| base.image.unknowns().is_some())
+}
+
 /// The ends of the objects that are older than a rewound log, and that it removes by their IDs:
 /// topics whose names, and ACLs whose rules, are unknown. They are in log order.
 pub(crate) fn removals_of_unknown(log: &Log, is_wanted: fn(&Key) -> bool) -> Vec<Origin> {

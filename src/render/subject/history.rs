@@ -1,10 +1,10 @@
 //! The lanes and events of one subject.
 
 use super::{PageBuilder, Subject};
-use crate::base::text::{HumanTime, Thousands, counted};
+use crate::base::text::{HumanTime, Thousands, counted, to_sentence};
 use crate::history::{
-    ClusterEvent, ClusterEventKind, ClusterHistory, HistoryBounds, HistoryIndex, HistoryOptions,
-    IntervalKind, PointInTime,
+    ClusterEvent, ClusterEventKind, ClusterHistory, Coverage, HistoryBounds, HistoryIndex,
+    HistoryOptions, IntervalKind, PointInTime,
 };
 use crate::image::{Image, Progress, State};
 use crate::log::ServerProperties;
@@ -118,7 +118,11 @@ impl<'a> PageBuilder<'_, 'a> {
             }
         }
         if !lanes.is_empty() {
+            let has_bounds = lanes.iter().any(|lane| lane.is_upper_bound);
             body.lanes(Lanes { range, lanes });
+            if has_bounds {
+                body.note(to_sentence(Coverage::MAY_MISS_OUTAGES));
+            }
         }
 
         let rows = self.event_rows(&history.events);
@@ -174,6 +178,8 @@ impl<'a> PageBuilder<'_, 'a> {
 
         let mut writable = Lane::writable(&history.intervals);
         let mut in_sync = Lane::with_share("all in sync");
+        writable.is_upper_bound = history.coverage.may_miss_outages;
+        in_sync.is_upper_bound = history.coverage.may_miss_outages;
         add_period(&mut writable, created, None, &history);
         add_period(&mut in_sync, created, None, &history);
         for interval in &history.intervals {

@@ -157,6 +157,33 @@ fn a_topic_that_is_deleted_by_its_id_takes_its_configs_along() {
     );
 }
 
+/// payments refused writes while its min.insync.replicas is unknown.
+#[test]
+fn availability_is_only_an_upper_bound() {
+    for path in [KEPT, WHOLE] {
+        assert_eq!(kraftlens(["cat", path, "payments"]).out.contains('≤'), path == KEPT);
+        let notes = kraftlens(["history", path, "payments", "--intervals"]).err;
+        assert_eq!(notes.contains("may be missing"), path == KEPT);
+    }
+}
+
+#[test]
+fn a_later_topic_may_have_had_a_predecessor() {
+    let error = |topic, at| kraftlens(["cat", KEPT, topic, "--at", at]).err;
+    assert!(error("sessions", "03:31:50").contains("may exist"));
+    assert!(error("returns", OUTAGE).contains("does not exist yet"));
+}
+
+#[test]
+fn a_reassignment_that_names_the_leader_need_not_move_it() {
+    let moves = |to| {
+        let history = run_json(&["history", KEPT, "customers-0", "--to", to]);
+        items(&history["events"]).iter().any(|event| event["moved"] != 0)
+    };
+    assert!(!moves("03:32:12"));
+    assert!(moves("03:32:20"));
+}
+
 #[test]
 fn an_unknown_acl_could_allow_or_deny_anything() {
     let status = |at| {

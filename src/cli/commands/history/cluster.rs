@@ -106,6 +106,10 @@ pub(super) fn run(
         global.queue_note("no outages match; without --intervals, events are listed".to_owned());
     }
 
+    if args.intervals && history.coverage.may_miss_outages {
+        global.queue_note(Coverage::MAY_MISS_OUTAGES.to_owned());
+    }
+
     let mut outcome = Outcome::new(&global.defects_with_newest_snapshot(&log, &state)?);
     outcome.is_negative_verdict = state.has_unaccepted_damage();
     outcome.has_failed = !is_covered;

@@ -399,6 +399,10 @@ impl HistoryRecorder {
             _ if after.leader.is_none() => new_leader,
             (None, Some((_, BrokerRecord::Unfences))) => NodeId(NO_LEADER),
             (None, Some((broker, _))) => NodeId(broker),
+            // Kafka also names the old leader, only to give it a new epoch.
+            (None, None) if self.log().origin(record_ref).is_some_and(|it| it.may_be_repeat) => {
+                new_leader
+            }
             (None, None) => UNKNOWN_LEADER,
         };
         if old_leader != new_leader {
