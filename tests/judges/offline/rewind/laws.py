@@ -154,6 +154,9 @@ def complete(case):
                 continue
             implied = {"topics": ["partitions"], "partitions": ["topic"]}.get(key[0], [])
             fields = [it for it in [*case.known[key], *implied] if it not in EPOCHS]
+            # Without a stored list, `list` shows one MIGRATING for each replica.
+            if case.known[key].get("directories") == [] and "replicas" not in fields:
+                fields.remove("directories")
             if lacking := [it for it in fields if said.get(key, {}).get(it) != row[it]]:
                 yield command, key[0], f"{key} lacks {lacking if key in said else 'a row'}"
 
