@@ -484,12 +484,14 @@ fn deleted_files_are_used_where_they_connect() {
     assert!(Log::open(all.path(), &at(7000)).unwrap().deleted_files_note().is_none());
     assert!(Log::open(none.path(), &at(2277)).is_err());
 
-    // Broker 3 went down before the live files begin. That must not hide the later shutdown of the
-    // other brokers.
+    // Broker 3 went down in the first live segment. Without that, its outage must not hide the
+    // later shutdown of the other brokers.
     let healthy = |copy: &TempDir| {
         kraftlens::internal::history::find_last_healthy(&open(copy.path()), &()).unwrap().0
     };
-    assert!(healthy(&all) < 6489 && healthy(&none) > 6489);
+    let later =
+        copy_of_retained_log(|name| !name.ends_with(".deleted") && !name.ends_with("4635.log"));
+    assert_eq!([&all, &none, &later].map(healthy), [5274, 5274, 6569]);
 
     let damaged = all.path().join("00000000000000001224.log.deleted");
     let mut bytes = std::fs::read(&damaged).unwrap();
