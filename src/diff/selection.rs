@@ -186,7 +186,7 @@ impl SelectedParts<'_> {
         }
 
         let is_setting = match self.settings_kind {
-            Some(Kind::Broker | Kind::Controller) => self.action == Action::Removed,
+            Some(Kind::Broker | Kind::Controller) => self.action != Action::Changed,
             kind => kind.is_some(),
         };
         if self.ignore.cover(None, is_setting) {

@@ -45,7 +45,7 @@ impl<'a> Comparison<'a> {
 
     /// Removes what only placeholders and missing objects have put into a difference.
     pub(super) fn known_part(&self, mut difference: Difference) -> Option<Difference> {
-        if self.went_with_nameless_topic(&difference) {
+        if self.went_with_nameless_topic(&difference) || self.is_missing_with_name(&difference) {
             return None;
         }
 
@@ -78,6 +78,26 @@ impl<'a> Comparison<'a> {
         difference.action == Action::Removed
             && before.lacks_topic_of(resource)
             && unknowns.ids(Kind::Topic).any(is_deleted)
+    }
+
+    /// Whether a state lacks a config or a partition only because it has just the ID of its topic.
+    /// That topic is then unrated.
+    fn is_missing_with_name(&self, difference: &Difference) -> bool {
+        let (having, lacking) = match difference.action {
+            Action::Removed => (self.images.before, self.images.after),
+            Action::Added => (self.images.after, self.images.before),
+            _ => return false,
+        };
+        let Some(unknowns) = lacking.unknowns() else { return false };
+
+        let topic = match &difference.id {
+            Id::Partition(topic, _) => Some(*topic),
+            Id::Config(resource, _) if resource.kind == ConfigResourceType::TOPIC.0 => {
+                having.topics().by_name(&resource.name).map(|topic| topic.id())
+            }
+            _ => None,
+        };
+        topic.is_some_and(|id| unknowns.object(&Id::Topic(id)).is_some())
     }
 
     /// Whether the risk of a known difference depends on an unknown value.
@@ -242,8 +262,12 @@ impl<'a> Comparison<'a> {
     fn may_select_nameless_topic(&self) -> bool {
         let names_something_else = |term: &SelectionTerm| {
             let SelectionTerm::Objects(selector) = term else { return false };
-            selector.names_topic_or_node()
-                && (!selector.can_match(Kind::Partition) || selector.exists_in(self.images.before))
+            let is_named_in = |image: &Image| {
+                !image.unknowns().is_some_and(Unknowns::has_nameless_topic)
+                    || selector.exists_in(image)
+            };
+            let is_named = is_named_in(self.images.before) && is_named_in(self.images.after);
+            selector.names_topic_or_node() && (!selector.can_match(Kind::Partition) || is_named)
         };
         let only = &self.selection.only;
         [Kind::Topic, Kind::Partition, Kind::Config].iter().any(|it| self.selection.can_select(*it))

@@ -144,6 +144,8 @@ fn gate_on_masked_secrets_cannot_pass() {
         (&*bundle, "--fail-on secret-changed", 2),
         (&*bundle, "--fail-on medium --only topics", 0),
         (&*bundle, "--fail-on high", 0),
+        (&*bundle, "--only scram-changed", 2),
+        (&*bundle, "--only topic-removed", 0),
         (log.path(), "--fail-on scram-changed", 0),
     ] {
         let args = ["diff", arg(first), arg(log.path())].into_iter().chain(options.split(' '));

@@ -105,6 +105,20 @@ fn ignore_that_hides_a_named_code_is_refused() {
     assert!(is_refused(&[feature("metadata.version", 29)], "retention-cut", "configs"));
 }
 
+#[test]
+fn only_that_hides_a_named_code_is_refused() {
+    for (gate, blinding, near_miss) in [
+        ("high,partition-offline", "settings", "settings,leader"),
+        ("topic-removed", "acls", "partition:t-0"),
+        ("topic-removed", "acl-opened", "topic-recreated"),
+        ("broker-removed", "configs", "topic:t"),
+        ("acl-opened", "brokers", "user:alice"),
+    ] {
+        let status = |only| diff(&cluster(), &[], &["--fail-on", gate, "--only", only]).status;
+        assert_eq!([blinding, near_miss].map(status), [2, 0], "{gate} {blinding}");
+    }
+}
+
 /// The refusal has its own table of which changes have which risks. It must agree with the rating.
 #[test]
 fn ignore_that_leaves_the_evidence_is_accepted() {

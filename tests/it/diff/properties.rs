@@ -51,6 +51,7 @@ fn may_imply_node(term: &str, change: &Value) -> bool {
 fn is_node_setting(change: &Value, name: &str) -> bool {
     let cuts_clients_off = change["risks"].to_string().contains("clients-cut-off");
     let is_voter = change["kind"] == "voter";
+    let cuts_clients_off = change["risks"].to_string().contains("clients-cut-off");
     if name.is_empty() {
         return is_voter || change["action"] == "removed" || cuts_clients_off;
     }

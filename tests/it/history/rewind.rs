@@ -220,3 +220,25 @@ fn nothing_is_rewound_across_damage() {
     let ran = kraftlens(["list", arg(dir.path()), "acls", "--at", "700"]);
     assert_eq!((ran.status, ran.out.as_str()), (2, ""));
 }
+
+#[test]
+fn topic_without_a_name_has_not_lost_its_parts() {
+    for only in ["configs", "partitions", "topic:sessions"] {
+        let period = ["--from", "682", "--to", "682"];
+        let ran = kraftlens([&["diff", WHOLE, KEPT, "--only", only][..], &period].concat());
+        assert!(
+            ran.status == 2 && ran.out.starts_with("unrated"),
+            "{only}: {}{}",
+            ran.out,
+            ran.err
+        );
+    }
+}
+
+#[test]
+fn gate_says_why_it_cannot_rule_out_a_recreated_topic() {
+    let period = ["--from", "03:32:04", "--to", "03:32:08"];
+    let ran = kraftlens([&["diff", KEPT, "--fail-on", "topic-recreated"][..], &period].concat());
+    assert_eq!(ran.status, 2);
+    insta::assert_snapshot!(ran.err, @"note: the name of a deleted topic is unknown, so it may have been created again");
+}

@@ -1,19 +1,19 @@
-//! Finds the codes in `--fail-on` whose evidence `--ignore` removes. Such a gate would always pass.
+//! Finds the codes in `--fail-on` whose evidence is not selected. Such a gate would always pass.
 
 use crate::base::ids::Uuid;
-use crate::diff::{Action, RiskCode, RiskFilter, Selection};
+use crate::diff::{Action, RiskCode, RiskFilter, Selection, SelectionTerm};
 use crate::image::{ConfigResource, QuotaEntity};
 use crate::kafka::codes::ConfigResourceType;
-use crate::model::{Id, RecordSubject};
+use crate::model::{Id, Kind, RecordSubject};
 use crate::record::Text;
 
 /// A name and a number that only a wildcard matches.
 const ANY_NAME: &str = "\0\0\0\0";
 const ANY_NUMBER: i32 = i32::MIN;
 
-/// Whether no change that `--ignore` leaves can have this risk. `has_static_configs` says whether
-/// the inputs show any.
-pub(super) fn is_always_ignored(
+/// Whether no selected change can have this risk. `has_static_configs` says whether the inputs
+/// show any.
+pub(super) fn is_never_selected(
     code: RiskCode,
     selection: &Selection,
     risks: &RiskFilter,
@@ -24,10 +24,21 @@ pub(super) fn is_always_ignored(
     }
 
     let mut sources = sources_of(code).to_vec();
-    // If nothing else can show the risk, the inputs are at fault, and not `--ignore`.
+    // If nothing else can show the risk, the inputs are at fault, and not the selection.
     if !has_static_configs && sources.len() > 1 {
         sources.retain(|source| !matches!(source, Source::StaticConfig));
     }
+    for terms in [&selection.objects, &selection.only] {
+        if !terms.is_empty() {
+            sources.retain(|source| terms.iter().any(|term| source.may_match(term)));
+        }
+    }
+    if !risks.only.is_empty() {
+        let wanted = risks.only.iter().flat_map(|code| sources_of(*code));
+        let kinds = Vec::from_iter(wanted.map(|source| source.kind()));
+        sources.retain(|source| kinds.contains(&source.kind()));
+    }
+
     let remainder = Selection { ignore: selection.ignore.clone(), ..Selection::default() };
     !sources.iter().any(|source| source.is_selected_by(&remainder))
 }
@@ -56,6 +67,30 @@ enum Source {
 }
 
 impl Source {
+    fn kind(self) -> Kind {
+        self.example().0.kind()
+    }
+
+    /// Whether a term of `--only` selects some changes of this kind.
+    fn may_match(self, term: &SelectionTerm) -> bool {
+        let alone = Selection { only: vec![term.clone()], ..Selection::default() };
+        match (term, self.example().1) {
+            (SelectionTerm::Field(name), Some(field)) => {
+                name.split('.').next() == field.split('.').next()
+            }
+            (SelectionTerm::AdminSettings | SelectionTerm::KafkaImage, _) => {
+                self.is_selected_by(&alone)
+            }
+            _ if term.can_match(self.kind()) => true,
+            // Partitions share the risk of their topic, and a topic that of a removed broker.
+            _ => match self {
+                Self::Topic => term.can_match(Kind::Partition),
+                Self::Broker(None) => alone.asks_for_topics(),
+                _ => false,
+            },
+        }
+    }
+
     fn is_selected_by(self, selection: &Selection) -> bool {
         let (id, field) = self.example();
         let mut subject = RecordSubject::of(id);

@@ -1,6 +1,6 @@
 //! `--fail-on`: the changes that cause exit status 1.
 
-use super::blind_spots::is_always_ignored;
+use super::blind_spots::is_never_selected;
 use super::{DiffArgs, DiffInputs};
 use crate::base::text::distance_if_similar;
 use crate::cli::exit_status::{Failure, usage_error};
@@ -21,10 +21,10 @@ pub(super) fn check_gate(args: &DiffArgs, inputs: &DiffInputs<'_>) -> Result<(),
         let FailOn::Code(code) = *gate else { continue };
         let has_static_configs =
             has_files || images.iter().all(|image| reported_configs.exists_in(image));
-        if is_always_ignored(code, &selection, &risks, has_static_configs) {
+        if is_never_selected(code, &selection, &risks, has_static_configs) {
             return Err(usage_error(format!(
-                "--fail-on {code} would never fail, because --ignore leaves out the changes that \
-                 have this risk"
+                "--fail-on {code} would never fail, because the changes with this risk are not \
+                 selected; check --only and --ignore"
             )));
         }
     }

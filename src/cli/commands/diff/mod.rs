@@ -21,7 +21,7 @@ use crate::diff::{
     Totals, is_reversed, server_properties_differences,
 };
 use crate::evidence::describe_lost_records;
-use crate::model::{Kind, OLDER_SNAPSHOT_HELP};
+use crate::model::Kind;
 use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::source::Storage;
@@ -185,14 +185,12 @@ pub(crate) fn run(
                 && totals.changes > 0
                 && args.fail_on.iter().any(|gate| gate.is_about_risks())
         };
-    let hidden_risks = comparison.risks_hidden_by_masking();
-    let is_gate_blind =
-        args.fail_on.iter().any(|gate| hidden_risks.iter().any(|risk| gate.is_about(*risk)));
+    let is_gate_blind = check_masked_secrets(args, &comparison, &risks, global);
     let misses_file = args.fail_on != [FailOn::Never]
         && depends_on_files(&selection)
         && inputs.describe_file_without_node().is_some();
     let may_miss_changes = is_gate_blind
-        || is_undecided(args, &comparison, &totals)
+        || (!outcome.is_negative_verdict && check_unknowns(args, &comparison, &totals, global))
         || misses_file
         || !inputs.is_complete();
     outcome.has_failed =
@@ -215,16 +213,6 @@ pub(crate) fn run(
         );
     }
     note_what_is_missing(&inputs, &totals, global);
-    if is_gate_blind {
-        let codes: Vec<&str> = hidden_risks.iter().map(|risk| risk.name()).collect();
-        global.queue_note(format!(
-            "an input is masked, and its log does not show whether the secrets changed; compare \
-             unmasked files, or add --ignore {}",
-            codes.join(",")
-        ));
-    } else if !hidden_risks.is_empty() && !global.quiet {
-        global.queue_note("some secrets were not compared: an input is masked".to_owned());
-    }
     if outcome.is_negative_verdict
         && !outcome.has_failed
         && !global.quiet
@@ -250,17 +238,60 @@ fn note_what_is_missing(inputs: &DiffInputs<'_>, totals: &Totals, global: &Globa
     }
     if !totals.unrated.is_empty() {
         let count = counted(Thousands(totals.unrated.len() as u64), "change is", "changes are");
-        global.queue_note(format!("{count} unrated; {OLDER_SNAPSHOT_HELP}"));
+        global.queue_note(format!(
+            "{count} unrated; compare with a bundle or snapshot from that time instead"
+        ));
     }
 }
 
 /// Whether a value from before the oldest snapshot could make the gate fail.
-fn is_undecided(args: &DiffArgs, comparison: &Comparison<'_>, totals: &Totals) -> bool {
-    let has_doubtful_deletion = comparison.may_hide_recreated_topic(totals);
-    args.fail_on.iter().any(|gate| {
-        (*gate != FailOn::Never && !totals.unrated.is_empty())
-            || (has_doubtful_deletion && gate.is_about(RiskCode::TopicRecreated))
-    })
+fn check_unknowns(
+    args: &DiffArgs,
+    comparison: &Comparison<'_>,
+    totals: &Totals,
+    global: &GlobalArgs,
+) -> bool {
+    if comparison.may_hide_recreated_topic(totals)
+        && args.fail_on.iter().any(|gate| gate.is_about(RiskCode::TopicRecreated))
+    {
+        let note = "the name of a deleted topic is unknown, so it may have been created again";
+        global.queue_note(note.to_owned());
+        return true;
+    }
+    !totals.unrated.is_empty() && args.fail_on.iter().any(|gate| *gate != FailOn::Never)
+}
+
+/// Returns whether the gate is about secrets that could not be compared. A note mentions any.
+fn check_masked_secrets(
+    args: &DiffArgs,
+    comparison: &Comparison<'_>,
+    risks: &RiskFilter,
+    global: &GlobalArgs,
+) -> bool {
+    let hidden = comparison.risks_hidden_by_masking();
+    if hidden.is_empty() {
+        return false;
+    }
+
+    let is_selected_by_code = !risks.only.is_empty();
+    let is_blind = (is_selected_by_code && args.fail_on.contains(&FailOn::Any))
+        || args.fail_on.iter().any(|gate| hidden.iter().any(|risk| gate.is_about(*risk)));
+    if is_blind {
+        let mut note =
+            "an input is masked, and its log does not show whether the secrets changed; \
+            compare unmasked files"
+                .to_owned();
+        // A code that was asked for cannot be ignored.
+        let is_in_gate = hidden.iter().any(|risk| args.fail_on.contains(&FailOn::Code(*risk)));
+        if !is_selected_by_code && !is_in_gate {
+            let codes: Vec<&str> = hidden.iter().map(|risk| risk.name()).collect();
+            note += &format!(", or add --ignore {}", codes.join(","));
+        }
+        global.queue_note(note);
+    } else if !global.quiet {
+        global.queue_note("some secrets were not compared: an input is masked".to_owned());
+    }
+    is_blind
 }
 
 /// An outcome with the defects of both states.
