@@ -479,7 +479,7 @@ impl Describer<'_> {
                     Action::Removed => format!("can no longer log in with {mechanism}"),
                     _ if self.is_cross_cluster => format!("has another {mechanism} credential"),
                     _ if ["salt", "iterations"].iter().all(|it| difference.field(it).is_none()) => {
-                        format!("has a new password for {mechanism}")
+                        format!("{mechanism} credential has a new password")
                     }
                     // A new salt gives new keys, even for the same password.
                     _ => format!("{mechanism} credential was set again"),

@@ -137,3 +137,17 @@ fn earlier_copy_is_doubted_unless_the_cluster_was_shut_down() {
         assert_eq!(headline.contains("only for starting Kafka"), is_doubted, "{headline}");
     }
 }
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn recorded_outage_comes_before_what_copying_may_explain() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/chaos/incident-moments.tar.zst");
+    let calm = support::unpack(&archive, "busy/calm", temp.path());
+    let later = support::unpack(&archive, "busy/offline", temp.path()).join("controller-1");
+    let [second, third] = ["controller-2", "controller-3"].map(|name| calm.join(name));
+
+    let answer = only_cluster(&["audit", arg(&later), arg(&second), arg(&third)]);
+    let found = problems(&answer);
+    assert_eq!([&found[0]["code"], &found[1]["code"]], ["broker-down", "records-at-risk"]);
+}

@@ -25,6 +25,8 @@ pub(super) fn add_headline(receipts: &[Receipt], page: &mut Page) {
     add_gaps(&gaps, page);
     if count > 0 || !gaps.is_empty() {
         page.blank_line();
+    }
+    if count > 0 {
         page.line("The newest copy:", Tone::Dim);
     }
 }
