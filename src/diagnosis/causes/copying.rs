@@ -19,19 +19,22 @@ const SNAPSHOTS_LEFT_OUT: &str = "Copies often lack the *.checkpoint files, beca
     Kafka user can read them. If the node has them, copy it again as that user.";
 
 impl Diagnosis {
-    /// A line that says how copying may have caused its errors.
+    /// A line that says how copying may have caused its worst problems.
     pub(crate) fn describe_doubt_about_copy(&self, cluster: &Cluster) -> Option<String> {
-        let errors = self.causes.iter().filter(|cause| cause.problem.severity == Severity::Error);
-        if errors.clone().any(|cause| may_have_left_out_snapshots(cause, cluster)) {
+        let worst = self.worst_severity()?;
+        let noun = if worst == Severity::Error { "error" } else { "warning" };
+        let causes = self.actionable_causes().filter(|it| it.problem.severity == worst);
+        let causes: Vec<&Cause> = causes.collect();
+        if causes.iter().any(|cause| may_have_left_out_snapshots(cause, cluster)) {
             return Some(SNAPSHOTS_LEFT_OUT.to_owned());
         }
 
         let (doubtful, others): (Vec<_>, Vec<_>) =
-            errors.partition(|cause| may_come_from_copying(cause, cluster));
+            causes.into_iter().partition(|cause| may_come_from_copying(cause, cluster));
         if doubtful.is_empty() || self.shutdown.is_some() {
             return None;
         }
-        if others.is_empty() {
+        if others.is_empty() && worst == Severity::Error {
             let subject = if doubtful.len() == 1 { "this error does" } else { "these errors do" };
             return Some(format!(
                 "{IF_STILL_RUNNING}, {subject} not affect it. The steps are only for starting \
@@ -44,8 +47,8 @@ impl Diagnosis {
         codes.retain(|code| others.iter().all(|other| other.problem.code != *code));
         let subject = match codes.as_slice() {
             [] => return None,
-            [code] => format!("the error {code} does"),
-            _ => format!("the errors {} do", join_and(&codes)),
+            [code] => format!("the {noun} {code} does"),
+            _ => format!("the {noun}s {} do", join_and(&codes)),
         };
         Some(format!("{IF_STILL_RUNNING}, {subject} not affect it."))
     }

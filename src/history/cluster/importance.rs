@@ -180,7 +180,8 @@ fn find_short_lived(events: &[&ClusterEvent]) -> BTreeSet<(Id, PointInTime)> {
 
     for &event in events {
         let Some((id, action)) = changed_object(event) else { continue };
-        if action == Action::Added {
+        // Before the oldest snapshot, a new credential is only known to have been set.
+        if action == Action::Added || (action == Action::Set && matches!(id, Id::Scram(..))) {
             lives.insert(id.clone(), Vec::new());
         }
         if let Some(life) = lives.get_mut(&id) {

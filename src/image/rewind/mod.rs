@@ -23,7 +23,7 @@ use super::{EventFilter, Image, Observer, ReplayPass};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sorted_by_key;
-use crate::base::text::HumanTime;
+use crate::base::text::{HumanTime, counted};
 use crate::log::{BaseSnapshot, Batch, Log, LogOptions, Moment, Origin};
 use crate::source::RecordRef;
 use std::fmt;
@@ -56,6 +56,27 @@ pub(crate) fn removals_of_unknown(log: &Log, is_wanted: fn(&Key) -> bool) -> Vec
     };
     let removed = unknowns.objects().iter().filter(|(key, it)| it.exists && is_wanted(key));
     sorted_by_key(removed.filter_map(|(_, it)| log.origin(it.next_record)), |it| it.offset)
+}
+
+/// Says what the history of `log` cannot show of the time before its oldest snapshot.
+/// `None` if nothing is unknown.
+pub(crate) fn describe_unknown_past(log: &Arc<Log>) -> Option<String> {
+    let log = longest_log(log, None);
+    Base::of(&log)?.image.unknowns()?;
+    let first_known = FirstKnownState::of(&log)?;
+
+    let mut text = format!(
+        "The state before {first_known} is only partly known, so counts from that time are lower \
+         bounds."
+    );
+    if let count @ 1.. = removals_of_unknown(&log, Key::is_acl).len() {
+        text += &format!(" {} removed.", counted(count, "unknown ACL was", "unknown ACLs were"));
+    }
+    if let count @ 1.. = removals_of_unknown(&log, Key::is_topic).len() {
+        let topics = counted(count, "topic of unknown name was", "topics of unknown name were");
+        text += &format!(" {topics} deleted.");
+    }
+    Some(text)
 }
 
 /// The moment from which nothing is unknown.

@@ -4,13 +4,13 @@ use super::markup::{
     HeadingZone, MAX_ROWS, name_to_html, prose_to_html, ranked_table, text_to_html, truncation_note,
 };
 use super::ratings::Ratings;
-use crate::base::text::capitalize;
+use crate::base::text::{capitalize, counted};
 use crate::diff::{RiskCode, rate_lone_acl};
 use crate::history::{HistoryBounds, Importance, is_short_lived_acl};
 use crate::image::Image;
 use crate::log::ServerProperties;
 use crate::model::Id;
-use crate::model::access::{AccessFilter, AccessHistory, Reason, Right};
+use crate::model::access::{AccessFilter, AccessHistory, Period, Reason, Right};
 use crate::render::formats::fit::is_name_column;
 use crate::render::pages::access::{access_notes, rights_table, summarize_rights};
 use maud::{Markup, html};
@@ -28,6 +28,8 @@ pub(super) fn to_html(
     let (current, mut ended): (Vec<_>, Vec<_>) =
         history.rights(&filter).into_iter().partition(|right| right.period.is_current());
     ended.retain(|right| bounds.may_overlap(right.period));
+    let mut unknown_ends = history.unknown_acl_removals.clone();
+    unknown_ends.retain(|end| bounds.may_overlap(Period { since: None, until: Some(*end) }));
 
     html! {
         h3 { "Permissions as of the last record" }
@@ -36,8 +38,12 @@ pub(super) fn to_html(
             p.intro { (prose_to_html(&note)) }
         }
         (rights_to_html(&current, "kraftlens access", ratings, zone))
-        @if !ended.is_empty() {
+        @if !ended.is_empty() || !unknown_ends.is_empty() {
             h3 { "Revoked permissions" }
+            @if let Some(last) = unknown_ends.last() { p {
+                (counted(unknown_ends.len(), "unknown ACL", "unknown ACLs")) " existed until "
+                (zone.format(last.time)) ", and could have been any ALLOW or DENY."
+            } }
             (rights_to_html(&ended, "kraftlens access --from", ratings, zone))
         }
     }

@@ -25,6 +25,7 @@ use crate::evidence::series::CopyReceipt;
 use crate::evidence::{IncompleteState, NodeIndex};
 use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, Importance, PointInTime};
 use crate::image::Image;
+use crate::image::rewind::describe_unknown_past;
 use crate::log::ServerProperties;
 use crate::model::{DerivedState, Kind};
 use crate::plan::Assessment;
@@ -405,6 +406,9 @@ impl ClusterReport<'_> {
             };
             for gap in history.coverage.gaps(self.history_bounds).iter().take(MAX_ROWS) {
                 gaps.push(format!("{source}{gap}"));
+            }
+            if let Some(text) = describe_unknown_past(&cluster.nodes[nodes[0]].log) {
+                gaps.push(format!("{source}{text}"));
             }
         }
         gaps.push("Kafka records what changed and when, but not who asked for it.".to_owned());

@@ -467,3 +467,17 @@ fn long_name_is_one_piece_of_text() {
     let page = hourly_report(&[builder::feature("metadata.version", 29), acl(0, user)], &[]);
     assert!(page.contains(&format!(r#"<span class="name">{user}</span>"#)));
 }
+
+#[test]
+fn partly_known_past_is_named_in_the_report_and_the_export() {
+    for (name, is_partial) in [("aged/kept", true), ("aged/whole", false)] {
+        let path = samples().join(name);
+        assert_eq!(report(&[arg(&path)]).contains("only partly known"), is_partial, "{name}");
+
+        let out = tempdir().unwrap();
+        kraftlens(["export", arg(&path), "-o", "jsonl", "--out", arg(out.path())]);
+        let files = crate::support::walk(out.path());
+        let tables: String = files.iter().map(|it| fs::read_to_string(it).unwrap()).collect();
+        assert_eq!(tables.contains("only partly known"), is_partial, "{name}");
+    }
+}

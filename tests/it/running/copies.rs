@@ -150,4 +150,9 @@ fn recorded_outage_comes_before_what_copying_may_explain() {
     let answer = only_cluster(&["audit", arg(&later), arg(&second), arg(&third)]);
     let found = problems(&answer);
     assert_eq!([&found[0]["code"], &found[1]["code"]], ["broker-down", "records-at-risk"]);
+
+    // A warning is doubted too.
+    let later = support::unpack(&archive, "busy/moving", temp.path()).join("controller-1");
+    let answer = only_cluster(&["audit", arg(&later), arg(&calm.join("broker-4"))]);
+    assert!(answer["headline"].as_str().unwrap().contains("still running"), "{answer}");
 }

@@ -17,6 +17,7 @@ use crate::export::tables::{ExportTable, table_dir, write_parquet};
 use crate::export::{OutputFile, OutputOptions};
 use crate::history::{ClusterHistory, HistoryOptions};
 use crate::image::Progress;
+use crate::image::rewind::describe_unknown_past;
 use crate::model::{DerivedState, Kind, state_with_elections};
 use crate::plan::Assessment;
 use crate::render::formats::rows::RowFormat;
@@ -221,7 +222,8 @@ fn export_cluster(
         create("intervals")?,
         ExportTable::from_rows(intervals.collect(), IntervalRow::FIELDS),
     )?;
-    let unread: Vec<String> = all.read_errors.iter().map(ToString::to_string).collect();
+    let mut unread: Vec<String> = all.read_errors.iter().map(ToString::to_string).collect();
+    unread.extend(describe_unknown_past(&node.log));
     write("clusters", marker, ExportTable::from_assessment(assessment, &unread))?;
 
     let tables = files.len();
