@@ -190,20 +190,7 @@ pub(crate) fn run(
         Kind::EffectiveConfig | Kind::ConfigDifference => {
             broker_config_note(table.derived(), &files)
         }
-        Kind::Acl | Kind::User
-            if row_count > 0 && !table.derived().authorizer().settings.has_any_authorizer() =>
-        {
-            Some("no authorizer is enabled, so ACLs are not enforced".into())
-        }
-        Kind::Acl if shows_table && matches!(name.selector, Selector::AclsForResource(..)) => {
-            Some("`kraftlens access` shows the effective permissions".into())
-        }
-        Kind::Acl if row_count == 0 && !args.filters.is_empty() => Some(
-            "prefixed and wildcard ACLs may apply too: `kraftlens list PATH acl:topic:NAME` shows \
-             all ACLs for a topic"
-                .into(),
-        ),
-        _ => None,
+        _ => acl_note(&table, name, row_count, args),
     };
     let assumption = if shows_table { assumed_min_isr_note(&table, &request) } else { None };
     let cordons = if shows_table && *kind == Kind::Broker { cordon_note(&state) } else { None };
@@ -278,6 +265,31 @@ fn print_partly_known(
         }
     };
     TableWriter { columns: &columns, ..writer }.print(rows.len(), &write, out)
+}
+
+fn acl_note(
+    table: &Table<'_>,
+    name: &ObjectName,
+    row_count: usize,
+    args: &ListArgs,
+) -> Option<String> {
+    let shows_table = row_count > 0 && args.format == RowFormat::Text;
+    match table.kind {
+        Kind::Acl | Kind::User
+            if row_count > 0 && !table.derived().authorizer().settings.has_any_authorizer() =>
+        {
+            Some("no authorizer is enabled, so ACLs are not enforced".into())
+        }
+        Kind::Acl if shows_table && matches!(name.selector, Selector::AclsForResource(..)) => {
+            Some("`kraftlens access` shows the effective permissions".into())
+        }
+        Kind::Acl if row_count == 0 && !args.filters.is_empty() => Some(
+            "prefixed and wildcard ACLs may apply too: `kraftlens list PATH acl:topic:NAME` shows \
+             all ACLs for a topic"
+                .into(),
+        ),
+        _ => None,
+    }
 }
 
 fn cordon_note(state: &State) -> Option<String> {

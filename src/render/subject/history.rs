@@ -149,7 +149,7 @@ impl<'a> PageBuilder<'_, 'a> {
         for run in events.chunk_by(|a, b| only_moves_leaders(a) && only_moves_leaders(b)).rev() {
             let is_of_broker = matches!(self.subject, Subject::Broker(_));
             if run.len() < MIN_FOLDED_EVENTS || is_of_broker || self.options.lists_all_rows {
-                rows.extend(run.iter().rev().map(|event| to_row(event)));
+                rows.extend(run.iter().rev().map(to_row));
                 continue;
             }
 

@@ -125,7 +125,7 @@ fn ignore_that_leaves_the_evidence_is_accepted() {
     for (changes, _) in super::risk::changes() {
         let output = diff(&cluster(), &changes, &["-o", "json"]);
         let answer: Value = serde_json::from_str(&output.out).unwrap();
-        let [change] = &items(&answer["changes"])[..] else { continue };
+        let [change] = items(&answer["changes"]) else { continue };
         let codes = items(&change["risks"]).iter().map(|risk| risk["code"].as_str().unwrap());
         let codes = Vec::from_iter(codes).join(",");
 

@@ -49,7 +49,6 @@ fn may_imply_node(term: &str, change: &Value) -> bool {
 
 /// Nodes register on their own, and a restart may give them another host.
 fn is_node_setting(change: &Value, name: &str) -> bool {
-    let cuts_clients_off = change["risks"].to_string().contains("clients-cut-off");
     let is_voter = change["kind"] == "voter";
     let cuts_clients_off = change["risks"].to_string().contains("clients-cut-off");
     if name.is_empty() {
@@ -62,6 +61,16 @@ fn is_node_setting(change: &Value, name: &str) -> bool {
     let field = change["fields"].as_array().unwrap().iter().find(|it| it["name"] == name).unwrap();
     ["port", "securityProtocol"].iter().any(|key| field["before"][key] != field["after"][key])
         || cuts_clients_off
+}
+
+/// Whether a change affects the objects of a term, and others too. `is_wanted` means `--only`.
+fn is_shared(term: &str, is_wanted: bool, change: &Value) -> bool {
+    match term {
+        "topic:*1*" => is_wanted && is_acl_of_topic_with_1(change),
+        "partition:*-0" => is_wanted && change["kind"] == "topic",
+        "broker:*" => change["resourceType"] == "BROKER" && change["resource"] == "",
+        _ => false,
+    }
 }
 
 /// The expected selection comes from the keys in the unfiltered JSON, not from the code that
@@ -131,14 +140,7 @@ fn only_and_ignore_partition_changes_and_set_status() {
                             .any(|field| field["name"] == "isr");
                         let is_named = is_covered && term.ends_with("isr") && has_isr;
                         // Neither option leaves out what an object shares with others.
-                        let is_shared = match *term {
-                            "topic:*1*" => is_covered && is_acl_of_topic_with_1(change),
-                            "partition:*-0" => is_covered && change["kind"] == "topic",
-                            "broker:*" => {
-                                change["resourceType"] == "BROKER" && change["resource"] == ""
-                            }
-                            _ => false,
-                        };
+                        let is_shared = is_shared(term, is_covered, change);
                         let keeps = move |(_, field): &Fact| {
                             covers(change, field) == is_covered
                                 || (is_named && field.is_empty())
