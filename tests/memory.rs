@@ -104,7 +104,7 @@ fn browser_takes_at_most_25_bytes_per_partition() {
         ("4", "Brokers: "),
         ("t", "Tree: "),
         // The history of a partition reads the log again.
-        (":partitions<Enter>H", "in the snapshot"),
+        (":partitions<Enter>H", "no events"),
     ] {
         HEAP.reset_peak_usage();
         // Press one key at a time, as a person would. `<Enter>` is one key.

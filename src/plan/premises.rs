@@ -8,7 +8,7 @@ use crate::evidence::log_dirs::registered_dirs;
 use crate::evidence::{RunState, describe_lost_records};
 use crate::history::PointInTime;
 use crate::image::{Image, State};
-use crate::log::ServerProperties;
+use crate::log::{Break, ServerProperties};
 use crate::model::availability::is_directory_online;
 use crate::predict::outage::{Readiness, ServingCluster};
 use crate::predict::{IncompleteReplica, PartitionOutcome, ReplicaFault, Verdict};
@@ -97,7 +97,10 @@ impl Premises {
     /// If the state lacks records, returns a sentence that says so. Nothing can be predicted then,
     /// because the missing records could have changed any node or partition.
     pub(crate) fn describe_incomplete_state(assessment: &Assessment) -> Option<String> {
-        if let Some([reason, _]) = assessment.diagnosis.unknown_health_lines() {
+        // With the records of a newer Kafka, `preflight` still shows the levels, but no verdict.
+        if assessment.diagnosis.broken_by != Some(Break::UndecodedRecords)
+            && let Some([reason, _]) = assessment.diagnosis.unknown_health_lines()
+        {
             return Some(reason);
         }
         let state = assessment.cluster.best_node().state();
@@ -113,6 +116,7 @@ impl Premises {
         diagnosis.actionable_causes().any(|cause| cause.problem.code == Code::TooFewVoters)
             || matches!(diagnosis.situation, Situation::NoLeader { .. })
             || !diagnosis.situation.has_cluster_state()
+            || diagnosis.broken_by == Some(Break::UndecodedRecords)
     }
 
     /// The cluster in its `last` state, or as it was before its shutdown.
