@@ -119,8 +119,7 @@ fn records_counts_the_removals_that_it_cannot_resolve() {
 #[test]
 fn history_counts_the_removals_that_it_cannot_resolve() {
     let dir = tempfile::tempdir().unwrap();
-    let mut log = LogBuilder::default();
-    log.end = Offset(100);
+    let mut log = LogBuilder { end: Offset(100), ..LogBuilder::default() };
     log.append(WRITE_TIME, &[remove_acl(ALLOW)]);
     log.write(dir.path());
     for (term, is_noted) in [("user:*", true), ("acls", false), ("quotas", false)] {
