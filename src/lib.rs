@@ -268,6 +268,7 @@ pub mod unstable {
         pub use crate::predict::partition_dirs::{
             DirClass, DirClassification, DirClassifications, DirStartupAction,
         };
+        pub use crate::predict::replay_bugs::{EmptiedMechanism, FatalRecord, OldTopicConfig};
         pub use crate::predict::upgrade::{ClusterOverrides, VoterSource};
         pub use crate::predict::{
             AdminObject, ConditionStatus, DataAhead, IncompleteReplica, Loss, MessageLoss,
@@ -280,8 +281,8 @@ pub mod unstable {
     /// Unstable: what is wrong, and which problem causes which.
     pub mod diagnosis {
         pub use crate::base::problem::{
-            Command, Consequence, ConsequenceKind, Fix, FixAction, MissingVolume, Note, Problem,
-            Subject, SubjectId, Subjects, Timing, When,
+            Command, ConfigEdit, ConfigScope, Consequence, ConsequenceKind, Fix, FixAction,
+            MissingVolume, Note, Problem, Subject, SubjectId, Subjects, Timing, When,
         };
         /// The facts behind the problems of the quorum, the log directories and the replicas.
         pub mod findings {
