@@ -242,8 +242,10 @@ impl Cli {
             inputs = groups.distinct_inputs(&paths);
             self.global.file_groups = Arc::new(groups);
         }
-        if let Some(Command::Tree(command)) = &mut self.command {
-            command.remove_paths_from_entries();
+        if let Some(Command::Tree(command)) = &mut self.command
+            && let Some(input) = inputs.first()
+        {
+            command.remove_paths_from_entries(input);
         }
         if inputs.len() > 1 {
             self.global.several_inputs.clone_from(&inputs);

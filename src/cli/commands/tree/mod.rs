@@ -48,14 +48,18 @@ impl TreeCommand {
         }
     }
 
-    /// Removes the operands that are more paths, and not entries.
-    pub(crate) fn remove_paths_from_entries(&mut self) {
+    /// Removes the operands that are more paths, and not entries. `input` stands for all paths.
+    pub(crate) fn remove_paths_from_entries(&mut self, input: &Path) {
         let entries = match self {
             Self::Ls(args) | Self::Find(args) => &mut args.entries,
             Self::Cat(args) => &mut args.entries,
             Self::Tree(args) => &mut args.entries,
         };
+        let count = entries.nodes.len();
         entries.nodes.retain(|entry| !holds_metadata(Path::new(entry)));
+        if entries.nodes.len() < count {
+            input.clone_into(&mut entries.path);
+        }
     }
 
     pub(super) fn has_kafka_format(&self) -> bool {
