@@ -85,6 +85,14 @@ fn browser_takes_at_most_25_bytes_per_partition() {
     let log = Log::open(&path, &LogOptions::default()).unwrap();
     let state = Arc::new(State::read(Arc::new(log)));
     let count = (topics * partitions) as usize;
+
+    // The first browser of a process fills tables and caches that do not grow with the cluster.
+    let small_dir = tempfile::tempdir().unwrap();
+    let small = large::write_snapshot(small_dir.path(), 10, partitions);
+    let small = Log::open(&small, &LogOptions::default()).unwrap();
+    let mut first_browser = HeadlessApp::new(Arc::new(State::read(Arc::new(small))));
+    first_browser.wait_for_screen();
+
     let before = HEAP.current_usage();
     let mut browser = HeadlessApp::new(state);
     // The diagnosis and the node history each replay the log into a temporary image, which is then
