@@ -17,7 +17,8 @@ The exit status is 1 if one of these laws is violated:
                     has lost records.
   wrong-answer      `access --operation` does not turn from yes to no, or back.
   diff-certain      `diff` exits with 0 or 1 only if that is the status for the intact input.
-  diff-invents      `diff` lists no change that the intact input does not have.
+  diff-invents      `diff` lists no change that the intact input does not have. If a log has only
+                    lost its end, that applies to the period that the answer names.
   laundered         Damage that a directory shows is also shown by its bundle.
   strict-passes     --strict exits with 2 if the state differs.
   formats-disagree  All formats of a command have one status, which is not 0 if there is `damage`.
@@ -640,6 +641,8 @@ class Tester:
                 continue
             then = self.run(arguments, "intact")
             kind = self.judge(family, arguments, then, now, documents, differs)
+            if kind == "diff-invents" and is_end and self.is_true_so_far(arguments, documents[0]):
+                kind = None
             # Cut between batches, a segment is one that was rolled there, without its successor.
             lacks_segment = shape == "segments" and fault in ("drop-file", "cut-at-batch")
             if kind == "gate-passes" and lacks_segment and arguments[0] == "verify":
@@ -653,6 +656,13 @@ class Tester:
         for arguments, seen in statuses.items():
             if len(seen) > 1:
                 report("formats-disagree", list(arguments), f"statuses {sorted(seen)}")
+
+    def is_true_so_far(self, arguments, answer):
+        """Whether the intact input has exactly these changes, up to where the answer ends."""
+        if "--from" not in arguments:
+            return False
+        intact = self.run([*arguments, "--to", str(answer["after"]["offset"])], "intact")
+        return bool(intact.out) and json.loads(intact.out)["changes"] == answer["changes"]
 
     def judge(self, family, arguments, then, now, documents, differs):
         is_silent = now.status == 0 and now.out != then.out and not self.admits(documents)
