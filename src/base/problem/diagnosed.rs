@@ -19,6 +19,8 @@ pub struct Problem {
     pub(crate) faulty_nodes: Vec<NodeId>,
     /// Whether it was found in the state before the shutdown with which the log ends.
     pub(crate) is_before_shutdown: bool,
+    /// Whether it is a problem of the state that makes it harmful to start a node.
+    pub(crate) endangers_start: bool,
     /// The effects on partitions.
     pub consequences: Vec<Consequence>,
     /// Further facts.
@@ -65,6 +67,7 @@ impl Problem {
             fixes: Vec::new(),
             faulty_nodes: Vec::new(),
             is_before_shutdown: false,
+            endangers_start: false,
         }
     }
 

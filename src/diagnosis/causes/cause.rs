@@ -90,10 +90,10 @@ impl Cause {
 
     /// Whether Kafka would get it wrong on startup, although the files are sound.
     pub(crate) fn is_replay_bug(&self) -> bool {
-        matches!(
-            self.finding(),
-            Some(Finding::LostUsers(_) | Finding::ReplayFailure(_) | Finding::ReturningConfigs(_))
-        )
+        let has_inherited_config =
+            self.problem.code == Code::ORPHAN_TOPIC_CONFIG && self.concerns_start();
+        has_inherited_config
+            || matches!(self.finding(), Some(Finding::LostUsers(_) | Finding::ReplayFailure(_)))
     }
 
     /// Whether it is a warning or an error.

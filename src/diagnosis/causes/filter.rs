@@ -1,8 +1,7 @@
 //! Selects the causes that a command shows. A filter hides problems; it never changes the plan.
 
-use crate::base::problem::{Code, Consequence, Severity};
+use crate::base::problem::{Code, Consequence};
 use crate::diagnosis::rule_runner::Baseline;
-use crate::diagnosis::rules::voters::static_voters;
 use crate::diagnosis::{Cause, Scope};
 use std::collections::BTreeSet;
 
@@ -51,10 +50,7 @@ impl Cause {
     /// Whether `verify` reports it: it is about the files, or it is a problem of the state that
     /// decides if the nodes may start.
     pub(crate) fn concerns_start(&self) -> bool {
-        let problem = &self.problem;
-        let may_split_quorum =
-            problem.code == static_voters::RULE.code() && problem.severity == Severity::Error;
-        self.scope != Scope::State || may_split_quorum || self.fatal_config().is_some()
+        self.scope != Scope::State || self.problem.endangers_start || self.fatal_config().is_some()
     }
 }
 

@@ -24,8 +24,16 @@ use crate::log::{Log, file_name};
 pub(crate) struct Confirmation {
     /// Its index in the diagnosis.
     pub index: usize,
-    /// False if the files do not show that it held at the time of the failure, and for its subject.
-    pub is_certain: bool,
+    pub certainty: Certainty,
+}
+
+/// Whether the files show that a cause held at the time of a failure, and for its subject.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Certainty {
+    Possible,
+    /// It holds in the last state, but the message was pasted without its time.
+    IfCurrent,
+    Certain,
 }
 
 /// The cause in `diagnosis` that explains a failure.
@@ -70,12 +78,27 @@ pub(crate) fn find_confirming_cause(
                 is_only_a_note: !cause.needs_action(),
                 likelihood,
                 index,
-                is_certain: timing == TimeMatch::Same && !may_spare_partition(problem, failure),
+                certainty: find_certainty(problem, failure, timing),
             });
         }
     }
     let best = candidates.into_iter().min()?;
-    Some(Confirmation { index: best.index, is_certain: best.is_certain })
+    Some(Confirmation { index: best.index, certainty: best.certainty })
+}
+
+fn find_certainty(problem: &Problem, failure: &LoggedFailure, timing: TimeMatch) -> Certainty {
+    if may_spare_partition(problem, failure) {
+        return Certainty::Possible;
+    }
+    if timing == TimeMatch::Same {
+        return Certainty::Certain;
+    }
+
+    // If the history could have explained this message, it would have.
+    if failure.last_time.is_none() && failure.conditions().is_empty() {
+        return Certainty::IfCurrent;
+    }
+    Certainty::Possible
 }
 
 /// The index of the cause in `diagnosis` that reports an incident.
@@ -161,7 +184,7 @@ struct Candidate {
     /// Its position among the causes of the message.
     likelihood: usize,
     index: usize,
-    is_certain: bool,
+    certainty: Certainty,
 }
 
 /// Whether these may be the files of the node that logs under this id.

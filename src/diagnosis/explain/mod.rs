@@ -11,7 +11,8 @@ pub(crate) use answers::{CauseAnswer, LogWitness};
 pub(crate) use catalog::Condition;
 pub use catalog::{KnownMessage, MessageKind, PossibleCause, known_messages};
 pub(crate) use confirmation::{
-    Confirmation, find_cause_of_incident, find_confirming_cause, find_named_setting, may_be_node,
+    Certainty, Confirmation, find_cause_of_incident, find_confirming_cause, find_named_setting,
+    may_be_node,
 };
 pub(crate) use incidents::{Entries, Incident, LogHistory, Obstacle, Zone, describe_span};
 pub use server_log::{LogTime, LoggedFailure, ServerLog, Subjects, Timing, UtcOffset};

@@ -68,7 +68,12 @@ fn restarts_are_predicted_as_kafka_did_them() {
 
 #[test]
 fn verify_does_not_call_such_a_start_safe() {
-    for name in ["lost-users/before", "old-retention/before", "replay-failure/before"] {
+    for name in [
+        "lost-users/before",
+        "old-retention/before",
+        "old-retention/snapshots",
+        "replay-failure/before",
+    ] {
         let (_temp, path) = recorded(name);
         let answer = only_cluster(&["verify", arg(&path)]);
         assert_eq!(codes(&answer).len(), 1, "{name}");
@@ -257,6 +262,11 @@ fn inherited_cordon_is_a_warning() {
     assert_eq!(codes(&answer), ["orphan-broker-config"]);
     assert!(first_command(&answer).ends_with("14 --delete-config cordoned.log.dirs"));
     assert!(has_facts(&kraftlens(["list", arg(&reused), "brokers"]).err, &["cordoned", "14"]));
+
+    let error = root.join("error.txt");
+    let answer = run_json(&["audit", arg(&reused), "--server-log", arg(&error)]);
+    assert_eq!(answer["serverLog"]["cause"]["code"], "orphan-broker-config");
+    insta::assert_snapshot!(answer["serverLog"]["headline"].as_str().unwrap());
 
     for path in [&stopped, &cured] {
         assert_eq!(kraftlens(["audit", arg(path)]).status, 0);

@@ -63,6 +63,13 @@ fn configs_of_a_deleted_topic_are_a_warning_about_the_node_that_kept_them() {
 }
 
 #[test]
+fn a_leftover_config_fails_verify_only_once_a_topic_has_inherited_it() {
+    let files = case("leftover-configs");
+    assert_eq!(kraftlens(["verify", &files.path("absent")]).status, 0);
+    assert_eq!(kraftlens(["verify", &files.path("recreated")]).status, 1);
+}
+
+#[test]
 fn an_inherited_config_is_cured_by_setting_it() {
     let files = case("leftover-configs");
     let cluster = files.audit("recreated");

@@ -66,6 +66,8 @@ def follow_steps(cluster):
         elif fix["summary"].startswith("create a topic named scratch, and delete it"):
             cluster.tool(f"{CREATE} scratch")
             cluster.tool("topics --delete --topic scratch")
+        elif fix["summary"].startswith("set the config before you start a stopped broker"):
+            print("  (all brokers are running)", flush=True)
         else:
             check(False, "the drill does not know how to do this")
         cluster.settle()

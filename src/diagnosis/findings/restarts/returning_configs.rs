@@ -1,5 +1,5 @@
 use crate::diagnosis::findings::framework::*;
-use crate::diagnosis::rules::configs::orphan_topic_config::overwrite_fixes;
+use crate::diagnosis::rules::configs::orphan_topic_config::{hold_off_retention, overwrite_fixes};
 use crate::diagnosis::subjects;
 use crate::diff::decides_what_is_kept;
 use crate::evidence::Node;
@@ -91,12 +91,4 @@ impl Report for ReturningConfigs {
         problem.fixes.extend(overwrite_fixes(image, &keys));
         problem.kafka_behavior(behavior)
     }
-}
-
-// Kafka: LogManager first applies retention after this delay, whatever the check interval is.
-fn hold_off_retention() -> Fix {
-    Fix::new(
-        "set the config before you start a stopped broker. If no broker is running, start them with \
-         log.initial.task.delay.ms=3600000, which postpones retention by an hour",
-    )
 }

@@ -1,4 +1,5 @@
 use crate::diagnosis::rules::framework::*;
+use crate::diff::decides_what_is_kept;
 use crate::evidence::snapshots_and_epochs::{TopicConfigKey, find_configs_of_only_one};
 use crate::image::{Image, State};
 use crate::kafka::secrets::is_secret_config;
@@ -56,6 +57,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         [id] => format!("node {id} has {configs}"),
         _ => format!("{} have {configs}", join_with_noun("node", &holders)),
     });
+    if !inherited.is_empty() {
+        violations.set_endangers_start();
+    }
     add_fixes(context, &inherited, &unused, violations);
 }
 
@@ -149,6 +153,14 @@ pub(crate) fn overwrite_fixes(image: &Image, configs: &[(&str, &str)]) -> Vec<Fi
     fixes
 }
 
+// Kafka: LogManager first applies retention after this delay, whatever the check interval is.
+pub(crate) fn hold_off_retention() -> Fix {
+    Fix::new(
+        "set the config before you start a stopped broker. If no broker is running, start them with \
+         log.initial.task.delay.ms=3600000, which postpones retention by an hour",
+    )
+}
+
 fn add_fixes(
     context: &Context<'_>,
     inherited: &[&TopicConfigKey],
@@ -156,6 +168,10 @@ fn add_fixes(
     violations: &mut Violations<'_>,
 ) {
     let keys = Vec::from_iter(inherited.iter().map(|(resource, key)| (&*resource.name, &**key)));
+    if keys.iter().any(|(_, key)| decides_what_is_kept(ConfigResourceType::TOPIC, key)) {
+        violations.set_kafka_behavior("The inherited value could delete the topic's messages.");
+        violations.add_fix(hold_off_retention());
+    }
     for fix in overwrite_fixes(context.image(), &keys) {
         violations.add_fix(fix);
     }

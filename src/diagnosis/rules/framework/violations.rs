@@ -70,6 +70,7 @@ pub struct Violations<'a> {
     kafka_behavior: Option<&'static str>,
     first_ids: Vec<Id>,
     faulty_nodes: Vec<NodeId>,
+    endangers_start: bool,
     /// Whether `summary_if_one` makes the description of the only object redundant.
     is_summary_full: bool,
 }
@@ -103,6 +104,7 @@ impl<'a> Violations<'a> {
             kafka_behavior: None,
             first_ids: Vec::new(),
             faulty_nodes: Vec::new(),
+            endangers_start: false,
             is_summary_full: false,
         }
     }
@@ -354,6 +356,11 @@ impl<'a> Violations<'a> {
         self.faulty_nodes = ids.iter().copied().map(NodeId).collect();
     }
 
+    /// Has `verify` report the problem too, so that a start is not called safe.
+    pub(crate) fn set_endangers_start(&mut self) {
+        self.endangers_start = true;
+    }
+
     /// Adds a fact about all the objects together.
     pub(crate) fn add_note(&mut self, text: impl Into<String>) {
         self.notes.push(Note::Remark(text.into()));
@@ -543,6 +550,7 @@ impl<'a> Violations<'a> {
             fixes: self.fixes,
             notes: self.notes,
             faulty_nodes: self.faulty_nodes,
+            endangers_start: self.endangers_start,
             ..problem
         })
     }

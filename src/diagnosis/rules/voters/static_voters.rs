@@ -161,7 +161,7 @@ fn report_list_of_broker(
     violations.identify_by((&list.ids, voters, list.is_in_use, is_cut_off));
 
     if is_cut_off || list.ids.is_disjoint(voters) {
-        violations.set_severity(Severity::Error);
+        set_unsafe_to_start(violations);
     } else if only_drops_retired_voter(context, &list.ids, voters) {
         violations.set_severity(Severity::Info);
     }
@@ -208,7 +208,7 @@ fn report_list_of_controller(
 
     let undo = format!("list only {} in controller.quorum.voters on every node", join_all(voters));
     if !have_overlapping_majorities(listed, voters) || !changes.accepts_new_list() {
-        violations.set_severity(Severity::Error);
+        set_unsafe_to_start(violations);
         violations.set_kafka_behavior(
             "Older releases would refuse to start, and newer ones could elect two leaders.",
         );
@@ -221,7 +221,7 @@ fn report_list_of_controller(
     let controllers = &context.cluster_features().controllers;
     let registered = listed.iter().filter(|id| controllers.contains_key(id)).count();
     if added.is_none() && !controllers.is_empty() && registered * 2 <= listed.len() {
-        violations.set_severity(Severity::Error);
+        set_unsafe_to_start(violations);
         violations.set_kafka_behavior("Too few of the listed voters are known to elect a leader.");
         return violations.add_fix(undo);
     }
@@ -256,4 +256,10 @@ fn only_drops_retired_voter(
     listed.is_subset(voters)
         && listed.iter().all(|id| controllers.contains_key(id))
         && controllers.get(dropped).is_none_or(|controller| controller.decommissioned)
+}
+
+/// A node that starts with such a list may be cut off, or split the quorum.
+fn set_unsafe_to_start(violations: &mut Violations<'_>) {
+    violations.set_severity(Severity::Error);
+    violations.set_endangers_start();
 }

@@ -5,7 +5,7 @@ mod json;
 use crate::base::problem::{Code, Problem};
 use crate::base::text::{join_and, to_sentence};
 use crate::diagnosis::explain::{
-    CauseAnswer, Confirmation, Entries, Incident, LogHistory, LogWitness, LoggedFailure,
+    CauseAnswer, Certainty, Confirmation, Entries, Incident, LogHistory, LogWitness, LoggedFailure,
     MessageKind, Obstacle, ServerLog, Timing, Zone, describe_span, find_cause_of_incident,
     find_confirming_cause, find_named_setting, may_be_node,
 };
@@ -276,7 +276,7 @@ impl ServerLogAnswer {
     /// Looks for a problem of the last state or of the files that explains a failure.
     fn try_to_confirm(&mut self, failure: &LoggedFailure, clusters: &[Assessment]) -> bool {
         for (index, Assessment { cluster, diagnosis, .. }) in clusters.iter().enumerate() {
-            let Some(Confirmation { index: found, is_certain }) =
+            let Some(Confirmation { index: found, certainty }) =
                 find_confirming_cause(failure, cluster, diagnosis, &self.history)
             else {
                 continue;
@@ -285,14 +285,18 @@ impl ServerLogAnswer {
             let cause = &diagnosis.causes[found];
             let sentence = describe_one_of_several_mistakes(cause, failure)
                 .unwrap_or_else(|| cause.headline_lines(cluster, diagnosis).join(" "));
-            self.headline = if is_certain {
-                explained_headline(&sentence)
-            } else {
-                format!("{sentence} This may explain the error in the server log.")
+            self.headline = match certainty {
+                Certainty::Certain => explained_headline(&sentence),
+                Certainty::IfCurrent => {
+                    format!("{sentence} If the error still occurs, this explains it.")
+                }
+                Certainty::Possible => {
+                    format!("{sentence} This may explain the error in the server log.")
+                }
             };
             self.cause = Some(cause.clone());
             self.cluster = Some(index);
-            self.is_explained = is_certain;
+            self.is_explained = certainty == Certainty::Certain;
             return true;
         }
         false
