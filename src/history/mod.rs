@@ -26,6 +26,7 @@ pub(crate) use cluster::importance::{
     EventRanking, Importance, RankedEvent, changed_object, describe_fold, is_short_lived_acl,
     split_into_folds,
 };
+pub(crate) use cluster::unwritable::UnwritablePeriod;
 pub use cluster::{AffectedPartitions, ClusterHistory, HistoryOptions, IntervalKind, Reassignment};
 pub(crate) use cluster::{Interval, watched};
 pub(crate) use contradiction::{Contradiction, ContradictionKind, Version};

@@ -9,7 +9,7 @@
 use super::time_axis::{LABEL_WIDTH, TimeWindow};
 use super::{StyledLine, Tone};
 use crate::base::text::{PadRight, display_width};
-use crate::history::{Elapsed, Interval, PointInTime};
+use crate::history::{Interval, PointInTime, UnwritablePeriod};
 
 /// The width in a pipe.
 const DEFAULT_WIDTH: usize = 100;
@@ -65,18 +65,12 @@ impl Lane {
     }
 
     /// When any partition was offline or refused writes, in these intervals.
-    pub(crate) fn writable<'a>(intervals: impl IntoIterator<Item = &'a Interval>) -> Self {
+    pub(crate) fn writable(intervals: &[Interval]) -> Self {
         let mut lane = Self::with_share("writable");
-        for outage in intervals.into_iter().filter(|it| it.affected_partitions().is_some()) {
-            lane.add(LaneState::Down, outage.start, outage.end);
+        for period in UnwritablePeriod::find_all(intervals) {
+            lane.add(LaneState::Down, period.start(), period.end());
         }
         lane
-    }
-
-    pub(crate) fn downtime(&self) -> Elapsed {
-        Elapsed::ended(
-            self.covered_ms(|state| state == LaneState::Down).try_into().unwrap_or(i64::MAX),
-        )
     }
 
     pub(crate) fn add(&mut self, state: LaneState, start: PointInTime, end: PointInTime) {

@@ -2,6 +2,7 @@
 
 pub(super) mod importance;
 mod unreached;
+pub(super) mod unwritable;
 pub(crate) mod watched;
 
 use super::events::effects::MAX_KEPT_NAMES;
@@ -11,6 +12,7 @@ use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
 use crate::diff::Selection;
 use crate::log::ServerProperties;
+use crate::model::access::Period;
 use crate::model::nodes::{BrokerPhase, EventTime};
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -61,6 +63,8 @@ pub struct Interval {
     pub end: PointInTime,
     /// Set if it began in a gap between two copies or in a silence, from this time to `start`.
     pub not_before: Option<Timestamp>,
+    /// Whether it is an outage that began when Kafka noticed a crash. Clients failed earlier.
+    pub(crate) follows_crash: bool,
     /// Whether it was already the case where the log begins, or resumes after a gap.
     pub began_before_log: bool,
     /// Whether the files lack the state of older partitions, so that a total is a lower bound.
@@ -174,6 +178,14 @@ impl Interval {
             is_exact: !self.began_before_log && self.not_before.is_none(),
             after: self.not_before,
         }
+    }
+
+    /// Its start and end, as exactly as the files show them.
+    pub(crate) fn to_period(&self) -> Period {
+        let PointInTime { offset, time } = self.end;
+        let after = self.ends_at_gap.then_some(time);
+        let end = EventTime { offset, time, is_exact: after.is_none(), after };
+        Period { since: Some(self.start_time()), until: (!self.is_ongoing).then_some(end) }
     }
 
     /// The name of its kind in JSON and CSV.

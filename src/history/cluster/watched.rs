@@ -1,7 +1,8 @@
 //! The past of all brokers and of a few named partitions, for questions about many moments at once.
 //!
 //! The intervals of [`ClusterHistory`] join partitions, and name only the first of them. This keeps
-//! each state of each partition that was asked for, also of topics that were deleted.
+//! each state of each partition that was asked for, also of topics that were deleted. How long one
+//! was not writable is in [`HistoryIndex::outages_of`](crate::history::HistoryIndex::outages_of).
 
 use crate::base::ids::{NodeId, Offset, Timestamp, Uuid};
 use crate::history::events::unseen::lacks_earlier_records;
@@ -13,13 +14,9 @@ use crate::image::{
     Broker, Change, EventFilter, FieldSet, Image, Observer, PartialChange, Partition, PartlyKnown,
     RecordResolver, ReplayPass, State, Topic,
 };
-use crate::log::{Log, ServerProperties};
+use crate::log::Log;
 use crate::model::access::Period;
-use crate::model::availability::{
-    ElectionLoss, MIN_ISR_KEY, ReplicaSet, can_tell_refusal, inherited_min_isr, known_leader,
-    refuses_writes, topic_min_isr,
-};
-use crate::model::effective_configs::EffectiveConfigs;
+use crate::model::availability::{ElectionLoss, ReplicaSet};
 use crate::model::nodes::EventTime;
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
@@ -70,6 +67,7 @@ pub(crate) struct WatchedTopic {
 
 #[derive(Debug)]
 pub(crate) struct TopicLife {
+    pub id: Uuid,
     pub name: Arc<str>,
     pub period: Period,
     /// Whether a partition had no leader when the topic was deleted.
@@ -83,7 +81,6 @@ pub(crate) struct PartitionState {
     pub partition_epoch: Option<i32>,
     pub leader: Option<i32>,
     pub is_offline: bool,
-    pub refuses_writes: bool,
     /// The replicas that are not in the ISR, each with the time since when.
     pub out_of_sync: BTreeMap<i32, Timestamp>,
     /// While it is offline, the replicas that could lead it without an unclean election.
@@ -93,21 +90,24 @@ pub(crate) struct PartitionState {
 }
 
 impl WatchedHistory {
-    /// Replays the files of `state` from their oldest snapshot on. `files` supply the
-    /// min.insync.replicas that brokers did not report.
-    pub(crate) fn read(state: &State, watched: &WatchList, files: &[ServerProperties]) -> Self {
+    /// The files of `state`, from as far back as their states are known.
+    pub(crate) fn longest_known_log(state: &State) -> Arc<Log> {
         // No state is known after missing records, but a later snapshot may be complete.
-        let mut log = ClusterHistory::longest_log(state.image().log());
+        let log = ClusterHistory::longest_log(state.image().log());
         if missing_offset_ranges(&log).next().is_some() {
-            log = Arc::clone(state.image().log());
+            return Arc::clone(state.image().log());
         }
+        log
+    }
 
+    /// Replays `log`, which leads to `state`.
+    pub(crate) fn read(log: &Arc<Log>, state: &State, watched: &WatchList) -> Self {
         let mut history = Self {
-            covered: covered_periods(&log),
-            last_nameless_deletion: removals_of_unknown(&log, Key::is_topic)
+            covered: covered_periods(log),
+            last_nameless_deletion: removals_of_unknown(log, Key::is_topic)
                 .last()
                 .map(|it| it.time),
-            is_complete: !lacks_earlier_records(&log) && !state.image().is_incomplete(),
+            is_complete: !lacks_earlier_records(log) && !state.image().is_incomplete(),
             ..Self::default()
         };
         for key in watched.keys() {
@@ -115,17 +115,15 @@ impl WatchedHistory {
         }
 
         let mut recorder = Recorder {
-            log: &log,
+            log,
             watched,
-            files,
             history,
             keys_by_topic: BTreeMap::new(),
             changed: BTreeMap::new(),
             unclean_elections: BTreeMap::new(),
-            changed_min_isr: None,
             quorum_leader: None,
         };
-        ReplayPass::new(&log, &mut recorder).read_all();
+        ReplayPass::new(log, &mut recorder).read_all();
         recorder.history
     }
 }
@@ -155,15 +153,13 @@ fn covered_periods(log: &Log) -> Vec<(Timestamp, Timestamp)> {
 struct Recorder<'a> {
     log: &'a Log,
     watched: &'a WatchList,
-    files: &'a [ServerProperties],
     history: WatchedHistory,
     /// The entries of `watched` that name each existing topic.
     keys_by_topic: BTreeMap<Uuid, Vec<(&'a String, &'a BTreeSet<i32>)>>,
-    /// The watched partitions that the current batch has changed. Whether they refuse writes
-    /// depends on configs, so they wait here until the image is at hand.
+    /// The watched partitions that the current batch has changed. They wait here until the image
+    /// is at hand.
     changed: BTreeMap<(Uuid, i32), RecordRef>,
     unclean_elections: BTreeMap<(Uuid, i32), ElectionLoss>,
-    changed_min_isr: Option<RecordRef>,
     quorum_leader: Option<NodeId>,
 }
 
@@ -178,6 +174,7 @@ impl Recorder<'_> {
             self.keys_by_topic.entry(topic.id()).or_default().push(entry);
 
             let life = TopicLife {
+                id: topic.id(),
                 name: Arc::clone(topic.name()),
                 period: Period { since: self.time_of(record), until: None },
                 was_deleted_offline: false,
@@ -311,38 +308,18 @@ impl Observer for &mut Recorder<'_> {
                 self.broker_changed(record, after, before.is_none());
             }
             Change::QuorumLeader { after } => self.quorum_leader_changed(record, after.leader),
-            Change::Config { key, .. } if **key == *MIN_ISR_KEY => {
-                self.changed_min_isr = Some(record);
-            }
             _ => {}
         }
     }
 
     fn between_batches(&mut self, image: &Image) {
-        if let Some(record) = self.changed_min_isr.take() {
-            for (topic, keys) in &self.keys_by_topic {
-                for number in keys.iter().flat_map(|(_, numbers)| *numbers) {
-                    self.changed.entry((*topic, *number)).or_insert(record);
-                }
-            }
-        }
-        if self.changed.is_empty() {
-            return;
-        }
-
-        let configs = EffectiveConfigs::from_files(image, self.files);
         for ((id, number), record) in std::mem::take(&mut self.changed) {
             let election = self.unclean_elections.remove(&(id, number));
             let Some(topic) = image.topics().by_id(id) else { continue };
             let Some(partition) = topic.partition(number) else { continue };
             let Some(since) = self.time_of(record) else { continue };
 
-            let min_isr = topic_min_isr(image, topic).unwrap_or_else(|| {
-                inherited_min_isr(&configs, known_leader(topic, partition, image)).0
-            });
             let state = PartitionState {
-                refuses_writes: can_tell_refusal(topic, partition, image)
-                    && refuses_writes(partition, min_isr, image),
                 election,
                 ..PartitionState::new(since, image.known_of_partition(id, partition), image)
             };
@@ -356,13 +333,16 @@ impl Observer for &mut Recorder<'_> {
 }
 
 impl PartitionState {
+    pub(crate) fn is_in_sync(&self) -> bool {
+        self.out_of_sync.is_empty()
+    }
+
     fn absent(since: EventTime) -> Self {
         Self {
             since,
             partition_epoch: None,
             leader: None,
             is_offline: false,
-            refuses_writes: false,
             out_of_sync: BTreeMap::new(),
             awaited: BTreeSet::new(),
             election: None,
@@ -394,18 +374,7 @@ impl PartitionState {
     }
 
     fn append_to(mut self, states: &mut Vec<Self>) {
-        // A snapshot has its configs and its topics in any order, so only its last state counts.
-        if let Some(replaced) = states.pop_if(|last| last.since == self.since) {
-            self.election = self.election.or(replaced.election);
-        }
-
         if let Some(last) = states.last() {
-            if self.partition_epoch.is_some()
-                && self.partition_epoch == last.partition_epoch
-                && self.refuses_writes == last.refuses_writes
-            {
-                return;
-            }
             for (replica, since) in &mut self.out_of_sync {
                 *since = last.out_of_sync.get(replica).copied().unwrap_or(*since);
             }

@@ -576,11 +576,11 @@ impl Interval {
     }
 
     /// `for 6m`, or a lower bound if it may have begun before its record.
-    pub(crate) fn describe_length(&self, cause: Option<&ClusterEvent>) -> String {
+    pub(crate) fn describe_length(&self) -> String {
         if self.not_before.is_some() {
             return describe_minimum(self.durations().shortest).trim_start().to_owned();
         }
-        if self.affected_partitions().is_some() && cause.is_some_and(ClusterEvent::is_crash) {
+        if self.follows_crash {
             return describe_after_crash(self.durations()).trim_start().to_owned();
         }
         self.durations().to_string()

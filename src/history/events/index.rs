@@ -8,8 +8,8 @@ use super::partitions::PartitionTransition;
 use crate::base::ids::Uuid;
 use crate::diff::{Selection, SelectionTerm};
 use crate::history::{
-    ClusterEvent, ClusterEventKind, ClusterHistory, Coverage, HistoryOptions, IntervalKind,
-    PartitionEffects, TopicChange,
+    ClusterEvent, ClusterEventKind, ClusterHistory, Coverage, HistoryOptions, Interval,
+    IntervalKind, PartitionEffects, TopicChange,
 };
 use crate::image::{Progress, ReplayPass, State, Topic};
 use crate::log::Log;
@@ -56,6 +56,7 @@ pub(super) enum StepKind {
     CreatedOffline {
         event: Option<u32>,
     },
+    DeletedOffline,
     Transition {
         event: u32,
         transition: PartitionTransition,
@@ -90,7 +91,8 @@ impl Step {
             | StepKind::Transition { event, .. }
             | StepKind::LeftIsr { event, .. } => Some(event),
             StepKind::CreatedOffline { event } => event,
-            StepKind::UnderReplicated(_)
+            StepKind::DeletedOffline
+            | StepKind::UnderReplicated(_)
             | StepKind::RefusesWrites(_)
             | StepKind::RejoinedIsr { .. }
             | StepKind::ReassignmentBegun
@@ -160,16 +162,8 @@ impl HistoryIndex {
         partition: Option<i32>,
         selector: Selector,
     ) -> ClusterHistory {
-        let all_steps = self.entries.steps_by_topic.get(&topic.id()).into_iter().flatten();
-        let steps: Vec<&Step> = all_steps
-            .filter(|step| partition.is_none_or(|number| step.partitions().contains(&number)))
-            .collect();
-        let mut first_records = BTreeMap::new();
-        for step in &steps {
-            if let Some(event) = step.event() {
-                first_records.entry(event).or_insert(step.record);
-            }
-        }
+        let steps = self.steps_of(topic.id(), partition);
+        let first_records = first_records_by_event(&steps);
 
         let mut recorder = self.recorder(selector);
         recorder.name_topic(topic);
@@ -192,37 +186,59 @@ impl HistoryIndex {
                 continue;
             }
 
-            let mut event = ClusterEvent {
-                effects: PartitionEffects::default(),
-                is_object_selected: is_selected,
-                ..event.clone()
-            };
+            let mut event = recorder.without_effects(event, first_record.copied());
+            event.is_object_selected = is_selected;
             event.children.retain(|child| recorder.selects_event(&child.kind));
-            // Without a cause, an event is no more than the changes that it counts.
-            if let (ClusterEventKind::OtherPartitionChanges, Some(record)) =
-                (&event.kind, first_record)
-            {
-                event.start = recorder.log_point_of(*record);
-                event.end = event.start;
-            }
             positions.insert(old_position, recorder.events.len());
             recorder.events.push(event);
         }
 
-        recorder.replay_steps(topic, &steps, &positions);
+        recorder.replay_steps(topic.id(), &steps, &positions);
         let offline_counts = recorder.end_what_is_ongoing();
         recorder.into_history(offline_counts, self.cluster.coverage.clone())
+    }
+
+    /// When one partition was offline or refused writes: those intervals of
+    /// [`Self::of_partitions`], in a fraction of its time. The topic may have been deleted.
+    pub(crate) fn outages_of(&self, topic: Uuid, partition: i32) -> Vec<Interval> {
+        let steps = self.steps_of(topic, Some(partition));
+        let mut recorder = self.empty_recorder(Selection::default());
+        let mut positions = HashMap::default();
+        for (old_position, first_record) in first_records_by_event(&steps) {
+            let event = &self.events[old_position as usize];
+            positions.insert(old_position, recorder.events.len());
+            recorder.events.push(recorder.without_effects(event, Some(first_record)));
+        }
+
+        recorder.replay_steps(topic, &steps, &positions);
+        recorder.end_what_is_ongoing();
+        recorder.mark_late_starts();
+
+        let mut outages = recorder.intervals;
+        outages.retain(|interval| interval.affected_partitions().is_some());
+        outages
+    }
+
+    fn steps_of(&self, topic: Uuid, partition: Option<i32>) -> Vec<&Step> {
+        let steps = self.entries.steps_by_topic.get(&topic).into_iter().flatten();
+        steps
+            .filter(|step| partition.is_none_or(|number| step.partitions().contains(&number)))
+            .collect()
+    }
+
+    /// A recorder at the end of the log, which has recorded nothing.
+    fn empty_recorder(&self, selection: Selection) -> HistoryRecorder {
+        let options = HistoryOptions { selection, ..HistoryOptions::default() };
+        let mut recorder = HistoryRecorder::new(&self.log, options);
+        recorder.upcoming_offset_gaps.clear();
+        recorder.current_batch_end = self.cluster.replayed_range.map(|(_, last)| last);
+        recorder
     }
 
     /// A recorder at the end of the log, with the intervals of all nodes and nothing else.
     fn recorder(&self, selector: Selector) -> HistoryRecorder {
         let only = vec![SelectionTerm::Objects(selector)];
-        let selection = Selection { only, ..Selection::default() };
-        let options = HistoryOptions { selection, ..HistoryOptions::default() };
-
-        let mut recorder = HistoryRecorder::new(&self.log, options);
-        recorder.upcoming_offset_gaps.clear();
-        recorder.current_batch_end = self.cluster.replayed_range.map(|(_, last)| last);
+        let mut recorder = self.empty_recorder(Selection { only, ..Selection::default() });
         let of_nodes = self.cluster.intervals.iter().filter(|it| {
             !it.is_partition_problem() && !matches!(it.kind, IntervalKind::Reassignment(_))
         });
@@ -231,7 +247,36 @@ impl HistoryIndex {
     }
 }
 
+/// The events that these steps belong to, each with the record of its first step.
+fn first_records_by_event(steps: &[&Step]) -> BTreeMap<u32, RecordRef> {
+    let mut first_records = BTreeMap::new();
+    for step in steps {
+        if let Some(event) = step.event() {
+            first_records.entry(event).or_insert(step.record);
+        }
+    }
+    first_records
+}
+
 impl HistoryRecorder {
+    /// A copy of an event, to which the steps from `first_record` on can be added again.
+    fn without_effects(
+        &self,
+        event: &ClusterEvent,
+        first_record: Option<RecordRef>,
+    ) -> ClusterEvent {
+        let mut copy = ClusterEvent { effects: PartitionEffects::default(), ..event.clone() };
+
+        // Without a cause, an event is no more than the changes that it counts.
+        if copy.kind == ClusterEventKind::OtherPartitionChanges
+            && let Some(record) = first_record
+        {
+            copy.start = self.log_point_of(record);
+            copy.end = copy.start;
+        }
+        copy
+    }
+
     /// Files a step, if an index is being built.
     pub(super) fn index_step(
         &mut self,
@@ -246,15 +291,8 @@ impl HistoryRecorder {
         }
     }
 
-    /// A deleted topic cannot be looked up.
-    pub(super) fn remove_from_index(&mut self, topic: Uuid) {
-        if let Some(entries) = &mut self.index_entries {
-            entries.steps_by_topic.remove(&topic);
-        }
-    }
-
     /// `positions` leads from the events of the index to those of this recorder.
-    fn replay_steps(&mut self, topic: &Topic, steps: &[&Step], positions: &HashMap<u32, usize>) {
+    fn replay_steps(&mut self, topic: Uuid, steps: &[&Step], positions: &HashMap<u32, usize>) {
         for step in steps {
             if self.is_loading_initial_state && !step.is_initial {
                 self.end_initial_state();
@@ -264,11 +302,11 @@ impl HistoryRecorder {
             let Step { record, partition, .. } = **step;
             match (step.kind, event) {
                 (StepKind::Transition { transition, .. }, Some(event)) => {
-                    let change = transition.at(topic.id(), partition, record);
+                    let change = transition.at(topic, partition, record);
                     self.add_transitions_to_event(event, &[change]);
                 }
                 (StepKind::LeftIsr { broker, .. }, Some(event)) => {
-                    self.begin_isr_absence((topic.id(), partition), broker, record, event);
+                    self.begin_isr_absence((topic, partition), broker, record, event);
                 }
                 (
                     StepKind::Created { .. }
@@ -277,23 +315,26 @@ impl HistoryRecorder {
                     _,
                 ) => {}
                 (StepKind::RejoinedIsr { broker }, _) => {
-                    self.end_isr_absence((topic.id(), partition), broker, record);
+                    self.end_isr_absence((topic, partition), broker, record);
                 }
                 (StepKind::CreatedOffline { .. }, _) => {
-                    self.mark_offline(topic.id(), partition, event);
+                    self.mark_offline(topic, partition, event);
+                }
+                (StepKind::DeletedOffline, _) => {
+                    self.mark_online(topic, partition, self.log_point_of(record));
                 }
                 (StepKind::UnderReplicated(is_now), _) => {
                     self.track_under_replicated(!is_now, is_now, record);
                 }
                 (StepKind::ReassignmentBegun, _) => {
-                    self.begin_reassignment(topic.id(), partition, record)
+                    self.begin_reassignment(topic, partition, record)
                 }
                 (StepKind::ReassignmentEnded { is_canceled }, _) => {
-                    self.end_reassignment(topic.id(), partition, record, is_canceled)
+                    self.end_reassignment(topic, partition, record, is_canceled)
                 }
                 (StepKind::RefusesWrites(true), _) => self.begin_refusal(topic, partition, record),
                 (StepKind::RefusesWrites(false), _) => {
-                    self.end_refusal(topic.id(), partition, record);
+                    self.end_refusal(topic, partition, record);
                 }
             }
         }
@@ -313,6 +354,7 @@ mod tests {
     use super::*;
     use crate::log::LogOptions;
     use crate::model::Kind;
+    use crate::model::access::Period;
 
     /// An event may begin with the record of another partition, so offsets are left out.
     fn outline(history: &ClusterHistory) -> Vec<String> {
@@ -326,6 +368,36 @@ mod tests {
         }
         lines.sort();
         lines
+    }
+
+    fn spans<'a>(intervals: impl IntoIterator<Item = &'a Interval>) -> Vec<(&'a str, Period)> {
+        let outages = intervals.into_iter().filter(|it| it.affected_partitions().is_some());
+        let mut spans = Vec::from_iter(outages.map(|it| (it.kind_name(), it.to_period())));
+        spans.sort_by_key(|(kind, period)| (period.end_offset(), *kind));
+        spans
+    }
+
+    #[test]
+    fn outages_are_those_on_the_page_of_the_partition() {
+        let mut outage_count = 0;
+        for node in ["demo/controller-3001", "kafka-4.4.0-dynamic/controller-3001"] {
+            let path = format!("sample-snapshots/{node}/__cluster_metadata-0");
+            let log = Log::open(std::path::Path::new(&path), &LogOptions::default()).unwrap();
+            let log = ClusterHistory::longest_log(&Arc::new(log));
+            let (index, state) =
+                HistoryIndex::replay_keeping_state(&log, &HistoryOptions::default(), &()).unwrap();
+
+            for topic in state.unwrap().image().topics().iter() {
+                for number in topic.partitions().iter().map(|partition| partition.id()) {
+                    let selector = Selector::Partition((**topic.name()).into(), number);
+                    let page = index.of_partitions(topic, Some(number), selector);
+                    let outages = index.outages_of(topic.id(), number);
+                    assert_eq!(spans(&outages), spans(&page.intervals), "{}", topic.name());
+                    outage_count += outages.len();
+                }
+            }
+        }
+        assert!(outage_count > 0);
     }
 
     #[test]

@@ -16,6 +16,7 @@ pub(super) mod select;
 pub(super) mod unseen;
 
 use super::cluster::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
+use super::event_finder::EventFinder;
 use super::log_events::missing_offset_ranges;
 use super::{Coverage, EventSubject, Stretch};
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
@@ -42,7 +43,7 @@ use nodes::NodeTracker;
 use partitions::PartitionTracker;
 use reassignments::ReassignmentTracker;
 use refused_writes::RefusalTracker;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 use unseen::UnseenPartitions;
 
@@ -204,7 +205,7 @@ impl HistoryRecorder {
         offline_counts: Vec<(PointInTime, u64)>,
         coverage: Coverage,
     ) -> ClusterHistory {
-        self.mark_intervals_after_silences();
+        self.mark_late_starts();
         let events = std::mem::take(&mut self.events);
         let events = self.select_and_fold(events);
         let mut intervals = std::mem::take(&mut self.intervals);
@@ -231,19 +232,19 @@ impl HistoryRecorder {
     }
 
     /// What began with a failure that was recorded late may be as old as that failure.
-    fn mark_intervals_after_silences(&mut self) {
-        let late = self.events.iter().filter(|event| event.follows_silence);
-        let by_start: BTreeMap<Offset, &ClusterEvent> =
-            late.map(|event| (event.start.offset, event)).collect();
-
+    fn mark_late_starts(&mut self) {
+        let finder = EventFinder::new(&self.events);
         for interval in &mut self.intervals {
-            let start = interval.start.offset;
-            if let Some((_, event)) = by_start.range(..=start).next_back()
-                && start <= event.end.offset
-                && interval.severity().is_some()
-            {
-                interval.not_before = event.not_before;
+            if interval.began_before_log || interval.severity().is_none() {
+                continue;
             }
+            let Some(index) = finder.find(interval.start.offset) else { continue };
+
+            let cause = &self.events[index];
+            if cause.follows_silence {
+                interval.not_before = cause.not_before;
+            }
+            interval.follows_crash = cause.is_crash() && interval.affected_partitions().is_some();
         }
     }
 
@@ -337,6 +338,7 @@ impl HistoryRecorder {
             start,
             end: start,
             not_before: gap.map(|gap| gap.from),
+            follows_crash: false,
             began_before_log: self.is_loading_initial_state,
             may_miss_partitions: self.lacks_earlier_records || self.has_unknowns,
             is_ongoing: true,

@@ -222,7 +222,10 @@ impl HistoryRecorder {
         let id = topic.id();
         let point = self.log_point_of(record);
         for partition in topic.partitions() {
-            self.mark_online(id, partition.id(), point);
+            if self.partitions.outage_by_partition.contains_key(&(id, partition.id())) {
+                self.index_step(id, partition.id(), record, StepKind::DeletedOffline);
+                self.mark_online(id, partition.id(), point);
+            }
             self.end_isr_absences((id, partition.id()), record);
             if partition.is_reassigning() {
                 self.end_reassignment(id, partition.id(), record, false);
@@ -231,7 +234,6 @@ impl HistoryRecorder {
                 self.track_under_replicated(true, false, record);
             }
         }
-        self.remove_from_index(id);
         self.record_offline_count(point);
         if !self.is_loading_initial_state {
             let kind =

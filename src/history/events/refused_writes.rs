@@ -166,27 +166,27 @@ impl HistoryRecorder {
                 && let Some(partition) = topic.partition(number)
                 && self.refusals.refuses(topic, partition, image)
             {
-                self.begin_refusal(topic, number, record);
+                self.begin_refusal(id, number, record);
             } else {
                 self.end_refusal(id, number, record);
             }
         }
     }
 
-    pub(super) fn begin_refusal(&mut self, topic: &Topic, number: i32, record: RecordRef) {
-        let key = (topic.id(), number);
+    pub(super) fn begin_refusal(&mut self, topic: Uuid, number: i32, record: RecordRef) {
+        let key = (topic, number);
         if self.refusals.open_by_partition.contains_key(&key)
-            || !self.selected_fields(topic.id(), number).isr
+            || !self.selected_fields(topic, number).isr
         {
             return;
         }
 
-        self.index_step(topic.id(), number, record, StepKind::RefusesWrites(true));
+        self.index_step(topic, number, record, StepKind::RefusesWrites(true));
         let start = self.log_point_of(record);
         let index = self.refusal_interval_at(start);
         self.refusals.open_by_partition.insert(key, self.refusals.all.len());
         self.refusals.all.push(Refusal {
-            topic: topic.id(),
+            topic,
             partition: number,
             interval_index: index,
             start,
@@ -194,7 +194,7 @@ impl HistoryRecorder {
         });
         *self.refusals.count_by_interval.entry(index).or_default() += 1;
         if let IntervalKind::WritesRefused(affected) = &mut self.intervals[index].kind {
-            affected.add(topic.name(), number);
+            affected.add(&self.partitions.topic_name(topic), number);
         }
     }
 

@@ -42,7 +42,7 @@ impl Period {
         self.since.map_or(i64::MIN, |since| since.offset.0)
     }
 
-    pub(super) fn end_offset(&self) -> i64 {
+    pub(crate) fn end_offset(&self) -> i64 {
         self.until.map_or(i64::MAX, |until| until.offset.0)
     }
 

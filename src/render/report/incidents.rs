@@ -4,8 +4,9 @@ use super::markup::{HeadingZone, MAX_ROWS, table, text_to_html, truncation_note}
 use super::timeline::{BarSeverity, LaneInterval};
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, capitalize, counted};
-use crate::history::{ClusterEvent, ClusterHistory, Coverage, Elapsed, PointInTime};
-use crate::render::lanes::Lane;
+use crate::history::{
+    ClusterEvent, ClusterHistory, Coverage, Elapsed, PointInTime, UnwritablePeriod,
+};
 use maud::{Markup, html};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -137,10 +138,13 @@ impl Incident<'_> {
             partitions = format!("Up to {partitions}");
         }
         let outages = Thousands(alike.len() as u64);
+        let periods = UnwritablePeriod::find_all(intervals());
+        let total_ms =
+            periods.iter().map(UnwritablePeriod::duration_ms).fold(0, i64::saturating_add);
         html! {
             (partitions) " not writable in " (outages) " outages"
             (worst.interval.ongoing_suffix())
-            (format!(" ({:#} in total)", Lane::writable(intervals()).downtime()))
+            (format!(" ({:#} in total)", Elapsed::ended(total_ms)))
         }
     }
 

@@ -55,7 +55,6 @@ pub(super) struct LaneInterval {
     pub(super) interval: Interval,
     pub(super) title: String,
     pub(super) cause: Option<String>,
-    follows_crash: bool,
 }
 
 /// Spans of one severity that touch in the picture.
@@ -71,7 +70,7 @@ impl LaneInterval {
         let is_cut = self.interval.duration().is_lower_bound() || self.interval.began_before_log;
         let bound = if !self.interval.durations().are_alike() && !self.interval.ends_at_gap {
             "up to "
-        } else if is_cut || self.follows_crash {
+        } else if is_cut || self.interval.follows_crash {
             "≥ "
         } else {
             ""
@@ -139,7 +138,6 @@ impl Timeline {
                 severity,
                 interval: interval.clone(),
                 title: interval.title(),
-                follows_crash: cause.is_some_and(|event| event.is_crash()),
                 cause: cause.map(|event| event.title_without_duration()),
             };
             let spans = lanes.entry(lane).or_default();
@@ -173,6 +171,7 @@ impl Timeline {
                 kind: IntervalKind::ClusterStateUnknown,
                 start: event.start,
                 end: event.start,
+                follows_crash: false,
                 began_before_log: false,
                 may_miss_partitions: false,
                 is_ongoing: false,
@@ -183,7 +182,6 @@ impl Timeline {
                 interval,
                 title: event.summary(),
                 cause: None,
-                follows_crash: false,
             });
         }
         Some(Self { from_ms, to_ms, lanes })

@@ -39,8 +39,8 @@ fn which_topics_were_hit_by_the_outage_saved_as_csv() {
     assert_eq!(
         Vec::from_iter(saved(&mut model, "hit.csv").lines()),
         [
-            "topic,was,from,for up to,cause",
-            r#"audit,offline,2026-12-07T16:57:02Z,"48m, ongoing",broker 2 down"#
+            "topic,was,from,how long,cause",
+            "audit,offline,2026-12-07T16:57:02Z,for 48m so far,broker 2 down"
         ]
     );
 

@@ -4,11 +4,13 @@
 use super::coverage::DEMO;
 use super::one_story::Unpacked;
 use crate::cli::{arg, command, items, kraftlens, only_cluster, run_json};
-use crate::support::builder::{LogBuilder, cluster, partition_change};
+use crate::support::builder::{LogBuilder, T, cluster, partition_change};
 use kraftlens::internal::base::ids::Timestamp;
+use kraftlens::internal::record::{RecordBuilder, record};
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::fs;
+use tempfile::TempDir;
 
 fn unpack(name: &str) -> Unpacked {
     Unpacked::new("past.tar.zst", name)
@@ -295,27 +297,65 @@ fn one_outage_is_no_evidence_of_a_time_zone() {
     assert_eq!(audit_lines(DEMO, &(line("10:48") + &line("15:10")), &[]).len(), 2);
 }
 
-#[test]
-fn refused_writes_are_not_over_when_the_partition_goes_offline() {
-    let mut log = LogBuilder::default();
+/// A log in which t-0, which needs two in-sync replicas, gets these records at these minutes.
+fn log_with(records: Vec<(i64, RecordBuilder)>) -> TempDir {
     let time = |minute: i64| Timestamp(1_767_225_600_000 + minute * 60_000);
+    let mut log = LogBuilder::default();
     for record in cluster() {
         log.append(time(0), &[record]);
     }
-    log.append(time(1), &[partition_change(0).set("Isr", vec![1])]);
-    log.append(time(3), &[partition_change(0).set("Leader", -1)]);
-    log.append(time(5), &[partition_change(0).set("Leader", 1).set("Isr", vec![1, 2])]);
+    for (minute, record) in records {
+        log.append(time(minute), &[record]);
+    }
+
     let dir = tempfile::tempdir().unwrap();
     log.write(dir.path());
+    dir
+}
 
-    let entry = "[2026-01-01 00:02:00,000] ERROR [ReplicaManager broker=1] Error processing append \
-        operation on partition t-0 (kafka.server.ReplicaManager)\n\
-        org.apache.kafka.common.errors.NotEnoughReplicasException: The size of the current ISR \
-        Set(1) is insufficient to satisfy the min.isr requirement of 2 for partition t-0\n";
+const REFUSAL_AT_MINUTE_2: &str = "[2026-01-01 00:02:00,000] ERROR [ReplicaManager broker=1] Error \
+    processing append operation on partition t-0 (kafka.server.ReplicaManager)\n\
+    org.apache.kafka.common.errors.NotEnoughReplicasException: The size of the current ISR \
+    Set(1) is insufficient to satisfy the min.isr requirement of 2 for partition t-0\n";
+
+#[test]
+fn refused_writes_are_not_over_when_the_partition_goes_offline() {
+    let dir = log_with(vec![
+        (1, partition_change(0).set("Isr", vec![1])),
+        (3, partition_change(0).set("Leader", -1)),
+        (4, partition_change(0).set("Leader", 1)),
+        (5, partition_change(0).set("Isr", vec![1, 2])),
+    ]);
     assert_eq!(
-        audit_lines(arg(dir.path()), entry, &[]),
+        audit_lines(arg(dir.path()), REFUSAL_AT_MINUTE_2, &[]),
         ["under-min-isr [] [t-0] 00:01:00-00:05:00"]
     );
     let report = kraftlens(["report", arg(dir.path()), "--out", "-"]).out;
     assert!(report.contains("(4m in total)"));
+}
+
+#[test]
+fn refused_writes_are_over_before_a_separate_outage() {
+    let dir = log_with(vec![
+        (1, partition_change(0).set("Isr", vec![1])),
+        (3, partition_change(0).set("Isr", vec![1, 2])),
+        (4, partition_change(0).set("Leader", -1)),
+    ]);
+    assert_eq!(
+        audit_lines(arg(dir.path()), REFUSAL_AT_MINUTE_2, &[]),
+        ["under-min-isr [] [t-0] 00:01:00-00:03:00"]
+    );
+}
+
+#[test]
+fn an_outage_ends_with_its_topic() {
+    let dir = log_with(vec![
+        (1, partition_change(0).set("Isr", vec![1])),
+        (3, partition_change(0).set("Leader", -1)),
+        (6, record("RemoveTopicRecord", 0).set("TopicId", T)),
+    ]);
+    assert_eq!(
+        audit_lines(arg(dir.path()), REFUSAL_AT_MINUTE_2, &[]),
+        ["under-min-isr [] [t-0] 00:01:00-00:06:00"]
+    );
 }

@@ -288,11 +288,7 @@ fn add_intervals(history: &ClusterHistory, verbose: bool, page: &mut Page) {
         } else {
             String::new()
         };
-        let text = format!(
-            "{} {}{cause}{earlier}",
-            interval.title(),
-            interval.describe_length(history.cause(interval))
-        );
+        let text = format!("{} {}{cause}{earlier}", interval.title(), interval.describe_length());
         days.add_line(
             interval.start.time,
             text,

@@ -101,7 +101,7 @@ pub(super) fn write_intervals(
             format!("{before}{}", HumanTime(interval.start.time)),
             interval.start.offset.to_string(),
             interval.title(),
-            interval.describe_length(cause),
+            interval.describe_length(),
             cause.map(ClusterEvent::title_without_duration).unwrap_or_default(),
         ];
         write_row(&cells, out)?;

@@ -110,9 +110,11 @@ impl Incident {
         }
     }
 
-    /// `over` or `not over`. `None` for a deletion, which is not expected to end.
+    /// `over` or `not over`. `None` if its end is in a gap, and for a deletion, which is not
+    /// expected to end.
     pub(crate) fn describe_ending(&self) -> Option<&'static str> {
         match self.period.until {
+            Some(until) if until.after.is_some() => None,
             Some(_) => Some("over"),
             None if self.condition() == Condition::NoTopic => None,
             None => Some("not over"),
@@ -212,6 +214,10 @@ fn offset_if_exact(time: EventTime) -> String {
 
 /// `from A to B`, `since A`, `until B`, or nothing.
 fn describe_period(period: Period) -> String {
+    if let Some(last_seen) = period.until.and_then(|until| until.after) {
+        let since = describe_period(Period { until: None, ..period });
+        return format!("{since}, until at least {}", HumanTime(last_seen));
+    }
     match (period.since, period.until) {
         (Some(since), Some(until)) if since.is_exact => {
             format!("from {}", describe_span(since.time, until.time))

@@ -4,8 +4,8 @@ use crate::base::ids::{NodeId, Timestamp};
 use crate::base::sort::sort_by_key;
 use crate::diagnosis::explain::catalog::Condition;
 use crate::diagnosis::explain::server_log::{DeniedRequest, Target};
-use crate::history::PointInTime;
 use crate::history::watched::{Absence, PartitionState, WatchedHistory};
+use crate::history::{HistoryIndex, Interval, IntervalKind, PointInTime, UnwritablePeriod};
 use crate::kafka::codes::{AclOperation, AclResourceType};
 use crate::model::access::{AccessHistory, Hosts, Period, Principal, Resources, Scope};
 use crate::model::availability::ElectionLoss;
@@ -79,6 +79,8 @@ fn end_time(until: Option<EventTime>) -> Timestamp {
 /// The past of one cluster.
 pub(super) struct Past {
     pub history: WatchedHistory,
+    /// Read only if the log has errors that an outage could explain.
+    pub index: Option<HistoryIndex>,
     /// Read only if the log has denials.
     pub access: Option<AccessHistory>,
 }
@@ -216,50 +218,94 @@ impl Past {
         let states = self.history.topics.get(topic).and_then(|it| it.partitions.get(&number));
         let states = states.map_or(&[][..], Vec::as_slice);
         match condition {
-            Condition::Offline => self.outages(states, |it| it.is_offline, Circumstance::Offline),
-            // For a producer it is not over when the partition goes offline.
-            Condition::UnderMinIsr => self.outages(
-                states,
-                |it| it.refuses_writes || it.is_offline,
-                Circumstance::UnderMinIsr,
-            ),
-            Condition::UnderReplicated => {
-                self.outages(states, |it| !it.out_of_sync.is_empty(), Circumstance::UnderReplicated)
-            }
+            Condition::Offline => self.offline(&self.outages(topic, number), states),
+            Condition::UnderMinIsr => self.under_min_isr(&self.outages(topic, number), states),
+            Condition::UnderReplicated => self.under_replicated(states),
             Condition::LeaderDown => self.failed_leaders(states),
             Condition::UncleanElection => unclean_elections(states),
             Condition::NodeDown | Condition::NoTopic | Condition::Denied => Vec::new(),
         }
     }
 
-    /// One episode for each state, so that a broker is not blamed for the time before it failed.
-    fn outages(
-        &self,
-        states: &[PartitionState],
-        holds: fn(&PartitionState) -> bool,
-        circumstance: fn(Blame) -> Circumstance,
-    ) -> Vec<Episode> {
+    /// When a partition was offline or refused writes, in all topics that have had this name.
+    fn outages(&self, topic: &str, number: i32) -> Vec<Interval> {
+        let Some((index, topic)) = self.index.as_ref().zip(self.history.topics.get(topic)) else {
+            return Vec::new();
+        };
+        topic.lives.iter().flat_map(|life| index.outages_of(life.id, number)).collect()
+    }
+
+    fn offline(&self, outages: &[Interval], states: &[PartitionState]) -> Vec<Episode> {
+        let mut episodes = Vec::new();
+        for outage in outages {
+            if matches!(outage.kind, IntervalKind::PartitionsOffline(_)) {
+                // The outage begins with its event, which may precede the partition's own record.
+                let mut during = states_during(outage.to_period(), states);
+                during.retain(|state| state.is_offline);
+                let period = outage.to_period();
+                episodes.extend(self.blame_each(&during, period, Circumstance::Offline));
+            }
+        }
+        episodes
+    }
+
+    /// The time offline only prolongs such an outage, and explains its own errors.
+    fn under_min_isr(&self, outages: &[Interval], states: &[PartitionState]) -> Vec<Episode> {
+        let mut episodes = Vec::new();
+        for unwritable in UnwritablePeriod::find_all(outages) {
+            for outage in &unwritable.intervals {
+                if !matches!(outage.kind, IntervalKind::WritesRefused(_)) {
+                    continue;
+                }
+                let during = states_during(outage.to_period(), states);
+                for episode in
+                    self.blame_each(&during, outage.to_period(), Circumstance::UnderMinIsr)
+                {
+                    episodes.push(Episode { period: unwritable.to_period(), ..episode });
+                }
+            }
+        }
+        episodes
+    }
+
+    fn under_replicated(&self, states: &[PartitionState]) -> Vec<Episode> {
         let mut episodes = Vec::new();
         let mut end = 0;
-        for run in states.chunk_by(|one, next| holds(one) == holds(next)) {
+        for run in states.chunk_by(|one, next| one.is_in_sync() == next.is_in_sync()) {
             end += run.len();
-            if !holds(&run[0]) {
+            if run[0].is_in_sync() {
                 continue;
             }
 
             let until = states.get(end).map(|next| next.since);
             let period = Period { since: Some(run[0].since), until };
-            let mut blame = Blame::default();
-            for (index, state) in run.iter().enumerate() {
-                self.add_blame(state, &mut blame);
-                let to = end_time(run.get(index + 1).map(|next| next.since).or(until));
-                let circumstance = circumstance(blame.clone());
-                // The time offline only prolongs such an outage, and explains its own errors.
-                if state.is_offline && matches!(circumstance, Circumstance::UnderMinIsr(_)) {
-                    continue;
-                }
-                episodes.push(Episode { circumstance, period, from: state.since.time, to });
+            let run = Vec::from_iter(run);
+            episodes.extend(self.blame_each(&run, period, Circumstance::UnderReplicated));
+        }
+        episodes
+    }
+
+    /// One episode for each state of a period, so that a broker is not blamed for the time before
+    /// it failed.
+    fn blame_each(
+        &self,
+        states: &[&PartitionState],
+        period: Period,
+        circumstance: fn(Blame) -> Circumstance,
+    ) -> Vec<Episode> {
+        let mut episodes = Vec::new();
+        let mut blame = Blame::default();
+        for (index, state) in states.iter().enumerate() {
+            self.add_blame(state, &mut blame);
+
+            let mut episode = Episode::new(circumstance(blame.clone()), period);
+            if index > 0 {
+                episode.from = state.since.time;
             }
+            if let Some(next) = states.get(index + 1) {
+                episode.to = end_time(Some(next.since));
+            }
+            episodes.push(episode);
         }
         episodes
     }
@@ -311,6 +357,14 @@ impl Past {
     }
 }
 
+/// The states of a partition from the start of a period to its end.
+fn states_during(period: Period, states: &[PartitionState]) -> Vec<&PartitionState> {
+    let end = states.partition_point(|state| state.since.offset.0 < period.end_offset());
+    let start = period.since.map_or(Timestamp(i64::MIN), |since| since.time);
+    let begun = states[..end].partition_point(|state| state.since.time <= start);
+    states[begun.saturating_sub(1)..end].iter().collect()
+}
+
 /// Each replica truncates its log when it first follows the new leader, however late that is.
 fn unclean_elections(states: &[PartitionState]) -> Vec<Episode> {
     let mut episodes = Vec::new();
@@ -323,7 +377,7 @@ fn unclean_elections(states: &[PartitionState]) -> Vec<Episode> {
             episode.to = episode.to.min(end_time(next_election));
             episodes.push(episode);
             next_election = Some(state.since);
-        } else if state.out_of_sync.is_empty() {
+        } else if state.is_in_sync() {
             next_in_sync = Some(state.since);
         }
     }

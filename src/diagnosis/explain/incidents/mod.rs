@@ -15,6 +15,7 @@ use crate::base::sort::sort_by_key;
 use crate::base::text::zone_offset_ms;
 use crate::evidence::Cluster;
 use crate::history::watched::{WatchList, WatchedHistory};
+use crate::history::{HistoryIndex, HistoryOptions};
 use crate::model::access::{AccessHistory, Period};
 use episodes::{Circumstance, Episode, Past};
 use serde::Serialize;
@@ -267,9 +268,9 @@ impl LogHistory {
 
 fn read_past(log: &ServerLog, cluster: &Cluster) -> Past {
     let mut watched = WatchList::new();
-    let mut has_denials = false;
+    let mut conditions = Vec::new();
     for series in &log.occurrences.series {
-        has_denials |= series.failure.conditions().contains(&Condition::Denied);
+        conditions.extend_from_slice(series.failure.conditions());
         match &series.target {
             Some(Target::Topic(topic)) => _ = watched.entry(topic.clone()).or_default(),
             Some(Target::Partition(topic, number)) => {
@@ -286,13 +287,20 @@ fn read_past(log: &ServerLog, cluster: &Cluster) -> Past {
 
     let state = cluster.best_node().state();
     let files = cluster.server_properties(&[]);
-    let history = WatchedHistory::read(state, &watched, &files);
+    let metadata_log = WatchedHistory::longest_known_log(state);
+    let history = WatchedHistory::read(&metadata_log, state, &watched);
 
     let mut access = None;
-    if has_denials && history.is_complete {
+    if conditions.contains(&Condition::Denied) && history.is_complete {
         access = Some(AccessHistory::read(state.image(), &files));
     }
-    Past { access: access.filter(AccessHistory::is_decided_by_acls), history }
+
+    let mut index = None;
+    if conditions.contains(&Condition::Offline) || conditions.contains(&Condition::UnderMinIsr) {
+        let options = HistoryOptions { server_properties: files, ..HistoryOptions::default() };
+        index = HistoryIndex::replay(&metadata_log, &options, &());
+    }
+    Past { history, index, access: access.filter(AccessHistory::is_decided_by_acls) }
 }
 
 /// A series, and the episodes that may explain its entries.

@@ -1,8 +1,8 @@
 //! The topics that outages have hit, a row for each topic and outage.
 //!
 //! ```text
-//!    topic  was      from                 for up to     cause
-//!  ✗ audit  offline  2026-12-07 16:57:02  48m, ongoing  broker 2 down
+//!    topic  was      from                 how long        cause
+//!  ✗ audit  offline  2026-12-07 16:57:02  for 48m so far  broker 2 down
 //! ```
 
 use crate::base::ids::Offset;
@@ -14,8 +14,8 @@ use crate::tui::data::context::Context;
 use crate::tui::data::event_history::EventHistory;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
+use crate::tui::views::View;
 use crate::tui::views::list_view::{ListRow, ListView, Listing, MAX_ROWS};
-use crate::tui::views::{View, round_duration};
 use crate::tui::widgets::grid::Column;
 use std::collections::HashSet;
 use std::ops::RangeInclusive;
@@ -26,7 +26,7 @@ pub(crate) fn open(offsets: Option<RangeInclusive<Offset>>) -> Box<dyn View> {
         Column::name("topic"),
         Column::text("was").with_status_color(),
         Column::text("from"),
-        Column::text("for up to"),
+        Column::text("how long"),
         Column::text("cause"),
     ];
     ListView::open("Outages", columns, &[], move |ctx, _, progress| {
@@ -88,10 +88,7 @@ fn outage_row(topic: &str, outage: &Interval, cause: &str) -> ListRow {
     let start = outage.start_time();
     let from = short_event_time(start, None);
 
-    // An outage ends with its last partition, so that a topic may have been back earlier.
-    let earliest_start = outage.not_before.unwrap_or(start.time);
-    let longest = round_duration(outage.end.time.millis_since(earliest_start));
-    let duration = format!("{longest}{}", outage.ongoing_suffix());
+    let duration = outage.describe_length();
     let status = if outage.is_ongoing { Status::Error } else { Status::Plain };
     ListRow::new(status, [topic, state, &from, &duration, cause]).with_saved_time(2, Some(start))
 }
