@@ -40,7 +40,9 @@ pub(crate) use shell::{escape_keeping_shell_quotes, shell_comment};
 pub(crate) use similarity::{distance_if_similar, similar_names};
 pub use time::Rfc3339;
 pub(crate) use time::spec::{TimeSpec, parse_duration_ms};
-pub(crate) use time::zone::{TimeZone, wall_clock, zone_label, zone_name, zone_offset_ms};
+pub(crate) use time::zone::{
+    TimeZone, active_offset_ms_at_wall_clock, wall_clock, zone_label, zone_name, zone_offset_ms,
+};
 pub(crate) use time::{
     BareTime, DAY_MS, HumanTime, JavaTime, JsonTime, WallTime, ZonedRfc3339, parse_time,
     utc_timestamp,

@@ -40,6 +40,8 @@ pub(crate) struct LogWitness<'a> {
     nodes: Vec<(&'a Cluster, &'a Node)>,
     /// Each with the oldest release that may have read it.
     files: Vec<(&'a ServerProperties, Release)>,
+    /// Whether the history was searched for the failure's subject, at its time.
+    was_looked_up: bool,
 }
 
 impl<'a> LogWitness<'a> {
@@ -65,7 +67,12 @@ impl<'a> LogWitness<'a> {
                 files.push((file, OLDEST_CHECKED_RELEASE));
             }
         }
-        Self { failure, nodes, files }
+        Self { failure, nodes, files, was_looked_up: false }
+    }
+
+    /// Notes that the history was searched for the failure's subject, at its time.
+    pub(crate) fn mark_as_looked_up(&mut self) {
+        self.was_looked_up = true;
     }
 
     /// A mistake for which `release` logs this message. Without a release, any that the node may
@@ -177,6 +184,11 @@ impl<'a> LogWitness<'a> {
         let involves_others =
             self.failure.message.is_some_and(|it| matches!(it.kind, Peer | Refusal | Waiting));
         if involves_others && !cluster.absent_voters().is_empty() {
+            return false;
+        }
+
+        // A rule sees only the last state, and an outage may have been over by then.
+        if code.has(Property::Transient) && !self.failure.is_of_startup && !self.was_looked_up {
             return false;
         }
 

@@ -295,6 +295,10 @@ fn one_outage_is_no_evidence_of_a_time_zone() {
     assert_eq!(audit_lines(DEMO, &line("10:48"), &[]).len(), 0);
     assert_eq!(audit_lines(DEMO, &line("10:48"), &["--time-zone=-02:00"]).len(), 1);
     assert_eq!(audit_lines(DEMO, &(line("10:48") + &line("15:10")), &[]).len(), 2);
+
+    // A zone that was given is not second-guessed.
+    assert_eq!(audit_lines(DEMO, &line("12:48"), &[]).len(), 1);
+    assert_eq!(audit_lines(DEMO, &line("12:48"), &["--time-zone=+01:00"]).len(), 0);
 }
 
 /// A log in which t-0, which needs two in-sync replicas, gets these records at these minutes.
@@ -345,6 +349,25 @@ fn refused_writes_are_over_before_a_separate_outage() {
         audit_lines(arg(dir.path()), REFUSAL_AT_MINUTE_2, &[]),
         ["under-min-isr [] [t-0] 00:01:00-00:03:00"]
     );
+}
+
+/// alerts-0 was offline at the time of the first error, which names no partition.
+#[test]
+fn an_outage_is_not_denied_unless_it_was_looked_up() {
+    let files = unpack("outages");
+    let answer_for = |entry: &str| {
+        fs::write(files.path("edited.log"), entry).unwrap();
+        let args = ["audit", &files.path("healed"), "--server-log", &files.path("edited.log")];
+        let answer = kraftlens(args).out;
+        let line = answer.lines().find(|line| line.contains("(offline-partition, "));
+        line.expect(&answer).rsplit(", ").next().unwrap().to_owned()
+    };
+
+    let coordinator = "[2026-12-31 16:04:40,000Z] WARN The coordinator is not available.";
+    assert_eq!(answer_for(coordinator), "not checked)");
+    let leader = "[2026-12-31 16:05:35,000Z] WARN Got error produce response on topic-partition \
+        orders-0, retrying. Error: NOT_LEADER_OR_FOLLOWER";
+    assert_eq!(answer_for(leader), "not found in the files)");
 }
 
 #[test]

@@ -94,6 +94,12 @@ pub(crate) fn zone_offset_ms(time: Timestamp) -> i64 {
     i64::from(zone.rules.to_offset(time).seconds()) * 1000
 }
 
+/// How far the active zone is ahead of UTC when its clocks show `wall`. `None` if none is active.
+pub(crate) fn active_offset_ms_at_wall_clock(wall: Timestamp) -> Option<i64> {
+    ZONE.get()?;
+    Some(wall.millis_since(from_wall_clock(wall)))
+}
+
 /// What the zone's clocks show at a time, written as if that were UTC.
 pub(crate) fn wall_clock(time: Timestamp) -> Timestamp {
     Timestamp(time.0.saturating_add(zone_offset_ms(time)))

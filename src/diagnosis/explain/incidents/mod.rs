@@ -12,13 +12,14 @@ use super::server_log::{
 };
 use crate::base::ids::Timestamp;
 use crate::base::sort::sort_by_key;
-use crate::base::text::zone_offset_ms;
+use crate::base::text::active_offset_ms_at_wall_clock;
 use crate::evidence::Cluster;
 use crate::history::watched::{WatchList, WatchedHistory};
 use crate::history::{HistoryIndex, HistoryOptions};
 use crate::model::access::{AccessHistory, Period};
 use episodes::{Circumstance, Episode, Past};
 use serde::Serialize;
+use std::cell::OnceCell;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use zones::KnownZones;
@@ -74,7 +75,7 @@ pub(crate) struct Entries {
 pub(crate) enum Zone {
     /// The log shows it.
     Known(UtcOffset),
-    /// In this zone, the history explains the most entries.
+    /// It is that of `--time-zone`, or else the one in which the history explains the most entries.
     Assumed(UtcOffset),
     Unknown,
 }
@@ -182,8 +183,6 @@ impl LogHistory {
         }
         let sample = runs.iter().step_by(runs.len() / MAX_SAMPLED_RUNS + 1);
 
-        // Of equally good zones, the one in which the user has asked for times is the likeliest.
-        let preferred = zone_offset_ms(self.covered.last()?.1);
         let walls = || sample.clone().filter_map(|(_, run)| Some(run.wall?.0));
         let fitting_count =
             UtcOffset::all().filter(|zone| walls().any(|it| self.covers(zone.to_utc(it)))).count();
@@ -193,13 +192,13 @@ impl LogHistory {
             let periods: Vec<Period> = episodes.map(|episode| episode.period).collect();
 
             // Among some 40 zones, one puts any time into an outage. It takes two separate
-            // outages, unless the zone is the expected one or the only one that fits the metadata.
-            let is_expected = zone.0 == preferred || zone.0 == 0 || fitting_count == 1;
+            // outages, unless the zone is UTC or the only one that fits the metadata.
+            let is_expected = zone.0 == 0 || fitting_count == 1;
             let is_credible = is_expected || periods.iter().any(|it| !it.overlaps(periods[0]));
             (if is_credible { periods.len() } else { 0 }, zone)
         });
         let (count, zone) =
-            scored.max_by_key(|(count, zone)| (*count, Reverse(zone.0.abs_diff(preferred))))?;
+            scored.max_by_key(|(count, zone)| (*count, Reverse(zone.0.unsigned_abs())))?;
         (count > 0).then_some(zone)
     }
 
@@ -226,13 +225,21 @@ impl LogHistory {
     }
 
     fn join(&mut self, lookups: &[Lookup<'_>]) {
-        let assumed = self.guess_zone(lookups).map_or(Zone::Unknown, Zone::Assumed);
+        let guess = OnceCell::new();
         let mut grouper = Grouper::default();
 
         for lookup in lookups {
             let series = lookup.series;
             for run in &series.runs {
-                let zone = self.known_zone_of_run(series, run).map_or(assumed, Zone::Known);
+                let mut zone = Zone::Unknown;
+                if let Some(known) = self.known_zone_of_run(series, run) {
+                    zone = Zone::Known(known);
+                } else if let Some((wall, _)) = run.wall {
+                    let given = active_offset_ms_at_wall_clock(wall).map(UtcOffset);
+                    let assumed = given.or_else(|| *guess.get_or_init(|| self.guess_zone(lookups)));
+                    zone = assumed.map_or(Zone::Unknown, Zone::Assumed);
+                }
+
                 let episode = match run.wall {
                     Some(_) => zone.offset().and_then(|it| self.find_episode(lookup, run, it)),
                     None => lookup.latest_episode(),
@@ -325,12 +332,18 @@ impl<'a> Lookup<'a> {
     }
 
     fn lacks_subject(&self) -> bool {
-        let needs_user = self.series.failure.conditions().contains(&Condition::Denied);
-        match self.series.target {
-            None => true,
-            Some(Target::Request(_)) => false,
-            Some(_) => needs_user,
-        }
+        let Some(target) = &self.series.target else { return true };
+        let mut conditions = self.series.failure.conditions().iter();
+        conditions.any(|condition| match condition {
+            Condition::NodeDown => !matches!(target, Target::Node(_)),
+            Condition::Denied => !matches!(target, Target::Request(_)),
+            Condition::NoTopic => !matches!(target, Target::Topic(_) | Target::Partition(..)),
+            Condition::Offline
+            | Condition::LeaderDown
+            | Condition::UnderMinIsr
+            | Condition::UnderReplicated
+            | Condition::UncleanElection => !matches!(target, Target::Partition(..)),
+        })
     }
 
     /// The best guess for a message that was pasted without its time.

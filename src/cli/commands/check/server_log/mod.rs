@@ -9,6 +9,7 @@ use crate::diagnosis::explain::{
     MessageKind, Obstacle, ServerLog, Timing, Zone, describe_span, find_cause_of_incident,
     find_confirming_cause, find_named_setting, may_be_node,
 };
+use crate::diagnosis::rules::Property;
 use crate::diagnosis::{Cause, Scope};
 use crate::evidence::log_dirs::LogDir;
 use crate::kafka::releases::Release;
@@ -146,7 +147,12 @@ impl ServerLogAnswer {
     ) {
         let Some(failure) = self.failures.first() else { return };
         let clusters = clusters.iter().map(|assessment| &assessment.cluster);
-        let witness = LogWitness::new(failure, clusters, lone_files);
+        let mut witness = LogWitness::new(failure, clusters, lone_files);
+        if let Some((Obstacle::NotFound, entries)) = self.find_unexplained(failure)
+            && entries.zone != Zone::Unknown
+        {
+            witness.mark_as_looked_up();
+        }
 
         if let Some((incident, _)) = &self.incident {
             self.answers = witness.answers(&incident.condition().codes());
@@ -393,6 +399,11 @@ impl ServerLogAnswer {
         let was_searched = !failure.is_of_startup && self.find_unexplained(failure).is_some();
         if was_searched || message.codes().next().is_none() {
             return None;
+        }
+
+        let may_be_over = message.codes().any(|code| code.has(Property::Transient));
+        if may_be_over && !failure.is_of_startup && failure.last_time.is_some() {
+            return Some("To see the cluster at the time of the error, audit it with --at.".into());
         }
 
         let mut nodes = clusters.iter().flat_map(|assessment| &assessment.cluster.nodes);
