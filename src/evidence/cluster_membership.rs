@@ -123,20 +123,22 @@ fn is_same_cluster_by_records(one: &Node, other: &Node) -> Option<bool> {
                 times.is_some_and(|((from, to), (since, until))| to < since || until < from);
             Some(!is_apart && initial_voters(one) == initial_voters(other))
         }
-        _ if is_foreign_snapshot(one, other) || is_foreign_snapshot(other, one) => Some(false),
+        _ if are_foreign_by_state(one, other) => Some(false),
         _ => None,
     }
 }
 
-/// A bare snapshot has neither a cluster.id nor a log, so the ids in its state decide.
-fn is_foreign_snapshot(node: &Node, other: &Node) -> bool {
+/// Without a cluster.id or a common record, the ids in the states decide.
+fn are_foreign_by_state(one: &Node, other: &Node) -> bool {
     // The ids that they share may be in the files that were left out.
-    if other.is_loose() && other.log.find_break().is_some() {
-        return false;
-    }
-    node.meta_properties().is_none()
-        && node.log.segments().is_empty()
-        && are_different_clusters(node.state().image(), other.state().image())
+    let is_partial = |node: &Node| {
+        node.is_loose() && !node.log.segments().is_empty() && node.log.find_break().is_some()
+    };
+    let lacks_id = one.meta_properties().is_none() || other.meta_properties().is_none();
+    lacks_id
+        && !is_partial(one)
+        && !is_partial(other)
+        && are_different_clusters(one.state().image(), other.state().image())
 }
 
 fn initial_voters(node: &Node) -> BTreeSet<NodeId> {

@@ -3,8 +3,8 @@
 //!
 //! - The segments of one folder are one log. A second file at the same offset makes a second log,
 //!   which shares the other files.
-//! - If the names in a folder tell logs apart, as in `kafka-1_00000000000000000000.log`, each
-//!   prefix counts as a folder.
+//! - If the names in a folder tell logs apart, as in `kafka-1_00000000000000000000.log` or
+//!   `00000000000000000000-kafka-1.log`, each label counts as a folder.
 //! - A log without a snapshot takes those of the nearest folders that have no segments.
 //! - Every other snapshot is a copy by itself.
 //!
@@ -14,7 +14,7 @@
 use crate::log::discovery::file_type::may_be_log_file;
 use crate::log::discovery::listing::{DirListing, has_kafka_name};
 use crate::log::discovery::search::{SINGLE_FILES_SUFFIX, discover, is_metadata_dir};
-use crate::log::file::file_name;
+use crate::log::file::{file_name, split_digits};
 use crate::source::{Storage, default_to_current_dir};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -23,8 +23,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 /// Lending takes quadratic time, and an archive can hold many tiny folders.
 const MAX_BORROWING_FOLDERS: usize = 100;
-/// The same goes for splitting a folder by the prefixes of its names.
-const MAX_PREFIXES: usize = 1000;
+/// The same goes for splitting a folder by the labels in its names.
+const MAX_LABELS: usize = 1000;
 
 /// Which of the loose files in some paths are read together.
 ///
@@ -194,7 +194,7 @@ impl Grouping {
                 grouping.log_by_member.insert(place_of(storage, path), None);
             }
             let has_meta_properties = storage.is_file(&place.join("meta.properties"));
-            for listing in split_by_prefix(listing) {
+            for listing in split_by_label(listing) {
                 folders.push(Folder { place: place.clone(), listing, has_meta_properties });
             }
         }
@@ -273,20 +273,20 @@ impl Folder {
     }
 }
 
-/// One listing for each prefix of the file names, if two of the prefixes are evidently two logs.
-/// Otherwise a prefix means nothing: a ticket system may put a number before each attachment.
-fn split_by_prefix(listing: DirListing) -> Vec<DirListing> {
-    let prefixes: BTreeSet<String> = listing.all_log_files().map(|it| name_prefix(it)).collect();
-    if !(2..=MAX_PREFIXES).contains(&prefixes.len()) {
+/// One listing for each label in the file names, if two of the labels are evidently two logs.
+/// Otherwise a label means nothing: a ticket system may put a number before each attachment.
+fn split_by_label(listing: DirListing) -> Vec<DirListing> {
+    let labels: BTreeSet<String> = listing.all_log_files().map(|it| name_label(it)).collect();
+    if !(2..=MAX_LABELS).contains(&labels.len()) {
         return vec![listing];
     }
 
     let mut parts = Vec::new();
     let mut segment_offsets = Vec::new();
     let mut whole_log_count = 0;
-    for prefix in prefixes {
-        let part = listing.only_log_files(|path| name_prefix(path) == prefix);
-        if !prefix.is_empty() && !part.segments.is_empty() {
+    for label in labels {
+        let part = listing.only_log_files(|path| name_label(path) == label);
+        if !label.is_empty() && !part.segments.is_empty() {
             segment_offsets.extend(part.segments.iter().map(|(offset, _)| *offset).dedup());
             whole_log_count += usize::from(part.has_snapshots());
         }
@@ -302,11 +302,20 @@ fn split_by_prefix(listing: DirListing) -> Vec<DirListing> {
     parts
 }
 
-/// What stands before the offset in a file's name.
-fn name_prefix(path: &Path) -> String {
+/// What was added around Kafka's name of a file, up to its first extension.
+fn name_label(path: &Path) -> String {
     let name = file_name(path);
     // No real offset needs more than 13 of its 20 digits.
-    name.find("0000000").map_or_else(String::new, |end| name[..end].to_owned())
+    let Some(start) = name.find("0000000") else { return String::new() };
+    let (prefix, rest) = name.split_at(start);
+
+    let mut suffix = rest.trim_start_matches(|c: char| c.is_ascii_digit());
+    if let Some((_, after_epoch)) = suffix.strip_prefix('-').and_then(|it| split_digits(it, 10)) {
+        suffix = after_epoch;
+    }
+    // A browser counts the downloads of each name, so its ` (1)` is not the same log each time.
+    let suffix = suffix.split(['.', '(']).next().unwrap_or_default();
+    format!("{prefix}{}", suffix.trim())
 }
 
 /// The same path for all that lead to one file, even through an overlay.

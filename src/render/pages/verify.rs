@@ -69,7 +69,9 @@ impl Page {
         let is_intact = best.has_records() && !cluster.is_damaged(cluster.best_node_index);
         // A lone segment may be the newest, but it lacks everything older.
         let is_whole = !best.state().image().is_incomplete();
-        if has_diverged || !is_newest || !is_intact || !is_whole {
+        // If a folder has several logs, it is only a guess which files belong to each.
+        let is_guess = best.log.has_segment(best.log.path());
+        if has_diverged || !is_newest || !is_intact || !is_whole || is_guess {
             return;
         }
 

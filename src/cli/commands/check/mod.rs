@@ -269,6 +269,11 @@ fn add_findings_of_older_copies(
 ) {
     let catalog = global.catalog(paths);
     for (id, findings) in catalog.compare_all_copies() {
+        // Copies without a cluster.id share a series, even if they have been told apart.
+        if id.is_none() && clusters.iter().filter(|it| it.cluster.id().is_none()).count() > 1 {
+            continue;
+        }
+
         let newest = clusters.iter_mut().max_by_key(|Assessment { cluster, .. }| {
             (cluster.id() == id, cluster.best_node().state().image().provenance().time)
         });

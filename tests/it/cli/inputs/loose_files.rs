@@ -238,7 +238,7 @@ fn second_download_of_a_segment_is_a_second_copy() {
 }
 
 #[test]
-fn prefixes_keep_the_logs_of_nodes_apart() {
+fn labels_keep_the_logs_of_nodes_apart() {
     let temp = tempfile::tempdir().unwrap();
     let [first, second] = two_segments();
     let [lagging, _] = split_segment(demo_file(SEGMENT), 482_500);
@@ -261,12 +261,51 @@ fn prefixes_keep_the_logs_of_nodes_apart() {
     ];
     assert_whole("nodes", &of_nodes);
 
+    let [just_behind, _] = split_segment(demo_file(SEGMENT), 484_200);
+    let with_suffix = |name: &str, node: &str| name.replace('.', &format!("-{node}."));
+    let of_nodes = [
+        (&*with_suffix(OLDEST_SNAPSHOT, "a"), snapshot.clone()),
+        (&with_suffix(SEGMENT, "a"), just_behind),
+        (&with_suffix(OLDEST_SNAPSHOT, "b"), snapshot.clone()),
+        (&with_suffix(SEGMENT, "b"), first.clone()),
+        (&with_suffix(&later, "b"), second.clone()),
+    ];
+    assert_whole("suffixes", &of_nodes);
+    let answer = kraftlens(["verify", arg(&temp.path().join("suffixes"))]).out;
+    assert_eq!(answer.matches("up to offset 484208").count(), 1, "{answer}");
+    assert!(!answer.contains("If you keep only one copy"), "{answer}");
+
     let numbered = [
         (&*format!("1_{OLDEST_SNAPSHOT}"), snapshot),
         (&format!("2_{SEGMENT}"), first),
         (&format!("3_{later}"), second),
     ];
     assert_whole("attachments", &numbered);
+}
+
+/// As after `kubectl cp` of two metadata directories, whose logs have no offset in common.
+#[test]
+fn clusters_without_meta_properties_are_told_apart() {
+    let count_clusters = |other: &str| {
+        let temp = tempfile::tempdir().unwrap();
+        copy_dir(&samples().join(DEMO), &temp.path().join("a/__cluster_metadata-0"));
+        copy_dir(&samples().join(other), &temp.path().join("b/__cluster_metadata-0"));
+        items(&run_json(&["audit", arg(temp.path())])["clusters"]).len()
+    };
+    assert_eq!(count_clusters(RELEASED), 2);
+    assert_eq!(count_clusters(DEMO), 1);
+}
+
+#[test]
+fn clusters_without_meta_properties_do_not_contradict_each_other() {
+    let temp = tempfile::tempdir().unwrap();
+    for (name, dir) in [("a", RELEASED), ("b", "aged/whole/__cluster_metadata-0")] {
+        copy_dir(&samples().join(dir), &temp.path().join(name));
+    }
+
+    let answer = run_json(&["audit", arg(temp.path())]);
+    let [one, other] = items(&answer["clusters"]) else { panic!("{answer}") };
+    assert!(![codes(one), codes(other)].concat().contains(&"contradiction"), "{answer}");
 }
 
 #[test]
