@@ -2,6 +2,7 @@
 //! have, such as their `server.properties` and `quorum-state`.
 
 use super::config_files::{check_files_without_nodes, check_voters_without_nodes};
+use super::mistyped_log_dirs::check_log_dirs_exist;
 use super::undeleted_topic::explain_failed_starts;
 use super::voter_addresses::check_voter_addresses;
 use crate::base::problem::{Code, Note, Problem, Severity};
@@ -40,6 +41,7 @@ pub(in crate::diagnosis) fn check_rules(
     add_problems_of_other_copies(cluster, options, &mut causes);
     let misaddressed = check_voter_addresses(cluster, &causes);
     causes.extend(misaddressed);
+    causes.extend(check_log_dirs_exist(cluster));
     merge_ignored_voter_lists(cluster, &mut causes);
     causes
 }

@@ -298,3 +298,29 @@ fn broker_must_know_more_than_a_retired_controller() {
         assert_eq!(codes(&only_cluster(&["audit", arg(&path)])), expected, "{servers}");
     }
 }
+
+#[test]
+fn start_is_not_safe_if_log_dirs_misses_the_directory_beside_it() {
+    let (_temp, path) = recorded("old-retention/near-cured");
+    let node = path.canonicalize().unwrap().join("node-1");
+    let verify = |log_dir: &Path| {
+        let file = format!(
+            "process.roles=broker,controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n\
+             listeners=PLAINTEXT://127.0.0.1:9092,CONTROLLER://127.0.0.1:9093\n\
+             controller.quorum.voters=1@127.0.0.1:9093\noffsets.topic.replication.factor=1\n\
+             log.dirs={}\n",
+            log_dir.display()
+        );
+        std::fs::write(node.join("server.properties"), file).unwrap();
+        only_cluster(&["verify", arg(&path)])
+    };
+
+    let mistyped = verify(&node.join("dta"));
+    assert_eq!(codes(&mistyped), ["server-properties"]);
+    assert_ne!(mistyped["start"]["verdict"], "safe");
+
+    // These may be the files themselves, or a copy from another host.
+    for log_dir in [&node.join("data"), Path::new("/var/lib/kafka/logs")] {
+        assert_eq!(verify(log_dir)["start"]["verdict"], "safe", "{log_dir:?}");
+    }
+}
