@@ -409,6 +409,21 @@ fn refused_thread_count_holds_up_no_other_config() {
     assert_eq!((actual_calls.len(), report.as_str()), (2, ""));
 }
 
+/// Without its own retention, the topic would inherit the hour that the first command undoes.
+#[test]
+fn no_command_runs_after_a_failure() {
+    let default = |ms| config(4, "", "log.retention.ms", Some(ms));
+    let pinned = config(2, "t", "retention.ms", Some("2592000000"));
+    let before = after(vec![default("2592000000"), config(2, "t", "retention.ms", None)]);
+    let script = script(&before, &after(vec![default("3600000"), pinned]), &[]);
+    assert_eq!(calls(&script, &[]).0.len(), 2);
+
+    let (actual_calls, report) = calls(&script, &[("REFUSAL", "Timed out")]);
+    assert_eq!(actual_calls.len(), 1, "{actual_calls:?}");
+    assert!(has_facts(&report, &["failed", "log.retention.ms"]), "{report}");
+    assert!(has_facts(&report, &["not run", "topic t"]), "{report}");
+}
+
 /// The messages are those of Kafka 4.4.0.
 #[test]
 fn deleting_what_is_gone_is_no_failure() {

@@ -31,8 +31,15 @@ const TEMP_FILE_SETUP: &str = "file=$(mktemp) || exit 2\ntrap 'rm \"$file\"' EXI
 
 const RUN_FUNCTION: &str = r#"
 remaining=()
+has_failed=
+# A command may be safe only because those before it have succeeded.
 run() {
-  "${@:2}" || remaining+=("failed: $1")
+  if [ -n "$has_failed" ]; then
+    remaining+=("not run after a failure: $1")
+  elif ! "${@:2}"; then
+    has_failed=yes
+    remaining+=("failed: $1")
+  fi
 }"#;
 
 const GUARDED_FUNCTION: &str = r#"
