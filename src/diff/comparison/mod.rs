@@ -24,7 +24,7 @@ use crate::kafka::secrets::{is_masked_value, is_redacted_by_hand, is_secret_conf
 use crate::log::ServerProperties;
 use crate::model::{Id, Kind, Object, RecordSubject, compare_secrets};
 use crate::source::RecordRef;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::convert::Infallible;
 
 /// The counts of a comparison. A change is one object that differs, however many of its fields do.
@@ -52,6 +52,11 @@ impl Totals {
     /// Whether the states certainly differ in something that is selected.
     pub fn has_changes(&self) -> bool {
         self.changes > 0 || self.unrated.iter().any(|change| change.is_certain)
+    }
+
+    /// An object can have two unrated changes: of its known fields, and of its unknown ones.
+    pub(crate) fn unrated_object_count(&self) -> u64 {
+        BTreeSet::from_iter(self.unrated.iter().map(|it| &it.change.difference.id)).len() as u64
     }
 
     fn add(&mut self, outcome: &DifferenceOutcome) {

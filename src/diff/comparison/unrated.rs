@@ -294,8 +294,10 @@ impl<'a> Comparison<'a> {
         const MAX_SAMPLES: usize = 20;
         let mut rows = Vec::new();
         let mut groups = BTreeMap::<Kind, SummaryRow>::new();
+        let mut seen = BTreeSet::new();
         for UnratedChange { change, .. } in &totals.unrated {
             let difference = &change.difference;
+            let is_new_object = seen.insert(&difference.id);
             let kind = difference.kind();
             let is_routine = match kind {
                 Kind::Broker | Kind::Controller | Kind::Scram | Kind::Token => {
@@ -315,7 +317,7 @@ impl<'a> Comparison<'a> {
             if !folds || !is_routine {
                 rows.push(new_row());
             } else if let Some(group) = groups.get_mut(&kind) {
-                group.count += 1;
+                group.count += u64::from(is_new_object);
                 if group.sample_changes.len() < MAX_SAMPLES {
                     group.sample_changes.push(change.clone());
                 }

@@ -155,6 +155,25 @@ fn settings_show_each_risk_and_not_its_near_miss() {
 }
 
 #[test]
+fn producer_is_locked_out_without_its_last_transactional_id() {
+    let allow_write = |id, name, resource_type: i8| {
+        acl(Uuid([id; 16]), (name, 3), ("User:app", "*"), 4, 3).set("ResourceType", resource_type)
+    };
+    let producer = [base(), vec![allow_write(80, "t", 2), allow_write(81, "old", 5)]].concat();
+    let is_locked_out = |changes: Vec<RecordBuilder>| {
+        let temp = tempfile::tempdir().unwrap();
+        let [before, after] = ["before", "after"].map(|name| temp.path().join(name));
+        write_node(&before, &producer, FILE);
+        write_node(&after, &[producer.clone(), changes].concat(), FILE);
+        has_code(&kraftlens(["diff", arg(&before), arg(&after), "-o", "json"]), R::LockedOut)
+    };
+
+    let removal = remove_acl(Uuid([81; 16]));
+    assert!(is_locked_out(vec![removal.clone()]));
+    assert!(!is_locked_out(vec![removal, allow_write(82, "new", 5)]));
+}
+
+#[test]
 fn malformed_value_is_hidden_but_is_no_secret() {
     let output = diff(&[], ("threads=8", "threads=16 # hunter2"), &["-o", "json"]);
     assert!(!has_code(&output, R::SecretChanged) && !output.out.contains("hunter2"));

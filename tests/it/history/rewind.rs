@@ -4,6 +4,7 @@ use super::one_story::Unpacked;
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json};
 use crate::support::{copy_dir, project};
 use serde_json::{Value, json};
+use std::collections::BTreeSet;
 
 const KEPT: &str = "sample-snapshots/aged/kept";
 const HALF: &str = "sample-snapshots/aged/kept-half";
@@ -17,6 +18,20 @@ const FULLY_KNOWN: &str = "03:34:01";
 fn find<'a>(rows: &'a Value, key: &str, value: &str) -> &'a Value {
     let found = items(rows).iter().find(|row| row[key] == value);
     found.unwrap_or_else(|| panic!("no {key} is {value} in {rows}"))
+}
+
+/// Some partitions have a change of their known fields here, and one of their unknown fields.
+#[test]
+fn an_unrated_partition_counts_once() {
+    let answer = run_json(&["diff", KEPT, "--from", "760"]);
+    let mut changes = Vec::from_iter(items(&answer["changes"]));
+    changes.retain(|it| it["kind"] == "partition" && it["unrated"].is_string());
+    let names = BTreeSet::from_iter(changes.iter().map(|it| it["object"].as_str()));
+    assert!(names.len() < changes.len());
+
+    let text = kraftlens(["diff", KEPT, "--from", "760"]).out;
+    let row = text.lines().find(|it| it.starts_with("unrated") && it.contains(" partitions "));
+    assert!(row.unwrap().contains(&format!(" {} partitions ", names.len())), "{text}");
 }
 
 #[test]

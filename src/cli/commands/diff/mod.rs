@@ -237,7 +237,7 @@ fn note_what_is_missing(inputs: &DiffInputs<'_>, totals: &Totals, global: &Globa
         ));
     }
     if !totals.unrated.is_empty() {
-        let count = counted(Thousands(totals.unrated.len() as u64), "change is", "changes are");
+        let count = counted(Thousands(totals.unrated_object_count()), "change is", "changes are");
         global.queue_note(format!(
             "{count} unrated; compare with a bundle or snapshot from that time instead"
         ));

@@ -186,7 +186,7 @@ pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals) 
         );
     }
     if !totals.unrated.is_empty() {
-        let objects = counted(Thousands(totals.unrated.len() as u64), "object", "objects");
+        let objects = counted(Thousands(totals.unrated_object_count()), "object", "objects");
         page.line(
             format!("Unrated: {objects} with unknown values (?) before the oldest snapshot."),
             Tone::Dim,

@@ -79,27 +79,47 @@ impl RiskAssessor<'_> {
             self.assess_node_rights(principal, found);
         }
         self.assess_lost_permission(&access.scope, &access.operations, found);
-        if resources.resource_type == AclResourceType::GROUP
-            && access.operations.contains(&AclOperation::READ)
-            && self.is_consumer_without_group(principal)
+        self.assess_last_of_type(access, found);
+    }
+
+    /// The metadata does not list groups and transactional IDs, so only the last one counts.
+    fn assess_last_of_type(&self, access: &Access, found: &mut RiskList) {
+        let Scope { principal, resources, .. } = &access.scope;
+        let (operation, reason) = match resources.resource_type {
+            AclResourceType::GROUP => {
+                (AclOperation::READ, "the user can still read topics, but cannot join any group")
+            }
+            AclResourceType::TRANSACTIONAL_ID => (
+                AclOperation::WRITE,
+                "the user can still write to topics, but cannot use any transactional ID",
+            ),
+            _ => return,
+        };
+        if access.operations.contains(&operation)
+            && self.has_only_topics_left(principal, operation, resources.resource_type)
         {
-            let reason = "the user can still read topics, but cannot join any group";
             found.add_with_reason(R::LockedOut, reason);
         }
     }
 
-    fn is_consumer_without_group(&self, principal: &Principal) -> bool {
+    /// Whether a principal is allowed an operation on some topic, but on nothing of `other_type`.
+    fn has_only_topics_left(
+        &self,
+        principal: &Principal,
+        operation: AclOperation,
+        other_type: AclResourceType,
+    ) -> bool {
         let authorizer = self.derived_after.authorizer();
-        let may_read = |grantee: &Principal, resource_type| {
+        let is_allowed = |grantee: &Principal, resource_type| {
             authorizer.acls.with_principal(grantee).any(|acl| {
                 let scope = Scope { principal: principal.clone(), ..acl.scope.clone() };
                 scope.resources.resource_type == resource_type
-                    && authorizer.decide(&scope, AclOperation::READ).is_allowed
+                    && authorizer.decide(&scope, operation).is_allowed
             })
         };
-        may_read(principal, AclResourceType::TOPIC)
-            && !may_read(principal, AclResourceType::GROUP)
-            && !may_read(&Principal::Everyone, AclResourceType::GROUP)
+        is_allowed(principal, AclResourceType::TOPIC)
+            && !is_allowed(principal, other_type)
+            && !is_allowed(&Principal::Everyone, other_type)
             && !authorizer.settings.allows_everyone_by_default(Deciders::Brokers)
             && authorizer.settings.has_authorizer(Deciders::Brokers)
             && !authorizer.is_super_user(principal, Deciders::Brokers)
