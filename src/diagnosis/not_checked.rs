@@ -14,7 +14,7 @@ use crate::history::Gap;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::Settings;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_config};
-use crate::log::{ReadDepth, file_name};
+use crate::log::{ReadDepth, ServerProperties, file_name};
 use crate::predict::Outcome;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
@@ -142,15 +142,36 @@ fn find_unseen_files(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec
     {
         phrases.push("meta.properties".to_owned());
     }
-    if cluster.nodes.iter().all(|node| node.config.is_none()) {
-        if cluster.other_configs.is_empty() {
-            phrases.push(SERVER_PROPERTIES_NOT_CHECKED.to_owned());
-        } else {
-            let nodes: Vec<NodeIndex> = cluster.node_indexes().collect();
-            phrases.push(format!("server.properties of {}", cluster.node_names(&nodes)));
+    phrases.extend(unseen_server_properties(cluster));
+    phrases
+}
+
+/// Drift is found only among the nodes whose static configs are known.
+fn unseen_server_properties(cluster: &Cluster) -> Option<String> {
+    let has_own_file = cluster.nodes.iter().any(|node| node.config.is_some());
+    if !has_own_file && cluster.other_configs.is_empty() {
+        return Some(SERVER_PROPERTIES_NOT_CHECKED.to_owned());
+    }
+
+    let image = cluster.best_node().state().image();
+    let mut ids = BTreeSet::new();
+    for broker in image.cluster().brokers().values() {
+        if image.records().static_configs(broker).is_none() {
+            ids.insert(broker.id);
         }
     }
-    phrases
+    ids.extend(cluster.nodes.iter().filter_map(|node| Some(node.id()?.0)));
+
+    for node in cluster.nodes.iter().filter(|node| node.config.is_some()) {
+        if let Some(id) = node.id() {
+            ids.remove(&id.0);
+        }
+    }
+    for id in cluster.server_properties(&[]).iter().filter_map(ServerProperties::node_id) {
+        ids.remove(&id);
+    }
+    let ids = Vec::from_iter(ids);
+    (!ids.is_empty()).then(|| format!("server.properties of {}", join_with_noun("node", &ids)))
 }
 
 fn describe_unknown_addresses(cluster: &Cluster) -> Option<String> {

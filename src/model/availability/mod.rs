@@ -20,4 +20,4 @@ pub(crate) use min_isr::{
 pub(crate) use offline_cause::{OfflineCause, describe_absence};
 pub(crate) use reassignment::brokers_awaited_by_reassignment;
 pub(crate) use replica_set::{ReplicaSet, has_duplicates};
-pub(crate) use unclean_election::UncleanElectionPolicy;
+pub(crate) use unclean_election::{UNCLEAN_ELECTION_KEY, UncleanElectionPolicy};

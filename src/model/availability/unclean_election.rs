@@ -7,7 +7,7 @@ use crate::model::effective_configs::{EffectiveConfigs, topic_config_override};
 use crate::model::nodes::max_metadata_version;
 
 /// The config key, which is the same for topics and brokers.
-const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
+pub(crate) const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
 
 /// The newest level that 3.9 knows. Earlier releases leave this config to the brokers, which do not
 /// elect leaders.

@@ -1,8 +1,9 @@
 //! What applies where a topic or a broker has no override, which may differ from broker to broker.
 
-use super::{BrokerConfigs, ConfigSource};
+use super::{BrokerConfigs, ConfigSource, NO_NODE};
 use crate::base::text::{join_and, join_with_noun};
 use crate::kafka::configs::{self, ConfigKey};
+use crate::model::availability::UNCLEAN_ELECTION_KEY;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,7 +33,7 @@ impl BrokerConfigs<'_> {
         brokers: impl IntoIterator<Item = i32>,
     ) -> InheritedValues {
         let mut values = Vec::new();
-        for broker in brokers {
+        for broker in self.deciding_nodes(key, brokers) {
             let settings = self.effective.inherited_topic_settings(broker, key);
             let Some(setting) = settings.first() else { continue };
 
@@ -51,11 +52,26 @@ impl BrokerConfigs<'_> {
     pub(crate) fn configured_topic_defaults(&self, brokers: &BTreeSet<i32>) -> Vec<&'static str> {
         let mut keys = Vec::new();
         for known in configs::all().iter().filter(|known| !known.broker_synonyms.is_empty()) {
-            if brokers.iter().any(|broker| self.has_configured_default(*broker, known)) {
+            let nodes = self.deciding_nodes(known.name, brokers.iter().copied());
+            if nodes.into_iter().any(|node| self.has_configured_default(node, known)) {
                 keys.push(known.name);
             }
         }
         keys
+    }
+
+    /// The nodes whose default of a topic config applies to partitions on these brokers.
+    // Kafka: ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic. The active
+    // controller holds the elections, and no broker reads this key.
+    fn deciding_nodes(&self, key: &str, brokers: impl IntoIterator<Item = i32>) -> Vec<i32> {
+        if key != UNCLEAN_ELECTION_KEY {
+            return brokers.into_iter().collect();
+        }
+
+        let leader = self.image.last_leader().map(|id| id.0);
+        let voters = self.image.quorum().voter_ids().into_iter().map(|id| id.0);
+        let with_file = leader.into_iter().chain(voters).find(|id| self.file(*id).is_some());
+        vec![with_file.or(leader).unwrap_or(NO_NODE)]
     }
 
     fn has_configured_default(&self, broker: i32, topic_config: &ConfigKey) -> bool {

@@ -4,6 +4,7 @@ use super::broker_configs::{definition, setting_keys, synonyms_of};
 use super::{BrokerConfigs, ConfigValue};
 use crate::kafka::configs::{self, BROKERS_DEFER_TO_CONTROLLER, ConfigReader};
 use crate::log::ServerProperties;
+use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
 /// A key that no node of a role sets, although they read it and other nodes set it.
@@ -13,6 +14,8 @@ pub(crate) struct MisplacedConfig {
     pub set_on: Vec<i32>,
     /// The nodes that read it and use the default, ascending. They have one role.
     pub missing_on: Vec<i32>,
+    /// Whether the files of all nodes with the other role have the same value.
+    pub is_unanimous: bool,
 }
 
 impl<'a> BrokerConfigs<'a> {
@@ -58,9 +61,12 @@ impl<'a> BrokerConfigs<'a> {
             return None;
         }
 
+        let others = self.nodes_with_files().filter(|(_, file)| !with_role(file));
+        let is_unanimous = others.map(|(id, _)| self.static_value(id, key)).all_equal();
+
         set_on.sort_unstable();
         missing_on.sort_unstable();
-        Some(MisplacedConfig { set_on, missing_on })
+        Some(MisplacedConfig { set_on, missing_on, is_unanimous })
     }
 
     /// Whether a node's file says that it is a controller.

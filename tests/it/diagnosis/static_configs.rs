@@ -123,6 +123,67 @@ fn files_alone_are_checked_against_each_other() {
     }
 }
 
+#[test]
+fn a_stray_line_on_one_broker_is_not_spread_to_the_controllers() {
+    let audit = |ids_with_line: &[i32]| {
+        let temp = tempfile::tempdir().unwrap();
+        write(temp.path(), "1.properties", &edited("controller", "node.id=1"));
+        for id in [4, 5, 6] {
+            let line = if ids_with_line.contains(&id) { "=false" } else { "" };
+            let changes = format!("node.id={id} | delete.topic.enable{line}");
+            write(temp.path(), &format!("{id}.properties"), &edited("broker", &changes));
+        }
+        run_json(&["audit", arg(temp.path())])["configFiles"].take()
+    };
+    let advises_controllers = |answer: &Value| {
+        let mut fixes = items(&answer["problems"]).iter().flat_map(|it| items(&it["fixes"]));
+        fixes.any(|fix| fix["summary"].as_str().unwrap().contains("on the controllers"))
+    };
+
+    let stray = audit(&[5]);
+    assert_eq!(codes(&stray), ["config-mismatch"]);
+    assert!(!advises_controllers(&stray), "{stray}");
+    assert!(advises_controllers(&audit(&[4, 5, 6])));
+}
+
+#[test]
+fn brokers_without_a_file_are_named() {
+    let temp = tempfile::tempdir().unwrap();
+    let log = samples().join("aged/kept");
+    let unseen_files = |id: i32| {
+        write(
+            temp.path(),
+            &format!("{id}.properties"),
+            &edited("broker", &format!("node.id={id}")),
+        );
+        let cluster = only_cluster(&["audit", arg(&log), "--server-properties", arg(temp.path())]);
+        let mut phrases = items(&cluster["notSeen"]).iter().filter_map(Value::as_str);
+        phrases.find_map(|it| it.strip_prefix("server.properties of ")).map(str::to_owned)
+    };
+    assert_eq!(unseen_files(4).as_deref(), Some("nodes 5 and 6"));
+    assert_eq!(unseen_files(5).as_deref(), Some("node 6"));
+    assert_eq!(unseen_files(6), None);
+}
+
+#[test]
+fn unclean_elections_on_the_page_of_a_topic_are_up_to_the_controller() {
+    let log = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let shown = |on_controller: bool| {
+        let temp = tempfile::tempdir().unwrap();
+        for (role, id, value) in
+            [("controller", 3001, on_controller), ("broker", 1, !on_controller)]
+        {
+            let changes = format!("node.id={id} | unclean.leader.election.enable={value}");
+            write(temp.path(), &format!("{id}.properties"), &edited(role, &changes));
+        }
+        let args = ["cat", arg(&log), "topic:orders", "--server-properties", arg(temp.path())];
+        let page = kraftlens(args).out;
+        page.lines().any(|line| line.contains("unclean.leader") && line.contains("true"))
+    };
+    assert!(shown(true));
+    assert!(!shown(false));
+}
+
 /// The quorum of this real cluster is static, and controller 3003 has replaced 3000.
 #[test]
 fn the_voters_in_a_file_are_checked_without_its_node() {

@@ -120,6 +120,7 @@ fn check_min_isr_of_new_cluster(context: &Context<'_>, violations: &mut Violatio
 fn report_misplaced<'a>(context: &Context<'a>, violations: &mut Violations<'_>) -> Vec<&'a str> {
     let configs = &context.broker_configs;
     let mut keys = Vec::new();
+    let mut undecided_keys = Vec::new();
     let mut keys_by_fix: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for key in configs.keys_in_files() {
         let Some(misplaced) = find_misplaced(context, key) else { continue };
@@ -136,6 +137,11 @@ fn report_misplaced<'a>(context: &Context<'a>, violations: &mut Violations<'_>) 
         violations.set_summary_if_one(format!("{key} is not set on the {readers}s, which read it"));
         add_key(key, detail, violations);
         keys.push(key);
+        // One node's stray line must not be spread to the cluster.
+        if !misplaced.is_unanimous {
+            undecided_keys.push(key);
+            continue;
+        }
         keys_by_fix
             .entry((broker_config_warning(key), readers))
             .or_default()
@@ -146,12 +152,16 @@ fn report_misplaced<'a>(context: &Context<'a>, violations: &mut Violations<'_>) 
         let names = join_all(keys.iter().map(|(key, _)| key));
         let mut fix =
             Fix::new(format!("set {names} on the {readers}s, and restart them one at a time"));
-        for (key, MisplacedConfig { set_on, missing_on }) in keys {
+        for (key, MisplacedConfig { set_on, missing_on, .. }) in keys {
             if let Some(value) = set_on.iter().find_map(|id| configs.file(*id)?.get(key)) {
                 fix = fix.setting_in_files(&missing_on, key, value);
             }
         }
         violations.add_fix(fix.dangerous(warning));
+    }
+    if !undecided_keys.is_empty() {
+        violations
+            .add_fix(format!("check which value is intended for {}", join_all(undecided_keys)));
     }
     keys
 }

@@ -52,7 +52,7 @@ pub(super) fn differing_static_configs(context: &Context<'_>) -> Vec<(Arc<str>, 
         if !comparison.differs()
             || WITH_OWN_RULE.contains(&key)
             || config_mismatch::find_mismatch(context, &comparison).is_some()
-            || config_mismatch::find_misplaced(context, key).is_some()
+            || config_mismatch::find_misplaced(context, key).is_some_and(|it| it.is_unanimous)
             || tiered_storage_mismatch::is_reported(context, key)
         {
             continue;
