@@ -3,6 +3,7 @@
 use super::remedy::{Remedy, RemedyAction, simulate_actions};
 use super::step::UpgradeStep;
 use super::temporary_node::register_again;
+use super::{FIRST_PATCHED_RELEASE, LAST_PATCHED_RELEASE};
 use crate::base::ids::NodeId;
 use crate::base::problem::{Command, Fix};
 use crate::base::text::counted;
@@ -390,6 +391,16 @@ impl Adviser<'_> {
         }
         if retirement.is_impossible() {
             return steps;
+        }
+
+        if kind == RetirementKind::Decommission
+            && let Some(release) = self.cluster.newest_release()
+            && release < FIRST_PATCHED_RELEASE
+        {
+            steps.push(Fix::new(format!(
+                "upgrade the cluster to a patched Kafka {FIRST_PATCHED_RELEASE} to \
+                 {LAST_PATCHED_RELEASE}, since the patch does not exist for Kafka {release}"
+            )));
         }
 
         let changes = self.voter_changes();

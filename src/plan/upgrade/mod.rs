@@ -38,7 +38,8 @@ use advice::Adviser;
 use remedy::{Remedy, find_remedy, simulate_actions};
 use serde::Serialize;
 
-/// The newest release that the patch for KAFKA-20295 was ported to.
+/// The oldest and the newest release that the patch for KAFKA-20295 was ported to.
+const FIRST_PATCHED_RELEASE: Release = Release::new(4, 0);
 const LAST_PATCHED_RELEASE: Release = Release::new(4, 3);
 
 /// The answer to a request.

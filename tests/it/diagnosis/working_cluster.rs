@@ -271,6 +271,15 @@ fn a_removed_controller_is_stopped_before_it_is_unregistered() {
 }
 
 #[test]
+fn kafka_3_9_is_upgraded_before_a_controller_is_decommissioned() {
+    let files = Unpacked::new("moments.tar.zst", "seed-9/23-remove-controller-done");
+    let answer = run_json(&["preflight", &files.path(""), "--decommission", "1"]);
+    let [upgrade, decommission] = items(&answer["steps"]) else { panic!("{answer}") };
+    assert!(upgrade["summary"].as_str().unwrap().starts_with("upgrade "), "{upgrade}");
+    assert_eq!(decommission["command"]["argv"][1], "decommission-controller");
+}
+
+#[test]
 fn the_patch_is_not_offered_for_a_release_that_it_does_not_have() {
     let files = Unpacked::new("moments.tar.zst", "seed-6/39-remove-controller-done");
     let answer = run_json(&["preflight", &files.path(""), "4.4"]);
