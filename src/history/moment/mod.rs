@@ -108,7 +108,7 @@ impl MomentResolver<'_> {
     }
 
     /// A period, which may begin before the files do. A time of day in `to` is the first one after
-    /// `from`, if that is a time of day too, or if the period would otherwise be reversed.
+    /// `from`, if that is a date or a time of day, or if the period would otherwise be reversed.
     pub(crate) fn period(
         &self,
         from: Option<MomentSpec>,
@@ -129,10 +129,12 @@ impl MomentResolver<'_> {
 
         let clock = self.clock()?;
         let mut end = clock.time_of_state(spec);
-        let is_from_time_of_day =
-            matches!(from, Some(MomentSpec::Relative(TimeSpec::TimeOfDayMs(_))));
+        let is_from_day_or_time = matches!(
+            from,
+            Some(MomentSpec::Absolute(_) | MomentSpec::Relative(TimeSpec::TimeOfDayMs(_)))
+        );
         if let Some(Moment::Time(start)) = start
-            && (is_from_time_of_day || end < start)
+            && (is_from_day_or_time || end < start)
         {
             end = spec.first_after(start).unwrap_or(end);
         }

@@ -68,10 +68,10 @@ struct Bar<'a> {
 impl LaneInterval {
     pub(super) fn duration_text(&self) -> String {
         let is_cut = self.interval.duration().is_lower_bound() || self.interval.began_before_log;
-        let bound = if !self.interval.durations().are_alike() && !self.interval.ends_at_gap {
-            "up to "
-        } else if is_cut || self.interval.follows_crash {
+        let bound = if is_cut || self.interval.follows_crash {
             "≥ "
+        } else if !self.interval.durations().are_alike() {
+            "up to "
         } else {
             ""
         };

@@ -201,6 +201,10 @@ fn period_ends_at_the_first_such_time_after_its_start() {
     let overnight = kraftlens(["history", DEMO, "--from", "23:00", "--to", "10:00"]);
     assert!(overnight.out.contains("09:14:31") && !overnight.out.contains("10:21:07"));
     assert!(overnight.err.contains("2026-12-06 23:00:00"), "{}", overnight.err);
+
+    // The end is on the day of the start, and not on that of the last record.
+    let day_before = kraftlens(["history", DEMO, "--from", "2026-12-06 03:00", "--to", "10:00"]);
+    assert!(day_before.err.contains("2026-12-06 10:00:00"), "{}", day_before.err);
 }
 
 #[test]

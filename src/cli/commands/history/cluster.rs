@@ -106,7 +106,7 @@ pub(super) fn run(
         global.queue_note("no outages match; without --intervals, events are listed".to_owned());
     }
 
-    if args.intervals && history.coverage.may_miss_outages {
+    if history.coverage.may_miss_outages && options.selection.can_select(Kind::Partition) {
         global.queue_note(Coverage::MAY_MISS_OUTAGES.to_owned());
     }
 
