@@ -57,7 +57,7 @@ fn partition_filter_accepts_names_brokers_and_conditions() {
     for (text, count) in [
         ("orders-3", "1 of 19 with orders-3"),
         ("offline", "19 of 19 where offline"),
-        // A number matches a broker id or a name that contains it.
+        // A number is the ID of a broker.
         ("3", "13 of 19 with 3"),
         ("9", "0 of 19 with 9"),
         ("!orders", "13 of 19 with !orders"),

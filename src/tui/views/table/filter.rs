@@ -109,8 +109,7 @@ impl FilterInput {
                 format!("{column} =~ {}", quote_value(&format!("{any_case}{regex}")))
             }
         };
-        let condition = replica_on_broker_condition(text, kind)
-            .map_or(named.clone(), |on_broker| format!("{on_broker} or {named}"));
+        let condition = replica_on_broker_condition(text, kind).unwrap_or(named);
         Some(if matcher.negated { format!("not ({condition})") } else { condition })
     }
 }
