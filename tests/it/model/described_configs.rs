@@ -20,6 +20,13 @@ fn normalized(value: &str) -> String {
     }
 }
 
+/// Kafka describes log.roll.hours as if it applied, even if log.roll.ms is set.
+fn has_finer_synonym(configs: &Value, key: &str) -> bool {
+    let (stem, unit) = key.rsplit_once('.').unwrap();
+    let mut finer_units = ["ms", "minutes"].into_iter().take_while(|it| *it != unit);
+    finer_units.any(|finer| configs[format!("{stem}.{finer}")]["value"].is_string())
+}
+
 fn assert_table_agrees(dir: &Path, facts: &Value) {
     let table = run_json(&["list", arg(dir), "effective-configs", "--where", "name ~ *"]);
     let mut listed = BTreeSet::new();
@@ -27,7 +34,7 @@ fn assert_table_agrees(dir: &Path, facts: &Value) {
         let key = row["name"].as_str().unwrap();
         let broker = row["broker"].to_string();
         let described = &facts["configs"][&broker][format!("broker:{broker}")][key];
-        listed.insert((broker, key));
+        listed.insert((broker.clone(), key));
 
         // Kafka does not describe its internal keys.
         let has_fallback = WITH_FALLBACK.contains(&key) && described["source"] == "default";
@@ -35,6 +42,11 @@ fn assert_table_agrees(dir: &Path, facts: &Value) {
             continue;
         }
         let context = format!("{}: {row} against {described}", dir.display());
+        if row["source"] == "overridden" {
+            let of_broker = &facts["configs"][&broker][format!("broker:{broker}")];
+            assert!(has_finer_synonym(of_broker, key), "{context}");
+            continue;
+        }
         let value = |config: &Value| normalized(config["value"].as_str().unwrap_or_default());
         assert_eq!(value(row), value(described), "{context}");
 

@@ -509,7 +509,7 @@ fn each_server_properties_counts_for_its_own_time() {
 
     // The change of day 6 may have come after noon.
     assert_eq!(run(dir, &gate(6)).status, 2);
-    let other_gate = gate(6).replace("authorization-changed", "topic-removed");
+    let other_gate = gate(6).replace("authorization-changed", "cleaner-disabled");
     assert_eq!(run(dir, &other_gate).status, 0);
 
     // Copies without the file do not hide a change that older ones show.
