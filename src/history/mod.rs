@@ -26,9 +26,8 @@ pub(crate) use cluster::importance::{
     EventRanking, Importance, RankedEvent, changed_object, describe_fold, is_short_lived_acl,
     split_into_folds,
 };
-pub(crate) use cluster::unwritable::UnwritablePeriod;
 pub use cluster::{AffectedPartitions, ClusterHistory, HistoryOptions, IntervalKind, Reassignment};
-pub(crate) use cluster::{Interval, watched};
+pub(crate) use cluster::{Interval, unwritable_periods, watched};
 pub(crate) use contradiction::{Contradiction, ContradictionKind, Version};
 pub use coverage::{Coverage, Gap, Stretch};
 pub(crate) use event_subject::EventSubject;

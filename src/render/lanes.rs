@@ -9,7 +9,7 @@
 use super::time_axis::{LABEL_WIDTH, TimeWindow};
 use super::{StyledLine, Tone};
 use crate::base::text::{PadRight, display_width};
-use crate::history::{Interval, PointInTime, UnwritablePeriod};
+use crate::history::{Interval, PointInTime, unwritable_periods};
 
 /// The width in a pipe.
 const DEFAULT_WIDTH: usize = 100;
@@ -67,8 +67,8 @@ impl Lane {
     /// When any partition was offline or refused writes, in these intervals.
     pub(crate) fn writable(intervals: &[Interval]) -> Self {
         let mut lane = Self::with_share("writable");
-        for period in UnwritablePeriod::find_all(intervals) {
-            lane.add(LaneState::Down, period.start(), period.end());
+        for period in unwritable_periods(intervals) {
+            lane.add(LaneState::Down, period.start, period.end);
         }
         lane
     }

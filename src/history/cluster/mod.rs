@@ -2,7 +2,6 @@
 
 pub(super) mod importance;
 mod unreached;
-pub(super) mod unwritable;
 pub(crate) mod watched;
 
 use super::events::effects::MAX_KEPT_NAMES;
@@ -160,6 +159,13 @@ impl Interval {
         self.ends_at_gap = true;
     }
 
+    /// Makes it last as long as a later one.
+    pub(crate) fn extend_to(&mut self, later: &Self) {
+        self.end = later.end;
+        self.is_ongoing = later.is_ongoing;
+        self.ends_at_gap = later.ends_at_gap;
+    }
+
     /// Notes that the outage is over for one of its partitions.
     pub(super) fn note_recovery_after(&mut self, Elapsed { ms, ends_at_gap, .. }: Elapsed) {
         if let IntervalKind::PartitionsOffline(affected) | IntervalKind::WritesRefused(affected) =
@@ -249,6 +255,27 @@ impl Interval {
             _ => None,
         }
     }
+}
+
+/// When partitions were not writable, oldest first. For a producer, it is not over when a partition
+/// that refuses writes goes offline, or comes back with too few in-sync replicas. So such intervals
+/// are joined to the first of them, and all other kinds are left out.
+pub(crate) fn unwritable_periods<'a>(
+    intervals: impl IntoIterator<Item = &'a Interval>,
+) -> Vec<Interval> {
+    let mut outages = Vec::from_iter(intervals);
+    outages.retain(|interval| interval.affected_partitions().is_some());
+    sort_by_key(&mut outages, |outage| outage.start.time);
+
+    let mut periods: Vec<Interval> = Vec::new();
+    for outage in outages {
+        match periods.last_mut() {
+            Some(last) if last.is_ongoing || outage.end.time < last.end.time => {}
+            Some(last) if outage.start.time <= last.end.time => last.extend_to(outage),
+            _ => periods.push(outage.clone()),
+        }
+    }
+    periods
 }
 
 impl ClusterHistory {

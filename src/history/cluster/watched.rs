@@ -1,14 +1,12 @@
-//! The past of all brokers and of a few named partitions, for questions about many moments at once.
+//! The states of a few named topics and partitions, for questions about many moments at once.
 //!
-//! The intervals of [`ClusterHistory`] join partitions, and name only the first of them. This keeps
-//! each state of each partition that was asked for, also of topics that were deleted. How long one
-//! was not writable is in [`HistoryIndex::outages_of`](crate::history::HistoryIndex::outages_of).
+//! The intervals of [`ClusterHistory`] say how long an outage lasted. This adds which replicas it
+//! was waiting for, and which topics have had a name.
 
-use crate::base::ids::{NodeId, Offset, Timestamp, Uuid};
+use crate::base::ids::{Offset, Timestamp, Uuid};
 use crate::history::events::unseen::lacks_earlier_records;
 use crate::history::log_events::missing_offset_ranges;
-use crate::history::silence::{MAX_FENCING_DELAY_MS, Silence};
-use crate::history::{BrokerPhase, ClusterHistory, Coverage};
+use crate::history::{ClusterHistory, Coverage};
 use crate::image::rewind::{Key, removals_of_unknown};
 use crate::image::{
     Broker, Change, EventFilter, FieldSet, Image, Observer, PartialChange, Partition, PartlyKnown,
@@ -33,28 +31,10 @@ pub(crate) struct WatchedHistory {
     pub is_complete: bool,
     /// When the last topic of unknown name was deleted. Until then, it may have had any name.
     pub last_nameless_deletion: Option<Timestamp>,
-    /// By broker ID, oldest first.
-    pub absences: BTreeMap<i32, Vec<Absence>>,
-    /// When each controller stopped writing while it was the active one, oldest first.
-    pub silences: BTreeMap<NodeId, Vec<Silence>>,
     /// When a broker registered, by its ID and its broker epoch.
     pub registrations: BTreeMap<(i32, i64), Timestamp>,
     /// By the keys of the [`WatchList`].
     pub topics: BTreeMap<String, WatchedTopic>,
-}
-
-/// A period in which a broker was not up.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Absence {
-    pub broker: i32,
-    /// How it began.
-    pub phase: BrokerPhase,
-    /// The record that shows it.
-    pub start: EventTime,
-    /// When the broker may have failed, which is earlier if it was fenced for lack of heartbeats.
-    pub earliest: Timestamp,
-    /// When it was up again.
-    pub end: Option<EventTime>,
 }
 
 #[derive(Debug, Default)]
@@ -121,7 +101,6 @@ impl WatchedHistory {
             keys_by_topic: BTreeMap::new(),
             changed: BTreeMap::new(),
             unclean_elections: BTreeMap::new(),
-            quorum_leader: None,
         };
         ReplayPass::new(log, &mut recorder).read_all();
         recorder.history
@@ -160,7 +139,6 @@ struct Recorder<'a> {
     /// is at hand.
     changed: BTreeMap<(Uuid, i32), RecordRef>,
     unclean_elections: BTreeMap<(Uuid, i32), ElectionLoss>,
-    quorum_leader: Option<NodeId>,
 }
 
 impl Recorder<'_> {
@@ -217,48 +195,10 @@ impl Recorder<'_> {
         }
     }
 
-    fn broker_changed(&mut self, record: RecordRef, broker: &Broker, is_new: bool) {
+    fn broker_changed(&mut self, record: RecordRef, broker: &Broker) {
         let Some(time) = self.time_of(record) else { return };
         if time.is_exact && broker.registration == record {
             self.history.registrations.insert((broker.id, broker.epoch), time.time);
-        }
-
-        let mut phase = BrokerPhase::of(broker, RecordResolver::from_log(self.log));
-        // A broker that registers while it counts as up has crashed.
-        if phase == BrokerPhase::Starting && !is_new {
-            phase = BrokerPhase::Down;
-        }
-        self.phase_changed(broker.id, phase, time);
-    }
-
-    fn phase_changed(&mut self, broker: i32, phase: BrokerPhase, time: EventTime) {
-        let absences = self.history.absences.entry(broker).or_default();
-        if let Some(current) = absences.last_mut().filter(|it| it.end.is_none()) {
-            if phase == BrokerPhase::Up {
-                current.end = Some(time);
-            }
-            return;
-        }
-        if phase == BrokerPhase::Up {
-            return;
-        }
-
-        let mut earliest = time.time;
-        if phase == BrokerPhase::Down {
-            let silence = Silence::before(self.log, time.offset);
-            let last_seen = silence.map_or(time.time, |it| it.start.time);
-            earliest = Timestamp(last_seen.0.saturating_sub(MAX_FENCING_DELAY_MS));
-        }
-        absences.push(Absence { broker, phase, start: time, earliest, end: None });
-    }
-
-    fn quorum_leader_changed(&mut self, record: RecordRef, leader: NodeId) {
-        if let Some(former) = self.quorum_leader.replace(leader)
-            && let Some(time) = self.time_of(record)
-            && let Some(silence) = Silence::before(self.log, time.offset)
-            && silence.end.offset == time.offset
-        {
-            self.history.silences.entry(former).or_default().push(silence);
         }
     }
 }
@@ -278,14 +218,7 @@ impl Observer for &mut Recorder<'_> {
                     self.unclean_elections.insert((topic, after.id()), loss);
                 }
             }
-            PartialChange::Broker(broker) => {
-                if let Some(phase) = BrokerPhase::as_far_as_known(broker)
-                    && let Some(time) = self.time_of(record)
-                {
-                    self.phase_changed(broker.id(), phase, time);
-                }
-            }
-            PartialChange::Partition { .. } | PartialChange::Unseen => {}
+            PartialChange::Partition { .. } | PartialChange::Broker(_) | PartialChange::Unseen => {}
         }
     }
 
@@ -304,10 +237,7 @@ impl Observer for &mut Recorder<'_> {
             Change::Partition { topic, before, after } => {
                 self.partition_changed(*topic, before.as_ref(), after);
             }
-            Change::Broker { before, after: Some(after), .. } => {
-                self.broker_changed(record, after, before.is_none());
-            }
-            Change::QuorumLeader { after } => self.quorum_leader_changed(record, after.leader),
+            Change::Broker { after: Some(after), .. } => self.broker_changed(record, after),
             _ => {}
         }
     }
@@ -333,10 +263,6 @@ impl Observer for &mut Recorder<'_> {
 }
 
 impl PartitionState {
-    pub(crate) fn is_in_sync(&self) -> bool {
-        self.out_of_sync.is_empty()
-    }
-
     fn absent(since: EventTime) -> Self {
         Self {
             since,

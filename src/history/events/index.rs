@@ -198,7 +198,7 @@ impl HistoryIndex {
         recorder.into_history(offline_counts, self.cluster.coverage.clone())
     }
 
-    /// When one partition was offline or refused writes: those intervals of
+    /// When one partition was offline, refused writes or was under-replicated: those intervals of
     /// [`Self::of_partitions`], in a fraction of its time. The topic may have been deleted.
     pub(crate) fn outages_of(&self, topic: Uuid, partition: i32) -> Vec<Interval> {
         let steps = self.steps_of(topic, Some(partition));
@@ -215,7 +215,7 @@ impl HistoryIndex {
         recorder.mark_late_starts();
 
         let mut outages = recorder.intervals;
-        outages.retain(|interval| interval.affected_partitions().is_some());
+        outages.retain(Interval::is_partition_problem);
         outages
     }
 
@@ -371,7 +371,7 @@ mod tests {
     }
 
     fn spans<'a>(intervals: impl IntoIterator<Item = &'a Interval>) -> Vec<(&'a str, Period)> {
-        let outages = intervals.into_iter().filter(|it| it.affected_partitions().is_some());
+        let outages = intervals.into_iter().filter(|it| it.is_partition_problem());
         let mut spans = Vec::from_iter(outages.map(|it| (it.kind_name(), it.to_period())));
         spans.sort_by_key(|(kind, period)| (period.end_offset(), *kind));
         spans

@@ -231,6 +231,7 @@ impl HistoryRecorder {
                 self.end_reassignment(id, partition.id(), record, false);
             }
             if partition.is_under_replicated() && self.selected_fields(id, partition.id()).isr {
+                self.index_step(id, partition.id(), record, StepKind::UnderReplicated(false));
                 self.track_under_replicated(true, false, record);
             }
         }

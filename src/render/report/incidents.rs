@@ -5,7 +5,7 @@ use super::timeline::{BarSeverity, LaneInterval};
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, capitalize, counted};
 use crate::history::{
-    ClusterEvent, ClusterHistory, Coverage, Elapsed, PointInTime, UnwritablePeriod,
+    ClusterEvent, ClusterHistory, Coverage, Elapsed, PointInTime, unwritable_periods,
 };
 use maud::{Markup, html};
 use std::cmp::Reverse;
@@ -138,9 +138,8 @@ impl Incident<'_> {
             partitions = format!("Up to {partitions}");
         }
         let outages = Thousands(alike.len() as u64);
-        let periods = UnwritablePeriod::find_all(intervals());
-        let total_ms =
-            periods.iter().map(UnwritablePeriod::duration_ms).fold(0, i64::saturating_add);
+        let periods = unwritable_periods(intervals());
+        let total_ms = periods.iter().map(|it| it.duration().ms).fold(0, i64::saturating_add);
         html! {
             (partitions) " not writable in " (outages) " outages"
             (worst.interval.ongoing_suffix())

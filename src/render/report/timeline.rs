@@ -148,9 +148,7 @@ impl Timeline {
             };
             match spans.last_mut().filter(is_same_outage) {
                 Some(last) => {
-                    last.interval.end = interval.end;
-                    last.interval.is_ongoing = interval.is_ongoing;
-                    last.interval.ends_at_gap = interval.ends_at_gap;
+                    last.interval.extend_to(interval);
                     if severity > last.severity
                         || matches!(
                             last.interval.kind,

@@ -1,12 +1,11 @@
 //! Incidents in words. Names are not escaped.
 
-use super::episodes::Blame;
+use super::episodes::{Absence, Blame};
 use super::{Circumstance, Incident};
 use crate::base::ids::Timestamp;
 use crate::base::text::{BareTime, HumanTime, WallTime, join_and, join_with_noun, to_sentence};
 use crate::diagnosis::explain::catalog::Condition;
 use crate::history::BrokerPhase;
-use crate::history::watched::Absence;
 use crate::model::access::Period;
 use crate::model::availability::ElectionLoss;
 use crate::model::nodes::EventTime;
@@ -130,7 +129,7 @@ impl Incident {
                 BrokerPhase::Starting => "registered",
                 BrokerPhase::Down | BrokerPhase::Up => "was fenced",
             };
-            clauses.push(format!("broker {broker} {change} {start}{}", offset_if_exact(*start)));
+            clauses.push(format!("broker {broker} {change} {start}"));
         }
         clauses
     }

@@ -4,13 +4,15 @@ use crate::base::ids::{NodeId, Timestamp};
 use crate::base::sort::sort_by_key;
 use crate::diagnosis::explain::catalog::Condition;
 use crate::diagnosis::explain::server_log::{DeniedRequest, Target};
-use crate::history::watched::{Absence, PartitionState, WatchedHistory};
-use crate::history::{HistoryIndex, Interval, IntervalKind, PointInTime, UnwritablePeriod};
+use crate::history::silence::{MAX_FENCING_DELAY_MS, Silence};
+use crate::history::watched::{PartitionState, WatchedHistory};
+use crate::history::{BrokerPhase, ClusterHistory, HistoryIndex, IntervalKind, unwritable_periods};
 use crate::kafka::codes::{AclOperation, AclResourceType};
+use crate::log::Log;
 use crate::model::access::{AccessHistory, Hosts, Period, Principal, Resources, Scope};
 use crate::model::availability::ElectionLoss;
 use crate::model::nodes::EventTime;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A broker's record and the partition changes that follow from it are at most this far apart.
 const MAX_CAUSE_DELAY_MS: i64 = 2_000;
@@ -39,6 +41,47 @@ pub(super) enum Circumstance {
         /// The ID of the DENY, if there was one.
         denying_acl: Option<String>,
     },
+}
+
+/// A period in which a broker was not up.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Absence {
+    pub broker: i32,
+    /// How it began.
+    pub phase: BrokerPhase,
+    /// The record that shows it.
+    pub start: EventTime,
+    /// When the broker may have failed, which is earlier if it was fenced for lack of heartbeats.
+    pub earliest: Timestamp,
+    /// When it was up again.
+    pub end: Option<EventTime>,
+}
+
+impl Absence {
+    /// By broker ID, oldest first.
+    pub(super) fn find_all(history: &ClusterHistory, log: &Log) -> BTreeMap<i32, Vec<Self>> {
+        let mut all: BTreeMap<i32, Vec<Self>> = BTreeMap::new();
+        for interval in &history.intervals {
+            let IntervalKind::Broker { id, state: mut phase } = interval.kind else { continue };
+            let start = interval.start_time();
+            let absences = all.entry(id).or_default();
+            match absences.last_mut().filter(|it| it.end.is_none()) {
+                Some(current) if phase == BrokerPhase::Up => current.end = Some(start),
+                None if phase != BrokerPhase::Up => {
+                    let mut earliest = start.time;
+                    if history.cause(interval).is_some_and(|event| event.is_crash()) {
+                        let silence = Silence::before(log, start.offset);
+                        let last_seen = silence.map_or(start.time, |it| it.start.time);
+                        earliest = Timestamp(last_seen.0.saturating_sub(MAX_FENCING_DELAY_MS));
+                        phase = BrokerPhase::Down;
+                    }
+                    absences.push(Self { broker: id, phase, start, earliest, end: None });
+                }
+                _ => {}
+            }
+        }
+        all
+    }
 }
 
 /// The replicas that a partition was waiting for.
@@ -79,8 +122,9 @@ fn end_time(until: Option<EventTime>) -> Timestamp {
 /// The past of one cluster.
 pub(super) struct Past {
     pub history: WatchedHistory,
-    /// Read only if the log has errors that an outage could explain.
-    pub index: Option<HistoryIndex>,
+    pub index: HistoryIndex,
+    /// By broker ID, oldest first.
+    pub absences: BTreeMap<i32, Vec<Absence>>,
     /// Read only if the log has denials.
     pub access: Option<AccessHistory>,
 }
@@ -122,7 +166,7 @@ impl Past {
     }
 
     fn absences(&self, broker: i32) -> &[Absence] {
-        self.history.absences.get(&broker).map_or(&[], Vec::as_slice)
+        self.absences.get(&broker).map_or(&[], Vec::as_slice)
     }
 
     /// The first absence of a broker that had not ended at `time`.
@@ -139,12 +183,16 @@ impl Past {
             episodes.push(Episode { from: absence.earliest, ..episode });
         }
 
-        let exact = |PointInTime { offset, time }| {
-            Some(EventTime { offset, time, is_exact: true, after: None })
-        };
-        for silence in self.history.silences.get(&id).into_iter().flatten() {
-            let period = Period { since: exact(silence.start), until: exact(silence.end) };
-            episodes.push(Episode::new(Circumstance::NoController(id), period));
+        let mut leader = None;
+        for interval in &self.index.cluster.intervals {
+            match interval.kind {
+                IntervalKind::QuorumLeader { id, .. } => leader = id,
+                IntervalKind::NoQuorumLeader if leader == Some(id) => {
+                    episodes
+                        .push(Episode::new(Circumstance::NoController(id), interval.to_period()));
+                }
+                _ => {}
+            }
         }
         episodes
     }
@@ -218,69 +266,54 @@ impl Past {
         let states = self.history.topics.get(topic).and_then(|it| it.partitions.get(&number));
         let states = states.map_or(&[][..], Vec::as_slice);
         match condition {
-            Condition::Offline => self.offline(&self.outages(topic, number), states),
-            Condition::UnderMinIsr => self.under_min_isr(&self.outages(topic, number), states),
-            Condition::UnderReplicated => self.under_replicated(states),
+            Condition::Offline | Condition::UnderMinIsr | Condition::UnderReplicated => {
+                self.outages(condition, topic, number, states)
+            }
             Condition::LeaderDown => self.failed_leaders(states),
             Condition::UncleanElection => unclean_elections(states),
             Condition::NodeDown | Condition::NoTopic | Condition::Denied => Vec::new(),
         }
     }
 
-    /// When a partition was offline or refused writes, in all topics that have had this name.
-    fn outages(&self, topic: &str, number: i32) -> Vec<Interval> {
-        let Some((index, topic)) = self.index.as_ref().zip(self.history.topics.get(topic)) else {
-            return Vec::new();
-        };
-        topic.lives.iter().flat_map(|life| index.outages_of(life.id, number)).collect()
-    }
+    /// Of all topics that have had this name.
+    fn outages(
+        &self,
+        condition: Condition,
+        topic: &str,
+        number: i32,
+        states: &[PartitionState],
+    ) -> Vec<Episode> {
+        let lives = self.history.topics.get(topic).into_iter().flat_map(|it| &it.lives);
+        let outages = Vec::from_iter(lives.flat_map(|it| self.index.outages_of(it.id, number)));
+        let unwritable = unwritable_periods(&outages);
 
-    fn offline(&self, outages: &[Interval], states: &[PartitionState]) -> Vec<Episode> {
         let mut episodes = Vec::new();
-        for outage in outages {
-            if matches!(outage.kind, IntervalKind::PartitionsOffline(_)) {
-                // The outage begins with its event, which may precede the partition's own record.
-                let mut during = states_during(outage.to_period(), states);
-                during.retain(|state| state.is_offline);
-                let period = outage.to_period();
-                episodes.extend(self.blame_each(&during, period, Circumstance::Offline));
-            }
-        }
-        episodes
-    }
-
-    /// The time offline only prolongs such an outage, and explains its own errors.
-    fn under_min_isr(&self, outages: &[Interval], states: &[PartitionState]) -> Vec<Episode> {
-        let mut episodes = Vec::new();
-        for unwritable in UnwritablePeriod::find_all(outages) {
-            for outage in &unwritable.intervals {
-                if !matches!(outage.kind, IntervalKind::WritesRefused(_)) {
-                    continue;
+        for outage in &outages {
+            let period = outage.to_period();
+            let mut during = states_during(period, states);
+            match (condition, &outage.kind) {
+                (Condition::Offline, IntervalKind::PartitionsOffline(_)) => {
+                    // It begins with its event, which may precede the partition's own record.
+                    during.retain(|state| state.is_offline);
+                    episodes.extend(self.blame_each(&during, period, Circumstance::Offline));
                 }
-                let during = states_during(outage.to_period(), states);
-                for episode in
-                    self.blame_each(&during, outage.to_period(), Circumstance::UnderMinIsr)
-                {
-                    episodes.push(Episode { period: unwritable.to_period(), ..episode });
+                // The time offline only prolongs such an outage, and explains its own errors.
+                (Condition::UnderMinIsr, IntervalKind::WritesRefused(_)) => {
+                    let begun = unwritable.partition_point(|it| it.start.time <= outage.start.time);
+                    let whole = unwritable[..begun].last().unwrap_or(outage).to_period();
+                    for episode in self.blame_each(&during, period, Circumstance::UnderMinIsr) {
+                        episodes.push(Episode { period: whole, ..episode });
+                    }
                 }
+                (Condition::UnderReplicated, IntervalKind::UnderReplicated { .. }) => {
+                    episodes.extend(self.blame_each(
+                        &during,
+                        period,
+                        Circumstance::UnderReplicated,
+                    ));
+                }
+                _ => {}
             }
-        }
-        episodes
-    }
-
-    fn under_replicated(&self, states: &[PartitionState]) -> Vec<Episode> {
-        let mut episodes = Vec::new();
-        let mut end = 0;
-        for run in states.chunk_by(|one, next| one.is_in_sync() == next.is_in_sync()) {
-            end += run.len();
-            if run[0].is_in_sync() {
-                continue;
-            }
-
-            let until = states.get(end).map(|next| next.since);
-            let period = Period { since: Some(run[0].since), until };
-            let run = Vec::from_iter(run);
-            episodes.extend(self.blame_each(&run, period, Circumstance::UnderReplicated));
         }
         episodes
     }
@@ -377,7 +410,7 @@ fn unclean_elections(states: &[PartitionState]) -> Vec<Episode> {
             episode.to = episode.to.min(end_time(next_election));
             episodes.push(episode);
             next_election = Some(state.since);
-        } else if state.is_in_sync() {
+        } else if state.out_of_sync.is_empty() {
             next_in_sync = Some(state.since);
         }
     }

@@ -17,7 +17,7 @@ use crate::evidence::Cluster;
 use crate::history::watched::{WatchList, WatchedHistory};
 use crate::history::{HistoryIndex, HistoryOptions};
 use crate::model::access::{AccessHistory, Period};
-use episodes::{Circumstance, Episode, Past};
+use episodes::{Absence, Circumstance, Episode, Past};
 use serde::Serialize;
 use std::cell::OnceCell;
 use std::cmp::Reverse;
@@ -109,7 +109,7 @@ impl LogHistory {
             return Self::default();
         }
 
-        let past = read_past(log, cluster);
+        let Some(past) = read_past(log, cluster) else { return Self::default() };
         let mut history = Self {
             covered: past.history.covered.clone(),
             omitted_count: log.occurrences.omitted_count,
@@ -273,11 +273,11 @@ impl LogHistory {
     }
 }
 
-fn read_past(log: &ServerLog, cluster: &Cluster) -> Past {
+fn read_past(log: &ServerLog, cluster: &Cluster) -> Option<Past> {
     let mut watched = WatchList::new();
-    let mut conditions = Vec::new();
+    let mut has_denials = false;
     for series in &log.occurrences.series {
-        conditions.extend_from_slice(series.failure.conditions());
+        has_denials |= series.failure.conditions().contains(&Condition::Denied);
         match &series.target {
             Some(Target::Topic(topic)) => _ = watched.entry(topic.clone()).or_default(),
             Some(Target::Partition(topic, number)) => {
@@ -298,16 +298,16 @@ fn read_past(log: &ServerLog, cluster: &Cluster) -> Past {
     let history = WatchedHistory::read(&metadata_log, state, &watched);
 
     let mut access = None;
-    if conditions.contains(&Condition::Denied) && history.is_complete {
+    if has_denials && history.is_complete {
         access = Some(AccessHistory::read(state.image(), &files));
     }
 
-    let mut index = None;
-    if conditions.contains(&Condition::Offline) || conditions.contains(&Condition::UnderMinIsr) {
-        let options = HistoryOptions { server_properties: files, ..HistoryOptions::default() };
-        index = HistoryIndex::replay(&metadata_log, &options, &());
-    }
-    Past { history, index, access: access.filter(AccessHistory::is_decided_by_acls) }
+    let access = access.filter(AccessHistory::is_decided_by_acls);
+
+    let options = HistoryOptions { server_properties: files, ..HistoryOptions::default() };
+    let index = HistoryIndex::replay(&metadata_log, &options, &())?;
+    let absences = Absence::find_all(&index.cluster, &metadata_log);
+    Some(Past { history, index, absences, access })
 }
 
 /// A series, and the episodes that may explain its entries.
