@@ -72,6 +72,19 @@ def right_answers(key, config):
     return answers
 
 
+def has_winning_synonym(key, configs):
+    """Whether Kafka takes the value from a key that has precedence over this one.
+
+    DescribeConfigs gives log.retention.hours its own value even if log.retention.ms is set. Only
+    the synonyms of the latter show which one applies.
+    """
+    for keys in FALLBACKS.values():
+        if key in keys:
+            winners = [name for name, _, _ in configs[keys[0]]["synonyms"][:1]]
+            return any(name in keys[: keys.index(key)] for name in winners)
+    return False
+
+
 def page_rows(binary, folder, state, entry):
     """Returns the config rows of a page, as {KEY: TEXT}."""
     page = kraftlens.run(binary, "cat", state, entry, cwd=folder).stdout
@@ -122,6 +135,11 @@ def table_faults(binary, folder, state, broker, configs):
         config = configs[key]
         truth = f"broker {broker} has {config['value']} ({config['source']})"
         details = f"{command(key)}: {truth}, not {row['value']} ({row['source']})"
+        if row["source"] == "overridden":
+            if not has_winning_synonym(key, configs):
+                yield f"{key} is not overridden", details
+            continue
+
         answers = right_answers(key, config)
         sources = [source for value, source in answers if is_same(row["value"], value)]
         if not sources:
