@@ -139,6 +139,13 @@ impl Error {
         Self::new(kind, Location::file(path))
     }
 
+    /// An input that cannot be used as it is. The next step is part of the message, so that lists
+    /// of unread inputs show it too.
+    pub(crate) fn unusable(problem: &str, next_step: &str, location: Location) -> Self {
+        let error = std::io::Error::other(format!("{problem}; {next_step}"));
+        Self::new(ErrorKind::Io(error), location)
+    }
+
     /// Returns the details if this is a permission error.
     pub(crate) fn as_permission_denied(&self) -> Option<&PermissionDenied> {
         match &self.kind {
@@ -150,14 +157,6 @@ impl Error {
     /// The same error at another location.
     pub(crate) fn with_location(self, location: Location) -> Self {
         Self { location, ..self }
-    }
-
-    /// Replaces the hint, if this kind of error has one.
-    pub(crate) fn with_hint(mut self, new_hint: String) -> Self {
-        if let ErrorKind::NotMetadata { hint, .. } = &mut self.kind {
-            *hint = new_hint;
-        }
-        self
     }
 
     /// Whether the error is that a path does not exist.

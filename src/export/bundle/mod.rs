@@ -202,18 +202,18 @@ impl Packer<'_> {
     }
 
     fn pack_metadata_dir(&mut self, dir: &Path, name: &Path) -> PackResult {
+        let refuse_link = |link: &Path, next_step| {
+            Error::unusable(&LinkError::Refused.to_string(), next_step, Location::file(link))
+        };
+
         // Leaving it out would make the node look as if it had lost its metadata.
         if dir.ends_with(METADATA_DIR) && self.storage.is_link(dir) {
-            let error = Error::io(io::Error::other(LinkError::Refused), dir);
-            return Err(error
-                .with_hint("to pack the metadata, give the link's target".into())
-                .into());
+            return Err(refuse_link(dir, "to pack the metadata, pass the link's target").into());
         }
         for path in self.storage.list(dir).unwrap_or_default() {
             let is_loaded = path.extension().is_some_and(|end| end == "log" || end == "checkpoint");
             if is_loaded && self.is_live_link(&path) {
-                let error = Error::io(io::Error::other(LinkError::Refused), &path);
-                return Err(error.with_hint("replace it with a copy of its target".into()).into());
+                return Err(refuse_link(&path, "replace it with a copy of its target").into());
             }
         }
 

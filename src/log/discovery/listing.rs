@@ -106,6 +106,8 @@ pub(crate) struct DirListing {
     pub(crate) paths: Vec<PathBuf>,
     /// By base offset. Loose files can share one.
     pub(crate) segments: Vec<(Offset, PathBuf)>,
+    /// The base offsets of the loose segments that are shorter than another one at their offset.
+    pub(crate) short_segments: HashSet<Offset>,
     /// The greatest (epoch, end offset) first.
     pub(crate) snapshots: Vec<(Epoch, Offset, PathBuf)>,
     /// Only its name says where a snapshot ends, and these have lost that.

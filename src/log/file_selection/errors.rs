@@ -11,7 +11,6 @@ use crate::log::discovery::file_type::{
 use crate::log::discovery::search::contains_metadata;
 use crate::log::file::{FileKind, METADATA_DIR, file_name};
 use crate::source::{Archive, Storage, default_to_current_dir};
-use std::io;
 use std::path::{Path, PathBuf};
 
 /// The error for a file or directory that holds something else.
@@ -72,16 +71,14 @@ pub(super) fn no_metadata_dir_error(archive: &Archive, path: &Path, files: &[Pat
 
 /// For an archive of which no log can be read.
 pub(super) fn damaged_archive_error(damage: &Defect) -> Error {
-    let message = format!("{} ({})", damage.summary, damage.code);
-    Error::new(ErrorKind::Io(io::Error::other(message)), damage.location.clone())
-        .with_hint("copy it again. The original may be complete".to_owned())
+    let problem = format!("{} ({})", damage.summary, damage.code);
+    Error::unusable(&problem, "copy it again", damage.location.clone())
 }
 
-/// For loose segments that overlap.
-pub(super) fn mixed_nodes_error(overlap: &Defect) -> Error {
-    let message = "this segment overlaps the one before it, so they may be from different nodes";
-    Error::new(ErrorKind::Io(io::Error::other(message)), overlap.location.clone())
-        .with_hint("put the files of each node in a folder of its own".to_owned())
+/// For loose files that do not fit together.
+pub(super) fn mixed_nodes_error(reason: &str, location: Location) -> Error {
+    let problem = format!("{reason}, so they may be from different nodes");
+    Error::unusable(&problem, "put each node's files in a folder of its own", location)
 }
 
 fn suggest_path_to_open(storage: &Storage, path: &Path, content: FileContent) -> String {

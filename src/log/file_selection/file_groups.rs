@@ -2,7 +2,7 @@
 //! does not matter whether they were named one by one, or found in a folder or an archive.
 //!
 //! - The segments of one folder are one log. A second file at the same offset makes a second log,
-//!   which shares the other files.
+//!   which shares the other files. That log is refused if they do not fit it.
 //! - If the names in a folder tell logs apart, as in `kafka-1_00000000000000000000.log` or
 //!   `00000000000000000000-kafka-1.log`, each label counts as a folder.
 //! - A log without a snapshot takes those of the nearest folders that have no segments.
@@ -121,9 +121,15 @@ impl FileGroups {
         let (shared, rank) = grouping.logs.get(&place_of(storage, path))?;
 
         let mut listing = DirListing::clone(shared);
-        let downloads = shared.segments.chunk_by(|one, other| one.0 == other.0);
-        let chosen = downloads.filter_map(|all| all.get(*rank).or(all.first()));
-        listing.segments = chosen.cloned().collect();
+        listing.segments.clear();
+        for downloads in shared.segments.chunk_by(|one, other| one.0 == other.0) {
+            let (base, chosen) = downloads.get(*rank).or(downloads.first())?;
+            let mut others = downloads.iter().filter(|(_, other)| other != chosen);
+            if others.any(|(_, other)| storage.size(other) > storage.size(chosen)) {
+                listing.short_segments.insert(*base);
+            }
+            listing.segments.push((*base, chosen.clone()));
+        }
         Some(listing)
     }
 

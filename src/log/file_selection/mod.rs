@@ -204,16 +204,40 @@ fn open_loose_files(
 
     let loader = compressed_files::loader_for(storage, path, &mut listing, options)?;
     let log = load_files(loader, &mut listing)?;
-
-    // One node never has an offset in two segments.
-    let mut defects = log.defects.stored().iter();
-    let overlap = defects.find(|defect| {
-        defect.code == Code::OffsetOverlap && defect.location.position == Some(Position(0))
-    });
-    match overlap {
-        Some(defect) if options.needs_state => Err(errors::mixed_nodes_error(defect)),
-        _ => Ok(log),
+    if options.needs_state {
+        check_one_node(&log, &listing)?;
     }
+    Ok(log)
+}
+
+/// Fails if loose files do not fit together as those of one node would.
+fn check_one_node(log: &Log, listing: &DirListing) -> Result<()> {
+    // One node never has an offset in two segments.
+    for defect in log.defects.stored() {
+        if defect.code == Code::OffsetOverlap && defect.location.position == Some(Position(0)) {
+            let reason = "this segment overlaps the one before it";
+            return Err(errors::mixed_nodes_error(reason, defect.location.clone()));
+        }
+    }
+
+    // The later files would make a node that is behind seem as current as the one they came from.
+    let segments = log.segments();
+    let newest_snapshot_end = listing.snapshots.iter().map(|(_, end, _)| *end).max();
+    for (index, segment) in segments.iter().enumerate() {
+        let Some(base) = segment.kind.base_offset() else { continue };
+        if !listing.short_segments.contains(&base) {
+            continue;
+        }
+
+        let end = log.file_batches(segment).next_back().map_or(base, |it| it.entry.next_offset());
+        let next_base = segments.get(index + 1).and_then(|next| next.kind.base_offset());
+        if next_base.or(newest_snapshot_end).is_some_and(|next| next > end) {
+            let reason = "the later files do not continue this segment, and there is a longer one \
+                at the same offset";
+            return Err(errors::mixed_nodes_error(reason, segment.location()));
+        }
+    }
+    Ok(())
 }
 
 fn open_file(storage: &Storage, path: &Path, options: &LogOptions) -> Result<Log> {

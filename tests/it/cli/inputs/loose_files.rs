@@ -67,6 +67,7 @@ fn answers(paths: &[PathBuf]) -> [Vec<Value>; 3] {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn snapshot_and_segments_are_one_log_however_they_arrive() {
     let temp = tempfile::tempdir().unwrap();
     let plain = temp.path().join("plain");
@@ -235,6 +236,40 @@ fn second_download_of_a_segment_is_a_second_copy() {
     damaged[5000] ^= 0x20;
     fs::write(&files[2], damaged).unwrap();
     assert_eq!(kraftlens(["verify", arg(temp.path())]).status, 1);
+}
+
+/// A browser adds ` (1)` to a name that it has saved before, whichever node the file came from.
+#[test]
+fn lagging_node_does_not_get_the_later_files_of_another() {
+    let temp = tempfile::tempdir().unwrap();
+    let [first, second] = two_segments();
+    let [lagging, _] = split_segment(demo_file(SEGMENT), 482_500);
+    let later = format!("{:020}.log", u64::from_be_bytes(second[..8].try_into().unwrap()));
+    let again = SEGMENT.replace('.', " (1).");
+    let snapshot = (OLDEST_SNAPSHOT, demo_file(OLDEST_SNAPSHOT));
+
+    let later_segment = (first.clone(), (&*later, second));
+    let later_snapshot = (demo_file(SEGMENT), (NEWEST_SNAPSHOT, demo_file(NEWEST_SNAPSHOT)));
+    for (longer, later_file) in [later_segment, later_snapshot] {
+        for (short_name, long_name) in [(SEGMENT, &*again), (&again, SEGMENT)] {
+            let folder = tempfile::tempdir().unwrap();
+            let segments = [(short_name, lagging.clone()), (long_name, longer.clone())];
+            write_folder(folder.path(), &segments);
+            write_folder(folder.path(), &[snapshot.clone(), later_file.clone()]);
+
+            let answer = kraftlens(["verify", arg(folder.path())]);
+            assert_eq!(answer.status, 2, "{}", answer.out);
+            assert!(answer.out.contains(&format!("{short_name}: ")), "{}", answer.out);
+            assert!(answer.err.contains("a folder of its own"), "{}", answer.err);
+            let topics = run_json(&["list", arg(folder.path()), "topics"]);
+            assert_eq!(topics["source"]["offset"], 484_208);
+        }
+    }
+
+    // A file that was simply downloaded twice says nothing about nodes, even before a gap.
+    let newest = (NEWEST_SNAPSHOT, demo_file(NEWEST_SNAPSHOT));
+    write_folder(temp.path(), &[snapshot, newest, (SEGMENT, first.clone()), (&again, first)]);
+    assert_eq!(kraftlens(["verify", arg(temp.path())]).status, 0);
 }
 
 #[test]
