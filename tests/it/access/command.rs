@@ -245,6 +245,7 @@ fn users_have_their_logins_quotas_and_rights() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn principals_are_accepted_as_tables_print_them() {
     let page = kraftlens(["cat", DEMO, "User:billing"]);
     assert_eq!(page.status, 0);

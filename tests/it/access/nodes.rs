@@ -28,16 +28,19 @@ fn check_real_requests(seed: &str) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn super_user_of_the_controller_matches_real_requests() {
     check_real_requests("seed-7");
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn super_user_of_the_brokers_matches_real_requests() {
     check_real_requests("seed-10");
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn cluster_that_is_open_by_default_matches_real_requests() {
     check_real_requests("seed-17");
 }

@@ -79,6 +79,7 @@ fn assert_reviewed(name: &str, text: &str) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn drills_read_as_reviewed() {
     let temp = tempfile::tempdir().unwrap();
     let drills = unpack(&project().join("tests/data/drills/clusters.tar.zst"), "", temp.path());
@@ -89,6 +90,7 @@ fn drills_read_as_reviewed() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn codes_about_quorums_and_log_directories_read_as_reviewed() {
     for (code, name) in CASES {
         assert_reviewed(code, &audit_showing(code, &case(name)));

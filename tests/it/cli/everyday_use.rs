@@ -208,6 +208,7 @@ fn period_ends_at_the_first_such_time_after_its_start() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn moment_after_the_files_has_one_note() {
     let note = "History ends at 2026-12-07 17:45:02 UTC";
     for (command, operands) in [

@@ -15,6 +15,7 @@ fn run_after(line: &str, args: &[&str]) -> Output {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn lack_of_descriptors_gives_the_usual_answer_or_none() {
     let usual = kraftlens(["verify", DEMO]);
     let mut failures = 0;

@@ -46,6 +46,7 @@ fn flip_bit(file: &Path, position: usize) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn part_of_a_cluster_is_not_safe_and_has_no_problem() {
     let (_temp, dir) = misleading("two-pods-formatted");
     assert_eq!(verdict(&audit(&dir)).0, "do-not-start");
@@ -83,6 +84,7 @@ fn whole_cluster_is_safe_until_any_node_is_left_out() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn nothing_is_safe_that_verify_objects_to() {
     for name in ["cloned-disk", "all-brokers-formatted", "all-replicas-emptied"] {
         let (_temp, dir) = misleading(name);
@@ -91,6 +93,7 @@ fn nothing_is_safe_that_verify_objects_to() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn reason_not_to_start_is_an_error() {
     for (name, code) in
         [("voter-without-log", "empty-voter"), ("last-leader-forgot", "forgotten-election")]

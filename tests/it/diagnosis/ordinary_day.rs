@@ -62,6 +62,7 @@ fn explains_server_log(paths: &[&str], log: &str) -> Value {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn real_operations_are_listed_and_raise_no_alarm() {
     for (moment, expected) in [
         ("seed-8/05-grow-topics-done", json!([])),
@@ -118,6 +119,7 @@ fn preflight_says_to_raise_the_level_for_several_log_directories_first() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn broker_and_reassignment_operations_are_the_ongoing_intervals_of_history() {
     for moment in
         ["09-rolling-restart-5-is-down", "10-rolling-restart-5-starts", "22-add-broker-moving"]
@@ -206,6 +208,7 @@ fn preflight_commands(answer: &Value) -> Vec<String> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_retired_controller_stays_retired() {
     for moment in
         ["long-ago-blocked", "long-ago-upgraded", "long-ago-ten-minutes-later", "still-a-broker"]
@@ -262,6 +265,7 @@ fn a_controller_that_may_be_new_or_retired_gets_both_ways() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_downgrade_names_what_its_command_loses() {
     let files = Unpacked::new("upgrades.tar.zst", "share-groups");
     let lost = |target: &str| {
@@ -439,6 +443,7 @@ fn a_masked_secret_has_changed_if_a_later_record_set_it() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_masked_secret_is_traced_back_through_a_newer_snapshot() {
     let files = Unpacked::new("moments.tar.zst", "seed-8");
     let bundle = |moment: &str| {

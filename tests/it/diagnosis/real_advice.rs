@@ -38,6 +38,7 @@ fn file_of_broker(files: &Path, id: i32) -> PathBuf {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn restarts_are_predicted_as_kafka_did_them() {
     let (_temp, root) = recorded("");
     for (name, expected) in [
@@ -67,6 +68,7 @@ fn restarts_are_predicted_as_kafka_did_them() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn verify_does_not_call_such_a_start_safe() {
     for name in [
         "lost-users/before",
@@ -83,6 +85,7 @@ fn verify_does_not_call_such_a_start_safe() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn prediction_is_a_warning_unless_the_node_is_known_to_be_stopped() {
     for name in ["lost-users/restarted", "old-retention/before", "replay-failure/before"] {
         let (_temp, path) = recorded(name);
@@ -128,6 +131,7 @@ fn cure_for_lost_users_depends_on_the_snapshot() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn snapshot_is_not_moved_away_if_the_replay_would_repeat_its_fault() {
     for name in ["aborted-migration/snapshots", "returned-topic"] {
         let (_temp, path) = recorded(name);
@@ -164,6 +168,7 @@ fn all_wrong_snapshots_are_moved_away_and_no_other() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn recover_follows_the_log_where_the_snapshot_contradicts_it() {
     for (name, table, word, count) in [
         ("lost-users/stops", "scram", "admin", 1),

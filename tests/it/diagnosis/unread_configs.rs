@@ -120,6 +120,7 @@ fn topic_configs_get_the_name_of_their_broker_config() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn misspelled_keys_get_the_right_one() {
     let of_brokers = configs::all().iter().filter(|config| config.scope == Scope::Broker);
     let known: BTreeSet<&str> = of_brokers.map(|config| config.name).collect();
@@ -150,6 +151,7 @@ fn misspelled_keys_get_the_right_one() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn keys_of_plugins_and_of_real_clusters_raise_no_alarm() {
     let mut texts = vec![
         "confluent.metrics.reporter.topic.replicas=1

@@ -264,6 +264,7 @@ fn a_finding_about_a_decommission_ends_with_its_cure() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_removed_controller_is_stopped_before_it_is_unregistered() {
     let files = Unpacked::new("moments.tar.zst", "seed-8/33-remove-controller-removed");
     let answer = run_json(&["preflight", &files.path(""), "--unregister", "1"]);
@@ -271,6 +272,7 @@ fn a_removed_controller_is_stopped_before_it_is_unregistered() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn kafka_3_9_is_upgraded_before_a_controller_is_decommissioned() {
     let files = Unpacked::new("moments.tar.zst", "seed-9/23-remove-controller-done");
     let answer = run_json(&["preflight", &files.path(""), "--decommission", "1"]);
@@ -280,6 +282,7 @@ fn kafka_3_9_is_upgraded_before_a_controller_is_decommissioned() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn the_patch_is_not_offered_for_a_release_that_it_does_not_have() {
     let files = Unpacked::new("moments.tar.zst", "seed-6/39-remove-controller-done");
     let answer = run_json(&["preflight", &files.path(""), "4.4"]);

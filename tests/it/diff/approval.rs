@@ -30,6 +30,7 @@ fn approve(base: &[RecordBuilder], changes: &[RecordBuilder], options: &[&str]) 
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_risky_change_can_be_approved() {
     for (changes, codes) in super::risk::changes() {
         // These two make a log invalid, which no --ignore makes up for.
@@ -121,6 +122,7 @@ fn only_that_hides_a_named_code_is_refused() {
 
 /// The refusal has its own table of which changes have which risks. It must agree with the rating.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn ignore_that_leaves_the_evidence_is_accepted() {
     for (changes, _) in super::risk::changes() {
         let output = diff(&cluster(), &changes, &["-o", "json"]);

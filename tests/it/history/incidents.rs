@@ -284,6 +284,7 @@ fn audit_lines(path: &str, log: &str, options: &[&str]) -> Vec<String> {
 
 /// Broker 2 of the demo restarts at 12:45 UTC, and fails at 16:57.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn one_outage_is_no_evidence_of_a_time_zone() {
     let line = |clock: &str| {
         format!(

@@ -157,6 +157,7 @@ fn screen(path: &str, keys: &[&str]) -> String {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn the_browser_knows_what_the_commands_do() {
     let diff = format!(":diff {}<Enter>", arg(&samples().join("demo")));
     for (keys, expected) in [
@@ -172,6 +173,7 @@ fn the_browser_knows_what_the_commands_do() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn the_controller_of_a_stopped_combined_node_is_down() {
     let moment = Unpacked::new("moments.tar.zst", "seed-6/03-rolling-restart-2-is-down");
     let screen = screen(&moment.path(""), &[]);

@@ -210,6 +210,7 @@ fn configs_in_a_server_log_are_no_server_properties() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn gate_does_not_pass_a_file_that_cuts_its_node_off() {
     let unchanged = cluster_with(1, &[]);
     for (change, status) in [
@@ -244,6 +245,7 @@ fn given_file_is_compared_with_the_one_that_it_replaces() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn start_is_safe_only_if_each_broker_lists_a_known_address_of_a_voter() {
     let unknown = Verdict::Unknown(Unknown::ControllerAddress);
     for (node, servers, expected) in [

@@ -110,6 +110,7 @@ fn assert_saved_seeds_agree(release: &str) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn effective_configs_are_those_of_kafka_4_4() {
     assert_saved_seeds_agree("4.4.0");
 }

@@ -167,6 +167,7 @@ fn diagnosis_agrees_with_kafka() {
 
 /// One node's files never show that another node has its records.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn lone_node_drops_log_only_conditionally() {
     let mut drop_count = 0;
     for (start, answer) in ASSESSED.iter() {

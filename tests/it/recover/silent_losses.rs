@@ -63,6 +63,7 @@ fn losses(answer: &Assessment) -> (Vec<&str>, u64) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn hole_in_an_unflushed_segment_is_found_without_deep() {
     let whole = assess_path(saved("solo/killed").root());
     assert_eq!(verdict(&whole.diagnosis.outcome), Verdict::Safe);
@@ -190,6 +191,7 @@ fn only_replica_on_an_old_disk_is_in_doubt() {
 
 /// Kafka 4.4.0 lost 10 messages of events-0, which only broker 4 had.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn eligible_replica_shows_the_age_of_its_disk() {
     let drill = saved("busy/offline");
     assert_eq!(losses(&assess_path(drill.root())).0, [""; 0]);
@@ -254,6 +256,7 @@ fn backup_that_lacks_a_replica_does_not_replace_its_disk() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn bundle_proves_a_loss_but_has_no_messages() {
     let drill = saved("solo/killed");
     let bundles = drill.bundles();

@@ -419,6 +419,7 @@ fn type_lines(options: &[&str], lines: &str) -> (String, String) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn pipe_gets_one_error_with_a_command_that_prints_the_same() {
     for command in ["ls", "ls byName/audit", "cat broker:2", "list topics --where 'name ~ a|b'"] {
         let options = ["--at", "483000"];

@@ -109,6 +109,7 @@ fn transcript(dir: &Path, file: &str) -> String {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_command_reads_as_reviewed() {
     for (name, file) in [
         ("intact_snapshot", "after.checkpoint"),
@@ -144,6 +145,7 @@ fn renamed_snapshot_shows_no_offset() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn lost_records_give_status_1_and_damage_in_json() {
     let temp = single_files();
     for (path, code) in [

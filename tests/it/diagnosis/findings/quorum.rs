@@ -12,6 +12,7 @@ use std::fs;
 use std::process::Command;
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn verdict_says_why_a_start_would_fail() {
     let verdict = |drill: Drill| assess_path(drill.root()).diagnosis.verdict;
     let cannot_start = Verdict::CannotStart;
