@@ -3,7 +3,8 @@
 use super::cross_cluster::{is_comparable_across_clusters, is_cross_cluster_field};
 use super::{Action, Difference};
 use crate::base::text::distance_if_similar;
-use crate::image::{Image, Topic};
+use crate::image::Image;
+use crate::model::known::{KnownImage, KnownTopic};
 use crate::model::{
     FieldChange, Id, Kind, KnownSubjects, Object, RecordSubject, Selector, Value, diff_fields,
     find_data_in_image, ids_in_image,
@@ -141,7 +142,7 @@ impl SelectionTerm {
 }
 
 /// What only the two states of a comparison can tell about a difference.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(super) struct Effects {
     /// It is not a part of a selected topic, but changes how that behaves.
     pub(super) reaches_selected_topic: bool,
@@ -336,7 +337,7 @@ impl Selection {
     }
 
     /// Whether it asks for this topic, and `ignore` does not exclude it.
-    pub(super) fn names_topic(&self, topic: &Topic) -> bool {
+    pub(super) fn names_topic(&self, topic: KnownTopic<'_>) -> bool {
         let name = Some(Text::new(topic.name().as_bytes()));
         let subject = RecordSubject { topic: name, ..RecordSubject::of(Id::Topic(topic.id())) };
 
@@ -345,6 +346,23 @@ impl Selection {
         let terms = if has_topics { &self.objects } else { &self.only };
         terms.iter().any(|term| term.owns(&subject))
             && !self.ignore.iter().any(|term| term.owns(&subject))
+    }
+
+    /// Whether it may include a topic that one of the images has only by its ID, or a part of one.
+    pub(super) fn may_select_nameless_topic(&self, images: [&Image; 2]) -> bool {
+        let names_something_else = |term: &SelectionTerm| {
+            let SelectionTerm::Objects(selector) = term else { return false };
+            let is_named_in = |image: &Image| {
+                KnownImage::new(image).require_topic_names().is_ok() || selector.exists_in(image)
+            };
+            selector.names_topic_or_node()
+                && (!selector.can_match(Kind::Partition) || images.into_iter().all(is_named_in))
+        };
+        let may_match =
+            |terms: &[SelectionTerm]| terms.is_empty() || !terms.iter().all(names_something_else);
+        [Kind::Topic, Kind::Partition, Kind::Config].iter().any(|kind| self.can_select(*kind))
+            && may_match(&self.objects)
+            && may_match(&self.only)
     }
 
     /// Whether it has no terms.

@@ -1,12 +1,11 @@
 //! A topic that was created or deleted is one change, together with its partitions and configs.
 
 use super::comparison::DifferenceOutcome;
-use super::matching::ImagePair;
 use super::{Action, AssessedDifference, Difference, RiskCode};
 use crate::base::ids::Uuid;
 use crate::base::sort::sort_by_key;
-use crate::image::{FieldSet, Image};
 use crate::kafka::codes::ConfigResourceType;
+use crate::model::known::KnownImage;
 use crate::model::{FieldChange, Id, Value};
 use itertools::izip;
 use std::collections::HashMap;
@@ -62,6 +61,7 @@ struct LastTopic {
     ids: Vec<Uuid>,
     outcome: TopicOutcome,
     risks: Vec<RiskCode>,
+    is_fully_rated: bool,
 }
 
 impl WholeTopics {
@@ -81,7 +81,8 @@ impl WholeTopics {
                 };
                 // A gate must still see that a partition of a new topic is offline.
                 if let DifferenceOutcome::Change(change) = outcome
-                    && change.risks.iter().any(|risk| !topic.risks.contains(&risk.code))
+                    && (change.risks.iter().any(|risk| !topic.risks.contains(&risk.code))
+                        || (topic.is_fully_rated && !change.is_fully_rated))
                 {
                     return false;
                 }
@@ -92,9 +93,11 @@ impl WholeTopics {
 
     fn add_topic(&mut self, ids: Vec<Uuid>, name: Option<String>, outcome: &DifferenceOutcome) {
         let mut risks = Vec::new();
+        let mut is_fully_rated = true;
         let outcome = match outcome {
             DifferenceOutcome::Change(change) => {
                 risks.extend(change.risks.iter().map(|risk| risk.code));
+                is_fully_rated = change.is_fully_rated;
                 TopicOutcome::Listed
             }
             DifferenceOutcome::Unrated(_) | DifferenceOutcome::Unselected => {
@@ -105,7 +108,7 @@ impl WholeTopics {
         if let Some(name) = name {
             self.by_name.insert(name, outcome);
         }
-        self.last = Some(LastTopic { ids, outcome, risks });
+        self.last = Some(LastTopic { ids, outcome, risks, is_fully_rated });
     }
 }
 
@@ -124,23 +127,19 @@ fn accounts_for(topic: TopicOutcome, part: &DifferenceOutcome) -> bool {
 pub(super) fn add_topic_contents(
     topic: &mut AssessedDifference,
     configs: Vec<AssessedDifference>,
-    images: ImagePair<'_>,
+    [before, after]: [KnownImage<'_>; 2],
 ) {
     let difference = &mut topic.difference;
-    let size = |image: &Image, id: &Id| {
-        let Some(topic) = id.topic().and_then(|id| image.topics().by_id(id)) else {
+    let size = |image: KnownImage<'_>, id: &Id| {
+        let Some(Ok(Some(topic))) = id.topic().map(|id| image.topic(id)) else {
             return [None, None];
         };
-        let first = topic
-            .partitions()
-            .first()
-            .and_then(|it| image.known_of_partition(topic.id(), it).get(FieldSet::ASSIGNMENT))
-            .map(|first| image.partition_view(first));
-        let replication_factor = first.map(|first| first.target_replicas().len());
+        let replicas = topic.partitions().next().and_then(|first| first.target_replicas().ok());
+        let replication_factor = replicas.map(|replicas| replicas.len());
         [Some(topic.partitions().len()), replication_factor]
     };
-    let old = size(images.before, difference.former_id.as_ref().unwrap_or(&difference.id));
-    let new = size(images.after, &difference.id);
+    let old = size(before, difference.former_id.as_ref().unwrap_or(&difference.id));
+    let new = size(after, &difference.id);
     for (name, old, new) in izip!(["partitions", "replicationFactor"], old, new) {
         if old != new {
             let [before, after] = [old, new].map(|count| count.map(|it| Value::Count(it as u64)));
@@ -157,6 +156,7 @@ pub(super) fn add_topic_contents(
             difference.fields.push(FieldChange { name, ..value.clone() });
         }
         topic.risks.extend(config.risks.iter().cloned());
+        topic.is_fully_rated &= config.is_fully_rated;
     }
     sort_by_key(&mut topic.risks, |risk| risk.code);
     topic.risks.dedup_by_key(|risk| risk.code);

@@ -11,6 +11,7 @@ pub mod effective_configs;
 mod fields;
 mod id;
 mod kind;
+pub(crate) mod known;
 mod lifetime;
 mod lookup;
 pub mod nodes;

@@ -13,6 +13,7 @@ use crate::history::{ObjectName, Presence};
 use crate::image::State;
 use crate::kafka::codes::AclResourceType;
 use crate::log::{Log, LogOptions, Origin, ReadDepth, ServerProperties};
+use crate::model::known::KnownImage;
 use crate::model::{
     Column, DerivedState, Field, FieldType, Kind, Selector, UnknownField, Value,
     state_with_elections, suggest_names,
@@ -293,9 +294,9 @@ fn acl_note(
 }
 
 fn cordon_note(state: &State) -> Option<String> {
-    let image = state.image();
-    let brokers = image.cluster().brokers().values();
-    let ids = Vec::from_iter(brokers.filter(|it| image.has_cordoned_dirs(it)).map(|it| it.id));
+    let view = KnownImage::new(state.image());
+    let mut ids = view.possible_broker_ids();
+    ids.retain(|id| view.has_cordoned_dirs(*id) == Ok(true));
     if ids.is_empty() {
         return None;
     }

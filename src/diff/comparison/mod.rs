@@ -22,6 +22,7 @@ use crate::image::{Image, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::{is_masked_value, is_redacted_by_hand, is_secret_config};
 use crate::log::ServerProperties;
+use crate::model::known::{Known, KnownImage, KnownState, Unknown};
 use crate::model::{Id, Kind, Object, RecordSubject, compare_secrets};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -38,14 +39,16 @@ pub struct Totals {
     pub by_kind: BTreeMap<(Kind, Action), u64>,
     /// A change counts once, by its worst risk.
     pub by_risk_level: BTreeMap<RiskLevel, u64>,
-    /// A change counts once for each of its risks.
+    /// A change counts once for each of its risks. This includes the known risks of `unrated`.
     pub by_risk_code: BTreeMap<RiskCode, u64>,
     /// Changes outside the selection.
     pub unselected: u64,
     /// Selected differences that were left out because unreadable records may have caused them.
     pub hidden_by_damage: u64,
-    /// Only before the oldest snapshot. These are in none of the counts.
+    /// Only before the oldest snapshot. These are not among the `changes`.
     pub unrated: Vec<UnratedChange>,
+    /// The `changes` that have a high risk, and may have others that depend on unknown values.
+    pub partly_rated: u64,
 }
 
 impl Totals {
@@ -62,10 +65,14 @@ impl Totals {
     fn add(&mut self, outcome: &DifferenceOutcome) {
         match outcome {
             DifferenceOutcome::Unselected => self.unselected += 1,
-            DifferenceOutcome::Unrated(change) => self.unrated.push(change.clone()),
+            DifferenceOutcome::Unrated(change) => {
+                self.count_risks(&change.change);
+                self.unrated.push(change.clone());
+            }
             DifferenceOutcome::HiddenByDamage => self.hidden_by_damage += 1,
             DifferenceOutcome::Change(change) => {
                 self.changes += 1;
+                self.partly_rated += u64::from(!change.is_fully_rated);
                 *self
                     .by_kind
                     .entry((change.difference.kind(), change.difference.action))
@@ -73,10 +80,14 @@ impl Totals {
                 if let Some(level) = change.worst_risk_level() {
                     *self.by_risk_level.entry(level).or_default() += 1;
                 }
-                for risk in &change.risks {
-                    *self.by_risk_code.entry(risk.code).or_default() += 1;
-                }
+                self.count_risks(change);
             }
+        }
+    }
+
+    fn count_risks(&mut self, change: &AssessedDifference) {
+        for risk in &change.risks {
+            *self.by_risk_code.entry(risk.code).or_default() += 1;
         }
     }
 }
@@ -127,8 +138,7 @@ impl<'a> Comparison<'a> {
     /// Prepares a comparison. Differences that damage in either state could explain are withheld.
     pub fn new(before: &'a State, after: &'a State, selection: &'a Selection) -> Self {
         let losses = Some(RecordLosses::assess(before, after, !selection.is_cross_cluster));
-        let mut assessor = RiskAssessor::new(before, after, selection.is_cross_cluster);
-        assessor.selection = Some(selection);
+        let assessor = new_assessor([before, after], [&[], &[]], selection);
         Self {
             states: [before, after],
             images: ImagePair { before: before.image(), after: after.image() },
@@ -153,7 +163,7 @@ impl<'a> Comparison<'a> {
         before: &'a [ServerProperties],
         after: &'a [ServerProperties],
     ) -> Self {
-        self.assessor.set_server_properties(before, after);
+        self.assessor = new_assessor(self.states, [before, after], self.selection);
         Self { server_properties: [before, after], ..self }
     }
 
@@ -175,12 +185,13 @@ impl<'a> Comparison<'a> {
                 if is_reported || is_local {
                     continue;
                 }
-                outcomes.push(if self.selects_with(&difference, Effects::default()) {
-                    self.assess(difference, Reach::AllTopics)
-                } else if self.is_inherited(&difference) {
-                    self.assess(difference, Reach::SelectedTopics)
-                } else {
-                    DifferenceOutcome::Unselected
+                outcomes.push(match self.is_inherited(&difference) {
+                    Ok(true) => self.assess(difference, Reach::SelectedTopics),
+                    Ok(false) if self.selects_with(&difference, Effects::default()) => {
+                        self.assess(difference, Reach::AllTopics)
+                    }
+                    Ok(false) => DifferenceOutcome::Unselected,
+                    Err(Unknown) => unrated::unrated(difference, false),
                 });
             }
         }
@@ -200,21 +211,49 @@ impl<'a> Comparison<'a> {
     }
 
     /// Whether a difference is selected only because it reaches a selected topic.
-    pub(crate) fn is_inherited(&self, difference: &Difference) -> bool {
+    pub(crate) fn is_inherited(&self, difference: &Difference) -> Known<bool> {
         let reaching = Effects { reaches_selected_topic: true, ..Effects::default() };
-        !matches!(difference.kind(), Kind::Topic | Kind::Partition | Kind::Acl)
+        Ok(!matches!(difference.kind(), Kind::Topic | Kind::Partition | Kind::Acl)
             && self.selection.asks_for_topics()
             && !self.selects_with(difference, Effects::default())
             && self.selects_with(difference, reaching)
-            && self.assessor.reaches_selected_topic(difference)
+            && self.assessor.reaches_selected_topic(difference)?)
     }
 
-    fn cuts_clients_off(&self, difference: &Difference) -> bool {
-        if !matches!(difference.kind(), Kind::Broker | Kind::Controller | Kind::Voter) {
-            return false;
+    fn cuts_clients_off(&self, difference: &Difference) -> Known<bool> {
+        let is_node = matches!(difference.kind(), Kind::Broker | Kind::Controller | Kind::Voter);
+        if !is_node || self.selection.selects_everything() {
+            return Ok(false);
         }
-        let risks = self.assessor.assess(difference.clone(), Reach::AllTopics).risks;
-        risks.iter().any(|risk| risk.code == RiskCode::ClientsCutOff)
+
+        let change = self.assessor.assess(difference.clone(), Reach::AllTopics);
+        let is_found = change.risks.iter().any(|risk| risk.code == RiskCode::ClientsCutOff);
+        if is_found || change.is_fully_rated { Ok(is_found) } else { Err(Unknown) }
+    }
+
+    /// The part of a difference that may be selected, and the topics for which to assess it. These
+    /// are unknown if an unknown value decides whether it is selected.
+    fn select(
+        &self,
+        difference: Difference,
+        object: &Object<'_>,
+    ) -> Option<(Difference, Known<Reach>)> {
+        let is_inherited = self.is_inherited(&difference);
+        let cuts_clients_off = self.cuts_clients_off(&difference);
+        let [certain, possible] = [false, true].map(|if_unknown| Effects {
+            reaches_selected_topic: is_inherited.unwrap_or(if_unknown),
+            cuts_clients_off: cuts_clients_off.unwrap_or(if_unknown),
+        });
+
+        let selected = self.selection.narrow(difference, object, Some(possible))?;
+        if certain != possible
+            && self.selection.narrow(selected.clone(), object, Some(certain)).is_none()
+        {
+            return Some((selected, Err(Unknown)));
+        }
+        let reach =
+            if certain.reaches_selected_topic { Reach::SelectedTopics } else { Reach::AllTopics };
+        Some((selected, Ok(reach)))
     }
 
     /// The risks that a masked input could hide: both states have a selected secret that cannot
@@ -310,13 +349,17 @@ impl<'a> Comparison<'a> {
             change.worst_risk().or_else(|| self.assessor.risk_of_owning_topic(&change.difference));
         change.risks.retain(|risk| !filter.ignore.contains(&risk.code));
 
-        if change.risks.is_empty() && risk.is_some_and(|risk| filter.ignore.contains(&risk)) {
-            return DifferenceOutcome::Unselected;
+        let is_ignored =
+            change.risks.is_empty() && risk.is_some_and(|risk| filter.ignore.contains(&risk));
+        let is_wanted =
+            filter.only.is_empty() || change.risks.iter().any(|risk| filter.asks_for(risk.code));
+        if is_wanted && !is_ignored {
+            DifferenceOutcome::Change(change)
+        } else if change.is_fully_rated {
+            DifferenceOutcome::Unselected
+        } else {
+            unrated::unrated(change.difference, false)
         }
-        if !filter.only.is_empty() && !change.risks.iter().any(|risk| filter.asks_for(risk.code)) {
-            return DifferenceOutcome::Unselected;
-        }
-        DifferenceOutcome::Change(change)
     }
 
     /// Decides what becomes of a difference. `None` if it is not even counted.
@@ -326,20 +369,11 @@ impl<'a> Comparison<'a> {
         let is_change = self.selection.include_volatile || !difference.is_volatile();
         let is_doubtful = self.losses.is_some_and(|losses| losses.may_explain(&difference));
 
-        let effects = Effects {
-            reaches_selected_topic: self.is_inherited(&difference),
-            cuts_clients_off: !self.selection.selects_everything()
-                && self.cuts_clients_off(&difference),
-        };
-        let reach =
-            if effects.reaches_selected_topic { Reach::SelectedTopics } else { Reach::AllTopics };
-        match self.selection.narrow(difference, object, Some(effects)) {
+        match self.select(difference, object) {
             None => (is_change && !is_doubtful).then_some(DifferenceOutcome::Unselected),
             Some(_) if is_doubtful => Some(DifferenceOutcome::HiddenByDamage),
-            Some(difference) if self.is_risk_unknown(&difference) => {
-                Some(unrated::unrated(difference, self.risk_filter.only.is_empty()))
-            }
-            Some(difference) => Some(self.assess(difference, reach)),
+            Some((difference, Ok(reach))) => Some(self.assess(difference, reach)),
+            Some((difference, Err(Unknown))) => Some(unrated::unrated(difference, false)),
         }
     }
 
@@ -376,7 +410,7 @@ impl<'a> Comparison<'a> {
             if let Some(TopicPart::Topic { name, .. }) = &part
                 && let DifferenceOutcome::Change(topic) = &mut outcome
             {
-                add_topic_contents(topic, self.topic_config_changes(name.as_deref()), self.images);
+                add_topic_contents(topic, self.topic_config_changes(name.as_deref()), self.views());
             }
             Some((part, outcome))
         };
@@ -387,6 +421,7 @@ impl<'a> Comparison<'a> {
             if part.is_some_and(|part| whole_topics.absorb(part, &outcome)) {
                 return Ok(());
             }
+            let outcome = self.unrated_unless_level_is_known(outcome);
             totals.add(&outcome);
             if let DifferenceOutcome::Change(change) = outcome { emit(change) } else { Ok(()) }
         };
@@ -417,7 +452,8 @@ impl<'a> Comparison<'a> {
             |kind| kind != Kind::Partition,
             |difference, object| self.judge(difference, object),
             &mut |outcome| {
-                if let DifferenceOutcome::Change(change) = outcome
+                if let DifferenceOutcome::Change(change) =
+                    self.unrated_unless_level_is_known(outcome)
                     && let Some(risk) = change.worst_risk()
                 {
                     risks.insert(change.difference.id, risk);
@@ -494,8 +530,12 @@ impl<'a> Comparison<'a> {
         }
     }
 
+    fn views(&self) -> [KnownImage<'a>; 2] {
+        [self.images.before, self.images.after].map(KnownImage::new)
+    }
+
     fn describer(&self, reveals_secrets: bool) -> Describer<'a> {
-        let ImagePair { before, after } = self.images;
+        let [before, after] = self.views();
         Describer {
             before,
             after,
@@ -503,6 +543,19 @@ impl<'a> Comparison<'a> {
             is_cross_cluster: self.selection.is_cross_cluster,
         }
     }
+}
+
+fn new_assessor<'a>(
+    states: [&'a State; 2],
+    [old_files, new_files]: [&'a [ServerProperties]; 2],
+    selection: &'a Selection,
+) -> RiskAssessor<'a> {
+    let [before, after] = states;
+    let before = KnownState::new(before, old_files);
+    let after = KnownState::new(after, new_files);
+    let may_select_nameless_topic = selection.may_select_nameless_topic(states.map(State::image));
+    RiskAssessor::new(before, after, selection.is_cross_cluster)
+        .with_selection(selection, may_select_nameless_topic)
 }
 
 /// Whether a static config is in its broker's registration.

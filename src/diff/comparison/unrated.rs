@@ -2,33 +2,40 @@
 //! usual. The rest cannot be rated, and often need not even be a change.
 
 use super::{Comparison, DifferenceOutcome, Totals};
+use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, counted};
-use crate::diff::describe::{format_subject, kind_nouns, object_name};
+use crate::diff::describe::kind_nouns;
 use crate::diff::matching::ImagePair;
 use crate::diff::risk::Reach;
-use crate::diff::selection::Effects;
-use crate::diff::{Action, AssessedDifference, Difference, RiskCode, SelectionTerm, SummaryRow};
+use crate::diff::summary::SummaryBuilder;
+use crate::diff::{Action, AssessedDifference, Difference, RiskLevel, SelectionTerm, SummaryRow};
 use crate::image::rewind::Key;
-use crate::image::{FieldSet, Image, RecordResolver, Unknowns};
+use crate::image::{FieldSet, Image, RecordResolver, State, Unknowns};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::{self, Scope};
+use crate::model::known::{Known, Unknown};
 use crate::model::{
     Field, FieldChange, Id, Kind, Object, ObjectData, RecordSubject, Value, diff_fields,
     ids_in_image,
 };
+use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A selected difference whose risk depends on a value that the files do not have.
 #[derive(Clone, Debug, PartialEq)]
 pub struct UnratedChange {
-    /// It has no risks.
+    /// It has the risks that are known. None of them is high.
     pub change: AssessedDifference,
     /// If false, the states may not differ in it, or it may be outside the selection.
     pub is_certain: bool,
 }
 
 pub(super) fn unrated(difference: Difference, is_certain: bool) -> DifferenceOutcome {
-    let change = AssessedDifference { difference, risks: Vec::new(), configs: Vec::new() };
+    let change = AssessedDifference {
+        difference,
+        risks: Vec::new(),
+        configs: Vec::new(),
+        is_fully_rated: false,
+    };
     DifferenceOutcome::Unrated(UnratedChange { change, is_certain })
 }
 
@@ -100,40 +107,21 @@ impl<'a> Comparison<'a> {
         topic.is_some_and(|id| unknowns.object(&Id::Topic(id)).is_some())
     }
 
-    /// Whether the risk of a known difference depends on an unknown value.
-    pub(super) fn is_risk_unknown(&self, difference: &Difference) -> bool {
-        self.unknowns().any(|unknowns| match &difference.id {
-            Id::Partition(topic, number) if difference.action == Action::Changed => {
-                let mut needed = FieldSet::ASSIGNMENT;
-                if difference.field("leader").or(difference.field("isr")).is_some() {
-                    needed |= FieldSet::LEADER | FieldSet::ISR;
-                }
-                unknowns.of_partition(*topic, *number).has_any(needed)
+    /// A change that may have more risks keeps its level only if that cannot get worse.
+    pub(super) fn unrated_unless_level_is_known(
+        &self,
+        outcome: DifferenceOutcome,
+    ) -> DifferenceOutcome {
+        match outcome {
+            DifferenceOutcome::Change(change)
+                if !change.is_fully_rated && change.worst_risk_level() != Some(RiskLevel::High) =>
+            {
+                // All of its risks may be ignored ones.
+                let is_certain = !change.risks.is_empty() || self.risk_filter.ignore.is_empty();
+                DifferenceOutcome::Unrated(UnratedChange { change, is_certain })
             }
-            // On one side, a default is in effect.
-            Id::Config(resource, key) if difference.action != Action::Changed => {
-                let has_topic = |image: &Image| image.topics().by_name(&resource.name).is_some();
-                let mut defaults = unknowns.broker_config_keys();
-                match ConfigResourceType(resource.kind) {
-                    ConfigResourceType::BROKER => defaults.any(|default| *default == **key),
-                    ConfigResourceType::TOPIC => {
-                        has_topic(self.images.before)
-                            && has_topic(self.images.after)
-                            && configs::exact_definition(Scope::Topic, key).is_some_and(|config| {
-                                defaults.any(|default| config.broker_synonyms.contains(&default))
-                            })
-                    }
-                    _ => false,
-                }
-            }
-            _ => false,
-        })
-    }
-
-    /// A topic that was deleted by its ID may have had the name of one that was then created.
-    pub(crate) fn may_hide_recreated_topic(&self, totals: &Totals) -> bool {
-        totals.by_risk_code.contains_key(&RiskCode::TopicRemoved)
-            && self.unknowns().any(Unknowns::has_nameless_topic)
+            outcome => outcome,
+        }
     }
 
     /// What becomes of each selected object that is wholly or partly unknown in a state.
@@ -153,7 +141,54 @@ impl<'a> Comparison<'a> {
         if !self.selection.is_exact() && !self.selection.asks_for_producer_ids() {
             ids.remove(&Id::ProducerIds);
         }
-        ids.into_iter().filter_map(|id| self.judge_unknown(id))
+        let outcomes = ids.into_iter().filter_map(|id| self.judge_unknown(id));
+        outcomes.chain(
+            self.changed_nameless_topics()
+                .into_iter()
+                .filter_map(|id| self.judge_nameless_topic(id)),
+        )
+    }
+
+    /// The topics of unknown name whose partitions have changed, although neither state shows it.
+    fn changed_nameless_topics(&self) -> BTreeSet<Uuid> {
+        let mut topics = BTreeSet::new();
+        let Some((before, after)) = self.unknowns().collect_tuple() else { return topics };
+        if !self.has_common_unknowns() || !self.selection.can_select(Kind::Partition) {
+            return topics;
+        }
+
+        let is_only_settings = self.selection.only == [SelectionTerm::AdminSettings];
+        let selected = if is_only_settings { FieldSet::ASSIGNMENT } else { FieldSet::ALL };
+        let [from, to] = self.states.map(|state| state.image().provenance().offset);
+        for record in before.skipped_records() {
+            let is_between = from.min(to) < record.offset && record.offset <= from.max(to);
+            let is_in_both = before.is_nameless(record.topic) && after.is_nameless(record.topic);
+            if is_between && is_in_both && record.fields.has_any(selected) {
+                topics.insert(record.topic);
+            }
+        }
+        topics
+    }
+
+    fn judge_nameless_topic(&self, id: Uuid) -> Option<DifferenceOutcome> {
+        let unknown = Some(Value::Unknown);
+        let partitions = FieldChange {
+            name: "partitions".into(),
+            before: unknown.clone(),
+            after: unknown,
+            is_volatile: false,
+        };
+        let difference = Difference {
+            id: Id::Topic(id),
+            former_id: None,
+            topic_name: None,
+            action: Action::Set,
+            before_record: None,
+            after_record: None,
+            fields: vec![partitions],
+        };
+        let (difference, _) = self.select_by_id(difference)?;
+        Some(unrated(difference, false))
     }
 
     fn judge_unknown(&self, id: Id) -> Option<DifferenceOutcome> {
@@ -181,18 +216,24 @@ impl<'a> Comparison<'a> {
             after_record: new.as_ref().and_then(Object::origin_record),
             fields,
         };
-        let (mut difference, is_selected) = self.select_unknown(difference, object)?;
+        let (mut difference, reach) = self.select_unknown(difference, object)?;
         if action == Action::Changed {
             difference.action = Action::Set;
             return Some(unrated(difference, false));
         }
 
-        let is_certain =
-            is_selected && self.risk_filter.only.is_empty() && self.risk_filter.ignore.is_empty();
-        if is_certain && action == Action::Removed && difference.kind() == Kind::Topic {
-            return Some(self.assess(difference, Reach::AllTopics));
+        let is_filtered = !self.risk_filter.only.is_empty() || !self.risk_filter.ignore.is_empty();
+        match reach {
+            Ok(reach) if !is_filtered => {
+                // Its fields are unknown. A deleted topic, for one, may have the name of a new one.
+                let change = self.assessor.assess(difference, reach);
+                Some(DifferenceOutcome::Change(AssessedDifference {
+                    is_fully_rated: false,
+                    ..change
+                }))
+            }
+            _ => Some(unrated(difference, false)),
         }
-        Some(unrated(difference, is_certain))
     }
 
     /// The fields that may differ, because one of their values is unknown.
@@ -218,60 +259,44 @@ impl<'a> Comparison<'a> {
         changes
     }
 
-    /// What the selection may include of a difference, and whether it certainly does.
+    /// Like [`Self::select`], for an object that is wholly or partly unknown.
     fn select_unknown(
         &self,
         difference: Difference,
         object: &Object<'_>,
-    ) -> Option<(Difference, bool)> {
-        let selection = self.selection;
-        let kind = difference.kind();
+    ) -> Option<(Difference, Known<Reach>)> {
         if matches!(object.data(), ObjectData::Unknown)
-            && matches!(kind, Kind::Topic | Kind::Acl | Kind::Token)
+            && matches!(difference.kind(), Kind::Topic | Kind::Acl | Kind::Token)
         {
-            // Names select these, and only the ID is known.
-            let subject = RecordSubject::of(difference.id.clone());
-            let is_ignored_by_id = |term: &SelectionTerm| matches!(term, SelectionTerm::Objects(selector) if selector.names_specific_objects() && selector.owns(&subject));
-            if selection.ignore.iter().any(is_ignored_by_id) {
-                return None;
-            }
-
-            let parts = selection.parts_of(&subject, difference.action);
-            let is_selected = parts.has_any(&difference.fields)
-                && !selection.ignore.iter().any(|term| term.can_match(kind));
-            let may_be_selected = match kind {
-                Kind::Topic => self.may_select_nameless_topic(),
-                _ => selection.can_select(kind),
-            };
-            return may_be_selected.then_some((difference, is_selected));
+            return self.select_by_id(difference);
         }
-
-        let is_of_brokers = match &difference.id {
-            Id::Config(resource, _) => resource.kind == ConfigResourceType::BROKER.0,
-            _ => kind == Kind::Broker && difference.action == Action::Removed,
-        };
-        let effects = Effects { reaches_selected_topic: is_of_brokers, cuts_clients_off: true };
-        match selection.narrow(difference.clone(), object, Some(effects)) {
-            Some(narrowed) => Some((narrowed, !(is_of_brokers && selection.asks_for_topics()))),
-            None => {
-                self.may_select_static_configs(&difference, object).then_some((difference, false))
-            }
-        }
+        self.select(difference.clone(), object).or_else(|| {
+            self.may_select_static_configs(&difference, object)
+                .then_some((difference, Err(Unknown)))
+        })
     }
 
-    fn may_select_nameless_topic(&self) -> bool {
-        let names_something_else = |term: &SelectionTerm| {
+    /// For an object that is selected by a name, and of which only the ID is known.
+    fn select_by_id(&self, difference: Difference) -> Option<(Difference, Known<Reach>)> {
+        let selection = self.selection;
+        let kind = difference.kind();
+        let subject = RecordSubject::of(difference.id.clone());
+        let is_ignored = selection.ignore.iter().any(|term| {
             let SelectionTerm::Objects(selector) = term else { return false };
-            let is_named_in = |image: &Image| {
-                !image.unknowns().is_some_and(Unknowns::has_nameless_topic)
-                    || selector.exists_in(image)
-            };
-            let is_named = is_named_in(self.images.before) && is_named_in(self.images.after);
-            selector.names_topic_or_node() && (!selector.can_match(Kind::Partition) || is_named)
+            selector.names_specific_objects() && selector.owns(&subject)
+        });
+        let may_be_selected = match kind {
+            Kind::Topic => selection.may_select_nameless_topic(self.states.map(State::image)),
+            _ => selection.can_select(kind),
         };
-        let only = &self.selection.only;
-        [Kind::Topic, Kind::Partition, Kind::Config].iter().any(|it| self.selection.can_select(*it))
-            && (only.is_empty() || !only.iter().all(names_something_else))
+        if is_ignored || !may_be_selected {
+            return None;
+        }
+
+        let is_selected =
+            selection.parts_of(&subject, difference.action).has_any(&difference.fields)
+                && !selection.ignore.iter().any(|term| term.can_match(kind));
+        Some((difference, if is_selected { Ok(Reach::AllTopics) } else { Err(Unknown) }))
     }
 
     /// An unknown registration also stands for the static configs that it reported.
@@ -294,37 +319,30 @@ impl<'a> Comparison<'a> {
         const MAX_SAMPLES: usize = 20;
         let mut rows = Vec::new();
         let mut groups = BTreeMap::<Kind, SummaryRow>::new();
-        let mut seen = BTreeSet::new();
+        let mut known_changes = SummaryBuilder::new(self.describer(reveal), self.has_whole_topics);
         for UnratedChange { change, .. } in &totals.unrated {
             let difference = &change.difference;
-            let is_new_object = seen.insert(&difference.id);
             let kind = difference.kind();
-            let is_routine = match kind {
-                Kind::Broker | Kind::Controller | Kind::Scram | Kind::Token => {
-                    difference.action == Action::Set
-                }
-                _ => kind == Kind::Partition,
-            };
-            let new_row = || SummaryRow {
-                action: difference.action,
-                risk: None,
-                is_unrated: true,
-                subject: format_subject(kind, &object_name(difference)),
-                message: self.describer(reveal).describe_unrated(difference),
-                count: 1,
-                sample_changes: vec![change.clone()],
-            };
-            if !folds || !is_routine {
-                rows.push(new_row());
+            let is_routine = difference.action == Action::Set
+                && matches!(
+                    kind,
+                    Kind::Broker | Kind::Controller | Kind::Scram | Kind::Token | Kind::Partition
+                );
+
+            if folds && !self.describer(reveal).has_unknown_side(difference) {
+                known_changes.add(change);
+            } else if !folds || !is_routine {
+                rows.push(self.row(change.clone(), reveal));
             } else if let Some(group) = groups.get_mut(&kind) {
-                group.count += u64::from(is_new_object);
+                group.count += 1;
                 if group.sample_changes.len() < MAX_SAMPLES {
                     group.sample_changes.push(change.clone());
                 }
             } else {
-                groups.insert(kind, new_row());
+                groups.insert(kind, self.row(change.clone(), reveal));
             }
         }
+        rows.extend(known_changes.finish());
 
         for (kind, mut group) in groups {
             if group.count > 1 {
@@ -337,6 +355,9 @@ impl<'a> Comparison<'a> {
                 group.message = format!("{verb}; the earlier values are unknown");
             }
             rows.push(group);
+        }
+        for row in &mut rows {
+            row.is_unrated = true;
         }
         rows
     }

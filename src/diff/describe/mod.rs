@@ -10,10 +10,11 @@ use super::server_properties::SEVERAL_KEYS;
 use super::{Action, AssessedDifference, Difference, ReplicaChange, RiskCode, RiskLevel};
 use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, counted, humanize_config_value, join_and, join_with_noun};
-use crate::image::Image;
+use crate::image::{BrokerList, Image};
 use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
 use crate::kafka::levels::{self, METADATA_VERSION, NodeRelease};
-use crate::model::availability::{ElectionLoss, OfflineCause, describe_absence};
+use crate::model::availability::{ElectionLoss, OfflineCause};
+use crate::model::known::{KnownImage, KnownPartition};
 use crate::model::nodes::BrokerPhase;
 use crate::model::{FieldChange, Id, Kind, Value, quota_entity_name};
 use itertools::Itertools as _;
@@ -30,24 +31,26 @@ pub(super) const TOPIC_ROW_RISKS: [RiskCode; 5] = [
 ];
 
 /// Describes the changes between two images. Equal changes get equal messages, so that they can be
-/// grouped.
+/// grouped. A clause that needs an unknown value is left out.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Describer<'a> {
-    pub(super) before: &'a Image,
-    pub(super) after: &'a Image,
+    pub(super) before: KnownImage<'a>,
+    pub(super) after: KnownImage<'a>,
     pub(super) reveals_secrets: bool,
     /// Whether the images are from different clusters, so that a missing object does not mean a
     /// deletion.
     pub(super) is_cross_cluster: bool,
 }
 
-impl Describer<'_> {
+impl<'a> Describer<'a> {
+    /// For changes within one log, of which `image` is any image.
+    fn within(image: &'a Image, reveals_secrets: bool) -> Self {
+        let image = KnownImage::new(image);
+        Self { before: image, after: image, reveals_secrets, is_cross_cluster: false }
+    }
+
     /// What happened to the object, and why that is a risk if it is not evident.
     pub(super) fn describe(self, change: &AssessedDifference) -> String {
-        if self.before.unknowns().is_some_and(|it| it.object(&change.difference.id).is_some()) {
-            return self.describe_unrated(&change.difference);
-        }
-
         let message = self.describe_change(change);
         let Some(risk) = change.risks.first() else { return message };
         let is_evident = match change.difference.kind() {
@@ -72,6 +75,7 @@ impl Describer<'_> {
     fn describe_change(self, change: &AssessedDifference) -> String {
         let difference = &change.difference;
         match (&difference.id, difference.action) {
+            _ if self.has_unknown_side(difference) => self.describe_unrated(difference),
             (Id::Topic(id), _) => self.describe_topic(*id, change),
             (Id::Partition(..), Action::Changed) => self
                 .describe_partition(change, true)
@@ -107,16 +111,8 @@ impl Describer<'_> {
         if action == Action::Changed {
             return None;
         }
-        let reports = |image: &Image| {
-            image
-                .cluster()
-                .brokers()
-                .get(&broker)
-                .and_then(|broker| image.records().static_configs(broker))
-                .is_some()
-        };
-        let is_reported = reports(self.after);
-        if reports(self.before) == is_reported {
+        let is_reported = self.after.reports_static_configs(broker).ok()?;
+        if self.before.reports_static_configs(broker).ok()? == is_reported {
             return match action {
                 Action::Reported if self.is_cross_cluster => Some("the second reports more keys"),
                 Action::Unreported if self.is_cross_cluster => Some("the first reports more keys"),
@@ -150,8 +146,9 @@ impl Describer<'_> {
 
     fn describe_topic(self, id: Uuid, change: &AssessedDifference) -> String {
         let difference = &change.difference;
-        let size = |image: &Image, id| {
-            Thousands(image.topics().by_id(id).map_or(0, |topic| topic.partitions().len() as u64))
+        let size = |image: KnownImage<'_>, id| match image.topic(id) {
+            Ok(Some(topic)) => Thousands(topic.partitions().len() as u64),
+            _ => Thousands(0),
         };
         let former = difference.former_id.as_ref().and_then(Id::topic).unwrap_or(id);
         let former_size = counted(size(self.before, former), "partition", "partitions");
@@ -182,27 +179,25 @@ impl Describer<'_> {
     /// A topic's partition count, replicas and a few configs, including all that have a risk.
     pub(super) fn topic_overview(
         self,
-        image: &Image,
+        image: KnownImage<'_>,
         id: Uuid,
         configs: &[AssessedDifference],
     ) -> String {
         const MAX_CONFIGS: usize = 3;
-        let Some(topic) = image.topics().by_id(id) else {
+        let Ok(Some(topic)) = image.topic(id) else {
             return "created".to_owned();
         };
         let mut message =
             counted(Thousands(topic.partitions().len() as u64), "partition", "partitions");
-        match topic.partitions() {
-            [one] => {
-                let replicas =
-                    Vec::from_iter(image.partition_view(one).replicas.iter().map(i64::from));
-                message += &format!(" on {}", format_brokers(&replicas));
+        if let Some(first) = topic.partitions().next()
+            && let Ok(replicas) = first.list(BrokerList::Replicas)
+        {
+            if topic.partitions().len() == 1 {
+                let brokers = Vec::from_iter(replicas.iter().map(i64::from));
+                message += &format!(" on {}", format_brokers(&brokers));
+            } else {
+                message += &format!(", {} each", counted(replicas.len(), "replica", "replicas"));
             }
-            [first, ..] => {
-                message +=
-                    &format!(", {} each", counted(first.replica_count(), "replica", "replicas"))
-            }
-            [] => {}
         }
 
         let (mut shown, harmless): (Vec<_>, Vec<_>) =
@@ -348,33 +343,26 @@ impl Describer<'_> {
 
     /// The number of replicas in both images, if it differs. A reassignment counts as completed.
     fn replication_factor_change(self, id: &Id) -> Option<(usize, usize)> {
-        let Id::Partition(topic, number) = id else { return None };
-        let factor = |image: &Image| {
-            let partition = image.topics().by_id(*topic)?.partition(*number)?;
-            Some(image.partition_view(partition).target_replicas().len())
-        };
+        let factor = |image| Some(find_partition(image, id)?.target_replicas().ok()?.len());
         factor(self.before).zip(factor(self.after)).filter(|(old, new)| old != new)
     }
 
     /// What the election has cost from which a partition is recovering in the second image.
     fn election_loss(self, id: &Id) -> Option<ElectionLoss> {
-        let Id::Partition(topic, number) = id else { return None };
-        let partition = self.after.topics().by_id(*topic)?.partition(*number)?;
-        ElectionLoss::of(partition, self.after.records())
+        find_partition(self.after, id)?.election_loss().ok()?
     }
 
     /// What became of a reassignment that is in progress only in the first image.
     fn describe_end_of_reassignment(self, difference: &Difference) -> Option<&'static str> {
         difference.field("addingReplicas").or(difference.field("removingReplicas"))?;
-        let Id::Partition(topic, number) = difference.id else { return None };
-        let old = self.before.partition_view(self.before.topics().by_id(topic)?.partition(number)?);
-        let new = self.after.partition_view(self.after.topics().by_id(topic)?.partition(number)?);
-        if !new.adding.is_empty() || !new.removing.is_empty() {
+        let old = find_partition(self.before, &difference.id)?;
+        let new = find_partition(self.after, &difference.id)?;
+        if new.is_reassigning().ok()? {
             return None;
         }
 
-        let target = old.target_replicas().into_iter().sorted_unstable();
-        Some(if target.eq(new.replicas.iter().sorted_unstable()) {
+        let target = old.target_replicas().ok()?.into_iter().sorted_unstable();
+        Some(if target.eq(new.list(BrokerList::Replicas).ok()?.iter().sorted_unstable()) {
             "reassignment finished"
         } else {
             "reassignment canceled or replaced"
@@ -385,7 +373,7 @@ impl Describer<'_> {
     fn describe_new_leader(self, old: i64, new: i64) -> Message {
         let mut message = Message::new(Wording::LeaderChanged, [old], [new]);
         if let Ok(id) = i32::try_from(old)
-            && let Some(absence) = describe_absence(id, self.after)
+            && let Ok(Some(absence)) = self.after.absence(id)
         {
             message.wording = Wording::LeaderFailedOver;
             message.absences.insert(id, absence);
@@ -395,10 +383,8 @@ impl Describer<'_> {
 
     /// Says why a partition is offline in the second image.
     fn describe_offline(self, id: &Id) -> Message {
-        if let Id::Partition(topic, number) = id
-            && let Some(topic) = self.after.topics().by_id(*topic)
-            && let Some(partition) = topic.partition(*number)
-            && let Some(cause) = OfflineCause::find(partition, self.after)
+        if let Some(partition) = find_partition(self.after, id)
+            && let Ok(Some(cause)) = partition.offline_cause()
         {
             return match cause {
                 OfflineCause::ReplicasAway(absences) => {
@@ -504,9 +490,9 @@ impl Describer<'_> {
         let mut parts = Vec::new();
         if let Id::Broker(id) = difference.id
             && difference.field("fenced").or(difference.field("inControlledShutdown")).is_some()
-            && let Some(broker) = self.after.cluster().brokers().get(&id)
+            && let Ok(Some(phase)) = self.after.phase(id)
         {
-            parts.push(match BrokerPhase::of(broker, self.after.records()) {
+            parts.push(match phase {
                 BrokerPhase::Up => "up again".to_owned(),
                 phase => phase.label().to_owned(),
             });
@@ -561,6 +547,11 @@ impl Describer<'_> {
     fn reveal_if_allowed(self, value: &Value) -> Value {
         if self.reveals_secrets { value.clone().revealed() } else { value.clone() }
     }
+}
+
+fn find_partition<'a>(image: KnownImage<'a>, id: &Id) -> Option<KnownPartition<'a>> {
+    let Id::Partition(topic, number) = *id else { return None };
+    image.partition(topic, number).ok()?
 }
 
 /// Whether a config of a whole topic has more of a risk than that it changed.
@@ -622,8 +613,7 @@ pub(crate) fn describe_as_sentence(
     image: &Image,
     reveals_secrets: bool,
 ) -> String {
-    let describer =
-        Describer { before: image, after: image, reveals_secrets, is_cross_cluster: false };
+    let describer = Describer::within(image, reveals_secrets);
     let message = describer.describe_non_topic(difference);
     let subject = format_subject(difference.kind(), &object_name(difference));
     match (difference.kind(), difference.action) {
@@ -647,16 +637,14 @@ pub(crate) fn describe_migrated(
         let sentence = describe_as_sentence(difference, image, reveals_secrets);
         return format!("{sentence}, migrated from ZooKeeper");
     }
-    let describer =
-        Describer { before: image, after: image, reveals_secrets, is_cross_cluster: false };
+    let describer = Describer::within(image, reveals_secrets);
     format!("ACL migrated from ZooKeeper: {}", describer.describe_non_topic(difference))
 }
 
 /// What a node has registered differently, one phrase each: its rack, endpoints and log
 /// directories. Its state and its release are left out.
 pub(crate) fn describe_registration_changes(difference: &Difference, image: &Image) -> Vec<String> {
-    let describer =
-        Describer { before: image, after: image, reveals_secrets: false, is_cross_cluster: false };
+    let describer = Describer::within(image, false);
 
     let mut phrases = Vec::new();
     for field in &difference.fields {

@@ -47,8 +47,7 @@ pub(crate) fn describe_state(
 fn describe_object(object: &Object<'_>, image: &Image, reveals_secrets: bool) -> String {
     let id = object.id();
     let name = id.describe(id.topic_name_unless_taken(image));
-    let describer =
-        Describer { before: image, after: image, reveals_secrets, is_cross_cluster: false };
+    let describer = Describer::within(image, reveals_secrets);
     let added = Difference {
         id: id.clone(),
         former_id: None,
@@ -60,7 +59,7 @@ fn describe_object(object: &Object<'_>, image: &Image, reveals_secrets: bool) ->
     };
 
     let state = match id {
-        Id::Topic(topic) => Some(describer.topic_overview(image, *topic, &[])),
+        Id::Topic(topic) => Some(describer.topic_overview(describer.after, *topic, &[])),
         Id::Partition(..) => describe_partition(object),
         Id::Broker(broker) => {
             let broker = image.cluster().brokers().get(broker);

@@ -5,10 +5,18 @@ use crate::diff::{Action, Difference};
 use crate::model::Id;
 
 impl Describer<'_> {
-    pub(in crate::diff) fn describe_unrated(self, difference: &Difference) -> String {
+    pub(in crate::diff) fn has_unknown_side(self, difference: &Difference) -> bool {
+        difference.action == Action::Set
+            || [self.before, self.after].iter().any(|image| image.has_only_id_of(&difference.id))
+    }
+
+    pub(super) fn describe_unrated(self, difference: &Difference) -> String {
         let action = difference.action;
         match (&difference.id, action) {
             (Id::Topic(_), Action::Removed) => "deleted; its name is not in these files".to_owned(),
+            (Id::Topic(_), Action::Set) if difference.field("partitions").is_some() => {
+                "its partitions were updated; its name is not in these files".to_owned()
+            }
             (Id::Acl(id), _) => format!("{id} {}; its rule is not in these files", action.name()),
             (Id::Broker(_), Action::Set) if difference.field("rack").is_some() => {
                 "registered; any earlier registration is unknown".to_owned()

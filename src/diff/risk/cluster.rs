@@ -2,20 +2,19 @@
 
 use super::{Action, Difference, MIN_SAFE_COPIES, RiskAssessor, RiskCode as R, RiskList, Value};
 use crate::base::text::{Thousands, counted};
-use crate::image::{Image, KRAFT_VERSION};
+use crate::image::KRAFT_VERSION;
 use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
-use itertools::Itertools as _;
-use std::collections::HashMap;
+use crate::model::known::{Known, KnownState, Unknown, is_any_true};
 
 impl RiskAssessor<'_> {
-    pub(super) fn assess_broker(&self, difference: &Difference, id: i32, found: &mut RiskList) {
+    pub(super) fn assess_broker(
+        &self,
+        difference: &Difference,
+        id: i32,
+        found: &mut RiskList,
+    ) -> Known<()> {
         if difference.action == Action::Removed {
-            if let count @ 1.. = self.derived_after.broker_load(id).replica_count {
-                found.add_with_details(
-                    R::BrokerRemoved,
-                    counted(Thousands(count), "replica", "replicas"),
-                );
-            }
+            self.assess_removed_broker(id, found)?;
         } else if difference.action == Action::Changed {
             found.add_if(
                 difference.became_true("fenced") || difference.became_true("inControlledShutdown"),
@@ -28,21 +27,33 @@ impl RiskAssessor<'_> {
             }
             if difference.field("rack").is_some() {
                 found.add(R::RackChanged);
-                let [had_several, has_several] =
-                    self.racks().each_ref().map(|racks| !racks.values().all_equal());
-                found.add_if(had_several && !has_several, R::SingleRack);
+                let is_last_rack = !has_several_racks(&self.derived_after)?;
+                found.add_if(
+                    is_last_rack && has_several_racks(&self.derived_before)?,
+                    R::SingleRack,
+                );
             }
         }
-        self.assess_registration(difference, found);
+        self.assess_registration(difference, found)
     }
 
-    /// The rack of each broker that has one, in the first and in the second state.
-    pub(super) fn racks(&self) -> &[HashMap<i32, String>; 2] {
-        self.racks.get_or_init(|| [self.before, self.after].map(racks_by_broker))
+    fn assess_removed_broker(&self, id: i32, found: &mut RiskList) -> Known<()> {
+        match self.derived_after.replica_count(id) {
+            Ok(0) => {}
+            Ok(count) => {
+                let replicas = counted(Thousands(count), "replica", "replicas");
+                found.add_with_details(R::BrokerRemoved, replicas);
+            }
+            Err(Unknown) => {
+                let answers = self.after.topics().map(|topic| topic?.has_replica_on(&[id]));
+                found.add_if(is_any_true(answers)?, R::BrokerRemoved);
+            }
+        }
+        Ok(())
     }
 
-    pub(super) fn assess_voter(&self, difference: &Difference, found: &mut RiskList) {
-        let count = self.after.quorum().voters().map_or(0, |set| set.voters.len());
+    pub(super) fn assess_voter(&self, difference: &Difference, found: &mut RiskList) -> Known<()> {
+        let count = self.after.voter_count()?;
         let quorum = || format!("a majority is now {} of {count}", count / 2 + 1);
         match difference.action {
             Action::Removed => {
@@ -59,16 +70,21 @@ impl RiskAssessor<'_> {
                 );
             }
         }
+        Ok(())
     }
 
-    pub(super) fn assess_controller(&self, difference: &Difference, found: &mut RiskList) {
+    pub(super) fn assess_controller(
+        &self,
+        difference: &Difference,
+        found: &mut RiskList,
+    ) -> Known<()> {
         let was_decommissioned = difference
             .field("decommissioned")
             .is_some_and(|field| field.before == Some(true.into()));
         found.add_if(difference.action == Action::Removed, R::ControllerRemoved);
         found.add_if(difference.became_true("decommissioned"), R::Decommissioned);
         found.add_if(difference.action == Action::Changed && was_decommissioned, R::Recommissioned);
-        self.assess_registration(difference, found);
+        self.assess_registration(difference, found)
     }
 
     pub(super) fn assess_feature(&self, difference: &Difference, name: &str, found: &mut RiskList) {
@@ -91,24 +107,22 @@ impl RiskAssessor<'_> {
     }
 
     /// The listeners and the release of a broker or controller.
-    fn assess_registration(&self, difference: &Difference, found: &mut RiskList) {
+    fn assess_registration(&self, difference: &Difference, found: &mut RiskList) -> Known<()> {
         if difference.fields.iter().any(|field| field.name.starts_with("endpoints.")) {
-            self.assess_registered_listeners(&difference.id, found);
+            self.assess_registered_listeners(&difference.id, found)?;
         }
         if let [Some(Value::LevelRange(_, old)), Some(Value::LevelRange(_, new))] =
             difference.old_and_new("features.metadata.version")
         {
             found.add_if(new < old, R::SoftwareOlder);
         }
+        Ok(())
     }
 }
 
-fn racks_by_broker(image: &Image) -> HashMap<i32, String> {
-    let mut racks = HashMap::new();
-    for broker in image.cluster().brokers().values() {
-        if let Some(rack) = image.broker_view(broker).and_then(|view| view.registration.rack) {
-            racks.insert(broker.id, rack.to_str().into_owned());
-        }
-    }
-    racks
+fn has_several_racks(state: &KnownState<'_>) -> Known<bool> {
+    let mut first = None;
+    is_any_true(state.image().possible_broker_ids().into_iter().map(|broker| {
+        Ok(state.rack(broker)?.is_some_and(|rack| *first.get_or_insert(rack) != rack))
+    }))
 }

@@ -1,13 +1,16 @@
 //! The effective configs of one side of a comparison, each with the place that it comes from.
 
-use crate::image::{ConfigResource, Image};
+use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ConfigKey, Scope};
 use crate::log::ServerProperties;
-use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, Setting};
-use crate::model::nodes::possible_releases;
+use crate::model::effective_configs::{ConfigSource, Setting};
+use crate::model::known::{Known, KnownImage, KnownTopic};
+use std::borrow::Cow;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex, PoisonError};
+
+type ConfigOnNode = (&'static str, i32);
 
 /// A value in effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,6 +33,11 @@ impl Resolved {
         Self { value, source, key, is_assumed: false }
     }
 
+    /// A value that the topic itself sets.
+    pub(super) fn of_topic(value: String) -> Arc<Self> {
+        Arc::new(Self::new(Some(Setting::new(ConfigSource::Topic, "", Some(value), None))))
+    }
+
     /// Whether this key at this source supplies the value. Static configs are
     /// [`ConfigSource::File`].
     pub(super) fn is_from(&self, source: ConfigSource, key: &str) -> bool {
@@ -40,16 +48,16 @@ impl Resolved {
 /// The configs of a state, and of the states that further changes would lead to.
 #[derive(Debug)]
 pub(super) struct ConfigView<'a> {
-    image: &'a Image,
+    image: KnownImage<'a>,
     files: &'a [ServerProperties],
     /// Dynamic configs that replace those of the image. `None` deletes one.
     edits: BTreeMap<ConfigResource, BTreeMap<String, Option<String>>>,
     /// By topic config and node. Every topic asks for the same few values.
-    inherited: Mutex<HashMap<(&'static str, i32), Arc<Resolved>>>,
+    inherited: Mutex<HashMap<ConfigOnNode, Known<Arc<Resolved>>>>,
 }
 
 impl<'a> ConfigView<'a> {
-    pub(super) fn new(image: &'a Image, files: &'a [ServerProperties]) -> Self {
+    pub(super) fn new(image: KnownImage<'a>, files: &'a [ServerProperties]) -> Self {
         Self { image, files, edits: BTreeMap::new(), inherited: Mutex::default() }
     }
 
@@ -63,12 +71,15 @@ impl<'a> ConfigView<'a> {
     }
 
     /// What a resource itself sets.
-    pub(super) fn dynamic_value(&self, resource: &ConfigResource, key: &str) -> Option<String> {
+    pub(super) fn dynamic_value(
+        &self,
+        resource: &ConfigResource,
+        key: &str,
+    ) -> Known<Option<String>> {
         if let Some(edited) = self.edited(resource, key) {
-            return edited.clone();
+            return Ok(edited.clone());
         }
-        let record = *self.image.configs().get(resource)?.get(key)?;
-        Some(self.image.config_value(record)?.into_owned())
+        Ok(self.image.config(resource, key)?.map(Cow::into_owned))
     }
 
     fn edited(&self, resource: &ConfigResource, key: &str) -> Option<&Option<String>> {
@@ -76,44 +87,50 @@ impl<'a> ConfigView<'a> {
     }
 
     /// What a topic itself sets.
-    pub(super) fn topic_override(&self, topic: &Arc<str>, key: &str) -> Option<String> {
-        let resource = ConfigResource { kind: ConfigResourceType::TOPIC.0, name: topic.clone() };
-        self.dynamic_value(&resource, key)
+    pub(super) fn topic_override(&self, topic: KnownTopic<'_>, key: &str) -> Known<Option<String>> {
+        self.dynamic_value(&topic.config_resource(), key)
     }
 
     /// The value of a topic config on a node.
-    pub(super) fn of_topic(&self, topic: &Arc<str>, node: i32, key: &str) -> Option<String> {
-        self.topic_override(topic, key).or_else(|| {
-            let config = configs::exact_definition(Scope::Topic, key)?;
-            self.inherited(config, node).value.clone()
-        })
+    pub(super) fn of_topic(
+        &self,
+        topic: KnownTopic<'_>,
+        node: i32,
+        key: &str,
+    ) -> Known<Option<String>> {
+        if let Some(value) = self.topic_override(topic, key)? {
+            return Ok(Some(value));
+        }
+        let Some(config) = configs::exact_definition(Scope::Topic, key) else { return Ok(None) };
+        Ok(self.inherited(config, node)?.value.clone())
     }
 
     /// The value of a topic config on a node, for the topics that do not set it.
-    pub(super) fn inherited(&self, config: &'static ConfigKey, node: i32) -> Arc<Resolved> {
+    pub(super) fn inherited(&self, config: &'static ConfigKey, node: i32) -> Known<Arc<Resolved>> {
         let mut cache = self.inherited.lock().unwrap_or_else(PoisonError::into_inner);
         let entry = cache.entry((config.name, node));
-        entry.or_insert_with(|| Arc::new(self.resolve_inherited(config, node))).clone()
+        entry.or_insert_with(|| self.resolve_inherited(config, node).map(Arc::new)).clone()
     }
 
-    fn resolve_inherited(&self, config: &ConfigKey, node: i32) -> Resolved {
-        let mut settings = self.effective().inherited_topic_settings(node, config.name);
+    fn resolve_inherited(&self, config: &ConfigKey, node: i32) -> Known<Resolved> {
+        let mut settings = self.image.inherited_topic_settings(self.files, node, config)?;
         // Only the first synonym can be set dynamically.
         if let Some(key) = config.broker_synonyms.first() {
-            self.apply_edits(&mut settings, node, key);
+            self.apply_edits(&mut settings, node, key)?;
         }
 
         let first = settings.into_iter().next();
-        let known = EffectiveConfigs::new(self.image, self.file_of(node));
+        let file = self.file_of(node).map_or(&[][..], std::slice::from_ref);
+        let is_known = |key| self.image.knows_static_config(file, node, key);
         let is_assumed = first.as_ref().is_none_or(|it| it.source >= ConfigSource::File)
-            && !config.broker_synonyms.iter().all(|key| known.knows_static_config(node, key));
-        Resolved { is_assumed, ..Resolved::new(first) }
+            && !config.broker_synonyms.iter().copied().all(is_known);
+        Ok(Resolved { is_assumed, ..Resolved::new(first) })
     }
 
     /// The value of a broker config on a node.
-    pub(super) fn of_node(&self, node: i32, key: &str) -> Resolved {
-        let mut settings = self.effective().broker_settings(node, key);
-        self.apply_edits(&mut settings, node, key);
+    pub(super) fn of_node(&self, node: i32, key: &str) -> Known<Resolved> {
+        let mut settings = self.image.broker_settings(self.files, node, key)?;
+        self.apply_edits(&mut settings, node, key)?;
         let first = settings.into_iter().find(|setting| setting.value.is_some());
 
         // Kafka: AbstractConfig.valuesWithPrefixOverride. The connection limits of a listener apply
@@ -125,13 +142,13 @@ impl<'a> ConfigView<'a> {
         {
             return self.of_node(node, bare.name);
         }
-        Resolved::new(first)
+        Ok(Resolved::new(first))
     }
 
     /// Whether [`Self::of_node`] is known, and not just assumed to be Kafka's default.
-    pub(super) fn knows(&self, node: i32, key: &str) -> bool {
-        self.of_node(node, key).source != ConfigSource::Default
-            || self.effective().knows_static_config(node, key)
+    pub(super) fn knows(&self, node: i32, key: &str) -> Known<bool> {
+        Ok(self.of_node(node, key)?.source != ConfigSource::Default
+            || self.image.knows_static_config(self.files, node, key))
     }
 
     /// The `server.properties` that was given for a node.
@@ -139,11 +156,7 @@ impl<'a> ConfigView<'a> {
         self.files.iter().find(|file| file.node_id() == Some(node))
     }
 
-    fn effective(&self) -> EffectiveConfigs<'a> {
-        EffectiveConfigs::from_files(self.image, self.files)
-    }
-
-    fn apply_edits(&self, settings: &mut Vec<Setting>, node: i32, key: &str) {
+    fn apply_edits(&self, settings: &mut Vec<Setting>, node: i32, key: &str) -> Known<()> {
         let places =
             [(ConfigSource::Broker, node.to_string()), (ConfigSource::ClusterDefault, "".into())];
         for (source, name) in places {
@@ -152,10 +165,11 @@ impl<'a> ConfigView<'a> {
 
             settings.retain(|setting| setting.source != source);
             let setting = Setting::new(source, key, value.clone(), None);
-            let releases = possible_releases(self.image, node);
+            let releases = self.image.releases(node)?;
             if value.is_some() && setting.why_ignored(releases).is_none() {
                 settings.insert(settings.partition_point(|other| other.source < source), setting);
             }
         }
+        Ok(())
     }
 }

@@ -4,14 +4,15 @@ use super::config_view::Resolved;
 use super::topic_configs::TopicChange;
 use super::values::ValueChange;
 use super::{Action, Difference, Reach, RiskAssessor, RiskCode as R, RiskList, Value};
-use crate::image::{ConfigResource, Topic};
+use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ConfigKey, DangerousConfig, Scope};
 use crate::kafka::secrets::is_secret_config;
 use crate::model::Id;
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::effective_configs::{ConfigSource, NO_NODE};
-use std::sync::Arc;
+use crate::model::known::{Known, KnownTopic, is_any_true};
+use std::collections::BTreeSet;
 
 const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
 
@@ -114,21 +115,22 @@ impl RiskAssessor<'_> {
         difference: &Difference,
         reach: Reach,
         found: &mut RiskList,
-    ) {
-        let Some(place) = ConfigPlace::of(&difference.id) else { return };
+    ) -> Known<()> {
+        let Some(place) = ConfigPlace::of(&difference.id) else { return Ok(()) };
         let values = difference.old_and_new("value");
         if values == [None, None] {
-            return;
+            return Ok(());
         }
+        let mut rated = Ok(());
         if let ConfigPlace::Static(node, key) = place {
             // A key that appears in a report or disappears from it indicates different software,
             // not necessarily a different value.
             if difference.action != Action::Changed && !difference.is_in_config_file() {
-                return;
+                return Ok(());
             }
-            self.assess_startup(node, key, found);
+            rated = self.assess_startup(node, key, found);
         }
-        self.assess_effective_values(place, reach, found);
+        rated = rated.and(self.assess_effective_values(place, reach, found));
 
         for value in values {
             let Some(Value::Secret(text)) = value else { continue };
@@ -138,6 +140,7 @@ impl RiskAssessor<'_> {
             // A malformed or damaged value is hidden too, and must not show in a risk.
             found.forget_effects();
         }
+        rated
     }
 
     /// Rates what the config at this place changes for the topics and the nodes that it reaches.
@@ -146,103 +149,118 @@ impl RiskAssessor<'_> {
         place: ConfigPlace<'_>,
         reach: Reach,
         found: &mut RiskList,
-    ) {
+    ) -> Known<()> {
         match place {
             ConfigPlace::Dynamic(resource, key) if resource.kind == ConfigResourceType::TOPIC.0 => {
-                self.assess_topic_config(resource, key, found)
+                self.assess_topic_config(resource, key, found)?
             }
             ConfigPlace::Dynamic(resource, key)
                 if resource.kind != ConfigResourceType::BROKER.0 =>
             {
-                self.assess_in_isolation(resource, key, found)
+                self.assess_in_isolation(resource, key, found)?
             }
             _ if place.inheriting_config().is_some() => {
-                for transition in self.transitions(place) {
-                    found.0.extend(self.assess_inherited(transition, reach).risks);
+                for transition in self.transitions(place)? {
+                    let effect = self.assess_inherited(transition, reach);
+                    found.0.extend(effect.risks);
+                    effect.rated?;
                 }
             }
             _ => {
                 for node in self.nodes_with(place) {
-                    let old = self.configs_before.of_node(self.former_node(node), place.key());
-                    let new = self.configs_after.of_node(node, place.key());
+                    let old = self.configs_before.of_node(self.former_node(node), place.key())?;
+                    let new = self.configs_after.of_node(node, place.key())?;
                     if place.supplies(&old) || place.supplies(&new) {
-                        self.assess_node_config(node, place.key(), [&old, &new], found);
+                        self.assess_node_config(node, place.key(), [&old, &new], found)?;
                     }
                 }
             }
         }
+        Ok(())
     }
 
     /// Whether a config of the cleaner or the authorizer is a high risk for a selected topic.
-    pub(super) fn endangers_selected_topic(&self, place: ConfigPlace<'_>) -> bool {
+    pub(super) fn endangers_selected_topic(&self, place: ConfigPlace<'_>) -> Known<bool> {
         let resource_type = place.resource_type();
         let is_of_cleaner = place.key().starts_with("log.cleaner.");
         let is_of_authorizer =
             DangerousConfig::of(resource_type, place.key()) == Some(DangerousConfig::Authorization);
         if resource_type != ConfigResourceType::BROKER || !(is_of_cleaner || is_of_authorizer) {
-            return false;
+            return Ok(false);
         }
 
         let mut found = RiskList::default();
-        self.assess_effective_values(place, Reach::AllTopics, &mut found);
+        let rated = self.assess_effective_values(place, Reach::AllTopics, &mut found);
         if !found.0.iter().any(|risk| risk.code.is_high()) {
-            return false;
+            return rated.and(Ok(false));
         }
 
         let nodes = self.nodes_with(place);
-        let is_cleaned_there = |topic: &Topic| {
-            self.has_replica_on(topic, &nodes)
-                && nodes.iter().any(|node| self.has_policy(topic, *node, "compact"))
+        let is_endangered = |topic: KnownTopic<'_>| {
+            let is_compacted = nodes.iter().map(|node| self.has_policy(topic, *node, "compact"));
+            Ok(is_of_authorizer || (topic.has_replica_on(&nodes)? && is_any_true(is_compacted)?))
         };
-        self.after.topics().iter().any(|topic| {
-            self.is_within(Reach::SelectedTopics, topic)
-                && (is_of_authorizer || is_cleaned_there(topic))
-        })
+        is_any_true(self.topics_within(Reach::SelectedTopics).map(|topic| is_endangered(topic?)))
     }
 
     /// For a config of a group or of client metrics, or one that Kafka does not know.
-    fn assess_in_isolation(&self, resource: &ConfigResource, key: &str, found: &mut RiskList) {
-        let old = self.configs_before.dynamic_value(resource, key);
-        let new = self.configs_after.dynamic_value(resource, key);
+    fn assess_in_isolation(
+        &self,
+        resource: &ConfigResource,
+        key: &str,
+        found: &mut RiskList,
+    ) -> Known<()> {
+        let old = self.configs_before.dynamic_value(resource, key)?;
+        let new = self.configs_after.dynamic_value(resource, key)?;
         found.add_if(old != new, R::ConfigChanged);
+        Ok(())
     }
 
-    fn assess_topic_config(&self, resource: &ConfigResource, key: &str, found: &mut RiskList) {
-        let Some(topic) = self.after.topics().by_name(&resource.name) else { return };
+    fn assess_topic_config(
+        &self,
+        resource: &ConfigResource,
+        key: &str,
+        found: &mut RiskList,
+    ) -> Known<()> {
+        let Some(topic) = self.topic_after(&resource.name)? else { return Ok(()) };
         // A new topic has no records that a config could remove, but it can have weaker guarantees
         // than it would have inherited.
-        let is_new = self.before.topics().by_name(&resource.name).is_none();
+        let is_new = self.is_new(topic)?;
         if is_new && !matches!(key, MIN_ISR_KEY | UNCLEAN_ELECTION_KEY) {
-            return;
+            return Ok(());
         }
         if configs::exact_definition(Scope::Topic, key).is_none() {
             return self.assess_in_isolation(resource, key, found);
         }
 
-        let is_set_in_both = [&self.configs_before, &self.configs_after]
-            .iter()
-            .all(|configs| configs.dynamic_value(resource, key).is_some());
-        for transition in self.topic_transitions(topic, key) {
+        let is_set_in_both = !is_new
+            && self.configs_before.dynamic_value(resource, key)?.is_some()
+            && self.configs_after.dynamic_value(resource, key)?.is_some();
+        for transition in self.topic_transitions(topic, key)? {
             let values = transition.values();
             let Some(code) = values.rate() else { continue };
 
             let change = TopicChange { topic, values: &values, nodes: &transition.nodes };
-            for code in self.rate_for_topic(&change, code) {
+            let mut codes = BTreeSet::new();
+            let rated = self.rate_for_topic(&change, code, &mut codes);
+            for code in codes {
                 // With both values set, the effect would only repeat the difference.
                 found.add_with_effect(code, if is_set_in_both { None } else { values.describe() });
             }
+            rated?;
         }
+        Ok(())
     }
 
     /// What a config of a topic, or a default for topics, changes on the nodes where it counts.
-    pub(super) fn transitions(&self, place: ConfigPlace<'_>) -> Vec<Transition> {
+    pub(super) fn transitions(&self, place: ConfigPlace<'_>) -> Known<Vec<Transition>> {
         if let ConfigPlace::Dynamic(resource, key) = place
             && resource.kind == ConfigResourceType::TOPIC.0
         {
-            let topic = self.after.topics().by_name(&resource.name);
-            return topic.map_or_else(Vec::new, |topic| self.topic_transitions(topic, key));
+            let topic = self.topic_after(&resource.name)?;
+            return topic.map_or(Ok(Vec::new()), |topic| self.topic_transitions(topic, key));
         }
-        let Some(config) = place.inheriting_config() else { return Vec::new() };
+        let Some(config) = place.inheriting_config() else { return Ok(Vec::new()) };
 
         // The same edit in the files of all brokers then has the same effect, and is one row.
         let edited_nodes = self.nodes_with(place);
@@ -256,53 +274,56 @@ impl RiskAssessor<'_> {
         let mut transitions = Vec::new();
         let mut supplied_nodes = Vec::new();
         for node in nodes {
-            let old = self.configs_before.inherited(config, self.former_node(node));
-            let new = self.configs_after.inherited(config, node);
+            let old = self.configs_before.inherited(config, self.former_node(node))?;
+            let new = self.configs_after.inherited(config, node)?;
             if edited_nodes.contains(&node) && (place.supplies(&old) || place.supplies(&new)) {
                 supplied_nodes.push(node);
             }
             Transition::between(config, &old, &new).add_to(&mut transitions, node);
         }
         transitions.retain(|it| it.nodes.iter().any(|node| supplied_nodes.contains(node)));
-        transitions
+        Ok(transitions)
     }
 
-    fn topic_transitions(&self, topic: &Arc<Topic>, key: &str) -> Vec<Transition> {
-        let Some(config) = configs::exact_definition(Scope::Topic, key) else { return Vec::new() };
-        let is_new = self.before.topics().by_name(topic.name()).is_none();
-        let old_override = self.configs_before.topic_override(topic.name(), key);
-        let new_override = self.configs_after.topic_override(topic.name(), key);
+    fn topic_transitions(&self, topic: KnownTopic<'_>, key: &str) -> Known<Vec<Transition>> {
+        let Some(config) = configs::exact_definition(Scope::Topic, key) else {
+            return Ok(Vec::new());
+        };
+        let is_new = self.is_new(topic)?;
+        let old_override =
+            if is_new { None } else { self.configs_before.topic_override(topic, key)? };
+        let old_override = old_override.map(Resolved::of_topic);
+        let new_override = self.configs_after.topic_override(topic, key)?.map(Resolved::of_topic);
 
         let mut transitions = Vec::new();
         for node in self.broker_ids() {
-            let new = self.configs_after.inherited(config, node);
-            let old = if is_new {
-                new.clone()
-            } else {
-                self.configs_before.inherited(config, self.former_node(node))
+            let old = match &old_override {
+                Some(value) => value.clone(),
+                None if is_new => self.configs_after.inherited(config, node)?,
+                None => self.configs_before.inherited(config, self.former_node(node))?,
             };
-
-            let mut transition = Transition::between(config, &old, &new);
-            if old_override.is_some() {
-                transition.old.clone_from(&old_override);
-                transition.is_old_assumed = false;
-            }
-            if new_override.is_some() {
-                transition.new.clone_from(&new_override);
-                transition.is_new_assumed = false;
-            }
-            transition.add_to(&mut transitions, node);
+            let new = match &new_override {
+                Some(value) => value.clone(),
+                None => self.configs_after.inherited(config, node)?,
+            };
+            Transition::between(config, &old, &new).add_to(&mut transitions, node);
 
             // There may be millions of topics, and their own values are the same on every broker.
             if old_override.is_some() && new_override.is_some() {
                 break;
             }
         }
-
-        if transitions.len() > 1 {
-            transitions.retain(|transition| self.has_replica_on(topic, &transition.nodes));
+        if transitions.len() <= 1 {
+            return Ok(transitions);
         }
-        transitions
+
+        let mut on_replicas = Vec::new();
+        for transition in transitions {
+            if topic.has_replica_on(&transition.nodes)? {
+                on_replicas.push(transition);
+            }
+        }
+        Ok(on_replicas)
     }
 
     /// Whether a node's value of a topic config counts for all topics, and not only for those that
@@ -323,9 +344,9 @@ impl RiskAssessor<'_> {
         }
     }
 
-    /// The registered brokers. If there are none, one that sets nothing.
+    /// The brokers that may be registered. If there are none, one that sets nothing.
     pub(super) fn broker_ids(&self) -> Vec<i32> {
-        let ids: Vec<i32> = self.after.cluster().brokers().keys().copied().collect();
+        let ids = self.after.possible_broker_ids();
         if ids.is_empty() { vec![NO_NODE] } else { ids }
     }
 }

@@ -6,11 +6,11 @@
 use super::config_view::ConfigView;
 use super::values::ValueChange;
 use super::{RiskAssessor, RiskCode as R, RiskList};
-use crate::image::Image;
 use crate::kafka::codes::SecurityProtocol;
 use crate::kafka::configs::{PROTOCOL_MAP_KEY, parse_protocol_map};
 use crate::kafka::secrets::is_masked_or_from_provider;
-use crate::model::{Id, Object, find_data_in_image};
+use crate::model::Id;
+use crate::model::known::{Known, KnownImage};
 use std::collections::{BTreeSet, HashMap};
 use std::net::IpAddr;
 
@@ -61,12 +61,12 @@ impl Listener {
     }
 
     /// Empty without SASL.
-    fn mechanisms(&self, configs: &ConfigView<'_>, node: i32) -> BTreeSet<String> {
+    fn mechanisms(&self, configs: &ConfigView<'_>, node: i32) -> Known<BTreeSet<String>> {
         if !matches!(self.protocol, SecurityProtocol::SASL_PLAINTEXT | SecurityProtocol::SASL_SSL) {
-            return BTreeSet::new();
+            return Ok(BTreeSet::new());
         }
-        let list = configs.of_node(node, &self.mechanisms_key()).value.unwrap_or_default();
-        list.split(',').map(|name| name.trim().to_owned()).filter(|it| !it.is_empty()).collect()
+        let list = configs.of_node(node, &self.mechanisms_key())?.value.unwrap_or_default();
+        Ok(list.split(',').map(|name| name.trim().to_owned()).filter(|it| !it.is_empty()).collect())
     }
 
     fn mechanisms_key(&self) -> String {
@@ -75,7 +75,7 @@ impl Listener {
 }
 
 /// The listeners of one node in one state. Empty if they are unknown.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Listeners {
     all: Vec<Listener>,
     between_brokers: Option<SecurityProtocol>,
@@ -84,29 +84,31 @@ struct Listeners {
 impl Listeners {
     // Kafka: KafkaConfig.effectiveAdvertisedBrokerListeners and
     // effectiveAdvertisedControllerListeners.
-    fn configured(configs: &ConfigView<'_>, node: i32) -> Self {
-        let value = |key| configs.of_node(node, key).value.unwrap_or_default();
+    fn configured(configs: &ConfigView<'_>, node: i32) -> Known<Self> {
+        let value = |key| configs.of_node(node, key).map(|it| it.value.unwrap_or_default());
         let [bound, advertised, map, inter_broker_name, inter_broker_protocol] =
             LISTENER_KEYS.map(value);
-        let protocols = parse_protocol_map(&map);
+        let advertised = advertised?;
+        let inter_broker_name = inter_broker_name?;
+        let protocols = parse_protocol_map(&map?);
         let protocol_of = |name: &str| {
             SecurityProtocol::from_name(protocols.get(&name.trim().to_ascii_uppercase())?)
         };
         let between_brokers = if inter_broker_name.is_empty() {
-            SecurityProtocol::from_name(inter_broker_protocol.trim())
+            SecurityProtocol::from_name(inter_broker_protocol?.trim())
         } else {
             protocol_of(&inter_broker_name)
         };
 
         let mut all = Vec::new();
-        if !configs.knows(node, "listeners") {
-            return Self { all, between_brokers };
+        if !configs.knows(node, "listeners")? {
+            return Ok(Self { all, between_brokers });
         }
-        let controller_names = value("controller.listener.names");
+        let controller_names = value("controller.listener.names")?;
         let is_for_controllers =
             |name| controller_names.split(',').any(|it| it.trim().eq_ignore_ascii_case(name));
 
-        for entry @ (name, _, bound_port) in parse_addresses(&bound) {
+        for entry @ (name, _, bound_port) in parse_addresses(&bound?) {
             let Some(protocol) = protocol_of(name) else { continue };
             let public = parse_addresses(&advertised).find(|it| it.0.eq_ignore_ascii_case(name));
             let (_, host, port) = public.unwrap_or(entry);
@@ -119,13 +121,12 @@ impl Listeners {
                 protocol,
             });
         }
-        Self { all, between_brokers }
+        Ok(Self { all, between_brokers })
     }
 
     /// `id` is a broker or a controller.
-    fn registered(image: &Image, id: &Id) -> Self {
-        let Some(data) = find_data_in_image(image, id) else { return Self::default() };
-        let endpoints = Object::new(image.log(), id.clone(), data).endpoints();
+    fn registered(image: KnownImage<'_>, id: &Id) -> Known<Self> {
+        let endpoints = image.endpoints(id)?;
         let all = endpoints.into_iter().map(|(name, host, port, protocol)| Listener {
             name: name.to_str().into_owned(),
             host: host.to_str().to_ascii_lowercase(),
@@ -134,7 +135,7 @@ impl Listeners {
             is_advertised: true,
             protocol: SecurityProtocol(protocol),
         });
-        Self { all: all.collect(), between_brokers: None }
+        Ok(Self { all: all.collect(), between_brokers: None })
     }
 
     /// Whether it binds one of the other listeners, with the same name and port.
@@ -179,38 +180,43 @@ struct ListenerChange {
 }
 
 impl ListenerChange {
-    fn assess_shared_addresses(&self, brokers: &BrokersByAddress, found: &mut RiskList) {
+    fn assess_shared_addresses(
+        &self,
+        brokers: &Known<BrokersByAddress>,
+        found: &mut RiskList,
+    ) -> Known<()> {
         let former = BTreeSet::from_iter(self.before.all.iter().filter_map(Listener::address));
         for address in self.after.all.iter().filter_map(Listener::address) {
             if !former.contains(&address)
-                && let Some(ids) = brokers.get(&address)
+                && let Some(ids) = brokers.as_ref().map_err(Clone::clone)?.get(&address)
                 && let Some(other) = ids.iter().find(|id| **id != self.node)
             {
                 let reason = format!("broker {other} advertises the same host and port");
                 found.add_with_reason(R::ClientsCutOff, reason);
             }
         }
+        Ok(())
     }
 }
 
 impl RiskAssessor<'_> {
     /// For a broker or controller that has registered with new endpoints.
-    pub(super) fn assess_registered_listeners(&self, id: &Id, found: &mut RiskList) {
-        let (Id::Broker(node) | Id::Controller(node)) = *id else { return };
-        let before = Listeners::registered(self.before, id);
-        let change = ListenerChange { node, before, after: Listeners::registered(self.after, id) };
-        self.assess_successors(&change, found);
+    pub(super) fn assess_registered_listeners(&self, id: &Id, found: &mut RiskList) -> Known<()> {
+        let (Id::Broker(node) | Id::Controller(node)) = *id else { return Ok(()) };
+        let before = Listeners::registered(self.before, id)?;
+        let change = ListenerChange { node, before, after: Listeners::registered(self.after, id)? };
+        self.assess_successors(&change, found)?;
 
         let brokers = self.registered_addresses.get_or_init(|| {
             self.index_addresses(|broker| Listeners::registered(self.after, &Id::Broker(broker)))
         });
-        change.assess_shared_addresses(brokers, found);
+        change.assess_shared_addresses(brokers, found)
     }
 
     /// For a change to one of [`LISTENER_KEYS`].
-    pub(super) fn assess_configured_listeners(&self, node: i32, found: &mut RiskList) {
-        let change = self.configured_change(node);
-        self.assess_successors(&change, found);
+    pub(super) fn assess_configured_listeners(&self, node: i32, found: &mut RiskList) -> Known<()> {
+        let change = self.configured_change(node)?;
+        self.assess_successors(&change, found)?;
 
         let brokers = self.configured_addresses.get_or_init(|| {
             self.index_addresses(|broker| match self.configs_after.file_of(broker) {
@@ -218,13 +224,14 @@ impl RiskAssessor<'_> {
                 None => Listeners::registered(self.after, &Id::Broker(broker)),
             })
         });
-        change.assess_shared_addresses(brokers, found);
+        change.assess_shared_addresses(brokers, found)?;
 
-        let registered = Listeners::registered(self.after, &Id::Controller(node));
+        let registered = Listeners::registered(self.after, &Id::Controller(node))?;
         if change.before.serves_any_of(&registered) && !change.after.serves_any_of(&registered) {
             let reason = "the other nodes know this controller by its former listener";
             found.add_with_reason(R::NodesCutOff, reason);
         }
+        Ok(())
     }
 
     /// For a change to the SASL mechanisms of one listener, or of all.
@@ -233,11 +240,11 @@ impl RiskAssessor<'_> {
         node: i32,
         values: &ValueChange<'_>,
         found: &mut RiskList,
-    ) {
-        let mut change = self.configured_change(node);
+    ) -> Known<()> {
+        let mut change = self.configured_change(node)?;
         if change.before.all.is_empty() || change.after.all.is_empty() {
-            change.before = Listeners::registered(self.before, &Id::Broker(node));
-            change.after = Listeners::registered(self.after, &Id::Broker(node));
+            change.before = Listeners::registered(self.before, &Id::Broker(node))?;
+            change.after = Listeners::registered(self.after, &Id::Broker(node))?;
         }
 
         let removed = &values.old_items() - &values.new_items();
@@ -245,96 +252,112 @@ impl RiskAssessor<'_> {
             let Some(new) = change.after.all.iter().find(|it| it.name == old.name) else {
                 continue;
             };
-            let lost = self.lost_mechanisms(node, old, new);
+            let lost = self.lost_mechanisms(node, old, new)?;
             if let Some(mechanism) = lost.iter().find(|it| removed.contains(it.as_str())) {
                 found.add_with_reason(R::ClientsCutOff, describe_lost_mechanism(old, mechanism));
             }
         }
+        Ok(())
     }
 
     /// The SASL mechanisms that some broker is known to accept in the second state.
-    pub(super) fn enabled_mechanisms(&self) -> BTreeSet<String> {
+    pub(super) fn enabled_mechanisms(&self) -> Known<BTreeSet<String>> {
         let mut enabled = BTreeSet::new();
         for broker in self.broker_ids() {
-            for listener in Listeners::configured(&self.configs_after, broker).all {
-                enabled.extend(listener.mechanisms(&self.configs_after, broker));
+            for listener in Listeners::configured(&self.configs_after, broker)?.all {
+                enabled.extend(listener.mechanisms(&self.configs_after, broker)?);
             }
         }
-        enabled
+        Ok(enabled)
     }
 
-    fn configured_change(&self, node: i32) -> ListenerChange {
-        let before = Listeners::configured(&self.configs_before, self.former_node(node));
-        ListenerChange { node, before, after: Listeners::configured(&self.configs_after, node) }
+    fn configured_change(&self, node: i32) -> Known<ListenerChange> {
+        let before = Listeners::configured(&self.configs_before, self.former_node(node))?;
+        let after = Listeners::configured(&self.configs_after, node)?;
+        Ok(ListenerChange { node, before, after })
     }
 
-    fn assess_successors(&self, change: &ListenerChange, found: &mut RiskList) {
+    fn assess_successors(&self, change: &ListenerChange, found: &mut RiskList) -> Known<()> {
         change.after.assess_security(&change.before, found);
         if change.after.all.is_empty() {
-            return;
+            return Ok(());
         }
 
         for old in change.before.all.iter().filter(|old| old.is_advertised) {
             let candidates = change.after.candidates_for(old).into_iter();
             let obstacles = candidates.map(|new| self.find_obstacle(change.node, old, new));
             // One candidate without an obstacle is enough.
-            let Some(mut obstacles) = obstacles.collect::<Option<Vec<_>>>() else { continue };
+            let Some(mut obstacles) = obstacles.collect::<Known<Option<Vec<_>>>>()? else {
+                continue;
+            };
             let reason = obstacles
                 .pop()
                 .unwrap_or_else(|| format!("the clients of {} have lost their listener", old.name));
             found.add_with_reason(R::ClientsCutOff, reason);
         }
+        Ok(())
     }
 
     /// Why the clients of one listener cannot use another. `None` if they can.
-    fn find_obstacle(&self, node: i32, old: &Listener, new: &Listener) -> Option<String> {
+    fn find_obstacle(&self, node: i32, old: &Listener, new: &Listener) -> Known<Option<String>> {
         let name = &old.name;
         if !new.is_advertised {
-            return Some(format!("listener {name} is no longer advertised"));
+            return Ok(Some(format!("listener {name} is no longer advertised")));
         }
         if new.protocol != old.protocol {
-            return Some(format!("the clients of {name} can no longer use {}", old.protocol));
+            return Ok(Some(format!("the clients of {name} can no longer use {}", old.protocol)));
         }
         // Two clusters have different addresses anyway.
         if !self.is_cross_cluster {
             if new.port != old.port || new.bound_port != old.bound_port {
                 let port = if new.port == old.port { old.bound_port } else { old.port };
-                return Some(format!("the clients of {name} can no longer use port {port}"));
+                return Ok(Some(format!("the clients of {name} can no longer use port {port}")));
             }
             if new.is_local() && !old.is_local() {
-                return Some("other hosts cannot reach a loopback address".to_owned());
+                return Ok(Some("other hosts cannot reach a loopback address".to_owned()));
             }
         }
 
         // Under the same name, the change to the list of mechanisms has this risk.
         if new.name == old.name {
-            return None;
+            return Ok(None);
         }
-        let lost = self.lost_mechanisms(node, old, new);
-        lost.first().map(|mechanism| describe_lost_mechanism(old, mechanism))
+        let lost = self.lost_mechanisms(node, old, new)?;
+        Ok(lost.first().map(|mechanism| describe_lost_mechanism(old, mechanism)))
     }
 
-    fn lost_mechanisms(&self, node: i32, old: &Listener, new: &Listener) -> BTreeSet<String> {
+    fn lost_mechanisms(
+        &self,
+        node: i32,
+        old: &Listener,
+        new: &Listener,
+    ) -> Known<BTreeSet<String>> {
         let former_node = self.former_node(node);
-        let before = old.mechanisms(&self.configs_before, former_node);
-        let after = new.mechanisms(&self.configs_after, node);
+        let before = old.mechanisms(&self.configs_before, former_node)?;
+        let after = new.mechanisms(&self.configs_after, node)?;
 
         let is_hidden = before.union(&after).any(|it| is_masked_or_from_provider(Some(it)));
-        if is_hidden || !self.configs_before.knows(former_node, &old.mechanisms_key()) {
-            return BTreeSet::new();
+        if is_hidden || !self.configs_before.knows(former_node, &old.mechanisms_key())? {
+            return Ok(BTreeSet::new());
         }
-        &before - &after
+        Ok(&before - &after)
     }
 
-    fn index_addresses(&self, listeners_of: impl Fn(i32) -> Listeners) -> BrokersByAddress {
+    fn index_addresses(
+        &self,
+        listeners_of: impl Fn(i32) -> Known<Listeners>,
+    ) -> Known<BrokersByAddress> {
         let mut brokers = BrokersByAddress::new();
         // Clients are not told about a fenced broker, so its replacement may take its address.
-        for broker in self.after.cluster().brokers().values().filter(|it| !it.fenced) {
-            for address in listeners_of(broker.id).all.iter().filter_map(Listener::address) {
-                brokers.entry(address).or_default().push(broker.id);
+        for broker in self.after.possible_broker_ids() {
+            if !self.after.is_unfenced(broker)? {
+                continue;
+            }
+            for address in listeners_of(broker)?.all.iter().filter_map(Listener::address) {
+                brokers.entry(address).or_default().push(broker);
             }
         }
-        brokers
+        Ok(brokers)
     }
 }
 

@@ -1,6 +1,10 @@
 //! Assesses the risk that a difference poses to a cluster.
 //!
 //! Only selected fields are assessed, so anything a selection filters out raises no risk.
+//!
+//! The rules see the two states only through [`crate::model::known`]. A rule that needs an unknown
+//! value returns `Err`, and the risks that were found until then remain. Independent rules are
+//! joined with `Result::and`, so that all of them run.
 
 mod access;
 mod cluster;
@@ -24,12 +28,12 @@ pub(crate) use values::is_high_risk_config_change;
 
 use super::{Action, Difference, Selection};
 use crate::base::sort::sort_by_key;
-use crate::image::{Image, State, Topic};
+use crate::image::Image;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::Mistake;
-use crate::log::ServerProperties;
 use crate::model::access::Acl;
-use crate::model::{DerivedState, Id, Value};
+use crate::model::known::{Known, KnownImage, KnownState, KnownTopic, Unknown, is_any_true};
+use crate::model::{Id, Value};
 use access::{AccessFacts, CheckedPasswords};
 use config_view::ConfigView;
 use configs::{ConfigPlace, Transition};
@@ -65,6 +69,8 @@ pub struct AssessedDifference {
     /// The changes to the configs of a topic that was created or deleted. The topic's fields and
     /// risks include theirs.
     pub configs: Vec<AssessedDifference>,
+    /// False if it may have more risks, which depend on a value from before the oldest snapshot.
+    pub is_fully_rated: bool,
 }
 
 impl AssessedDifference {
@@ -72,8 +78,8 @@ impl AssessedDifference {
         self.risks.first().map(|risk| risk.code)
     }
 
-    fn is_high_risk(&self) -> bool {
-        self.worst_risk().is_some_and(RiskCode::is_high)
+    fn may_be_high_risk(&self) -> bool {
+        !self.is_fully_rated || self.worst_risk().is_some_and(RiskCode::is_high)
     }
 
     /// The level of its worst risk.
@@ -93,92 +99,117 @@ pub(super) enum Reach {
 /// Assesses the differences between two states.
 #[derive(Debug)]
 pub(super) struct RiskAssessor<'a> {
-    before: &'a Image,
-    after: &'a Image,
+    before: KnownImage<'a>,
+    after: KnownImage<'a>,
     is_cross_cluster: bool,
-    derived_before: DerivedState<'a>,
-    derived_after: DerivedState<'a>,
+    derived_before: KnownState<'a>,
+    derived_after: KnownState<'a>,
     configs_before: ConfigView<'a>,
     configs_after: ConfigView<'a>,
     /// Says which topics [`Reach::SelectedTopics`] means.
-    pub(super) selection: Option<&'a Selection>,
+    selection: Option<&'a Selection>,
+    /// Whether that may include a topic of unknown name.
+    may_select_nameless_topic: bool,
 
     // What many differences have in common is computed once. None of it runs in parallel, so the
     // threads that wait for it cannot deadlock.
     inherited_effects: Mutex<HashMap<(Transition, Reach), InheritedEffect>>,
     /// By node.
     new_mistakes: Mutex<HashMap<i32, Vec<Mistake>>>,
-    access_facts: OnceLock<AccessFacts>,
+    access_facts: AccessFacts,
     checked_passwords: CheckedPasswords,
-    /// The sorted names of the topics that are in both states.
+    /// The sorted names of the topics that are known to be in both states.
     remaining_topics: OnceLock<Vec<Arc<str>>>,
     /// In the second state, as the brokers have registered.
-    registered_addresses: OnceLock<BrokersByAddress>,
+    registered_addresses: OnceLock<Known<BrokersByAddress>>,
     /// The same after a restart with their files.
-    configured_addresses: OnceLock<BrokersByAddress>,
-    racks: OnceLock<[HashMap<i32, String>; 2]>,
+    configured_addresses: OnceLock<Known<BrokersByAddress>>,
 }
 
 impl<'a> RiskAssessor<'a> {
     /// With `is_cross_cluster` the states are of different clusters, where topics with the same
     /// name correspond.
-    pub(super) fn new(before: &'a State, after: &'a State, is_cross_cluster: bool) -> Self {
+    pub(super) fn new(
+        before: KnownState<'a>,
+        after: KnownState<'a>,
+        is_cross_cluster: bool,
+    ) -> Self {
         Self {
             before: before.image(),
             after: after.image(),
             is_cross_cluster,
-            derived_before: DerivedState::new(before),
-            derived_after: DerivedState::new(after),
-            configs_before: ConfigView::new(before.image(), &[]),
-            configs_after: ConfigView::new(after.image(), &[]),
+            configs_before: ConfigView::new(before.image(), before.server_properties()),
+            configs_after: ConfigView::new(after.image(), after.server_properties()),
+            derived_before: before,
+            derived_after: after,
             selection: None,
+            may_select_nameless_topic: false,
             inherited_effects: Mutex::default(),
             new_mistakes: Mutex::default(),
-            access_facts: OnceLock::new(),
+            access_facts: AccessFacts::default(),
             checked_passwords: CheckedPasswords::default(),
             remaining_topics: OnceLock::new(),
             registered_addresses: OnceLock::new(),
             configured_addresses: OnceLock::new(),
-            racks: OnceLock::new(),
         }
     }
 
-    pub(super) fn set_server_properties(
-        &mut self,
-        before: &'a [ServerProperties],
-        after: &'a [ServerProperties],
-    ) {
-        self.derived_before =
-            DerivedState::with_server_properties(self.derived_before.state(), before);
-        self.derived_after =
-            DerivedState::with_server_properties(self.derived_after.state(), after);
-        self.configs_before = ConfigView::new(self.before, before);
-        self.configs_after = ConfigView::new(self.after, after);
+    pub(super) fn with_selection(
+        self,
+        selection: &'a Selection,
+        may_select_nameless_topic: bool,
+    ) -> Self {
+        Self { selection: Some(selection), may_select_nameless_topic, ..self }
     }
 
     /// Whether a selected topic inherits a changed default, has a replica on a removed broker, or
     /// is put at risk by the cleaner or the authorizer.
-    pub(super) fn reaches_selected_topic(&self, difference: &Difference) -> bool {
-        if let (Id::Broker(id), Action::Removed) = (&difference.id, difference.action) {
-            let mut topics = self.after.topics().iter();
-            return topics.any(|topic| {
-                self.is_within(Reach::SelectedTopics, topic) && self.has_replica_on(topic, &[*id])
-            });
+    pub(super) fn reaches_selected_topic(&self, difference: &Difference) -> Known<bool> {
+        let selected = || self.topics_within(Reach::SelectedTopics);
+        if let Id::Broker(id) = difference.id {
+            return Ok(!self.after.has_broker(id)?
+                && is_any_true(selected().map(|topic| topic?.has_replica_on(&[id])))?);
         }
 
-        let Some(place) = ConfigPlace::of(&difference.id) else { return false };
+        let Some(place) = ConfigPlace::of(&difference.id) else { return Ok(false) };
         if matches!(difference.action, Action::Reported | Action::Unreported) {
-            return false;
+            return Ok(false);
         }
-        if place.inheriting_config().is_none() {
+        let Some(config) = place.inheriting_config() else {
             return self.endangers_selected_topic(place);
-        }
-        let mut transitions = self.transitions(place).into_iter();
-        transitions.any(|it| self.assess_inherited(it, Reach::SelectedTopics).reaches_a_topic)
+        };
+        let Ok(transitions) = self.transitions(place) else {
+            let has_heir = is_any_true(selected().map(|topic| self.inherits(topic?, config.name)))?;
+            return if has_heir { Err(Unknown) } else { Ok(false) };
+        };
+        let effects =
+            transitions.into_iter().map(|it| self.assess_inherited(it, Reach::SelectedTopics));
+        is_any_true(effects.map(|effect| effect.reaches_a_topic))
     }
 
-    fn is_within(&self, reach: Reach, topic: &Topic) -> bool {
-        reach == Reach::AllTopics || self.selection.is_some_and(|it| it.names_topic(topic))
+    /// Topics of the second state. An `Err` stands for those whose names are unknown.
+    fn topics_within(&self, reach: Reach) -> impl Iterator<Item = Known<KnownTopic<'a>>> {
+        self.after.topics().filter(move |topic| match topic {
+            _ if reach == Reach::AllTopics => true,
+            Ok(topic) => self.selection.is_some_and(|it| it.names_topic(*topic)),
+            Err(Unknown) => self.may_select_nameless_topic,
+        })
+    }
+
+    /// The topic with this name in the second state. A topic of unknown name is older than the
+    /// records, so it cannot have the name of one that they delete.
+    fn topic_after(&self, name: &str) -> Known<Option<KnownTopic<'a>>> {
+        self.after.topic_named(name).or_else(|Unknown| {
+            let former = self.before.topic_named(name)?.ok_or(Unknown)?;
+            self.after.topic(former.id())
+        })
+    }
+
+    /// Whether a topic of the second state was created under a free name. If it may replace a topic
+    /// of unknown name, it is the deletion of that one which cannot be rated.
+    fn is_new(&self, topic: KnownTopic<'_>) -> Known<bool> {
+        let former = self.before.topic_named(topic.name());
+        Ok(former.or_else(|Unknown| self.before.topic(topic.id()))?.is_none())
     }
 
     /// For a config that came or went with its topic, the risk of that topic.
@@ -188,8 +219,8 @@ impl<'a> RiskAssessor<'a> {
             return None;
         }
 
-        let old = self.before.topics().by_name(&resource.name)?;
-        match self.after.topics().by_name(&resource.name) {
+        let old = self.before.topic_named(&resource.name).ok()??;
+        match self.topic_after(&resource.name).ok()? {
             None => Some(RiskCode::TopicRemoved),
             Some(new) if new.id() == old.id() || self.is_cross_cluster => None,
             Some(_) => Some(RiskCode::TopicRecreated),
@@ -199,36 +230,45 @@ impl<'a> RiskAssessor<'a> {
     /// Adds the known risks to a difference.
     pub(super) fn assess(&self, difference: Difference, reach: Reach) -> AssessedDifference {
         let mut found = RiskList::default();
+        let is_fully_rated = self.find_risks(&difference, reach, &mut found).is_ok();
+
+        let mut risks = found.0;
+        sort_by_key(&mut risks, |risk| risk.code);
+        risks.dedup_by_key(|risk| risk.code);
+        AssessedDifference { difference, risks, configs: Vec::new(), is_fully_rated }
+    }
+
+    fn find_risks(&self, difference: &Difference, reach: Reach, found: &mut RiskList) -> Known<()> {
         match &difference.id {
             Id::Topic(id) => {
-                if difference.action == Action::Added {
-                    self.assess_new_topic(*id, &mut found);
-                }
                 found.add_if(difference.action == Action::Removed, RiskCode::TopicRemoved);
                 // The former topic may still exist, if two share the name.
                 found.add_if(difference.former_id.is_some(), RiskCode::TopicRecreated);
+                if difference.action == Action::Added {
+                    self.assess_new_topic(*id, found)?;
+                }
             }
             Id::Partition(topic, number) => {
-                self.assess_partition(&difference, *topic, *number, &mut found)
+                self.assess_partition(difference, *topic, *number, found)?
             }
-            Id::Broker(id) => self.assess_broker(&difference, *id, &mut found),
-            Id::Controller(_) => self.assess_controller(&difference, &mut found),
-            Id::Voter(_) => self.assess_voter(&difference, &mut found),
-            Id::Feature(name) => self.assess_feature(&difference, name, &mut found),
+            Id::Broker(id) => self.assess_broker(difference, *id, found)?,
+            Id::Controller(_) => self.assess_controller(difference, found)?,
+            Id::Voter(_) => self.assess_voter(difference, found)?,
+            Id::Feature(name) => self.assess_feature(difference, name, found),
             Id::ZkMigration => {
                 found.add_if(difference.field("state").is_some(), RiskCode::MigrationChanged)
             }
             Id::ProducerIds => found
                 .add_if(difference.has_decreased("nextProducerId"), RiskCode::ProducerIdsWentBack),
             Id::Config(..) | Id::StaticConfig(..) => {
-                self.assess_config(&difference, reach, &mut found)
+                self.assess_config(difference, reach, found)?
             }
             Id::Quota(entity, key) if difference.field("value").is_some() => {
-                self.assess_quota(entity, key, &mut found)
+                self.assess_quota(entity, key, found)?
             }
-            Id::Acl(_) => self.assess_acl(&difference, &mut found),
+            Id::Acl(_) => self.assess_acl(difference, found)?,
             Id::Scram(mechanism, user) => {
-                self.assess_credential(&difference, *mechanism, user, &mut found)
+                self.assess_credential(difference, *mechanism, user, found)?
             }
             Id::Token(_) if difference.action == Action::Removed => {
                 found.add(RiskCode::TokenRemoved)
@@ -236,10 +276,7 @@ impl<'a> RiskAssessor<'a> {
             Id::Token(_) => found.add_if(difference.field("owner").is_some(), RiskCode::TokenAdded),
             _ => {}
         }
-        let mut risks = found.0;
-        sort_by_key(&mut risks, |risk| risk.code);
-        risks.dedup_by_key(|risk| risk.code);
-        AssessedDifference { difference, risks, configs: Vec::new() }
+        Ok(())
     }
 }
 

@@ -5,14 +5,17 @@ use super::listeners::{LISTENER_KEYS, MECHANISMS_KEY};
 use super::values::ValueChange;
 use super::{RiskAssessor, RiskCode as R, RiskList};
 use crate::diff::cross_cluster::find_counterpart;
+use crate::image::BrokerList;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::{Certainty, Mistake, Settings};
 use crate::kafka::configs::{
     ALLOW_EVERYONE_KEY, BOOTSTRAP_SERVERS_KEY, DangerousConfig, SUPER_USERS_KEY,
 };
+use crate::kafka::releases::Release;
 use crate::kafka::secrets::is_masked_or_from_provider;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
-use crate::model::nodes::possible_releases;
+use crate::model::Id;
+use crate::model::known::Known;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::PoisonError;
@@ -24,14 +27,17 @@ impl RiskAssessor<'_> {
         key: &str,
         [old, new]: [&Resolved; 2],
         found: &mut RiskList,
-    ) {
+    ) -> Known<()> {
         let [old, new] = [old, new].map(|resolved| resolved.value.as_deref());
         let values = ValueChange::new(ConfigResourceType::BROKER, key, old, new);
-        let Some(mut code) = values.rate() else { return };
+        let Some(mut code) = values.rate() else { return Ok(()) };
 
         if values.danger == Some(DangerousConfig::LogDirs) {
-            code =
-                if self.drops_directory(node) { R::DataDirectoryDropped } else { R::ConfigChanged };
+            code = if self.drops_directory(node)? {
+                R::DataDirectoryDropped
+            } else {
+                R::ConfigChanged
+            };
         }
         if let Some(reason) = values.specific_reason(code) {
             found.add_with_reason(code, reason);
@@ -48,19 +54,19 @@ impl RiskAssessor<'_> {
             name if name.ends_with("sasl.jaas.config") => self.assess_jaas_entry(node, key, found),
             name if LISTENER_KEYS.contains(&name) => self.assess_configured_listeners(node, found),
             STATIC_VOTERS_KEY | BOOTSTRAP_SERVERS_KEY => self.assess_quorum_ports(&values, found),
-            _ => {}
+            _ => Ok(()),
         }
     }
 
     /// Another host may be an alias, so only the ports can show that a list leads to no controller.
-    fn assess_quorum_ports(&self, values: &ValueChange<'_>, found: &mut RiskList) {
+    fn assess_quorum_ports(&self, values: &ValueChange<'_>, found: &mut RiskList) -> Known<()> {
         fn port_of(address: &str) -> Option<u16> {
             address.rsplit_once(':')?.1.parse().ok()
         }
         let mut ports = BTreeSet::new();
-        for controller in self.after.cluster().controllers().values() {
-            let addresses = self.after.records().listener_addresses(controller.registration);
-            ports.extend(addresses.into_iter().map(|(_, port)| port));
+        for controller in self.after.controller_ids()? {
+            let endpoints = self.after.endpoints(&Id::Controller(controller))?;
+            ports.extend(endpoints.into_iter().map(|(_, _, port, _)| port));
         }
 
         let old: BTreeSet<u16> = values.old_items().into_iter().filter_map(port_of).collect();
@@ -69,43 +75,48 @@ impl RiskAssessor<'_> {
             let reason = "no controller is registered with any of these ports";
             found.add_with_reason(R::NodesCutOff, reason);
         }
+        Ok(())
     }
 
     /// Whether a node no longer looks where it has replicas or its metadata log.
-    fn drops_directory(&self, node: i32) -> bool {
-        let old = Directories::of(&self.configs_before, self.former_node(node));
-        let new = Directories::of(&self.configs_after, node);
-        let (Some(old), Some(new)) = (old, new) else { return false };
+    fn drops_directory(&self, node: i32) -> Known<bool> {
+        let old = Directories::of(&self.configs_before, self.former_node(node))?;
+        let new = Directories::of(&self.configs_after, node)?;
+        let (Some(old), Some(new)) = (old, new) else { return Ok(false) };
         let loses_log_dir = old.for_replicas.iter().any(|dir| !new.for_replicas.contains(dir));
-        old.for_metadata != new.for_metadata || (loses_log_dir && !self.has_retired_log_dir(node))
+        Ok(old.for_metadata != new.for_metadata
+            || (loses_log_dir && !self.has_retired_log_dir(node)?))
     }
 
     /// Whether a broker has registered with fewer log directories, and has no replica elsewhere.
-    fn has_retired_log_dir(&self, broker: i32) -> bool {
-        let [Some(old), Some(new)] = [self.before, self.after].map(|image| {
-            let view = image.broker_view(image.cluster().brokers().get(&broker)?)?;
-            Some(Vec::from_iter(view.log_dirs.iter()))
-        }) else {
-            return false;
-        };
+    fn has_retired_log_dir(&self, broker: i32) -> Known<bool> {
+        let Some(old) = self.before.log_dirs(broker)? else { return Ok(false) };
+        let Some(new) = self.after.log_dirs(broker)? else { return Ok(false) };
         if new.len() >= old.len() {
-            return false;
+            return Ok(false);
         }
 
-        let mut partitions = self.after.topics().iter().flat_map(|topic| topic.partitions());
-        partitions.all(|partition| {
-            let view = self.after.partition_view(partition);
-            let mut replicas = view.replicas.iter().zip(view.directories.iter());
-            replicas.all(|(id, directory)| id != broker || new.contains(&directory))
-        })
+        for topic in self.after.topics() {
+            for partition in topic?.partitions() {
+                let directories = partition.directories()?;
+                let mut replicas =
+                    partition.list(BrokerList::Replicas)?.iter().zip(directories.iter());
+                if replicas.any(|(id, directory)| id == broker && !new.contains(&directory)) {
+                    return Ok(false);
+                }
+            }
+        }
+        Ok(true)
     }
 
     /// Reports a changed line of a `server.properties` with which Kafka no longer starts.
-    pub(super) fn assess_startup(&self, node: i32, key: &str, found: &mut RiskList) {
-        let Some(old) = self.configs_before.file_of(self.former_node(node)) else { return };
-        let Some(new) = self.configs_after.file_of(node) else { return };
+    pub(super) fn assess_startup(&self, node: i32, key: &str, found: &mut RiskList) -> Known<()> {
+        let Some(old) = self.configs_before.file_of(self.former_node(node)) else { return Ok(()) };
+        let Some(new) = self.configs_after.file_of(node) else { return Ok(()) };
+        let oldest = self.after.releases(node)?.oldest;
         let mut cache = self.new_mistakes.lock().unwrap_or_else(PoisonError::into_inner);
-        let mistakes = cache.entry(node).or_insert_with(|| self.find_new_mistakes(node, old, new));
+        let mistakes =
+            cache.entry(node).or_insert_with(|| Self::find_new_mistakes(oldest, old, new));
 
         for mistake in mistakes.iter() {
             // If the line at fault has not changed, any other may be the cause.
@@ -113,15 +124,14 @@ impl RiskAssessor<'_> {
                 found.add_with_details(R::NodeCannotStart, mistake.fault.clone());
             }
         }
+        Ok(())
     }
 
     fn find_new_mistakes(
-        &self,
-        node: i32,
+        oldest: Release,
         old: &ServerProperties,
         new: &ServerProperties,
     ) -> Vec<Mistake> {
-        let oldest = possible_releases(self.after, node).oldest;
         let [old, mut new] =
             [old, new].map(|file| Settings::from_file(file).find_mistakes_since(oldest));
         new.retain(|mistake| {
@@ -154,19 +164,19 @@ struct Directories {
 impl Directories {
     /// `None` if a path is unknown.
     // Kafka: AbstractKafkaConfig.logDirs, KafkaConfig.metadataLogDir.
-    fn of(configs: &ConfigView<'_>, node: i32) -> Option<Self> {
-        let value = |key| configs.of_node(node, key).value;
-        let list = value("log.dirs").or_else(|| value("log.dir"))?;
-        let metadata_dir = value("metadata.log.dir");
+    fn of(configs: &ConfigView<'_>, node: i32) -> Known<Option<Self>> {
+        let value = |key| configs.of_node(node, key).map(|resolved| resolved.value);
+        let Some(list) = value("log.dirs")?.or(value("log.dir")?) else { return Ok(None) };
+        let metadata_dir = value("metadata.log.dir")?;
         if is_masked_or_from_provider(Some(&list))
             || is_masked_or_from_provider(metadata_dir.as_deref())
         {
-            return None;
+            return Ok(None);
         }
 
         let for_replicas = Vec::from_iter(list.split(',').map(|dir| PathBuf::from(dir.trim())));
         let metadata_dir = metadata_dir.map(|dir| PathBuf::from(dir.trim()));
         let for_metadata = metadata_dir.or_else(|| for_replicas.first().cloned());
-        Some(Self { for_replicas, for_metadata })
+        Ok(Some(Self { for_replicas, for_metadata }))
     }
 }

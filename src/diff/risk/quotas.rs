@@ -3,17 +3,24 @@
 use super::limits::MIN_BYTE_RATE;
 use super::{RiskAssessor, RiskCode as R, RiskList};
 use crate::base::text::ByteSize;
-use crate::image::{Image, QuotaEntity};
+use crate::image::QuotaEntity;
+use crate::model::known::{Known, KnownImage};
 
 /// Clients that used even a small part of their quota cannot keep up after such a fall.
 const DRASTIC_FACTOR: f64 = 100.0;
 
 impl RiskAssessor<'_> {
-    pub(super) fn assess_quota(&self, entity: &QuotaEntity, key: &str, found: &mut RiskList) {
-        let old = effective_quota(self.before, entity, key);
-        let new = effective_quota(self.after, entity, key);
+    pub(super) fn assess_quota(
+        &self,
+        entity: &QuotaEntity,
+        key: &str,
+        found: &mut RiskList,
+    ) -> Known<()> {
+        let old = effective_quota(self.before, entity, key)?;
+        let new = effective_quota(self.after, entity, key)?;
         if new >= old {
-            return found.add_if(new > old, R::QuotaLoosened);
+            found.add_if(new > old, R::QuotaLoosened);
+            return Ok(());
         }
 
         let is_byte_rate = key.ends_with("byte_rate");
@@ -24,15 +31,14 @@ impl RiskAssessor<'_> {
             _ => 0.1,
         };
         if new >= floor && (old.is_infinite() || new * DRASTIC_FACTOR > old) {
-            return found.add(R::QuotaTightened);
+            found.add(R::QuotaTightened);
+            return Ok(());
         }
 
         // With both values set, the effect would only repeat the difference.
-        if [self.before, self.after]
-            .iter()
-            .all(|image| explicit_quota(image, entity, key).is_some())
-        {
-            return found.add(R::QuotaTooLow);
+        if self.before.quota(entity, key)?.is_some() && self.after.quota(entity, key)?.is_some() {
+            found.add(R::QuotaTooLow);
+            return Ok(());
         }
         let describe = |limit: f64| match limit {
             f64::INFINITY => "unlimited".to_owned(),
@@ -41,18 +47,21 @@ impl RiskAssessor<'_> {
         };
         let effect = format!("the limit falls from {} to {}", describe(old), describe(new));
         found.add_with_effect(R::QuotaTooLow, Some(effect));
+        Ok(())
     }
 }
 
-/// What the entity itself sets.
-fn explicit_quota(image: &Image, entity: &QuotaEntity, key: &str) -> Option<f64> {
-    Some(image.quotas().get(entity)?.get(key)?.value)
-}
-
 /// The limit for the clients of an entity, which is infinite if no quota applies.
-fn effective_quota(image: &Image, entity: &QuotaEntity, key: &str) -> f64 {
-    let value = |entity: &QuotaEntity| explicit_quota(image, entity, key);
-    value(entity).or_else(|| fallbacks(entity).iter().find_map(value)).unwrap_or(f64::INFINITY)
+fn effective_quota(image: KnownImage<'_>, entity: &QuotaEntity, key: &str) -> Known<f64> {
+    if let Some(value) = image.quota(entity, key)? {
+        return Ok(value);
+    }
+    for fallback in fallbacks(entity) {
+        if let Some(value) = image.quota(&fallback, key)? {
+            return Ok(value);
+        }
+    }
+    Ok(f64::INFINITY)
 }
 
 /// The entities whose quotas apply if this one has none, highest precedence first.

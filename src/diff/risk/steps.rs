@@ -8,6 +8,7 @@ use crate::image::{ConfigResource, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::ServerProperties;
 use crate::model::FieldChange;
+use crate::model::known::{Known, KnownState};
 
 /// A dynamic config to set, or with `None` to delete.
 pub(crate) type ConfigStep<'a> = (&'a str, Option<&'a str>);
@@ -31,26 +32,25 @@ impl<'a> StepRater<'a> {
         is_cross_cluster: bool,
     ) -> Self {
         let assessor = |first, second| {
-            let mut assessor = RiskAssessor::new(first, second, is_cross_cluster);
-            assessor.set_server_properties(files, files);
-            assessor
+            let [first, second] = [first, second].map(|state| KnownState::new(state, files));
+            RiskAssessor::new(first, second, is_cross_cluster)
         };
 
         // Deleting a topic is a step that may be skipped, so every topic may keep its clients.
         let mut backward = assessor(after, before);
-        backward.remaining_topics = sorted_topic_names(after.image()).into();
+        backward.remaining_topics = sorted_topic_names(backward.before).into();
 
         Self { forward: assessor(before, after), backward, running: assessor(after, after) }
     }
 
     /// Whether a difference is itself a high risk.
     pub(crate) fn is_high_risk(&self, difference: &Difference) -> bool {
-        self.forward.assess(difference.clone(), Reach::AllTopics).is_high_risk()
+        self.forward.assess(difference.clone(), Reach::AllTopics).may_be_high_risk()
     }
 
     /// Whether undoing a difference is a high risk. Not for the configs of what exists now.
     pub(crate) fn is_undoing_high_risk(&self, difference: &Difference) -> bool {
-        self.backward.assess(reversed(difference), Reach::AllTopics).is_high_risk()
+        self.backward.assess(reversed(difference), Reach::AllTopics).may_be_high_risk()
     }
 
     /// Takes these steps together and returns true, unless one is a high risk or may delete
@@ -64,38 +64,38 @@ impl<'a> StepRater<'a> {
             self.running.configs_after.edit(resource, key, *value);
         }
         self.running.inherited_effects = Default::default();
-        let is_safe = steps.iter().all(|(key, _)| self.is_safe_config_step(resource, key));
+        let is_safe =
+            steps.iter().all(|(key, _)| self.is_safe_config_step(resource, key) == Ok(true));
 
         for (key, value) in steps {
             if is_safe {
                 self.running.configs_before.edit(resource, key, *value);
-            } else {
-                let current = self.running.configs_before.dynamic_value(resource, key);
+            } else if let Ok(current) = self.running.configs_before.dynamic_value(resource, key) {
                 self.running.configs_after.edit(resource, key, current.as_deref());
             }
         }
         is_safe
     }
 
-    fn is_safe_config_step(&self, resource: &ConfigResource, key: &str) -> bool {
+    fn is_safe_config_step(&self, resource: &ConfigResource, key: &str) -> Known<bool> {
         let place = ConfigPlace::Dynamic(resource, key);
         let mut found = RiskList::default();
-        self.running.assess_effective_values(place, Reach::AllTopics, &mut found);
+        self.running.assess_effective_values(place, Reach::AllTopics, &mut found)?;
         if found.0.iter().any(|risk| risk.code.is_high()) {
-            return false;
+            return Ok(false);
         }
         if !decides_what_is_kept(ConfigResourceType(resource.kind), key) {
-            return true;
+            return Ok(true);
         }
 
-        self.running.transitions(place).iter().all(|transition| {
+        Ok(self.running.transitions(place)?.iter().all(|transition| {
             let deletes_sooner =
                 transition.values().rate().is_some_and(|it| it != R::ConfigChanged);
             // A limit that is unknown may be shorter or longer than any other.
             let replaces_unknown =
                 transition.is_old_assumed && transition.new.as_deref() != Some("-1");
             !(deletes_sooner || replaces_unknown || transition.is_new_assumed)
-        })
+        }))
     }
 }
 

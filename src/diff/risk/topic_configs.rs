@@ -4,25 +4,27 @@ use super::configs::Transition;
 use super::values::ValueChange;
 use super::{Reach, Risk, RiskAssessor, RiskCode, RiskCode as R, RiskList};
 use crate::base::text::{Thousands, counted};
-use crate::image::{BrokerList, Topic};
 use crate::kafka::configs::DangerousConfig;
-use crate::model::availability::{MIN_ISR_KEY, refuses_writes};
-use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError};
+use crate::model::availability::MIN_ISR_KEY;
+use crate::model::known::{Known, KnownPartition, KnownTopic, is_any_true};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::PoisonError;
 
 /// A topic whose effective value of a config changes.
 pub(super) struct TopicChange<'a> {
-    pub(super) topic: &'a Arc<Topic>,
+    pub(super) topic: KnownTopic<'a>,
     pub(super) values: &'a ValueChange<'a>,
     /// The nodes on which it changes.
     pub(super) nodes: &'a [i32],
 }
 
 /// What a new default does to the topics that inherit it.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug)]
 pub(super) struct InheritedEffect {
     pub(super) risks: Vec<Risk>,
-    pub(super) reaches_a_topic: bool,
+    pub(super) reaches_a_topic: Known<bool>,
+    /// `Err` if there may be more risks.
+    pub(super) rated: Known<()>,
 }
 
 impl RiskAssessor<'_> {
@@ -35,36 +37,42 @@ impl RiskAssessor<'_> {
 
     fn visit_heirs(&self, transition: &Transition, reach: Reach) -> InheritedEffect {
         let values = transition.values();
-        let Some(code) = values.rate() else { return InheritedEffect::default() };
+        let Some(code) = values.rate() else {
+            return InheritedEffect { risks: Vec::new(), reaches_a_topic: Ok(false), rated: Ok(()) };
+        };
         let nodes = &transition.nodes;
         let is_everywhere = nodes.iter().any(|it| self.decides_for_all_topics(*it, values.name))
             || self.broker_ids().iter().all(|broker| nodes.contains(broker));
 
         let mut topics_by_code = BTreeMap::<RiskCode, u64>::new();
-        for topic in self.after.topics().iter() {
-            // The topic's own difference has the risk of an override that came or went.
-            let inherits = [&self.configs_before, &self.configs_after]
-                .iter()
-                .all(|configs| configs.topic_override(topic.name(), values.name).is_none());
-            if inherits
-                && self.before.topics().by_name(topic.name()).is_some()
-                && self.is_within(reach, topic)
-                && (is_everywhere || self.has_replica_on(topic, nodes))
+        let mut rated = Ok(());
+        let mut has_heir = false;
+        let mut visit = |topic: KnownTopic<'_>, codes: &mut BTreeSet<RiskCode>| {
+            if self.inherits(topic, values.name)?
+                && (is_everywhere || topic.has_replica_on(nodes)?)
             {
-                let change = TopicChange { topic, values: &values, nodes };
-                for code in self.rate_for_topic(&change, code) {
-                    *topics_by_code.entry(code).or_default() += 1;
-                }
+                has_heir = true;
+                self.rate_for_topic(&TopicChange { topic, values: &values, nodes }, code, codes)?;
+            }
+            Ok(())
+        };
+        for topic in self.topics_within(reach) {
+            let mut codes = BTreeSet::new();
+            rated = rated.and(topic.and_then(|topic| visit(topic, &mut codes)));
+            for code in codes {
+                *topics_by_code.entry(code).or_default() += 1;
             }
         }
+        let reaches_a_topic = if has_heir { Ok(true) } else { rated.and(Ok(false)) };
 
+        let bound = if rated.is_ok() { "" } else { "at least " };
         let mut found = RiskList::default();
         for (&code, &count) in &topics_by_code {
             let topics = counted(Thousands(count), "topic", "topics");
-            let effect = values.describe().map(|it| format!("{it} on {topics}"));
+            let effect = values.describe().map(|it| format!("{it} on {bound}{topics}"));
             found.add_with_effect(code, effect);
         }
-        if topics_by_code.is_empty() {
+        if reaches_a_topic == Ok(false) {
             let is_on_broker = nodes.iter().any(|node| !self.is_dedicated_controller(*node));
             found.add(match code {
                 _ if !is_on_broker => R::ConfigChanged,
@@ -72,95 +80,114 @@ impl RiskAssessor<'_> {
                 code => code,
             });
         }
-        InheritedEffect { risks: found.0, reaches_a_topic: !topics_by_code.is_empty() }
+        InheritedEffect { risks: found.0, reaches_a_topic, rated }
     }
 
     fn is_dedicated_controller(&self, node: i32) -> bool {
         self.configs_after.file_of(node).is_some_and(|file| !file.may_be_of_broker())
     }
 
-    pub(super) fn has_replica_on(&self, topic: &Topic, brokers: &[i32]) -> bool {
-        let records = self.after.records();
-        topic.partitions().iter().any(|partition| {
-            brokers.iter().any(|id| records.is_broker_in_list(partition, BrokerList::Replicas, *id))
-        })
+    /// Whether a topic inherits a config in both states. The topic's own difference has the risk of
+    /// an override that came or went.
+    pub(super) fn inherits(&self, topic: KnownTopic<'_>, key: &str) -> Known<bool> {
+        let sides = [&self.configs_before, &self.configs_after].into_iter();
+        let overrides = sides.map(|configs| Ok(configs.topic_override(topic, key)?.is_some()));
+        Ok(!self.is_new(topic)? && !is_any_true(overrides)?)
     }
 
-    /// Takes the risk of the two values, and returns those for a topic with its other configs.
-    pub(super) fn rate_for_topic(&self, change: &TopicChange<'_>, code: RiskCode) -> Vec<RiskCode> {
+    /// Takes the risk of the two values, and adds those for a topic with its other configs.
+    pub(super) fn rate_for_topic(
+        &self,
+        change: &TopicChange<'_>,
+        code: RiskCode,
+        codes: &mut BTreeSet<RiskCode>,
+    ) -> Known<()> {
         if change.values.name == MIN_ISR_KEY {
-            return self.rate_min_isr(change, code);
+            return self.rate_min_isr(change, code, codes);
         }
-        if code == R::ConfigChanged || !self.takes_effect(change) {
-            return vec![R::ConfigChanged];
+        if code == R::ConfigChanged || !self.takes_effect(change)? {
+            codes.insert(R::ConfigChanged);
+            return Ok(());
         }
 
         let ends_unlimited_retention = change.values.name == "retention.bytes"
             && change.values.numbers()[0].is_some_and(|old| old < 0.0)
-            && self.limit_of(change, "retention.ms").is_none();
-        vec![if ends_unlimited_retention { R::RetentionCut } else { code }]
+            && self.limit_of(change, "retention.ms")?.is_none();
+        codes.insert(if ends_unlimited_retention { R::RetentionCut } else { code });
+        Ok(())
     }
 
     /// False if the topic's other configs make the change harmless.
     // Kafka: UnifiedLog.deleteOldSegments, LogCleanerManager.grabFilthiestCompactedLog.
-    fn takes_effect(&self, change: &TopicChange<'_>) -> bool {
-        let TopicChange { topic, values, nodes } = change;
+    fn takes_effect(&self, change: &TopicChange<'_>) -> Known<bool> {
+        let TopicChange { topic, values, nodes } = *change;
         let node = nodes.first().copied().unwrap_or_default();
 
         if let Some(total_key) = values.name.strip_prefix("local.") {
             // A local retention is at most the total one, which is also its default.
-            let tiering = self.configs_after.topic_override(topic.name(), "remote.storage.enable");
-            let total = self.configs_before.of_topic(topic.name(), node, total_key);
+            let tiering = self.configs_after.topic_override(topic, "remote.storage.enable")?;
+            let total = self.configs_before.of_topic(topic, node, total_key)?;
             let local = values.numbers()[1];
-            return tiering.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
-                && parse_limit(total).is_none_or(|total| local < Some(total));
+            return Ok(tiering.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+                && parse_limit(total).is_none_or(|total| local < Some(total)));
         }
         match values.danger {
             Some(DangerousConfig::Retention) => self.has_policy(topic, node, "delete"),
             Some(DangerousConfig::Compaction) => self.has_policy(topic, node, "compact"),
             Some(DangerousConfig::CleanupPolicy) if values.old_items().contains("compact") => {
-                let mut limits = ["retention.ms", "retention.bytes"].into_iter();
-                limits.any(|key| self.limit_of(change, key).is_some())
+                let limits = ["retention.ms", "retention.bytes"].into_iter();
+                is_any_true(limits.map(|key| Ok(self.limit_of(change, key)?.is_some())))
             }
-            _ => true,
+            _ => Ok(true),
         }
     }
 
     /// Whether a topic's cleanup.policy in the second state has `delete` or `compact`.
-    pub(super) fn has_policy(&self, topic: &Topic, node: i32, policy: &str) -> bool {
-        let policies = self.configs_after.of_topic(topic.name(), node, "cleanup.policy");
-        policies.is_some_and(|all| all.split(',').any(|item| item.trim() == policy))
+    pub(super) fn has_policy(&self, topic: KnownTopic<'_>, node: i32, policy: &str) -> Known<bool> {
+        let policies = self.configs_after.of_topic(topic, node, "cleanup.policy")?;
+        Ok(policies.is_some_and(|all| all.split(',').any(|item| item.trim() == policy)))
     }
 
     /// A retention of the topic in the second state. `None` if it is unlimited.
-    fn limit_of(&self, change: &TopicChange<'_>, key: &str) -> Option<f64> {
+    fn limit_of(&self, change: &TopicChange<'_>, key: &str) -> Known<Option<f64>> {
         let node = change.nodes.first().copied().unwrap_or_default();
-        parse_limit(self.configs_after.of_topic(change.topic.name(), node, key))
+        self.configs_after.of_topic(change.topic, node, key).map(parse_limit)
     }
 
-    fn rate_min_isr(&self, change: &TopicChange<'_>, code: RiskCode) -> Vec<RiskCode> {
+    fn rate_min_isr(
+        &self,
+        change: &TopicChange<'_>,
+        code: RiskCode,
+        codes: &mut BTreeSet<RiskCode>,
+    ) -> Known<()> {
         let [Some(old), Some(new)] = change.values.numbers().map(|it| it.map(|n| n as i32)) else {
-            return vec![code];
+            codes.insert(code);
+            return Ok(());
         };
 
-        let mut codes = Vec::new();
-        for partition in change.topic.partitions() {
-            let replicas = self.after.records().replication_factor(partition);
-            let replicas = i32::try_from(replicas).unwrap_or(i32::MAX);
-            let stops_writes = refuses_writes(partition, new, self.after)
-                && !refuses_writes(partition, old, self.after);
-            for (applies, code) in [
-                // A write never waits for more replicas than there are.
-                (new < old.min(replicas), code),
-                (stops_writes, R::UnderMinIsr),
-                (old < new && (old..=new).contains(&replicas), R::MinIsrAboveReplicas),
-            ] {
-                if applies && !codes.contains(&code) {
-                    codes.push(code);
-                }
+        let mut rate = |partition: KnownPartition<'_>| {
+            let replicas = i32::try_from(partition.replication_factor()?).unwrap_or(i32::MAX);
+            // A write never waits for more replicas than there are.
+            if new < old.min(replicas) {
+                codes.insert(code);
             }
+            if old < new && (old..=new).contains(&replicas) {
+                codes.insert(R::MinIsrAboveReplicas);
+            }
+            if old < new && partition.refuses_writes(new)? && !partition.refuses_writes(old)? {
+                codes.insert(R::UnderMinIsr);
+            }
+            Ok(())
+        };
+        let mut rated = Ok(());
+        for partition in change.topic.partitions() {
+            rated = rated.and(rate(partition));
         }
-        if codes.is_empty() { vec![R::ConfigChanged] } else { codes }
+
+        if rated.is_ok() && codes.is_empty() {
+            codes.insert(R::ConfigChanged);
+        }
+        rated
     }
 }
 

@@ -11,10 +11,9 @@ use crate::history::{AffectedPartitions, Elapsed, IntervalKind, PointInTime};
 use crate::image::{Broker, Change, Image, Partition, RecordResolver, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::ServerProperties;
-use crate::model::availability::{
-    MIN_ISR_KEY, can_tell_refusal, inherited_min_isr, known_leader, refuses_writes, topic_min_isr,
-};
-use crate::model::effective_configs::EffectiveConfigs;
+use crate::model::availability::{MIN_ISR_KEY, inherited_min_isr, topic_min_isr};
+use crate::model::effective_configs::{EffectiveConfigs, NO_NODE};
+use crate::model::known::KnownImage;
 use crate::source::RecordRef;
 use foldhash::HashMap;
 use std::sync::Arc;
@@ -105,22 +104,29 @@ impl RefusalTracker {
         self.highest_min_isr = self.highest_min_isr.max(number.unwrap_or(0));
     }
 
-    /// A quick test, which needs no configs.
+    /// A quick test, which needs nothing but the ISR.
     fn may_refuse(&self, partition: &Partition) -> bool {
-        !partition.is_offline() && partition.isr_count() < self.highest_min_isr
+        partition.isr_count() < self.highest_min_isr
     }
 
     fn refuses(&mut self, topic: &Topic, partition: &Partition, image: &Image) -> bool {
-        if !self.may_refuse(partition) || !can_tell_refusal(topic, partition, image) {
+        if !self.may_refuse(partition)
+            || image.unknowns().is_some_and(|it| !it.knows_min_isr_configs(image, topic))
+        {
             return false;
         }
-        let leader = known_leader(topic, partition, image);
+        let Ok(Some(partition)) = KnownImage::new(image).partition(topic.id(), partition.id())
+        else {
+            return false;
+        };
+
+        let leader = partition.leader().unwrap_or(NO_NODE);
         let inherited = self.min_isr_by_leader.entry(leader).or_insert_with(|| {
             let configs = EffectiveConfigs::from_files(image, &self.server_properties);
             inherited_min_isr(&configs, leader).0
         });
         let min_isr = topic_min_isr(image, topic).unwrap_or(*inherited);
-        refuses_writes(partition, min_isr, image)
+        partition.refuses_writes(min_isr) == Ok(true)
     }
 
     /// Turns the changed configs into the partitions that they apply to.

@@ -4,7 +4,7 @@
 //! with the snapshot. If it does not, these are not the records that led to the snapshot.
 
 use super::Base;
-use super::unknowns::{BrokerUpdate, FieldSet, Key, UnknownObject, Unknowns};
+use super::unknowns::{BrokerUpdate, FieldSet, Key, SkippedRecord, UnknownObject, Unknowns};
 use crate::base::ids::{Offset, Uuid};
 use crate::image::replay::context::ReplayResult;
 use crate::image::state_machine::broker_lists::list_set_by_change;
@@ -80,6 +80,8 @@ struct Undo<'a> {
     /// The oldest record so far that sets a leader or fences a broker, if it may change nothing.
     repeated_leaders: HashMap<(Uuid, i32), RecordRef>,
     repeated_fencings: HashMap<i32, RecordRef>,
+    /// The records about partitions of deleted topics, each with the fields that it sets.
+    skipped_records: Vec<(Uuid, RecordRef, FieldSet)>,
 }
 
 impl<'a> Undo<'a> {
@@ -92,15 +94,20 @@ impl<'a> Undo<'a> {
             return None;
         }
 
+        let image = state.into_image();
+        let mut brokers = image.cluster.brokers().values();
+        let are_static_configs_reported =
+            brokers.any(|it| image.records().static_configs(it).is_some());
         Some(Self {
             log,
-            image: state.into_image(),
+            image,
             snapshot_result,
-            unknowns: Unknowns::default(),
+            unknowns: Unknowns { are_static_configs_reported, ..Unknowns::default() },
             transaction: None,
             first_batch: None,
             repeated_leaders: HashMap::default(),
             repeated_fencings: HashMap::default(),
+            skipped_records: Vec::new(),
         })
     }
 
@@ -117,6 +124,19 @@ impl<'a> Undo<'a> {
                 possible_repeats.insert(object.next_record);
             }
         }
+
+        // A topic whose creation was found has its name, and its records can be applied.
+        let mut skipped = Vec::new();
+        for (topic, handle, fields) in self.skipped_records {
+            if self.unknowns.is_nameless(topic) {
+                skipped.push(SkippedRecord {
+                    topic,
+                    offset: self.log.origin(handle)?.offset,
+                    fields,
+                });
+            }
+        }
+        self.unknowns.skipped_records = Arc::new(skipped);
 
         // The log keeps its base, so the base must not keep the log.
         self.image.log = Arc::new(Log::empty().ok()?);
@@ -282,6 +302,10 @@ impl<'a> Undo<'a> {
     }
 
     fn make_unknown(&mut self, record: &MetadataRecord<'_>, object: UnknownObject) -> Undone {
+        if let MetadataRecord::RegisterBroker(broker) = record {
+            self.unknowns.are_static_configs_reported |= broker.static_configs.present().is_some();
+        }
+
         let Some(key) = Key::of(record) else { return Ok(()) };
         self.take_back(&key, record)?;
         self.unknowns.objects.insert(key, object);
@@ -393,7 +417,7 @@ impl<'a> Undo<'a> {
     ) -> Undone {
         let PartitionRecord { topic_id: topic, partition_id: number, .. } = *record;
         let Some(later) = self.image.topics.take_partition(topic, number) else {
-            return require(self.unknowns.is_nameless(topic));
+            return self.skip_partition_record(handle, topic, FieldSet::ALL);
         };
         let created = Partition::from_record(handle, record).map_err(|_| Obstacle::Opaque)?;
 
@@ -411,12 +435,12 @@ impl<'a> Undo<'a> {
         change: &PartitionChangeRecord<'_>,
     ) -> Undone {
         let PartitionChangeRecord { topic_id: topic, partition_id: number, .. } = *change;
+        let fields = FieldSet::set_by_partition_change(change);
         let level = self.image.features.metadata_version().map(|(level, _)| level);
         let Some(partition) = self.image.topics.partition_for_epochs(topic, number) else {
-            return require(self.unknowns.is_nameless(topic));
+            return self.skip_partition_record(handle, topic, fields);
         };
 
-        let fields = FieldSet::set_by_partition_change(change);
         let unknown = self.unknowns.of_partition(topic, number);
         let to_check = fields.without(unknown);
         if !to_check.is_empty() {
@@ -433,6 +457,18 @@ impl<'a> Undo<'a> {
                 self.repeated_leaders.remove(&(topic, number));
             }
         }
+        Ok(())
+    }
+
+    /// The image may lack a partition only if its topic is deleted later.
+    fn skip_partition_record(
+        &mut self,
+        handle: RecordRef,
+        topic: Uuid,
+        fields: FieldSet,
+    ) -> Undone {
+        require(self.unknowns.is_nameless(topic))?;
+        self.skipped_records.push((topic, handle, fields));
         Ok(())
     }
 

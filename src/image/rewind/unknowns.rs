@@ -1,6 +1,6 @@
 //! What the files do not show about a state before the oldest snapshot.
 
-use crate::base::ids::Uuid;
+use crate::base::ids::{Offset, Uuid};
 use crate::image::state_machine::broker_lists::list_set_by_change;
 use crate::image::{BrokerList, ConfigResource, Image, KRAFT_VERSION, QuotaEntity};
 use crate::kafka::codes::{
@@ -53,6 +53,10 @@ impl FieldSet {
         (BrokerList::Elr, Self::ELR),
         (BrokerList::LastKnownElr, Self::LAST_KNOWN_ELR),
     ];
+
+    pub(crate) fn of_list(list: BrokerList) -> Self {
+        Self::LISTS.into_iter().find(|(it, _)| *it == list).map_or(Self::ALL, |(_, field)| field)
+    }
 
     pub(crate) fn is_empty(self) -> bool {
         self == Self::NONE
@@ -217,6 +221,15 @@ pub(crate) struct UnknownObject {
     pub next_record: RecordRef,
 }
 
+/// A record about a partition of a topic whose name is unknown. It cannot be applied.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct SkippedRecord {
+    pub topic: Uuid,
+    pub offset: Offset,
+    /// The fields that it sets.
+    pub fields: FieldSet,
+}
+
 /// What an image lacks, or has only a placeholder for.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Unknowns {
@@ -228,6 +241,8 @@ pub(crate) struct Unknowns {
     /// For each partition, its last ClearElrRecord and its epoch after that. Such a record changes
     /// the epoch only if there is an ELR, so the epoch cannot be counted back across it.
     pub(super) epochs_after_clear: Arc<foldhash::HashMap<(Uuid, i32), (RecordRef, i32)>>,
+    pub(super) skipped_records: Arc<Vec<SkippedRecord>>,
+    pub(super) are_static_configs_reported: bool,
 }
 
 impl Unknowns {
@@ -245,7 +260,17 @@ impl Unknowns {
         matches!(self.objects.keys().next(), Some(Key::Topic(_)))
     }
 
-    pub(super) fn is_nameless(&self, topic: Uuid) -> bool {
+    /// Those of the whole log, before and after this state.
+    pub(crate) fn skipped_records(&self) -> &[SkippedRecord] {
+        &self.skipped_records
+    }
+
+    /// Whether any registration in the files has static configs, so that an unknown one may too.
+    pub(crate) fn are_static_configs_reported(&self) -> bool {
+        self.are_static_configs_reported
+    }
+
+    pub(crate) fn is_nameless(&self, topic: Uuid) -> bool {
         self.objects.contains_key(&Key::Topic(topic))
     }
 

@@ -1,6 +1,6 @@
 //! Each partition's effective min.insync.replicas, and whether it has that many in sync.
 
-use crate::image::{FieldSet, Image, Partition, Topic};
+use crate::image::{Image, Partition, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::levels::{CONTROLLER_REGISTRATION, METADATA_VERSION};
 use crate::model::effective_configs::{
@@ -103,24 +103,6 @@ pub(crate) fn refuses_writes(partition: &Partition, min_isr: i32, image: &Image)
     !partition.is_offline()
         && partition.isr_count()
             < required_isr_count(min_isr, partition.replica_count(), leader, image)
-}
-
-/// Whether enough is known about a partition of `image` to ask [`refuses_writes`].
-pub(crate) fn can_tell_refusal(topic: &Topic, partition: &Partition, image: &Image) -> bool {
-    let Some(unknowns) = image.unknowns() else { return true };
-    let unknown = unknowns.of_partition(topic.id(), partition.id());
-    // Only a partition with a leader gets a new ISR. Who that is matters only for its configs.
-    let needs_no_leader =
-        || !image.records().is_in_snapshot(partition.isr_record()) && partition.isr_count() > 0;
-    !unknown.has_any(FieldSet::ISR | FieldSet::REPLICAS)
-        && (!unknown.has_any(FieldSet::LEADER) || needs_no_leader())
-        && unknowns.knows_min_isr_configs(image, topic)
-}
-
-/// The leader whose configs apply to a partition of `image`, or [`NO_NODE`] if that is unknown.
-pub(crate) fn known_leader(topic: &Topic, partition: &Partition, image: &Image) -> i32 {
-    let known = image.known_of_partition(topic.id(), partition).get(FieldSet::LEADER);
-    known.map_or(NO_NODE, |it| it.leader().0)
 }
 
 /// Whether a write with acks=all fails, for lack of a leader or of in-sync replicas.

@@ -14,8 +14,8 @@ pub(crate) use election::{LeaderCandidates, Standing, Standings, elect, is_direc
 pub(crate) use election_loss::ElectionLoss;
 pub use min_isr::MinIsrResolver;
 pub(crate) use min_isr::{
-    MIN_ISR_KEY, can_tell_refusal, inherited_min_isr, is_at_min_isr, is_under_min_isr,
-    known_leader, refuses_writes, required_isr_count, topic_min_isr,
+    MIN_ISR_KEY, inherited_min_isr, is_at_min_isr, is_under_min_isr, refuses_writes,
+    required_isr_count, topic_min_isr,
 };
 pub(crate) use offline_cause::{OfflineCause, describe_absence};
 pub(crate) use reassignment::brokers_awaited_by_reassignment;

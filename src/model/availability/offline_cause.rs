@@ -61,7 +61,7 @@ pub(crate) fn describe_absence(broker: i32, image: &Image) -> Option<&'static st
     let Some(broker) = image.cluster().brokers().get(&broker) else {
         return Some("is no longer registered");
     };
-    match BrokerPhase::of(broker, image.records()) {
+    match BrokerPhase::if_known(broker, image)? {
         BrokerPhase::Up => None,
         BrokerPhase::ShuttingDown => Some("is shutting down"),
         BrokerPhase::StoppedCleanly => Some("has shut down"),

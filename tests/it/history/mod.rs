@@ -8,6 +8,8 @@ pub(crate) mod object;
 #[cfg(feature = "cli")]
 mod coverage;
 #[cfg(feature = "cli")]
+mod hindsight;
+#[cfg(feature = "cli")]
 mod incidents;
 #[cfg(feature = "cli")]
 mod one_story;

@@ -25,13 +25,12 @@ fn find<'a>(rows: &'a Value, key: &str, value: &str) -> &'a Value {
 fn an_unrated_partition_counts_once() {
     let answer = run_json(&["diff", KEPT, "--from", "760"]);
     let mut changes = Vec::from_iter(items(&answer["changes"]));
-    changes.retain(|it| it["kind"] == "partition" && it["unrated"].is_string());
+    changes.retain(|it| it["unrated"].is_string());
     let names = BTreeSet::from_iter(changes.iter().map(|it| it["object"].as_str()));
     assert!(names.len() < changes.len());
 
     let text = kraftlens(["diff", KEPT, "--from", "760"]).out;
-    let row = text.lines().find(|it| it.starts_with("unrated") && it.contains(" partitions "));
-    assert!(row.unwrap().contains(&format!(" {} partitions ", names.len())), "{text}");
+    assert!(text.contains(&format!("Unrated: {} objects", names.len())), "{text}");
 }
 
 #[test]
@@ -255,5 +254,5 @@ fn gate_says_why_it_cannot_rule_out_a_recreated_topic() {
     let period = ["--from", "03:32:04", "--to", "03:32:08"];
     let ran = kraftlens([&["diff", KEPT, "--fail-on", "topic-recreated"][..], &period].concat());
     assert_eq!(ran.status, 2);
-    insta::assert_snapshot!(ran.err, @"note: the name of a deleted topic is unknown, so it may have been created again");
+    insta::assert_snapshot!(ran.err, @"note: 1 change of high risk may have other risks too, which depend on unknown values before the oldest snapshot");
 }

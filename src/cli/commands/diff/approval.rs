@@ -30,7 +30,9 @@ pub(super) fn describe_approval(
     codes.retain(|code| args.fail_on.iter().any(|gate| gate.is_about(*code)));
 
     // An object cannot be ignored if `--only` names it, nor a code if `--fail-on` does.
-    let candidates = [list_objects(comparison, &codes), Some(codes.iter().join(","))];
+    // Nor do codes cover the risks that are unknown.
+    let by_code = (totals.partly_rated == 0).then(|| codes.iter().join(","));
+    let candidates = [list_objects(comparison, &codes), by_code];
     let terms = candidates.into_iter().flatten().find(|terms| {
         let mut approved = args.clone();
         approved.selection.ignore.push(terms.clone());

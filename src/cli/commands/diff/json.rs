@@ -216,7 +216,7 @@ pub(super) struct Totals {
     /// Differences that `damage` may have caused. They are not in `total`, unless
     /// `--include-damaged` is given.
     withheld: u64,
-    /// How many of the `changes` are unrated. They are in no other count.
+    /// How many of the `changes` are unrated. They are not in `total` or `counts`.
     #[serde(skip_serializing_if = "Option::is_none")]
     unrated: Option<NonZeroUsize>,
     counts: Vec<Count>,

@@ -17,8 +17,8 @@ use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::diff::{
-    AssessedDifference, Comparison, RiskCode, RiskFilter, RiskLevel, Selection, SelectionTerm,
-    Totals, is_reversed, server_properties_differences,
+    AssessedDifference, Comparison, RiskFilter, RiskLevel, Selection, SelectionTerm, Totals,
+    is_reversed, server_properties_differences,
 };
 use crate::evidence::describe_lost_records;
 use crate::model::Kind;
@@ -190,7 +190,7 @@ pub(crate) fn run(
         && depends_on_files(&selection)
         && inputs.describe_file_without_node().is_some();
     let may_miss_changes = is_gate_blind
-        || (!outcome.is_negative_verdict && check_unknowns(args, &comparison, &totals, global))
+        || (!outcome.is_negative_verdict && check_unknowns(args, &totals, global))
         || misses_file
         || !inputs.is_complete();
     outcome.has_failed =
@@ -245,20 +245,18 @@ fn note_what_is_missing(inputs: &DiffInputs<'_>, totals: &Totals, global: &Globa
 }
 
 /// Whether a value from before the oldest snapshot could make the gate fail.
-fn check_unknowns(
-    args: &DiffArgs,
-    comparison: &Comparison<'_>,
-    totals: &Totals,
-    global: &GlobalArgs,
-) -> bool {
-    if comparison.may_hide_recreated_topic(totals)
-        && args.fail_on.iter().any(|gate| gate.is_about(RiskCode::TopicRecreated))
-    {
-        let note = "the name of a deleted topic is unknown, so it may have been created again";
-        global.queue_note(note.to_owned());
-        return true;
+fn check_unknowns(args: &DiffArgs, totals: &Totals, global: &GlobalArgs) -> bool {
+    if args.fail_on.iter().all(|gate| *gate == FailOn::Never) {
+        return false;
     }
-    !totals.unrated.is_empty() && args.fail_on.iter().any(|gate| *gate != FailOn::Never)
+    if totals.partly_rated > 0 {
+        let changes = counted(Thousands(totals.partly_rated), "change", "changes");
+        global.queue_note(format!(
+            "{changes} of high risk may have other risks too, which depend on unknown values \
+             before the oldest snapshot"
+        ));
+    }
+    totals.partly_rated > 0 || !totals.unrated.is_empty()
 }
 
 /// Returns whether the gate is about secrets that could not be compared. A note mentions any.

@@ -85,7 +85,7 @@ pub(super) fn write_script(
     // cluster.
     let only_creates = before.is_damaged();
     let totals = comparison.run(&mut |AssessedDifference { difference, .. }| {
-        if comparison.is_inherited(&difference) {
+        if comparison.is_inherited(&difference) != Ok(false) {
             planner.add_inherited_difference(&difference);
         } else if !only_creates || difference.action == Action::Removed {
             planner.add_difference(&difference);

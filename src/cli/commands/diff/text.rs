@@ -188,7 +188,7 @@ pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals) 
     if !totals.unrated.is_empty() {
         let objects = counted(Thousands(totals.unrated_object_count()), "object", "objects");
         page.line(
-            format!("Unrated: {objects} with unknown values (?) before the oldest snapshot."),
+            format!("Unrated: {objects} whose risk depends on unknown values before the oldest snapshot."),
             Tone::Dim,
         );
     }

@@ -3,24 +3,28 @@
 use super::lockout::CLIENT_OPERATIONS;
 use crate::diff::risk::{RiskAssessor, RiskCode as R, RiskList};
 use crate::diff::{Action, Difference};
-use crate::image::Image;
 use crate::kafka::codes::{AclOperation, AclResourceType};
 use crate::model::access::{
     Acl, Authorization, Authorizer, Deciders, Hosts, Principal, Scope, is_harmless_operation,
 };
+use crate::model::known::{Known, KnownState};
 use crate::source::RecordRef;
 use itertools::Itertools as _;
 
 impl RiskAssessor<'_> {
     /// ACLs are assessed as if an authorizer were on: one may be turned on later.
-    pub(in crate::diff::risk) fn assess_acl(&self, difference: &Difference, found: &mut RiskList) {
+    pub(in crate::diff::risk) fn assess_acl(
+        &self,
+        difference: &Difference,
+        found: &mut RiskList,
+    ) -> Known<()> {
         if difference.action == Action::IdChanged {
-            return;
+            return Ok(());
         }
-        let before = self.derived_before.authorizer();
-        let after = self.derived_after.authorizer();
+        let before = self.derived_before.authorizer()?;
+        let after = self.derived_after.authorizer()?;
 
-        if let Some(removed) = read_acl(self.before, before, difference.before_record) {
+        if let Some(removed) = read_acl(&self.derived_before, difference.before_record)? {
             let effect = Effect::new(&removed, before, after);
             if let Some(access) = effect.denied {
                 found.add_with_details(R::DenyRemoved, access.describe());
@@ -30,29 +34,30 @@ impl RiskAssessor<'_> {
                 access.report_opened(found);
             }
             if let Some(access) = effect.granted {
-                self.assess_closed(&access, found);
+                self.assess_closed(&access, found)?;
             }
         }
 
-        if let Some(added) = read_acl(self.after, after, difference.after_record) {
+        if let Some(added) = read_acl(&self.derived_after, difference.after_record)? {
             let effect = Effect::new(&added, after, before);
             if let Some(access) = effect.granted {
                 access.report_opened(found);
             }
             if let Some(access) = effect.denied {
-                self.assess_denied(access, found);
+                self.assess_denied(access, found)?;
             }
             if let Some(access) = effect.ended_default {
-                self.assess_closed(&access, found);
+                self.assess_closed(&access, found)?;
             }
         }
+        Ok(())
     }
 
-    fn assess_denied(&self, access: Access, found: &mut RiskList) {
+    fn assess_denied(&self, access: Access, found: &mut RiskList) -> Known<()> {
         // No client gets past its first request without DESCRIBE.
         let Scope { principal, resources, hosts } = &access.scope;
         if access.operations == [AclOperation::DESCRIBE] {
-            self.assess_lost_permission(&access.scope, &CLIENT_OPERATIONS, found);
+            self.assess_lost_permission(&access.scope, &CLIENT_OPERATIONS, found)?;
         }
 
         // The metadata does not list groups and transactional IDs, so any may be in use.
@@ -63,10 +68,10 @@ impl RiskAssessor<'_> {
             found.add_with_reason(R::LockedOut, format!("clients are locked out of {resources}"));
         }
 
-        self.assess_closed(&access, found);
+        self.assess_closed(&access, found)
     }
 
-    fn assess_closed(&self, access: &Access, found: &mut RiskList) {
+    fn assess_closed(&self, access: &Access, found: &mut RiskList) -> Known<()> {
         found.add_with_details(R::AclNarrowed, access.describe());
         let Scope { principal, resources, .. } = &access.scope;
         let is_wide = *principal == Principal::Everyone || resources.is_entire_type();
@@ -76,14 +81,14 @@ impl RiskAssessor<'_> {
         }
 
         if access.operations.contains(&AclOperation::CLUSTER_ACTION) {
-            self.assess_node_rights(principal, found);
+            self.assess_node_rights(principal, found)?;
         }
-        self.assess_lost_permission(&access.scope, &access.operations, found);
-        self.assess_last_of_type(access, found);
+        self.assess_lost_permission(&access.scope, &access.operations, found)?;
+        self.assess_last_of_type(access, found)
     }
 
     /// The metadata does not list groups and transactional IDs, so only the last one counts.
-    fn assess_last_of_type(&self, access: &Access, found: &mut RiskList) {
+    fn assess_last_of_type(&self, access: &Access, found: &mut RiskList) -> Known<()> {
         let Scope { principal, resources, .. } = &access.scope;
         let (operation, reason) = match resources.resource_type {
             AclResourceType::GROUP => {
@@ -93,13 +98,14 @@ impl RiskAssessor<'_> {
                 AclOperation::WRITE,
                 "the user can still write to topics, but cannot use any transactional ID",
             ),
-            _ => return,
+            _ => return Ok(()),
         };
         if access.operations.contains(&operation)
-            && self.has_only_topics_left(principal, operation, resources.resource_type)
+            && self.has_only_topics_left(principal, operation, resources.resource_type)?
         {
             found.add_with_reason(R::LockedOut, reason);
         }
+        Ok(())
     }
 
     /// Whether a principal is allowed an operation on some topic, but on nothing of `other_type`.
@@ -108,8 +114,8 @@ impl RiskAssessor<'_> {
         principal: &Principal,
         operation: AclOperation,
         other_type: AclResourceType,
-    ) -> bool {
-        let authorizer = self.derived_after.authorizer();
+    ) -> Known<bool> {
+        let authorizer = self.derived_after.authorizer()?;
         let is_allowed = |grantee: &Principal, resource_type| {
             authorizer.acls.with_principal(grantee).any(|acl| {
                 let scope = Scope { principal: principal.clone(), ..acl.scope.clone() };
@@ -117,12 +123,12 @@ impl RiskAssessor<'_> {
                     && authorizer.decide(&scope, operation).is_allowed
             })
         };
-        is_allowed(principal, AclResourceType::TOPIC)
+        Ok(is_allowed(principal, AclResourceType::TOPIC)
             && !is_allowed(principal, other_type)
             && !is_allowed(&Principal::Everyone, other_type)
             && !authorizer.settings.allows_everyone_by_default(Deciders::Brokers)
             && authorizer.settings.has_authorizer(Deciders::Brokers)
-            && !authorizer.is_super_user(principal, Deciders::Brokers)
+            && !authorizer.is_super_user(principal, Deciders::Brokers))
     }
 }
 
@@ -135,8 +141,8 @@ pub(crate) fn rate_lone_acl(acl: &Acl) -> Option<R> {
     Some(if access.why_wide().is_some() { R::AclOpenedWidely } else { R::AclWidened })
 }
 
-fn read_acl(image: &Image, authorizer: &Authorizer, record: Option<RecordRef>) -> Option<Acl> {
-    Acl::read(image.records(), record?, authorizer.acls.supports_ranges)
+fn read_acl(state: &KnownState<'_>, record: Option<RecordRef>) -> Known<Option<Acl>> {
+    record.map_or(Ok(None), |record| state.acl(record))
 }
 
 /// What an ACL does in the state that has it, compared with the other state.

@@ -4,10 +4,10 @@
 //! mistake leaves the same two states as a planned revocation.
 
 use crate::diff::risk::{RiskAssessor, RiskCode as R, RiskList};
-use crate::image::Image;
 use crate::kafka::INTERNAL_TOPICS;
 use crate::kafka::codes::{AclOperation, AclResourceType};
 use crate::model::access::{Acl, Authorizer, Deciders, Hosts, Principal, Reason, Resources, Scope};
+use crate::model::known::{Known, KnownImage};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -32,18 +32,23 @@ impl RiskAssessor<'_> {
         scope: &Scope,
         operations: &[AclOperation],
         found: &mut RiskList,
-    ) {
+    ) -> Known<()> {
         let is_enforced =
-            self.derived_after.authorizer().settings.has_authorizer(Deciders::Brokers);
+            self.derived_after.authorizer()?.settings.has_authorizer(Deciders::Brokers);
         if is_enforced && scope.resources.resource_type == AclResourceType::TOPIC {
-            self.assess_lockout(scope, operations, Loss::Permission, found);
+            self.assess_lockout(scope, operations, Loss::Permission, found)?;
         }
+        Ok(())
     }
 
     /// For a user who can no longer log in.
-    pub(super) fn assess_lost_credential(&self, user: &Principal, found: &mut RiskList) {
+    pub(super) fn assess_lost_credential(
+        &self,
+        user: &Principal,
+        found: &mut RiskList,
+    ) -> Known<()> {
         let scope = Scope { principal: user.clone(), ..every_topic() };
-        self.assess_lockout(&scope, &CLIENT_OPERATIONS, Loss::Credential, found);
+        self.assess_lockout(&scope, &CLIENT_OPERATIONS, Loss::Credential, found)
     }
 
     fn assess_lockout(
@@ -52,15 +57,15 @@ impl RiskAssessor<'_> {
         operations: &[AclOperation],
         loss: Loss,
         found: &mut RiskList,
-    ) {
+    ) -> Known<()> {
         let [unreadable, unwritable] = CLIENT_OPERATIONS.map(|operation| {
             if !operations.contains(&operation) {
-                return None;
+                return Ok(None);
             }
-            describe_topics(&self.find_lost_topics(scope, operation, loss))
+            self.find_lost_topics(scope, operation, loss).map(|topics| describe_topics(&topics))
         });
-        let action = match (unreadable, unwritable) {
-            (None, None) => return,
+        let action = match (unreadable?, unwritable?) {
+            (None, None) => return Ok(()),
             (Some(read), None) => format!("read {read}"),
             (None, Some(write)) => format!("write to {write}"),
             (Some(read), Some(write)) if read == write => format!("read or write {read}"),
@@ -70,6 +75,7 @@ impl RiskAssessor<'_> {
         let who = if scope.principal == Principal::Everyone { "some clients" } else { "the user" };
         let place = if scope.hosts == Hosts::Any { "" } else { " from there" };
         found.add_with_reason(R::LockedOut, format!("{who} can no longer {action}{place}"));
+        Ok(())
     }
 
     /// Returns at most one topic more than [`MAX_COUNTED_TOPICS`].
@@ -78,16 +84,16 @@ impl RiskAssessor<'_> {
         scope: &Scope,
         operation: AclOperation,
         loss: Loss,
-    ) -> BTreeSet<&str> {
-        let before = self.derived_before.authorizer();
-        let after = self.derived_after.authorizer();
+    ) -> Known<BTreeSet<&str>> {
+        let before = self.derived_before.authorizer()?;
+        let after = self.derived_after.authorizer()?;
         // A cluster may use SCRAM without any ACLs, and then each user has access to everything.
         let was_open = loss == Loss::Credential && before.is_probably_disabled();
         let clients =
             if was_open { vec![scope.clone()] } else { allowed_parts(before, scope, operation) };
 
         let mut lost = BTreeSet::new();
-        for client in clients {
+        for client in &clients {
             for topic in self.remaining_topics_among(&client.resources) {
                 // Kafka: ReplicaManager.appendToLocalLog refuses such writes whatever the ACLs are.
                 if operation == AclOperation::WRITE && INTERNAL_TOPICS.contains(&&**topic) {
@@ -101,18 +107,35 @@ impl RiskAssessor<'_> {
                     lost.insert(&**topic);
                 }
                 if lost.len() > MAX_COUNTED_TOPICS {
-                    return lost;
+                    return Ok(lost);
                 }
             }
         }
-        lost
+
+        if lost.is_empty() {
+            for client in &clients {
+                self.require_topic_names(&client.resources)?;
+            }
+        }
+        Ok(lost)
     }
 
-    /// The names among `resources` that are topics in both states.
+    /// Fails if a topic of unknown name may be among `resources` in both states.
+    fn require_topic_names(&self, resources: &Resources) -> Known<()> {
+        if !resources.is_single {
+            return self.before.require_topic_names().and(self.after.require_topic_names());
+        }
+        if self.topic_after(&resources.name)?.is_some() {
+            self.before.topic_named(&resources.name)?;
+        }
+        Ok(())
+    }
+
+    /// The names among `resources` that are known to be topics in both states.
     fn remaining_topics_among(&self, resources: &Resources) -> &[Arc<str>] {
         let all = self.remaining_topics.get_or_init(|| {
             let mut names = sorted_topic_names(self.after);
-            names.retain(|name| self.before.topics().by_name(name).is_some());
+            names.retain(|name| matches!(self.before.topic_named(name), Ok(Some(_))));
             names
         });
 
@@ -126,10 +149,11 @@ impl RiskAssessor<'_> {
     }
 }
 
-pub(in crate::diff::risk) fn sorted_topic_names(image: &Image) -> Vec<Arc<str>> {
-    let names = image.topics().reachable_by_name().map(|(name, _)| name.clone());
+pub(in crate::diff::risk) fn sorted_topic_names(image: KnownImage<'_>) -> Vec<Arc<str>> {
+    let names = image.topics().flatten().map(|topic| topic.name().clone());
     let mut names = Vec::from_iter(names);
     names.sort_unstable();
+    names.dedup();
     names
 }
 

@@ -10,26 +10,34 @@ pub(super) use passwords::CheckedPasswords;
 
 use super::values::ValueChange;
 use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList};
-use crate::image::Image;
 use crate::kafka::codes::{AclOperation, ScramMechanism};
 use crate::model::access::{Credential, Login, Principal, Resources, Scope, find_logins};
+use crate::model::known::{Known, KnownImage, is_any_true};
 use lockout::{CLIENT_OPERATIONS, every_topic};
 use std::collections::{BTreeSet, HashMap};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 const MECHANISMS: [ScramMechanism; 2] = [ScramMechanism::SHA_256, ScramMechanism::SHA_512];
 const NODES_CANNOT_LOG_IN: &str = "the nodes log in as this user";
 
 /// Facts about access that many differences ask for.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(super) struct AccessFacts {
     /// The principals as which nodes are known to connect to each other in the first state.
-    nodes: BTreeSet<Principal>,
+    nodes: OnceLock<Known<BTreeSet<Principal>>>,
     /// The nodes that log in with each credential in the second state.
-    logins: HashMap<Credential, Vec<(i32, Login)>>,
-    /// The SCRAM users of the first state that have no usable credential in the second.
-    deleted_users: BTreeSet<Principal>,
-    former_user_count: usize,
+    logins: OnceLock<HashMap<Credential, Vec<(i32, Login)>>>,
+    /// The SCRAM mechanisms that a listener accepts in the second state.
+    usable_mechanisms: OnceLock<Known<Vec<ScramMechanism>>>,
+    user_counts: OnceLock<Known<UserCounts>>,
+}
+
+/// The SCRAM users of the first state.
+#[derive(Clone, Copy, Debug)]
+struct UserCounts {
+    total: usize,
+    /// Those that have no usable credential in the second.
+    deleted: usize,
 }
 
 impl RiskAssessor<'_> {
@@ -39,14 +47,14 @@ impl RiskAssessor<'_> {
         mechanism: i8,
         user: &str,
         found: &mut RiskList,
-    ) {
+    ) -> Known<()> {
         let credential = (mechanism, Arc::from(user));
         match difference.action {
             Action::Added => found.add(R::ScramAdded),
             Action::Removed => {
-                let has_weaker = (1..mechanism)
-                    .any(|code| self.after.scram().contains_key(&(code, user.into())));
-                if has_weaker {
+                let weaker =
+                    (1..mechanism).map(|code| self.after.has_credential(&(code, user.into())));
+                if is_any_true(weaker)? {
                     found.add_with_reason(R::ScramWeakened, "only a weaker mechanism is left");
                 } else {
                     found.add(R::ScramRemoved);
@@ -54,7 +62,7 @@ impl RiskAssessor<'_> {
                 if !self.logins_with(&credential).is_empty() {
                     found.add_with_reason(R::NodesCutOff, NODES_CANNOT_LOG_IN);
                 }
-                self.assess_deleted_user(&user_principal(user), found);
+                self.assess_deleted_user(user, found)?;
             }
             _ => {
                 if difference.has_decreased("iterations") {
@@ -63,101 +71,115 @@ impl RiskAssessor<'_> {
                 }
                 let secrets = ["storedKey", "serverKey", "salt"];
                 if secrets.iter().any(|name| difference.field(name).is_some()) {
-                    self.assess_new_keys(difference, &credential, found);
+                    self.assess_new_keys(difference, &credential, found)?;
                 }
             }
         }
+        Ok(())
     }
 
     /// The nodes that log in with a credential in the second state.
     fn logins_with(&self, credential: &Credential) -> &[(i32, Login)] {
-        self.access_facts().logins.get(credential).map_or(&[], Vec::as_slice)
+        let logins = self.access_facts.logins.get_or_init(|| self.index_logins());
+        logins.get(credential).map_or(&[], Vec::as_slice)
     }
 
-    fn assess_deleted_user(&self, user: &Principal, found: &mut RiskList) {
-        let facts = self.access_facts();
-        if !facts.deleted_users.contains(user) {
-            return;
+    fn assess_deleted_user(&self, name: &str, found: &mut RiskList) -> Known<()> {
+        if !self.has_lost_all_credentials(&name.into())? {
+            return Ok(());
         }
-        if self.is_node(user) {
+        let user = user_principal(name);
+        if self.node_principals()?.contains(&user) {
             found.add_with_reason(R::NodesCutOff, NODES_CANNOT_LOG_IN);
         }
+        let rated = self.assess_lost_credential(&user, found);
 
-        let deleted = facts.deleted_users.len();
-        if deleted > 1 && deleted * 2 > facts.former_user_count {
-            let total = facts.former_user_count;
+        let counts = *self.access_facts.user_counts.get_or_init(|| self.count_users());
+        let UserCounts { total, deleted } = counts?;
+        if deleted > 1 && deleted * 2 > total {
             let reason = format!("{deleted} of {total} users can no longer log in");
             found.add_with_reason(R::ClientsCutOff, reason);
         }
-        self.assess_lost_credential(user, found);
+        rated
     }
 
-    pub(super) fn assess_former_super_users(&self, values: &ValueChange<'_>, found: &mut RiskList) {
+    pub(super) fn assess_former_super_users(
+        &self,
+        values: &ValueChange<'_>,
+        found: &mut RiskList,
+    ) -> Known<()> {
         for name in values.old_items().difference(&values.new_items()) {
             let principal = Principal::new(name);
             let scope = Scope { principal, ..Scope::from(Resources::cluster()) };
-            let acls = &self.derived_after.authorizer().acls;
+            let acls = &self.derived_after.authorizer()?.acls;
 
             // No file shows the name in a node's certificate.
-            let is_unknown = self.access_facts().nodes.is_empty() || name.contains("CN=");
-            let may_be_node = self.is_node(&scope.principal)
-                || (is_unknown && !self.can_log_in(&scope.principal));
+            let nodes = self.node_principals()?;
+            let is_unknown = nodes.is_empty() || name.contains("CN=");
+            let may_be_node = nodes.contains(&scope.principal)
+                || (is_unknown && !self.can_log_in(&scope.principal)?);
             let has_acl = acls.allows(&scope, AclOperation::CLUSTER_ACTION);
             if may_be_node && !has_acl {
                 let reason = "nodes that connect as the former super user lose CLUSTER_ACTION";
                 found.add_with_reason(R::NodesCutOff, reason);
             }
         }
+        Ok(())
     }
 
     /// For a setting that decides about the resources without ACLs.
-    pub(super) fn assess_closed_default(&self, found: &mut RiskList) {
-        self.assess_lost_permission(&every_topic(), &CLIENT_OPERATIONS, found);
-        self.assess_node_rights(&Principal::Everyone, found);
+    pub(super) fn assess_closed_default(&self, found: &mut RiskList) -> Known<()> {
+        let rated = self.assess_lost_permission(&every_topic(), &CLIENT_OPERATIONS, found);
+        rated.and(self.assess_node_rights(&Principal::Everyone, found))
     }
 
     /// Reports the nodes among these principals that have lost CLUSTER_ACTION.
-    fn assess_node_rights(&self, principals: &Principal, found: &mut RiskList) {
-        for node in &self.access_facts().nodes {
+    fn assess_node_rights(&self, principals: &Principal, found: &mut RiskList) -> Known<()> {
+        let authorizers = [self.derived_before.authorizer()?, self.derived_after.authorizer()?];
+        for node in self.node_principals()? {
             let scope = Scope { principal: node.clone(), ..Scope::from(Resources::cluster()) };
-            let [was_allowed, is_allowed] = [&self.derived_before, &self.derived_after]
-                .map(|state| state.authorizer().decide(&scope, AclOperation::CLUSTER_ACTION));
+            let [was_allowed, is_allowed] =
+                authorizers.map(|it| it.decide(&scope, AclOperation::CLUSTER_ACTION));
             let is_meant = [&Principal::Everyone, node].contains(&principals);
             if is_meant && was_allowed.is_allowed && !is_allowed.is_allowed {
                 found.add_with_reason(R::NodesCutOff, "the nodes' own user loses CLUSTER_ACTION");
             }
         }
+        Ok(())
     }
 
     /// Whether a principal has a SCRAM credential in the second state.
-    fn can_log_in(&self, principal: &Principal) -> bool {
-        let Some(user) = principal.describe().strip_prefix("User:") else { return false };
+    fn can_log_in(&self, principal: &Principal) -> Known<bool> {
+        let Some(user) = principal.describe().strip_prefix("User:") else { return Ok(false) };
         has_credential(self.after, &user.into(), &MECHANISMS)
     }
 
-    fn is_node(&self, principal: &Principal) -> bool {
-        self.access_facts().nodes.contains(principal)
+    fn node_principals(&self) -> Known<&BTreeSet<Principal>> {
+        let nodes = self.access_facts.nodes.get_or_init(|| self.find_node_principals());
+        nodes.as_ref().map_err(Clone::clone)
     }
 
-    fn access_facts(&self) -> &AccessFacts {
-        self.access_facts.get_or_init(|| {
-            let users: BTreeSet<_> = self.before.scram().keys().map(|(_, user)| user).collect();
-            // A credential that no listener accepts is no substitute for one that was deleted.
-            let enabled = self.enabled_mechanisms();
+    /// A credential that no listener accepts is no substitute for one that was deleted.
+    fn has_lost_all_credentials(&self, user: &Arc<str>) -> Known<bool> {
+        let usable = self.access_facts.usable_mechanisms.get_or_init(|| {
+            let enabled = self.enabled_mechanisms()?;
             let mut usable = MECHANISMS.to_vec();
             usable.retain(|mechanism| mechanism.name().is_some_and(|it| enabled.contains(it)));
-            let deleted = users.iter().filter(|user| {
-                let had_usable = has_credential(self.before, user, &usable);
-                !has_credential(self.after, user, if had_usable { &usable } else { &MECHANISMS })
-            });
+            Ok(usable)
+        });
+        let usable = usable.as_deref().map_err(Clone::clone)?;
 
-            AccessFacts {
-                nodes: self.find_node_principals(),
-                logins: self.index_logins(),
-                deleted_users: deleted.map(|user| user_principal(user)).collect(),
-                former_user_count: users.len(),
-            }
-        })
+        let had_usable = has_credential(self.before, user, usable)?;
+        Ok(!has_credential(self.after, user, if had_usable { usable } else { &MECHANISMS })?)
+    }
+
+    fn count_users(&self) -> Known<UserCounts> {
+        let users: BTreeSet<_> = self.before.credentials()?.map(|(_, user)| user).collect();
+        let mut deleted = 0;
+        for user in &users {
+            deleted += usize::from(self.has_lost_all_credentials(user)?);
+        }
+        Ok(UserCounts { total: users.len(), deleted })
     }
 
     fn index_logins(&self) -> HashMap<Credential, Vec<(i32, Login)>> {
@@ -176,16 +198,16 @@ impl RiskAssessor<'_> {
     }
 
     /// The users in the nodes' files. Without any, those whom an ACL gives CLUSTER_ACTION.
-    fn find_node_principals(&self) -> BTreeSet<Principal> {
+    fn find_node_principals(&self) -> Known<BTreeSet<Principal>> {
         let logins = self.derived_after.server_properties().iter().flat_map(find_logins);
         let from_files: BTreeSet<_> = logins.map(|login| user_principal(&login.user)).collect();
         if !from_files.is_empty() {
-            return from_files;
+            return Ok(from_files);
         }
 
         let mut with_that_right = BTreeSet::new();
         let mut with_all_rights = BTreeSet::new();
-        let acls = self.derived_before.authorizer().acls.for_resources(&Resources::cluster());
+        let acls = self.derived_before.authorizer()?.acls.for_resources(&Resources::cluster());
         for acl in acls.filter(|acl| acl.is_allow()) {
             match acl.binding.operation {
                 AclOperation::CLUSTER_ACTION => with_that_right.insert(acl.scope.principal.clone()),
@@ -195,14 +217,18 @@ impl RiskAssessor<'_> {
         }
         // Administrators have all rights too.
         if with_that_right.is_empty() && with_all_rights.len() == 1 {
-            return with_all_rights;
+            return Ok(with_all_rights);
         }
-        with_that_right
+        Ok(with_that_right)
     }
 }
 
-fn has_credential(image: &Image, user: &Arc<str>, mechanisms: &[ScramMechanism]) -> bool {
-    mechanisms.iter().any(|mechanism| image.scram().contains_key(&(mechanism.0, user.clone())))
+fn has_credential(
+    image: KnownImage<'_>,
+    user: &Arc<str>,
+    mechanisms: &[ScramMechanism],
+) -> Known<bool> {
+    is_any_true(mechanisms.iter().map(|it| image.has_credential(&(it.0, user.clone()))))
 }
 
 fn user_principal(user: &str) -> Principal {

@@ -7,7 +7,7 @@ use crate::diff::Difference;
 use crate::diff::risk::{RiskAssessor, RiskCode as R, RiskList};
 use crate::kafka::scram::accepts_password;
 use crate::model::access::{Credential, Login, find_logins};
-use crate::record::MetadataRecord;
+use crate::model::known::Known;
 use std::collections::HashMap;
 use std::fmt;
 use std::sync::{Mutex, PoisonError};
@@ -44,16 +44,16 @@ impl RiskAssessor<'_> {
         difference: &Difference,
         credential: &Credential,
         found: &mut RiskList,
-    ) {
+    ) -> Known<()> {
         // Nothing else goes into the keys.
         let is_new_password = difference.field("salt").or(difference.field("iterations")).is_none();
 
         let mut is_same_password = false;
         for (node, login) in self.logins_with(credential) {
-            let worked = self.password_works(Side::Before, *node, login) == Some(true);
-            let is_unchanged = self.is_login_unchanged(*node, login);
+            let worked = self.password_works(Side::Before, *node, login)? == Some(true);
+            let is_unchanged = self.is_login_unchanged(*node, login)?;
 
-            match self.password_works(Side::After, *node, login) {
+            match self.password_works(Side::After, *node, login)? {
                 Some(true) => is_same_password |= worked && is_unchanged,
                 Some(false) if worked => found.add_with_reason(R::NodesCutOff, WRONG_PASSWORD),
                 None if !is_unchanged => {}
@@ -74,6 +74,7 @@ impl RiskAssessor<'_> {
         } else if !is_same_password {
             found.add(R::ScramPasswordChanged);
         }
+        Ok(())
     }
 
     /// For a changed JAAS entry of a node.
@@ -82,40 +83,40 @@ impl RiskAssessor<'_> {
         node: i32,
         key: &str,
         found: &mut RiskList,
-    ) {
+    ) -> Known<()> {
         for login in self.configs_after.file_of(node).into_iter().flat_map(find_logins) {
             if login.key == key
-                && self.password_works(Side::After, node, &login) == Some(false)
-                && self.password_works(Side::Before, node, &login) == Some(true)
+                && self.password_works(Side::After, node, &login)? == Some(false)
+                && self.password_works(Side::Before, node, &login)? == Some(true)
             {
                 found.add_with_reason(R::NodesCutOff, WRONG_PASSWORD);
             }
         }
+        Ok(())
     }
 
-    fn is_login_unchanged(&self, node: i32, login: &Login) -> bool {
-        self.configs_before.of_node(node, &login.key)
-            == self.configs_after.of_node(node, &login.key)
+    fn is_login_unchanged(&self, node: i32, login: &Login) -> Known<bool> {
+        Ok(self.configs_before.of_node(node, &login.key)?
+            == self.configs_after.of_node(node, &login.key)?)
     }
 
     /// Whether a node's password matches the credential of the same state, if that can be checked.
-    fn password_works(&self, side: Side, node: i32, login: &Login) -> Option<bool> {
+    fn password_works(&self, side: Side, node: i32, login: &Login) -> Known<Option<bool>> {
         let (image, configs) = match side {
             Side::Before => (self.before, &self.configs_before),
             Side::After => (self.after, &self.configs_after),
         };
-        if image.log().is_masked() {
-            return None;
+        if image.is_masked() {
+            return Ok(None);
         }
 
-        let jaas = configs.of_node(node, &login.key).value?;
-        let password = login.password_in(&jaas)?;
+        let Some(jaas) = configs.of_node(node, &login.key)?.value else { return Ok(None) };
+        let Some(password) = login.password_in(&jaas) else { return Ok(None) };
         let credential = login.credential();
-        let record = image.records().read(*image.scram().get(&credential)?)?;
-        let MetadataRecord::UserScramCredential(record) = record else { return None };
+        let Some(record) = image.credential(&credential)? else { return Ok(None) };
 
         let attempt = Attempt { side, credential, password: password.to_owned() };
         let mut checked = self.checked_passwords.0.lock().unwrap_or_else(PoisonError::into_inner);
-        *checked.entry(attempt).or_insert_with(|| accepts_password(&record, password))
+        Ok(*checked.entry(attempt).or_insert_with(|| accepts_password(&record, password)))
     }
 }

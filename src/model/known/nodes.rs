@@ -1,0 +1,104 @@
+//! What is known of brokers, controllers and voters.
+
+use super::{Known, KnownImage, Unknown};
+use crate::base::ids::Uuid;
+use crate::image::rewind::Key;
+use crate::image::{Broker, FieldSet};
+use crate::kafka::releases::ReleaseRange;
+use crate::model::availability::describe_absence;
+use crate::model::nodes::{BrokerPhase, possible_releases};
+use crate::model::{Id, Kind, Object, find_data_in_image};
+use crate::record::Text;
+
+impl<'a> KnownImage<'a> {
+    /// A broker, for reading these fields. `None` if it is not registered.
+    pub(super) fn broker(self, id: i32, fields: FieldSet) -> Known<Option<&'a Broker>> {
+        self.require_object(|| Key::Broker(id))?;
+        self.unknown_if(|unknowns| unknowns.of_broker(id).has_any(fields))?;
+        Ok(self.image.cluster().brokers().get(&id).map(AsRef::as_ref))
+    }
+
+    pub(crate) fn has_broker(self, id: i32) -> Known<bool> {
+        Ok(self.image.cluster().brokers().contains_key(&id)
+            || self.exists_unseen(&Key::Broker(id))?)
+    }
+
+    /// The brokers that are or may be registered, in order.
+    pub(crate) fn possible_broker_ids(self) -> Vec<i32> {
+        let mut ids = Vec::from_iter(self.image.cluster().brokers().keys().copied());
+        if let Some(unknowns) = self.image.unknowns() {
+            for (key, _) in unknowns.objects().range(Key::Broker(i32::MIN)..) {
+                let Key::Broker(id) = key else { break };
+                ids.push(*id);
+            }
+            ids.sort_unstable();
+        }
+        ids
+    }
+
+    pub(crate) fn is_unfenced(self, broker: i32) -> Known<bool> {
+        Ok(self.broker(broker, FieldSet::FENCED)?.is_some_and(|broker| !broker.fenced))
+    }
+
+    /// `None` if it is not registered. A fenced broker is down, unless more is known.
+    pub(crate) fn phase(self, broker: i32) -> Known<Option<BrokerPhase>> {
+        let Some(broker) = self.broker(broker, FieldSet::NONE)? else { return Ok(None) };
+        BrokerPhase::if_known(broker, self.image).map(Some).ok_or(Unknown)
+    }
+
+    /// Why a broker cannot lead anything, as the rest of a sentence. `None` if it can.
+    pub(crate) fn absence(self, broker: i32) -> Known<Option<&'static str>> {
+        self.phase(broker)?;
+        Ok(describe_absence(broker, self.image))
+    }
+
+    /// `None` if the broker is not registered.
+    pub(crate) fn log_dirs(self, broker: i32) -> Known<Option<Vec<Uuid>>> {
+        let broker = self.broker(broker, FieldSet::REGISTRATION | FieldSet::LOG_DIRS)?;
+        let view = broker.and_then(|broker| self.image.broker_view(broker));
+        Ok(view.map(|view| view.log_dirs.iter().collect()))
+    }
+
+    /// Whether a broker has a log directory that takes no new replicas (KIP-1066).
+    pub(crate) fn has_cordoned_dirs(self, broker: i32) -> Known<bool> {
+        let broker = self.broker(broker, FieldSet::REGISTRATION | FieldSet::CORDONED_DIRS)?;
+        Ok(broker.is_some_and(|broker| self.image.has_cordoned_dirs(broker)))
+    }
+
+    /// Whether a broker's registration has its static configs (KIP-1326).
+    pub(crate) fn reports_static_configs(self, broker: i32) -> Known<bool> {
+        let broker = self.broker(broker, FieldSet::REGISTRATION)?;
+        Ok(broker.is_some_and(|broker| self.image.records().static_configs(broker).is_some()))
+    }
+
+    /// The releases of Kafka that a node may run, going by its registration.
+    pub(crate) fn releases(self, node: i32) -> Known<ReleaseRange> {
+        if self.broker(node, FieldSet::REGISTRATION)?.is_none() {
+            self.require_object(|| Key::Controller(node))?;
+        }
+        Ok(possible_releases(self.image, node))
+    }
+
+    /// The name, host, port and security protocol of each listener of a broker or controller.
+    pub(crate) fn endpoints(self, node: &Id) -> Known<Vec<(Text<'a>, Text<'a>, u16, i16)>> {
+        self.unknown_if(|unknowns| unknowns.object(node).is_some())?;
+        if let Id::Broker(id) = node {
+            self.broker(*id, FieldSet::REGISTRATION)?;
+        }
+
+        let Some(data) = find_data_in_image(self.image, node) else { return Ok(Vec::new()) };
+        Ok(Object::new(self.image.log(), node.clone(), data).endpoints())
+    }
+
+    /// The registered controllers, in order.
+    pub(crate) fn controller_ids(self) -> Known<impl Iterator<Item = i32>> {
+        self.require_all(Kind::Controller)?;
+        Ok(self.image.cluster().controllers().keys().copied())
+    }
+
+    /// 0 for a static quorum, which does not list its voters.
+    pub(crate) fn voter_count(self) -> Known<usize> {
+        self.require_object(|| Key::Voters)?;
+        Ok(self.image.quorum().voters().map_or(0, |set| set.voters.len()))
+    }
+}

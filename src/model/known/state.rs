@@ -1,0 +1,124 @@
+//! The answers that are derived from a whole state, and are computed only once.
+
+use super::{Known, KnownImage, KnownPartition, Unknown};
+use crate::image::rewind::Key;
+use crate::image::{BrokerList, FieldSet, METADATA_VERSION, State};
+use crate::log::ServerProperties;
+use crate::model::access::{Acl, Authorizer};
+use crate::model::availability::MIN_ISR_KEY;
+use crate::model::effective_configs::{ConfigSource, NO_NODE};
+use crate::model::{DerivedState, Kind};
+use crate::source::RecordRef;
+use itertools::Itertools as _;
+use std::sync::OnceLock;
+
+/// What is known of a state, given the `server.properties` of any of its nodes.
+#[derive(Debug)]
+pub(crate) struct KnownState<'a> {
+    derived: DerivedState<'a>,
+    racks: OnceLock<foldhash::HashMap<i32, String>>,
+    authorizer_inputs: OnceLock<Known<()>>,
+}
+
+impl<'a> KnownState<'a> {
+    /// Computes nothing yet.
+    pub(crate) fn new(state: &'a State, files: &'a [ServerProperties]) -> Self {
+        Self {
+            derived: DerivedState::with_server_properties(state, files),
+            racks: OnceLock::new(),
+            authorizer_inputs: OnceLock::new(),
+        }
+    }
+
+    pub(crate) fn image(&self) -> KnownImage<'a> {
+        KnownImage::new(self.derived.state().image())
+    }
+
+    pub(crate) fn server_properties(&self) -> &'a [ServerProperties] {
+        self.derived.server_properties()
+    }
+
+    /// The effective min.insync.replicas of a partition, and where it comes from.
+    pub(crate) fn min_isr(&self, partition: KnownPartition<'_>) -> Known<(i32, ConfigSource)> {
+        let view = self.image();
+        let topic = partition.topic();
+        let resolver = self.derived.min_isr();
+        if let Some(value) = resolver.topic_override(topic.topic) {
+            return Ok((value, ConfigSource::Topic));
+        }
+        view.require_object(|| Key::Config(topic.config_resource(), MIN_ISR_KEY.into()))?;
+
+        let inherited_from = |leader| {
+            let (value, source) = resolver.resolve(None, leader);
+            match view.first_unknown_source(leader, &[MIN_ISR_KEY], None) {
+                Some(unknown) if unknown <= source => Err(Unknown),
+                _ => Ok((value, source)),
+            }
+        };
+        if let Ok(leader) = partition.leader() {
+            return inherited_from(leader);
+        }
+
+        // It rarely matters which replica leads, if any.
+        let leaders = partition.list(BrokerList::Replicas)?.iter().chain([NO_NODE]);
+        leaders.map(inherited_from).all_equal_value().unwrap_or(Err(Unknown))
+    }
+
+    /// The min.insync.replicas of a partition whose leader refuses writes because of it.
+    pub(crate) fn unmet_min_isr(&self, partition: KnownPartition<'_>) -> Known<Option<i32>> {
+        // With all replicas in sync, the value need not be known.
+        if partition.refuses_writes(i32::MAX) == Ok(false) {
+            return Ok(None);
+        }
+        let (min_isr, _) = self.min_isr(partition)?;
+        Ok(partition.refuses_writes(min_isr)?.then_some(min_isr))
+    }
+
+    /// How many replicas are assigned to a broker.
+    pub(crate) fn replica_count(&self, broker: i32) -> Known<u64> {
+        if self.derived.lacks_in_partitions(FieldSet::REPLICAS) {
+            return Err(Unknown);
+        }
+        Ok(self.derived.broker_load(broker).replica_count)
+    }
+
+    /// `None` if the broker has no rack, or is not registered.
+    pub(crate) fn rack(&self, broker: i32) -> Known<Option<&str>> {
+        let racks = self.racks.get_or_init(|| {
+            let image = self.derived.state().image();
+            let racks = image.cluster().brokers().values().filter_map(|broker| {
+                let rack = image.broker_view(broker)?.registration.rack?;
+                Some((broker.id, rack.to_str().into_owned()))
+            });
+            racks.collect()
+        });
+        self.image().broker(broker, FieldSet::REGISTRATION)?;
+        Ok(racks.get(&broker).map(String::as_str))
+    }
+
+    /// Any ACL can change any decision, so this needs all of them.
+    pub(crate) fn authorizer(&self) -> Known<&Authorizer> {
+        let inputs = self.authorizer_inputs.get_or_init(|| self.require_authorizer_inputs());
+        inputs.map(|()| self.derived.authorizer())
+    }
+
+    fn require_authorizer_inputs(&self) -> Known<()> {
+        let view = self.image();
+        view.require_all(Kind::Acl)?;
+        view.unknown_if(|unknowns| {
+            unknowns.may_hide(Kind::StaticConfig) && unknowns.are_static_configs_reported()
+        })?;
+
+        // The level decides whether a host can be a range of addresses.
+        if self.derived.authorizer().acls.iter().any(|acl| acl.binding.host.contains('/')) {
+            view.require_object(|| Key::Feature(METADATA_VERSION.into()))?;
+        }
+        Ok(())
+    }
+
+    /// The ACL that a record of this state has created.
+    pub(crate) fn acl(&self, record: RecordRef) -> Known<Option<Acl>> {
+        let supports_ranges = self.authorizer()?.acls.supports_ranges;
+        Ok(Acl::read(self.derived.state().image().records(), record, supports_ranges))
+    }
+}

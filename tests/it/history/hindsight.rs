@@ -1,0 +1,98 @@
+//! What is said about a change before the oldest snapshot does not depend on what came later.
+//! Each log has a change at 10:10, and most have another at 10:20.
+
+use super::one_story::Unpacked;
+use crate::cli::{items, kraftlens, run_json};
+use serde_json::Value;
+
+const PERIOD: [&str; 4] = ["--from", "10:05", "--to", "10:15"];
+
+fn unpack(name: &str) -> Unpacked {
+    Unpacked::new("later-changes.tar.zst", name)
+}
+
+fn risks(diff: &Value) -> Vec<&str> {
+    items(&diff["risks"]).iter().map(|risk| risk["code"].as_str().unwrap()).collect()
+}
+
+#[test]
+fn a_change_is_unrated_if_its_risk_depends_on_what_was_overwritten() {
+    for (name, high_risk) in [
+        ("min-isr", Some("min-isr-above-replicas")),
+        ("min-isr-harmless", None),
+        ("keyed", Some("keyed-partitions-added")),
+        ("unregistered", Some("broker-removed")),
+        ("rack", Some("single-rack")),
+        ("gone-config", Some("retention-cut")),
+        ("gone-heir", Some("retention-cut")),
+        ("gone-offline", Some("partition-offline")),
+        ("deny", Some("locked-out")),
+        ("acl", None),
+        ("quota", Some("quota-too-low")),
+    ] {
+        let files = unpack(name);
+        let [kept, whole] = ["kept", "whole"].map(|side| {
+            let path = files.path(side);
+            kraftlens([&["diff", &path, "--fail-on=high", "-ojson"][..], &PERIOD].concat())
+        });
+        assert_eq!((kept.status, whole.status), (2, high_risk.is_some().into()), "{name}");
+
+        let [kept, whole] = [kept, whole].map(|it| serde_json::from_str::<Value>(&it.out).unwrap());
+        assert!(high_risk.is_none_or(|code| risks(&whole).contains(&code)), "{name}");
+        assert!(kept["unrated"].is_number(), "{name}");
+        assert!(risks(&kept).iter().all(|code| risks(&whole).contains(code)), "{name}");
+    }
+}
+
+#[test]
+fn a_gate_is_decided_if_nothing_unknown_affects_its_selection() {
+    for (name, only, status) in [
+        ("unrelated", "topic:t", 1),
+        ("bystander", "topic:t", 0),
+        ("unregistered", "topic:t", 2),
+        ("rack", "topic:t", 2),
+        ("gone-offline", "settings", 0),
+    ] {
+        let files = unpack(name);
+        let kept = files.path("kept");
+        let gate = ["diff", &kept, "--fail-on=high", "--only", only];
+        assert_eq!(kraftlens([&gate[..], &PERIOD].concat()).status, status, "{name}");
+    }
+}
+
+/// Two partitions of payments lose a replica. Its min.insync.replicas is first set later.
+#[test]
+fn an_unrated_change_keeps_the_risks_that_are_known() {
+    let status = |side: &str, risk| {
+        let path = format!("sample-snapshots/aged/{side}");
+        let period = ["--from=03:33:00", "--to=03:33:15"];
+        let gate = ["diff", &path, "--only=topic:payments", "--fail-on", risk];
+        kraftlens([&gate[..], &period].concat()).status
+    };
+    assert_eq!(status("whole", "high"), 1);
+    assert_eq!(status("kept", "high"), 2);
+    assert_eq!(status("kept", "isr-shrunk"), 1);
+}
+
+#[test]
+fn a_later_crash_or_cordon_is_not_mentioned() {
+    for (name, command, args) in
+        [("leader", "diff", &PERIOD[..]), ("cordon", "list", &["brokers", "--at", "10:05"])]
+    {
+        let files = unpack(name);
+        let [kept, whole] =
+            ["kept", "whole"].map(|side| kraftlens([&[command, &files.path(side)], args].concat()));
+        assert_eq!((kept.out, kept.err), (whole.out, whole.err), "{name}");
+    }
+}
+
+#[test]
+fn refused_writes_are_found_whether_or_not_the_partition_ends_up_offline() {
+    for name in ["history", "history-back"] {
+        let files = unpack(name);
+        let history = run_json(&["history", &files.path("kept"), "--to", "10:15"]);
+        let mut intervals = items(&history["intervals"]).iter();
+        let refused = intervals.find(|it| it["interval"] == "writes-refused").unwrap();
+        assert_eq!(refused["durationMs"], 120_000, "{name}");
+    }
+}
