@@ -1,0 +1,99 @@
+"""What kraftlens says about the time before the oldest snapshot must not depend on what came later.
+
+tests/judge hindsight KRAFTLENS [SEEDS]    prints each kind of fault of each seed, and the counts
+  --work FOLDER  keeps the inputs there; run the printed commands in that folder
+
+It needs GNU tar and zstd, but no Kafka. A seed writes the story of a small cluster as `whole`,
+with a snapshot at each end, and as `kept`, with only the last. `other/kept` has the same log up to
+an offset T, and then overwrites the same fields with other values. Every fourth seed also puts
+`gate` and `useful` to a real log that the judge `kept` cuts.
+
+future  `kept` and `other/kept` give the same stdout, stderr and status about any moment or period
+        up to T, in `diff`, `list`, `cat`, `info`, `access` and `history`. Only byte positions may
+        differ. But `history --to` rightly tells how an outage that is open at T went on. Where that
+        differs, it must agree only on the changes of values, and on the intervals that had ended.
+gate    `diff --fail-on` of `kept` exits as that of `whole`, or with 2, for any period, selection
+        and risk. Each risk that it names for an object, the whole names for that object too.
+useful  Such a gate does not exit with 2 if nothing is unknown at either end. Nor does one with
+        `--only topic:X`, if X, its partitions, its brokers, the defaults and the ACLs are known,
+        X exists at both ends, and no ACL changed.
+
+The exit status is 1 if any law is broken, or if less than a third of the gates are decided.
+
+A later record can reveal the past: what is removed existed, and a new leader was in the ISR. So
+both futures create and remove the same objects, and their first change to each field of a broker or
+partition is the same. They differ in the values of configs and quotas, which are upserts, and in
+further changes after the whole state has become known. `Past` confirms for each seed that the
+same can be known of both.
+"""
+
+import argparse
+import collections
+import os
+import shlex
+import sys
+import tempfile
+
+from judges.offline.futures.laws import LAWS
+from judges.offline.futures.twins import real, written
+from judges.support import kraftlens
+from judges.support.seeds import parse_seeds
+
+REAL_EVERY = 4  # seeds
+# Status 2 is never wrong, so a gate that gave no other would keep the law `gate`.
+MIN_DECIDED_SHARE = 1 / 3
+
+
+def holds(law, twins, seed):
+    """Prints the first fault of each kind."""
+    seen = set()
+    for command, name, details in law(twins):
+        if name not in seen:
+            seen.add(name)
+            words = ["kraftlens", command[0], str(twins.folder / "kept"), *command[1:]]
+            print(f"seed {seed}, {law.__name__}: {name}: {details}")
+            print("   ", shlex.join(words), flush=True)
+    return not seen
+
+
+def judge(binary, seed, tally):
+    """Counts the gates of a seed, and returns the laws that it breaks."""
+    all_twins = [written(binary, seed)]
+    if seed % REAL_EVERY == 0:
+        all_twins.append(real(binary, seed))
+
+    broken = set()
+    for twins in all_twins:
+        broken |= {law for law in LAWS if not holds(law, twins, seed)}
+        for it in twins.ask_gates():
+            said = it.said["status"]
+            true = it.true["status"]
+            if true != 2:
+                tally["right" if said == true else "undecided" if said == 2 else "wrong"] += 1
+    return broken
+
+
+def main():
+    parser = argparse.ArgumentParser(usage=__doc__)
+    parser.add_argument("binary", type=kraftlens.find)
+    parser.add_argument("seeds", type=parse_seeds, nargs="?", default="0-99")
+    parser.add_argument("--work")
+    args = parser.parse_args()
+
+    broken = collections.Counter()
+    tally = collections.Counter()
+    with tempfile.TemporaryDirectory() as scratch:
+        os.makedirs(args.work or scratch, exist_ok=True)
+        os.chdir(args.work or scratch)
+        for seed in args.seeds:
+            broken.update(judge(args.binary, seed, tally))
+
+    others = f"{tally['wrong']} are wrong, and {tally['undecided']} exit with 2"
+    print(f"{tally['right']} of {tally.total()} gates are decided and right; {others}")
+    count = len(args.seeds)
+    print(", ".join(f"{law.__name__} {count - broken[law]}" for law in LAWS), f"of {count} hold")
+    sys.exit(1 if broken or tally["right"] < tally.total() * MIN_DECIDED_SHARE else 0)
+
+
+if __name__ == "__main__":
+    main()
