@@ -23,13 +23,13 @@ fn find<'a>(rows: &'a Value, key: &str, value: &str) -> &'a Value {
 /// Some partitions have a change of their known fields here, and one of their unknown fields.
 #[test]
 fn an_unrated_partition_counts_once() {
-    let answer = run_json(&["diff", KEPT, "--from", "760"]);
+    let answer = run_json(&["diff", KEPT, "--from", "790", "--to", "900"]);
     let mut changes = Vec::from_iter(items(&answer["changes"]));
     changes.retain(|it| it["unrated"].is_string());
     let names = BTreeSet::from_iter(changes.iter().map(|it| it["object"].as_str()));
     assert!(names.len() < changes.len());
 
-    let text = kraftlens(["diff", KEPT, "--from", "760"]).out;
+    let text = kraftlens(["diff", KEPT, "--from", "790", "--to", "900"]).out;
     assert!(text.contains(&format!("Unrated: {} objects", names.len())), "{text}");
 }
 
@@ -156,7 +156,9 @@ fn a_gate_does_not_pass_what_it_cannot_rate() {
     assert_eq!(find(&diff["changes"], "action", "removed")["unrated"], "certain");
     let removed = find(&diff["changes"], "action", "removed")["object"].as_str().unwrap();
     let rest = run_json(&["diff", KEPT, "--from", "678", "--only", "acls", "--ignore", removed]);
-    assert!(rest["unrated"].is_null());
+    assert!(items(&rest["changes"]).iter().all(|change| change["object"] != removed));
+    // What a new ACL opens still depends on the unknown one.
+    assert_eq!(find(&rest["changes"], "action", "added")["unrated"], "certain");
     assert_eq!(kraftlens(["diff", KEPT, "--from", "678", "-o", "commands"]).status, 2);
 }
 
