@@ -3,7 +3,7 @@
 use super::DiagnoseOptions;
 use super::config_files::JAAS_FILE_NOT_CHECKED;
 use super::cross_node::voter_addresses::find_nodes_with_unknown_addresses;
-use super::rule_runner::Audit;
+use super::rule_runner::{Audit, skipped_rules};
 use crate::base::problem::{Code, Defect};
 use crate::base::text::{ByteSize, Thousands, capitalize, join_all, join_and, join_with_noun};
 use crate::evidence::log_dirs::TopicIdFile;
@@ -113,6 +113,11 @@ fn find_unseen_files(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec
     let mut phrases = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
         phrases.push(format!("masked values (for {})", join_all(CHECKS_SKIPPED_IF_MASKED)));
+    }
+
+    let skipped = skipped_rules(audit.audited_state());
+    if !skipped.is_empty() {
+        phrases.push(format!("values before the oldest snapshot (for {})", join_all(skipped)));
     }
 
     let unknown = unknown_config_keys(cluster);

@@ -40,6 +40,7 @@ pub(crate) use events::event::{
 };
 pub use events::index::HistoryIndex;
 pub(crate) use events::select::has_events_for;
+pub(crate) use events::unseen::describe_removal;
 pub(crate) use log_activity::silence;
 pub use moment::last_healthy::find_last_healthy;
 pub(crate) use moment::{MomentError, MomentResolver, MomentSpec, parse_moment, parse_start};

@@ -28,7 +28,7 @@ pub use record_resolver::RecordResolver;
 pub(crate) use replay::observer::EventFilter;
 pub use replay::observer::{NoObserver, Observer};
 pub use rewind::PartialChange;
-pub(crate) use rewind::{FieldSet, PartlyKnown, Unknowns};
+pub(crate) use rewind::{FieldSet, Needs, PartlyKnown, Unknowns};
 pub use state_machine::broker_lists::BrokerList;
 pub use state_machine::cluster::{Broker, Cluster, Controller};
 pub(crate) use state_machine::cluster::{BrokerState, BrokerView};

@@ -110,7 +110,7 @@ impl DerivedState<'_> {
             ids.retain(|id| unknowns.object(id).is_none());
             ids.extend(unknowns.ids(kind));
             // Topics and ACLs are listed by name, and these have none.
-            if !matches!(kind, Kind::Topic | Kind::Acl) {
+            if kind.appears_in_diffs() && !matches!(kind, Kind::Topic | Kind::Acl) {
                 ids.sort();
             }
             return ids;

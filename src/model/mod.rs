@@ -42,7 +42,7 @@ pub(crate) use object::ObjectData;
 pub(crate) use object::changes::{ObjectChange, for_each_changed_object};
 pub use object::configs::{ConfigValue, DynamicConfig};
 pub(crate) use object::replica::{Replica, ReplicaState};
-pub(crate) use object::unknown::{OLDER_SNAPSHOT_HELP, diff_partly_known};
+pub(crate) use object::unknown::{Doubt, OLDER_SNAPSHOT_HELP, diff_partly_known};
 pub(crate) use selector::subject::{AclPattern, KnownSubjects, ObjectKey, RecordSubject};
 pub(crate) use selector::suggest::{NameHint, suggest_names};
 pub use selector::{NamePattern, Selector};

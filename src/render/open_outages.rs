@@ -4,7 +4,7 @@ use crate::base::sort::sort_by_key;
 use crate::base::text::{HumanTime, to_sentence};
 use crate::history::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
 use crate::image::rewind::FirstKnownState;
-use crate::image::{Progress, State};
+use crate::image::{Needs, Progress, State};
 use crate::log::ServerProperties;
 use crate::model::OLDER_SNAPSHOT_HELP;
 use crate::render::time_axis::format_since;
@@ -17,6 +17,8 @@ pub(crate) struct OpenOutages {
     /// Of its intervals, it has only these outages, the worst first.
     pub history: ClusterHistory,
     pub first_known: Option<FirstKnownState>,
+    /// Earlier than that if credentials or quotas are the last to become known.
+    first_diagnosed: Option<FirstKnownState>,
 }
 
 impl OpenOutages {
@@ -34,7 +36,17 @@ impl OpenOutages {
         let mut history = ClusterHistory::replay(log, &options, progress)?;
         history.intervals.retain(|interval| interval.is_ongoing && is_outage(interval));
         sort_by_key(&mut history.intervals, |interval| Reverse(interval.severity()));
-        Some(Self { history, first_known: FirstKnownState::of(log) })
+        Some(Self {
+            history,
+            first_known: FirstKnownState::of(log, Needs::Everything),
+            first_diagnosed: FirstKnownState::of(log, Needs::Health),
+        })
+    }
+
+    /// A sentence that says from when on there is a diagnosis.
+    pub(crate) fn describe_first_diagnosis(&self) -> Option<String> {
+        let checks = if self.first_diagnosed == self.first_known { "All" } else { "Most" };
+        Some(format!("{checks} checks are available from {} on.", self.first_diagnosed?))
     }
 
     /// A row for each outage, which leads to its first event.
@@ -63,8 +75,8 @@ impl OpenOutages {
         if let Some(unknowns) = state.image().unknowns() {
             limits.note(to_sentence(&unknowns.describe()));
         }
-        if let Some(first) = self.first_known {
-            limits.note(format!("All checks are available from {first} on."));
+        if let Some(sentence) = self.describe_first_diagnosis() {
+            limits.note(sentence);
         }
         limits.note(to_sentence(OLDER_SNAPSHOT_HELP));
 

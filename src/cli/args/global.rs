@@ -8,6 +8,7 @@ use crate::cli::accepts_flag;
 use crate::cli::output::console::{ColorWhen, Console};
 use crate::cli::output::progress::ReadingBar;
 use crate::evidence::CopyCache;
+use crate::image::Needs;
 use crate::log::{
     CopySeries, FileGroups, LogOptions, Moment, MomentRange, ReadDepth, ScanCache,
     ServerProperties, SystemProbe, TrustMode, file_name,
@@ -144,9 +145,9 @@ pub(crate) struct GlobalArgs {
     #[arg(skip)]
     pub(crate) needs_no_state: bool,
 
-    /// Whether the command can answer from a state that is only partly known.
+    /// What the command must know of a state before the oldest snapshot.
     #[arg(skip)]
-    pub(super) accepts_unknowns: bool,
+    pub(super) needs: Needs,
 
     /// The schemas loaded from `--schema`.
     #[arg(skip)]

@@ -6,10 +6,10 @@ use crate::base::error::Result;
 use crate::base::problem::Defects;
 use crate::evidence::LogOpener;
 use crate::evidence::series::Catalog;
-use crate::image::State;
+use crate::image::{Needs, State};
 use crate::log::writer::segment_name;
 use crate::log::{BaseSnapshot, Log};
-use crate::model::{Kind, OLDER_SNAPSHOT_HELP};
+use crate::model::Kind;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -54,17 +54,14 @@ impl GlobalArgs {
     /// The same flags, for code that asks `Image::unknowns` before it shows a value. Without them,
     /// a state that is only partly known is an error.
     pub(crate) fn accepting_unknowns(&self) -> Self {
-        let mut global = self.clone();
-        global.accepts_unknowns = true;
-        global
+        self.needing(Needs::Nothing)
     }
 
-    /// Says how much of a state is unknown, if anything is.
-    pub(crate) fn note_unknowns(&self, state: &State) {
-        if let Some(unknowns) = state.image().unknowns() {
-            self.queue_note(unknowns.describe());
-            self.queue_note(OLDER_SNAPSHOT_HELP.to_owned());
-        }
+    /// The same flags, for a question that reads only a part of the state.
+    pub(crate) fn needing(&self, needs: Needs) -> Self {
+        let mut global = self.clone();
+        global.needs = needs;
+        global
     }
 
     /// Opens a log.
@@ -75,7 +72,7 @@ impl GlobalArgs {
     pub(crate) fn opener(&self) -> LogOpener<'_> {
         LogOpener {
             options: self.log_options(),
-            accepts_unknowns: self.accepts_unknowns,
+            needs: self.needs,
             several_inputs: &self.several_inputs,
             cache: &self.copies,
             notes: &self.notes,

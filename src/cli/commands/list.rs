@@ -8,14 +8,14 @@ use crate::cli::args::list_operands::{KINDS_HINT, ListOperands};
 use crate::cli::args::object_name::absence_error;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::{Console, Tone};
-use crate::diagnosis::rule_runner::{AuditOptions, audit};
+use crate::diagnosis::rule_runner::{AuditOptions, audit, skipped_rules};
 use crate::history::{ObjectName, Presence};
 use crate::image::State;
 use crate::kafka::codes::AclResourceType;
 use crate::log::{Log, LogOptions, Origin, ReadDepth, ServerProperties};
 use crate::model::known::KnownImage;
 use crate::model::{
-    Column, DerivedState, Field, FieldType, Kind, Selector, UnknownField, Value,
+    Column, DerivedState, Doubt, Field, FieldType, Kind, Selector, UnknownField, Value,
     state_with_elections, suggest_names,
 };
 use crate::query::table::{Filter, FilterError, RowIndex, Table, count_by_field, select, sort};
@@ -121,6 +121,7 @@ pub(crate) fn run(
         return list_config_files(&files, (*kind, name), &request, args, global, console);
     }
     let path = &args.operands.path(global)?;
+    let global = &global.needing(kind.table_needs());
     let mut replicas = Vec::new();
     let (state, unlisted) = match kind {
         Kind::Replica => {
@@ -130,9 +131,6 @@ pub(crate) fn run(
         }
         Kind::Problem => {
             super::check::read_diagnosed_state(path, &global.server_properties, global)?
-        }
-        _ if kind.can_be_partly_known() => {
-            (global.accepting_unknowns().read_unchecked_state(path)?, 0)
         }
         _ => (global.read_unchecked_state(path)?, 0),
     };
@@ -149,11 +147,11 @@ pub(crate) fn run(
         Table::from_derived(derived, *kind, global.reveal).with_keys_named_by(&request.filters);
     let rows = select_rows(&table, &name.selector, &request.filters);
     let row_count = rows.len();
-    let is_affected_by_unknowns = is_affected_by_unknowns(&table, &rows, name, &request);
-    if is_affected_by_unknowns {
-        global.note_unknowns(&state);
+    let doubt = find_doubt(&table, &rows, name, &request);
+    if let Some(doubt) = doubt {
+        global.queue_note(doubt.to_string());
     }
-    let empty_note = if rows.is_empty() && !is_affected_by_unknowns {
+    let empty_note = if rows.is_empty() && doubt.is_none() {
         explain_empty_table(&table, name, &request, global)?
     } else {
         None
@@ -201,40 +199,44 @@ pub(crate) fn run(
         }
     }
     let mut outcome = Outcome { has_failed: unreadable > 0, ..Outcome::from_state(&state) };
-    outcome.is_negative_verdict |= is_affected_by_unknowns;
+    outcome.is_negative_verdict |= doubt.is_some();
     Ok(outcome)
 }
 
-/// Whether an unknown value is in the table, or could add a row to it or change its order.
-fn is_affected_by_unknowns(
+/// Set if an unknown value is in the table, or could add a row to it or change its order.
+fn find_doubt(
     table: &Table<'_>,
     rows: &[RowIndex],
     name: &ObjectName,
     request: &ListRequest,
-) -> bool {
+) -> Option<Doubt> {
     let image = table.state().image();
-    let Some(unknowns) = image.unknowns() else { return false };
+    let unknowns = image.unknowns()?;
+    if table.kind == Kind::Problem && !skipped_rules(table.state()).is_empty() {
+        return Some(Doubt::Entries);
+    }
 
     // A topic or an ACL of which only the ID is known may match any name that nothing else has.
     let has_nameless =
         matches!(table.kind, Kind::Topic | Kind::Acl) && unknowns.ids(table.kind).next().is_some();
     let selector = &name.selector;
     let is_one_object = selector.names_topic_or_node() && selector.exists_in(image);
-    if table.has_undecided_rows()
+    if table.undecided_row_count() > 0
         || ((has_nameless || unknowns.may_hide(table.kind)) && !is_one_object)
     {
-        return true;
+        return Some(Doubt::Entries);
     }
 
     let mut fields = request.count_by.map_or_else(|| request.columns.clone(), |field| vec![field]);
     fields.extend(request.sort.iter().map(|(field, _)| *field));
     let mut cursor = table.cursor();
-    rows.iter().any(|row| {
+    let has_unknown_value = rows.iter().any(|row| {
         cursor.seek(*row).is_some_and(|object| {
             unknowns.object(object.id()).is_some()
                 || !object.unknown_fields(fields.iter().copied(), table.derived()).is_empty()
         })
-    })
+    });
+    has_unknown_value.then_some(Doubt::Values)
 }
 
 /// In JSON, an unknown value is null, so each row also names its unknown fields.

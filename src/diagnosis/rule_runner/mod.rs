@@ -89,6 +89,12 @@ pub(crate) fn all_codes() -> impl Iterator<Item = Code> {
     RULES.iter().map(|rule| rule.code()).chain(Code::ALL.iter().copied())
 }
 
+/// The IDs of the rules that do not run, because they read credentials or quotas that are unknown.
+pub(crate) fn skipped_rules(state: &State) -> Vec<&'static str> {
+    let skipped = RULES.iter().filter(|rule| rule.reads_unknowns(state.image()));
+    skipped.map(|rule| rule.code.id).collect()
+}
+
 /// Reads a log and runs the rules.
 pub fn audit(log: &Arc<Log>, options: &AuditOptions) -> Audit {
     reaudit_if_shutdown_in_snapshot(audit_in_one_pass(log, options), options)
@@ -181,6 +187,10 @@ fn run_state_rule<'a>(
     options: &'a AuditOptions,
 ) -> Option<Violations<'a>> {
     let Check::State(check) = rule.check else { return None };
+    if rule.reads_unknowns(context.image()) {
+        return None;
+    }
+
     let mut violations = options.new_violations(rule, context.image());
     check(context, &mut violations);
     violations.check_config_edits(context);
@@ -417,6 +427,9 @@ fn run_rules_once(
     all.extend(RULES.iter().filter_map(|rule| run_state_rule(rule, &context, options)));
     for (rule, kept) in &observer.by_rule {
         let Check::Log { check, .. } = rule.check else { continue };
+        if rule.reads_unknowns(state.image()) {
+            continue;
+        }
         let mut violations = options.new_violations(rule, state.image());
         check(&context, kept, &mut violations);
         violations.check_config_edits(&context);

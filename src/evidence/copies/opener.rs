@@ -9,6 +9,7 @@ use crate::evidence::{
     retain_clusters_with_records,
 };
 use crate::history::Gap;
+use crate::image::Needs;
 use crate::image::rewind::open_log;
 use crate::log::{BaseSnapshot, Break, Log, LogOptions, Moment, ReadDepth, TrustMode};
 use std::collections::BTreeMap;
@@ -26,8 +27,8 @@ pub(crate) struct CopyCache {
 #[derive(Clone)]
 pub(crate) struct LogOpener<'a> {
     pub(crate) options: LogOptions,
-    /// Unless this is set, a state that is only partly known is an error.
-    pub(crate) accepts_unknowns: bool,
+    /// A state in which this is unknown is an error.
+    pub(crate) needs: Needs,
     /// The inputs, if there are several. The first stands for all.
     pub(crate) several_inputs: &'a [PathBuf],
     pub(crate) cache: &'a CopyCache,
@@ -182,8 +183,7 @@ impl LogOpener<'_> {
         if self.options.series.is_none() {
             open_unless_damaged_bundle(path, &options)?;
         }
-        let log = open_log(path, &options)?;
-        let log = if self.accepts_unknowns { log.into_partly_known() } else { log.into_known()? };
+        let log = open_log(path, &options)?.into_known(self.needs)?;
         let files = log.storage();
         if let Some(manifest) = Manifest::find_above(files, log.dir().unwrap_or(log.path())) {
             let checked = Manifest::load_and_verify_files(files, &manifest);

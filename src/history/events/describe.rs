@@ -491,8 +491,9 @@ impl PartitionEffects {
         // The parts of an event may count the same partition, which only the names show.
         let are_all_named = self.count(effect) <= MAX_KEPT_NAMES as u64;
         let count = if are_all_named { names.len() as u64 } else { self.count(effect) };
-        if !are_all_named && self.is_summed(effect) {
-            return (format!("up to {}", format_partition_count(count)), false);
+        let may_be_repeats = effect == Effect::LeaderChange && self.may_repeat_leaders;
+        if may_be_repeats || (!are_all_named && self.is_summed(effect)) {
+            return (format!("up to {}", format_partition_count(count)), count == 1);
         }
         if let Some(topics) = self.unnamed_topics(effect) {
             let partitions = format_partition_count(count);

@@ -36,6 +36,8 @@ pub struct PartitionEffects {
     pub(super) named: Vec<(Effect, NamedPartition)>,
     /// Whether a partition that is counted belongs to another topic than the first one.
     pub(super) spans_topics: bool,
+    /// Whether a new leader that is counted may be the old one, which no record names.
+    pub(super) may_repeat_leaders: bool,
 }
 
 /// One of the counts of [`PartitionEffects`].
@@ -166,6 +168,7 @@ impl PartitionEffects {
             self.spans_topics |= first.topic != next.topic;
         }
         self.spans_topics |= other.spans_topics;
+        self.may_repeat_leaders |= other.may_repeat_leaders;
         self.summed.extend(&other.summed);
         for (effect, durations) in &other.durations {
             self.add_duration(*effect, *durations);

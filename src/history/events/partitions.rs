@@ -514,7 +514,15 @@ impl HistoryRecorder {
         let [first, last] =
             [0, transitions.len() - 1].map(|index| self.log_point_of(transitions[index].record));
         let asks_for_partitions = self.asks_for_partitions();
+        let may_repeat_leaders = self.log().rewind().is_some_and(|rewind| {
+            transitions.iter().any(|it| {
+                it.transition.old_leader != it.transition.new_leader
+                    && rewind.possible_repeats.contains(&it.record)
+            })
+        });
+
         let event = &mut self.events[index];
+        event.effects.may_repeat_leaders |= may_repeat_leaders;
         event.extend_to(first, last);
         // A smaller ISR is not counted as an effect of the broker event that explains it.
         event.is_object_selected |=

@@ -10,7 +10,7 @@ use super::PointInTime;
 use super::log_activity::LogActivity;
 use crate::base::ids::{Offset, Timestamp};
 use crate::image::rewind::require_known;
-use crate::image::{DecodedRecord, Image};
+use crate::image::{DecodedRecord, Image, Needs};
 use crate::kafka::codes::{fencing_change, shutdown_change};
 use crate::kafka::levels;
 use crate::log::{Batch, Log};
@@ -338,7 +338,8 @@ impl Shutdown {
         }
         // A state that is only partly known cannot be audited either.
         log.rewind().is_some()
-            && require_known(&log.with_cutoff(Some(self.start_offset.plus(-1)))).is_err()
+            && require_known(&log.with_cutoff(Some(self.start_offset.plus(-1))), Needs::Health)
+                .is_err()
     }
 
     /// Whether all brokers did a controlled shutdown.

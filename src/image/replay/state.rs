@@ -10,7 +10,7 @@ use crate::base::ids::Position;
 use crate::base::problem::{Defect, Defects, Problem, Problems};
 use crate::image::checks::{defect_refinement, final_state};
 use crate::image::state_machine::transaction::{Transaction, TransactionEnd};
-use crate::image::{Change, Image, Progress, Provenance};
+use crate::image::{Change, Image, Needs, Progress, Provenance};
 use crate::log::writer::BatchWriter;
 use crate::log::{Break, HEADER_SIZE, Log, TrustMode};
 use crate::record::{self, ControlRecord, ParsedRecord, RecordBuilder};
@@ -89,9 +89,9 @@ impl State {
         self.image
     }
 
-    /// `None` if it was built across a [`Break`], or is only partly known.
+    /// `None` if it was built across a [`Break`], or if more than credentials and quotas is unknown.
     pub(crate) fn unbroken(&self) -> Option<UnbrokenState<'_>> {
-        (self.image.unknowns().is_none() && self.find_break().is_none())
+        (Needs::Health.are_met_by(&self.image) && self.find_break().is_none())
             .then_some(UnbrokenState(self))
     }
 
@@ -361,7 +361,7 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
         if self.log.rewind().is_some_and(|it| self.log.is_within_cutoff(it.snapshot_end.plus(-1))) {
             image.unknowns = None;
         }
-        if image.unknowns().is_none() {
+        if Needs::Health.are_met_by(&image) {
             final_state::check(&image, open, is_version_known, &mut record_defects);
         }
         let mut defects = self.log.defects().clone();

@@ -11,10 +11,12 @@
 //! - [`open_log`], whose result gives no log until the caller says whether it handles unknowns.
 //! - [`longest_log`], for an [`Observer`], which must handle each [`PartialChange`].
 
+mod needs;
 mod redo;
 mod undo;
 mod unknowns;
 
+pub(crate) use needs::Needs;
 pub use redo::{PartialChange, PartlyKnown};
 pub(crate) use unknowns::{FieldSet, Key, UnknownObject, Unknowns};
 
@@ -34,7 +36,7 @@ use std::sync::{Arc, OnceLock};
 pub(super) struct Base {
     pub(super) image: Image,
     pub(super) result: ReplayResult,
-    first_known: OnceLock<FirstKnownState>,
+    first_known: OnceLock<FirstKnownStates>,
 }
 
 impl Base {
@@ -63,7 +65,7 @@ pub(crate) fn removals_of_unknown(log: &Log, is_wanted: fn(&Key) -> bool) -> Vec
 pub(crate) fn describe_unknown_past(log: &Arc<Log>) -> Option<String> {
     let log = longest_log(log, None);
     Base::of(&log)?.image.unknowns()?;
-    let first_known = FirstKnownState::of(&log)?;
+    let first_known = FirstKnownState::of(&log, Needs::Everything)?;
 
     let mut text = format!(
         "The state before {first_known} is only partly known, so counts from that time are lower \
@@ -79,21 +81,24 @@ pub(crate) fn describe_unknown_past(log: &Arc<Log>) -> Option<String> {
     Some(text)
 }
 
-/// The moment from which nothing is unknown.
-#[derive(Clone, Copy, Debug)]
+/// The moment from which a question can be answered.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct FirstKnownState {
     pub offset: Offset,
     pub time: Timestamp,
 }
 
+type FirstKnownStates = [(Needs, FirstKnownState); Needs::ALL.len()];
+
 impl FirstKnownState {
     /// `None` unless the log is rewound. The first call replays it.
-    pub(crate) fn of(log: &Log) -> Option<Self> {
+    pub(crate) fn of(log: &Log, needs: Needs) -> Option<Self> {
         let rewind = log.rewind()?;
         let find = || {
             let log = Arc::new(log.with_cutoff(Some(rewind.snapshot_end.plus(-1))));
-            let last = Self { offset: rewind.first_offset.plus(-1), time: rewind.first_time };
-            let mut pass = ReplayPass::new(&log, LastPartialBatch { last, is_partial: false });
+            let start = Self { offset: rewind.first_offset.plus(-1), time: rewind.first_time };
+            let last = Needs::ALL.map(|needs| (needs, start));
+            let mut pass = ReplayPass::new(&log, LastPartialBatch { last, unmet: Vec::new() });
             pass.read_all();
             pass.observer().last
         };
@@ -101,7 +106,8 @@ impl FirstKnownState {
         // The replay uses the thread pool, so it must not run while the cell is locked.
         let cell = &Base::of(log)?.first_known;
         let found = cell.get().copied().unwrap_or_else(find);
-        Some(*cell.get_or_init(|| found))
+        let (_, first) = cell.get_or_init(|| found).iter().find(|(it, _)| *it == needs)?;
+        Some(*first)
     }
 }
 
@@ -111,10 +117,10 @@ impl fmt::Display for FirstKnownState {
     }
 }
 
-/// Finds the end of the last batch that begins with unknowns.
+/// Finds the end of the last batch before which each kind of question is refused.
 struct LastPartialBatch {
-    last: FirstKnownState,
-    is_partial: bool,
+    last: FirstKnownStates,
+    unmet: Vec<Needs>,
 }
 
 impl Observer for LastPartialBatch {
@@ -123,13 +129,16 @@ impl Observer for LastPartialBatch {
     }
 
     fn between_batches(&mut self, image: &Image) {
-        self.is_partial = image.unknowns().is_some();
+        self.unmet.clear();
+        self.unmet.extend(Needs::ALL.into_iter().filter(|needs| !needs.are_met_by(image)));
     }
 
     fn on_batch(&mut self, batch: &Batch<'_>) {
-        if self.is_partial && batch.is_applied() {
-            self.last.offset = batch.header.last_offset();
-            self.last.time = batch.header.max_timestamp;
+        for (needs, last) in &mut self.last {
+            if self.unmet.contains(needs) && batch.is_applied() {
+                last.offset = batch.header.last_offset();
+                last.time = batch.header.max_timestamp;
+            }
         }
     }
 
@@ -141,12 +150,12 @@ impl Observer for LastPartialBatch {
 pub struct PastLog(Log);
 
 impl PastLog {
-    /// The log, for code that takes an image at its word.
+    /// The log, for code that takes a part of the image at its word.
     ///
     /// # Errors
-    /// [`ErrorKind::MomentPartlyKnown`] if anything is unknown at its cutoff.
-    pub fn into_known(self) -> Result<Log> {
-        require_known(&self.0)?;
+    /// [`ErrorKind::MomentPartlyKnown`] if that part is unknown at its cutoff.
+    pub(crate) fn into_known(self, needs: Needs) -> Result<Log> {
+        require_known(&self.0, needs)?;
         Ok(self.0)
     }
 
@@ -156,17 +165,17 @@ impl PastLog {
     }
 }
 
-/// Fails if the state at the cutoff of `log` is only partly known.
-pub(crate) fn require_known(log: &Log) -> Result<()> {
+/// Fails if the state at the cutoff of `log` lacks something that a question needs.
+pub(crate) fn require_known(log: &Log, needs: Needs) -> Result<()> {
     let Some((rewind, cutoff)) = log.rewind().zip(log.cutoff_offset()) else { return Ok(()) };
-    if cutoff >= rewind.snapshot_end {
+    if needs == Needs::Nothing || cutoff >= rewind.snapshot_end {
         return Ok(());
     }
-    match FirstKnownState::of(log) {
+    match FirstKnownState::of(log, needs) {
         Some(first) if cutoff < first.offset => {
             let message = format!(
                 "the state at offset {cutoff} is only partly known, because it is older than the \
-                 oldest snapshot. It is fully known from {first} on"
+                 oldest snapshot. This command works from {first} on"
             );
             Err(Error::new(ErrorKind::MomentPartlyKnown(message), Location::file(log.path())))
         }

@@ -153,12 +153,12 @@ pub(crate) enum Key {
     Broker(i32),
     Controller(i32),
     Config(ConfigResource, Arc<str>),
-    Quota(QuotaEntity, Arc<str>),
     ProducerIds,
     Acl(Uuid),
-    Scram(i8, Arc<str>),
     Token(Arc<str>),
     Voters,
+    Quota(QuotaEntity, Arc<str>),
+    Scram(i8, Arc<str>),
 }
 
 impl Key {
@@ -302,6 +302,48 @@ impl Unknowns {
         let first = Key::Config(resource.clone(), Arc::default());
         self.objects.range(first..).map_while(move |(key, _)| match key {
             Key::Config(owner, name) if *owner == resource => Some(name),
+            _ => None,
+        })
+    }
+
+    /// The keys of an entity's quotas that are unknown.
+    pub(crate) fn quotas_of(&self, entity: QuotaEntity) -> impl Iterator<Item = &Arc<str>> {
+        let first = Key::Quota(entity.clone(), Arc::default());
+        self.objects.range(first..).map_while(move |(key, _)| match key {
+            Key::Quota(owner, name) if *owner == entity => Some(name),
+            _ => None,
+        })
+    }
+
+    pub(crate) fn has_any_acl(&self) -> bool {
+        let last = self.objects.range(..Key::Token(Arc::default())).next_back();
+        last.is_some_and(|(key, _)| key.is_acl())
+    }
+
+    pub(crate) fn has_any_token(&self) -> bool {
+        self.objects.range(Key::Token(Arc::default())..Key::Voters).next().is_some()
+    }
+
+    pub(crate) fn knows_registrations(&self) -> bool {
+        let all_ids = Key::Broker(i32::MIN)..=Key::Broker(i32::MAX);
+        self.objects().range(all_ids).next().is_none()
+            && self.brokers().all(|(_, fields)| !fields.has_any(FieldSet::REGISTRATION))
+    }
+
+    /// Whether the features, the registrations and the voters are known.
+    pub(crate) fn knows_nodes(&self) -> bool {
+        let features_and_nodes = Key::Feature(Arc::default())..=Key::Controller(i32::MAX);
+        self.objects().range(features_and_nodes).next().is_none()
+            && self.knows_registrations()
+            && !self.objects.contains_key(&Key::Voters)
+    }
+
+    /// The keys of the unknown configs of brokers, and of their cluster-wide defaults.
+    pub(crate) fn broker_config_keys(&self) -> impl Iterator<Item = &str> {
+        let kind = ConfigResourceType::BROKER.0;
+        let first = Key::Config(ConfigResource { kind, name: Arc::default() }, Arc::default());
+        self.objects().range(first..).map_while(move |(key, _)| match key {
+            Key::Config(resource, name) if resource.kind == kind => Some(&**name),
             _ => None,
         })
     }

@@ -156,8 +156,11 @@ struct ChangeCollector {
 
 impl Observer for ChangeCollector {
     /// Without its earlier value, a change can only be counted.
-    fn on_partial_change(&mut self, _: RecordRef, _: PartialChange<'_>) {
-        self.changes.total += usize::from(self.records_seen > self.records_to_skip);
+    fn on_partial_change(&mut self, record: RecordRef, _: PartialChange<'_>) {
+        if self.records_seen > self.records_to_skip {
+            self.changes.total += 1;
+            self.changes.first_partial_record.get_or_insert(record);
+        }
     }
 
     fn on_record(&mut self) {

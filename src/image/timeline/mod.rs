@@ -63,6 +63,8 @@ pub struct ChangeList {
     pub first_changes: Vec<(RecordRef, Change)>,
     /// How many changes there were.
     pub total: usize,
+    /// The first record whose change is only counted, because the value before it is unknown.
+    pub first_partial_record: Option<RecordRef>,
 }
 
 impl ChangeList {

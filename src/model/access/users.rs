@@ -1,7 +1,8 @@
 //! The principals that the metadata names. Kafka has no list of users.
 
 use super::{Authorizer, Principal};
-use crate::image::Image;
+use crate::image::rewind::Key;
+use crate::image::{Image, QuotaEntity};
 use crate::kafka::codes::ScramMechanism;
 use crate::record::MetadataRecord;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,6 +15,10 @@ pub(crate) struct User {
     pub logins: BTreeSet<String>,
     /// Values by key. A key is followed by its client id, if it has one.
     pub quotas: BTreeMap<String, f64>,
+    /// Before the oldest snapshot: the SCRAM mechanisms for which it may have had a credential.
+    pub unknown_mechanisms: BTreeSet<i8>,
+    /// Likewise, the keys of the quotas that it may have had.
+    pub unknown_quotas: BTreeSet<String>,
 }
 
 /// Everybody with a credential, a token, a quota or an ACL, and the super users, by principal.
@@ -40,26 +45,43 @@ pub(crate) fn find_users(image: &Image, authorizer: &Authorizer) -> BTreeMap<Arc
         users.entry(principal.into()).or_default();
     }
 
-    add_quotas(image, &mut users);
-    users
-}
-
-/// The quotas of the default user go to `User:*`, like the ACLs for everyone.
-fn add_quotas(image: &Image, users: &mut BTreeMap<Arc<str>, User>) {
     for (entity, quotas) in image.quotas().iter() {
-        let principal = match entity.part_name("user") {
-            Some(Some(name)) => format!("User:{name}"),
-            Some(None) => Principal::Everyone.to_string(),
-            None => continue,
-        };
-        let client = match entity.part_name("client-id") {
-            Some(client) => format!("[client-id={}]", client.unwrap_or("<default>")),
-            None => String::new(),
-        };
-
+        let Some((principal, client)) = split_entity(entity) else { continue };
         let user = users.entry(principal.into()).or_default();
         for (key, quota) in quotas.iter() {
             user.quotas.insert(format!("{key}{client}"), quota.value);
         }
     }
+
+    add_unknowns(image, &mut users);
+    users
+}
+
+fn add_unknowns(image: &Image, users: &mut BTreeMap<Arc<str>, User>) {
+    let Some(unknowns) = image.unknowns() else { return };
+    for key in unknowns.objects().keys() {
+        if let Key::Scram(mechanism, name) = key {
+            let user = users.entry(format!("User:{name}").into()).or_default();
+            user.unknown_mechanisms.insert(*mechanism);
+        } else if let Key::Quota(entity, key) = key
+            && let Some((principal, client)) = split_entity(entity)
+        {
+            let user = users.entry(principal.into()).or_default();
+            user.unknown_quotas.insert(format!("{key}{client}"));
+        }
+    }
+}
+
+/// The principal of a quota, and its client id as a suffix for the key. The quotas of the default
+/// user go to `User:*`, like the ACLs for everyone.
+fn split_entity(entity: &QuotaEntity) -> Option<(String, String)> {
+    let principal = match entity.part_name("user")? {
+        Some(name) => format!("User:{name}"),
+        None => Principal::Everyone.to_string(),
+    };
+    let client = match entity.part_name("client-id") {
+        Some(client) => format!("[client-id={}]", client.unwrap_or("<default>")),
+        None => String::new(),
+    };
+    Some((principal, client))
 }

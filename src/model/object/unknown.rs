@@ -5,18 +5,38 @@ use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, counted, join_and};
 use crate::image::rewind::{Key, UnknownObject};
 use crate::image::{
-    Broker, ConfigResource, FieldSet, Image, Partition, PartlyKnown, Topic, Unknowns,
+    Broker, ConfigResource, FieldSet, Image, Needs, Partition, PartlyKnown, Topic, Unknowns,
 };
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::Log;
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::{DerivedState, Field, FieldChange, Id, Kind, Object, ObjectData, Value};
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::fmt;
 
 /// How to get an answer in place of "unknown".
 pub(crate) const OLDER_SNAPSHOT_HELP: &str =
     "to go further back, also pass an older snapshot from another node or a backup";
+
+/// How unknown values affect an answer. The greater doubt includes the lesser one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Doubt {
+    Values,
+    /// A list may also lack entries.
+    Entries,
+}
+
+/// The caveat of such an answer, as a clause.
+impl fmt::Display for Doubt {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Values => "this is before the oldest snapshot, so some values may be unknown (?)",
+            Self::Entries => {
+                "before the oldest snapshot, values may be unknown (?) and entries missing"
+            }
+        })
+    }
+}
 
 impl Key {
     /// `None` for the voters, which are unknown only all together.
@@ -59,9 +79,13 @@ impl Key {
 }
 
 impl Kind {
-    /// Whether its table can show a state that is only partly known.
-    pub(crate) fn can_be_partly_known(self) -> bool {
-        self.appears_in_diffs() || self == Self::Transaction
+    /// What must be known of a state to list these objects.
+    pub(crate) fn table_needs(self) -> Needs {
+        match self {
+            Self::EffectiveConfig | Self::ConfigDifference => Needs::BrokerConfigs,
+            Self::Problem => Needs::Health,
+            _ => Needs::Nothing,
+        }
     }
 }
 
@@ -99,32 +123,9 @@ impl Unknowns {
             Kind::Partition | Kind::Config => self.has_nameless_topic(),
             Kind::Voter => self.objects().contains_key(&Key::Voters),
             Kind::StaticConfig => !self.knows_registrations(),
+            Kind::User => self.has_any_acl() || self.has_any_token(),
             _ => false,
         }
-    }
-
-    fn knows_registrations(&self) -> bool {
-        let all_ids = Key::Broker(i32::MIN)..=Key::Broker(i32::MAX);
-        self.objects().range(all_ids).next().is_none()
-            && self.brokers().all(|(_, fields)| !fields.has_any(FieldSet::REGISTRATION))
-    }
-
-    /// Whether the features, the registrations and the voters are known.
-    fn knows_nodes(&self) -> bool {
-        let features_and_nodes = Key::Feature(Arc::default())..=Key::Controller(i32::MAX);
-        self.objects().range(features_and_nodes).next().is_none()
-            && self.knows_registrations()
-            && !self.may_hide(Kind::Voter)
-    }
-
-    /// The keys of the unknown configs of brokers, and of their cluster-wide defaults.
-    pub(crate) fn broker_config_keys(&self) -> impl Iterator<Item = &str> {
-        let kind = ConfigResourceType::BROKER.0;
-        let first = Key::Config(ConfigResource { kind, name: Arc::default() }, Arc::default());
-        self.objects().range(first..).map_while(move |(key, _)| match key {
-            Key::Config(resource, name) if resource.kind == kind => Some(&**name),
-            _ => None,
-        })
     }
 
     fn topic_config_keys(&self, topic: &Topic) -> impl Iterator<Item = &str> {
@@ -232,9 +233,25 @@ impl Partial<'_> {
             _ if !field.depends_on_state() => true,
             _ if field.name == "levelName" => !self.unknowns.may_hide(Kind::Voter),
             _ if matches!(object.id(), Id::Scram(..) | Id::Token(_) | Id::EpochLeader(_)) => true,
-            _ => self.unknowns.knows_nodes() && self.unknowns.broker_config_keys().next().is_none(),
+            _ => match object.id() {
+                Id::User(principal) => derived
+                    .is_some_and(|derived| self.knows_of_user(field.name, principal, derived)),
+                _ => Needs::BrokerConfigs.are_met_by(self.image),
+            },
         };
         (!is_known).then_some(Value::Unknown)
+    }
+
+    fn knows_of_user(self, field: &str, principal: &str, derived: &DerivedState<'_>) -> bool {
+        let Some(user) = derived.users().get(principal) else { return false };
+        let knows_settings = || Needs::BrokerConfigs.are_met_by(self.image);
+        match field {
+            "login" => user.unknown_mechanisms.is_empty() && !self.unknowns.has_any_token(),
+            "quotas" => user.unknown_quotas.is_empty(),
+            "aclCount" => !self.unknowns.has_any_acl(),
+            "superUser" => knows_settings(),
+            _ => knows_settings() && !self.unknowns.has_any_acl(),
+        }
     }
 
     fn knows_of_partition(self, field: &str, topic: &Topic, partition: &Partition) -> bool {

@@ -431,6 +431,10 @@ impl Fields {
             .collect()
     }
 
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &NamedValue> {
+        self.0.iter()
+    }
+
     /// Appends `others`.
     pub(crate) fn chain(mut self, others: Self) -> Self {
         self.0.extend(others.0);

@@ -8,7 +8,7 @@ use crate::kafka::configs::{self as kafka_configs, Scope, is_read_from_file};
 use crate::model::{DerivedState, Field, Id, Kind, Object, ObjectData, Value};
 use std::ops::Range;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 /// A row index in the table's natural order: topics by name, brokers by id, ...
 pub(crate) type RowIndex = u32;
@@ -20,7 +20,7 @@ pub struct Table<'a> {
     /// Whether secrets can be read.
     pub(crate) reveal_secrets: bool,
     has_compared_inexact_time: AtomicBool,
-    has_undecided_rows: AtomicBool,
+    undecided_row_count: AtomicUsize,
     derived: DerivedState<'a>,
     /// The id of each row. Unused for partitions, of which there can be millions.
     ids: Vec<Id>,
@@ -48,7 +48,7 @@ impl<'a> Table<'a> {
             kind,
             reveal_secrets,
             has_compared_inexact_time: AtomicBool::new(false),
-            has_undecided_rows: AtomicBool::new(false),
+            undecided_row_count: AtomicUsize::new(0),
             derived,
             ids: Vec::new(),
             first_rows_and_topics: Vec::new(),
@@ -150,12 +150,12 @@ impl<'a> Table<'a> {
     }
 
     pub(super) fn note_undecided_row(&self) {
-        self.has_undecided_rows.store(true, Ordering::Relaxed);
+        self.undecided_row_count.fetch_add(1, Ordering::Relaxed);
     }
 
-    /// Whether a filter has left out a row because of an unknown value.
-    pub(crate) fn has_undecided_rows(&self) -> bool {
-        self.has_undecided_rows.load(Ordering::Relaxed)
+    /// How often a filter has left out a row because it needs a value that is unknown.
+    pub(crate) fn undecided_row_count(&self) -> usize {
+        self.undecided_row_count.load(Ordering::Relaxed)
     }
 
     /// Whether a filter or a sort has used the time of a snapshot in place of an unknown one.

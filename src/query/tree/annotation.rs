@@ -5,7 +5,7 @@ use super::{Node, TopicsBy, Tree};
 use crate::base::problem::Severity;
 use crate::base::text::{ByteSize, Thousands, counted};
 use crate::image::{
-    Controller, KRAFT_VERSION, METADATA_VERSION, Partition, QuorumKind, TransactionEnd,
+    Controller, KRAFT_VERSION, METADATA_VERSION, Needs, Partition, QuorumKind, TransactionEnd,
 };
 use crate::kafka::levels;
 use crate::model::nodes::BrokerPhase;
@@ -45,6 +45,9 @@ pub(crate) struct Annotation {
 }
 
 impl Annotation {
+    /// The text for an object whose state is unknown.
+    pub(crate) const UNKNOWN: &str = "?";
+
     fn plain(text: impl ToString) -> Self {
         Self { status: None, text: text.to_string() }
     }
@@ -175,12 +178,20 @@ impl Tree<'_> {
     /// Says only what is certain. `None` if the usual annotation reads nothing that is unknown.
     fn annotate_partly_known(&self, node: &Node) -> Option<Annotation> {
         let image = self.state.image();
-        image.unknowns()?;
+        let unknowns = image.unknowns()?;
+        if matches!(node, Node::TopicField(..) | Node::ProgramVersion) {
+            return None;
+        }
         let Some(object) = self.object(node) else { return Some(Annotation::default()) };
 
         let is = |field| object.get(field).is_some_and(|value| value.is_true_or_positive());
+        let lacks = |field| object.get(field).is_some_and(|value| value.is_unknown());
         Some(match object.id().kind() {
-            _ if matches!(object.data(), ObjectData::Unknown) => Annotation::plain("?"),
+            _ if matches!(object.data(), ObjectData::Unknown) => {
+                Annotation::plain(Annotation::UNKNOWN)
+            }
+            _ if Needs::Health.are_met_by(image) => return None,
+Kind::Broker | Kind::Partition if !unknowns.affects(object.id(), image) => return None,
             Kind::Topic | Kind::Partition if is("offline") => {
                 StatusMark::Error.with_text("offline")
             }
@@ -188,6 +199,10 @@ impl Tree<'_> {
                 StatusMark::Warning.with_text("under-replicated")
             }
             Kind::Broker if is("fenced") => StatusMark::Warning.with_text("fenced"),
+            Kind::Topic | Kind::Partition if lacks("offline") || lacks("underReplicated") => {
+                Annotation::plain(Annotation::UNKNOWN)
+            }
+            Kind::Broker if lacks("fenced") => Annotation::plain(Annotation::UNKNOWN),
             Kind::Topic | Kind::Partition | Kind::Broker => Annotation::default(),
             _ => return None,
         })

@@ -11,6 +11,7 @@ mod kafka_lines;
 mod kafka_shell;
 mod kafka_text;
 mod node;
+mod unknown;
 
 pub use crate::base::text::GlobPattern;
 pub(crate) use crate::base::text::tree_path::push as push_component;
@@ -123,18 +124,12 @@ impl<'a> Tree<'a> {
 
     fn child_nodes(&self, node: &Node) -> Vec<Node> {
         let mut children = self.known_child_nodes(node);
-        let Some(unknowns) = self.state.image().unknowns() else { return children };
-
-        let kind = match node {
-            Node::Configs | Node::ConfigResource(_) => Kind::Config,
-            Node::Quotas | Node::QuotaEntity(_) => Kind::Quota,
-            Node::ScramMechanism(_) => Kind::Scram,
-            _ => return children,
-        };
-        for id in unknowns.ids(kind) {
-            let object = Node::Object(id);
-            children.extend(self.self_and_ancestors(&object).find(|it| self.parent(it) == *node));
+        let unknown = self.unknown_child_nodes(node);
+        if unknown.is_empty() {
+            return children;
         }
+
+        children.extend(unknown);
         children.into_iter().unique().collect()
     }
 

@@ -2,7 +2,7 @@
 
 use crate::base::text::{HumanTime, Thousands, counted};
 use crate::diff::format_setting_value;
-use crate::image::Image;
+use crate::image::{Image, Needs};
 use crate::model::nodes::EventTime;
 use crate::model::{DerivedState, Field, FieldType, Fields, Id, Lifetime, NamedValue, Value};
 use crate::query::tree::{Node, Tree};
@@ -101,7 +101,7 @@ fn describe_time(since: EventTime) -> String {
 pub(crate) fn stopped_cluster_note(image: &Image) -> Option<String> {
     let brokers = image.cluster().brokers();
     if brokers.is_empty()
-        || image.unknowns().is_some()
+        || !Needs::Health.are_met_by(image)
         || brokers.values().any(|broker| !broker.fenced && !broker.in_controlled_shutdown)
     {
         return None;

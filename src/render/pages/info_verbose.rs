@@ -114,7 +114,10 @@ fn node_rows(node: &Node) -> Vec<Row> {
             rows.push(Row::new("Unknown", text));
         }
     }
-    rows.push(Row::new("Backup", BackupStatus::from_state(state).describe()));
+    // It counts the credentials.
+    if state.image().unknowns().is_none() {
+        rows.push(Row::new("Backup", BackupStatus::from_state(state).describe()));
+    }
     let ranges = available_ranges(state.image().log()).into_iter().filter(|run| run.last.0 >= 0);
     let point = |offset, time| format!("offset {offset}{}", time_suffix(time));
     let ranges = ranges
@@ -383,6 +386,7 @@ fn state_summary_rows(state: &State, diagnosis: &Diagnosis) -> Vec<Row> {
         .map(|(count, one)| counted(Thousands(count as u64), one, &format!("{one}s")))
         .join(", ");
     if !others.is_empty() {
+        let others = if image.unknowns().is_some() { format!("at least {others}") } else { others };
         rows.push(Row::new("Other", others));
     }
     rows.extend(state.open_transaction().map(|open| {

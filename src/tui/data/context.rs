@@ -10,7 +10,7 @@ use crate::base::ids::Timestamp;
 use crate::base::text::{DAY_MS, wall_clock};
 use crate::export::OutputGuard;
 use crate::history::HistoryIndex;
-use crate::image::{State, TimelinePoint};
+use crate::image::{Needs, State, TimelinePoint};
 use crate::model::nodes::NodeHistory;
 use crate::model::{DerivedState, Id, Kind};
 use crate::query::table::Table;
@@ -252,6 +252,10 @@ impl Context {
     /// Whether the state is from before the oldest snapshot, and has unknown values.
     pub(crate) fn is_partly_known(&self) -> bool {
         self.state.image().unknowns().is_some()
+    }
+
+    pub(crate) fn knows(&self, needs: Needs) -> bool {
+        needs.are_met_by(self.state.image())
     }
 
     /// False if there is only a snapshot.

@@ -7,6 +7,7 @@ use crate::base::text::{Thousands, capitalize, counted, join_with_noun};
 use crate::diagnosis::rule_runner::find_rule;
 use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, IncompleteState};
+use crate::image::Needs;
 use crate::log::Moment;
 use crate::plan::{Assessment, InstructionOptions, Premises, assess, assess_until_confirmed};
 use crate::render::open_outages::OpenOutages;
@@ -43,7 +44,7 @@ pub(crate) struct DiagnosisSummary {
     pub(crate) is_node_running: bool,
     /// Whether the state lacks records that could not be decoded.
     pub(crate) lacks_newer_kafka_records: bool,
-    /// None if the state is only partly known.
+    /// None if too little of the state is known for a diagnosis.
     pub(crate) stop_predictions: Option<StopPredictions>,
     /// What such a state has in place of problems.
     pub(crate) open_outages: Option<OpenOutages>,
@@ -64,11 +65,11 @@ pub(crate) struct ProblemSummary {
 impl DiagnosisSummary {
     /// None if canceled.
     pub(crate) fn diagnose(ctx: &Context, progress: &TaskProgress) -> Option<Self> {
-        if ctx.is_partly_known() {
+        if !ctx.knows(Needs::Health) {
             let outages = OpenOutages::find(&ctx.state, &ctx.input.server_properties, progress)?;
             let mut verdict = OpenOutages::HEADLINE.to_owned();
-            if let Some(first) = outages.first_known {
-                verdict += &format!(" All checks are available from {first} on.");
+            if let Some(sentence) = outages.describe_first_diagnosis() {
+                verdict += &format!(" {sentence}");
             }
             return Some(Self { verdict, open_outages: Some(outages), ..Self::default() });
         }

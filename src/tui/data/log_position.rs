@@ -3,10 +3,10 @@
 use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::base::text::{BareTime, escape};
 use crate::diff::{Action, Difference, for_each_record_diff};
-use crate::history::record_type_name;
+use crate::history::{describe_removal, record_type_name};
 use crate::image::{State, TimelinePoint};
 use crate::log::Record;
-use crate::model::FieldChange;
+use crate::model::{FieldChange, KnownSubjects};
 use crate::query::tree::Secrets;
 use crate::render::{action_mark, field_rows};
 use std::sync::Arc;
@@ -24,6 +24,8 @@ pub(crate) struct LogPosition {
     pub(crate) leader: Option<NodeId>,
     /// The first change of the last step.
     pub(crate) last_step_first_change: Option<Arc<Difference>>,
+    /// What it did to the first object whose earlier value is unknown; escaped.
+    pub(crate) last_step_partial_change: Option<String>,
     /// How many changes it made.
     pub(crate) last_step_change_count: usize,
     /// The name of the record there.
@@ -44,7 +46,11 @@ impl LogPosition {
         let first = first_difference(point);
         let mut records = batch.into_iter().flat_map(|batch| batch.records());
         // Name the record whose change is shown.
-        let record = first.as_ref().and_then(|difference| difference.after_record).or_else(|| {
+        let shown = match &first {
+            Some(difference) => difference.after_record,
+            None => point.last_step_changes.first_partial_record,
+        };
+        let record = shown.or_else(|| {
             let is_here = |record: &Record<'_>| record.offset == point.offset;
             records.find_map(|record| Some(record.ok().filter(is_here)?.reference))
         });
@@ -56,6 +62,7 @@ impl LogPosition {
             leader,
             last_step_change_count: point.last_step_changes.total,
             last_step_first_change: first.map(Arc::new),
+            last_step_partial_change: describe_partial_change(point),
             record_type_name: record.and_then(|record| record_type_name(log, record)),
             is_in_open_transaction: point.state.open_transaction().is_some(),
         }
@@ -112,6 +119,19 @@ fn first_difference(point: &TimelinePoint) -> Option<Difference> {
         });
         first
     })
+}
+
+fn describe_partial_change(point: &TimelinePoint) -> Option<String> {
+    let image = point.state.image();
+    let reference = point.last_step_changes.first_partial_record?;
+    let text = match image.records().read(reference) {
+        Some(record) => describe_removal(&record).unwrap_or_else(|| {
+            let subject = KnownSubjects::from_image(image).record_subject(&record);
+            format!("a record for {}, whose earlier state is not fully known", subject.describe())
+        }),
+        None => "a record for the quorum, whose earlier state is not fully known".to_owned(),
+    };
+    Some(escape(&text).into_owned())
 }
 
 /// The object with the sign of its action, and the fields that matter; escaped.

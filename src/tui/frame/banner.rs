@@ -2,6 +2,7 @@
 
 use crate::base::text::{PadRight, capitalize, escape, to_sentence};
 use crate::diff::format_ids;
+use crate::model::Doubt;
 use crate::tui::data::context::Context;
 use crate::tui::data::liveness::{Liveness, describe_staleness};
 use crate::tui::theme::{self, Status};
@@ -45,7 +46,12 @@ pub(crate) fn lines(
     if let Some(unknowns) = ctx.state.image().unknowns()
         && !matches!(screen, ScreenId::Timeline | ScreenId::Outages | ScreenId::Records)
     {
-        banner.add(Status::Plain, &to_sentence(&unknowns.describe()), theme::DIM);
+        let caveat = if screen == ScreenId::Overview {
+            unknowns.describe()
+        } else {
+            Doubt::Entries.to_string()
+        };
+        banner.add(Status::Plain, &to_sentence(&caveat), theme::DIM);
     }
     banner.lines
 }

@@ -78,7 +78,9 @@ pub(super) fn draw(browser: &Browser, area: Rect, buffer: &mut Buffer) {
 
 fn draw_change(browser: &Browser, writer: &mut LineWriter<'_>) {
     let log_position = &browser.time_travel.log_position;
-    let Some(first) = &log_position.last_step_first_change else {
+    let first = log_position.last_step_first_change.as_ref();
+    let partial = log_position.last_step_partial_change.as_ref();
+    if first.is_none() && partial.is_none() {
         let message = match log_position.record_type_name {
             Some(record) if log_position.is_in_open_transaction => {
                 format!("{record}: pending until its transaction ends")
@@ -92,15 +94,20 @@ fn draw_change(browser: &Browser, writer: &mut LineWriter<'_>) {
         };
         writer.write(&message, theme::DIM);
         return;
-    };
+    }
+
     let more = log_position.last_step_change_count.saturating_sub(1);
     if more > 0 {
         let more = format!("  and {} more: D", Thousands(more as u64));
         writer.write_right(&more, theme::DIM);
     }
-    let [object, message] = describe_object_and_change(first, browser.ctx.secrets);
-    writer.write(&object, theme::CHANGED_BY_STEP);
-    writer.write(&format!("  {message}"), theme::TEXT);
+    if let Some(first) = first {
+        let [object, message] = describe_object_and_change(first, browser.ctx.secrets);
+        writer.write(&object, theme::CHANGED_BY_STEP);
+        writer.write(&format!("  {message}"), theme::TEXT);
+    } else if let Some(text) = partial {
+        writer.write(text, theme::CHANGED_BY_STEP);
+    }
     if let Some(record) = log_position.record_type_name
         && record.len() + 2 <= writer.remaining_width()
     {

@@ -13,7 +13,7 @@ use crate::base::sort::sorted_by_key;
 use crate::base::text::{
     counted, display_width, escape, humanize_config_value, join_and, truncate_middle,
 };
-use crate::image::ConfigResource;
+use crate::image::{ConfigResource, Needs};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::Id;
 use crate::model::effective_configs::{
@@ -49,6 +49,7 @@ const MIN_VALUE_WIDTH: usize = 10;
 
 pub(super) fn open() -> Box<dyn View> {
     ListView::open("Broker configs", vec![Column::key("key")], &[Command::ToggleShowAll], load)
+        .needing(Needs::BrokerConfigs)
 }
 
 /// Only the row of one key.
@@ -60,6 +61,7 @@ pub(crate) fn open_key(name: String) -> Box<dyn View> {
         let listing = grid_listing(&grid, Vec::from_iter(&grid.rows), &layer_renderer)?;
         Some(listing.with_summary(&name).with_command_line("list effective-configs"))
     })
+    .needing(Needs::BrokerConfigs)
 }
 
 /// None if canceled.

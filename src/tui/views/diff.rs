@@ -8,7 +8,7 @@ use crate::base::messages::MessageQueue;
 use crate::base::text::{Thousands, counted, truncate_start};
 use crate::diff::{Comparison, RiskLevel, Selection, SummaryRow, is_reversed};
 use crate::evidence::{CopyCache, LogOpener};
-use crate::image::{Progress as _, State, StepSize};
+use crate::image::{Needs, Progress as _, State, StepSize};
 use crate::log::{BaseSnapshot, FileGroups, LogOptions};
 use crate::render::time_axis::short_time;
 use crate::render::{self, Page, Tone, action_mark, field_rows};
@@ -151,7 +151,7 @@ fn read_state(path: &Path, ctx: &Context) -> Result<Arc<State>, String> {
             file_groups,
             ..ctx.input.options.log.clone()
         },
-        accepts_unknowns: false,
+        needs: Needs::Everything,
         several_inputs: &[],
         cache: &CopyCache::default(),
         notes: &MessageQueue::default(),

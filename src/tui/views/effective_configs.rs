@@ -12,6 +12,7 @@ use super::broker_configs::{ConfigLayerRenderer, setting_node, with_unit};
 use super::list_view::{ListRow, ListView, Listing};
 use crate::base::sort::sort_by_key;
 use crate::base::text::join_with_noun;
+use crate::image::{ConfigResource, Needs};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::releases::Release;
@@ -49,6 +50,7 @@ pub(crate) fn open(node: &Node, ctx: &Context) -> Option<Box<dyn View>> {
                     Some(listing(rows, "effective-configs", &format!("broker = {id}")))
                 },
             )
+            .needing(Needs::BrokerConfigs)
         }
         Node::Topic(_, id) | Node::Partition(_, id, _) => {
             let topic = ctx.state.image().topics().by_id(id)?.name().clone();
@@ -56,6 +58,7 @@ pub(crate) fn open(node: &Node, ctx: &Context) -> Option<Box<dyn View>> {
                 let condition = format!("type = TOPIC and resource = {}", quote_value(&topic));
                 Some(listing(topic_rows(&topic, ctx, progress)?, "configs", &condition))
             })
+            .needing(Needs::BrokerConfigs)
         }
         _ => return None,
     })
@@ -214,7 +217,21 @@ fn topic_rows(topic: &Arc<str>, ctx: &Context, progress: &TaskProgress) -> Optio
         .iter()
         .filter(|config| config.scope == Scope::Topic && config.exists_in_release(releases.newest));
     keys.extend(known.map(|config| config.name));
-    keys.into_iter()
-        .map(|key| progress.continue_unless_canceled().map(|()| topic_row(topic, key, ctx)))
-        .collect()
+
+    let resource = ConfigResource { kind: ConfigResourceType::TOPIC.0, name: topic.clone() };
+    let image = ctx.state.image();
+    let mut rows = Vec::new();
+    for key in keys {
+        progress.continue_unless_canceled()?;
+        let id = Id::Config(resource.clone(), key.into());
+        if image
+            .unknowns()
+            .is_some_and(|it| it.object(&id).is_some() || image.lacks_topic_of(&resource))
+        {
+            rows.push(ListRow::new(Status::Plain, [key, "?", "unknown"]));
+        } else {
+            rows.push(topic_row(topic, key, ctx));
+        }
+    }
+    Some(rows)
 }

@@ -3,6 +3,7 @@
 
 use super::View;
 use super::list_view::{ListRow, ListView, Listing};
+use crate::image::Needs;
 use crate::image::Progress as _;
 use crate::kafka::levels;
 use crate::plan::upgrade::{Preflight, preflight};
@@ -25,6 +26,7 @@ pub(super) fn open() -> Box<dyn View> {
     ListView::open("Features", columns, &[], |ctx, _, progress| {
         Some(Listing::new(load(ctx, progress)?, "none").with_command_line("list features"))
     })
+    .needing(Needs::Health)
 }
 
 fn load(ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {

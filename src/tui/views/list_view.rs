@@ -3,6 +3,7 @@
 
 use super::{CustomDetails, Response, Selection, Target, TitleSummary, View, split_args};
 use crate::base::text::{Rfc3339, Thousands, escape};
+use crate::image::Needs;
 use crate::model::Value;
 use crate::model::nodes::EventTime;
 use crate::query::tree::Node;
@@ -237,8 +238,8 @@ pub(super) struct ListView {
     is_empty: fn(&Context) -> bool,
     /// Whether it keeps its old rows after a move in time, until the new verdict is there.
     waits_for_verdict: bool,
-    /// Unless this is set, it has no rows in a state that is only partly known.
-    accepts_unknowns: bool,
+    /// It has no rows while this is unknown.
+    needs: Needs,
 }
 
 impl ListView {
@@ -272,8 +273,13 @@ impl ListView {
     }
 
     /// For a list whose rows never take a placeholder for a value.
-    pub(super) fn accepting_unknowns(mut self: Box<Self>) -> Box<Self> {
-        self.accepts_unknowns = true;
+    pub(super) fn accepting_unknowns(self: Box<Self>) -> Box<Self> {
+        self.needing(Needs::Nothing)
+    }
+
+    /// For a list that reads only a part of the state.
+    pub(super) fn needing(mut self: Box<Self>, needs: Needs) -> Box<Self> {
+        self.needs = needs;
         self
     }
 
@@ -304,7 +310,7 @@ impl ListView {
             problem_to_select: None,
             is_empty: |_| false,
             waits_for_verdict: false,
-            accepts_unknowns: false,
+            needs: Needs::Everything,
         }
     }
 
@@ -500,10 +506,10 @@ impl View for ListView {
             // A filter also searches the rows that are usually hidden.
             let load = self.load.clone();
             let all = self.show_all || !self.matcher.is_empty();
-            self.task = if ctx.is_partly_known() && !self.accepts_unknowns {
-                ctx.spawn(|_, _| Some(Listing::unknown()))
-            } else {
+            self.task = if ctx.knows(self.needs) {
                 ctx.spawn(move |ctx, progress| load(ctx, all, progress))
+            } else {
+                ctx.spawn(|_, _| Some(Listing::unknown()))
             };
         }
         if let Some(listing) = take_if_finished(&mut self.task) {

@@ -8,7 +8,7 @@ use super::{
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, counted};
 use crate::history::{BrokerPhase, IntervalKind};
-use crate::image::{Broker, FieldSet, Image, Partition, Topic};
+use crate::image::{Broker, FieldSet, Image, Needs, Partition, Topic};
 use crate::model::{DerivedState, Id, Kind, Value};
 use crate::query::tree::{Node, TopicsBy, metadata_version_name};
 use crate::render::subject::{LeaderBalance, Subject};
@@ -130,7 +130,7 @@ fn broker_listing(derived: &DerivedState<'_>, ctx: &Context) -> Listing {
     let shows_only_count =
         ctx.is_cluster_stopped() || ctx.is_state_outdated() || up == brokers.len();
     let listing = Listing::new(rows, "No broker is registered.");
-    let listing = if ctx.is_partly_known() {
+    let listing = if !ctx.knows(Needs::Health) {
         listing.with_summary(count_known_brokers(image))
     } else if !shows_only_count {
         listing.with_summary(qualify_count(format!("{up} of {} up", brokers.len()), ctx))

@@ -4,6 +4,7 @@ use super::list_view::{ListRow, ListView, Listing, MAX_ROWS};
 use super::{Target, View};
 use crate::base::problem::Severity;
 use crate::base::text::{capitalize, counted};
+use crate::image::Needs;
 use crate::render::open_outages::OpenOutages;
 use crate::tui::data::context::Context;
 use crate::tui::data::copy_items::CopyItem;
@@ -87,13 +88,16 @@ pub(crate) fn open_affected(
 ) -> Option<Box<dyn View>> {
     let code = ctx.diagnosis.as_ref()?.problems.get(index)?.code;
     let columns = vec![Column::name("object"), Column::text("problem")];
-    Some(ListView::open(code, columns, &[], move |ctx, _, progress| {
-        let affected = list_affected_objects(code, consequence, MAX_ROWS, ctx, progress)?;
-        let rows = affected.listed.into_iter().map(|object| {
-            ListRow::new(Status::Plain, [object.name, object.description])
-                .with_target(Target::PathOrSelector(object.tree_path))
-        });
-        let listing = Listing::new(rows.collect(), "Nothing has this problem at this moment.");
-        Some(listing.with_total(affected.count).with_command_line("audit -v"))
-    }))
+    Some(
+        ListView::open(code, columns, &[], move |ctx, _, progress| {
+            let affected = list_affected_objects(code, consequence, MAX_ROWS, ctx, progress)?;
+            let rows = affected.listed.into_iter().map(|object| {
+                ListRow::new(Status::Plain, [object.name, object.description])
+                    .with_target(Target::PathOrSelector(object.tree_path))
+            });
+            let listing = Listing::new(rows.collect(), "Nothing has this problem at this moment.");
+            Some(listing.with_total(affected.count).with_command_line("audit -v"))
+        })
+        .needing(Needs::Health),
+    )
 }

@@ -14,6 +14,8 @@ mod incidents;
 #[cfg(feature = "cli")]
 mod one_story;
 #[cfg(feature = "cli")]
+mod partial_answers;
+#[cfg(feature = "cli")]
 mod past;
 #[cfg(feature = "cli")]
 mod rewind;

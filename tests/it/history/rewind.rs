@@ -6,11 +6,11 @@ use crate::support::{copy_dir, project};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-const KEPT: &str = "sample-snapshots/aged/kept";
+pub(super) const KEPT: &str = "sample-snapshots/aged/kept";
 const HALF: &str = "sample-snapshots/aged/kept-half";
-const WHOLE: &str = "sample-snapshots/aged/whole";
+pub(super) const WHOLE: &str = "sample-snapshots/aged/whole";
 /// Broker 6 is down, and clicks-0 has no other replica.
-const OUTAGE: &str = "03:33:30";
+pub(super) const OUTAGE: &str = "03:33:30";
 /// Every value has been set again, or stays as it is until the snapshot.
 const FULLY_KNOWN: &str = "03:34:01";
 
@@ -69,7 +69,12 @@ fn statuses_say_whether_the_answer_is_complete() {
         ("audit", 2),
         ("whatif 4", 2),
         ("preflight 4.4", 2),
-        ("tree", 2),
+        ("tree", 1),
+        ("tree -o kafka", 2),
+        ("tree -o lines", 2),
+        ("shell tree -o kafka", 2),
+        ("shell ls /image/topics/byName", 0),
+        ("ls /image/topics/byName/o*", 0),
     ] {
         let mut args = Vec::from_iter(command.split(' '));
         args.splice(1..1, [KEPT, "--at", OUTAGE]);
@@ -198,6 +203,14 @@ fn a_reassignment_that_names_the_leader_need_not_move_it() {
     };
     assert!(!moves("03:32:12"));
     assert!(moves("03:32:20"));
+}
+
+#[test]
+fn leaders_that_may_have_stayed_are_an_upper_bound() {
+    let files = Unpacked::new("cleaned.tar.zst", "same-leader");
+    let [kept, whole] = ["kept", "whole"].map(|name| kraftlens(["history", &files.path(name)]).out);
+    assert!(kept.contains("up to 6 partitions get a new leader"), "{kept}");
+    assert!(!whole.contains("up to"), "{whole}");
 }
 
 #[test]

@@ -17,6 +17,8 @@ pub(crate) use args::{AuditArgs, InfoArgs, VerifyArgs};
 use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::Timestamp;
 use crate::base::problem::{Problem, Severity};
+use crate::diagnosis::rule_runner::skipped_rules;
+use crate::image::rewind::require_known;
 use std::sync::Arc;
 
 use crate::cli::args::fail_on::FailOn;
@@ -31,7 +33,7 @@ use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, MaxAge};
 use crate::evidence::series::{CopyReceipt, Findings, Receipt};
 use crate::evidence::{Cluster, Evidence, IdCollision};
 use crate::history::{ContradictionKind, Gap};
-use crate::image::State;
+use crate::image::{Needs, State};
 use crate::log::{BaseSnapshot, Log, ServerProperties};
 use crate::model::Replica;
 use crate::plan::{Assessment, assess, assess_until_confirmed};
@@ -353,6 +355,17 @@ impl CheckReport<'_> {
         }))
     }
 
+    /// Fails if `--only` names a rule that could not run, which would look like a pass.
+    fn require_named_rules(&self) -> Result<(), Error> {
+        for assessment in &self.clusters {
+            let state = &assessment.diagnosis.audited_state;
+            if skipped_rules(state).iter().any(|id| self.request.filter.only_codes.contains(*id)) {
+                require_known(&assessment.cluster.best_node().log, Needs::Everything)?;
+            }
+        }
+        Ok(())
+    }
+
     /// Such a cause comes first, and no filter hides it.
     fn explains_server_log(&self, cause: &Cause) -> bool {
         self.server_log.as_ref().is_some_and(|answer| answer.cause.as_ref() == Some(cause))
@@ -533,6 +546,7 @@ pub(crate) fn info(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
+    let global = &global.needing(Needs::Health);
     match CheckRequest::new(CheckCommand::Info, &args.check_args).run(global, console) {
         Err(Failure::Error(error))
             if matches!(error.kind(), ErrorKind::MomentPartlyKnown(_))
@@ -553,7 +567,9 @@ pub(crate) fn audit(
     args.apply_to(&mut request.options.audit_options, &mut request.filter)?;
     let server_log = args.read_server_log()?;
 
+    let global = &global.needing(Needs::Health);
     let mut report = request.assess(global)?;
+    report.require_named_rules()?;
     let release = request.options.audit_options.overrides.active_controller_release;
     report.server_log = server_log
         .map(|log| ServerLogAnswer::new(log, &report.clusters, &report.lone_files, release));

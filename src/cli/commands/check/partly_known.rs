@@ -47,7 +47,7 @@ pub(super) fn info(
     drop(progress);
 
     if args.format == CheckFormat::Json {
-        let OpenOutages { history, first_known } = outages;
+        let OpenOutages { history, first_known, .. } = outages;
         let rows = history.intervals.iter().map(|it| IntervalRow::new(it, history.cause(it)));
         let entry = PartlyKnownEntry {
             envelope: Envelope::new(&state, caveats.as_caveats()),

@@ -7,7 +7,7 @@ use crate::cli::args::contradictions::StateCaveats;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diagnosis::{DiagnoseOptions, Diagnosis};
-use crate::image::State;
+use crate::image::{Needs, State};
 use crate::plan::{Assessment, Premises};
 use crate::render::formats::caveats::Envelope;
 use crate::render::{Page, Row, Tone, describe_not_checked};
@@ -23,7 +23,7 @@ pub(crate) struct CheckedCluster {
 
 /// Diagnoses the cluster at `path` that has records.
 pub(crate) fn assess_cluster(path: &Path, global: &GlobalArgs) -> Result<Assessment, Failure> {
-    let global = without_given_files(global);
+    let global = without_given_files(global).needing(Needs::Health);
     let all =
         assess_newest_copies(&[path.to_owned()], &DiagnoseOptions::default(), &global)?.clusters;
     let main = all.into_iter().min_by_key(|each| !each.diagnosis.situation.has_cluster_state());
@@ -46,6 +46,7 @@ impl CheckedCluster {
         prevents_answer: impl Fn(&Diagnosis) -> bool,
         global: &GlobalArgs,
     ) -> Result<Self, Failure> {
+        let global = &global.needing(Needs::Health);
         // This fails unless the path has one history, as for every question about a state.
         global.open_log(path)?;
         let assessment = assess_cluster(path, global)?;

@@ -72,10 +72,10 @@ pub(crate) fn run(
     }
     if !args.compat {
         let path = input_path::resolve(path);
-        let state = global.read_state(&path)?;
+        let state = global.accepting_unknowns().read_state(&path)?;
         let mut shell = NativeShell::new(path, global, &state);
         let mut outcome = run_shell(&mut shell, &tokens, &state, global, console)?;
-        outcome.is_negative_verdict = !tokens.is_empty() && state.has_unaccepted_damage();
+        outcome.is_negative_verdict |= !tokens.is_empty() && state.has_unaccepted_damage();
         return Ok(outcome);
     }
     let log = global.open_log(path)?;
@@ -106,8 +106,12 @@ fn run_shell(
     console: &mut Console<'_>,
 ) -> CommandResult {
     if !tokens.is_empty() {
-        let has_failed = shell.run(tokens, &[], console)? == LineStatus::Failed;
-        return Ok(Outcome { has_failed, ..Outcome::new(state.defects()) });
+        let status = shell.run(tokens, &[], console)?;
+        return Ok(Outcome {
+            has_failed: status == LineStatus::Failed,
+            is_negative_verdict: status == LineStatus::PartlyKnown,
+            ..Outcome::new(state.defects())
+        });
     }
     // Damage is reported before the first prompt, so leaving the shell is a success.
     global.print_queued_messages(console);
@@ -120,6 +124,8 @@ fn run_shell(
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum LineStatus {
     Done,
+    /// Unknown values affect the answer.
+    PartlyKnown,
     /// The command failed; the shell continues.
     Failed,
     Exit,

@@ -11,6 +11,7 @@ use crate::cli::exit_status::{Failure, print_clap_error, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::{self, Cli};
 use crate::image::State;
+use crate::image::rewind::require_known;
 use crate::query::tree::Tree;
 use clap::FromArgMatches as _;
 use clap::error::{ContextKind, ErrorKind};
@@ -130,9 +131,9 @@ impl<'a> NativeShell<'a> {
 
     fn cd(&mut self, target: &[String], console: &mut Console<'_>) -> LineResult {
         let tree = self.tree();
-        let (nodes, is_missing) =
+        let (nodes, shortfall) =
             WorkingDir::new(tree, &self.cwd).find_or_report_missing(target, "/", console);
-        let mut status = LineStatus::from_failed(is_missing);
+        let mut status = LineStatus::from_failed(shortfall.has_failed);
         for node in nodes {
             let path = tree.path(&node);
             if node.is_directory() {
@@ -231,23 +232,29 @@ impl<'a> NativeShell<'a> {
             global.load_server_properties()?;
         }
 
-        let failed = match line.command {
+        let status = match line.command {
             Some(Command::Tree(command)) => {
                 let reread = (!global.reads_same_state(self.global))
-                    .then(|| global.read_unchecked_state(&self.path))
+                    .then(|| global.accepting_unknowns().read_unchecked_state(&self.path))
                     .transpose()?;
                 let state = reread.as_ref().unwrap_or(self.state);
+                require_known(state.image().log(), command.needs())?;
                 let caveats =
                     global.check_state(std::slice::from_ref(&self.path), state, &|_| true);
                 let tree = Tree::new(state, global.secrets_mode());
                 let cwd = WorkingDir { tree, path: &self.cwd, caveats: caveats.as_caveats() };
-                command.show(cwd, &global, console)?.has_failed
+                let shortfall = command.show(cwd, &global.server_properties, &global, console)?;
+                if shortfall.doubt.is_some() && !shortfall.has_failed {
+                    LineStatus::PartlyKnown
+                } else {
+                    LineStatus::from_failed(shortfall.has_failed)
+                }
             }
-            Some(command) => command.run(&global, console)?.has_failed,
-            None => false,
+            Some(command) => LineStatus::from_failed(command.run(&global, console)?.has_failed),
+            None => LineStatus::Done,
         };
         global.print_queued_messages(console);
-        Ok(LineStatus::from_failed(failed))
+        Ok(status)
     }
 }
 
@@ -274,7 +281,7 @@ impl Interpreter for NativeShell<'_> {
         if line.contains('\n') {
             for part in line.lines() {
                 let status = self.run_line(part, history, console)?;
-                if status != LineStatus::Done {
+                if matches!(status, LineStatus::Failed | LineStatus::Exit) {
                     return Ok(status);
                 }
             }

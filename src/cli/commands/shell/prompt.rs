@@ -34,7 +34,7 @@ pub(super) fn run(
         let line = String::from_utf8_lossy(&line?).trim_end_matches('\r').to_owned();
         lines.push(line.clone());
         match shell.run_line(&line, &lines, console)? {
-            LineStatus::Done => {}
+            LineStatus::Done | LineStatus::PartlyKnown => {}
             LineStatus::Failed => failed = true,
             LineStatus::Exit => break,
         }

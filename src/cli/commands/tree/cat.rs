@@ -1,16 +1,16 @@
 //! `cat`: the page of an object, the value of a leaf, or the fields of another tree entry.
 
 use super::entries::{
-    EntryArgs, Lookup, TreeEntryJson, WorkingDir, begin_tree_entry_rows, listing_note,
+    EntryArgs, Lookup, Shortfall, TreeEntryJson, TreeResult, WorkingDir, begin_tree_entry_rows,
+    listing_note,
 };
 use crate::base::text::{GlobPattern, escape};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::check::premises::assess_cluster;
-use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::{Console, Tone};
 use crate::history::HistoryIndex;
 use crate::log::ServerProperties;
-use crate::model::{DerivedState, Fields};
+use crate::model::{DerivedState, Doubt};
 use crate::plan::Premises;
 use crate::query::tree::{Node, Secrets, Tree};
 use crate::render::formats::rows::RowFormat;
@@ -88,14 +88,14 @@ pub(super) fn show(
     files: &[ServerProperties],
     global: &GlobalArgs,
     console: &mut Console<'_>,
-) -> CommandResult {
+) -> TreeResult {
     let tree = &cwd.tree;
     let derived = DerivedState::with_server_properties(tree.state(), files).with_full_replay();
     if args.is_text() {
         return show_text(args, cwd, &derived, global, console);
     }
 
-    let (nodes, mut has_failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
+    let (nodes, mut shortfall) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
     let format = if args.format == CatFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
     let mut rows = begin_tree_entry_rows(format, &cwd, console.out)?;
 
@@ -107,57 +107,32 @@ pub(super) fn show(
         } else if is_directory_without_fields(node) || (kafka_text.is_some() && node.is_directory())
         {
             report_directory(&path, console);
-            has_failed = true;
+            shortfall.has_failed = true;
         } else if kafka_text.is_some() {
             let _ = writeln!(
                 console.err,
                 "error: {path} is not in Kafka's tree, so it has no text in Kafka's format"
             );
-            has_failed = true;
+            shortfall.has_failed = true;
         } else {
             let fields = tree.fields(node, &derived);
-            let unknown_fields =
-                Some(unknown_names(fields.clone())).filter(|names| !names.is_empty());
-            rows.write(
-                &TreeEntryJson {
-                    fields: Some(fields),
-                    unknown_fields,
-                    ..TreeEntryJson::new(tree, node, &path)
-                },
-                console.out,
-            )?;
+            let entry = TreeEntryJson::new(tree, node, &path).with_fields(fields);
+            shortfall.add_doubt(doubt_about_fields(tree, node, &derived));
+            rows.write(&entry, console.out)?;
         }
     }
     rows.end(&(), console.out)?;
-    Ok(Outcome::failed_if(has_failed))
+    Ok(shortfall)
 }
 
-/// Whether an entry has an unknown value, or could name an object of which nothing is known.
-pub(super) fn is_affected_by_unknowns(args: &CatArgs, cwd: WorkingDir<'_>) -> bool {
-    let tree = cwd.tree;
-    let image = tree.state().image();
-    if image.unknowns().is_none() {
-        return false;
-    }
-
-    let derived = DerivedState::with_server_properties(tree.state(), &[]);
-    let has_unknown_fields = |node: &Node| !unknown_names(tree.fields(node, &derived)).is_empty();
-    let is_affected = |node: &Node| {
-        let configs = Subject::from_node(node, image).and_then(|it| it.configs_node(&tree));
-        has_unknown_fields(node) || configs.as_ref().is_some_and(has_unknown_fields)
-    };
-    args.entries.nodes.iter().any(|argument| {
-        let nodes = cwd.look_up(argument).nodes;
-        nodes.is_empty()
-            || GlobPattern::new(argument).is_some()
-            || matches!(Subject::parse(argument), Some(Subject::User(_)))
-            || nodes.iter().any(is_affected)
-    })
-}
-
-fn unknown_names(fields: Fields) -> Vec<String> {
-    let unknown = fields.into_iter().filter(|field| field.value.is_unknown());
-    unknown.map(|field| field.name.to_string()).collect()
+fn doubt_about_fields<'a>(
+    tree: &Tree<'a>,
+    node: &Node,
+    derived: &DerivedState<'a>,
+) -> Option<Doubt> {
+    tree.state().image().unknowns()?;
+    let has_unknown_field = tree.fields(node, derived).iter().any(|it| it.value.is_unknown());
+    tree.doubt_about_children(node).or(has_unknown_field.then_some(Doubt::Values))
 }
 
 fn show_text<'a>(
@@ -166,7 +141,7 @@ fn show_text<'a>(
     derived: &DerivedState<'a>,
     global: &GlobalArgs,
     console: &mut Console<'_>,
-) -> CommandResult {
+) -> TreeResult {
     let tree = cwd.tree;
     let secrets = if tree.reveals_secrets() { Secrets::Revealed } else { Secrets::Masked };
     let options = PageOptions {
@@ -189,9 +164,9 @@ fn show_text<'a>(
         is_first: true,
         follows_page: false,
         has_printed_page: false,
+        shortfall: Shortfall::default(),
     };
 
-    let mut has_failed = false;
     for argument in &args.entries.nodes {
         // Users and deleted objects have a page, but no node.
         let lookup = cwd.look_up(argument);
@@ -202,14 +177,15 @@ fn show_text<'a>(
             continue;
         }
 
-        has_failed |= cwd.report_if_missing(argument, &lookup, console);
+        printer.shortfall.has_failed |= cwd.report_if_missing(argument, &lookup, console);
+        printer.shortfall.add_doubt(cwd.doubt_about_matches(argument, &lookup));
         let prints_values = lookup.is_path && !args.verbose;
         let nodes = lookup.nodes;
         printer.prints_complete_pages = nodes.len() <= MAX_COMPLETE_PAGES;
         for node in &nodes {
             if is_directory_without_fields(node) {
                 report_directory(&tree.path(node), console);
-                has_failed = true;
+                printer.shortfall.has_failed = true;
             } else if prints_values && let Some(value) = tree.single_value(node) {
                 printer.print_value(&value, console)?;
             } else {
@@ -228,7 +204,7 @@ fn show_text<'a>(
     {
         writeln!(console.out, "\n{}", console.paint.colorize(Tone::Dim, &text))?;
     }
-    Ok(Outcome::failed_if(has_failed))
+    Ok(printer.shortfall)
 }
 
 /// The subject that an argument names. `None` for a path or a pattern, and for a name that cannot
@@ -288,6 +264,7 @@ struct TextPrinter<'p, 'a> {
     /// Whether the last entry had a title, rather than only a value.
     follows_page: bool,
     has_printed_page: bool,
+    shortfall: Shortfall,
 }
 
 impl TextPrinter<'_, '_> {
@@ -330,6 +307,9 @@ impl TextPrinter<'_, '_> {
             page.section("All fields", fields_page(&self.tree, &node, self.derived, true));
         }
 
+        for node in subject.node(&self.tree).into_iter().chain(subject.configs_node(&self.tree)) {
+            self.shortfall.add_doubt(doubt_about_fields(&self.tree, &node, self.derived));
+        }
         self.print_title(&escape(&subject.title()), console)?;
         console.show(&page)?;
         self.has_printed_page = true;
@@ -344,6 +324,7 @@ impl TextPrinter<'_, '_> {
             return Ok(());
         }
 
+        self.shortfall.add_doubt(doubt_about_fields(&tree, node, self.derived));
         self.print_title(&tree.path(node), console)?;
         if let Some((tone, note)) = listing_note(&tree, node) {
             writeln!(console.out, "  {}", console.paint.colorize(tone, escape(&note)))?;

@@ -2,10 +2,11 @@
 
 use super::suggest::{object_in_path, report_missing};
 use crate::cli::args::at_flag::AtArg;
+use crate::cli::exit_status::Failure;
 use crate::cli::output::console::{Console, Tone};
 use crate::history::{ObjectName, Presence, ResolvedName};
-use crate::model::{Fields, Id, Kind, RecordSubject, Selector};
-use crate::query::tree::{Node, StatusMark, Tree, push_component};
+use crate::model::{Doubt, Fields, Id, Kind, RecordSubject, Selector};
+use crate::query::tree::{Annotation, Node, StatusMark, Tree, push_component};
 use crate::render::formats::caveats::{Caveats, Envelope};
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use serde::Serialize;
@@ -38,6 +39,25 @@ pub(crate) struct ListingArgs {
     /// Output format
     #[arg(short = 'o', long, value_enum, default_value_t = RowFormat::Text)]
     pub(super) format: RowFormat,
+}
+
+/// What an answer about the tree lacks.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct Shortfall {
+    /// Whether a part of the request has no answer. The reason is already on stderr.
+    pub(crate) has_failed: bool,
+    /// Set if unknown values affect the answer.
+    pub(crate) doubt: Option<Doubt>,
+    /// The caveat that a page has shown, which stderr need not repeat.
+    pub(super) shown_doubt: Option<Doubt>,
+}
+
+pub(crate) type TreeResult = Result<Shortfall, Failure>;
+
+impl Shortfall {
+    pub(super) fn add_doubt(&mut self, doubt: impl Into<Option<Doubt>>) {
+        self.doubt = self.doubt.max(doubt.into());
+    }
 }
 
 /// An entry of the tree.
@@ -76,6 +96,13 @@ impl<'a> TreeEntryJson<'a> {
             unknown_fields: None,
             children: None,
         }
+    }
+
+    pub(super) fn with_fields(self, fields: Fields) -> Self {
+        let unknown = fields.iter().filter(|field| field.value.is_unknown());
+        let names: Vec<String> = unknown.map(|field| field.name.to_string()).collect();
+        let unknown_fields = if names.is_empty() { None } else { Some(names) };
+        Self { fields: Some(fields), unknown_fields, ..self }
     }
 }
 
@@ -135,30 +162,31 @@ impl<'a> WorkingDir<'a> {
     }
 
     /// The nodes that the arguments name by path or as objects, or else those of `default`. An
-    /// argument without a match is reported on stderr and sets the returned flag.
+    /// argument without a match is reported on stderr.
     pub(crate) fn find_or_report_missing(
         &self,
         arguments: &[String],
         default: &str,
         console: &mut Console<'_>,
-    ) -> (Vec<Node>, bool) {
+    ) -> (Vec<Node>, Shortfall) {
         let mut arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
         if arguments.is_empty() {
             arguments.push(default);
         }
 
         let mut found = Vec::new();
-        let mut is_missing = false;
+        let mut shortfall = Shortfall::default();
         for argument in arguments {
             let lookup = self.look_up(argument);
-            is_missing |= self.report_if_missing(argument, &lookup, console);
+            shortfall.has_failed |= self.report_if_missing(argument, &lookup, console);
+            shortfall.add_doubt(self.doubt_about_matches(argument, &lookup));
             // An empty listing must not pass for a healthy cluster.
             if lookup.nodes == [Node::Objects(Kind::Problem)] {
                 let _ = console.note(PROBLEMS_NOTE);
             }
             found.extend(lookup.nodes);
         }
-        (found, is_missing)
+        (found, shortfall)
     }
 
     /// Takes an argument as a path, or else as the name of an object.
@@ -202,6 +230,26 @@ impl<'a> WorkingDir<'a> {
         named.map(|id| self.tree.node_for_object(id)).filter(|node| !found.contains(node)).collect()
     }
 
+    /// Set if an argument may have matched other nodes than those that were found.
+    pub(super) fn doubt_about_matches(&self, argument: &str, lookup: &Lookup) -> Option<Doubt> {
+        let unknowns = self.tree.state().image().unknowns()?;
+        if lookup.is_path || (lookup.nodes.is_empty() && lookup.missing_object.is_none()) {
+            let (parent, _) = self.tree.first_missing_component(&self.absolute_path(argument))?;
+            return self.tree.doubt_about_paths_below(&parent);
+        }
+
+        let selector = argument.parse::<ObjectName>().ok()?.selector;
+        let names_one_object = matches!(selector, Selector::Named(..) | Selector::Partition(..))
+            && selector.names_specific_objects();
+        if names_one_object && !lookup.nodes.is_empty() {
+            return None;
+        }
+        let mut kinds = Kind::ALL.into_iter().filter(|kind| selector.can_match(*kind));
+        kinds
+            .any(|kind| unknowns.may_hide(kind) || unknowns.ids(kind).next().is_some())
+            .then_some(Doubt::Entries)
+    }
+
     /// Reports an argument without a match on stderr. Returns whether the command has failed.
     pub(super) fn report_if_missing(
         &self,
@@ -239,6 +287,9 @@ pub(crate) fn listing_note(tree: &Tree<'_>, node: &Node) -> Option<(Tone, String
         Some(StatusMark::Error) => Tone::Error,
         Some(StatusMark::Warning | StatusMark::Decommissioned) => Tone::Warning,
         None if matches!(node, Node::Object(Id::IgnoredFile(_) | Id::Problem(_))) => Tone::Dim,
+        None if note.text == Annotation::UNKNOWN && tree.state().image().unknowns().is_some() => {
+            Tone::Dim
+        }
         Some(StatusMark::Good) | None => return None,
     };
     Some((tone, note.text))

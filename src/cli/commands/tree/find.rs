@@ -1,7 +1,8 @@
 //! `find`: the paths of nodes.
 
-use super::entries::{ListingArgs, TreeEntryJson, WorkingDir, begin_tree_entry_rows, walk};
-use crate::cli::exit_status::{CommandResult, Outcome};
+use super::entries::{
+    ListingArgs, TreeEntryJson, TreeResult, WorkingDir, begin_tree_entry_rows, walk,
+};
 use crate::cli::output::console::Console;
 use crate::render::formats::rows::RowFormat;
 
@@ -9,16 +10,17 @@ pub(super) fn show(
     args: &ListingArgs,
     cwd: WorkingDir<'_>,
     console: &mut Console<'_>,
-) -> CommandResult {
+) -> TreeResult {
     let tree = &cwd.tree;
-    let (nodes, has_failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
+    let (nodes, mut shortfall) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
     let mut rows = begin_tree_entry_rows(args.format, &cwd, console.out)?;
     for node in &nodes {
+        shortfall.add_doubt(tree.doubt_about_paths_below(node));
         walk(tree, node, &mut tree.path(node), &mut |node, path| match args.format {
             RowFormat::Text => writeln!(console.out, "{path}"),
             _ => rows.write(&TreeEntryJson::new(tree, node, path), console.out),
         })?;
     }
     rows.end(&(), console.out)?;
-    Ok(Outcome::failed_if(has_failed))
+    Ok(shortfall)
 }

@@ -1,7 +1,8 @@
 //! `ls`: the names in a directory of nodes.
 
-use super::entries::{ListingArgs, TreeEntryJson, WorkingDir, begin_tree_entry_rows, listing_note};
-use crate::cli::exit_status::{CommandResult, Outcome};
+use super::entries::{
+    ListingArgs, TreeEntryJson, TreeResult, WorkingDir, begin_tree_entry_rows, listing_note,
+};
 use crate::cli::output::console::Console;
 use crate::cli::output::listing::{ListingEntry, write_listing};
 use crate::query::tree::{Node, push_component, quote};
@@ -11,9 +12,13 @@ pub(super) fn show(
     args: &ListingArgs,
     cwd: WorkingDir<'_>,
     console: &mut Console<'_>,
-) -> CommandResult {
+) -> TreeResult {
     let tree = &cwd.tree;
-    let (nodes, has_failed) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
+    let (nodes, mut shortfall) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
+    for node in &nodes {
+        shortfall.add_doubt(tree.doubt_about_children(node));
+    }
+
     if args.format == RowFormat::Text {
         // In a pipe, a note would be taken for a part of the name.
         let has_notes = console.is_terminal || console.paint.is_enabled();
@@ -40,7 +45,7 @@ pub(super) fn show(
             |name| if name == "/" { name.into() } else { quote(name) },
             console,
         )?;
-        return Ok(Outcome::failed_if(has_failed));
+        return Ok(shortfall);
     }
     let mut rows = begin_tree_entry_rows(args.format, &cwd, console.out)?;
     for node in &nodes {
@@ -67,5 +72,5 @@ pub(super) fn show(
         }
     }
     rows.end(&(), console.out)?;
-    Ok(Outcome::failed_if(has_failed))
+    Ok(shortfall)
 }

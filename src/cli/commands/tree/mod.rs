@@ -11,8 +11,10 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::operands::holds_metadata;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
+use crate::image::Needs;
+use crate::log::ServerProperties;
 use crate::query::tree::Tree;
-use entries::{EntryArgs, ListingArgs, WorkingDir};
+use entries::{EntryArgs, ListingArgs, TreeResult, WorkingDir};
 use std::path::Path;
 
 #[derive(Debug, clap::Subcommand)]
@@ -70,43 +72,53 @@ impl TreeCommand {
         }
     }
 
+    /// Kafka's formats and `-o lines` cannot mark a value as unknown.
+    pub(super) fn needs(&self) -> Needs {
+        match self {
+            Self::Tree(args) if args.has_lines_format() => Needs::Everything,
+            _ if self.has_kafka_format() => Needs::Everything,
+            _ => Needs::Nothing,
+        }
+    }
+
     pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-        let reader = match self {
-            Self::Cat(args) if !args.has_kafka_format() => &global.accepting_unknowns(),
-            _ => global,
-        };
-        let (state, caveats) = reader.read_state_for(&self.entry_args().path, &|_| true)?;
+        let path = &self.entry_args().path;
+        let (state, caveats) = global.needing(self.needs()).read_state_for(path, &|_| true)?;
         let state = global.leak_if_exiting(state);
         let tree = Tree::new(&state, global.secrets_mode());
         let root = WorkingDir { tree, path: "/", caveats: caveats.as_caveats() };
-        let outcome = match self {
+
+        let files = match self {
             // As in the browser, a page also knows the files beside the log directories.
-            Self::Cat(args) => {
-                let files = global.find_server_properties(&args.entries.path);
-                cat::show(args, root, &files, global, console)?
-            }
-            _ => self.show(root, global, console)?,
+            Self::Cat(_) => global.find_server_properties(path),
+            _ => Vec::new(),
         };
-        let mut total = Outcome { has_failed: outcome.has_failed, ..Outcome::from_state(&state) };
-        if matches!(self, Self::Cat(args) if cat::is_affected_by_unknowns(args, root)) {
-            global.note_unknowns(&state);
-            total.is_negative_verdict = true;
-        }
-        Ok(total)
+        let shortfall = self.show(root, &files, global, console)?;
+
+        let mut outcome = Outcome::from_state(&state);
+        outcome.has_failed = shortfall.has_failed;
+        outcome.is_negative_verdict |= shortfall.doubt.is_some();
+        Ok(outcome)
     }
 
-    /// If a part of the request has no answer, the reason is already on stderr.
     pub(super) fn show(
         &self,
         cwd: WorkingDir<'_>,
+        files: &[ServerProperties],
         global: &GlobalArgs,
         console: &mut Console<'_>,
-    ) -> CommandResult {
-        match self {
+    ) -> TreeResult {
+        let shortfall = match self {
             Self::Ls(args) => ls::show(args, cwd, console),
-            Self::Cat(args) => cat::show(args, cwd, &global.server_properties, global, console),
+            Self::Cat(args) => cat::show(args, cwd, files, global, console),
             Self::Find(args) => find::show(args, cwd, console),
             Self::Tree(args) => print::show(args, cwd, console),
+        }?;
+        if let Some(doubt) = shortfall.doubt
+            && shortfall.doubt > shortfall.shown_doubt
+        {
+            global.queue_note(doubt.to_string());
         }
+        Ok(shortfall)
     }
 }

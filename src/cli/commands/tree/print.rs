@@ -1,15 +1,17 @@
 //! `tree`: prints nodes recursively.
 
-use super::entries::{self, EntryArgs, TreeEntryJson, WorkingDir};
+use super::entries::{self, EntryArgs, Shortfall, TreeEntryJson, TreeResult, WorkingDir};
 use crate::base::text::{Append as _, Escaped, escape};
 use crate::cli::args::selection::{self, SelectionArgs};
-use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
+use crate::cli::exit_status::{Failure, usage_error};
 use crate::cli::output::console::{Colorizer, Console, Tone};
 use crate::diff::write_state_lines;
 use crate::image::Topic;
-use crate::model::{DerivedState, Field, Id, Kind, Object, ObjectData, ValueFormat, ValueWriter};
+use crate::model::{
+    DerivedState, Doubt, Field, Id, Kind, Object, ObjectData, ValueFormat, ValueWriter,
+};
 use crate::query::tree::{
-    Child, Node, TopicsBy, Tree, partitions_in_text_order, quote, topic_field_names,
+    Annotation, Child, Node, TopicsBy, Tree, partitions_in_text_order, quote, topic_field_names,
 };
 use crate::render::formats::parallel::{CHUNK_BYTES, format_chunks_in_parallel};
 use crate::render::formats::rows::RowFormat;
@@ -46,6 +48,10 @@ impl TreeArgs {
     pub(super) fn has_kafka_format(&self) -> bool {
         matches!(self.format, TreeFormat::Kafka | TreeFormat::KafkaJsonl)
     }
+
+    pub(super) fn has_lines_format(&self) -> bool {
+        self.format == TreeFormat::StateLines
+    }
 }
 
 /// The formats of trees.
@@ -66,11 +72,7 @@ enum TreeFormat {
     KafkaJsonl,
 }
 
-pub(super) fn show(
-    args: &TreeArgs,
-    cwd: WorkingDir<'_>,
-    console: &mut Console<'_>,
-) -> CommandResult {
+pub(super) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'_>) -> TreeResult {
     let tree = cwd.tree;
     if args.format != TreeFormat::StateLines && !args.selection.parse()?.selects_everything() {
         return Err(usage_error("--only and --ignore need -o lines; other formats take an ENTRY"));
@@ -86,11 +88,18 @@ pub(super) fn show(
         }
         _ => {}
     }
-    let (nodes, has_failed) = cwd.find_or_report_missing(
+    let (nodes, mut shortfall) = cwd.find_or_report_missing(
         &args.entries.nodes,
         if cwd.path == "/" { "/image" } else { "." },
         console,
     );
+    for node in &nodes {
+        shortfall.add_doubt(tree.doubt_about_paths_below(node));
+        if tree.has_unknown_leaf(node) {
+            shortfall.add_doubt(Doubt::Values);
+        }
+    }
+
     match args.format {
         TreeFormat::KafkaJsonl => tree.for_each_kafka_line(&mut |line| {
             writeln!(console.out, "{line}").map_err(Failure::Write)
@@ -102,13 +111,15 @@ pub(super) fn show(
         TreeFormat::Kafka => {
             nodes.iter().try_for_each(|node| write_kafka_tree(&tree, node, 0, console))?
         }
-        TreeFormat::Json => write_rows(cwd, &nodes, RowFormat::Json, console.out)?,
-        TreeFormat::Jsonl => write_rows(cwd, &nodes, RowFormat::Jsonl, console.out)?,
+        TreeFormat::Json => write_rows(cwd, &nodes, RowFormat::Json, &mut shortfall, console.out)?,
+        TreeFormat::Jsonl => {
+            write_rows(cwd, &nodes, RowFormat::Jsonl, &mut shortfall, console.out)?
+        }
     }
-    Ok(Outcome::failed_if(has_failed))
+    Ok(shortfall)
 }
 
-fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>) -> CommandResult {
+fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>) -> TreeResult {
     let mut terms = args.selection.clone();
     terms.objects = selection::terms(&args.entries.nodes).map(str::to_owned).collect();
     let selection = terms.parse()?;
@@ -119,7 +130,7 @@ fn write_lines_format(args: &TreeArgs, tree: Tree<'_>, console: &mut Console<'_>
     write_state_lines(image, &selection, tree.reveals_secrets(), &mut |lines| {
         console.out.write_all(lines.as_bytes())
     })?;
-    Ok(Outcome::default())
+    Ok(Shortfall::default())
 }
 
 const INDENT: &str = "  ";
@@ -190,6 +201,7 @@ impl<'a> TextWriter<'a> {
             child.node,
             Node::Partition(..) | Node::TopicField(..) | Node::DecommissionedController(_)
         ) && let Some((tone, note)) = entries::listing_note(&self.tree, &child.node)
+            && note != Annotation::UNKNOWN
         {
             out.push_str(&format!("  ({})", self.paint.colorize(tone, Escaped(&note))));
         }
@@ -224,7 +236,7 @@ impl<'a> TextWriter<'a> {
             let object = object.get_or_insert_with(|| {
                 let id = Id::Partition(topic.id(), partition.id());
                 let part = ObjectData::Partition(Some(topic), partition);
-                Object::new(self.tree.state().image().log(), id, part)
+                Object::in_image(self.tree.state().image(), id, part)
             });
             object.reuse_for_partition(partition);
             let line_start = out.len();
@@ -331,6 +343,7 @@ fn write_rows(
     cwd: WorkingDir<'_>,
     nodes: &[Node],
     format: RowFormat,
+    shortfall: &mut Shortfall,
     out: &mut dyn Write,
 ) -> io::Result<()> {
     let tree = &cwd.tree;
@@ -338,8 +351,14 @@ fn write_rows(
     let derived = DerivedState::new(tree.state()).with_full_replay();
     for node in nodes {
         entries::walk(tree, node, &mut tree.path(node), &mut |node, path| {
-            let fields = (!node.is_directory()).then(|| tree.fields(node, &derived));
-            rows.write(&TreeEntryJson { fields, ..TreeEntryJson::new(tree, node, path) }, out)
+            let mut entry = TreeEntryJson::new(tree, node, path);
+            if !node.is_directory() {
+                entry = entry.with_fields(tree.fields(node, &derived));
+            }
+            if entry.unknown_fields.is_some() {
+                shortfall.add_doubt(Doubt::Values);
+            }
+            rows.write(&entry, out)
         })?;
     }
     rows.end(&(), out)

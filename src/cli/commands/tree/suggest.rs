@@ -3,6 +3,7 @@
 use crate::base::text::{Escaped, shell_quote};
 use crate::cli::args::object_name::absence_error;
 use crate::history::{ObjectName, Presence, ResolvedName};
+use crate::model::Doubt;
 use crate::query::tree::{Component, Tree, push_component};
 use std::io::Write;
 
@@ -40,7 +41,9 @@ pub(super) fn report_missing(
     // A bare word has been resolved against the root.
     let shown = path.strip_prefix('/').filter(|name| !name.contains('/')).unwrap_or(path);
     let shown = Escaped(shown);
-    let _ = if image.is_incomplete() {
+    let parent = tree.first_missing_component(path).map(|(parent, _)| parent);
+    let doubt = parent.and_then(|parent| tree.doubt_about_children(&parent));
+    let _ = if image.is_incomplete() || doubt == Some(Doubt::Entries) {
         writeln!(err, "error: '{shown}' is not in the records that were read, but it may exist")
     } else {
         writeln!(err, "error: no topic or path named '{shown}'")

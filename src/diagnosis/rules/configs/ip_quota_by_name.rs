@@ -13,6 +13,7 @@ pub(crate) const RULE: Rule = rule!("ip-quota-by-name", Severity::Warning, Check
         "Delete the quota on the hostname with kafka-configs.sh while the name still resolves. \
          Then set it on the IP address. In the other order, the deletion would lift both.",
     kafka_references: "ClientQuotaMetadataManager.handleIpQuota, DynamicClientQuotaPublisher",
+    properties: [ReadsQuotas],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

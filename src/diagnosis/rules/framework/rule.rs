@@ -2,7 +2,8 @@
 
 use super::{Context, PartitionContext, SummaryTemplate, Violations};
 use crate::base::problem::{Code, ConsequenceKind, RuleCode};
-use crate::image::Change;
+use crate::image::{Change, Image};
+use crate::model::Kind;
 use crate::source::RecordRef;
 
 /// An audit check and its documentation.
@@ -40,6 +41,10 @@ pub enum Property {
     ApacheKafkaOnly,
     /// It says nothing about a node whose static configs are unknown.
     NeedsStaticConfigs,
+    /// It does not run while any SCRAM credential is unknown.
+    ReadsCredentials,
+    /// It does not run while any quota is unknown.
+    ReadsQuotas,
     /// Its problem means that there is no active controller, so admin commands time out.
     MeansNoLeader,
     /// Its errors are dynamic configs that keep nodes from starting, so no tool can remove them.
@@ -85,6 +90,14 @@ impl Rule {
 
     pub(crate) fn has(&self, property: Property) -> bool {
         self.properties.contains(&property)
+    }
+
+    /// Whether it would read something that is unknown in an unbroken state.
+    pub(crate) fn reads_unknowns(&self, image: &Image) -> bool {
+        let Some(unknowns) = image.unknowns() else { return false };
+        let lacks = |kind| unknowns.ids(kind).next().is_some();
+        (self.has(Property::ReadsCredentials) && lacks(Kind::Scram))
+            || (self.has(Property::ReadsQuotas) && lacks(Kind::Quota))
     }
 }
 

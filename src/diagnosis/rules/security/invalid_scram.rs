@@ -17,6 +17,7 @@ pub(crate) const RULE: Rule = rule!("invalid-scram", Severity::Warning, Check::S
     kafka_references:
         "ScramMechanism, ScramControlManager, ScramSaslServer.verifyClientProof, ScramImage, \
          ScramPublisher",
+    properties: [ReadsCredentials],
 });
 
 /// Kafka's minimum iteration count for both mechanisms.

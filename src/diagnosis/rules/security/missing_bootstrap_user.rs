@@ -12,6 +12,7 @@ pub(crate) const RULE: Rule = rule!("missing-bootstrap-user", Severity::Warning,
          this is only a note.",
     advice: "Create the user with kafka-configs.sh. Reformatting will not help.",
     kafka_references: "ActivationRecordsGenerator, BootstrapDirectory, KIP-900",
+    properties: [ReadsCredentials],
 });
 
 const CHECK: Check = Check::Log {

@@ -16,7 +16,7 @@ pub(crate) const RULE: Rule = rule!("missing-inter-broker-user",
         "Create the credential with kafka-configs.sh, using the password from server.properties. \
          Do not restart any broker until then.",
     kafka_references: "ScramPublisher, sasl.mechanism.inter.broker.protocol, KIP-900",
-    properties: [NeedsStaticConfigs],
+    properties: [NeedsStaticConfigs, ReadsCredentials],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {

@@ -12,7 +12,7 @@ use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, display_width, escape, join_and};
 use crate::history::BrokerPhase;
-use crate::image::BrokerState;
+use crate::image::{BrokerState, Needs};
 use crate::model::{DerivedState, Kind};
 use crate::render::subject::{LeaderBalance, Subject};
 use crate::tui::data::context::Context;
@@ -318,10 +318,10 @@ impl View for BrokerGrid {
         let brokers = ctx.state.image().cluster().brokers().values();
         let up = brokers.filter(|broker| broker.state() == BrokerState::Active).count();
         let seen = if ctx.is_state_outdated() { "last seen " } else { "" };
-        let mut text = if ctx.is_partly_known() {
-            count_known_brokers(ctx.state.image())
-        } else {
+        let mut text = if ctx.knows(Needs::Health) {
             format!("{up} of {} {seen}up", cells.len())
+        } else {
+            count_known_brokers(ctx.state.image())
         };
         if let Some(cell) = self.selected_cell() {
             text += &format!(

@@ -1,6 +1,7 @@
 //! Nodes and topics that a problem is about, but that the metadata lacks: a broker that could not
 //! register, or a topic whose records are lost. They have no other row that could be marked.
 
+use crate::image::Needs;
 use crate::render::subject::{Mark, Subject};
 use crate::tui::data::context::Context;
 use crate::tui::data::copy_items::CopyItem;
@@ -23,6 +24,7 @@ pub(crate) fn open_nodes() -> Box<dyn View> {
             Some(Listing::new(rows.collect(), "None.").with_command_line("audit"))
         },
     )
+    .needing(Needs::Health)
 }
 
 pub(crate) fn open_topics() -> Box<dyn View> {
@@ -32,6 +34,7 @@ pub(crate) fn open_topics() -> Box<dyn View> {
         let rows = topics(ctx).map(|(name, mark)| row(mark, &[name, &mark.title]));
         Some(Listing::new(rows.collect(), "None.").with_command_line("audit"))
     })
+    .needing(Needs::Health)
 }
 
 /// A row that leads to its problem. The first cell is the name.

@@ -1,5 +1,6 @@
 //! The partitions that stopping a broker would harm, the worst first.
 
+use crate::image::Needs;
 use crate::model::Id;
 use crate::predict::outage::Impact;
 use crate::render::pages::whatif::partition_row;
@@ -17,6 +18,7 @@ pub(crate) fn open(broker: i32) -> Box<dyn View> {
     ListView::open(&format!("Without broker {broker}"), columns, &[], move |ctx, _, progress| {
         Some(load(broker, ctx, progress)?.with_command_line(&format!("whatif {broker}")))
     })
+    .needing(Needs::Health)
 }
 
 fn load(broker: i32, ctx: &Context, progress: &TaskProgress) -> Option<Listing> {

@@ -259,12 +259,19 @@ impl View for TableView {
 
     fn summary(&self, _: &Context) -> Option<TitleSummary> {
         let shown = Thousands(self.len() as u64);
-        let all = Thousands(self.result.as_ref()?.unfiltered_count as u64);
+        let result = self.result.as_ref()?;
+        let all = Thousands(result.unfiltered_count as u64);
+        let bound = if result.may_lack_rows { "at least " } else { "" };
         Some(match &self.scope {
             _ if self.filter_input.is_active() => {
-                TitleSummary::Text(format!("{shown} of {all} {}", self.filter_input.describe()))
+                let filter = self.filter_input.describe();
+                TitleSummary::Text(format!("{bound}{shown} of {all} {filter}"))
             }
-            Some(_) => TitleSummary::Text(counted(shown, self.kind.name(), self.kind.plural())),
+            Some(_) => {
+                let rows = counted(shown, self.kind.name(), self.kind.plural());
+                TitleSummary::Text(format!("{bound}{rows}"))
+            }
+            None if result.may_lack_rows => TitleSummary::Text(format!("{bound}{shown}")),
             None => TitleSummary::Count(self.len()),
         })
     }
@@ -341,7 +348,7 @@ impl View for TableView {
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
         match (self.visible_rows.is_empty(), &self.result) {
             (false, _) => self.grid.draw(&self.visible_rows, &self.list, canvas),
-            (true, Some(_)) if ctx.is_partly_known() => {
+            (true, Some(result)) if result.may_lack_rows => {
                 Grid::draw_empty("none that is known", canvas)
             }
             (true, Some(_)) => Grid::draw_empty(ctx.empty_message("none"), canvas),

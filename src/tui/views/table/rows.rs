@@ -25,6 +25,8 @@ pub(super) struct QueryResult {
     matching_rows: Option<Vec<RowIndex>>,
     /// How many there would be without the typed filter.
     pub(super) unfiltered_count: usize,
+    /// Whether unknown values may keep rows out of it.
+    pub(super) may_lack_rows: bool,
 }
 
 impl QueryResult {
@@ -111,9 +113,11 @@ impl TableView {
             let advance = |done| progress.advance(done);
             owned_table.with_dependent(|_, table| {
                 let mut range = topic.map_or(table.rows(), |topic| table.topic_rows(topic));
-                if ctx.is_partly_known() && !kind.can_be_partly_known() && kind != Kind::File {
+                let is_refused = !ctx.knows(kind.table_needs());
+                if is_refused {
                     range = 0..0;
                 }
+                let undecided_before = table.undecided_row_count();
                 let run = |filters: &[Filter]| {
                     progress.set_total(range.len());
                     select(table, range.clone(), filters, &advance)
@@ -146,12 +150,17 @@ impl TableView {
                     let is_natural = !is_filtered && ordered == rows;
                     matching_rows = if is_natural { None } else { Some(ordered) };
                 }
+                let unknowns = ctx.state.image().unknowns();
+                let may_lack_rows = is_refused
+                    || table.undecided_row_count() > undecided_before
+                    || (topic.is_none() && unknowns.is_some_and(|it| it.may_hide(kind)));
                 let owned_table = owned_table.clone();
                 Some(QueryResult {
                     owned_table,
                     searched_range: range,
                     matching_rows,
                     unfiltered_count,
+                    may_lack_rows,
                 })
             })
         });
