@@ -38,7 +38,11 @@ impl RiskAssessor<'_> {
     fn visit_heirs(&self, transition: &Transition, reach: Reach) -> InheritedEffect {
         let values = transition.values();
         let Some(code) = values.rate() else {
-            return InheritedEffect { risks: Vec::new(), reaches_a_topic: Ok(false), rated: Ok(()) };
+            return InheritedEffect {
+                risks: Vec::new(),
+                reaches_a_topic: Ok(false),
+                rated: Ok(()),
+            };
         };
         let nodes = &transition.nodes;
         let is_everywhere = nodes.iter().any(|it| self.decides_for_all_topics(*it, values.name))

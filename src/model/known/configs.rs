@@ -6,9 +6,11 @@ use crate::image::{ConfigResource, FieldSet};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ConfigKey};
 use crate::log::ServerProperties;
+use crate::model::Kind;
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, Setting};
 use crate::model::nodes::possible_releases;
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 impl<'a> KnownImage<'a> {
     /// The dynamic config that a resource itself sets.
@@ -58,6 +60,26 @@ impl<'a> KnownImage<'a> {
         key: &str,
     ) -> bool {
         EffectiveConfigs::from_files(self.image, files).knows_static_config(node, key)
+    }
+
+    /// Fails if a registration is unknown that may have had static configs.
+    pub(crate) fn require_static_configs(self) -> Known<()> {
+        self.unknown_if(|it| it.may_hide(Kind::StaticConfig) && it.are_static_configs_reported())
+    }
+
+    /// The topic configs for which a dynamic default is unknown on any of these brokers.
+    pub(crate) fn unknown_topic_defaults(self, brokers: &BTreeSet<i32>) -> Vec<&'static str> {
+        let mut keys = Vec::new();
+        for config in configs::all().iter().filter(|it| !it.broker_synonyms.is_empty()) {
+            let is_unknown = brokers.iter().any(|id| {
+                let source = self.first_unknown_source(*id, &config.broker_synonyms, None);
+                matches!(source, Some(ConfigSource::Broker | ConfigSource::ClusterDefault))
+            });
+            if is_unknown {
+                keys.push(config.name);
+            }
+        }
+        keys
     }
 
     /// The source of highest precedence at which any of these synonyms is unknown on a node.

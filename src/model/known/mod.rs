@@ -13,8 +13,8 @@ pub(crate) use state::KnownState;
 pub(crate) use topics::{KnownPartition, KnownTopic};
 
 use crate::image::rewind::Key;
-use crate::image::{Image, QuotaEntity, Unknowns};
-use crate::model::access::Credential;
+use crate::image::{Image, Needs, QuotaEntity, Unknowns};
+use crate::model::access::{Credential, User};
 use crate::model::{Id, Kind};
 use crate::record::{MetadataRecord, UserScramCredentialRecord};
 
@@ -71,6 +71,21 @@ impl<'a> KnownImage<'a> {
             Some(object) if object.exists => Ok(true),
             Some(_) => Err(Unknown),
         }
+    }
+
+    /// Fails unless a whole part of the state is known.
+    pub(crate) fn require(self, needs: Needs) -> Known<()> {
+        self.unknown_if(|_| !needs.are_met_by(self.image))
+    }
+
+    /// Fails if an unknown ACL or token may name a principal that nothing else does.
+    pub(crate) fn require_users(self) -> Known<()> {
+        self.unknown_if(|unknowns| unknowns.may_hide(Kind::User))
+    }
+
+    /// Fails if a user may have had more credentials or tokens.
+    pub(crate) fn require_logins(self, user: &User) -> Known<()> {
+        self.unknown_if(|unknowns| !user.unknown_mechanisms.is_empty() || unknowns.has_any_token())
     }
 
     /// Whether nothing but its ID is known of an object.

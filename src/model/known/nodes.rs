@@ -90,6 +90,12 @@ impl<'a> KnownImage<'a> {
         Ok(Object::new(self.image.log(), node.clone(), data).endpoints())
     }
 
+    /// Fails unless a controller's registration and its place in the quorum are known.
+    pub(crate) fn require_controller(self, id: i32) -> Known<()> {
+        self.require_object(|| Key::Controller(id))?;
+        self.require_object(|| Key::Voters)
+    }
+
     /// The registered controllers, in order.
     pub(crate) fn controller_ids(self) -> Known<impl Iterator<Item = i32>> {
         self.require_all(Kind::Controller)?;

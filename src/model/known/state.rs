@@ -10,12 +10,14 @@ use crate::model::effective_configs::{ConfigSource, NO_NODE};
 use crate::model::{DerivedState, Kind};
 use crate::source::RecordRef;
 use itertools::Itertools as _;
+use std::borrow::Borrow;
 use std::sync::OnceLock;
 
 /// What is known of a state, given the `server.properties` of any of its nodes.
 #[derive(Debug)]
-pub(crate) struct KnownState<'a> {
-    derived: DerivedState<'a>,
+pub(crate) struct KnownState<'a, D = DerivedState<'a>> {
+    image: KnownImage<'a>,
+    derived: D,
     racks: OnceLock<foldhash::HashMap<i32, String>>,
     authorizer_inputs: OnceLock<Known<()>>,
 }
@@ -23,26 +25,34 @@ pub(crate) struct KnownState<'a> {
 impl<'a> KnownState<'a> {
     /// Computes nothing yet.
     pub(crate) fn new(state: &'a State, files: &'a [ServerProperties]) -> Self {
-        Self {
-            derived: DerivedState::with_server_properties(state, files),
-            racks: OnceLock::new(),
-            authorizer_inputs: OnceLock::new(),
-        }
+        Self::of(DerivedState::with_server_properties(state, files))
+    }
+}
+
+impl<'a, D: Borrow<DerivedState<'a>>> KnownState<'a, D> {
+    /// With a reference, it shares the caches of `derived`.
+    pub(crate) fn of(derived: D) -> Self {
+        let image = KnownImage::new(derived.borrow().state().image());
+        Self { image, derived, racks: OnceLock::new(), authorizer_inputs: OnceLock::new() }
+    }
+
+    fn derived(&self) -> &DerivedState<'a> {
+        self.derived.borrow()
     }
 
     pub(crate) fn image(&self) -> KnownImage<'a> {
-        KnownImage::new(self.derived.state().image())
+        self.image
     }
 
     pub(crate) fn server_properties(&self) -> &'a [ServerProperties] {
-        self.derived.server_properties()
+        self.derived().server_properties()
     }
 
     /// The effective min.insync.replicas of a partition, and where it comes from.
     pub(crate) fn min_isr(&self, partition: KnownPartition<'_>) -> Known<(i32, ConfigSource)> {
         let view = self.image();
         let topic = partition.topic();
-        let resolver = self.derived.min_isr();
+        let resolver = self.derived().min_isr();
         if let Some(value) = resolver.topic_override(topic.topic) {
             return Ok((value, ConfigSource::Topic));
         }
@@ -76,16 +86,16 @@ impl<'a> KnownState<'a> {
 
     /// How many replicas are assigned to a broker.
     pub(crate) fn replica_count(&self, broker: i32) -> Known<u64> {
-        if self.derived.lacks_in_partitions(FieldSet::REPLICAS) {
+        if self.derived().lacks_in_partitions(FieldSet::REPLICAS) {
             return Err(Unknown);
         }
-        Ok(self.derived.broker_load(broker).replica_count)
+        Ok(self.derived().broker_load(broker).replica_count)
     }
 
     /// `None` if the broker has no rack, or is not registered.
     pub(crate) fn rack(&self, broker: i32) -> Known<Option<&str>> {
         let racks = self.racks.get_or_init(|| {
-            let image = self.derived.state().image();
+            let image = self.derived().state().image();
             let racks = image.cluster().brokers().values().filter_map(|broker| {
                 let rack = image.broker_view(broker)?.registration.rack?;
                 Some((broker.id, rack.to_str().into_owned()))
@@ -99,18 +109,16 @@ impl<'a> KnownState<'a> {
     /// Any ACL can change any decision, so this needs all of them.
     pub(crate) fn authorizer(&self) -> Known<&Authorizer> {
         let inputs = self.authorizer_inputs.get_or_init(|| self.require_authorizer_inputs());
-        inputs.map(|()| self.derived.authorizer())
+        inputs.map(|()| self.derived().authorizer())
     }
 
     fn require_authorizer_inputs(&self) -> Known<()> {
         let view = self.image();
         view.require_all(Kind::Acl)?;
-        view.unknown_if(|unknowns| {
-            unknowns.may_hide(Kind::StaticConfig) && unknowns.are_static_configs_reported()
-        })?;
+        view.require_static_configs()?;
 
         // The level decides whether a host can be a range of addresses.
-        if self.derived.authorizer().acls.iter().any(|acl| acl.binding.host.contains('/')) {
+        if self.derived().authorizer().acls.iter().any(|acl| acl.binding.host.contains('/')) {
             view.require_object(|| Key::Feature(METADATA_VERSION.into()))?;
         }
         Ok(())
@@ -119,6 +127,6 @@ impl<'a> KnownState<'a> {
     /// The ACL that a record of this state has created.
     pub(crate) fn acl(&self, record: RecordRef) -> Known<Option<Acl>> {
         let supports_ranges = self.authorizer()?.acls.supports_ranges;
-        Ok(Acl::read(self.derived.state().image().records(), record, supports_ranges))
+        Ok(Acl::read(self.derived().state().image().records(), record, supports_ranges))
     }
 }

@@ -5,7 +5,9 @@ use crate::base::ids::Uuid;
 use crate::image::rewind::Key;
 use crate::image::{BrokerList, Directories, FieldSet, Partition, Topic, Unknowns};
 use crate::kafka::features::ELR_VERSION;
-use crate::model::availability::{ElectionLoss, OfflineCause, required_isr_count};
+use crate::model::availability::{
+    ElectionLoss, OfflineCause, brokers_awaited_by_reassignment, required_isr_count,
+};
 use crate::model::effective_configs::NO_NODE;
 use crate::record::Array;
 use std::collections::BTreeMap;
@@ -100,6 +102,10 @@ impl<'a> KnownPartition<'a> {
         self.topic
     }
 
+    pub(crate) fn id(self) -> i32 {
+        self.partition.id()
+    }
+
     /// -1 if it has none.
     pub(crate) fn leader(self) -> Known<i32> {
         Ok(self.get(FieldSet::LEADER)?.leader().0)
@@ -145,6 +151,16 @@ impl<'a> KnownPartition<'a> {
     pub(crate) fn target_replicas(self) -> Known<Vec<i32>> {
         let partition = self.get(FieldSet::REPLICAS | FieldSet::REMOVING)?;
         Ok(self.topic.view.image.partition_view(partition).target_replicas())
+    }
+
+    pub(crate) fn is_under_replicated(self) -> Known<bool> {
+        Ok(self.get(FieldSet::REPLICATION)?.is_under_replicated())
+    }
+
+    /// The brokers that have to join the ISR before its reassignment can complete.
+    pub(crate) fn awaited_brokers(self) -> Known<Vec<i32>> {
+        let partition = self.get(FieldSet::ASSIGNMENT | FieldSet::ISR)?;
+        Ok(brokers_awaited_by_reassignment(&self.topic.view.image.partition_view(partition)))
     }
 
     pub(crate) fn is_reassigning(self) -> Known<bool> {

@@ -10,6 +10,7 @@ use crate::image::{
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::Log;
 use crate::model::availability::MIN_ISR_KEY;
+use crate::model::known::KnownImage;
 use crate::model::{DerivedState, Field, FieldChange, Id, Kind, Object, ObjectData, Value};
 use std::collections::BTreeMap;
 use std::fmt;
@@ -244,9 +245,9 @@ impl Partial<'_> {
 
     fn knows_of_user(self, field: &str, principal: &str, derived: &DerivedState<'_>) -> bool {
         let Some(user) = derived.users().get(principal) else { return false };
-        let knows_settings = || Needs::BrokerConfigs.are_met_by(self.image);
+        let knows_settings = || KnownImage::new(self.image).require_static_configs().is_ok();
         match field {
-            "login" => user.unknown_mechanisms.is_empty() && !self.unknowns.has_any_token(),
+            "login" => KnownImage::new(self.image).require_logins(user).is_ok(),
             "quotas" => user.unknown_quotas.is_empty(),
             "aclCount" => !self.unknowns.has_any_acl(),
             "superUser" => knows_settings(),

@@ -191,7 +191,7 @@ impl Tree<'_> {
                 Annotation::plain(Annotation::UNKNOWN)
             }
             _ if Needs::Health.are_met_by(image) => return None,
-Kind::Broker | Kind::Partition if !unknowns.affects(object.id(), image) => return None,
+            Kind::Broker | Kind::Partition if !unknowns.affects(object.id(), image) => return None,
             Kind::Topic | Kind::Partition if is("offline") => {
                 StatusMark::Error.with_text("offline")
             }

@@ -1,14 +1,14 @@
 //! The page of a broker: in what it differs from the others, and what stopping it would do.
 
-use super::{PageBuilder, Subject, address_rows, field_rows};
+use super::{PageBuilder, Subject};
 use crate::base::lazy::get_or_init_parallel;
 use crate::base::text::{Thousands, join_and, join_with_noun};
 use crate::diff::format_setting_value;
 use crate::history::{BrokerPhase, ClusterHistory, IntervalKind};
-use crate::image::{Broker, BrokerState, ConfigResource, FieldSet, Image, State};
+use crate::image::{BrokerState, ConfigResource, FieldSet, Image, Needs, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::effective_configs::{ConfigAgreement, ConfigSource, ConfigValue, KeyComparison};
-use crate::model::{DerivedState, Id, Object, Value};
+use crate::model::{DerivedState, Id, Object, ObjectData, Value};
 use crate::plan::Premises;
 use crate::predict::outage::{Component, FailedComponents, Outage};
 use crate::render::lanes::{Lane, LaneState};
@@ -166,21 +166,14 @@ fn describe_stop(
 }
 
 impl<'a> PageBuilder<'_, 'a> {
-    pub(super) fn broker_page(&self, broker: &Broker) -> Option<Page> {
-        let id = broker.id;
+    pub(super) fn broker_page(&self, id: i32) -> Option<Page> {
         let object = self.derived.object(Id::Broker(id))?;
         let history = self.read_history();
 
         let mut page = Page::default();
-        let since = self.since(self.derived.broker_state_since(&object));
-        let phase = BrokerPhase::of(broker, self.image().records());
-        let (symbol, tone) = match phase {
-            BrokerPhase::Up => ("●", Tone::Added),
-            BrokerPhase::Down => ("✗", Tone::Error),
-            _ => ("!", Tone::Warning),
-        };
-        self.add_state(symbol, &format!("{}{since}", phase.label()), tone, &mut page);
+        self.add_broker_state(id, &object, &mut page);
         self.add_stopped_cluster_note(&mut page);
+        self.add_caveat(&mut page);
 
         let differences = self.config_difference_rows(id);
         if !differences.is_empty() {
@@ -191,7 +184,7 @@ impl<'a> PageBuilder<'_, 'a> {
         {
             page.section(section.title, section.body.clone());
         }
-        page.section("Load", self.load_rows(broker).into());
+        page.section("Load", self.load_rows(id, &object).into());
         page.section("Node", self.node_rows(id, &object).into());
         page.section("Dynamic configs", self.broker_config_rows(id).into());
 
@@ -201,9 +194,34 @@ impl<'a> PageBuilder<'_, 'a> {
         Some(page)
     }
 
+    fn add_broker_state(&self, id: i32, object: &Object<'a>, page: &mut Page) {
+        let Some(phase) = self.known(self.view().phase(id)).flatten() else {
+            let state = match self.view().has_broker(id) {
+                Ok(_) => "it is unknown whether it is up",
+                Err(_) => "it is unknown whether it is registered",
+            };
+            return self.add_state("?", state, Tone::Dim, page);
+        };
+
+        let began = self.derived.time_of_record(object, |object| match object.data() {
+            ObjectData::Broker(broker) => Some(phase.first_record(broker)),
+            _ => None,
+        });
+        let (symbol, tone) = match phase {
+            BrokerPhase::Up => ("●", Tone::Added),
+            BrokerPhase::Down => ("✗", Tone::Error),
+            _ => ("!", Tone::Warning),
+        };
+        self.add_state(symbol, &format!("{}{}", phase.label(), self.since(began)), tone, page);
+    }
+
     fn broker_config_rows(&self, broker: i32) -> Vec<Row> {
         let configs = self.derived.broker_configs();
         let mut rows = self.dynamic_config_rows(ConfigResourceType::BROKER, &broker.to_string());
+        if !self.knows(Needs::BrokerConfigs) {
+            return rows;
+        }
+
         for row in &mut rows {
             let [per_broker, ..] = configs.layers(broker, &row.label);
             if let Some(why) = per_broker.setting.and_then(|it| configs.why_ignored(broker, &it)) {
@@ -214,6 +232,10 @@ impl<'a> PageBuilder<'_, 'a> {
     }
 
     fn config_difference_rows(&self, broker: i32) -> Vec<Row> {
+        if !self.knows(Needs::BrokerConfigs) {
+            return Vec::new();
+        }
+
         let keys = self.derived.differing_broker_configs().iter();
         let mut rows: Vec<Row> = keys.filter_map(|key| self.difference_row(broker, key)).collect();
         let omitted = rows.len().saturating_sub(self.row_limit());
@@ -280,13 +302,28 @@ impl<'a> PageBuilder<'_, 'a> {
         Some(if is_in_log { self.link_to_object(row, id) } else { row })
     }
 
-    fn load_rows(&self, broker: &Broker) -> Vec<Row> {
-        let id = broker.id;
+    fn load_rows(&self, id: i32, object: &Object<'a>) -> Vec<Row> {
+        let rows = if self.knows(Needs::Health) {
+            self.compare_load(id)
+        } else {
+            self.field_rows(object, &[("Leaders", "leads"), ("Replicas", "replicaCount")])
+        };
+
+        let conditions = [format!("leader = {id}"), format!("{id} in replicas")];
+        let rows = rows.into_iter().zip(&conditions);
+        rows.map(|(row, condition)| self.link_unless_removed(row, Link::Partitions(condition)))
+            .collect()
+    }
+
+    /// Its leaders and its replicas, beside those of the other brokers.
+    fn compare_load(&self, id: i32) -> Vec<Row> {
         let load = self.derived.broker_load(id);
         let balance = LeaderBalance::new(self.derived);
         let share = describe_share(load.leader_count, balance.median, balance.max);
         let mut leaders = Row::new("Leaders", share);
-        if broker.state() == BrokerState::Active && balance.is_outlier(load.leader_count) {
+        if self.view().phase(id) == Ok(Some(BrokerPhase::Up))
+            && balance.is_outlier(load.leader_count)
+        {
             leaders = leaders.with_tone(Tone::Warning);
         }
 
@@ -295,28 +332,26 @@ impl<'a> PageBuilder<'_, 'a> {
         let max = counts.iter().copied().max().unwrap_or(0);
         let replicas =
             Row::new("Replicas", describe_share(load.replica_count, median(counts), max));
-
-        vec![
-            self.link_unless_removed(leaders, Link::Partitions(&format!("leader = {id}"))),
-            self.link_unless_removed(replicas, Link::Partitions(&format!("{id} in replicas"))),
-        ]
+        vec![leaders, replicas]
     }
 
     fn node_rows(&self, id: i32, object: &Object<'a>) -> Vec<Row> {
-        let mut rows = address_rows(object);
+        let mut rows = self.address_rows(object.id());
         let fields = [
             ("Rack", "rack"),
             ("Release", "release"),
             ("Directories", "logDirs"),
             ("Cordoned", "cordonedLogDirs"),
         ];
-        rows.extend(field_rows(object, &fields));
+        rows.extend(self.field_rows(object, &fields));
 
         if self.image().cluster().controllers().contains_key(&id) {
             let controller = Subject::Controller(id);
             rows.push(Row::new("Other role", controller.title()).with_link(controller.to_string()));
         }
-        if !self.derived.broker_configs().knows_static_configs(id) {
+        if self.view().reports_static_configs(id).is_ok()
+            && !self.derived.broker_configs().knows_static_configs(id)
+        {
             let text = "its static configs: add --server-properties";
             rows.push(Row::new("Not checked", text).with_tone(Tone::Dim));
         }

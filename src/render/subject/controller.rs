@@ -1,15 +1,36 @@
 //! The page of a present or former controller: its role, and the upgrades that it blocks.
 
 use super::history::add_period;
-use super::{PageBuilder, Subject, address_rows};
+use super::{PageBuilder, Subject};
 use crate::history::{ClusterHistory, IntervalKind};
+use crate::image::Needs;
 use crate::model::Id;
 use crate::model::nodes::{ControllerEvent, ControllerLifecycle, ControllerState};
 use crate::render::lanes::{Lane, LaneState};
 use crate::render::{Page, Row, Tone};
 
 impl PageBuilder<'_, '_> {
-    pub(super) fn controller_page(&self, controller: &ControllerLifecycle) -> Page {
+    /// `None` if no record names the controller.
+    pub(super) fn controller_page(&self, id: i32) -> Option<Page> {
+        let lifecycle = self.derived.controller_lifecycle(id);
+        if self.known(self.view().require_controller(id)).is_some() {
+            return Some(self.known_controller_page(lifecycle?));
+        }
+        if lifecycle.is_none() {
+            self.derived.object(Id::Controller(id))?;
+        }
+
+        let mut page = Page::default();
+        self.add_state("?", "its state is unknown", Tone::Dim, &mut page);
+        self.add_caveat(&mut page);
+        page.section("Node", self.address_rows(&Id::Controller(id)).into());
+        if let Some(history) = self.read_history() {
+            self.add_history(&history, vec![leader_lane(id, &history)], &mut page);
+        }
+        Some(page)
+    }
+
+    fn known_controller_page(&self, controller: &ControllerLifecycle) -> Page {
         let (symbol, tone) = match controller.state {
             ControllerState::Leader => ("★", Tone::Added),
             ControllerState::Voter | ControllerState::RoleUnknown => ("●", Tone::Added),
@@ -24,6 +45,7 @@ impl PageBuilder<'_, '_> {
         } else {
             self.add_state(symbol, &state, tone, &mut page);
         }
+        self.add_caveat(&mut page);
 
         let mut upgrades = Vec::new();
         if let Some(blocked) = controller.describe_blocked_upgrades() {
@@ -32,21 +54,22 @@ impl PageBuilder<'_, '_> {
         if let Some(advice) = controller.cleanup_advice() {
             upgrades.push(Row::new("Next step", advice));
         }
-        page.section("Upgrades", upgrades.into());
+        // What it blocks depends on the other nodes, and on the features.
+        if self.knows(Needs::BrokerConfigs) {
+            page.section("Upgrades", upgrades.into());
+        }
         page.section("Node", self.controller_node_rows(controller).into());
 
         if let Some(history) = self.read_history() {
-            let lanes = vec![voter_lane(controller, &history), leader_lane(controller, &history)];
+            let lanes =
+                vec![voter_lane(controller, &history), leader_lane(controller.id, &history)];
             self.add_history(&history, lanes, &mut page);
         }
         page
     }
 
     fn controller_node_rows(&self, controller: &ControllerLifecycle) -> Vec<Row> {
-        let mut rows = Vec::new();
-        if let Some(object) = self.derived.object(Id::Controller(controller.id)) {
-            rows = address_rows(&object);
-        }
+        let mut rows = self.address_rows(&Id::Controller(controller.id));
         if let Some(release) = controller.describe_release() {
             rows.push(Row::new("Release", release));
         }
@@ -74,11 +97,11 @@ fn voter_lane(controller: &ControllerLifecycle, history: &ClusterHistory) -> Lan
     lane
 }
 
-fn leader_lane(controller: &ControllerLifecycle, history: &ClusterHistory) -> Lane {
+fn leader_lane(controller: i32, history: &ClusterHistory) -> Lane {
     let mut lane = Lane::new("leader");
     for interval in &history.intervals {
         if let IntervalKind::QuorumLeader { id: Some(id), .. } = interval.kind
-            && id.0 == controller.id
+            && id.0 == controller
         {
             lane.add(LaneState::Up, interval.start, interval.end);
         }

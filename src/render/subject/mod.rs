@@ -2,6 +2,9 @@
 //!
 //! A page begins with the state of its subject in a sentence, and has the most telling sections
 //! first, because the pane beside a list shows only its top.
+//!
+//! Before the oldest snapshot, the pages are the same. They read the state through
+//! [`KnownState`], show `?` for an unknown value, and leave out what would follow from it.
 
 mod broker;
 mod controller;
@@ -9,7 +12,6 @@ mod history;
 mod marks;
 mod name;
 mod partition;
-mod partly_known;
 mod topic;
 mod user;
 
@@ -22,15 +24,17 @@ use super::time_axis::{format_event_time, format_since, short_time};
 use super::{Link, Page, Row, RowValue, Tone, stopped_cluster_note};
 use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
-use crate::base::text::HumanTime;
+use crate::base::text::{HumanTime, Thousands};
 use crate::base::text::{capitalize, to_sentence};
 use crate::history::{BrokerChange, ClusterEventKind, HistoryIndex};
 use crate::image::rewind::reopen_at;
-use crate::image::{Image, State};
+use crate::image::{Image, Needs, State};
 use crate::kafka::codes::SecurityProtocol;
+use crate::model::known::{Known, KnownImage, KnownState};
 use crate::model::nodes::EventTime;
-use crate::model::{DerivedState, Id, Object, find_topic};
+use crate::model::{DerivedState, Doubt, Id, Object, Value, find_topic};
 use crate::query::tree::{Secrets, Tree};
+use std::cell::Cell;
 use std::sync::Arc;
 
 /// How many partitions, rights or configs a section lists.
@@ -51,6 +55,22 @@ pub(crate) struct PageOptions<'a> {
     pub(crate) marks: Option<&'a ProblemMarks>,
     /// Whether the state only shows how its subjects were last seen, so that none is shown as fine.
     pub(crate) is_state_outdated: bool,
+    /// Whether the reader has already been told that the state is only partly known.
+    pub(crate) has_caveat_above: bool,
+}
+
+#[derive(Debug)]
+pub(crate) struct SubjectPage {
+    pub(crate) page: Page,
+    /// Whether it shows an unknown value, or lacks something because of one.
+    pub(crate) is_partial: bool,
+}
+
+impl Subject {
+    /// The caveat of its page in a state that is only partly known.
+    pub(crate) fn caveat(&self) -> Doubt {
+        if matches!(self, Self::User(_)) { Doubt::Entries } else { Doubt::Values }
+    }
 }
 
 /// The page of a subject, without a title. Something that was deleted is shown as it last was.
@@ -61,8 +81,17 @@ pub(crate) fn subject_page(
     subject: &Subject,
     derived: &DerivedState<'_>,
     options: PageOptions<'_>,
-) -> Option<Page> {
-    let builder = PageBuilder { subject, derived, options, is_removed: false };
+) -> Option<SubjectPage> {
+    let is_partial = Cell::new(false);
+    let state = KnownState::of(derived);
+    let builder = PageBuilder {
+        subject,
+        derived,
+        state,
+        options,
+        is_removed: false,
+        is_partial: &is_partial,
+    };
     let mut body = builder.build().or_else(|| builder.build_as_it_last_was())?;
 
     let marks = builder.marks();
@@ -72,34 +101,29 @@ pub(crate) fn subject_page(
     let mut page = Page::default();
     page.add_marks(marks);
     page.append(body);
-    Some(page)
+    Some(SubjectPage { page, is_partial: is_partial.get() })
 }
 
 struct PageBuilder<'b, 'a> {
     subject: &'b Subject,
     derived: &'b DerivedState<'a>,
+    state: KnownState<'a, &'b DerivedState<'a>>,
     options: PageOptions<'b>,
     /// Whether the state is the one before the subject's removal, and not the reader's.
     is_removed: bool,
+    is_partial: &'b Cell<bool>,
 }
 
 impl<'a> PageBuilder<'_, 'a> {
     fn build(&self) -> Option<Page> {
-        let image = self.image();
-        if image.unknowns().is_some() {
-            return self.partly_known_page();
-        }
-
+        let topic_id = |name| Some(find_topic(self.image(), name)?.id());
         match self.subject {
-            Subject::Topic(name) => self.topic_page(find_topic(image, name)?),
+            Subject::Topic(name) => self.topic_page(self.view().topic(topic_id(name)?).ok()??),
             Subject::Partition(name, number) => {
-                let topic = find_topic(image, name)?;
-                self.partition_page(topic, topic.partition(*number)?)
+                self.partition_page(self.view().partition(topic_id(name)?, *number).ok()??)
             }
-            Subject::Broker(id) => self.broker_page(image.cluster().brokers().get(id)?),
-            Subject::Controller(id) => {
-                Some(self.controller_page(self.derived.controller_lifecycle(*id)?))
-            }
+            Subject::Broker(id) => self.broker_page(*id),
+            Subject::Controller(id) => self.controller_page(*id),
             Subject::User(principal) => self.user_page(principal),
         }
     }
@@ -139,6 +163,7 @@ impl<'a> PageBuilder<'_, 'a> {
         let builder = PageBuilder {
             subject: self.subject,
             derived: &derived,
+            state: KnownState::of(&derived),
             options: PageOptions {
                 history: history.as_ref(),
                 stop_predictions: None,
@@ -147,6 +172,7 @@ impl<'a> PageBuilder<'_, 'a> {
                 ..self.options
             },
             is_removed: true,
+            is_partial: self.is_partial,
         };
         page.append(builder.build()?);
         Some(page)
@@ -193,6 +219,70 @@ impl<'a> PageBuilder<'_, 'a> {
         }
     }
 
+    /// Ends the sentences at the top of a page.
+    fn add_caveat(&self, page: &mut Page) {
+        if self.image().unknowns().is_some() && !self.options.has_caveat_above {
+            page.line(to_sentence(&self.subject.caveat().to_string()), Tone::Dim);
+        }
+    }
+
+    /// The answer if there is one. Otherwise the page counts as partial.
+    fn known<T>(&self, answer: Known<T>) -> Option<T> {
+        if answer.is_err() {
+            self.is_partial.set(true);
+        }
+        answer.ok()
+    }
+
+    /// For a section that reads a whole part of the state. Without it, the page counts as partial.
+    fn knows(&self, needs: Needs) -> bool {
+        self.known(self.view().require(needs)).is_some()
+    }
+
+    fn unknown_row(&self, label: impl Into<String>) -> Row {
+        self.is_partial.set(true);
+        Row::new(label, "?")
+    }
+
+    /// A row for each of these fields that has a value. Each is given by its label and its name.
+    fn field_rows(&self, object: &Object<'a>, fields: &[(&str, &str)]) -> Vec<Row> {
+        let mut rows = Vec::new();
+        for &(label, name) in fields {
+            let Ok(field) = object.id().kind().field(name) else { continue };
+            match field.value(object, Some(self.derived)) {
+                Value::Unknown => rows.push(self.unknown_row(label)),
+                Value::AtLeast(count) => {
+                    let text = format!("at least {}", Thousands(count));
+                    rows.push(Row { text, ..self.unknown_row(label) });
+                }
+                value if value.is_empty() => {}
+                value => rows.push(Row::new(label, value.to_line())),
+            }
+        }
+        rows
+    }
+
+    /// A row for each listener of a broker or controller.
+    fn address_rows(&self, node: &Id) -> Vec<Row> {
+        let Ok(endpoints) = self.view().endpoints(node) else {
+            return vec![self.unknown_row("Listeners")];
+        };
+
+        let mut rows = Vec::new();
+        for (listener, host, port, protocol) in endpoints {
+            let protocol = SecurityProtocol(protocol);
+            let address = host_and_port(&host.to_str(), port);
+            let row = Row::new(listener.to_str(), format!("{address} {protocol}"));
+            rows.push(row.with_value(RowValue::Address(address)));
+        }
+        rows
+    }
+
+    fn view(&self) -> KnownImage<'a> {
+        self.state.image()
+    }
+
+    /// Not for anything that can be unknown: that is in [`Self::view`].
     fn image(&self) -> &'a Image {
         self.derived.state().image()
     }
@@ -248,29 +338,6 @@ impl<'a> PageBuilder<'_, 'a> {
             page.line(to_sentence(&note), None);
         }
     }
-}
-
-/// A row for each of these fields that has a value. Each is given by its label and its name.
-fn field_rows(object: &Object<'_>, fields: &[(&str, &str)]) -> Vec<Row> {
-    let mut rows = Vec::new();
-    for (label, name) in fields {
-        if let Some(value) = object.get(name).filter(|value| !value.is_empty()) {
-            rows.push(Row::new(*label, value.to_line()));
-        }
-    }
-    rows
-}
-
-/// A row for each listener of a broker or controller.
-fn address_rows(node: &Object<'_>) -> Vec<Row> {
-    let mut rows = Vec::new();
-    for (listener, host, port, protocol) in node.endpoints() {
-        let protocol = SecurityProtocol(protocol);
-        let address = host_and_port(&host.to_str(), port);
-        let row = Row::new(listener.to_str(), format!("{address} {protocol}"));
-        rows.push(row.with_value(RowValue::Address(address)));
-    }
-    rows
 }
 
 /// An address as `--bootstrap-server` takes it, with brackets around an IPv6 host.

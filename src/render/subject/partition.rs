@@ -1,14 +1,12 @@
 //! The page of a partition: who leads it, and what each replica does.
 
-use super::{PageBuilder, Subject, field_rows};
+use super::{PageBuilder, Subject};
 use crate::base::text::join_with_noun;
-use crate::image::{Partition, Topic};
-use crate::model::Id;
-use crate::model::availability::{
-    ElectionLoss, OfflineCause, ReplicaSet, brokers_awaited_by_reassignment, refuses_writes,
-};
-use crate::model::effective_configs::ConfigSource;
-use crate::model::nodes::BrokerPhase;
+use crate::image::BrokerList;
+use crate::model::availability::{ElectionLoss, ReplicaSet};
+use crate::model::effective_configs::{ConfigSource, NO_NODE};
+use crate::model::known::{Known, KnownPartition};
+use crate::model::{Id, Object};
 use crate::render::{Page, Row, Tone};
 
 /// The state of a partition, the worst first.
@@ -19,10 +17,21 @@ pub(super) enum Health {
     UnderMinIsr,
     UnderReplicated,
     Reassigning,
+    /// It is not known to have any of the above, nor to be free of them.
+    Unknown,
     InSync,
 }
 
 impl Health {
+    /// A partition can be in several of these states at once.
+    pub(super) const TROUBLES: [Self; 5] = [
+        Self::Offline,
+        Self::LeaderDown,
+        Self::UnderMinIsr,
+        Self::UnderReplicated,
+        Self::Reassigning,
+    ];
+
     /// Completes "it is". `lagging_brokers` are those that the partition is waiting for.
     pub(super) fn describe(self, lagging_brokers: &[i32]) -> String {
         match self {
@@ -38,6 +47,7 @@ impl Health {
                 let brokers = join_with_noun("broker", lagging_brokers);
                 format!("being reassigned, and waiting for {brokers} to join the ISR")
             }
+            Self::Unknown => "in an unknown state".to_owned(),
             Self::InSync => "online and in sync".to_owned(),
         }
     }
@@ -47,6 +57,7 @@ impl Health {
             Self::Offline | Self::LeaderDown | Self::UnderMinIsr => "✗",
             Self::UnderReplicated => "!",
             Self::Reassigning => "+",
+            Self::Unknown => "?",
             Self::InSync => "●",
         }
     }
@@ -55,6 +66,7 @@ impl Health {
         match self {
             Self::Offline | Self::LeaderDown | Self::UnderMinIsr => Tone::Error,
             Self::UnderReplicated | Self::Reassigning => Tone::Warning,
+            Self::Unknown => Tone::Dim,
             Self::InSync => Tone::Added,
         }
     }
@@ -67,6 +79,7 @@ pub(super) enum ReplicaState {
     BeingAdded,
     OutOfSync,
     BrokerDown,
+    Unknown,
 }
 
 impl ReplicaState {
@@ -77,6 +90,7 @@ impl ReplicaState {
             Self::BeingAdded => "+",
             Self::OutOfSync => "!",
             Self::BrokerDown => "✗",
+            Self::Unknown => "?",
         }
     }
 
@@ -87,13 +101,14 @@ impl ReplicaState {
             Self::BeingAdded => "being added",
             Self::OutOfSync => "not in the ISR",
             Self::BrokerDown => "broker down",
+            Self::Unknown => "unknown",
         }
     }
 
     pub(super) fn tone(self) -> Tone {
         match self {
             Self::Leader | Self::InSync => Tone::Added,
-            Self::BeingAdded => Tone::Dim,
+            Self::BeingAdded | Self::Unknown => Tone::Dim,
             Self::OutOfSync => Tone::Warning,
             Self::BrokerDown => Tone::Error,
         }
@@ -101,29 +116,13 @@ impl ReplicaState {
 }
 
 impl<'a> PageBuilder<'_, 'a> {
-    pub(super) fn partition_page(
-        &self,
-        topic: &'a Topic,
-        partition: &'a Partition,
-    ) -> Option<Page> {
+    pub(super) fn partition_page(&self, partition: KnownPartition<'a>) -> Option<Page> {
+        let topic = partition.topic();
         let object = self.derived.object(Id::Partition(topic.id(), partition.id()))?;
-        let elected =
-            self.derived.time_of_record(&object, |it| Some(it.partition()?.leader_record()));
-        let since = self.since(elected);
 
         let mut page = Page::default();
-        if let Some(cause) = OfflineCause::find(partition, self.image()) {
-            page.line(format!("✗ Offline{since}: {cause}."), Tone::Error);
-        } else {
-            let health = self.health(topic, partition);
-            self.add_health(health, partition, &mut page);
-            if partition.is_reassigning() && health != Health::Reassigning {
-                self.add_health(Health::Reassigning, partition, &mut page);
-            }
-            let is = if since.is_empty() { "is" } else { "has been" };
-            page.line(format!("Broker {} {is} the leader{since}.", partition.leader()), None);
-        }
-        match ElectionLoss::of(partition, self.image().records()) {
+        self.add_partition_state(partition, &object, &mut page);
+        match self.known(partition.election_loss()).flatten() {
             Some(loss @ ElectionLoss::Nothing) => {
                 page.line(format!("It is recovering after the {}.", loss.describe()), None);
             }
@@ -136,6 +135,7 @@ impl<'a> PageBuilder<'_, 'a> {
             None => {}
         }
         self.add_stopped_cluster_note(&mut page);
+        self.add_caveat(&mut page);
         page.section("Replicas", self.replica_rows(partition).into());
 
         let mut rows = Vec::new();
@@ -143,57 +143,98 @@ impl<'a> PageBuilder<'_, 'a> {
             let link = Subject::Topic(name.clone()).to_string();
             rows.push(Row::new("Topic", &**topic.name()).with_link(link));
         }
-        let (min_isr, source) = self.derived.min_isr().for_partition(topic, partition);
-        let mut text = format!("{min_isr}, from {}", source.label());
-        if source != ConfigSource::Topic && self.derived.min_isr().is_assumed(partition.leader().0)
-        {
-            text.push_str(" (assumed)");
-        }
-        rows.push(Row::new("Min ISR", text));
+        rows.push(self.min_isr_row(partition));
         let fields = [("Leader epoch", "leaderEpoch"), ("Directories", "directories")];
-        rows.extend(field_rows(&object, &fields));
+        rows.extend(self.field_rows(&object, &fields));
         page.section("Partition", rows.into());
 
         self.add_availability_history(&object, &mut page);
         Some(page)
     }
 
-    fn add_health(&self, health: Health, partition: &'a Partition, page: &mut Page) {
+    fn add_partition_state(
+        &self,
+        partition: KnownPartition<'a>,
+        object: &Object<'a>,
+        page: &mut Page,
+    ) {
+        let elected =
+            self.derived.time_of_record(object, |it| Some(it.partition()?.leader_record()));
+        let since = self.since(elected);
+
+        let health = self.health(partition);
+        if health == Health::Offline {
+            let text = match self.known(partition.offline_cause()).flatten() {
+                Some(cause) => format!("✗ Offline{since}: {cause}."),
+                None => format!("✗ Offline{since}."),
+            };
+            return page.line(text, Tone::Error);
+        }
+
+        self.add_health(health, partition, page);
+        if self.may_hide_outage(partition) {
+            page.line("? It may also be refusing writes with acks=all.", Tone::Dim);
+        }
+        if self.known(partition.is_reassigning()) == Some(true) && health != Health::Reassigning {
+            self.add_health(Health::Reassigning, partition, page);
+        }
+        if let Some(leader) = self.known(partition.leader()) {
+            let is = if since.is_empty() { "is" } else { "has been" };
+            page.line(format!("Broker {leader} {is} the leader{since}."), None);
+        }
+    }
+
+    fn add_health(&self, health: Health, partition: KnownPartition<'a>, page: &mut Page) {
         let state = health.describe(&self.lagging_brokers(health, partition));
         self.add_state(health.symbol(), &state, health.tone(), page);
     }
 
-    fn replica_rows(&self, partition: &'a Partition) -> Vec<Row> {
-        let view = self.image().partition_view(partition);
-        let replicas = self.replica_states(partition);
-        let in_sync = ReplicaSet::new(view.isr);
+    fn min_isr_row(&self, partition: KnownPartition<'a>) -> Row {
+        let Ok((min_isr, source)) = self.state.min_isr(partition) else {
+            return self.unknown_row("Min ISR");
+        };
+
+        let mut text = format!("{min_isr}, from {}", source.label());
+        let leader = partition.leader().unwrap_or(NO_NODE);
+        if source != ConfigSource::Topic && self.derived.min_isr().is_assumed(leader) {
+            text.push_str(" (assumed)");
+        }
+        Row::new("Min ISR", text)
+    }
+
+    fn replica_rows(&self, partition: KnownPartition<'a>) -> Vec<Row> {
+        let Some(replicas) = self.replica_states(partition) else {
+            return vec![self.unknown_row("Brokers")];
+        };
+        let in_sync = self.replica_set(partition, BrokerList::Isr);
         let roles = [
-            (ReplicaSet::new(view.elr), "eligible to lead (ELR)"),
-            (ReplicaSet::new(view.last_known_elr), "last known ELR"),
-            (ReplicaSet::new(view.removing), "being removed"),
+            (self.replica_set(partition, BrokerList::Elr), "eligible to lead (ELR)"),
+            (self.replica_set(partition, BrokerList::LastKnownElr), "last known ELR"),
+            (self.replica_set(partition, BrokerList::Removing), "being removed"),
         ];
 
         let mut rows = Vec::new();
         for &(id, state) in replicas.iter().take(self.row_limit()) {
-            let broker = self.image().cluster().brokers().get(&id);
-            let is_registered = broker.is_some();
-            let label = match broker {
-                Some(broker) if state == ReplicaState::BrokerDown => {
-                    format!("broker {}", BrokerPhase::of(broker, self.image().records()).label())
+            let label = match self.view().phase(id) {
+                Ok(Some(phase)) if state == ReplicaState::BrokerDown => {
+                    format!("broker {}", phase.label())
                 }
+                Ok(None) if self.image().is_incomplete() => {
+                    format!("{}, registration unknown", state.label())
+                }
+                Ok(None) => "not registered".to_owned(),
                 _ => state.label().to_owned(),
             };
 
             let mut parts = vec![label.as_str()];
-            if !is_registered && self.image().is_incomplete() {
-                parts.push("registration unknown");
-            } else if !is_registered {
-                parts = vec!["not registered"];
-            }
-            if state == ReplicaState::BrokerDown && in_sync.contains(id) {
+            if state == ReplicaState::BrokerDown && is_known_member(id, in_sync.as_ref()) {
                 parts.push("still in the ISR");
             }
-            parts.extend(roles.iter().filter(|(ids, _)| ids.contains(id)).map(|(_, role)| *role));
+            for (ids, role) in &roles {
+                if is_known_member(id, ids.as_ref()) {
+                    parts.push(role);
+                }
+            }
             if rows.is_empty() && replicas.len() > 1 {
                 parts.push("preferred");
             }
@@ -206,62 +247,109 @@ impl<'a> PageBuilder<'_, 'a> {
         rows
     }
 
-    pub(super) fn health(&self, topic: &Topic, partition: &Partition) -> Health {
-        let (min_isr, _) = self.derived.min_isr().for_partition(topic, partition);
-        if partition.is_offline() {
-            Health::Offline
-        } else if self.is_known_to_be_down(partition.leader().0) {
-            Health::LeaderDown
-        } else if refuses_writes(partition, min_isr, self.image()) {
-            Health::UnderMinIsr
-        } else if partition.is_under_replicated() {
-            Health::UnderReplicated
-        } else if partition.is_reassigning() {
-            Health::Reassigning
-        } else {
-            Health::InSync
+    /// Whether a partition is in one of the [`Health::TROUBLES`].
+    pub(super) fn has_trouble(
+        &self,
+        partition: KnownPartition<'a>,
+        trouble: Health,
+    ) -> Known<bool> {
+        match trouble {
+            Health::Offline => partition.is_offline(),
+            Health::LeaderDown => {
+                Ok(!partition.is_offline()? && self.is_down(partition.leader()?)?)
+            }
+            Health::UnderMinIsr => Ok(self.state.unmet_min_isr(partition)?.is_some()),
+            Health::UnderReplicated => partition.is_under_replicated(),
+            Health::Reassigning => partition.is_reassigning(),
+            Health::Unknown | Health::InSync => Ok(false),
         }
+    }
+
+    /// The worst state that a partition is known to be in.
+    pub(super) fn health(&self, partition: KnownPartition<'a>) -> Health {
+        let mut health = Health::InSync;
+        for trouble in Health::TROUBLES {
+            match self.known(self.has_trouble(partition, trouble)) {
+                Some(true) => return trouble,
+                Some(false) => {}
+                None => health = Health::Unknown,
+            }
+        }
+        health
+    }
+
+    /// Whether its [`Self::health`] is only a warning, although clients may be failing.
+    pub(super) fn may_hide_outage(&self, partition: KnownPartition<'a>) -> bool {
+        (partition.is_offline().is_err() || self.state.unmet_min_isr(partition).is_err())
+            && matches!(self.health(partition), Health::UnderReplicated | Health::Reassigning)
     }
 
     /// A broker without a registration is gone, unless that record may be lost.
-    fn is_known_to_be_down(&self, broker: i32) -> bool {
-        match self.image().cluster().brokers().get(&broker) {
-            Some(_) => !self.derived.is_broker_unfenced(broker),
-            None => !self.image().is_incomplete(),
+    fn is_down(&self, broker: i32) -> Known<bool> {
+        if self.view().has_broker(broker)? {
+            Ok(!self.view().is_unfenced(broker)?)
+        } else {
+            Ok(!self.image().is_incomplete())
         }
     }
 
-    /// By broker id, the preferred leader first.
-    pub(super) fn replica_states(&self, partition: &'a Partition) -> Vec<(i32, ReplicaState)> {
-        let view = self.image().partition_view(partition);
-        let in_sync = ReplicaSet::new(view.isr);
-        let adding = ReplicaSet::new(view.adding);
+    /// `None` if the list is unknown.
+    fn replica_set(
+        &self,
+        partition: KnownPartition<'a>,
+        list: BrokerList,
+    ) -> Option<ReplicaSet<'a>> {
+        self.known(partition.list(list)).map(ReplicaSet::new)
+    }
+
+    /// By broker id, the preferred leader first. `None` if the replicas are unknown.
+    pub(super) fn replica_states(
+        &self,
+        partition: KnownPartition<'a>,
+    ) -> Option<Vec<(i32, ReplicaState)>> {
+        let replicas = self.known(partition.list(BrokerList::Replicas))?;
+        let leader = self.known(partition.leader());
+        let in_sync = self.replica_set(partition, BrokerList::Isr);
+        let adding = self.replica_set(partition, BrokerList::Adding);
+        let is_online = partition.is_offline() == Ok(false);
 
         let mut states = Vec::new();
-        for id in view.replicas.iter() {
-            let state = if self.is_known_to_be_down(id) {
-                ReplicaState::BrokerDown
-            } else if id == partition.leader().0 {
-                ReplicaState::Leader
-            } else if in_sync.contains(id) {
-                ReplicaState::InSync
-            } else if adding.contains(id) {
-                ReplicaState::BeingAdded
-            } else {
-                ReplicaState::OutOfSync
+        for id in replicas.iter() {
+            let is_down = self.known(self.is_down(id));
+            let state = match in_sync.as_ref().map(|ids| ids.contains(id)) {
+                _ if is_down == Some(true) => ReplicaState::BrokerDown,
+                _ if leader == Some(id) => ReplicaState::Leader,
+                // An offline partition may keep a broker that is down in its ISR.
+                Some(true) if is_online || is_down == Some(false) => ReplicaState::InSync,
+                Some(false) if is_known_member(id, adding.as_ref()) => ReplicaState::BeingAdded,
+                Some(false) => ReplicaState::OutOfSync,
+                Some(true) | None => ReplicaState::Unknown,
             };
             states.push((id, state));
         }
-        states
+        Some(states)
     }
 
-    /// The brokers that keep a partition in this state.
-    pub(super) fn lagging_brokers(&self, health: Health, partition: &'a Partition) -> Vec<i32> {
-        if health == Health::Reassigning {
-            return brokers_awaited_by_reassignment(&self.image().partition_view(partition));
+    /// The brokers that are known to keep a partition in this state.
+    pub(super) fn lagging_brokers(
+        &self,
+        health: Health,
+        partition: KnownPartition<'a>,
+    ) -> Vec<i32> {
+        match health {
+            Health::Reassigning => self.known(partition.awaited_brokers()).unwrap_or_default(),
+            Health::UnderReplicated => {
+                let mut states = self.replica_states(partition).unwrap_or_default();
+                states.retain(|(_, it)| {
+                    matches!(it, ReplicaState::OutOfSync | ReplicaState::BrokerDown)
+                });
+                states.into_iter().map(|(id, _)| id).collect()
+            }
+            _ => Vec::new(),
         }
-
-        let states = self.replica_states(partition).into_iter();
-        states.filter(|(_, state)| *state >= ReplicaState::OutOfSync).map(|(id, _)| id).collect()
     }
+}
+
+fn is_known_member(broker: i32, set: Option<&ReplicaSet<'_>>) -> bool {
+    set.is_some_and(|set| set.contains(broker))
 }

@@ -5,9 +5,10 @@ use super::{PageBuilder, Subject};
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{Thousands, counted};
 use crate::diff::format_setting_value;
-use crate::image::{ConfigResource, Image, Partition, Topic};
+use crate::image::{BrokerList, ConfigResource};
 use crate::kafka::codes::{ConfigResourceType, NO_LEADER};
-use crate::model::availability::AvailabilityCounts;
+use crate::kafka::configs;
+use crate::model::known::{Known, KnownPartition, KnownTopic};
 use crate::model::{Id, NamedValue, Value};
 use crate::query::tree::Node;
 use crate::render::{Link, Page, Row, RowValue, Tone};
@@ -20,18 +21,19 @@ const MAIN_CONFIGS: [&str; 3] = ["cleanup.policy", "min.insync.replicas", "reten
 const MAX_BROKER_COLUMNS: usize = 6;
 
 impl<'a> PageBuilder<'_, 'a> {
-    pub(super) fn topic_page(&self, topic: &'a Topic) -> Option<Page> {
+    pub(super) fn topic_page(&self, topic: KnownTopic<'a>) -> Option<Page> {
         let object = self.derived.object(Id::Topic(topic.id()))?;
         let mut page = Page::default();
         self.add_topic_health(topic, &mut page);
         self.add_stopped_cluster_note(&mut page);
 
-        let mut facts = vec![describe_size(topic, self.image())];
+        let mut facts = vec![describe_size(topic)];
         if let Some(lifetime) = self.derived.lifetime(&object) {
             facts.push(format!("created {}", self.time(lifetime.created)));
         }
         facts.push(format!("ID {}", topic.id()));
         page.line(facts.join(", "), None);
+        self.add_caveat(&mut page);
 
         page.section("Effective configs", self.topic_configs(topic).into());
         page.section("Access", self.current_rights(&Subject::Topic(topic.name().clone())));
@@ -41,64 +43,81 @@ impl<'a> PageBuilder<'_, 'a> {
     }
 
     /// A line for each kind of trouble, the worst first.
-    fn add_topic_health(&self, topic: &'a Topic, page: &mut Page) {
-        let all = AvailabilityCounts::of_topics([topic], self.derived.min_isr(), self.image());
-        let partitions = topic.partitions().iter();
-        let leader_down = partitions.filter(|it| self.health(topic, it) == Health::LeaderDown);
-        let mut counts = vec![
-            (Health::Offline, all.offline.count),
-            (Health::LeaderDown, leader_down.count() as u64),
-            (Health::UnderMinIsr, all.online_under_min_isr.count),
-            (Health::UnderReplicated, all.under_replicated.count),
-            (Health::Reassigning, all.reassigning),
-        ];
-        counts.retain(|(_, count)| *count > 0);
+    fn add_topic_health(&self, topic: KnownTopic<'a>, page: &mut Page) {
+        let mut lines = Vec::new();
+        for trouble in Health::TROUBLES {
+            if let Some(text) = self.describe_trouble(topic, trouble) {
+                lines.push((text, trouble.tone()));
+            }
+        }
+        if let count @ 1.. = topic.partitions().filter(|it| self.may_hide_outage(*it)).count() {
+            let partitions = counted(Thousands(count as u64), "partition", "partitions");
+            lines
+                .push((format!("? {partitions} may be refusing writes with acks=all."), Tone::Dim));
+        }
+        let unknown = topic.partitions().filter(|it| self.health(*it) == Health::Unknown);
+        if let count @ 1.. = unknown.count() {
+            let subject = counted(Thousands(count as u64), "partition is", "partitions are");
+            lines.push((format!("? {subject} {}.", Health::Unknown.describe(&[])), Tone::Dim));
+        }
 
-        if counts.is_empty() && self.image().is_incomplete() {
+        if lines.is_empty() && self.image().is_incomplete() {
             page.line(
                 "! Its health is unknown, because some records could not be read.",
                 Tone::Warning,
             );
-        } else if topic.partitions().is_empty() {
+        } else if topic.partitions().len() == 0 {
             page.line("! It has no partitions.", Tone::Warning);
-        } else if counts.is_empty() {
+        } else if lines.is_empty() {
             self.add_state("●", "all partitions are online and in sync", Tone::Added, page);
         }
-
-        for (health, count) in counts {
-            let subject = if health == Health::UnderMinIsr && all.offline.count > 0 {
-                counted(Thousands(count), "more partition is", "more partitions are")
-            } else {
-                counted(Thousands(count), "partition is", "partitions are")
-            };
-            let state = health.describe(&self.lagging_brokers_of_topic(topic, health));
-            page.line(format!("{} {subject} {state}.", health.symbol()), health.tone());
+        for (text, tone) in lines {
+            page.line(text, tone);
         }
     }
 
-    /// The brokers that the under-replicated or reassigning partitions of a topic are waiting for.
-    fn lagging_brokers_of_topic(&self, topic: &'a Topic, health: Health) -> Vec<i32> {
+    /// `None` if no partition is known to have it.
+    fn describe_trouble(&self, topic: KnownTopic<'a>, trouble: Health) -> Option<String> {
+        let mut count = 0;
+        let mut bound = "";
         let mut brokers = BTreeSet::new();
         for partition in topic.partitions() {
-            let applies = match health {
-                Health::UnderReplicated => partition.is_under_replicated(),
-                Health::Reassigning => partition.is_reassigning(),
-                _ => false,
-            };
-            if applies {
-                brokers.extend(self.lagging_brokers(health, partition));
+            match self.known(self.has_trouble(partition, trouble)) {
+                Some(true) => {
+                    count += 1;
+                    brokers.extend(self.lagging_brokers(trouble, partition));
+                }
+                Some(false) => {}
+                None => bound = "At least ",
             }
         }
-        Vec::from_iter(brokers)
+        if count == 0 {
+            return None;
+        }
+
+        // Offline partitions are below their minimum too, but have a line of their own.
+        let subject = if trouble == Health::UnderMinIsr
+            && topic.partitions().any(|it| it.is_offline() == Ok(true))
+        {
+            counted(Thousands(count), "more partition is", "more partitions are")
+        } else {
+            counted(Thousands(count), "partition is", "partitions are")
+        };
+        let state = trouble.describe(&Vec::from_iter(brokers));
+        Some(format!("{} {bound}{subject} {state}.", trouble.symbol()))
     }
 
-    fn topic_configs(&self, topic: &'a Topic) -> Vec<Row> {
+    fn topic_configs(&self, topic: KnownTopic<'a>) -> Vec<Row> {
         let mut rows = self.dynamic_config_rows(ConfigResourceType::TOPIC, topic.name());
 
         // A partition has the defaults of the broker that leads it.
         let mut brokers = BTreeSet::new();
         for partition in topic.partitions() {
-            brokers.extend(self.image().partition_view(partition).replicas.iter());
+            let Some(replicas) = self.known(partition.list(BrokerList::Replicas)) else {
+                brokers.extend(self.view().possible_broker_ids());
+                break;
+            };
+            brokers.extend(replicas.iter());
         }
         if brokers.is_empty() {
             brokers.insert(NO_LEADER);
@@ -106,6 +125,7 @@ impl<'a> PageBuilder<'_, 'a> {
 
         let mut keys = BTreeSet::from(MAIN_CONFIGS);
         keys.extend(self.derived.broker_configs().configured_topic_defaults(&brokers));
+        keys.extend(self.view().unknown_topic_defaults(&brokers));
         for key in keys {
             if rows.iter().all(|row| row.label != key) {
                 let mut row = self.inherited_config_row(key, &brokers);
@@ -125,6 +145,11 @@ impl<'a> PageBuilder<'_, 'a> {
 
         let mut rows = Vec::new();
         for NamedValue { name: key, value } in configs {
+            if value.is_unknown() {
+                rows.push(self.unknown_row(key));
+                continue;
+            }
+
             let id = Id::Config(resource.clone(), key.as_ref().into());
             let since = self.since(self.last_change(id.clone()).filter(|time| time.is_exact));
             let text = format!("{} · set here{since}", format_setting_value(&key, &value));
@@ -134,6 +159,15 @@ impl<'a> PageBuilder<'_, 'a> {
     }
 
     fn inherited_config_row(&self, key: &str, brokers: &BTreeSet<i32>) -> Row {
+        let files = self.derived.server_properties();
+        if let Some(config) = configs::definition(ConfigResourceType::TOPIC, key)
+            && brokers
+                .iter()
+                .any(|id| self.view().inherited_topic_settings(files, *id, config).is_err())
+        {
+            return self.unknown_row(key);
+        }
+
         let inherited =
             self.derived.broker_configs().inherited_by_topics(key, brokers.iter().copied());
         let values =
@@ -144,26 +178,27 @@ impl<'a> PageBuilder<'_, 'a> {
     }
 
     /// A line for each partition, the worst first.
-    fn replica_map(&self, topic: &'a Topic) -> Page {
+    fn replica_map(&self, topic: KnownTopic<'a>) -> Page {
         let mut body = Page::default();
-        let mut listed: Vec<&Partition> = topic.partitions().iter().collect();
+        let mut listed: Vec<_> = topic.partitions().collect();
         if listed.is_empty() {
             return body;
         }
-        listed.sort_by_cached_key(|partition| self.health(topic, partition));
+        listed.sort_by_cached_key(|partition| self.health(*partition));
         listed.truncate(self.row_limit());
 
-        let replicas: Vec<_> = listed.iter().map(|it| self.replica_states(it)).collect();
+        let replicas: Vec<_> =
+            listed.iter().map(|it| self.replica_states(*it).unwrap_or_default()).collect();
         let brokers =
             sorted_by_key(replicas.iter().flatten().map(|(id, _)| *id).unique(), |id| *id);
         let id_width = brokers.iter().map(|id| id.to_string().len()).max().unwrap_or(0);
         let has_columns = brokers.len() <= MAX_BROKER_COLUMNS;
-        if has_columns {
+        if has_columns && !brokers.is_empty() {
             let ids = brokers.iter().map(|id| format!("{id:<id_width$}")).join("   ");
             body.spans(vec![(Some(Tone::Dim), format!("  {:16}{ids}", "on broker"))], None);
         }
 
-        for (partition, replicas) in listed.iter().zip(&replicas) {
+        for (&partition, replicas) in listed.iter().zip(&replicas) {
             let mut spans = vec![(Some(Tone::Dim), format!("  partition {:<6}", partition.id()))];
             if has_columns {
                 for broker in &brokers {
@@ -177,7 +212,7 @@ impl<'a> PageBuilder<'_, 'a> {
                     spans.push((Some(state.tone()), text));
                 }
             }
-            spans.extend(self.partition_remark(topic, partition));
+            spans.extend(self.partition_remark(partition));
             body.spans(spans, self.partition_link(partition));
         }
 
@@ -191,31 +226,30 @@ impl<'a> PageBuilder<'_, 'a> {
     }
 
     /// What the symbols of its replicas do not show.
-    fn partition_remark(
-        &self,
-        topic: &Topic,
-        partition: &Partition,
-    ) -> Option<(Option<Tone>, String)> {
-        let (tone, text) = match self.health(topic, partition) {
+    fn partition_remark(&self, partition: KnownPartition<'a>) -> Option<(Option<Tone>, String)> {
+        let (tone, text) = match self.health(partition) {
             Health::Offline => (Some(Tone::Error), "offline"),
             Health::LeaderDown => (Some(Tone::Error), "leader down"),
             Health::UnderMinIsr => (Some(Tone::Error), "under min ISR"),
-            _ if partition.is_reassigning() => (None, "reassigning"),
+            _ if partition.replica_count().is_err() => (Some(Tone::Dim), "replicas unknown"),
+            _ if partition.is_reassigning() == Ok(true) => (None, "reassigning"),
             _ => return None,
         };
         Some((tone, text.to_owned()))
     }
 
-    fn partition_link(&self, partition: &Partition) -> Option<String> {
+    fn partition_link(&self, partition: KnownPartition<'a>) -> Option<String> {
         let Subject::Topic(name) = self.subject else { return None };
         Some(Subject::Partition(name.clone(), partition.id()).to_string())
     }
 }
 
 /// `12 partitions × 3 replicas`.
-fn describe_size(topic: &Topic, image: &Image) -> String {
+fn describe_size(topic: KnownTopic<'_>) -> String {
     let partitions = counted(Thousands(topic.partitions().len() as u64), "partition", "partitions");
-    match topic.partitions().iter().map(|it| image.records().replication_factor(it)).minmax() {
+    let factors: Known<Vec<usize>> =
+        topic.partitions().map(KnownPartition::replication_factor).collect();
+    match factors.unwrap_or_default().into_iter().minmax() {
         MinMaxResult::NoElements => partitions,
         MinMaxResult::MinMax(min, max) if min < max => {
             format!("{partitions} × {min} to {max} replicas")

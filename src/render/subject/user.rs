@@ -26,6 +26,8 @@ impl PageBuilder<'_, '_> {
         let mut page = Page::default();
         if let Some(user) = user {
             page.line(self.describe_login(principal, user), None);
+        } else if self.known(self.view().require_users()).is_none() {
+            page.line("No credential, ACL or quota is known for it.", None);
         } else if Principal::new(principal) != Principal::Everyone {
             let events = history.as_ref()?.expanded_events();
             let last =
@@ -34,6 +36,7 @@ impl PageBuilder<'_, '_> {
             let text = format!("Its last credential, ACL or quota was removed at {time}.");
             page.line(text, Tone::Warning);
         }
+        self.add_caveat(&mut page);
         page.wide_section("Access", self.current_rights(self.subject));
 
         let mut ended: Vec<_> = rights.iter().filter(|it| !it.period.is_current()).collect();
@@ -55,11 +58,12 @@ impl PageBuilder<'_, '_> {
     }
 
     fn describe_login(&self, principal: &str, user: &User) -> String {
+        let knows_logins = self.known(self.view().require_logins(user)).is_some();
         if Principal::new(principal) == Principal::Everyone {
             "These rights and quotas apply to everyone.".to_owned()
         } else if user.logins.is_empty() && self.image().is_incomplete() {
             "Its credentials are unknown, because some records could not be read.".to_owned()
-        } else if user.logins.is_empty() && self.image().unknowns().is_some() {
+        } else if user.logins.is_empty() && !knows_logins {
             "No credential is known for it.".to_owned()
         } else if user.logins.is_empty() {
             "The metadata has no credential for it. It may log in another way.".to_owned()
@@ -76,6 +80,10 @@ impl PageBuilder<'_, '_> {
         if matches!(subject, Subject::User(_)) {
             rights.retain(|right| right.scope.principal == filter.scope.principal);
         }
+        // The other rights follow from the settings, or from the lack of an ACL.
+        if self.known(self.state.authorizer()).is_none() {
+            rights.retain(|right| matches!(right.reason, Reason::Acl(_)));
+        }
         rights
     }
 
@@ -91,8 +99,11 @@ impl PageBuilder<'_, '_> {
         current.sort_by_key(|right| matches!(right.reason, Reason::Acl(acl) if acl.is_allow()));
 
         let mut body = Page::from(self.right_rows(&current, subject));
+        let Ok(authorizer) = self.state.authorizer() else {
+            body.note("? Unknown rules may also allow or deny access.");
+            return body;
+        };
         if current.is_empty() {
-            let authorizer = self.derived.authorizer();
             if matches!(subject, Subject::User(_))
                 && filter.scope.principal == Principal::Everyone
                 && !authorizer.is_probably_disabled()
@@ -175,6 +186,11 @@ impl PageBuilder<'_, '_> {
                 rows.push(self.link_to_object(row, id));
             }
         }
+        if let Some(user) = self.derived.users().get(principal) {
+            for mechanism in &user.unknown_mechanisms {
+                rows.push(self.unknown_row(ScramMechanism(*mechanism).display_name()));
+            }
+        }
         rows
     }
 
@@ -184,6 +200,11 @@ impl PageBuilder<'_, '_> {
         for (owner, source) in [(principal, ""), ("User:*", " · default for all users")] {
             let Some(user) = self.derived.users().get(owner) else { continue };
             let overrides = rows.len();
+            for key in &user.unknown_quotas {
+                if rows[..overrides].iter().all(|row| row.label != *key) {
+                    rows.push(self.unknown_row(key));
+                }
+            }
             for (key, value) in &user.quotas {
                 if rows[..overrides].iter().all(|row| row.label != *key) {
                     // The client id follows the key in brackets.

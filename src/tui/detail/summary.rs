@@ -17,8 +17,8 @@ const MAX_LISTED_CHILDREN: usize = 100;
 /// `shows_all_fields` asks for every field, and for the position of the record.
 pub(super) fn load(selection: Selection, shows_all_fields: bool, ctx: &Context) -> PageLoader {
     match (selection.subject(ctx), selection) {
-        (_, Selection::Subject(subject)) => PageLoader::for_subject(subject, ctx),
-        (Some(subject), _) if !shows_all_fields => PageLoader::for_subject(subject, ctx),
+        (_, Selection::Subject(subject)) => PageLoader::for_preview(subject, ctx),
+        (Some(subject), _) if !shows_all_fields => PageLoader::for_preview(subject, ctx),
         (_, Selection::Node(node)) if node.object_id().is_some() => {
             PageLoader::for_object(Some(node.clone()), ctx, move |derived, ctx, _| {
                 Some(describe_node(&node, shows_all_fields, derived, ctx))

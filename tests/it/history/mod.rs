@@ -16,6 +16,8 @@ mod one_story;
 #[cfg(feature = "cli")]
 mod partial_answers;
 #[cfg(feature = "cli")]
+mod partial_pages;
+#[cfg(feature = "cli")]
 mod past;
 #[cfg(feature = "cli")]
 mod rewind;

@@ -111,7 +111,8 @@ fn a_rule_that_reads_credentials_or_quotas_says_so() {
 
 #[test]
 fn a_listing_is_true_or_has_one_caveat() {
-    let dirs = ["cluster/controllers", "topics", "topics/byName/ledger", "configs", "scram", "acls/byId"];
+    let dirs =
+        ["cluster/controllers", "topics", "topics/byName/ledger", "configs", "scram", "acls/byId"];
     let mut statuses = BTreeSet::new();
     for at in ["678", OUTAGE] {
         for dir in dirs {

@@ -62,7 +62,7 @@ fn statuses_say_whether_the_answer_is_complete() {
         ("list configs", 1),
         ("list acls", 0),
         ("cat topic:orders", 1),
-        ("cat topic:ledger", 0),
+        ("cat ledger-0", 0),
         ("cat config:TOPIC:orders/retention.ms", 1),
         ("info", 0),
         ("info --fail-on error", 2),

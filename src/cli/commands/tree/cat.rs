@@ -12,10 +12,11 @@ use crate::history::HistoryIndex;
 use crate::log::ServerProperties;
 use crate::model::{DerivedState, Doubt};
 use crate::plan::Premises;
-use crate::query::tree::{Node, Secrets, Tree};
+use crate::query::tree::{Annotation, Node, Secrets, Tree};
 use crate::render::formats::rows::RowFormat;
 use crate::render::subject::{
-    PageOptions, ProblemMarks, StopPredictions, Subject, build_history_index_for, subject_page,
+    PageOptions, ProblemMarks, StopPredictions, Subject, SubjectPage, build_history_index_for,
+    subject_page,
 };
 use crate::render::{describe_last_record, fields_page};
 use clap::{Args, ValueEnum};
@@ -152,6 +153,7 @@ fn show_text<'a>(
         stop_predictions: None,
         marks: None,
         is_state_outdated: false,
+        has_caveat_above: false,
     };
     let background =
         LazyCell::new(|| PageBackground::read(&args.entries.path, derived, secrets, global));
@@ -298,18 +300,27 @@ impl TextPrinter<'_, '_> {
             options.marks = Some(marks);
             options.is_state_outdated = marks.is_state_outdated;
         }
-        let Some(mut page) = subject_page(subject, self.derived, options) else {
+        let caveat = Some(subject.caveat());
+        options.has_caveat_above = self.shortfall.shown_doubt >= caveat;
+        let Some(SubjectPage { mut page, is_partial }) =
+            subject_page(subject, self.derived, options)
+        else {
             return Ok(false);
         };
         if self.options.lists_all_rows
             && let Some(node) = subject.node(&self.tree)
         {
             page.section("All fields", fields_page(&self.tree, &node, self.derived, true));
-        }
-
-        for node in subject.node(&self.tree).into_iter().chain(subject.configs_node(&self.tree)) {
             self.shortfall.add_doubt(doubt_about_fields(&self.tree, &node, self.derived));
         }
+
+        if self.tree.state().image().unknowns().is_some() {
+            self.shortfall.shown_doubt = self.shortfall.shown_doubt.max(caveat);
+            if is_partial {
+                self.shortfall.add_doubt(caveat);
+            }
+        }
+
         self.print_title(&escape(&subject.title()), console)?;
         console.show(&page)?;
         self.has_printed_page = true;
@@ -326,7 +337,9 @@ impl TextPrinter<'_, '_> {
 
         self.shortfall.add_doubt(doubt_about_fields(&tree, node, self.derived));
         self.print_title(&tree.path(node), console)?;
-        if let Some((tone, note)) = listing_note(&tree, node) {
+        if let Some((tone, note)) = listing_note(&tree, node)
+            && note != Annotation::UNKNOWN
+        {
             writeln!(console.out, "  {}", console.paint.colorize(tone, escape(&note)))?;
         }
         console.show(&fields_page(&tree, node, self.derived, self.options.lists_all_rows))

@@ -44,7 +44,16 @@ impl PageLoader {
         Self { final_task, ..Self::default() }
     }
 
+    /// For the pane beside a list, whose banner has the caveat of a partly known state.
+    pub(crate) fn for_preview(subject: Subject, ctx: &Context) -> Self {
+        Self::load_subject(subject, ctx.is_partly_known(), ctx)
+    }
+
     pub(crate) fn for_subject(subject: Subject, ctx: &Context) -> Self {
+        Self::load_subject(subject, false, ctx)
+    }
+
+    fn load_subject(subject: Subject, has_caveat_above: bool, ctx: &Context) -> Self {
         Self::for_object(subject.node(&ctx.tree()), ctx, move |derived, ctx, progress| {
             let is_final = derived.reads_log_again();
             // All that is known of a controller comes from a replay.
@@ -69,8 +78,9 @@ impl PageLoader {
                 stop_predictions,
                 marks: diagnosis.as_ref().map(|diagnosis| &diagnosis.marks),
                 is_state_outdated: ctx.is_state_outdated(),
+                has_caveat_above,
             };
-            let page = subject_page(&subject, derived, options);
+            let page = subject_page(&subject, derived, options).map(|it| it.page);
             if page.is_none() && is_final {
                 return mistaken_name_page(&subject, ctx);
             }
