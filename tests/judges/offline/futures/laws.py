@@ -38,6 +38,15 @@ def questions(twins):
     yield "history", long[1], rng.choice(["-otext", "-ojson", "-v", "--intervals"])
     yield "history", rng.choice(objects), long[1], rng.choice(["-otext", "-ojson", "-v"])
 
+    # /files is left out, because the two futures have files of different sizes.
+    dirs = ["/image", "/quorum", "/static-configs", "/decommissioned"]
+    yield "tree", at, *dirs, rng.choice(["-otext", "-ojson"])
+    yield "shell", at, rng.choice(["ls", "find"]), "/image/*/*", "-ojson"
+    yield "cat", at, "topic:*", "partition:*", "broker:*"
+    yield "list", rng.choice(["users", "effective-configs", "config-differences"]), at, "-ojson"
+    yield "audit", at, "-v"
+    yield *rng.choice([["whatif"], ["preflight", "4.4"]]), at
+
 
 def transcript(binary, folder, name, command):
     """All that a command says about a directory in the folder, as lines."""
