@@ -105,7 +105,11 @@ impl<'a> PageBuilder<'_, 'a> {
     ) {
         let mut body = Page::default();
         let Some(range) = history.replayed_range else {
-            body.note("These files have no log, so there is no history.");
+            if self.image().log().rewind().is_some() {
+                body.note("The records in these files begin after this point.");
+            } else {
+                body.note("These files have no log, so there is no history.");
+            }
             return page.wide_section("History", body);
         };
 

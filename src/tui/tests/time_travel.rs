@@ -467,10 +467,6 @@ fn a_change_to_something_unknown_is_still_a_change() {
 #[test]
 fn a_count_is_a_lower_bound_only_if_rows_may_be_missing() {
     let mut model = open_overview("sample-snapshots/aged/kept", (120, 36));
-    let summary = |model: &Model| {
-        let browser = browser(model);
-        browser.active_view().summary(&browser.ctx).unwrap().to_string()
-    };
     keys(&mut model, ":03:32:20<Enter>:urp<Enter>");
     assert!(summary(&model).starts_with("at least"), "{}", text(&model));
     keys(&mut model, ":03:33:30<Enter>");
