@@ -144,7 +144,11 @@ impl BrokerUpdate {
     }
 }
 
-/// An object that one record sets or removes as a whole. Lookups by kind are ranges of these keys.
+/// An object that one record sets or removes as a whole.
+///
+/// The order of the variants matters, because lookups by kind are ranges of these keys:
+/// `has_nameless_topic` needs topics first, and `Needs::Health` needs quotas and credentials last.
+/// `knows_nodes`, `has_any_acl` and `has_any_token` each rely on the neighbors of their variants.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Key {
     Topic(Uuid),
