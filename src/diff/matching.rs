@@ -3,11 +3,11 @@
 use crate::base::ids::Uuid;
 use crate::image::{ConfigResource, Image, KRAFT_VERSION, Topic};
 use crate::kafka::codes::{ConfigResourceType, ZkMigrationState};
-use crate::log::SecretChange;
 use crate::model::{
-    Id, Kind, Object, ObjectData, compare_secrets, diff_fields, find_data_in_image, ids_in_image,
+    Id, Kind, Object, ObjectData, diff_fields, find_data_in_image, have_identical_record,
+    ids_in_image,
 };
-use crate::record::{Frame, MetadataRecord};
+use crate::record::MetadataRecord;
 use itertools::merge_join_by;
 use rayon::prelude::*;
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -102,18 +102,7 @@ impl<'a> ImagePair<'a> {
         before: ObjectData<'_>,
         after: ObjectData<'_>,
     ) -> bool {
-        let (Some(old), Some(new)) = (before.sole_defining_record(), after.sole_defining_record())
-        else {
-            return false;
-        };
-        let Some(value) = self.before.log().record_value(old) else { return false };
-        if Some(value) != self.after.log().record_value(new) {
-            return false;
-        }
-        // Equal masks do not mean equal secrets.
-        value.first() != Some(&Frame::MASKED_FRAME_VERSION)
-            || compare_secrets((self.before.log(), old), (self.after.log(), new))
-                == Some(SecretChange::NONE)
+        have_identical_record((self.before.log(), before), (self.after.log(), after))
     }
 
     fn pairs_of_kind(self, kind: Kind) -> impl Iterator<Item = ObjectPair<'a>> {

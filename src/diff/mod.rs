@@ -294,8 +294,7 @@ fn compare_pair<T>(
         (None, None) => return None,
         (None, Some(_)) => Action::Added,
         (Some(_), None) => Action::Removed,
-        (Some(old), Some(new)) => match former_id {
-            None if states.have_identical_record(old, new) => return None,
+        (Some(_), Some(_)) => match former_id {
             Some(Id::Acl(_)) => Action::IdChanged,
             Some(Id::Partition(..)) => Action::Recreated,
             // Two topics with the same name may both still exist.

@@ -429,6 +429,11 @@ impl<'a, S: FnMut(&ObjectEvent<'a>)> Observer for ObjectHistory<'a, S> {
         self.watched_topics.as_ref().is_some_and(|watched| watched.contains(&topic))
     }
 
+    fn wants_repeats_of(&self, mechanism: i8, user: &str) -> bool {
+        let subject = self.topic_names.subject(Id::Scram(mechanism, user.into()));
+        (self.selects)(&self.selector, &subject)
+    }
+
     fn on_batch(&mut self, batch: &Batch<'_>) {
         if batch.may_be_applied() {
             return;

@@ -14,6 +14,7 @@ mod live;
 mod progress;
 mod record_data;
 mod record_resolver;
+mod repeats;
 mod replay;
 mod retired_records;
 pub mod rewind;

@@ -33,7 +33,7 @@ pub(crate) use batch::outline::read_outline;
 pub use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::ScannedFile;
 pub use batch::scan_cache::ScanCache;
-pub(crate) use batch::table::secret_changes::SecretChange;
+pub(crate) use batch::table::secret_changes::{SecretChange, may_hide_change};
 pub(crate) use batch::table::transactions::AtomicWrite;
 pub(crate) use batch::torn_tail::Tail;
 pub use checks::stretch::Break;

@@ -23,7 +23,7 @@ mod value;
 pub use derived::DerivedState;
 pub(crate) use derived::state_with_elections;
 pub use fields::diff::FieldChange;
-pub(crate) use fields::diff::{compare_secrets, diff_fields};
+pub(crate) use fields::diff::{compare_secrets, diff_fields, have_identical_record};
 pub(crate) use fields::origin::origin_fields;
 pub(crate) use fields::problems::problem_fields;
 #[cfg(test)]

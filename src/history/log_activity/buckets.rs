@@ -4,6 +4,7 @@ use super::LogSpan;
 use crate::base::ids::Timestamp;
 use crate::image::TypeTally;
 use crate::log::{Batch, Record};
+use crate::record::UserScramCredentialRecord;
 use std::collections::BTreeMap;
 
 /// The type of a record.
@@ -75,8 +76,13 @@ pub(super) fn empty_buckets(LogSpan { from, to, .. }: LogSpan) -> (Vec<TimeBucke
 
 /// Divides a batch's size on disk among its record types.
 pub(super) fn tally_batch(batch: &Batch<'_>) -> BTreeMap<RecordType, TypeTally> {
-    let mut types: BTreeMap<RecordType, TypeTally> = BTreeMap::new();
+    if batch.has_only_credentials() {
+        let records = batch.header.record_count.unsigned_abs().into();
+        let tally = TypeTally { records, bytes: batch.header.length.into() };
+        return BTreeMap::from([(RecordType::Metadata(UserScramCredentialRecord::API_KEY), tally)]);
+    }
 
+    let mut types: BTreeMap<RecordType, TypeTally> = BTreeMap::new();
     for record in batch.records().map_while(Result::ok) {
         types
             .entry(RecordType::from_record(batch, &record))

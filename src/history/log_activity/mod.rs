@@ -185,6 +185,10 @@ impl LogActivity {
         {
             election.active_until = Some(header.max_timestamp);
         }
+        if batch.has_only_credentials() {
+            return;
+        }
+
         for record in batch.records().map_while(Result::ok) {
             if header.is_control() {
                 let read = record::read_control(

@@ -36,6 +36,12 @@ pub trait Observer {
         false
     }
 
+    /// Whether a record that repeats this SCRAM credential byte for byte is reported as a change.
+    /// The credential's first record in the segments is always reported.
+    fn wants_repeats_of(&self, _mechanism: i8, _user: &str) -> bool {
+        self.event_filter() == EventFilter::All
+    }
+
     /// The records read so far have led to this image. With `EventFilter::SkipRoutineChanges` its
     /// partitions may lag behind. Before the oldest snapshot, it may have unknowns.
     fn between_batches(&mut self, _image: &Image) {}

@@ -21,6 +21,8 @@ pub(crate) enum ReplayItem<'a> {
     BatchStart(Batch<'a>),
     /// Records that are ready to apply without further checks.
     RecordRun(RecordRun),
+    /// All records of a batch that has only credentials. Most of them need not be decoded.
+    Credentials,
     /// Any other record.
     Record(Record<'a>),
     /// Bytes that are not a valid record.
@@ -208,6 +210,11 @@ pub(super) fn read_batch<'a>(
     if !batch.may_be_applied() {
         return;
     }
+    if batch.has_only_credentials() && !batch.in_snapshot() {
+        consume(ReplayItem::Credentials);
+        return;
+    }
+
     let mut records = batch.records();
     // Topics in a cluster often have the same number of partitions.
     let mut expected_partitions = 0;

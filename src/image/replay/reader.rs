@@ -14,10 +14,10 @@ use crate::image::rewind::Base;
 use crate::image::{Provenance, RecordResolver};
 use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
 use crate::kafka::releases::NEWEST_RELEASE;
-use crate::log::{Batch, IDLE_RECORD_SIZE, Record, RecordErrorKind};
+use crate::log::{Batch, HEADER_SIZE, IDLE_RECORD_SIZE, Record, RecordErrorKind};
 use crate::record::{
     self, ControlRecord, FeatureLevelRecord, MetadataRecord, NoOpRecord, PartitionChangeRecord,
-    PartitionRecord,
+    PartitionRecord, UserScramCredentialRecord,
 };
 use crate::source::RecordRef;
 use std::ops::Range;
@@ -101,6 +101,7 @@ impl<'a> ReplayContext<'a> {
         let Some(batch) = self.batch else { return };
         match item {
             ReplayItem::RecordRun(run) => self.read_run(&batch, run, replay),
+            ReplayItem::Credentials => self.read_credentials(&batch, replay),
             ReplayItem::Record(record) if batch.header.is_control() => {
                 self.read_control_record(&batch, &record, replay);
             }
@@ -129,6 +130,28 @@ impl<'a> ReplayContext<'a> {
         let tally = self.tally(batch);
         tally.batch_count += count;
         tally.add(false, NoOpRecord::API_KEY, records);
+    }
+
+    /// Reads a batch of the segments that has only credentials.
+    fn read_credentials(&mut self, batch: &Batch<'_>, replay: &mut ImageBuilder) {
+        let header = &batch.header;
+        let is_only_counted = !batch.is_applied()
+            && self.log.is_within_cutoff(header.last_offset())
+            && self.observer.event_filter() != EventFilter::All;
+        if is_only_counted {
+            let tally = TypeTally {
+                records: header.record_count.unsigned_abs().into(),
+                bytes: u64::from(header.length).saturating_sub(HEADER_SIZE as u64),
+            };
+            self.tally(batch).add(false, UserScramCredentialRecord::API_KEY, tally);
+            return;
+        }
+
+        for record in batch.records().map_while(Result::ok) {
+            if self.log.is_within_cutoff(record.offset) {
+                self.read_metadata_record(batch, &record, replay);
+            }
+        }
     }
 
     /// Adds a defect, after those of all earlier records.
@@ -263,6 +286,13 @@ impl<'a> ReplayContext<'a> {
             self.count_record(batch, false, record.api_key(), bytes);
             return;
         }
+        let api_key = record.api_key();
+        if api_key == Some(UserScramCredentialRecord::API_KEY) && replay.try_defer_repeat(record) {
+            self.count_record(batch, false, api_key, bytes);
+            replay.set_provenance_if_committed(Provenance::in_batch(batch, record.offset));
+            return;
+        }
+
         let handle = record.reference;
         let decoded = DecodedRecord::decode(self.log, record);
         let frame = decoded.frame();
@@ -274,6 +304,8 @@ impl<'a> ReplayContext<'a> {
                     && level.name.bytes() == METADATA_VERSION.as_bytes()
                 {
                     self.result.last_metadata_version = Some(level.feature_level);
+                    // Each record type is checked against the new level once.
+                    replay.end_all_repeats();
                 }
                 if let Some(frame) = frame {
                     self.check_record_version(handle, frame.api_key, frame.version, replay);
@@ -293,6 +325,9 @@ impl<'a> ReplayContext<'a> {
                     replay.apply_snapshot_record(handle, &parsed.record, self);
                 } else {
                     replay.apply_log_record(handle, &parsed.record, self);
+                    if self.may_skip_repeats(record, &decoded) {
+                        replay.expect_repeats(record);
+                    }
                 }
                 if let (DecodedRecord::Builtin(_), MetadataRecord::AccessControl(_)) =
                     (&decoded, &parsed.record)
@@ -323,6 +358,14 @@ impl<'a> ReplayContext<'a> {
         if !in_snapshot {
             replay.set_provenance_if_committed(Provenance::in_batch(batch, record.offset));
         }
+    }
+
+    /// Whether it sets a credential, and its repeats would give neither an event nor a defect.
+    fn may_skip_repeats(&self, record: &Record<'_>, decoded: &DecodedRecord<'_>) -> bool {
+        let DecodedRecord::Builtin(parsed) = decoded else { return false };
+        let MetadataRecord::UserScramCredential(credential) = &parsed.record else { return false };
+        !self.observer.wants_repeats_of(credential.mechanism, &credential.name.to_str())
+            && decoded.defect(|| self.record_location(record)).is_none()
     }
 
     /// Reports a record version that the level does not write, once for each type, version and

@@ -319,7 +319,8 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
     }
 
     /// Stops, to continue later.
-    pub(crate) fn pause(self) -> (PausedPass, O) {
+    pub(crate) fn pause(mut self) -> (PausedPass, O) {
+        self.replay.flush_repeats();
         (PausedPass { result: self.result, replay: self.replay }, self.observer)
     }
 

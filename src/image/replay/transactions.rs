@@ -8,13 +8,14 @@ use crate::base::ids::{Epoch, Uuid};
 use crate::base::problem::Code;
 use crate::image::conflict::Conflict;
 use crate::image::record_resolver::RecordResolver;
+use crate::image::repeats::Repeats;
 use crate::image::state_machine::partition::Partition;
 use crate::image::state_machine::partition_counts::PartitionCounts;
 use crate::image::state_machine::topics::DeferredPartitionChange;
 use crate::image::state_machine::transaction::{Transaction, TransactionEnd};
 use crate::image::{Image, PartialChange, Provenance};
 use crate::kafka::releases::NEWEST_RELEASE;
-use crate::log::Log;
+use crate::log::{Log, Record};
 use crate::record::{ControlRecord, MetadataRecord, MetadataRecord as R};
 use crate::source::RecordRef;
 use std::sync::Arc;
@@ -25,6 +26,8 @@ pub(crate) struct ImageBuilder {
     image: Image,
     /// Deferred partition changes. Always empty between reads.
     deferred_changes: Vec<DeferredPartitionChange>,
+    /// The image gets the last repeat of a credential only when its run or the pass ends.
+    repeats: Repeats,
     open_transaction: Option<OpenTransaction>,
     closed_transactions: Vec<Transaction>,
     transaction_aborted_in_batch: Option<usize>,
@@ -43,6 +46,7 @@ impl ImageBuilder {
         Self {
             image,
             deferred_changes: Vec::new(),
+            repeats: Repeats::default(),
             open_transaction: None,
             closed_transactions: Vec::new(),
             transaction_aborted_in_batch: None,
@@ -67,6 +71,7 @@ impl ImageBuilder {
 
     /// The image, and all transactions in the order they began, an open one last.
     pub(crate) fn finish(mut self) -> (Image, Vec<Transaction>) {
+        self.flush_repeats();
         self.image.topics.shrink_to_fit();
         if let Some(open) = self.open_transaction.take() {
             self.closed_transactions.push(open.to_transaction(TransactionEnd::Open));
@@ -162,6 +167,48 @@ impl ImageBuilder {
                     None => self.apply(handle, record, context),
                 }
             }
+        }
+    }
+
+    /// Lets [`Self::try_defer_repeat`] recognize the credential that has just been processed.
+    pub(super) fn expect_repeats(&mut self, record: &Record<'_>) {
+        if !self.in_transaction() {
+            self.repeats.begin_run(record);
+        }
+    }
+
+    /// Returns whether a record only repeats a credential. If so, it needs no further processing.
+    #[inline]
+    pub(super) fn try_defer_repeat(&mut self, record: &Record<'_>) -> bool {
+        if self.in_transaction() || self.transaction_aborted_in_batch.is_some() {
+            return false;
+        }
+        self.repeats.extend_run(&self.image.log, record)
+    }
+
+    /// Makes the last repeat of each credential its origin in the image.
+    pub(super) fn flush_repeats(&mut self) {
+        let records = RecordResolver::from_log(&self.image.log);
+        for handle in self.repeats.take_last_repeats() {
+            if let Some(key) = records.read(handle).as_ref().and_then(credential_key) {
+                self.image.scram.insert(key, handle);
+            }
+        }
+    }
+
+    /// Makes the next record of each credential an ordinary one again.
+    pub(super) fn end_all_repeats(&mut self) {
+        self.flush_repeats();
+        self.repeats = Repeats::default();
+    }
+
+    /// Ends the repeats of the credential that a record is about to replace or remove, if any.
+    fn end_repeats(&mut self, record: &MetadataRecord<'_>) {
+        if let Some(key) = credential_key(record)
+            && let Some(current) = self.image.scram.get_mut(&key)
+            && let Some(last_repeat) = self.repeats.end_run(&self.image.log, *current)
+        {
+            *current = last_repeat;
         }
     }
 
@@ -361,6 +408,7 @@ impl ImageBuilder {
         if !is_independent_of_topics {
             self.flush_deferred(context);
         }
+        self.end_repeats(record);
         if self.image.unknowns().is_some() {
             match self.image.redo(handle, record, context.observer) {
                 Ok(false) => {}
@@ -414,6 +462,15 @@ impl OpenTransaction {
             record_count: self.pending_records.len(),
             end,
         }
+    }
+}
+
+/// The mechanism and user of the SCRAM credential that a record sets or removes.
+fn credential_key(record: &MetadataRecord<'_>) -> Option<(i8, Arc<str>)> {
+    match record {
+        R::UserScramCredential(r) => Some((r.mechanism, r.name.to_str().into())),
+        R::RemoveUserScramCredential(r) => Some((r.mechanism, r.name.to_str().into())),
+        _ => None,
     }
 }
 

@@ -6,6 +6,7 @@
 use super::Base;
 use super::unknowns::{BrokerUpdate, FieldSet, Key, SkippedRecord, UnknownObject, Unknowns};
 use crate::base::ids::{Offset, Uuid};
+use crate::image::repeats::Repeats;
 use crate::image::replay::context::ReplayResult;
 use crate::image::state_machine::broker_lists::list_set_by_change;
 use crate::image::{
@@ -18,6 +19,7 @@ use crate::kafka::levels;
 use crate::log::{Batch, Log, Record, Rewind};
 use crate::record::{
     self, ControlRecord, MetadataRecord, PartitionChangeRecord, PartitionRecord, TopicRecord,
+    UserScramCredentialRecord,
 };
 use crate::source::RecordRef;
 use foldhash::{HashMap, HashSet};
@@ -82,6 +84,8 @@ struct Undo<'a> {
     repeated_fencings: HashMap<i32, RecordRef>,
     /// The records about partitions of deleted topics, each with the fields that it sets.
     skipped_records: Vec<(Uuid, RecordRef, FieldSet)>,
+    /// Going backwards, the last repeat of a credential is its oldest record.
+    repeated_credentials: Repeats,
 }
 
 impl<'a> Undo<'a> {
@@ -108,12 +112,19 @@ impl<'a> Undo<'a> {
             repeated_leaders: HashMap::default(),
             repeated_fencings: HashMap::default(),
             skipped_records: Vec::new(),
+            repeated_credentials: Repeats::default(),
         })
     }
 
     fn finish(mut self, snapshot_end: Offset) -> Option<Rewind> {
         let first = self.first_batch?;
         let first = first.folded().next().unwrap_or(first);
+
+        for object in self.unknowns.objects.values_mut() {
+            if let Some(oldest) = self.repeated_credentials.end_run(self.log, object.next_record) {
+                object.next_record = oldest;
+            }
+        }
 
         let mut possible_repeats: HashSet<_> = self.repeated_leaders.into_values().collect();
         possible_repeats.extend(self.repeated_fencings.into_values());
@@ -185,6 +196,12 @@ impl<'a> Undo<'a> {
         // undone last, unless the batch also deletes a topic, whose name may be the same.
         let mut creations = Vec::new();
         for record in records.iter().rev() {
+            let sets_credential = record.api_key() == Some(UserScramCredentialRecord::API_KEY)
+                && self.transaction != Some(Outcome::Aborted);
+            if sets_credential && self.repeated_credentials.extend_run(self.log, record) {
+                continue;
+            }
+
             let decoded = DecodedRecord::decode(self.log, record);
             let parsed = &decoded.parsed().ok_or(Obstacle::Opaque)?.record;
             if !self.enter_or_leave_transaction(parsed)? {
@@ -197,6 +214,9 @@ impl<'a> Undo<'a> {
             match parsed {
                 MetadataRecord::Topic(topic) => creations.push(*topic),
                 _ => self.undo_record(record.reference, parsed, records.len() == 1)?,
+            }
+            if sets_credential {
+                self.repeated_credentials.begin_run(record);
             }
         }
         self.undo_topic_creations(&mut creations)
@@ -308,7 +328,9 @@ impl<'a> Undo<'a> {
 
         let Some(key) = Key::of(record) else { return Ok(()) };
         self.take_back(&key, record)?;
-        self.unknowns.objects.insert(key, object);
+        if let Some(later) = self.unknowns.objects.insert(key, object) {
+            self.repeated_credentials.end_run(self.log, later.next_record);
+        }
         Ok(())
     }
 

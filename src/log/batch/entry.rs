@@ -31,6 +31,8 @@ pub(crate) struct BatchEntry {
     pub(crate) record_buffer: BufferId,
     pub(crate) flags: u8,
     pub(crate) is_idle_run: bool,
+    /// See [`Batch::has_only_credentials`].
+    pub(crate) has_only_credentials: bool,
 }
 
 impl BatchEntry {
@@ -64,6 +66,7 @@ impl BatchEntry {
             record_buffer,
             flags,
             is_idle_run: false,
+            has_only_credentials: false,
         }
     }
 
@@ -257,6 +260,12 @@ impl<'a> Batch<'a> {
     /// Whether it is truncated, so that only its first records are complete.
     pub(crate) fn is_truncated(&self) -> bool {
         self.entry.has_flag(BatchEntry::TRUNCATED)
+    }
+
+    /// Whether it is intact and uncompressed, and consists of UserScramCredentialRecords. An
+    /// operator can fill most of a log with such batches, whose headers are enough to count them.
+    pub(crate) fn has_only_credentials(&self) -> bool {
+        self.entry.has_only_credentials
     }
 
     /// Whether it is part of a snapshot. Its offsets then mean nothing for the log.

@@ -7,14 +7,14 @@ use super::header::{
     total_length,
 };
 use super::idle::{IDLE_BATCH_SIZE, count_idle_batches};
-use super::records::Records;
+use super::records::{RecordParser, Records};
 use super::torn_tail::{Tail, next_batch};
 use crate::base::bytes::Cursor;
 use crate::base::error::Location;
 use crate::base::ids::{Offset, Position, Timestamp};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, SalvageableBatch};
 use crate::log::file::{FileKind, file_name};
-use crate::record::{SnapshotFooterRecord, SnapshotHeaderRecord};
+use crate::record::{SnapshotFooterRecord, SnapshotHeaderRecord, UserScramCredentialRecord};
 use crate::source::{BufferId, SourceBuffers};
 use std::path::Path;
 use std::sync::Arc;
@@ -222,6 +222,9 @@ impl ScannedFile {
                     .expected_found(computed, header.crc)
                     .kafka_behavior(KAFKA_TRUNCATION_BEHAVIOR),
             );
+        } else {
+            // The checksum has just brought these bytes into the CPU's cache.
+            entry.has_only_credentials = has_only_credentials(header, batch, self.buffer);
         }
         if magic == 2 && header.codec() != Codec::None {
             let records = batch.get(HEADER_SIZE..).unwrap_or_default();
@@ -331,6 +334,23 @@ impl ScannedFile {
     pub(crate) fn batch_location(&self, entry: &BatchEntry) -> Location {
         Location::new(&self.path, entry.position, entry.base_offset)
     }
+}
+
+/// Whether a batch has just the records that its header declares, and each sets a credential.
+fn has_only_credentials(header: &BatchHeader, batch: &[u8], buffer: BufferId) -> bool {
+    if header.is_control() || header.codec() != Codec::None || header.record_count < 1 {
+        return false;
+    }
+
+    let parser = RecordParser::new(header, buffer);
+    for record in Records::new(parser, batch, HEADER_SIZE, header.record_count) {
+        let Ok(record) = record else { return false };
+        let is_credential = record.api_key() == Some(UserScramCredentialRecord::API_KEY);
+        if !is_credential || !(0..=header.last_offset_delta).contains(&record.offset_delta) {
+            return false;
+        }
+    }
+    true
 }
 
 /// Returns how many bytes of a growing file are ready to scan. `bytes` starts at file position

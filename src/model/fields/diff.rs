@@ -3,7 +3,8 @@
 use crate::base::ids::Offset;
 use crate::kafka::secrets::is_masked_value;
 use crate::log::{Log, SecretChange};
-use crate::model::{Kind, Object, Value};
+use crate::model::{Kind, Object, ObjectData, Value};
+use crate::record::Frame;
 use crate::source::RecordRef;
 use std::borrow::Cow;
 use std::collections::{HashMap, HashSet};
@@ -35,6 +36,13 @@ pub(crate) fn diff_fields(
     before: Option<&Object<'_>>,
     after: Option<&Object<'_>>,
 ) -> Vec<FieldChange> {
+    if let Some((old, new)) = before.zip(after)
+        && old.id() == new.id()
+        && have_identical_record((old.log(), old.data()), (new.log(), new.data()))
+    {
+        return Vec::new();
+    }
+
     let mut changes = Vec::new();
     for field in kind.diffed_fields() {
         if before.zip(after).is_some_and(|(before, after)| field.is_known_equal(before, after)) {
@@ -77,6 +85,25 @@ pub(crate) fn diff_fields(
         changes.extend(removed.map(|(name, value)| change(name.into(), Some(value), None)));
     }
     changes
+}
+
+/// Whether a single record defines each version of an object, and the two records are equal byte
+/// for byte. Each version is given with its log.
+#[inline(always)]
+pub(crate) fn have_identical_record(
+    (old_log, before): (&Log, ObjectData<'_>),
+    (new_log, after): (&Log, ObjectData<'_>),
+) -> bool {
+    let Some(old) = before.sole_defining_record() else { return false };
+    let Some(new) = after.sole_defining_record() else { return false };
+    let Some(value) = old_log.record_value(old) else { return false };
+    if Some(value) != new_log.record_value(new) {
+        return false;
+    }
+
+    // Equal masks do not mean equal secrets.
+    value.first() != Some(&Frame::MASKED_FRAME_VERSION)
+        || compare_secrets((old_log, old), (new_log, new)) == Some(SecretChange::NONE)
 }
 
 /// Whether both are texts, and a masked bundle lacks one of them.

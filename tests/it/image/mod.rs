@@ -4,5 +4,7 @@
 pub(crate) mod next_release;
 pub(crate) mod partitions;
 pub(crate) mod random_histories;
+#[cfg(feature = "cli")]
+mod repeated_credentials;
 pub(crate) mod time_travel;
 pub(crate) mod timeline;

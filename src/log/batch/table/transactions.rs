@@ -117,7 +117,7 @@ impl Log {
 
 /// The type of the last record in a batch that begins, ends or aborts a transaction.
 fn last_marker(batch: &Batch<'_>) -> Option<i16> {
-    if batch.header.is_control() || !batch.may_be_applied() {
+    if batch.header.is_control() || !batch.may_be_applied() || batch.has_only_credentials() {
         return None;
     }
     let types = batch.records().flatten().filter_map(|record| record.api_key());
