@@ -8,7 +8,7 @@
 //!     cargo bench --bench commands -- --count      # instructions, against instructions.txt
 //!     cargo bench --bench commands -- --access     # only the commands about ACLs
 //!     cargo bench --bench commands -- --series     # only a year of nightly bundles
-//!     cargo bench --bench commands -- --week       # only an ordinary week
+//!     cargo bench --bench commands -- --week       # only a week, with and without an operator
 //!     cargo bench --bench commands -- --whatif     # `whatif`, `preflight` and lost disks
 //!
 //! Output is read from a pipe and dropped.
@@ -23,7 +23,9 @@
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions};
 use large::Disks;
-use large::busy::{IDLE_INTERVAL_MS, SPARSE_INTERVAL_MS, write_week};
+use large::busy::{
+    IDLE_INTERVAL_MS, OPERATOR_USERS, SPARSE_INTERVAL_MS, write_operator_week, write_week,
+};
 use std::fs;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
@@ -87,6 +89,16 @@ const WEEK_COMMANDS: &[&[&str]] = &[
     &["access", "PATH"],
     WEEK_PAGE,
     &["report", "PATH", "--out", "-"],
+];
+
+const OPERATOR_COMMANDS: &[&[&str]] = &[
+    INFO,
+    WEEK_HISTORY,
+    &["access", "PATH"],
+    &["cat", "PATH", "broker:17"],
+    &["report", "PATH", "--out", "-"],
+    &["list", "PATH", "scram"],
+    &["diff", "PATH", "--from", "-1d"],
 ];
 
 fn main() -> ExitCode {
@@ -231,7 +243,22 @@ fn measure_week(directory: &Path) -> ExitCode {
             status = ExitCode::FAILURE;
         }
     }
+    measure_operator_week(directory, &week);
     status
+}
+
+/// Compares a week under an operator, which has four times the bytes, with `plain_week`.
+fn measure_operator_week(directory: &Path, plain_week: &Path) {
+    let week = directory.join("operator/__cluster_metadata-0");
+    write_operator_week(&week, WEEK_TOPICS, OPERATOR_USERS);
+
+    for command in OPERATOR_COMMANDS {
+        let seconds = median_time(KRAFTLENS, &week, command);
+        let ratio = seconds / median_time(KRAFTLENS, plain_week, command);
+        let mib = memory(&week, command);
+        let name = command.join(" ");
+        println!("with an operator: {name:26} {seconds:.2} s, {ratio:.1} plain weeks, {mib} MiB");
+    }
 }
 
 /// A year of nightly bundles, with a tenth of the NoOpRecords of a real cluster.
@@ -491,6 +518,12 @@ fn count(directory: &Path) -> ExitCode {
     write_week(&week.join("__cluster_metadata-0"), FEW_TOPICS / 10, IDLE_INTERVAL_MS);
     for command in [INFO, WEEK_HISTORY, WEEK_PAGE] {
         runs.push((describe_run(&week, command), &week, command));
+    }
+    let operator = directory.join("operator");
+    let metadata = operator.join("__cluster_metadata-0");
+    write_operator_week(&metadata, FEW_TOPICS / 10, OPERATOR_USERS / 3);
+    for command in OPERATOR_COMMANDS {
+        runs.push((describe_run(&operator, command), &operator, command));
     }
 
     let file = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("benches/instructions.txt");

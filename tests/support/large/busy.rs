@@ -1,5 +1,6 @@
 //! Two clusters with as much log as Kafka's default retention keeps, about 90 MB. One is large and
-//! busy for two days. The other has an ordinary week, in which nearly every batch is idle.
+//! busy for two days. The other has an ordinary week, in which nearly every batch is idle. Under
+//! an operator, that week also has every SCRAM credential again every two minutes.
 
 use super::{END, TIME, set_partition, topic_id, uuid};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
@@ -9,6 +10,7 @@ use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
 const PARTITIONS: u32 = 20;
+const WEEK_BROKERS: i32 = 36;
 const MINUTE: i64 = 60_000;
 const HOUR: i64 = 60 * MINUTE;
 
@@ -16,6 +18,9 @@ const HOUR: i64 = 60 * MINUTE;
 pub(crate) const IDLE_INTERVAL_MS: i64 = 500;
 /// Leaves a log almost without idle batches, to show what they cost.
 pub(crate) const SPARSE_INTERVAL_MS: i64 = 30_000;
+
+/// With this many users, an operator writes 1.5 million records a week.
+pub(crate) const OPERATOR_USERS: u32 = 300;
 
 struct Partition {
     replicas: [i32; 3],
@@ -31,6 +36,8 @@ struct BusyCluster {
     next_producer_id: i64,
     idle_interval_ms: i64,
     partitions: Vec<Partition>,
+    /// The records that an operator keeps writing.
+    credentials: Vec<Vec<u8>>,
     log: Vec<u8>,
     offset: Offset,
     /// Milliseconds since the snapshot.
@@ -55,6 +62,18 @@ fn registration(broker: i32, process: u64) -> RecordBuilder {
         .set("IncarnationId", uuid(process, broker as u64))
         .set("EndPoints", vec![endpoint])
         .set("Features", vec![range])
+}
+
+fn credential(user: u32) -> Vec<u8> {
+    let secret = user.to_be_bytes().repeat(16);
+    let credential = record("UserScramCredentialRecord", 0)
+        .set("Name", &*format!("service-account-{user:04}"))
+        .set("Mechanism", 2i8)
+        .set("Salt", &secret[..24])
+        .set("StoredKey", &secret[..])
+        .set("ServerKey", &secret[..])
+        .set("Iterations", 4096);
+    bytes(credential)
 }
 
 fn registration_change(broker: i32, name: &str, value: i8) -> Vec<Vec<u8>> {
@@ -83,6 +102,7 @@ impl BusyCluster {
             next_producer_id: 0,
             idle_interval_ms,
             partitions,
+            credentials: Vec::new(),
             log: Vec::new(),
             offset: END,
             time: 0,
@@ -100,6 +120,9 @@ impl BusyCluster {
         }
         if self.next_producer_id > 0 {
             snapshot.push(&self.producer_ids());
+        }
+        for credential in &self.credentials {
+            snapshot.push(credential);
         }
 
         for (topic, partitions) in (0..).zip(self.partitions.chunks(PARTITIONS as usize)) {
@@ -128,12 +151,13 @@ impl BusyCluster {
         bytes(value.set("NextProducerId", self.next_producer_id))
     }
 
-    /// Idles, apart from one small change every two minutes.
+    /// Idles, apart from one small change and the credentials every two minutes.
     fn tick_over_until(&mut self, time: i64) {
         while self.time < time {
             self.idle_until(time.min(self.time + 2 * MINUTE));
             self.next_producer_id += 1000;
             self.write(&[self.producer_ids()]);
+            self.write(&self.credentials.clone());
         }
     }
 
@@ -244,11 +268,19 @@ pub(crate) fn write(directory: &Path) {
 /// Kafka's retention, only the last three hourly snapshots are there. On the second day all brokers
 /// restart in turn. In the last hour, broker 23 dies.
 pub(crate) fn write_week(directory: &Path, topics: u32, idle_interval_ms: i64) -> PathBuf {
-    const BROKERS: i32 = 36;
-    let mut cluster = BusyCluster::new(BROKERS, topics, idle_interval_ms);
+    run_for_a_week(BusyCluster::new(WEEK_BROKERS, topics, idle_interval_ms), directory)
+}
 
+/// Like [`write_week`], with an operator such as Strimzi that keeps setting each user's credential.
+pub(crate) fn write_operator_week(directory: &Path, topics: u32, users: u32) -> PathBuf {
+    let mut cluster = BusyCluster::new(WEEK_BROKERS, topics, IDLE_INTERVAL_MS);
+    cluster.credentials = (0..users).map(credential).collect();
+    run_for_a_week(cluster, directory)
+}
+
+fn run_for_a_week(mut cluster: BusyCluster, directory: &Path) -> PathBuf {
     cluster.tick_over_until(24 * HOUR);
-    for broker in 1..=BROKERS {
+    for broker in 1..=WEEK_BROKERS {
         cluster.restart(broker);
     }
     for hours_left in [2, 1, 0] {
