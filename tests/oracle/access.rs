@@ -133,9 +133,11 @@ impl Claim {
         let mut changed = Vec::new();
         let mut in_type = String::new();
         let mut in_scope = String::new();
+        let mut changes_real_resource = false;
         for (request, with, without) in izip!(&self.requests, with.chars(), without.chars()) {
             if (with == 'A') != (without == 'A') {
                 changed.push(request.operation);
+                changes_real_resource |= !request.resource.is_impossible_topic();
             }
             if request.resource.escapes_wildcard() {
                 continue;
@@ -151,6 +153,7 @@ impl Claim {
             // The rule says that an overridden ALLOW may still imply these.
             "shadowed-acl" if self.acl.is_allow() => changed.iter().all(|it| implied.contains(it)),
             "shadowed-acl" | "unmatched-acl-host" | "misnamed-cluster-acl" => changed.is_empty(),
+            "unmatched-acl-topic" => !changes_real_resource,
             "denied-to-everyone" => !in_type.contains('A'),
             "untyped-principal" => !in_scope.contains('A'),
             // No ACL names User:admin.
@@ -194,7 +197,7 @@ fn rules_on_acls_agree_with_kafka() {
         assert!(claim.is_true(with, without), "{}: {} {:?}", claim.seed, claim.code, claim.acl);
     }
     println!("{counts:?}");
-    assert_eq!(counts.len(), 6, "{counts:?}");
+    assert_eq!(counts.len(), 7, "{counts:?}");
 }
 
 #[test]

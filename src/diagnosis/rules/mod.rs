@@ -131,6 +131,7 @@ pub const RULES: &[&Rule] = &[
     &configs::dropped_config::RULE,
     &security::permissive_acl::RULE,
     &security::denied_to_everyone::RULE,
+    &security::unmatched_acl_topic::RULE,
     &security::misnamed_cluster_acl::RULE,
     &security::unmatched_acl_host::RULE,
     &security::shadowed_acl::RULE,

@@ -11,8 +11,9 @@ use super::{Action, AssessedDifference, Difference, ReplicaChange, RiskCode, Ris
 use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, counted, humanize_config_value, join_and, join_with_noun};
 use crate::image::{BrokerList, Image};
-use crate::kafka::codes::{ConfigResourceType, ScramMechanism};
+use crate::kafka::codes::{AclResourceType, ConfigResourceType, ScramMechanism};
 use crate::kafka::levels::{self, METADATA_VERSION, NodeRelease};
+use crate::model::access::Resources;
 use crate::model::availability::{ElectionLoss, OfflineCause};
 use crate::model::known::{KnownImage, KnownPartition};
 use crate::model::nodes::BrokerPhase;
@@ -440,11 +441,8 @@ impl<'a> Describer<'a> {
                 let permission =
                     if text("permissionType") == "DENY" { "is denied" } else { "is allowed" };
                 let name = text("resourceName");
-                let pattern = match &*text("patternType") {
-                    "PREFIXED" => "*",
-                    _ if name.len() > 1 && name.ends_with('*') => " (a literal name, not a prefix)",
-                    _ => "",
-                };
+                let is_prefix = text("patternType") == "PREFIXED";
+                let pattern = acl_name_suffix(&text("resourceType"), &name, is_prefix);
                 let resource = format!("{} {name}{pattern}", text("resourceType").to_lowercase());
                 let host = if text("host") == "*" {
                     String::new()
@@ -599,6 +597,23 @@ pub(super) fn kind_nouns(kind: Kind) -> (&'static str, &'static str) {
         Kind::Token => ("delegation token", "delegation tokens"),
         Kind::StaticConfig => ("node", "nodes"),
         kind => (kind.name(), kind.plural()),
+    }
+}
+
+/// What follows the resource name of an ACL, to show what it matches.
+fn acl_name_suffix(resource_type: &str, name: &str, is_prefix: bool) -> &'static str {
+    let mut topics = Resources::single(AclResourceType::TOPIC, name);
+    topics.is_single = !is_prefix;
+    let is_impossible = resource_type == "TOPIC" && topics.is_impossible_topic();
+
+    if is_prefix {
+        return if is_impossible { " (a prefix that matches no topic)" } else { "*" };
+    }
+    match name {
+        "*" => "",
+        _ if is_impossible => " (a literal name that matches no topic)",
+        _ if name.ends_with('*') => " (a literal name, not a prefix)",
+        _ => "",
     }
 }
 

@@ -103,7 +103,7 @@ impl Acl {
     pub(crate) fn can_match(&self) -> bool {
         self.scope.hosts != Hosts::Nobody
             && self.binding.resource_type != AclResourceType::ANY
-            && !self.scope.resources.is_misnamed_cluster()
+            && self.scope.resources.can_exist()
     }
 
     /// Whether it has this operation, or ALL.

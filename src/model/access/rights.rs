@@ -341,7 +341,8 @@ impl Authorizer {
         let has_exception = match reason {
             Reason::NoAuthorizer | Reason::SuperUser => false,
             _ => {
-                let narrower = self.acls.below(&scope.resources);
+                let narrower = self.acls.below(&scope.resources).iter();
+                let narrower = narrower.filter(|acl| acl.scope.resources.can_exist());
                 let mut acls = self.acls.for_resources(&scope.resources).chain(narrower);
                 acls.any(|acl| {
                     // An ACL for somebody else also singles its resources out: it ends the default.

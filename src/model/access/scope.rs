@@ -2,6 +2,7 @@
 
 use super::{Authorization, Hosts};
 use crate::kafka::codes::{AclOperation, AclPatternType, AclResourceType};
+use crate::kafka::is_legal_topic_name;
 use std::fmt;
 use std::str::FromStr;
 use std::sync::Arc;
@@ -133,6 +134,20 @@ impl Resources {
         self.resource_type == AclResourceType::CLUSTER && *self.name != *CLUSTER_NAME
     }
 
+    /// Whether no legal topic name is among these topics, as with the prefix `*`.
+    // Kafka: AclControlManager.validateNewAcl does not check the name.
+    pub fn is_impossible_topic(&self) -> bool {
+        let is_only_legal_as_prefix = matches!(&*self.name, "" | "." | "..");
+        self.resource_type == AclResourceType::TOPIC
+            && !is_legal_topic_name(&self.name)
+            && (self.is_single || !is_only_legal_as_prefix)
+    }
+
+    /// Whether any of these resources can exist.
+    pub(crate) fn can_exist(&self) -> bool {
+        !self.is_misnamed_cluster() && !self.is_impossible_topic()
+    }
+
     /// `topic`, `transactional id`.
     pub(crate) fn type_noun(&self) -> String {
         self.resource_type.display_name().to_lowercase().replace('_', " ")
@@ -184,6 +199,7 @@ impl fmt::Display for Resources {
             AclResourceType::ANY => f.write_str("everything"),
             AclResourceType::CLUSTER => f.write_str("the cluster"),
             _ if self.is_single => write!(f, "{noun} {}", self.name),
+            _ if self.name.ends_with('*') => write!(f, "{noun}s with the prefix {}", self.name),
             _ if self.name.is_empty() => write!(f, "every {noun}"),
             _ => write!(f, "{noun}s {}*", self.name),
         }

@@ -328,6 +328,7 @@ pub(crate) fn access_notes(
         notes.push(format!("{name} has no credential, ACL or quota. Check its spelling and case."));
     }
     notes.extend(unmatched_host_note(authorizer, scope));
+    notes.extend(unmatched_topic_note(authorizer, scope));
     if let Some(time) = history.settings_assumed_since {
         notes.push(format!(
             "Assumed: the authorizer's settings have not changed since {}, the time of the last \
@@ -371,10 +372,32 @@ fn unmatched_host_note(authorizer: &Authorizer, scope: &Scope) -> Option<String>
     let host = &first.binding.host;
     let reason = Hosts::parse(host, authorizer.acls.supports_ranges).err()?;
 
-    let mut note = format!("ACL {} never matches its host {host}: {reason}.", first.id);
-    let others = unmatched.count();
+    let note = format!("ACL {} never matches its host {host}: {reason}.", first.id);
+    Some(with_count_of_others(note, unmatched.count()))
+}
+
+fn with_count_of_others(mut note: String, others: usize) -> String {
     if others > 0 {
         note += &format!(" `kraftlens audit` reports {} more.", Thousands(others as u64));
     }
-    Some(note)
+    note
+}
+
+/// Names an ACL that was probably meant for the topics of `scope`, and matches none.
+fn unmatched_topic_note(authorizer: &Authorizer, scope: &Scope) -> Option<String> {
+    let impossible = authorizer.acls.iter().filter(|acl| acl.scope.resources.is_impossible_topic());
+    let mut unmatched = impossible.filter(|acl| {
+        let mut meant = acl.scope.clone();
+        meant.resources.name = acl.scope.resources.name.trim_matches(['*', '.', ' ']).into();
+        meant.resources.is_single = false;
+        meant.intersection(scope).is_some()
+    });
+    let first = unmatched.next()?;
+
+    let note = format!(
+        "ACL {} matches nothing: it {}, but no topic can have such a name.",
+        first.id,
+        first.describe()
+    );
+    Some(with_count_of_others(note, unmatched.count()))
 }

@@ -3,6 +3,7 @@
 use super::{STANDARD_AUTHORIZER, id, log_with, rule};
 use crate::cli::{arg, items, kraftlens, run_json};
 use crate::support::builder::{broker, cluster, feature, quota, remove_acl, write};
+use crate::support::case;
 use serde_json::{Value, json};
 use std::fs;
 use std::path::Path;
@@ -277,4 +278,19 @@ fn filter_on_an_unknown_time_has_a_note() {
     // The ACLs of billing on orders are older than the log.
     let on_time = note_count("created > 2026-12-01T00:00:00Z");
     assert_eq!(on_time, note_count("operation = READ") + 1);
+}
+
+#[test]
+fn acl_that_matches_no_topic_grants_nothing_and_is_named() {
+    const CONSOLE: &str = "User:CN=console.example,O=shop";
+    let path = case("security/star-in-prefixed-acl/now");
+    let acls = run_json(&["list", arg(&path), "acls", "--where", "patternType=PREFIXED"]);
+    let id = acls["rows"][0]["id"].as_str().unwrap();
+
+    assert_eq!(run_json(&["access", arg(&path), CONSOLE])["rights"], json!([]));
+    for (resource, is_named) in [("topic:payments", true), ("group:payments", false)] {
+        let output = kraftlens(["access", arg(&path), CONSOLE, resource, "--operation=READ"]);
+        assert_eq!(output.status, 1);
+        assert_eq!(output.out.contains(id), is_named, "{}", output.out);
+    }
 }

@@ -20,6 +20,12 @@ fn settings(random: &mut Random) -> [ServerProperties; 1] {
     [ServerProperties::read_from_disk(file.path()).unwrap()]
 }
 
+/// The authorizer also decides on names that no topic can have, but rights and risks omit those.
+fn random_possible_request(random: &mut Random) -> Request {
+    let mut requests = std::iter::repeat_with(|| Request::random(random));
+    requests.find(|request| !request.resource.is_impossible_topic()).unwrap()
+}
+
 fn is_allowed(authorizer: &Authorizer, request: &Request) -> bool {
     authorizer.decide(&request.scope(), request.operation).is_allowed
 }
@@ -56,7 +62,7 @@ fn periods_of_rights_match_the_decisions_at_every_offset() {
         let all_rights = history.rights(&AccessFilter::default());
 
         for _ in 0..40 {
-            let request = Request::random(&mut random);
+            let request = random_possible_request(&mut random);
             let scope = Scope::from(request.resource.clone());
             let by_resource = history.rights(&AccessFilter { scope, operation: None });
             // The rows about one request need no exceptions.
@@ -89,7 +95,7 @@ fn answer_without_a_host_is_true_of_every_host() {
         let state = state(&random_acl_history(&mut random, 40));
         let authorizer = Authorizer::new(state.image(), &settings(&mut random));
         for _ in 0..100 {
-            let request = Request::random(&mut random);
+            let request = random_possible_request(&mut random);
             let scope = Scope { hosts: Hosts::Any, ..request.scope() };
             let expected = match authorizer.answer(&scope, request.operation) {
                 Answer::Partly => continue,
@@ -110,7 +116,8 @@ fn diff_misses_no_access_that_opens_or_closes() {
         let mut random = Random::new(seed);
         let records = random_acl_history(&mut random, 24);
         let files = settings(&mut random);
-        let mut requests: Vec<Request> = (0..300).map(|_| Request::random(&mut random)).collect();
+        let mut requests: Vec<Request> =
+            (0..300).map(|_| random_possible_request(&mut random)).collect();
         // Not modeled: the wildcard and the prefix `*` overlap in a resource that is called `*`.
         requests.retain(|request| *request.resource.name != *"*");
 

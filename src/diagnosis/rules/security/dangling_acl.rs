@@ -17,7 +17,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for acl in context.acls.iter() {
         let resources = &acl.scope.resources;
         // Prefixed ACLs are meant to cover future resources.
-        if !resources.is_single {
+        if !resources.is_single || !resources.can_exist() {
             continue;
         }
 

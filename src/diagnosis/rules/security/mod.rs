@@ -12,4 +12,5 @@ pub(crate) mod shadowed_acl;
 pub(crate) mod token_expired_at_creation;
 pub(crate) mod unenforced_acls;
 pub(crate) mod unmatched_acl_host;
+pub(crate) mod unmatched_acl_topic;
 pub(crate) mod untyped_principal;

@@ -163,7 +163,7 @@ impl Effect {
             |operation| without.is_open_by_default(resources, deciders(operation));
         let mut effect = Self::default();
 
-        if !resources.is_misnamed_cluster() {
+        if resources.can_exist() {
             let everyone = Scope::from(resources.clone());
             let ended = resources.operations().iter().copied().filter(|&it| {
                 is_open_without(it)

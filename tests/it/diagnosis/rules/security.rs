@@ -134,6 +134,25 @@ pub(super) fn examples() -> Vec<Example> {
             ],
         },
         Example {
+            rule: "unmatched-acl-topic",
+            violating: vec![
+                acl(id(1), ("*", 4), alice, ALL, ALLOWS),
+                acl(id(2), ("a,b", 3), alice, READ, DENIES),
+                acl(id(3), ("pay*", 3), alice, READ, ALLOWS),
+            ],
+            expected: &[
+                "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows User:alice ALL",
+                "ACL AgICAgICAgICAgICAgICAg: denies User:alice READ",
+                "ACL AwMDAwMDAwMDAwMDAwMDAw: allows User:alice READ",
+            ],
+            near_miss: vec![
+                acl(id(1), ANY, alice, READ, ALLOWS),
+                acl(id(2), ("pay", 4), alice, WRITE, ALLOWS),
+                acl(id(3), (".", 4), alice, WRITE, ALLOWS),
+                acl(id(4), ("pay*", 4), alice, READ, ALLOWS).set("ResourceType", 3i8),
+            ],
+        },
+        Example {
             rule: "misnamed-cluster-acl",
             violating: vec![
                 acl(id(1), ("my-cluster", 3), alice, DESCRIBE, ALLOWS).set("ResourceType", 4i8),
