@@ -250,7 +250,7 @@ pub mod unstable {
         pub use crate::evidence::log_dirs::{
             Checkpointed, DamageKind, DirSuffix, EpochRange, LateSegment, LogDir,
             MetaPropertiesError, OffsetCheckpoints, PartitionDir, PartitionSummary, SegmentDamage,
-            TopicIdFile, WrongEpoch, WrongOwner,
+            SegmentOverlap, TopicIdFile, WrongEpoch, WrongOwner,
         };
         pub use crate::evidence::{
             Assumed, Assumption, Cluster, ClusterRelation, CommitProof, Evidence, Fork, ForkKind,

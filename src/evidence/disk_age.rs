@@ -291,7 +291,7 @@ impl<'a> LastRun<'a> {
         let Some(listed) = dir.leader_epoch else { return false };
         let Some(summary) = dir.loaded_summary() else { return false };
         let Some(view) = self.partition_of(dir) else { return false };
-        let in_sync: Vec<i32> = view.isr.iter().chain(view.elr.iter()).collect();
+        let in_sync: Vec<i32> = view.isr.iter().chain(view.eligible_replicas()).collect();
 
         // If the checkpoint of the disk knows more, only this directory is old.
         let is_as_old_as_disk =

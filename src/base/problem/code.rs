@@ -266,6 +266,8 @@ codes! {
     StaleTimeIndex = "stale-time-index", Error;
     /// Expired segments that retention cannot delete, because an older one has a future timestamp.
     StuckRetention = "stuck-retention", Warning;
+    /// Segments of a partition cover the same offsets.
+    OverlappingSegments = "overlapping-segments", Warning;
     /// A replica with committed messages that a later leader has replaced.
     DivergedReplica = "diverged-replica", Error;
     /// A log directory on a file system without free space.

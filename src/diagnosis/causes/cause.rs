@@ -300,8 +300,10 @@ impl Cause {
         let has_same_fix = problem.location == other.location
             || !problem.fixes.is_empty() && problem.fixes == other.fixes;
         let is_same_kind = problem.code == other.code
-            && (!matches!(problem.code, Code::BadSideFile | Code::DuplicateDirectory)
-                || has_same_fix);
+            && (!matches!(
+                problem.code,
+                Code::BadSideFile | Code::DuplicateDirectory | Code::OverlappingSegments
+            ) || has_same_fix);
         let is_same_file = problem.location.file.as_ref().is_some_and(|file| {
             let kind = FileKind::find_in_name(&file_name(file));
             problem.location.file == other.location.file

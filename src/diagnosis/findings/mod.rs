@@ -64,6 +64,7 @@ mod partition_dirs {
     pub(super) mod misnamed_directory;
     pub(super) mod no_topic_id;
     pub(super) mod orphan_directory;
+    pub(super) mod overlapping_segments;
     pub(super) mod stray_directory;
     pub(super) mod strayed_topics;
     pub(super) mod stuck_retention;
@@ -146,6 +147,7 @@ findings! {
         partition_dirs::misnamed_directory => MisnamedDirectory,
         partition_dirs::no_topic_id => NoTopicId,
         partition_dirs::orphan_directory => OrphanDirectory,
+        partition_dirs::overlapping_segments => OverlappingSegments,
         partition_dirs::stray_directory => StrayDirectory,
         partition_dirs::strayed_topics => StrayedTopics,
         partition_dirs::stuck_retention => StuckRetention,

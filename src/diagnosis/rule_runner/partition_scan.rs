@@ -169,10 +169,13 @@ impl<'a> BrokerPartitionCounter<'a> {
             self.entry(broker, name).reassigning += 1;
         }
         let eligible = ReplicaSet::new(view.elr);
+        let replicas = ReplicaSet::new(view.replicas);
         for broker in
             view.elr.iter().chain(view.last_known_elr.iter().filter(|id| !eligible.contains(*id)))
         {
-            self.entry(broker, name).in_elr_or_last_known += 1;
+            if replicas.contains(broker) {
+                self.entry(broker, name).in_elr_or_last_known += 1;
+            }
         }
         if !state.is_offline() {
             self.entry(state.leader().0, name).leaderships += 1;

@@ -11,6 +11,7 @@ mod ownership;
 mod partition_dir;
 mod partition_summary;
 mod replica_list;
+mod segment_overlap;
 mod segment_scan;
 mod wrong_epochs;
 
@@ -26,6 +27,7 @@ pub use ownership::WrongOwner;
 pub(crate) use ownership::needed_access;
 pub use partition_dir::{PartitionDir, TopicIdFile};
 pub use partition_summary::{LateSegment, PartitionSummary};
+pub use segment_overlap::SegmentOverlap;
 pub use segment_scan::{DamageKind, EpochRange, SegmentDamage};
 pub use wrong_epochs::WrongEpoch;
 

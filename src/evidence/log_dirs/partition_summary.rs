@@ -2,6 +2,7 @@
 //! grow with the number of messages: the offset index of each segment leads to its last few
 //! batches.
 
+use super::segment_overlap::SegmentOverlap;
 use super::segment_scan::{DamageKind, EpochRange, Segment, SegmentDamage, SegmentScan};
 use super::wrong_epochs::{WrongEpoch, find_wrong_epochs, listed_epoch};
 use crate::base::bytes::{Cursor, crc32c};
@@ -60,6 +61,10 @@ pub struct PartitionSummary {
     /// The parts that cannot be read, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub damage: Vec<SegmentDamage>,
+    /// The segments that reach into later ones, oldest first. The other fields treat each of them
+    /// and those that it covers as one segment.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub overlaps: Vec<SegmentOverlap>,
     /// The offsets that the last batch skips. Unless the log is compacted, its header is damaged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub offset_jump: Option<Range<Offset>>,
@@ -234,21 +239,31 @@ impl PartitionSummary {
         let mut summary = Self { start_offset, depth, checked_from, ..Self::default() };
 
         let mut epoch_runs = Vec::new();
-        for (index, (base, path)) in files.segments.iter().enumerate() {
-            let next_base = files.segments.get(index + 1).map(|(base, _)| *base);
-            if depth >= ReadDepth::SegmentEnds || next_base.is_none() {
-                let segment = Segment { path, base: *base, next_base };
-                let is_checked = checked_from.is_some_and(|point| is_unflushed(next_base, point));
-                let segment_depth = if is_checked { ReadDepth::EveryBatch } else { depth };
-                let scan = segment.scan(storage, segment_depth)?;
-                summary.check_time_index(storage, &segment, &scan);
-                summary.add_segment(&segment, &scan);
-                let missing = summary
-                    .find_missing_rest(storage, &segment, &scan)
-                    .or_else(|| files.find_missing_segment(storage, &segment, &scan));
-                summary.damage.extend(missing);
-                epoch_runs.extend(scan.epoch_runs);
+        let mut remaining = files.segments.as_slice();
+        while let [(base, path), later @ ..] = remaining {
+            remaining = later;
+            let next_base = later.first().map(|(base, _)| *base);
+            if depth < ReadDepth::SegmentEnds && next_base.is_some() {
+                continue;
             }
+
+            let mut segment = Segment { path, base: *base, next_base };
+            let is_checked = checked_from.is_some_and(|point| is_unflushed(next_base, point));
+            let depth = if is_checked { ReadDepth::EveryBatch } else { depth };
+            let mut scan = segment.scan(storage, depth)?;
+            if let Some(found) = SegmentOverlap::find(storage, &segment, later, depth, &mut scan)? {
+                remaining = &later[found.covered.len()..];
+                segment.next_base = remaining.first().map(|(base, _)| *base);
+                summary.overlaps.push(found);
+            }
+
+            summary.check_time_index(storage, &segment, &scan);
+            summary.add_segment(&segment, &scan);
+            let missing = summary
+                .find_missing_rest(storage, &segment, &scan)
+                .or_else(|| files.find_missing_segment(storage, &segment, &scan));
+            summary.damage.extend(missing);
+            epoch_runs.extend(scan.epoch_runs);
         }
         summary.gaps.retain(|gap| !files.swap_segments.contains(&gap.start));
         summary.gaps.reverse();
@@ -384,7 +399,10 @@ fn last_indexed_time(storage: &Storage, segment: &Segment<'_>) -> Option<i64> {
 }
 
 /// The latest timestamp in a segment, and the offset that has it.
-fn last_time_index_entry(storage: &Storage, segment: &Segment<'_>) -> Option<(i64, Offset)> {
+pub(super) fn last_time_index_entry(
+    storage: &Storage,
+    segment: &Segment<'_>,
+) -> Option<(i64, Offset)> {
     const ENTRY_BYTES: u64 = 12;
     let index = storage.reader(&segment.path.with_extension("timeindex")).ok()?;
     let last = (index.size() / ENTRY_BYTES).checked_sub(1)?;

@@ -9,7 +9,7 @@ mod log_start;
 mod misplaced;
 mod old_disks;
 mod replica_copy;
-mod topic_configs;
+pub(crate) mod topic_configs;
 
 pub use replica_copy::ReplicaCopy;
 
@@ -224,7 +224,7 @@ impl<'a> Inventory<'a> {
 }
 
 fn assigned_replicas<'a>(view: &PartitionView<'_>) -> Vec<Replica<'a>> {
-    let mut in_sync: Vec<i32> = view.isr.iter().chain(view.elr.iter()).collect();
+    let mut in_sync: Vec<i32> = view.isr.iter().chain(view.eligible_replicas()).collect();
     if in_sync.is_empty() {
         in_sync.extend(view.last_known_elr.iter());
     }

@@ -96,6 +96,7 @@ pub(super) fn find_copies<'a>(
             && broker.run_state != RunState::Running;
         copy.remove_unexplained_gaps(&configs, cleaned, &in_segments);
         copy.check_offset_jump(&configs, cleaned, is_ahead);
+        copy.check_overlaps(&configs, key.checkpointed_on(copy.disk).cleaned);
         // Kafka: FileRecords.trim runs when a segment is rolled or closed.
         copy.is_preallocated = !copy.summary.damage.is_empty()
             && broker.run_state != RunState::Stopped
@@ -262,6 +263,17 @@ impl<'a> ReplicaCopy<'a> {
         self.holds = self.holds.below(jump.start);
         self.end = jump.start;
         self.former_end = batch_end;
+    }
+
+    /// Unless this replica's own cleaner explains an overlap, its batches may be misnumbered.
+    fn check_overlaps(&mut self, configs: &TopicConfigs<'_>, cleaned: Option<Offset>) {
+        for overlap in &self.summary.overlaps {
+            if !(configs.may_be_compacted() && overlap.is_explained_by_cleaner(cleaned)) {
+                let skipped = OffsetSet::from(overlap.skipped.clone());
+                self.holds = self.holds.without(&skipped);
+                self.corrupt = self.corrupt.union(&skipped);
+            }
+        }
     }
 
     /// Takes from the files beside the segments where the log ended.

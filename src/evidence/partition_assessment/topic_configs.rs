@@ -29,11 +29,8 @@ impl<'a> TopicConfigs<'a> {
             && millis.is_some_and(|ms| (0..=3_600_000).contains(&ms))
     }
 
-    /// Kafka compacts its internal topics, which is known even if their configs are lost.
     pub(super) fn may_be_compacted(&self) -> bool {
-        ["__consumer_offsets", "__transaction_state"].contains(&self.key.topic)
-            || self.key.is_compacted
-            || self.contains("cleanup.policy", "compact")
+        self.key.is_compacted || is_compacted(&self.configs(), self.key.topic, self.broker.id)
     }
 
     /// `None` if the value is masked, or comes from a config provider.
@@ -55,4 +52,14 @@ impl<'a> TopicConfigs<'a> {
     fn configs(&self) -> EffectiveConfigs<'_> {
         EffectiveConfigs::new(self.image, self.broker.node.config.as_ref())
     }
+}
+
+/// Whether a broker compacts a topic. For internal topics, that is known even if their configs are
+/// lost.
+pub(crate) fn is_compacted(configs: &EffectiveConfigs<'_>, topic: &str, broker: i32) -> bool {
+    if ["__consumer_offsets", "__transaction_state"].contains(&topic) {
+        return true;
+    }
+    let setting = configs.topic_settings(topic, broker, "cleanup.policy").into_iter().next();
+    setting.and_then(|it| it.value).is_some_and(|value| value.to_lowercase().contains("compact"))
 }

@@ -90,6 +90,7 @@ fn is_consistent(dir: &PartitionDir) -> bool {
         && !dir.has_malformed_epochs
         && dir.denied_last_epoch().is_none()
         && has_only_open_end
+        && summary.overlaps.is_empty()
         && summary.former_end.is_none()
         && summary.lost_prefix().is_none()
 }

@@ -6,6 +6,16 @@ use crate::base::ids::Uuid;
 use crate::image::PartitionView;
 use crate::model::availability::ReplicaSet;
 
+impl PartitionView<'_> {
+    /// The members of the ELR that still have a replica.
+    // Kafka: PartitionChangeBuilder.maybePopulateTargetElr also adds the replicas that a
+    // reassignment removes, if the new ISR is below min ISR.
+    pub(crate) fn eligible_replicas(&self) -> impl Iterator<Item = i32> {
+        let replicas = ReplicaSet::new(self.replicas);
+        self.elr.iter().filter(move |id| replicas.contains(*id))
+    }
+}
+
 /// What the controller knows about the messages of a replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Standing {

@@ -8,6 +8,7 @@ mod distributions;
 mod migration;
 mod nodes;
 mod old_formats;
+mod overlapping_segments;
 mod quorum;
 mod records;
 mod secrets;

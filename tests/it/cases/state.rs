@@ -303,3 +303,10 @@ fn fresh_cluster_shows_empty_dirs() {
     case.assert_info_codes(&[]);
     case.assert_info_shows(&["Topics none"]);
 }
+
+#[test]
+fn removed_replica_in_the_elr_is_no_invalid_state() {
+    let path = input("partitions/removed-replica-in-elr/moved");
+    let output = kraftlens(["audit", arg(&path), "--fail-on=error"]);
+    assert_eq!(output.status, 0, "{}", output.out);
+}

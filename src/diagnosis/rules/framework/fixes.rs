@@ -70,7 +70,8 @@ pub(crate) fn lost_data_fix(
             return None;
         }
         let start = format!(
-            "start {}, so that a replica of {name} that is behind can become the leader",
+            "start {}. A replica of {name} that is behind can then become the leader, but only \
+             in an unclean election",
             join_with_noun("broker", &behind)
         );
         return Some(Fix::start(behind, start).dangerous(
@@ -79,7 +80,7 @@ pub(crate) fn lost_data_fix(
     }
 
     // With several ELR members, other complete replicas are down as well.
-    let warning = if view.elr.len() < 2 {
+    let warning = if view.eligible_replicas().count() < 2 {
         "if a broker's data is lost, and you accept losing the messages that only it had"
     } else {
         "if the data of all these brokers is lost, and you accept losing the messages that only \

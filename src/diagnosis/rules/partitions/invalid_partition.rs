@@ -43,7 +43,7 @@ fn is_trivially_valid(PartitionContext { state, view, .. }: &PartitionContext<'_
 
 /// Checks the replica lists. Returns each possible fault with whether it is present.
 #[inline(always)]
-fn fault_flags_and_messages(partition: &PartitionContext<'_>) -> [(bool, &'static str); 12] {
+fn fault_flags_and_messages(partition: &PartitionContext<'_>) -> [(bool, &'static str); 11] {
     let view = &partition.view;
     let leader = partition.state.leader().0;
     let replicas = view.replicas;
@@ -64,7 +64,6 @@ fn fault_flags_and_messages(partition: &PartitionContext<'_>) -> [(bool, &'stati
             view.elr.iter().any(|id| in_sync.contains(id)),
             "an eligible leader replica that is in the ISR",
         ),
-        (!among_replicas.contains_all(view.elr), "an ELR member that is not a replica"),
         (
             !among_replicas.contains_all(view.adding),
             "an adding replica that is not in the replica list",

@@ -8,7 +8,7 @@ mod losses;
 pub(crate) use assignment::Assignment;
 
 use super::earlier_brokers::EarlierBrokers;
-use super::{Disks, MetadataCopies, NoteCode, Notes, TopicDefinition};
+use super::{Disks, MetadataCopies, NoteCode, Notes, Reason, Refusal, TopicDefinition};
 use crate::base::ids::{Epoch, Offset};
 use crate::base::offset_set::OffsetSet;
 use crate::evidence::inventory::Inventory;
@@ -61,10 +61,11 @@ struct LeaderRank {
 }
 
 impl PartitionPlanner<'_, '_> {
-    pub(super) fn plan(mut self, inventory: &Inventory<'_>) -> Assignment {
+    pub(super) fn plan(mut self, inventory: &Inventory<'_>) -> Result<Assignment, Refusal> {
         let assessment = self.assess(inventory);
         self.remove_misleading_files(&assessment);
         let ranking = self.rank(&assessment);
+        check_overlaps(&ranking)?;
         let leader = self.mend_leader(&ranking);
         let used = match &leader {
             Some(leader) => self.choose_directories(leader, &ranking),
@@ -75,7 +76,7 @@ impl PartitionPlanner<'_, '_> {
         let mut assignment = self.assign(&assessment, &used);
         let announced = self.note_losses(&assessment, &ranking, leader.as_ref());
         assignment.promised = ranking.required.without(&announced);
-        assignment
+        Ok(assignment)
     }
 
     fn assess<'i>(&self, inventory: &Inventory<'i>) -> PartitionAssessment<'i> {
@@ -209,6 +210,25 @@ impl PartitionPlanner<'_, '_> {
         self.notes.add(code, copy.path().display(), "");
         self.disks.edits_of(copy).set_dir_aside(copy.dir);
     }
+}
+
+/// Where segments overlap, their names do not say which file has an offset. Such a log can be kept
+/// as it is, but no batches can be copied into it, or out of it.
+fn check_overlaps(ranking: &Ranking<'_>) -> Result<(), Refusal> {
+    let mut copies = ranking.agreeing.iter();
+    let Some(copy) = copies.find(|copy| !copy.summary.overlaps.is_empty()) else { return Ok(()) };
+    let leader = ranking.agreeing[0];
+    if ranking.required.without(&leader.holds).is_empty() && !files::has_lasting_damage(leader) {
+        return Ok(());
+    }
+
+    let message = format!(
+        "{} has overlapping segments, and no replica is known to be complete",
+        copy.path().display()
+    );
+    let hint =
+        "see what `kraftlens audit` says about them, or restore that directory from a backup";
+    Err(Reason::Inconsistent.refuse(message, hint))
 }
 
 /// A follower only fetches what is after its own end, and would hide what it lacks once it leads.

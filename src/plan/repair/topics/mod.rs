@@ -81,7 +81,7 @@ impl TopicPlanner<'_, '_> {
         let earlier_brokers = EarlierBrokers::find(self.disks, image);
         let mut topics = Vec::new();
         for mut candidate in candidates {
-            self.place_partitions(&mut candidate, &inventory, is_stale, &earlier_brokers);
+            self.place_partitions(&mut candidate, &inventory, is_stale, &earlier_brokers)?;
             self.adjust_configs(&mut candidate, &policy);
             topics.push(candidate.topic);
         }
@@ -114,7 +114,7 @@ impl TopicPlanner<'_, '_> {
         inventory: &Inventory<'_>,
         is_stale: bool,
         earlier_brokers: &EarlierBrokers,
-    ) {
+    ) -> Result<(), Refusal> {
         // Kafka numbers the partitions of a topic without gaps.
         let last = candidate.partition_numbers().max().unwrap_or(0);
         let Candidate { topic, origin, is_deleted, .. } = candidate;
@@ -137,9 +137,10 @@ impl TopicPlanner<'_, '_> {
                 was_deleted: *is_deleted,
                 earlier_brokers,
             };
-            let assignment = planner.plan(inventory);
+            let assignment = planner.plan(inventory)?;
             topic.partitions.insert(number, assignment);
         }
+        Ok(())
     }
 }
 

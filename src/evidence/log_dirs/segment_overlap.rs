@@ -1,0 +1,87 @@
+//! Segments whose batches reach past the base offset of the next one.
+//!
+//! The cleaner merges several segments under the name of the first, and deletes the others. A
+//! backup that is refreshed without deleting files keeps them. A damaged base offset looks much the
+//! same, because no CRC covers it.
+
+use super::partition_summary::last_time_index_entry;
+use super::segment_scan::{Segment, SegmentScan};
+use crate::base::ids::Offset;
+use crate::log::ReadDepth;
+use crate::source::Storage;
+use serde::{Deserialize, Serialize};
+use std::io;
+use std::ops::Range;
+use std::path::PathBuf;
+
+/// A closed segment with valid batches at the offsets of the closed segments after it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct SegmentOverlap {
+    /// Its base offset.
+    pub segment: Offset,
+    /// The offset after its last batch.
+    pub end: Offset,
+    /// The base offsets of the segments that begin inside it, ascending. Never empty.
+    pub covered: Vec<Offset>,
+    /// The offsets that it skips just before those. They are lost unless compaction removed them.
+    pub skipped: Range<Offset>,
+    /// Whether it is intact, and a second batch or its time index confirms where it ends.
+    pub is_confirmed: bool,
+}
+
+impl SegmentOverlap {
+    /// Checks `segment` against the `later` ones. If it overlaps them, `scan` is replaced by one
+    /// that stands for the covered segments too.
+    pub(super) fn find(
+        storage: &Storage,
+        segment: &Segment<'_>,
+        later: &[(Offset, PathBuf)],
+        depth: ReadDepth,
+        scan: &mut SegmentScan,
+    ) -> io::Result<Option<Self>> {
+        let Some(next_base) = segment.next_base else { return Ok(None) };
+        if scan.end <= next_base && scan.damage.is_empty() {
+            return Ok(None);
+        }
+
+        let mut whole = Segment { next_base: None, ..*segment }.scan(storage, depth)?;
+        let (covered, rest) = later.split_at(later.partition_point(|(base, _)| *base < whole.end));
+        let Some((last_base, last_path)) = covered.last() else { return Ok(None) };
+        // The cleaner never touches the newest segment.
+        let Some((following, _)) = rest.first() else { return Ok(None) };
+
+        // If only the last batch is out of place, one damaged header is enough to explain it.
+        let mut is_confirmed = whole.damage.is_empty();
+        let indexed = last_time_index_entry(storage, segment);
+        if let Some(jump) = &whole.offset_jump
+            && jump.start <= next_base
+            && indexed.is_none_or(|(_, offset)| offset < next_base)
+        {
+            let fills_gap = whole.end.0.abs_diff(jump.end.0) == next_base.0.abs_diff(jump.start.0);
+            let is_indexed_in_gap = indexed.is_some_and(|(_, offset)| jump.contains(&offset));
+            if fills_gap || is_indexed_in_gap {
+                return Ok(None);
+            }
+            is_confirmed = false;
+        }
+
+        let overlap = Self {
+            segment: segment.base,
+            end: whole.end,
+            covered: covered.iter().map(|(base, _)| *base).collect(),
+            skipped: scan.end.min(next_base)..next_base,
+            is_confirmed,
+        };
+        let last = Segment { path: last_path, base: *last_base, next_base: Some(*following) };
+        whole.end = whole.end.max(last.scan(storage, depth)?.end);
+        *scan = whole;
+        Ok(Some(overlap))
+    }
+
+    /// Whether a cleaner that got up to `cleaned` can have merged these segments.
+    // Kafka: Cleaner.cleanSegments, LocalLog.replaceSegments.
+    pub(crate) fn is_explained_by_cleaner(&self, cleaned: Option<Offset>) -> bool {
+        self.is_confirmed && Some(self.end) <= cleaned
+    }
+}
