@@ -280,12 +280,7 @@ fn unseen_nodes_and_log_dirs(cluster: &Cluster, audit: &Audit, outcome: &Outcome
         phrases.push(format!("some log directories of {}", join_with_noun("node", &partial)));
     }
 
-    let renamed = cluster
-        .nodes
-        .iter()
-        .filter(|node| has_dir_not_named_in_config(node))
-        .filter_map(|node| Some(node.id()?.0));
-    let renamed: Vec<i32> = renamed.dedup().collect();
+    let renamed = cluster.node_ids(&find_nodes_with_other_log_dirs(cluster));
     if !renamed.is_empty() {
         phrases.push(format!(
             "whether log.dirs points to the files of {}",
@@ -395,11 +390,34 @@ fn unseen_partition_files(cluster: &Cluster) -> Vec<String> {
     phrases
 }
 
-/// Whether its configuration lacks the name of one of its log directories: a renamed copy, or a
-/// typo.
-fn has_dir_not_named_in_config(node: &Node) -> bool {
-    let Some(config) = &node.config else { return false };
+/// The nodes that Kafka may not start on these files, going by their `server.properties`.
+pub(super) fn find_nodes_with_other_log_dirs(cluster: &Cluster) -> Vec<NodeIndex> {
+    let mut nodes = cluster.one_copy_per_node();
+    nodes.retain(|&index| {
+        let node = &cluster.nodes[index];
+        // A node does not claim a file that names another directory. The one in `config` may just
+        // be Kafka's example.
+        let config = node.config.clone().or_else(|| {
+            let beside = ServerProperties::find_beside(&node.log);
+            beside.filter(|file| !file.path.ends_with("config/server.properties"))
+        });
+        config.is_some_and(|config| names_other_dirs(&config, node))
+    });
+    nodes
+}
+
+/// Whether a file lacks the name of one of a node's log directories, as after a typo or in a
+/// renamed copy, or names an unformatted directory elsewhere on this machine.
+fn names_other_dirs(config: &ServerProperties, node: &Node) -> bool {
     let configured = config.metadata_and_log_dirs();
+    let storage = node.log.storage();
+    let names_unformatted_dir = configured.iter().any(|dir| {
+        dir.is_absolute() && storage.is_dir(dir) && !storage.is_file(&dir.join("meta.properties"))
+    });
+    if names_unformatted_dir && !node.is_in_place() {
+        return true;
+    }
+
     node.log_dirs.iter().any(|dir| {
         let place = dir.storage.canonical(&dir.path);
         !configured.iter().any(|named| {

@@ -128,6 +128,8 @@ pub enum Unknown {
     /// Nothing would be lost, but a node looks for the quorum only at addresses that no voter is
     /// known to have.
     ControllerAddress,
+    /// Nothing would be lost on these files, but the `log.dirs` of a node name other directories.
+    LogDirs,
 }
 
 /// What has to be given too, before a start of the cluster can be called safe.
@@ -186,7 +188,10 @@ impl Verdict {
         matches!(
             self,
             Self::Unknown(
-                Unknown::PartOfCluster(_) | Unknown::Problems | Unknown::ControllerAddress
+                Unknown::PartOfCluster(_)
+                    | Unknown::Problems
+                    | Unknown::ControllerAddress
+                    | Unknown::LogDirs
             )
         )
     }
@@ -241,6 +246,7 @@ impl Unknown {
             }
             Self::Problems => ("problems", "the files have problems"),
             Self::ControllerAddress => ("controller-address", "a node may not reach the quorum"),
+            Self::LogDirs => ("log-dirs", "log.dirs may not point to these files"),
             Self::AlreadyRunning => {
                 ("already-running", "a broker with an incomplete replica is already running")
             }

@@ -5,6 +5,7 @@ use crate::base::problem::{Code, Severity};
 use crate::diagnosis::Diagnosis;
 use crate::diagnosis::cross_node::voter_addresses::find_nodes_with_unknown_addresses;
 use crate::diagnosis::findings::Finding;
+use crate::diagnosis::not_checked::find_nodes_with_other_log_dirs;
 use crate::diagnosis::rules::static_configs::config_mismatch;
 use crate::evidence::{Cluster, NodeIndex};
 use crate::predict::{
@@ -51,6 +52,9 @@ pub(in crate::diagnosis) fn confirm(
     }
     if causes.iter().any(casts_doubt_on_start) {
         return Verdict::Unknown(Unknown::Problems);
+    }
+    if !find_nodes_with_other_log_dirs(cluster).is_empty() {
+        return Verdict::Unknown(Unknown::LogDirs);
     }
     // This comes last, so that someone who uses a proxy can accept this one reason.
     if !find_nodes_with_unknown_addresses(cluster).is_empty() {

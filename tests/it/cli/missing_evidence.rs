@@ -292,3 +292,24 @@ fn every_check_judges_a_lone_server_properties() {
         assert_eq!(output.out, of_audit.out, "{command}");
     }
 }
+
+#[test]
+fn start_is_not_safe_if_log_dirs_may_point_elsewhere() {
+    let drill = Drill::startable();
+    let elsewhere = tempfile::tempdir().unwrap();
+    let empty = elsewhere.path().join("data");
+    fs::create_dir(&empty).unwrap();
+    let set_log_dirs = |dir: &Path| {
+        drill.edit("broker-4/server.properties", |text| format!("{text}\nlog.dirs={}\n", arg(dir)));
+    };
+    let start = |path: &Path| only_cluster(&["verify", arg(path)])["start"].clone();
+    assert_eq!(start(drill.root())["verdict"], "safe");
+
+    set_log_dirs(&empty);
+    assert_eq!(start(drill.root())["reason"], "log-dirs");
+
+    set_log_dirs(&drill.path("broker-4/dta"));
+    let bundle = elsewhere.path().join("cluster.tar.gz");
+    kraftlens(["bundle", arg(drill.root()), "--out", arg(&bundle)]);
+    assert_eq!(start(&bundle)["verdict"], "unknown");
+}

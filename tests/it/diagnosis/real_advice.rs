@@ -324,8 +324,10 @@ fn start_is_not_safe_if_log_dirs_misses_the_directory_beside_it() {
     assert_eq!(codes(&mistyped), ["server-properties"]);
     assert_ne!(mistyped["start"]["verdict"], "safe");
 
-    // These may be the files themselves, or a copy from another host.
-    for log_dir in [&node.join("data"), Path::new("/var/lib/kafka/logs")] {
-        assert_eq!(verify(log_dir)["start"]["verdict"], "safe", "{log_dir:?}");
-    }
+    assert_eq!(verify(&node.join("data"))["start"]["verdict"], "safe");
+
+    // This may be a renamed copy from another host, or a typo there.
+    let renamed = verify(Path::new("/var/lib/kafka/logs"));
+    assert!(codes(&renamed).is_empty());
+    assert_eq!(renamed["start"]["reason"], "log-dirs");
 }
