@@ -86,10 +86,10 @@ impl ReplayContext<'_> {
         }
         self.observer.on_conflict(handle, &defect, applied);
 
-        // If files were only left out, the node has the records that this one follows from.
+        // The records that this one follows from are missing, which is reported by itself.
         let resumed_at = self.result.history_missing_before;
         let follows_gap = resumed_at.is_some() && defect.location.offset >= resumed_at;
-        if !follows_gap || self.log.dir().is_some() {
+        if !follows_gap {
             self.result.record_defects.push(defect);
         }
     }

@@ -162,18 +162,7 @@ impl Loss {
             {
                 self.offsets.push((from, own_end.plus(-1)));
                 self.may_reuse_ids_or_epochs |= loses_producer_ids_or_epochs(node, from, surviving);
-                objects.extend(admin_changes_since(node, from, Some(surviving)));
-                let topics = node.state().image().topics().iter();
-                let lost_topics = topics.filter(|topic| {
-                    let origin = node.log.origin(topic.record());
-                    surviving.image().topics().by_id(topic.id()).is_none()
-                        && origin.is_some_and(|origin| origin.offset >= from)
-                });
-                objects.extend(
-                    lost_topics
-                        .take(MAX_LISTED_OBJECTS)
-                        .map(|topic| AdminObject::Topic(topic.name().to_string())),
-                );
+                objects.extend(find_lost_objects(node, from, surviving));
             }
             self.may_reuse_ids_or_epochs |= !unread.is_empty();
             self.offsets.extend(unread);
@@ -228,6 +217,26 @@ impl Loss {
             }
         }
     }
+}
+
+/// What a node's records from offset `from` on have set, and `surviving` lacks.
+fn find_lost_objects(node: &Node, from: Offset, surviving: &State) -> BTreeSet<AdminObject> {
+    // Most objects were in the missing snapshot, so a list of the others would understate the loss.
+    let mut defects = node.log.defects().stored().iter();
+    if defects.any(|it| it.code == Code::NoBaseSnapshot && it.location.offset > Some(from)) {
+        return BTreeSet::new();
+    }
+
+    let mut objects = admin_changes_since(node, from, Some(surviving));
+    let lost_topics = node.state().image().topics().iter().filter(|topic| {
+        let origin = node.log.origin(topic.record());
+        surviving.image().topics().by_id(topic.id()).is_none()
+            && origin.is_some_and(|origin| origin.offset >= from)
+    });
+    for topic in lost_topics.take(MAX_LISTED_OBJECTS) {
+        objects.insert(AdminObject::Topic(topic.name().to_string()));
+    }
+    objects
 }
 
 /// `None` if a directory stays in use, or if it is the leftover of a change that was asked for.

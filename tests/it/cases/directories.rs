@@ -315,14 +315,9 @@ fn log_with_deleted_old_segments_is_complete() {
 fn log_start_above_zero_needs_covering_snapshot() {
     let a = Case::open_log("segments/log-starts-above-zero/a");
     a.assert_problems(Severity::Error, &[(Code::NoBaseSnapshot, 100)]);
-    a.assert_problems(Severity::Warning, &[(Code::UnknownTopic, 100)]);
+    a.assert_problems(Severity::Warning, &[]);
     a.assert_topics(&["late"]);
     a.assert_children("/image/configs", &["BROKER"], "the broker default");
-    assert!(
-        a.problems(Severity::Warning)[0].summary.contains("SLv6ZqGcT4a0qgAT-nhGQQ"),
-        "{}",
-        a.context("which topic is not known")
-    );
     a.assert_info_codes(&["state-before-unknown"]);
     a.assert_info_shows_error(&["before offset 100", "metadata.version unknown"]);
 

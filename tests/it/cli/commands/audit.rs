@@ -248,10 +248,7 @@ fn object_that_may_predate_log_is_not_called_missing() {
     let starts_above_zero = project().join("tests/data/cases/segments/log-starts-above-zero/a");
     let cluster = only_cluster(&["audit", arg(&starts_above_zero)]);
     assert_eq!(codes(&cluster), ["state-before-unknown"]);
-    let symptoms = items(&cluster["problems"][0]["symptoms"]).iter();
-    let symptoms: Vec<_> =
-        symptoms.map(|symptom| format!("{} {}", symptom["code"], symptom["severity"])).collect();
-    assert_eq!(symptoms, [r#""unknown-topic" "warning""#]);
+    assert!(items(&cluster["problems"][0]["symptoms"]).is_empty(), "{cluster}");
     assert!(!cluster.to_string().contains("reassign"), "{cluster}");
 }
 

@@ -1,7 +1,7 @@
 //! The text and JSON output of `verify`.
 
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems};
-use crate::support::{case, has_facts, samples};
+use crate::support::{builder, case, has_facts, samples};
 use serde_json::json;
 
 #[test]
@@ -71,14 +71,14 @@ fn state_problem_is_mentioned_but_is_not_damage() {
     ));
 }
 
-/// A segment without the snapshot before it: thousands of its records are about unknown objects.
 #[test]
 fn thousands_of_one_kind_are_counted_on_one_screen() {
     let dir = tempfile::tempdir().unwrap();
-    let name = "00000000000000006570.log";
-    let log = samples().join("kafka-4.3.1-dynamic/controller-3001/__cluster_metadata-0");
-    std::fs::copy(log.join(name), dir.path().join(name)).unwrap();
-    crate::support::builder::mark_as_metadata_dir(dir.path());
+    let mut records = builder::cluster();
+    for id in 1000..2500u128 {
+        records.push(builder::remove_acl(kraftlens::Uuid(id.to_be_bytes())));
+    }
+    builder::write(dir.path(), &records);
     let ran = kraftlens(["verify", arg(dir.path())]);
     assert_eq!(ran.status, 1, "{}", ran.err);
     assert!(ran.out.lines().count() < 50, "{}", ran.out);

@@ -106,13 +106,7 @@ type Expected = (&'static str, &'static [(Severity, Code, i64, i64)]);
 
 /// The byte positions and offsets are those at which the inputs were damaged.
 const CASES: &[Expected] = &[
-    (
-        "segments/log-starts-above-zero/a",
-        &[
-            (Severity::Error, Code::NoBaseSnapshot, 0, 100),
-            (Severity::Warning, Code::UnknownTopic, 61, 100),
-        ],
-    ),
+    ("segments/log-starts-above-zero/a", &[(Severity::Error, Code::NoBaseSnapshot, 0, 100)]),
     ("segments/log-starts-above-zero/b", &[(Severity::Error, Code::NoBaseSnapshot, 0, 100)]),
     ("segments/log-starts-above-zero/d", &[(Severity::Info, Code::SnapshotAhead, -1, -1)]),
     ("segments/crc-mismatch", &[(Severity::Error, Code::CrcMismatch, 432, 6)]),
