@@ -108,6 +108,8 @@ pub struct Diagnosis {
     pub not_checked: Vec<String>,
     /// Two sentences about [`Cluster::unchecked_data`], which belong in the first lines.
     pub(crate) unchecked_data_lines: Option<[String; 2]>,
+    /// Set if loose files are only assumed to be of one cluster. It belongs in the first lines.
+    pub(crate) assumed_join: Option<String>,
     /// What happens if all nodes are started as they are.
     pub outcome: Outcome,
     /// Whether that is safe, which takes every voter and every replica, and files without a
@@ -162,7 +164,8 @@ pub fn diagnose(
     let mut of_cluster = check_cluster(&election, &outcome, &audit.operations);
     let mut of_nodes =
         check_nodes(&election, &outcome, &audit, replayed.as_ref(), too_new.as_ref(), options);
-    let situation = Situation::new(&audit, lacks_log_end(&of_nodes, cluster.best_node_index));
+    let mut situation = Situation::new(&audit, lacks_log_end(&of_nodes, cluster.best_node_index));
+    situation.add_nodes_left_running(cluster);
     of_nodes.extend(to_causes(too_new, cluster));
     of_nodes.extend(of_rules);
     of_cluster.extend(of_restarts);
@@ -193,6 +196,7 @@ pub fn diagnose(
         disproved: Vec::new(),
         not_checked: not_checked::find_not_checked(cluster, &audit, &outcome, options),
         unchecked_data_lines: not_checked::describe_unchecked_data(cluster),
+        assumed_join: cluster.describe_assumed_join(),
         outcome,
         verdict,
         audited_state: audit.audited_state().clone(),

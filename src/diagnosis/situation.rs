@@ -2,9 +2,10 @@
 
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::Code;
-use crate::base::text::{HumanTime, counted};
+use crate::base::text::{HumanTime, counted, join_with_noun};
 use crate::diagnosis::rule_runner::Audit;
 use crate::diagnosis::rules::Property;
+use crate::evidence::{Cluster, RunState};
 use crate::history::PointInTime;
 use crate::history::shutdown::{NodeExit, StopKind, restarted_combined_nodes};
 use crate::log::{FileKind, Log, METADATA_DIR, SINGLE_FILES_SUFFIX, file_name};
@@ -52,6 +53,9 @@ pub enum Situation {
         how: StopKind,
         /// The last record, if the controllers kept running long after the brokers stopped.
         controllers_until: Option<PointInTime>,
+        /// The brokers of which neither a record nor their files show a shutdown.
+        #[serde(skip)]
+        left_running: Vec<i32>,
     },
     /// Nodes had been started again after a stop, but no broker was serving clients yet.
     Starting {
@@ -125,7 +129,12 @@ impl Situation {
             return match shutdown.controller_restart {
                 _ if shutdown.has_reregistered_broker() => Self::Starting { since },
                 Some(restart) if controllers_until.is_none() => Self::Starting { since: restart },
-                _ => Self::Stopped { since, how: shutdown.stop_kind(log), controllers_until },
+                _ => Self::Stopped {
+                    since,
+                    how: shutdown.stop_kind(log),
+                    controllers_until,
+                    left_running: Vec::new(),
+                },
             };
         }
         if log.dir().is_none() || log.segments().is_empty() {
@@ -145,6 +154,22 @@ impl Situation {
             brokers_up,
             stopped_cleanly,
             has_later_records: log.has_records_past_cutoff(),
+        }
+    }
+
+    /// The last nodes of a cluster cannot record their own shutdown, so their files must show it.
+    pub(super) fn add_nodes_left_running(&mut self, cluster: &Cluster) {
+        let Self::Stopped { how, left_running, .. } = self else { return };
+        let brokers = cluster.best_node().state().image().cluster().brokers();
+        for index in cluster.one_copy_per_node() {
+            let node = &cluster.nodes[index];
+            if let Some(broker) = node.id().and_then(|id| brokers.get(&id.0))
+                && !(broker.fenced || broker.in_controlled_shutdown)
+                && node.run_state() == RunState::KilledOrCopied
+            {
+                *how = StopKind::Unfinished;
+                left_running.push(broker.id);
+            }
         }
     }
 
@@ -200,6 +225,13 @@ impl Situation {
             Self::SingleFile { last } => {
                 format!("This is the state {} (up to offset {}).", at(last), last.offset)
             }
+            Self::Stopped { since, left_running, .. } if !left_running.is_empty() => format!(
+                "The cluster was only partly shut down {}: {} {} killed, or copied while still \
+                 running.",
+                at(since),
+                join_with_noun("node", left_running),
+                if left_running.len() == 1 { "was" } else { "were" }
+            ),
             Self::Stopped { since, how: StopKind::Unfinished, .. } => format!(
                 "A shutdown began {}, but this node was killed or copied before it finished.",
                 at(since)

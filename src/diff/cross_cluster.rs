@@ -20,7 +20,8 @@ pub(crate) fn are_different_clusters(before: &Image, after: &Image) -> bool {
     is_known && have_topics && !share_any_id(before, after)
 }
 
-fn share_any_id(before: &Image, after: &Image) -> bool {
+/// Whether two states have a topic, ACL, directory or incarnation id in common.
+pub(crate) fn share_any_id(before: &Image, after: &Image) -> bool {
     let directories = |image: &Image| {
         let brokers =
             image.cluster().brokers().values().filter_map(|broker| image.broker_view(broker));

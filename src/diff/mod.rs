@@ -20,7 +20,7 @@ mod whole_topics;
 
 pub(crate) use comparison::RiskFilter;
 pub use comparison::{Comparison, Totals, UnratedChange};
-pub(crate) use cross_cluster::are_different_clusters;
+pub(crate) use cross_cluster::{are_different_clusters, share_any_id};
 pub(crate) use describe::{
     describe_as_sentence, describe_migrated, describe_registration_changes,
     describe_setting_change, describe_state, format_ids, format_setting_value,

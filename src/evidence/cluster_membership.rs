@@ -4,15 +4,17 @@
 use super::{Cluster, Node, normalize_cluster_id};
 use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::base::sort::{sort_by, sort_by_key};
-use crate::diff::are_different_clusters;
+use crate::diff::{are_different_clusters, share_any_id};
 use crate::evidence::copies::split_lineages;
 use crate::evidence::divergence::fork::are_clones;
 use crate::evidence::divergence::overlap::overlap;
 use crate::evidence::log_dirs::registered_dirs;
+use crate::log::{Fit, LogFile};
 use crate::model::nodes::admin_endpoints;
 use itertools::Itertools;
 use serde::Serialize;
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::Arc;
 
 /// Two clusters with the same cluster.id, as indexes into the list of clusters.
@@ -116,6 +118,11 @@ fn is_same_cluster_by_records(one: &Node, other: &Node) -> Option<bool> {
         // two clusters.
         _ if diverge && ids.is_some_and(|(one, other)| one != other) => Some(false),
         _ if shared.common_record_count > 0 => Some(true),
+        _ if is_join_assumed(one, other)
+            && (diverge || one.log.fit_with(&other.log) == Fit::Contradicted) =>
+        {
+            Some(false)
+        }
         // Nodes of one quorum may each have continued alone from the start.
         Some(difference) if difference.offset == Offset(0) => {
             let times = one.time_span().zip(other.time_span());
@@ -125,6 +132,46 @@ fn is_same_cluster_by_records(one: &Node, other: &Node) -> Option<bool> {
         }
         _ if are_foreign_by_state(one, other) => Some(false),
         _ => None,
+    }
+}
+
+/// Whether one of two copies is loose files, and nothing connects them: no folder, cluster.id,
+/// record or ID.
+pub(super) fn is_join_assumed(one: &Node, other: &Node) -> bool {
+    let folders = [one, other].map(|node| node.log.files().last().and_then(LogFile::folder));
+    (one.is_loose() || other.is_loose())
+        && (one.has_records() && other.has_records())
+        && folders[0] != folders[1]
+        && (cluster_id(one).is_none() || cluster_id(other).is_none())
+        && one.log.fit_with(&other.log) != Fit::Confirmed
+        && !share_any_id(one.state().image(), other.state().image())
+}
+
+/// The sentence for two files or folders that are read together without any proof.
+pub(super) fn describe_assumed_join(paths: [&Path; 2]) -> String {
+    let [one, other] = paths.map(Path::display);
+    format!(
+        "This assumes that {one} and {other} are from the same cluster. If they are not, pass each \
+         by itself."
+    )
+}
+
+impl Cluster {
+    /// Says so if some of its loose files are only assumed to belong with the others.
+    pub(crate) fn describe_assumed_join(&self) -> Option<String> {
+        let in_one_log = self.nodes.iter().find_map(|node| node.log.assumed_join());
+        in_one_log.or_else(|| self.find_unconnected_copies()).map(describe_assumed_join)
+    }
+
+    /// Two copies between which no chain of others leads.
+    fn find_unconnected_copies(&self) -> Option<[&Path; 2]> {
+        let mut unreached: Vec<_> = self.nodes.iter().filter(|node| node.has_records()).collect();
+        let start = unreached.pop()?;
+        let mut reached = vec![start];
+        while let Some(node) = reached.pop() {
+            reached.extend(unreached.extract_if(.., |other| !is_join_assumed(node, other)));
+        }
+        Some([unreached.first()?.path(), start.path()])
     }
 }
 

@@ -36,15 +36,17 @@ pub use batch::scan_cache::ScanCache;
 pub(crate) use batch::table::secret_changes::{SecretChange, may_hide_change};
 pub(crate) use batch::table::transactions::AtomicWrite;
 pub(crate) use batch::torn_tail::Tail;
+pub(crate) use checks::fit::Fit;
 pub use checks::stretch::Break;
+pub(crate) use discovery::fate::is_named_like_archive;
 pub(crate) use discovery::file_type::{FileContent, may_be_log_file};
 pub use discovery::listing::IgnoredFile;
 pub(crate) use discovery::listing::{DirListing, has_kafka_name, is_log_file};
 pub(crate) use discovery::search::{
     BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLE_TOP_FILES, BUNDLED_PARTITIONS_DIR,
     BUNDLED_PARTITIONS_FILE, DiscoveredPaths, LOG_DIR_ONLY_FILES, MAC_ATTRIBUTES_DIR,
-    SINGLE_FILES_SUFFIX, STRAY_FILE_REASON, contains_metadata, discover, is_discovery_marker,
-    is_skipped_by_search, may_be_config,
+    SINGLE_FILES_SUFFIX, STRAY_FILE_REASON, contains_metadata, discover, examine,
+    is_discovery_marker, is_skipped_by_search, may_be_config,
 };
 pub(crate) use file::{
     BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_name, has_metadata_dir_name,

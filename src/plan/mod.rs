@@ -459,6 +459,7 @@ impl Assessment {
         {
             *first = format!("{warning} {first}");
         }
+        lines.extend(self.diagnosis.assumed_join.clone());
         lines
     }
 

@@ -146,6 +146,8 @@ pub enum DefectSpecialCase {
     LogDroppedForSnapshot,
     /// The snapshot's contents are older than its name claims.
     RenamedSnapshot,
+    /// The last segment ends inside a batch, and before the snapshot.
+    CutBeforeSnapshot,
     /// The defect only affects the earlier state that was asked for.
     AffectsOnlyPastState,
     /// The missing state may be in this `*.deleted` snapshot.

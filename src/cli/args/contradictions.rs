@@ -77,7 +77,7 @@ impl GlobalArgs {
         period: HistoryBounds,
         selects: &dyn Fn(Kind) -> bool,
     ) -> Vec<Contradiction> {
-        self.note_unread_archives(paths);
+        self.note_unread_files(paths);
         let is_about_past = period != HistoryBounds::of_state(None);
         let mut found = self.catalog(paths).contradictions(log, is_about_past);
 
@@ -92,9 +92,9 @@ impl GlobalArgs {
         found
     }
 
-    /// An archive that was not opened could contradict anything, so no check passes beside one.
-    fn note_unread_archives(&self, paths: &[PathBuf]) {
-        for archive in self.catalog(paths).describe_unread_archives() {
+    /// A file that was not read could contradict anything, so no check passes beside one.
+    fn note_unread_files(&self, paths: &[PathBuf]) {
+        for archive in self.catalog(paths).describe_unread_files() {
             self.queue_note(format!("not read: {archive}"));
             self.is_answer_in_doubt.fetch_or(self.exits_with_verdict, Ordering::Relaxed);
         }

@@ -7,7 +7,8 @@ use crate::evidence::{collect, has_node_configs};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::definition;
 use crate::log::{
-    LogOptions, METADATA_DIR, ReadDepth, discover, file_name, has_kafka_name, may_be_config,
+    LogOptions, METADATA_DIR, ReadDepth, discover, examine, file_name, has_kafka_name,
+    may_be_config,
 };
 use crate::log::{ServerProperties, parse_voter_ids};
 use crate::source::{STDIN, Storage, default_to_current_dir};
@@ -87,7 +88,11 @@ fn is_text(path: &Path) -> bool {
 /// a broker, but have neither an ID nor roles.
 fn read_if_node_config(path: &Path) -> Result<Option<ServerProperties>> {
     let file = read_if_config(path)?;
-    Ok(file.filter(|file| file.node_id().is_some() || file.get("process.roles").is_some()))
+    Ok(file.filter(names_a_node))
+}
+
+fn names_a_node(file: &ServerProperties) -> bool {
+    file.node_id().is_some() || file.get("process.roles").is_some()
 }
 
 /// Whether a search of `dir` finds the file `config` anyway.
@@ -166,7 +171,7 @@ impl GlobalArgs {
         }
         let Ok(found) = discover(&Storage::Disk, dir) else { return Ok(Vec::new()) };
         let has_more = !found.archives.is_empty()
-            || !found.unsupported_archives.is_empty()
+            || !found.unread.is_empty()
             || !found.unreadable_dirs.is_empty();
         if found.has_kafka_data()
             || has_more
@@ -185,23 +190,39 @@ impl GlobalArgs {
             return Vec::new();
         }
         let Ok(storage) = self.log_options().open_storage(path) else { return Vec::new() };
-        let Ok(found) = discover(&storage, path) else { return Vec::new() };
+        if !storage.is_dir(path) {
+            return Vec::new();
+        }
+        let Ok(found) = examine(&storage, path) else { return Vec::new() };
 
         // A damaged archive may have lost its metadata.
-        let has_more = !found.unsupported_archives.is_empty() || !found.manifests.is_empty();
+        let has_more = !found.unread.is_empty() || !found.manifests.is_empty();
         if found.has_kafka_data() || has_more || !storage.archive_defects(path).is_empty() {
             return Vec::new();
         }
 
-        let paths = found.properties_files.iter();
-        let files = paths.filter_map(|path| ServerProperties::load(&storage, path).ok());
-        files.filter(ServerProperties::has_roles).collect()
+        let mut files = Vec::new();
+        for path in &found.properties_files {
+            let is_named = path.ends_with("server.properties");
+            match ServerProperties::load(&storage, path) {
+                Ok(file) if file.has_roles() || (is_named && !names_a_node(&file)) => {
+                    files.push(file)
+                }
+                // The search for nodes reports it.
+                Err(_) if is_named => return Vec::new(),
+                _ => {}
+            }
+        }
+        files
     }
 
     fn read_configs_in(&self, dir: &Path) -> Result<Vec<ServerProperties>> {
         let mut files = Vec::new();
         for path in list_config_candidates(dir)? {
-            if let Some(file) = read_if_node_config(&path)? {
+            // A template that failed leaves an empty file, and no check may pass that.
+            if path.ends_with("server.properties") {
+                files.push(ServerProperties::read_from_disk(&path)?);
+            } else if let Some(file) = read_if_node_config(&path)? {
                 files.push(file);
             } else if read_if_config(&path)?.is_some() {
                 let path = path.display();
@@ -230,7 +251,7 @@ impl GlobalArgs {
             let error = std::io::Error::new(std::io::ErrorKind::InvalidData, message);
             return Err(Error::io(error, dir));
         }
-        files.into_iter().try_for_each(|file| self.add_server_properties(file))
+        files.into_iter().try_for_each(|file| self.add_found_properties(file))
     }
 
     /// Takes the configs of nodes among `paths`, and the folders of them, as if they came with
@@ -273,11 +294,20 @@ impl GlobalArgs {
             // A path may be repeated, like any other input.
             let place = Storage::Disk.canonical(&file.path);
             if self.server_properties.iter().all(|it| Storage::Disk.canonical(&it.path) != place) {
-                self.add_server_properties(file)?;
+                self.add_found_properties(file)?;
             }
             taken.push(path);
         }
         Ok(taken)
+    }
+
+    /// Adds a file that was not named by itself. It would apply to every node unless it names one.
+    fn add_found_properties(&mut self, file: ServerProperties) -> Result<()> {
+        if !names_a_node(&file) {
+            let message = "it has no node.id or process.roles";
+            return Err(Error::io(std::io::Error::other(message), &file.path));
+        }
+        self.add_server_properties(file)
     }
 
     /// Fails if the node has another file already.

@@ -30,6 +30,10 @@ fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> Option<Fix> 
         DefectSpecialCase::RenamedSnapshot => Fix::edit_files(format!(
             "{MOVE_AWAY}. It was renamed, unless the controllers' clocks differ by that much"
         )),
+        DefectSpecialCase::CutBeforeSnapshot => {
+            Fix::new("copy the segment again, to get the records after the snapshot")
+                .when("if these files are a copy")
+        }
         DefectSpecialCase::AffectsOnlyPastState => Fix::new(
             "choose a later time or offset. The files do not contain the full state at this point",
         ),

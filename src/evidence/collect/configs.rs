@@ -178,6 +178,33 @@ impl Collector<'_> {
         configs
     }
 
+    /// Reports each `server.properties` among `found` that gave nothing. If a node has claimed the
+    /// file, that is a problem of the node instead.
+    pub(super) fn report_unread_configs(&mut self, found: &[PathBuf], nodes: &[Node]) {
+        let mut paths = found.to_vec();
+        paths.retain(|path| path.ends_with("server.properties"));
+        for path in self.deduplicate(paths) {
+            let storage = self.storage_for(&path);
+            let error = match ServerProperties::load(&storage, &path) {
+                Ok(file) if has_node_configs(&file) => continue,
+                Ok(_) => Error::io(io::Error::other("it has no Kafka node configs"), &path),
+                Err(error) => error,
+            };
+
+            let place = storage.canonical(&path);
+            let is_accounted_for = nodes.iter().any(|node| {
+                let is_denied_beside =
+                    error.as_permission_denied().is_some() && node.path().parent() == path.parent();
+                is_denied_beside
+                    || node.config.as_ref().is_some_and(|it| storage.canonical(&it.path) == place)
+                    || node.log_dirs.iter().any(|dir| path.starts_with(&dir.path))
+            });
+            if !is_accounted_for {
+                self.evidence.read_errors.push(error);
+            }
+        }
+    }
+
     /// The file of a node whose log directory was restored into the configured one, and not in its
     /// place.
     fn config_above(&self, node: &Node) -> Option<ServerProperties> {

@@ -15,7 +15,8 @@ use crate::base::sort::sort_by;
 use crate::base::text::parse_time;
 use crate::evidence::log_dirs::LogDir;
 use crate::log::{
-    DiscoveredPaths, Log, LogOptions, ReadDepth, STRAY_FILE_REASON, ServerProperties, discover,
+    DiscoveredPaths, Log, LogOptions, ReadDepth, STRAY_FILE_REASON, ServerProperties, examine,
+    is_named_like_archive,
 };
 use crate::source::Storage;
 use equal_logs::EqualLogs;
@@ -42,6 +43,8 @@ pub struct Evidence {
     pub read_errors: Vec<Error>,
     /// Given paths that hold nothing of Kafka's, and stray files, each with the reason.
     pub non_kafka_path_errors: Vec<Error>,
+    /// Kafka's application logs among the files. They were not read.
+    pub server_logs: Vec<PathBuf>,
 }
 
 impl Evidence {
@@ -123,6 +126,7 @@ fn collect_with(
         unflushed::check_unflushed_segments(&mut nodes, options);
     }
     let denied_paths = collector.denied_in_search();
+    collector.report_unread_configs(&properties_files, &nodes);
 
     sort_by(&mut nodes, |a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
     let mut evidence = collector.evidence;
@@ -147,6 +151,10 @@ fn collect_with(
     if evidence.clusters.is_empty() {
         evidence.read_errors.append(&mut evidence.non_kafka_path_errors);
     }
+    evidence.non_kafka_path_errors.retain(|error| {
+        let path = error.location().file.as_deref();
+        evidence.server_logs.iter().all(|log| path != Some(log))
+    });
     evidence
 }
 
@@ -177,24 +185,21 @@ impl Collector<'_> {
         if !files.is_dir(path) && path.ends_with("server.properties") {
             return self.discovery.properties_files.push(path.to_owned());
         }
-        let mut found = match files.is_dir(path).then(|| discover(&files, path)) {
-            Some(Ok(found)) => found,
-            Some(Err(error)) => return self.evidence.read_errors.push(error),
-            None => DiscoveredPaths::default(),
+        let mut found = match examine(&files, path) {
+            Ok(found) => found,
+            Err(error) => return self.evidence.read_errors.push(error),
         };
         let mut has_kafka_data = found.has_kafka_data() || !found.unreadable_dirs.is_empty();
-        let mut unread = found.unread_archive_errors(&files, path);
         let groups = &*self.options.file_groups;
         found.loose_files = groups.logs_of(&files, &found.loose_files);
 
         self.preload_archives(&found.archives);
         for archive in std::mem::take(&mut found.archives) {
-            // Most archives near a Kafka installation are something else.
             let inside = open_unless_damaged_bundle(&archive, self.options).and_then(|files| {
-                let mut inside = discover(&files, &archive)?;
+                let mut inside = examine(&files, &archive)?;
                 has_kafka_data |= inside.has_kafka_data();
-                if !found.log_dirs.iter().any(|dir| archive.starts_with(dir)) {
-                    unread.extend(inside.unread_archive_errors(&files, &archive));
+                if found.log_dirs.iter().any(|dir| archive.starts_with(dir)) {
+                    inside.unread.clear();
                 }
                 inside.loose_files = groups.logs_of(&files, &inside.loose_files);
                 Ok(inside)
@@ -204,12 +209,17 @@ impl Collector<'_> {
                 Err(error) => self.evidence.read_errors.push(error),
             }
         }
+
+        self.evidence.server_logs.append(&mut found.server_logs);
+        let mut unread = found.take_unread_errors();
         // A single file gets a more specific error below.
-        if has_kafka_data || (!unread.is_empty() && Storage::Disk.is_dir(path)) {
+        if has_kafka_data || (!unread.is_empty() && files.is_dir(path)) {
             self.evidence.read_errors.append(&mut unread);
             return self.discovery.append(found);
         }
-        self.discovery.properties_files.append(&mut found.properties_files);
+        if files.is_dir(path) {
+            self.discovery.properties_files.append(&mut found.properties_files);
+        }
         // A single file, or an error that says what it is instead.
         match Log::open(path, self.options) {
             Ok(_) if files.is_file(path) => {
@@ -221,6 +231,10 @@ impl Collector<'_> {
                 .push(log.files().first().map_or(path, |file| &file.path).to_owned()),
             Err(error) if unread.is_empty() && is_not_kafka_data(&error, &files, path) => {
                 self.evidence.non_kafka_path_errors.push(error)
+            }
+            // Its content alone does not say that it was meant to be an archive.
+            Err(_) if !unread.is_empty() && is_named_like_archive(path) => {
+                self.evidence.read_errors.append(&mut unread)
             }
             Err(error) => self.evidence.read_errors.push(error),
         }
@@ -406,9 +420,12 @@ impl Collector<'_> {
 /// skip too.
 fn is_not_kafka_data(error: &Error, files: &Storage, path: &Path) -> bool {
     let is_named = path.extension().is_some_and(|extension| extension == "checkpoint");
+    // Nothing gets into a pipe by accident.
+    let is_piped = files.archive().is_some_and(|archive| archive.is_piped_file());
     let is_damaged = files.archive().is_some() && !files.archive_defects(path).is_empty();
     matches!(error.kind(), ErrorKind::NoMetadata | ErrorKind::NotMetadata { .. })
         && !is_named
+        && !is_piped
         && !is_damaged
 }
 

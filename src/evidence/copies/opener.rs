@@ -3,6 +3,7 @@
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::messages::MessageQueue;
 use crate::base::text::join_and;
+use crate::evidence::cluster_membership::describe_assumed_join;
 use crate::evidence::series::Catalog;
 use crate::evidence::{
     Cluster, Evidence, ForkKind, Manifest, ambiguous_copies_error, open_unless_damaged_bundle,
@@ -191,6 +192,9 @@ impl LogOpener<'_> {
         }
         self.check_offset_in_range(&log)?;
         self.note_unused_files(&log);
+        if let Some(paths) = log.assumed_join() {
+            self.notes.push_unique(describe_assumed_join(paths));
+        }
         // Two inputs may each have such a note.
         let mut damage_note = log.damage_handling_note();
         if self.options.trust == TrustMode::AllReadable {
@@ -253,6 +257,9 @@ impl LogOpener<'_> {
                         cluster.node_name(cluster.best_node_index),
                         path.display()
                     ));
+                }
+                if let Some(note) = cluster.describe_assumed_join() {
+                    self.notes.push_unique(note);
                 }
                 if let Some(reason @ Break::DetachedAfter(_)) = cluster.find_break() {
                     self.notes

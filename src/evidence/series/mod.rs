@@ -23,9 +23,10 @@ pub(crate) use findings::Findings;
 pub(crate) use period::{BUNDLE_PERIODS, CopyPeriod};
 pub(crate) use receipt::{CopyReceipt, Receipt};
 
+use super::cluster_membership::is_join_assumed;
 use super::copies::placement::PathMatch;
 use super::copies::restored_copy::{DatedCopy, find_restored_copies};
-use super::{Cluster, Evidence, collect};
+use super::{Cluster, Evidence, Node, collect};
 use crate::base::error::Location;
 use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::base::problem::{Code, DataLoss, Defect, Defects};
@@ -212,9 +213,9 @@ impl Catalog {
         defects
     }
 
-    /// The path of each archive that could not be searched for copies, followed by the reason.
-    pub(crate) fn describe_unread_archives(&self) -> Vec<String> {
-        self.reader.unread_archives()
+    /// The path of each file that may hold a copy and was not read, followed by the reason.
+    pub(crate) fn describe_unread_files(&self) -> Vec<String> {
+        self.reader.unread_files()
     }
 
     /// A sentence for each copy that was found so far not to be part of a history.
@@ -483,10 +484,19 @@ impl Series {
 
         let mut lineage = self.new_lineage();
         let mut newest = None;
+        let mut newer_node: Option<Node> = None;
         for (index, copy) in self.copies.iter().enumerate().skip(self.newest_intact_index()) {
             let Some(log) = self.open_or_leave_out(copy) else { continue };
             let newest = *newest.get_or_insert(index);
             let is_older = self.copies[newest].period.ends_long_after(&copy.period);
+
+            // A copy that may be of another cluster must not be dropped as superseded.
+            let node = Node::from_log(Arc::clone(&log));
+            if newer_node.is_some_and(|newer| is_join_assumed(&newer, &node)) {
+                return None;
+            }
+            newer_node = Some(node);
+
             match self.compare(&mut lineage, copy, &log) {
                 Relation::Former(reset) if is_older => {
                     let is_explained = is_explained_by_diagnosis(reset, log);

@@ -5,8 +5,8 @@ use super::{LogCopy, lock};
 use crate::base::error::{Error, Result};
 use crate::evidence::{Manifest, open_unless_damaged_bundle};
 use crate::log::{
-    BaseSnapshot, DirListing, DiscoveredPaths, FileGroups, Log, LogOptions, Moment, MomentRange,
-    ReadProgress, discover, has_metadata_dir_name,
+    BaseSnapshot, DirListing, FileGroups, Log, LogOptions, Moment, MomentRange, ReadProgress,
+    discover, examine, has_metadata_dir_name,
 };
 use crate::source::{ArchiveCache, Storage, UnreadReason};
 use std::collections::{BTreeMap, HashSet, VecDeque};
@@ -28,8 +28,8 @@ pub(super) struct CopyReader {
     verified_bundles: Mutex<BTreeMap<PathBuf, VerifiedBundle>>,
     /// Why each of these paths is not part of a history.
     left_out: Mutex<BTreeMap<PathBuf, String>>,
-    /// Names each archive that could not be searched, and says why.
-    unread_archives: Mutex<Vec<String>>,
+    /// Names each file that could not be read, and says why.
+    unread_files: Mutex<Vec<String>>,
 }
 
 #[derive(Clone, Debug)]
@@ -59,14 +59,14 @@ impl CopyReader {
             recent_archives: Mutex::default(),
             verified_bundles: Mutex::default(),
             left_out: Mutex::default(),
-            unread_archives: Mutex::new(unread.iter().map(Error::to_string).collect()),
+            unread_files: Mutex::new(unread.iter().map(Error::to_string).collect()),
         };
 
         let mut copies = Vec::new();
         for source in &sources {
             if let Err(error) = reader.add_copies(source, sources.len() == 1, &mut copies) {
                 if UnreadReason::is_limit(&error) {
-                    lock(&reader.unread_archives).push(error.to_string());
+                    lock(&reader.unread_files).push(error.to_string());
                 }
                 reader.leave_out(source, error.kind().to_string());
             }
@@ -87,12 +87,14 @@ impl CopyReader {
         let options = self.options_for(source);
         let storage = open_unless_damaged_bundle(source, &options)?;
         let mut paths = vec![source.to_owned()];
-        if storage.archive().is_some() && storage.is_dir(source) {
-            let found = discover(&storage, source)?;
-            let unread = found.unread_archive_errors(&storage, source);
-            lock(&self.unread_archives).extend(unread.iter().map(Error::to_string));
-            let loose_logs = options.file_groups.logs_of(&storage, &found.loose_files);
-            paths = [found.metadata_dirs, loose_logs].concat();
+        if !Storage::Disk.is_dir(source) {
+            let mut found = examine(&storage, source)?;
+            let unread = found.take_unread_errors();
+            lock(&self.unread_files).extend(unread.iter().map(Error::to_string));
+            if storage.is_dir(source) {
+                let loose_logs = options.file_groups.logs_of(&storage, &found.loose_files);
+                paths = [found.metadata_dirs, loose_logs].concat();
+            }
         }
         if let [path] = paths.as_slice()
             && is_alone
@@ -179,8 +181,8 @@ impl CopyReader {
         lock(&self.left_out).entry(path.to_owned()).or_insert(reason);
     }
 
-    pub(super) fn unread_archives(&self) -> Vec<String> {
-        lock(&self.unread_archives).clone()
+    pub(super) fn unread_files(&self) -> Vec<String> {
+        lock(&self.unread_files).clone()
     }
 
     pub(super) fn left_out(&self) -> BTreeMap<PathBuf, String> {
@@ -194,22 +196,18 @@ pub(super) fn enclosing_file(path: &Path) -> Option<&Path> {
 }
 
 /// The metadata directories, loose logs and archives at or below the paths. None is opened.
-/// `unread` gets an error for each archive that is not supported.
+/// `unread` gets an error for each file that cannot be read.
 fn find_sources(paths: &[PathBuf], groups: &FileGroups, unread: &mut Vec<Error>) -> Vec<PathBuf> {
     let mut sources = Vec::new();
     for path in &groups.distinct_inputs(paths) {
         match discover(&Storage::Disk, path) {
-            Ok(found) => {
-                unread.extend(found.unread_archive_errors(&Storage::Disk, path));
+            Ok(mut found) => {
+                unread.extend(found.take_unread_errors());
                 let loose_logs = groups.logs_of(&Storage::Disk, &found.loose_files);
                 sources.extend([found.metadata_dirs, loose_logs, found.archives].concat());
             }
             Err(_) if path.ends_with("server.properties") => {}
-            Err(_) => {
-                unread
-                    .extend(DiscoveredPaths::default().unread_archive_errors(&Storage::Disk, path));
-                sources.push(path.clone());
-            }
+            Err(_) => sources.push(path.clone()),
         }
     }
 

@@ -65,8 +65,7 @@ pub struct Shutdown {
 pub enum StopKind {
     /// Every broker did a controlled shutdown.
     Clean,
-    /// The broker of this node began to shut down, and was killed or copied before it had closed
-    /// its logs.
+    /// A broker was killed or copied before it had closed its logs.
     Unfinished,
     /// A broker led no partition, so its records are the same whether it was stopped or killed.
     Unknown,

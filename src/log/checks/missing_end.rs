@@ -3,9 +3,9 @@
 use super::file_names::find_misnamed_next_segment;
 use crate::base::error::Location;
 use crate::base::ids::Offset;
-use crate::base::problem::{Code, DataLoss, Defect, Severity};
+use crate::base::problem::{Code, DataLoss, Defect, DefectSpecialCase, Severity};
 use crate::log::Log;
-use crate::log::file::{file_name, split_digits};
+use crate::log::file::{FileKind, file_name, split_digits};
 use std::fmt;
 use std::path::{Path, PathBuf};
 
@@ -139,6 +139,26 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
         Some((path, correct_name)) => defect.suggest_rename(path, &correct_name),
         None => defect,
     })
+}
+
+/// Rewords the defect for an incomplete last batch if a snapshot has later offsets. That batch is
+/// then no write in progress.
+pub(crate) fn mark_cut_segment(log: &mut Log) {
+    let kinds = log.snapshot_paths().filter_map(|path| FileKind::find_in_name(&file_name(path)));
+    let Some(snapshot_end) = kinds.filter_map(FileKind::snapshot_end).max() else { return };
+
+    log.defects.update_each(|defect| {
+        // Anywhere but at the end of the log, it is an error.
+        let is_at_end = defect.code == Code::TruncatedBatch && defect.severity == Severity::Warning;
+        if is_at_end && defect.location.offset.is_some_and(|offset| offset < snapshot_end) {
+            defect.summary = format!(
+                "the segment was cut short: a snapshot shows that the log reached at least \
+                 offset {}",
+                snapshot_end.plus(-1)
+            );
+            defect.special_case = Some(DefectSpecialCase::CutBeforeSnapshot);
+        }
+    });
 }
 
 /// Whether the segments have no records, although the list of epochs shows some before `end`.

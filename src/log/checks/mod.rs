@@ -2,6 +2,7 @@
 
 pub(crate) mod continuity;
 pub(crate) mod file_names;
+pub(super) mod fit;
 pub(crate) mod missing_end;
 mod missing_records;
 mod record_frames;

@@ -5,7 +5,7 @@ use super::search::{
 };
 use crate::base::bytes::{Cursor, crc32c};
 use crate::base::error::{Error, Result};
-use crate::base::ids::Epoch;
+use crate::base::ids::{Epoch, Timestamp};
 use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::header::{BatchHeader, HEADER_SIZE};
 use crate::log::batch::records::Record;
@@ -114,16 +114,21 @@ pub(crate) fn sniff_content(storage: &Storage, path: &Path) -> Result<FileConten
 }
 
 /// What the first bytes of a file show, if its name is not Kafka's.
-pub(super) struct RenamedFile {
+pub(in crate::log) struct RenamedFile {
     pub(super) content: FileContent,
     /// Its offsets, from Kafka's name within its own, or else from its first batch.
-    pub(super) kind: FileKind,
+    pub(in crate::log) kind: FileKind,
     pub(super) is_compressed: bool,
+    /// The timestamp in the header of a snapshot.
+    pub(in crate::log) last_contained_time: Option<Timestamp>,
 }
 
 /// Classifies a file whose name is not Kafka's, looking through gzip and zstd. It was not asked for
 /// by itself, so it counts as metadata only with an intact batch, or a name that says so.
-pub(super) fn sniff_renamed_file(storage: &Storage, path: &Path) -> io::Result<RenamedFile> {
+pub(in crate::log) fn sniff_renamed_file(
+    storage: &Storage,
+    path: &Path,
+) -> io::Result<RenamedFile> {
     // Kafka: KafkaRaftClient.MAX_BATCH_SIZE_BYTES is half of this.
     const MAX_FIRST_BATCH_BYTES: u64 = 16 << 20;
     let (start, _) = storage.head_and_size(path, HEADER_SIZE as u64)?;
@@ -159,7 +164,7 @@ pub(super) fn sniff_renamed_file(storage: &Storage, path: &Path) -> io::Result<R
         content => content,
     };
     let kind = if content == FileContent::Snapshot { kind_of_snapshot(&file) } else { file.kind };
-    Ok(RenamedFile { content, kind, is_compressed })
+    Ok(RenamedFile { content, kind, is_compressed, last_contained_time: file.last_contained_time })
 }
 
 /// Decides from its name and first bytes whether to keep a file that can be read only once.

@@ -3,7 +3,7 @@
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
-mod archives;
+pub(super) mod fate;
 pub(crate) mod file_type;
 pub(crate) mod listing;
 pub(crate) mod search;

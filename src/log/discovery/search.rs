@@ -1,18 +1,19 @@
 //! Finds metadata directories, log directories and what belongs to them, on disk and in archives
 //! alike.
 
-use super::archives::ArchiveKind;
+use super::fate::{Fate, find_archive_fault};
 use super::file_type::may_be_log_file;
 use super::listing::{DirListing, has_exact_name, has_kafka_name, is_apple_double};
 use crate::base::error::{Error, Result};
 use crate::base::sort::sort_by;
+use crate::base::text::without_errno;
 use crate::log::file::{
     METADATA_DIR, describe_leftover, file_name, has_metadata_dir_name, has_partition_dir_name,
 };
 use crate::log::side_files::{has_metadata_topic_id, is_data_partition};
 use crate::source::{DirEntry, EntryKind, Storage};
-use std::collections::{HashSet, VecDeque};
-use std::io::ErrorKind;
+use std::collections::{BTreeMap, HashSet, VecDeque};
+use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 /// Files that only a log directory has.
@@ -132,8 +133,10 @@ pub(crate) struct DiscoveredPaths {
     pub stray_files: Vec<PathBuf>,
     /// Files that are named like archives. They were not searched.
     pub archives: Vec<PathBuf>,
-    /// Archives outside the log directories that may hold a node, and cannot be opened.
-    pub unsupported_archives: Vec<PathBuf>,
+    /// What may be Kafka's and could not be read, outside the log directories, with the reason.
+    pub unread: BTreeMap<PathBuf, String>,
+    /// Kafka's application logs, without the rotated ones.
+    pub server_logs: Vec<PathBuf>,
     /// Files named `*.properties`, other than `meta.properties`.
     pub properties_files: Vec<PathBuf>,
     /// The manifests of bundles.
@@ -151,7 +154,7 @@ impl DiscoveredPaths {
             &mut self.loose_files,
             &mut self.stray_files,
             &mut self.archives,
-            &mut self.unsupported_archives,
+            &mut self.server_logs,
             &mut self.properties_files,
             &mut self.manifests,
             &mut self.unreadable_dirs,
@@ -163,6 +166,24 @@ impl DiscoveredPaths {
             .into_iter()
             .zip(other.lists_mut())
             .for_each(|(paths, more)| paths.append(more));
+        self.unread.append(&mut other.unread);
+    }
+
+    /// Removes [`Self::unread`], and returns an error for each of its paths.
+    pub(crate) fn take_unread_errors(&mut self) -> Vec<Error> {
+        let unread = std::mem::take(&mut self.unread).into_iter();
+        unread.map(|(path, reason)| Error::io(io::Error::other(reason), &path)).collect()
+    }
+
+    fn add_file(&mut self, path: PathBuf, fate: Fate) {
+        match fate {
+            Fate::Archive => self.archives.push(path),
+            Fate::Config => self.properties_files.push(path),
+            Fate::BundleManifest => self.manifests.push(path.with_file_name(BUNDLE_MANIFEST)),
+            Fate::ServerLog => self.server_logs.push(path),
+            Fate::NotRead(reason) => _ = self.unread.insert(path, reason),
+            Fate::Identity | Fate::NotOurs => {}
+        }
     }
 
     /// Whether it has metadata or a log directory.
@@ -215,8 +236,8 @@ impl DiscoveredPaths {
             }
         }
 
-        self.properties_files.extend(files.iter().filter(|it| may_be_config(it)).cloned());
         if is_metadata_dir(storage, dir, &files) && !has_metadata_dir_name(dir) {
+            self.properties_files.extend(files.into_iter().filter(|it| may_be_config(it)));
             self.metadata_dirs.push(dir.into());
             return dirs;
         }
@@ -230,6 +251,17 @@ impl DiscoveredPaths {
         // Small files beside loose ones do not make a log directory.
         let is_formatted = has_own_files && (has_metadata_dir || loose_files.is_empty());
         let is_log_dir = has_partitions || is_new_disk || is_formatted;
+
+        let used: HashSet<&PathBuf> = loose_files.iter().collect();
+        let is_topic_data = is_data_partition(storage, dir);
+        files.retain(|path| !(used.contains(path) || (is_topic_data && has_kafka_name(path))));
+        for path in files {
+            let fate = Fate::of(storage, &path);
+            if !(is_log_dir && fate == Fate::Archive) {
+                self.add_file(path, fate);
+            }
+        }
+
         if is_log_dir {
             self.log_dirs.push(dir.to_owned());
             self.stray_files.extend(loose_files);
@@ -239,19 +271,6 @@ impl DiscoveredPaths {
             });
         } else {
             self.loose_files.extend(loose_files);
-        }
-
-        for path in files {
-            let name = file_name(&path);
-            if BUNDLE_TOP_FILES.contains(&&*name) {
-                self.manifests.push(dir.join(BUNDLE_MANIFEST));
-            } else if !is_log_dir {
-                match ArchiveKind::of(storage, &path) {
-                    Some(ArchiveKind::Supported) => self.archives.push(path),
-                    Some(ArchiveKind::Unsupported) => self.unsupported_archives.push(path),
-                    None => {}
-                }
-            }
         }
         dirs
     }
@@ -286,7 +305,10 @@ fn find_loose_files(storage: &Storage, dir: &Path, files: &[PathBuf]) -> Vec<Pat
 
 /// Whether a file is named like the configuration of a node.
 pub(crate) fn may_be_config(path: &Path) -> bool {
-    file_name(path).ends_with(".properties") && !path.ends_with("meta.properties")
+    let name = file_name(path);
+    // Ticket systems accept only some extensions.
+    let name = name.strip_suffix(".txt").unwrap_or(&name);
+    name.ends_with(".properties") && name != "meta.properties"
 }
 
 /// Whether a log directory has the data of a partition, or a bundle's summary of it.
@@ -324,10 +346,12 @@ pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredPaths
     let mut links = VecDeque::new();
     let mut seen = HashSet::new();
     while let Some((dir, depth)) = direct.pop_front().or_else(|| links.pop_front()) {
-        if depth > MAX_DEPTH
-            || seen.len() >= MAX_DIRECTORIES
-            || !seen.insert(storage.canonical(&dir))
-        {
+        if depth > MAX_DEPTH || seen.len() >= MAX_DIRECTORIES {
+            let reason = "it has too many directories to search; pass a subdirectory";
+            found.unread.insert(path.to_owned(), reason.to_owned());
+            continue;
+        }
+        if !seen.insert(storage.canonical(&dir)) {
             continue;
         }
         match storage.entries(&dir) {
@@ -347,12 +371,40 @@ pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredPaths
                 found.unreadable_dirs.push(dir)
             }
             // It was deleted in the meantime.
-            Err(_) => {}
+            Err(error) if error.kind() == ErrorKind::NotFound => {}
+            Err(error) => _ = found.unread.insert(dir, without_errno(&error)),
         }
     }
     found.remove_log_dirs_above_loose_files(storage);
     let log_dirs: HashSet<&Path> = found.log_dirs.iter().map(PathBuf::as_path).collect();
-    found.unsupported_archives.retain(|path| !path.ancestors().any(|dir| log_dirs.contains(dir)));
+    found.unread.retain(|path, _| !path.ancestors().any(|dir| log_dirs.contains(dir)));
     found.lists_mut().into_iter().for_each(|list| list.sort());
+    Ok(found)
+}
+
+/// Like [`discover`], for any path that was opened as `storage`. A file or an archive gets a fate
+/// of its own. A segment or snapshot is not listed, since the caller opens it anyway.
+///
+/// # Errors
+/// When `path` is a directory that cannot be listed.
+pub(crate) fn examine(storage: &Storage, path: &Path) -> Result<DiscoveredPaths> {
+    let mut found = DiscoveredPaths::default();
+    let mut is_archive = false;
+    if storage.is_dir(path) {
+        found = discover(storage, path)?;
+        is_archive = storage.archive().is_some();
+    } else if find_loose_files(storage, path, &[path.to_owned()]).is_empty() {
+        match Fate::of(storage, path) {
+            Fate::Archive => is_archive = true,
+            fate => found.add_file(path.to_owned(), fate),
+        }
+    }
+
+    let has_logs = !found.metadata_dirs.is_empty() || !found.loose_files.is_empty();
+    if is_archive && let Some(reason) = find_archive_fault(storage, path, has_logs) {
+        // Whatever seems wrong with its contents follows from that.
+        found = DiscoveredPaths::default();
+        found.unread.insert(path.to_owned(), reason);
+    }
     Ok(found)
 }

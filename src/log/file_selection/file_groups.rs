@@ -5,18 +5,24 @@
 //!   which shares the other files. That log is refused if they do not fit it.
 //! - If the names in a folder tell logs apart, as in `kafka-1_00000000000000000000.log` or
 //!   `00000000000000000000-kafka-1.log`, each label counts as a folder.
-//! - A log without a snapshot takes those of the nearest folders that have no segments.
+//! - A log without a snapshot takes those of the nearest folders that have no segments, unless
+//!   its records contradict them.
 //! - Every other snapshot is a copy by itself.
 //!
 //! Each archive is grouped by itself when it is first needed, so a year of backups is never
 //! unpacked at once.
 
-use crate::log::discovery::file_type::may_be_log_file;
+use super::{compressed_files, load_files};
+use crate::log::checks::fit::{Fit, LogPoint};
+use crate::log::discovery::fate::has_identity;
+use crate::log::discovery::file_type::{may_be_log_file, sniff_renamed_file};
 use crate::log::discovery::listing::{DirListing, has_kafka_name};
 use crate::log::discovery::search::{SINGLE_FILES_SUFFIX, discover, is_metadata_dir};
 use crate::log::file::{file_name, split_digits};
+use crate::log::{Log, LogOptions};
 use crate::source::{Storage, default_to_current_dir};
 use itertools::Itertools as _;
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -135,19 +141,22 @@ impl FileGroups {
 
     fn grouping(&self, storage: &Storage) -> Arc<Grouping> {
         let archive = storage.archive().map(|archive| archive.path().to_path_buf());
-        let mut groupings = self.groupings.lock().unwrap_or_else(PoisonError::into_inner);
-        let grouping = groupings.entry(archive).or_insert_with_key(|archive| {
-            let Some(archive) = archive else {
-                return Arc::new(Grouping::find(&Storage::Disk, &self.inputs));
-            };
-            let mut roots = vec![archive.clone()];
-            if !self.covers(archive) {
-                roots.clone_from(&self.inputs);
-                roots.retain(|input| input.starts_with(archive));
+        let groupings = || self.groupings.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(known) = groupings().get(&archive) {
+            return Arc::clone(known);
+        }
+
+        // The lock is not held meanwhile, because segments are scanned in the shared thread pool.
+        let grouping = match &archive {
+            None => Grouping::find(&Storage::Disk, &self.inputs),
+            Some(path) if self.covers(path) => Grouping::find(storage, std::slice::from_ref(path)),
+            Some(path) => {
+                let mut roots = self.inputs.clone();
+                roots.retain(|input| input.starts_with(path));
+                Grouping::find(storage, &roots)
             }
-            Arc::new(Grouping::find(storage, &roots))
-        });
-        Arc::clone(grouping)
+        };
+        Arc::clone(groupings().entry(archive).or_insert(Arc::new(grouping)))
     }
 }
 
@@ -166,6 +175,7 @@ struct Folder {
     place: PathBuf,
     listing: DirListing,
     has_meta_properties: bool,
+    snapshot_points: OnceCell<Vec<LogPoint>>,
 }
 
 impl Grouping {
@@ -196,12 +206,17 @@ impl Grouping {
             if listing.all_log_files().next().is_none() {
                 continue;
             }
-            for path in paths.iter().filter(|path| is_side_file(path)) {
+            for path in paths.iter().filter(|path| is_side_file(storage, path)) {
                 grouping.log_by_member.insert(place_of(storage, path), None);
             }
             let has_meta_properties = storage.is_file(&place.join("meta.properties"));
             for listing in split_by_label(listing) {
-                folders.push(Folder { place: place.clone(), listing, has_meta_properties });
+                folders.push(Folder {
+                    place: place.clone(),
+                    listing,
+                    has_meta_properties,
+                    snapshot_points: OnceCell::new(),
+                });
             }
         }
 
@@ -209,7 +224,7 @@ impl Grouping {
             folders.into_iter().partition(|folder| !folder.listing.segments.is_empty());
         let borrowers = logs.iter_mut().filter(|folder| !folder.listing.has_snapshots());
         for folder in borrowers.take(MAX_BORROWING_FOLDERS) {
-            folder.borrow_snapshots(&lenders);
+            folder.borrow_snapshots(storage, &lenders);
         }
 
         let counts = count_below_folders(&found, roots);
@@ -259,14 +274,39 @@ impl Grouping {
 }
 
 impl Folder {
-    fn borrow_snapshots(&mut self, lenders: &[Self]) {
-        let willing = lenders.iter().filter(|lender| self.may_borrow_from(lender));
-        let nearest = willing.max_set_by_key(|lender| {
+    fn borrow_snapshots(&mut self, storage: &Storage, lenders: &[Self]) {
+        let mut willing: Vec<_> = lenders.iter().filter(|it| self.may_borrow_from(it)).collect();
+        if !willing.is_empty()
+            && let Some(log) = self.read_segments(storage)
+        {
+            willing.retain(|lender| !lender.contradicts(storage, &log));
+        }
+
+        let nearest = willing.into_iter().max_set_by_key(|lender| {
             lender.place.iter().zip(&self.place).take_while(|(one, other)| one == other).count()
         });
         for lender in nearest {
             self.listing.add_snapshots_of(&lender.listing);
         }
+    }
+
+    /// `None` on an error, which comes back when the log is opened.
+    fn read_segments(&self, storage: &Storage) -> Option<Log> {
+        let mut listing = self.listing.clone();
+        listing.segments.dedup_by_key(|(base, _)| *base);
+        let options = LogOptions::default();
+        let loader = compressed_files::loader_for(storage, &self.place, &mut listing, &options);
+        load_files(loader.ok()?, &mut listing).ok()
+    }
+
+    /// Whether one of its snapshots cannot have been taken of `log`.
+    fn contradicts(&self, storage: &Storage, log: &Log) -> bool {
+        let points = self.snapshot_points.get_or_init(|| {
+            let paths = self.listing.snapshots.iter().map(|(.., path)| path);
+            let files = paths.filter_map(|path| sniff_renamed_file(storage, path).ok());
+            files.filter_map(|it| LogPoint::of_snapshot(it.kind, it.last_contained_time)).collect()
+        });
+        points.iter().any(|point| log.fit_of_segments(*point) == Fit::Contradicted)
     }
 
     fn may_borrow_from(&self, lender: &Self) -> bool {
@@ -361,8 +401,11 @@ fn common_folder(listing: &DirListing) -> Option<PathBuf> {
 }
 
 /// Whether it is one of the small files that Kafka keeps beside a log.
-fn is_side_file(path: &Path) -> bool {
-    path.ends_with("meta.properties") || (has_kafka_name(path) && !may_be_log_file(path))
+fn is_side_file(storage: &Storage, path: &Path) -> bool {
+    if path.ends_with("meta.properties") {
+        return has_identity(storage, path);
+    }
+    has_kafka_name(path) && !may_be_log_file(path)
 }
 
 /// Whether `paths` are all of Kafka's files in a metadata directory.

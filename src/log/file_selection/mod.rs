@@ -312,5 +312,8 @@ fn load_files(mut loader: LogLoader, listing: &mut DirListing) -> Result<Log> {
         let unusable = &log.ignored_files[listing.ignored_files.len()..];
         return Err(errors::no_usable_files_error(&log.storage, dir, unusable));
     }
-    loader.finish(snapshot, segments)
+
+    let mut log = loader.finish(snapshot, segments)?;
+    missing_end::mark_cut_segment(&mut log);
+    Ok(log)
 }

@@ -351,6 +351,9 @@ impl Archive {
                     )
                 }
                 Err(reason) => {
+                    if !entry.is_link {
+                        self.sealed_member_reason = Some(reason.clone());
+                    }
                     (entry.uncompressed_size, MemberData::Unreadable(UnreadReason::other(reason)))
                 }
             };

@@ -63,6 +63,8 @@ pub(crate) struct Archive {
     format: ArchiveFormat,
     /// Whether `kraftlens bundle` wrote it.
     pub(crate) is_bundle: bool,
+    /// Why the content of a zip member is unknown, such as encryption. It may hold anything.
+    pub(crate) sealed_member_reason: Option<String>,
     members: BTreeMap<PathBuf, Member>,
     /// The directories that have entries of their own. Others exist only as parents.
     explicit_dirs: BTreeMap<PathBuf, Option<FilePermissions>>,
@@ -219,6 +221,7 @@ impl Archive {
             path: path.into(),
             format,
             is_bundle: false,
+            sealed_member_reason: None,
             members: BTreeMap::new(),
             explicit_dirs: BTreeMap::new(),
             defects: Defects::default(),

@@ -13,6 +13,7 @@ pub(super) struct ZipEntry {
     pub(super) name: String,
     /// The file size in bytes.
     pub(super) uncompressed_size: u64,
+    pub(super) is_link: bool,
     /// Its stored data, or why it is unreadable.
     pub(super) data: Result<DataLocation, String>,
 }
@@ -75,6 +76,7 @@ pub(super) fn for_each_entry(
         let entry = ZipEntry {
             name: decode_name(header.file_path().as_bytes()),
             uncompressed_size: header.uncompressed_size_hint(),
+            is_link: header.mode().is_symlink(),
             data,
         };
         if !consume(entry) {

@@ -35,3 +35,17 @@ fn unrelated_dir_is_usage_error() {
         assert_eq!(kraftlens(["verify", arg(dir.path())]).status, status, "{name}");
     }
 }
+
+#[test]
+fn shutdown_is_clean_only_if_the_last_node_closed_its_files() {
+    for (variant, how) in [
+        ("left-running", "unfinished"),
+        ("left-running/n3", "unfinished"),
+        ("all-stopped", "clean"),
+    ] {
+        let path = input("brokers/last-node-left-running").join(variant);
+        let answer = only_cluster(&["audit", arg(&path)]);
+        assert_eq!(answer["how"], how, "{variant}");
+        assert!(crate::cli::codes(&answer).is_empty(), "{variant}");
+    }
+}

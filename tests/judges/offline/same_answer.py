@@ -29,8 +29,12 @@ options   `--server-properties` and `--by-name` do not hide a change to server.p
 bundles   A masked bundle answers `history`, `diff`, `verify` and `access` like its directory, and
           does not differ from it, even if an operator rewrites every credential. Across a gap, no
           gate on credentials passes.
+spoiled   If an archive that makes a check fail is encrypted, emptied, cut or prefixed with text,
+          the check still fails, or names that file.
+strangers Loose files of two clusters, in different folders, never give one diagnosis, unless its
+          first lines say that the join is assumed.
 
-The laws read statuses and JSON. They compare some sentences, but never interpret one.
+The laws read statuses and JSON. They compare some sentences, and look for only one word.
 """
 
 import collections
@@ -770,6 +774,110 @@ def bundles(rng, work):
     return ", ".join(wrong)
 
 
+KUBECTL_LINE = b'Defaulted container "kafka" out of: kafka, init (init)\n'
+
+
+def encrypt(rng, archive):
+    """The bytes of an archive as `zip -e` or `openssl enc` would leave them."""
+    data = bytearray(archive.read_bytes())
+    if archive.suffix != ".zip":
+        return b"Salted__" + rng.randbytes(len(data))
+
+    with zipfile.ZipFile(archive) as opened:
+        entry = opened.start_dir
+        for member in opened.infolist():
+            header = member.header_offset
+            if not member.is_dir():
+                data[header + 6] |= 1
+                data[entry + 8] |= 1
+                start = header + 30 + sum(struct.unpack_from("<HH", data, header + 26))
+                data[start : start + member.compress_size] = rng.randbytes(member.compress_size)
+            entry += 46 + sum(struct.unpack_from("<HHH", data, entry + 28))
+    return data
+
+
+def spoil(rng, archive):
+    """Changes an archive, and returns how."""
+    data = archive.read_bytes()
+    ways = {
+        "encrypted": encrypt(rng, archive),
+        "emptied": b"",
+        "cut": data[: rng.randrange(1, len(data))],
+        "cut between blocks": data[: rng.randrange(len(data)) // 512 * 512],
+        "prefixed": KUBECTL_LINE + data,
+    }
+    if archive.suffix == ".gz":
+        ways["prefixed before gzip"] = gzip.compress(KUBECTL_LINE + gzip.decompress(data))
+        ways["emptied before gzip"] = gzip.compress(b"")
+    how = rng.choice(list(ways))
+    archive.write_bytes(ways[how])
+    return how
+
+
+def spoiled(rng, work):
+    check = rng.choice([["audit"], ["verify"], ["info", "--fail-on", "warning"]])
+    done = [it for it in clusters("operation") if it.name.endswith("-done")]
+    healthy = rng.choice(nodes(rng.choice(done)))
+    while run_plain(*check, healthy).returncode != 0:
+        healthy = rng.choice(nodes(rng.choice(done)))
+    folder = work / "ticket"
+    folder.mkdir()
+    node = copy_tree(healthy, folder / "node")
+
+    files = snapshot_and_segments(rng)
+    last = list(files)[-1]
+    files[last] = flip(rng, files[last])
+    naming = rng.choice(["as they are", "with a prefix", "segments numbered"])
+    files = {RENAMES[naming](name, rng.randrange(10**6)): data for name, data in files.items()}
+    inner = f"data/{METADATA}" if naming == "as they are" and rng.random() < 0.5 else "files"
+    write(work / "outage" / inner, files)
+    kind = rng.choice(["tar", "gztar", "zip", "zip"])
+    archive = Path(shutil.make_archive(folder / "outage", kind, work / "outage"))
+
+    paths = rng.choice([[folder], [archive, node], [node, archive]])
+    if run_plain(*check, *paths).returncode == 0:
+        return f"{check[0]} passes although {archive.name} has a damaged segment"
+    how = spoil(rng, archive)
+    after = run_plain(*check, *paths)
+    if after.returncode == 0 and archive.name not in after.stdout + after.stderr:
+        return f"{archive.name}, {how}: {check[0]} passes, and does not name it"
+
+
+@functools.cache
+def logs_by_cluster():
+    """The logs that begin at offset 0, by their first batch. No two clusters share that."""
+    found = collections.defaultdict(list)
+    for directory in logs():
+        offset, data = batches(directory)[0]
+        if offset == 0:
+            found[data].append(directory)
+    return list(found.values())
+
+
+def strangers(rng, work):
+    names = []
+    for folder, directories in zip(["prod", "staging"], rng.sample(logs_by_cluster(), 2)):
+        directory = rng.choice(directories)
+        parts = cut(rng, batches(directory), rng.randrange(3))
+        files = rng.choice([snapshots_of(directory), parts])
+        names.append(rng.choice(list(files)))
+        write(work / "ticket" / folder, {names[-1]: files[names[-1]]})
+    form = rng.choice(["folder", "folder", "tar.gz", "zip", "arguments"])
+    if form == "arguments":
+        paths = sorted(work.glob("ticket/*/*"))
+    else:
+        paths = [pack(work / "ticket", form)]
+
+    command = rng.choice(["info", "audit", "verify"])
+    _, document, errors = run(command, *paths)
+    if not document:
+        return f"{describe(names)}, {form}: no answer from {command}: {errors.strip()[:100]}"
+    if len(document["clusters"]) == 1:
+        first_lines = run_plain(command, *paths).stdout.split("\n\n")[0]
+        if "assumes" not in first_lines or "assumes" not in document["clusters"][0]["headline"]:
+            return f"{describe(names)}, {form}: {command} takes them for one cluster"
+
+
 LAWS = [
     packing,
     sides,
@@ -783,6 +891,8 @@ LAWS = [
     nothing,
     options,
     bundles,
+    spoiled,
+    strangers,
 ]
 
 if __name__ == "__main__":

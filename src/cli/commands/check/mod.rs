@@ -17,6 +17,7 @@ pub(crate) use args::{AuditArgs, InfoArgs, VerifyArgs};
 use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::Timestamp;
 use crate::base::problem::{Problem, Severity};
+use crate::base::text::counted;
 use crate::diagnosis::rule_runner::skipped_rules;
 use crate::image::rewind::require_known;
 use std::sync::Arc;
@@ -31,7 +32,7 @@ use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::config_files::ConfigFilesAudit;
 use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, MaxAge};
 use crate::evidence::series::{CopyReceipt, Findings, Receipt};
-use crate::evidence::{Cluster, Evidence, IdCollision};
+use crate::evidence::{Cluster, Evidence, IdCollision, collect};
 use crate::history::{ContradictionKind, Gap};
 use crate::image::{Needs, State};
 use crate::log::{BaseSnapshot, Log, ServerProperties};
@@ -39,6 +40,7 @@ use crate::model::Replica;
 use crate::plan::{Assessment, assess, assess_until_confirmed};
 use crate::recover::RecoveryPlan;
 use crate::render::formats::rows::RowFormat;
+use crate::source::Storage;
 use args::{CheckArgs, CheckFormat};
 use server_log::ServerLogAnswer;
 use std::path::{Path, PathBuf};
@@ -60,6 +62,8 @@ struct CheckRequest<'a> {
     options: DiagnoseOptions,
     filter: CauseFilter,
     fail_on: FailOn,
+    /// Whether `--server-log` was given.
+    reads_server_log: bool,
 }
 
 /// The answer for all clusters in the paths.
@@ -96,12 +100,12 @@ impl<'a> CheckRequest<'a> {
         });
         let is_only_for_start = command == CheckCommand::Verify;
         let filter = CauseFilter { is_only_for_start, ..CauseFilter::default() };
-        Self { command, check_args, options, filter, fail_on }
+        Self { command, check_args, options, filter, fail_on, reads_server_log: false }
     }
 
     fn assess(&self, global: &GlobalArgs) -> Result<CheckReport<'_>, Failure> {
         if let Some(files) = self.read_lone_config_files(global)? {
-            return self.assess_config_files(files);
+            return self.assess_config_files(files, global);
         }
 
         // The receipts come first, so that the older copies are read only once.
@@ -109,8 +113,12 @@ impl<'a> CheckRequest<'a> {
         if self.command == CheckCommand::Verify && global.at.is_none() {
             receipts = global.catalog(&self.check_args.paths).receipts(global.reveal);
         }
-        let AssessedClusters { clusters, cluster_id_collisions, read_errors, .. } =
-            assess_paths(&self.check_args.paths, &self.options, global)?;
+        let AssessedClusters {
+            mut clusters, cluster_id_collisions, read_errors, server_logs, ..
+        } = assess_paths(&self.check_args.paths, &self.options, global)?;
+        if let Some(last) = clusters.last_mut() {
+            last.diagnosis.not_checked.extend(self.describe_server_logs(&server_logs));
+        }
         let recovery_plan = match clusters.first() {
             Some(assessment) => RecoveryPlan::from_log(&assessment.cluster.best_node().log)?,
             None => None,
@@ -147,9 +155,12 @@ impl<'a> CheckRequest<'a> {
     fn assess_config_files(
         &self,
         files: Vec<ServerProperties>,
+        global: &GlobalArgs,
     ) -> Result<CheckReport<'_>, Failure> {
         let mut audit = ConfigFilesAudit::new(&files, &self.options.audit_options)?;
         audit.problems.retain(|problem| self.wants_code(problem.code.as_str()));
+        let others = collect(&self.check_args.paths, &[], &global.log_options());
+        audit.not_checked.extend(self.describe_server_logs(&others.server_logs));
         Ok(CheckReport {
             request: self,
             recovery_plan: None,
@@ -161,6 +172,21 @@ impl<'a> CheckRequest<'a> {
             config_files: Some(audit),
             lone_files: files,
         })
+    }
+
+    /// The entry under "Not checked" for the server logs among the files.
+    fn describe_server_logs(&self, paths: &[PathBuf]) -> Option<String> {
+        if self.reads_server_log {
+            return None;
+        }
+        let first = paths.iter().min_by_key(|path| (!path.ends_with("server.log"), *path))?;
+
+        let mut logs = first.display().to_string();
+        if paths.len() > 1 {
+            logs += &format!(" and {}", counted(paths.len() - 1, "other log", "other logs"));
+        }
+        let unpack = if Storage::Disk.is_file(first) { "" } else { "unpack it, and " };
+        Some(format!("{logs} ({unpack}use `audit --server-log`)"))
     }
 
     /// Whether `--only` and `--ignore` allow a code.
@@ -179,6 +205,7 @@ pub(crate) struct AssessedClusters {
     pub(crate) clusters: Vec<Assessment>,
     pub(crate) cluster_id_collisions: Vec<IdCollision>,
     pub(crate) read_errors: Vec<Error>,
+    server_logs: Vec<PathBuf>,
     /// The files of `--server-properties`.
     pub(crate) server_properties: Vec<ServerProperties>,
 }
@@ -225,8 +252,13 @@ fn assess_paths_once(
     global: &GlobalArgs,
 ) -> Result<AssessedClusters, Failure> {
     let server_properties = global.server_properties.clone();
-    let Evidence { clusters, cluster_id_collisions, mut read_errors, non_kafka_path_errors } =
-        collect_evidence(paths, &server_properties, options, global)?;
+    let Evidence {
+        clusters,
+        cluster_id_collisions,
+        mut read_errors,
+        non_kafka_path_errors,
+        server_logs,
+    } = collect_evidence(paths, &server_properties, options, global)?;
     if clusters.is_empty() && read_errors.len() == 1 {
         return Err(read_errors.remove(0).into());
     }
@@ -259,7 +291,13 @@ fn assess_paths_once(
             assessment.set_recover_command(&global.own_command(&args));
         }
     }
-    Ok(AssessedClusters { clusters, cluster_id_collisions, read_errors, server_properties })
+    Ok(AssessedClusters {
+        clusters,
+        cluster_id_collisions,
+        read_errors,
+        server_logs,
+        server_properties,
+    })
 }
 
 /// Reads all copies from earlier times, and adds their contradictions and resets to the diagnosis
@@ -566,6 +604,7 @@ pub(crate) fn audit(
     let mut request = CheckRequest::new(CheckCommand::Audit, &args.check_args);
     args.apply_to(&mut request.options.audit_options, &mut request.filter)?;
     let server_log = args.read_server_log()?;
+    request.reads_server_log = server_log.is_some();
 
     let global = &global.needing(Needs::Health);
     let mut report = request.assess(global)?;

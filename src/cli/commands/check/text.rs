@@ -144,7 +144,7 @@ fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> Str
         CheckCommand::Verify if assessment.diagnosis.worst_severity().is_some() => {
             intact_files_headline(assessment)
         }
-        _ => assessment.headline(),
+        _ => assessment.diagnosis.headline_lines(&assessment.cluster).join(" "),
     }
 }
 
@@ -291,6 +291,7 @@ fn add_first_lines(
         page.optional_line(assessment.verdict_warning(), Some(Tone::Warning));
     }
 
+    page.optional_line(diagnosis.assumed_join.clone(), Some(Tone::Warning));
     page.optional_line(diagnosis.describe_doubt_about_copy(&assessment.cluster), None);
     page.optional_line(unknown_health.map(|[unknown, _]| unknown), None);
     for line in diagnosis.unchecked_data_lines.iter().flatten() {

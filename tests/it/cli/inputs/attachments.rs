@@ -3,7 +3,7 @@
 use super::archives::{write_tar, write_zip};
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json, write_raw_segment};
 use crate::support::builder::{WRITE_TIME, acl, broker, cluster, write};
-use crate::support::{copy_dir, project, samples, unpack, walk};
+use crate::support::{case, copy_dir, project, samples, unpack, walk};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use kraftlens::internal::log::writer::BatchWriter;
@@ -37,7 +37,7 @@ fn write_log_dir(dir: &Path) {
     write_file(&dir.join("meta.properties"), "version=1\nnode.id=1\ncluster.id=c\n");
 }
 
-/// Checks that exactly the `expected` archive is named, and that only then the checks fail.
+/// Checks that exactly the `expected` file is named, and that only then the checks fail.
 #[track_caller]
 fn assert_unread(ticket: &Path, expected: Option<&str>) {
     let answer = run_json(&["audit", arg(ticket)]);
@@ -54,13 +54,28 @@ fn assert_unread(ticket: &Path, expected: Option<&str>) {
 }
 
 #[test]
-fn archive_that_is_not_opened_is_named_unless_it_cannot_be_a_node() {
+fn file_that_is_not_read_is_named_unless_it_is_not_ours() {
+    let text = &b"Error from server (NotFound): pods not found\n"[..];
+    let gzipped_text = gzip(text);
     let files = [
         ("node-2.tar.xz", XZ, true),
         ("kafka-logs.7z", XZ, true),
         ("node-2.zip", CUT_ZIP, true),
         ("00000000000000000000.log.xz", XZ, true),
         ("server.log.2026-03-01.xz", XZ, false),
+        ("node-2.tar", b"", true),
+        ("node-2.tar", text, true),
+        ("node-2.tar.gz", &gzipped_text, true),
+        ("node-2.tar.gz.gpg", XZ, true),
+        ("node-2/00000000000000000000.log", text, true),
+        ("node-2/snapshot.checkpoint", b"", true),
+        ("node-2/00000000000000000000.log", b"", false),
+        ("node-2/00000000000000000000.log.sha256", text, false),
+        ("node-2/log4j.properties", b"", false),
+        ("libs/kafka-clients.jar", CUT_ZIP, false),
+        ("data/backup/server.properties", b"", false),
+        ("lost-messages.zip", CUT_ZIP, true),
+        ("messages-20260301.xz", XZ, false),
         ("server.log.zip", CUT_ZIP, false),
         ("data/old.tar.xz", XZ, false),
         ("data/backup/old.tar.xz", XZ, false),
@@ -76,6 +91,106 @@ fn archive_that_is_not_opened_is_named_unless_it_cannot_be_a_node() {
             assert_eq!(kraftlens(["info", arg(&paths[0]), arg(&paths[1])]).status, 2, "{name}");
         }
     }
+}
+
+#[test]
+fn tar_without_an_extension_is_searched() {
+    let temp = tempfile::tempdir().unwrap();
+    write_log_dir(&temp.path().join("data"));
+    write_tar(&samples().join("broken"), File::create(temp.path().join("node2")).unwrap());
+    assert_eq!(items(&run_json(&["audit", arg(temp.path())])["clusters"]).len(), 2);
+}
+
+#[test]
+fn encrypted_zip_is_named() {
+    let temp = tempfile::tempdir().unwrap();
+    write_log_dir(&temp.path().join("data"));
+    let mut zip = crate::zip::zip([("notes".to_owned(), b"text".to_vec())], false);
+    write_file(&temp.path().join("more.zip"), &zip);
+    assert_unread(temp.path(), None);
+
+    // The lowest bit of the flags in the central directory.
+    let entry = zip.windows(4).position(|bytes| bytes == b"PK\x01\x02").unwrap();
+    zip[entry + 8] |= 1;
+    write_file(&temp.path().join("more.zip"), &zip);
+    assert_unread(temp.path(), Some("more.zip"));
+}
+
+#[test]
+fn empty_meta_properties_beside_loose_files_is_named() {
+    let temp = tempfile::tempdir().unwrap();
+    write(temp.path(), &cluster());
+    fs::remove_file(temp.path().join("partition.metadata")).unwrap();
+    write_file(&temp.path().join("meta.properties"), "");
+    assert_unread(temp.path(), Some("meta.properties"));
+}
+
+#[test]
+fn empty_server_properties_among_others_passes_no_check() {
+    let temp = tempfile::tempdir().unwrap();
+    let [node, hosts, tar] = ["data", "hosts", "hosts.tar"].map(|name| temp.path().join(name));
+    write_log_dir(&node);
+    let sound = fs::read(case("security/star-in-prefixed-acl/files/node-11.properties")).unwrap();
+    write_file(&hosts.join("a/server.properties"), sound);
+    write_file(&hosts.join("b/server.properties"), "");
+    write_tar(&hosts, File::create(&tar).unwrap());
+
+    let inputs: [&[&str]; 5] = [
+        &[arg(&hosts)],
+        &[arg(&tar)],
+        &[arg(temp.path())],
+        &[arg(&node), arg(&hosts)],
+        &[arg(&node), "--server-properties", arg(&hosts)],
+    ];
+    for input in inputs {
+        let output = kraftlens([&["audit", "--release=4.3", "--fail-on=error"], input].concat());
+        let text = output.out + &output.err;
+        assert!(output.status != 0 && text.contains("b/server.properties"), "{input:?}: {text}");
+    }
+}
+
+#[test]
+fn healthy_node_passes_inside_an_installation_and_among_logs() {
+    const LINE: &str = "[2026-03-01 00:00:00,000] INFO Started (kafka.server.KafkaRaftServer)\n";
+    const EXAMPLE: &str = "process.roles=broker,controller\nnode.id=1\nlog.dirs=/tmp/kraft-logs\n";
+    let temp = tempfile::tempdir().unwrap();
+    let docs = temp.path().join("docs");
+    write_file(&docs.join("index.html"), "<html>");
+
+    let home = temp.path().join("kafka");
+    copy_dir(&case("partitions/old-segment-beside-compacted/compacted"), &home.join("data"));
+    write_file(&home.join("site-docs/kafka_2.13-4.4.0-site-docs.tgz"), tar_gz(&docs));
+    write_file(&home.join("libs/kafka-clients-4.4.0.jar"), CUT_ZIP);
+    write_file(&home.join("config/server.properties"), EXAMPLE);
+    write_file(&home.join("config/consumer.properties"), "group.id=test\n");
+    write_file(&home.join("logs/server.log"), LINE.repeat(2000));
+    write_file(&home.join("logs/server.log.2026-02-28-23"), LINE);
+    write_file(&home.join("logs/kafka-request.log"), "");
+    write_file(&home.join("pods/kafka-0/0.log"), LINE);
+    write_file(&home.join("pods/kafka-0/0.log.20260228-230000.gz"), gzip(LINE.as_bytes()));
+    let tar = temp.path().join("kafka.tar.gz");
+    write_file(&tar, tar_gz(&home));
+
+    for path in [&home, &tar] {
+        let output = kraftlens(["audit", arg(path)]);
+        let text = output.out + &output.err;
+        assert_eq!(output.status, 0, "{text}");
+        assert_eq!(text.matches("server.log").count(), 1, "{text}");
+        assert!(text.contains("--server-log"), "{text}");
+    }
+
+    let log = home.join("logs/server.log");
+    let answer = only_cluster(&["audit", arg(&home), "--server-log", arg(&log)]);
+    assert!(!answer["notSeen"].to_string().contains("server.log"));
+}
+
+#[test]
+fn renamed_server_properties_is_named_with_its_option() {
+    let temp = tempfile::tempdir().unwrap();
+    write_log_dir(&temp.path().join("data"));
+    write_file(&temp.path().join("server.properties.txt"), "node.id=1\nprocess.roles=broker\n");
+    let notes = kraftlens(["audit", arg(temp.path())]).err;
+    assert!(notes.contains("server.properties.txt") && notes.contains("--server-properties"));
 }
 
 #[test]
@@ -225,6 +340,19 @@ fn copy_without_snapshots_is_doubted() {
         let text = kraftlens([command, arg(&tar)]).out;
         assert!(text.contains("*.checkpoint"), "{text}");
     }
+
+    // Its records are sound, although they refer to what only the snapshots have.
+    let aged = temp.path().join("aged");
+    copy_dir(&samples().join("aged/kept"), &aged);
+    for path in walk(&aged.join("__cluster_metadata-0")) {
+        if arg(&path).ends_with(".checkpoint") {
+            fs::remove_file(path).unwrap();
+        }
+    }
+    let answer = only_cluster(&["audit", arg(&aged)]);
+    assert_eq!(codes(&answer), ["state-before-unknown"]);
+    assert!(!answer["problems"].to_string().contains("unknown-topic"));
+    assert!(items(&answer["plan"]["loss"]["objects"]).is_empty());
 }
 
 #[test]

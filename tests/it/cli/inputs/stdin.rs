@@ -117,12 +117,12 @@ fn non_metadata_input_is_refused() {
         assert!(ran.err.contains(expected), "no {expected:?} in {}", ran.err);
     };
     refused(&mut std::io::empty(), "standard input is empty");
-    refused(&mut [0; 10240].as_slice(), "without a metadata directory");
+    refused(&mut [0; 10240].as_slice(), "the archive is empty");
     refused(&mut "tar: /var/lib/kafka: Cannot open\n".as_bytes(), "a text file");
     refused(&mut &b"\xfd7zXZ\0\0\x04\xe6\xd6\xb4\x46\x02\0\x21\x01\x16\0\0\0"[..], "xz -dc ");
     // Streams that never end.
     refused(&mut std::io::repeat(b'y'), "a text file");
-    refused(&mut std::io::repeat(0), "without a metadata directory");
+    refused(&mut std::io::repeat(0), "the archive is empty");
     let with_endless_tail = run_with_stdin(&["info", "-"], tar.chain(std::io::repeat(b'y')));
     assert_eq!(with_endless_tail.status, 0, "{}", with_endless_tail.err);
     let truncated = run_with_stdin(&["verify", "-"], tar.get(..tar.len() / 2).unwrap());
