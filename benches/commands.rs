@@ -332,12 +332,22 @@ fn measure_predictions(directory: &Path) -> ExitCode {
     const MAX_AUDITS: f64 = 3.0;
     let healthy = write_cluster(&directory.join("healthy"), TOPICS, Disks::Intact);
     let broken = write_cluster(&directory.join("lost-disks"), TOPICS, Disks::Lost);
-    let runs: [(&Path, &[&str]); 5] = [
+    let runs: [(&Path, &[&str]); 6] = [
         (&healthy, INFO),
         (&broken, INFO),
         (&healthy, &["whatif", "PATH"]),
         (&healthy, &["whatif", "PATH", "rack:a"]),
         (&healthy, PREFLIGHT),
+        (
+            &healthy,
+            &[
+                "list",
+                "PATH",
+                "topics",
+                "--columns",
+                "name,retention.ms,cleanup.policy,configsDiffer",
+            ],
+        ),
     ];
 
     let mut status = ExitCode::SUCCESS;

@@ -1,9 +1,11 @@
 //! Compares two different clusters by name, ignoring values that are inherently cluster-specific.
 
 use super::{Action, Difference};
-use crate::image::Image;
+use crate::image::{ConfigResource, Image};
+use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::is_node_specific;
 use crate::log::ServerProperties;
+use crate::model::effective_configs::setting_name;
 use crate::model::{Id, Kind, Value};
 use std::collections::HashSet;
 
@@ -65,16 +67,30 @@ pub(super) fn is_local_config(id: &Id) -> bool {
     is_node_specific(key) || ENDINGS.iter().any(|ending| key.ends_with(ending))
 }
 
-/// The file of another cluster to compare `file` with: one with the same roles, and if possible
-/// with the same node ID.
+/// The object that stands for a default of topics, wherever and under whichever synonym it is set.
+pub(super) fn topic_default_id(key: &str) -> Id {
+    let resource = ConfigResource { kind: ConfigResourceType::BROKER.0, name: "".into() };
+    Id::Config(resource, setting_name(key).into())
+}
+
+/// The file of another cluster to compare `file` with: one with the same roles or else a shared
+/// one, and if possible with the same node ID.
 pub(super) fn find_counterpart<'a>(
     file: &ServerProperties,
     others: &'a [ServerProperties],
 ) -> Option<&'a ServerProperties> {
+    let has_other_roles = |other: &ServerProperties| {
+        other.is_broker() != file.is_broker() || other.is_controller() != file.is_controller()
+    };
     let alike = others.iter().filter(|other| {
-        other.is_broker() == file.is_broker() && other.is_controller() == file.is_controller()
+        !has_other_roles(other)
+            || (other.may_be_of_broker() && file.may_be_of_broker())
+            || (other.is_controller() && file.is_controller())
     });
-    alike.min_by_key(|other| other.node_id() != file.node_id())
+    // Most keys of a combined node are those of its broker.
+    alike.min_by_key(|other| {
+        (has_other_roles(other), !other.is_broker(), other.node_id() != file.node_id())
+    })
 }
 
 /// Strips the cluster-specific parts of a difference. Returns `None` if nothing remains.

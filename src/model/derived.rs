@@ -12,7 +12,7 @@ use crate::model::access::{AccessHistory, Authorizer, User, find_users};
 use crate::model::availability::MinIsrResolver;
 use crate::model::effective_configs::{
     BrokerConfigs, ConfigAgreement, ConfigSource, EffectiveConfigs, InheritedValues, KeyComparison,
-    NO_NODE,
+    NO_NODE, TopicDefaults, setting_name,
 };
 use crate::model::nodes::{ControllerLifecycle, NodeHistory};
 use itertools::Itertools as _;
@@ -44,6 +44,7 @@ pub struct DerivedState<'a> {
     differing_broker_configs: OnceLock<Vec<KeyComparison>>,
     /// For each topic config, what applies to a topic that does not set it.
     topic_fallbacks: OnceLock<HashMap<&'static str, OnceLock<String>>>,
+    topic_defaults: OnceLock<TopicDefaults>,
     users: OnceLock<BTreeMap<Arc<str>, User>>,
 }
 
@@ -83,6 +84,7 @@ impl<'a> DerivedState<'a> {
             access_history: OnceLock::new(),
             differing_broker_configs: OnceLock::new(),
             topic_fallbacks: OnceLock::new(),
+            topic_defaults: OnceLock::new(),
             users: OnceLock::new(),
         }
     }
@@ -189,14 +191,16 @@ impl<'a> DerivedState<'a> {
         let configs = self.broker_configs();
         let all_brokers = || configs.broker_ids().pad_using(1, |_| NO_NODE);
         let describe = |values: InheritedValues| {
-            let mut text = values.describe_values(str::to_owned);
-            if let Some(value) = values.only_value() {
-                let sources = values.describe_sources();
-                text += &match humanize_config_value(key, value) {
-                    Some(amount) => format!(" ({amount}, {sources})"),
-                    None => format!(" ({sources})"),
-                };
-            }
+            let sources = values.describe_sources();
+            let is_unanimous = values.only_value().is_some();
+            let text = values.describe_values(|value| {
+                match humanize_config_value(setting_name(key), value) {
+                    Some(amount) if is_unanimous => format!("{value} ({amount}, {sources})"),
+                    Some(amount) => format!("{value} ({amount})"),
+                    None if is_unanimous => format!("{value} ({sources})"),
+                    None => value.to_owned(),
+                }
+            });
             text + &values.describe_unknown()
         };
 
@@ -213,10 +217,10 @@ impl<'a> DerivedState<'a> {
                     .clone()
             }
             (ConfigResourceType::BROKER, Ok(id)) => {
-                describe(configs.inherited_below(ConfigSource::Broker, key, [id]))
+                describe(configs.values_without(ConfigSource::Broker, key, [id]))
             }
             (ConfigResourceType::BROKER, Err(_)) if resource.name.is_empty() => {
-                describe(configs.inherited_below(ConfigSource::ClusterDefault, key, all_brokers()))
+                describe(configs.values_without(ConfigSource::ClusterDefault, key, all_brokers()))
             }
             _ => String::new(),
         }
@@ -237,6 +241,12 @@ impl<'a> DerivedState<'a> {
             let data = ObjectData::Replica(self.replicas.get(index as usize)?);
             return Some(Object::new(self.state.image().log(), id, data));
         }
+        if let Id::StaticConfig(node, key) = &id
+            && !self.server_properties.is_empty()
+            && let Some(file) = self.broker_configs().file_of_unreported(*node, key)
+        {
+            return Some(Object::new(self.state.image().log(), id, ObjectData::ConfigFile(file)));
+        }
         if let Id::EffectiveConfig(broker, key) = &id
             && let Some(record) = self
                 .broker_configs()
@@ -254,6 +264,11 @@ impl<'a> DerivedState<'a> {
 
     pub(crate) fn effective_configs(&self) -> EffectiveConfigs<'a> {
         EffectiveConfigs::from_files(self.state.image(), self.server_properties)
+    }
+
+    pub(crate) fn topic_defaults(&self) -> &TopicDefaults {
+        self.topic_defaults
+            .get_or_init(|| TopicDefaults::new(self.state.image(), self.server_properties))
     }
 
     pub(crate) fn min_isr(&self) -> &MinIsrResolver<'a> {

@@ -45,7 +45,7 @@ kinds! {
     Voter "voter" "voters" "voters of the quorum, dynamic or static";
     EpochLeader "epoch-leader" "epoch-leaders" "leaders of the metadata log by epoch";
     ZkMigration "zk-migration" "zk-migration" "the state of the ZooKeeper migration";
-    StaticConfig "static-config" "static-configs" "static configs that brokers reported";
+    StaticConfig "static-config" "static-configs" "static configs, reported or from files";
     EffectiveConfig "effective-config" "effective-configs"
         "effective configs of each broker, and where they are set";
     ConfigDifference "config-difference" "config-differences"

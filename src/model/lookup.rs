@@ -103,9 +103,16 @@ pub fn ids(state: &State, kind: Kind) -> Vec<Id> {
 }
 
 impl DerivedState<'_> {
-    /// Like [`Self::ids`], with unknown objects, or features that are supported but not enabled.
+    /// Like [`Self::ids`], with unknown objects, the static configs in files, or features that are
+    /// supported but not enabled.
     pub(crate) fn table_ids(&self, kind: Kind) -> Vec<Id> {
         let mut ids = self.ids(kind);
+        if kind == Kind::StaticConfig && !self.server_properties().is_empty() {
+            let in_files = self.broker_configs().keys_by_file();
+            ids.extend(in_files.map(|(node, key)| Id::StaticConfig(node, key.into())));
+            ids.sort();
+            ids.dedup();
+        }
         if let Some(unknowns) = self.state().image().unknowns() {
             ids.retain(|id| unknowns.object(id).is_none());
             ids.extend(unknowns.ids(kind));

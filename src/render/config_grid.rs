@@ -14,10 +14,10 @@
 //! ! num.replica.fetchers  4       2 on 46-50
 //! ```
 
-use crate::base::text::{
-    Thousands, counted, display_width, humanize_config_value, truncate_middle,
+use crate::base::text::{Thousands, counted, display_width, truncate_middle};
+use crate::model::effective_configs::{
+    ConfigAgreement, ConfigValue, KeyComparison, NOT_READ, describe_value,
 };
-use crate::model::effective_configs::{ConfigAgreement, ConfigValue, KeyComparison, NOT_READ};
 use itertools::Itertools as _;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -179,7 +179,7 @@ impl<'a> ConfigRow<'a> {
 
         let mut exceptions = Exceptions { most: String::new(), others: Vec::new() };
         for (index, ((value, is_dynamic), ids)) in groups.into_iter().enumerate() {
-            let value = self.describe_value(value);
+            let value = describe_value(&key.key, value, &key.effective_groups);
             let source = if is_dynamic { ", dynamic" } else { "" };
             if index == 0 {
                 exceptions.most = format!("{value}{source}");
@@ -192,30 +192,12 @@ impl<'a> ConfigRow<'a> {
         exceptions
     }
 
-    /// `7 days`, unless another value of the key would be rounded to the same.
-    fn describe_value(&self, value: &ConfigValue) -> String {
-        if *value == ConfigValue::Unknown {
-            return "unknown".to_owned();
-        }
-
-        let amount =
-            |value: &ConfigValue| humanize_config_value(&self.comparison.key, &value.to_string());
-        let Some(rounded) = amount(value) else { return value.to_string() };
-        let mut groups = self.comparison.effective_groups.iter();
-        let is_ambiguous =
-            groups.any(|it| it.value != *value && amount(&it.value).as_ref() == Some(&rounded));
-        if is_ambiguous { value.to_string() } else { rounded }
-    }
-
     /// What the values do not show.
     pub(crate) fn remark(&self) -> String {
-        match self.comparison.overriding_synonym {
+        match self.comparison.agreement {
             _ if self.comparison.is_unread => NOT_READ.to_owned(),
-            Some(synonym) => format!("overridden by {synonym}"),
-            None if self.comparison.agreement == ConfigAgreement::DiffersOverridden => {
-                "static values differ".to_owned()
-            }
-            None => String::new(),
+            ConfigAgreement::DiffersOverridden => "static values differ".to_owned(),
+            _ => String::new(),
         }
     }
 }

@@ -21,6 +21,8 @@ pub struct Problem {
     pub(crate) is_before_shutdown: bool,
     /// Whether it is a problem of the state that makes it harmful to start a node.
     pub(crate) endangers_start: bool,
+    /// Whether it keeps a start from being called safe, although `verify` does not report it.
+    pub(crate) casts_doubt_on_start: bool,
     /// The effects on partitions.
     pub consequences: Vec<Consequence>,
     /// Further facts.
@@ -34,6 +36,8 @@ pub struct Problem {
 pub enum Note {
     /// What is wrong with all of its subjects together.
     Explanation(String),
+    /// One line of a list that sums up its subjects. It need not be a sentence.
+    ListItem(String),
     /// What could be lost because of it. The loss of a start includes that.
     AtRisk(String),
     /// Anything else.
@@ -43,7 +47,10 @@ pub enum Note {
 impl Note {
     /// The sentences.
     pub fn text(&self) -> &str {
-        let (Self::Explanation(text) | Self::AtRisk(text) | Self::Remark(text)) = self;
+        let (Self::Explanation(text)
+        | Self::ListItem(text)
+        | Self::AtRisk(text)
+        | Self::Remark(text)) = self;
         text
     }
 }
@@ -68,6 +75,7 @@ impl Problem {
             faulty_nodes: Vec::new(),
             is_before_shutdown: false,
             endangers_start: false,
+            casts_doubt_on_start: false,
         }
     }
 

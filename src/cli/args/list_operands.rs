@@ -42,6 +42,13 @@ impl ListOperands {
         // `list PATH partitions orders`: the kind is right, and the word after it is too much.
         let before_last = self.rest.split_last().map_or(&[][..], |(_, others)| others);
         if before_last.iter().any(|it| has_kind(&it.to_string_lossy()) && !exists(it)) {
+            if !global.server_properties.is_empty() && self.rest.last().is_some_and(|it| exists(it))
+            {
+                let message = "--server-properties takes one path".to_owned();
+                let hint =
+                    "pass the folder that contains the files, or repeat the option".to_owned();
+                return Err(Failure::Other { message, hint: Some(hint) });
+            }
             let message = "list takes a kind or an object, but not both".to_owned();
             let hint = "use topic:NAME, 'partition:NAME-*', or a kind with --where".to_owned();
             return Err(Failure::Other { message, hint: Some(hint) });

@@ -13,6 +13,7 @@ use crate::history::{ObjectName, Presence};
 use crate::image::State;
 use crate::kafka::codes::AclResourceType;
 use crate::log::{Log, LogOptions, Origin, ReadDepth, ServerProperties};
+use crate::model::effective_configs::MAIN_TOPIC_KEYS;
 use crate::model::known::KnownImage;
 use crate::model::{
     Column, DerivedState, Doubt, Field, FieldType, Kind, Selector, UnknownField, Value,
@@ -26,6 +27,7 @@ use crate::render::formats::table::{RowBuffer, TableWriter};
 use crate::render::{stopped_cluster_note, wrap_text};
 use clap::Args;
 use itertools::Itertools as _;
+use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -115,7 +117,7 @@ pub(crate) fn run(
     }
     // Validate the arguments before reading the input.
     let request = ListRequest::parse(args, *kind)?;
-    if matches!(kind, Kind::EffectiveConfig | Kind::ConfigDifference)
+    if matches!(kind, Kind::StaticConfig | Kind::EffectiveConfig | Kind::ConfigDifference)
         && let Some(files) = args.operands.config_files(global)?
     {
         return list_config_files(&files, (*kind, name), &request, args, global, console);
@@ -189,9 +191,10 @@ pub(crate) fn run(
         Kind::EffectiveConfig | Kind::ConfigDifference => {
             broker_config_note(table.derived(), &files)
         }
+        Kind::StaticConfig => static_config_source_note(table.derived(), &files),
         _ => acl_note(&table, name, row_count, args),
     };
-    let assumption = if shows_table { assumed_min_isr_note(&table, &request) } else { None };
+    let assumption = unknown_config_note(&table, &request, shows_table);
     let cordons = if shows_table && *kind == Kind::Broker { cordon_note(&state) } else { None };
     if !global.quiet {
         for note in empty_note.into_iter().chain(note).chain(cordons).chain(assumption) {
@@ -343,6 +346,47 @@ fn list_config_files(
 
     print(&table, rows, request, &Envelope::new(&state, Caveats::default()), args, console)?;
     Ok(Outcome::default())
+}
+
+/// Names the brokers whose unknown static configs a column depends on.
+fn unknown_config_note(
+    table: &Table<'_>,
+    request: &ListRequest,
+    shows_table: bool,
+) -> Option<String> {
+    if table.kind != Kind::Topic {
+        return if shows_table { assumed_min_isr_note(table, request) } else { None };
+    }
+
+    let image = table.state().image();
+    let mut keys = Vec::new();
+    let mut brokers = BTreeSet::new();
+    for key in MAIN_TOPIC_KEYS {
+        if !request.named_columns.iter().any(|name| [key, "configsDiffer"].contains(name)) {
+            continue;
+        }
+        let defaults = table.derived().topic_defaults();
+        let unknown = Vec::from_iter(defaults.unknown_brokers(key));
+        // A topic that a filter has left out may be the very one that it was meant to find.
+        let mut values =
+            image.topics().iter().map(|topic| defaults.of_topic(image, topic).get(key));
+        if !unknown.is_empty()
+            && !defaults.keys_with_unknown_past.contains(key)
+            && values.any(|value| value.has_unknown_broker)
+        {
+            keys.push(key);
+            brokers.extend(unknown);
+        }
+    }
+    if keys.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "it is unknown which {} topics inherit from {}; use --server-properties to pass the \
+         complete files",
+        join_and(keys),
+        join_with_noun("broker", &Vec::from_iter(brokers))
+    ))
 }
 
 /// Names the leaders whose min.insync.replicas is unknown, unless every topic has its own.
@@ -555,6 +599,8 @@ struct ListRequest {
     sort: Vec<(&'static Field, bool)>,
     columns: Vec<&'static Field>,
     count_by: Option<&'static Field>,
+    /// The columns that any option names.
+    named_columns: Vec<&'static str>,
     /// The default columns that may be dropped. `None` if the columns were chosen.
     optional_columns: Option<Vec<&'static str>>,
 }
@@ -571,6 +617,7 @@ impl ListRequest {
         });
         let chosen = args.columns.iter().map(|name| field("--columns", name));
         let mut columns = chosen.collect::<Result<Vec<_>, _>>()?;
+        let mut named_columns = Vec::from_iter(columns.iter().map(|field| field.name));
         if columns.is_empty() {
             let all = args.format != RowFormat::Text;
             columns = kind.fields().filter(|field| all || field.is_default_column).collect();
@@ -585,11 +632,13 @@ impl ListRequest {
             filters.iter().any(|filter| filter.uses(field))
                 || sort.iter().any(|(key, _)| *key == field)
         };
+        let used = kind.fields().filter(|field| is_used(field)).chain(count_by);
+        named_columns.extend(used.map(|field| field.name));
         let mut optional = kind.optional_columns().to_vec();
         optional.retain(|name| !kind.field(name).is_ok_and(is_used));
         let has_default_columns = args.columns.is_empty() && count_by.is_none();
         let optional_columns = has_default_columns.then_some(optional);
-        Ok(Self { filters, sort, columns, count_by, optional_columns })
+        Ok(Self { filters, sort, columns, count_by, named_columns, optional_columns })
     }
 }
 

@@ -66,7 +66,8 @@ pub(in crate::diagnosis) fn confirm(
 fn casts_doubt_on_start(cause: &Cause) -> bool {
     // The simulation starts each node on the files that were passed. A node whose settings do not
     // match those of the others may not even find them.
-    let has_mismatch = cause.problem.code == config_mismatch::RULE.code();
+    let has_mismatch =
+        cause.problem.code == config_mismatch::RULE.code() || cause.problem.casts_doubt_on_start;
     cause.needs_action() && (cause.concerns_start() || has_mismatch)
 }
 

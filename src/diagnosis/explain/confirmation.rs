@@ -10,7 +10,9 @@ use crate::base::ids::{NodeId, Timestamp};
 use crate::base::problem::{Code, Problem, Severity, Subject, SubjectId};
 use crate::diagnosis::rules::Property;
 use crate::diagnosis::rules::configs::orphan_broker_config;
-use crate::diagnosis::rules::static_configs::{config_mismatch, unread_config};
+use crate::diagnosis::rules::static_configs::{
+    config_mismatch, static_config_drift, unread_config,
+};
 use crate::diagnosis::rules::topics::no_offsets_topic;
 use crate::diagnosis::{Cause, Diagnosis, Scope};
 use crate::evidence::{Cluster, Node};
@@ -268,6 +270,10 @@ fn is_about_other_config(problem: &Problem, message: &KnownMessage, subjects: &S
             return false;
         }
         return find_named_setting(problem, message, subjects).is_none();
+    }
+    if problem.code == static_config_drift::RULE.code() {
+        let mut keys = problem.subjects.ids().filter_map(SubjectId::config_key);
+        return !keys.any(|key| is_about_setting(message, subjects, key));
     }
     // Such a config has no effect until a broker inherits it.
     if problem.code == orphan_broker_config::RULE.code() {

@@ -4,7 +4,7 @@ mod unrated;
 
 pub use unrated::UnratedChange;
 
-use super::cross_cluster::{find_counterpart, is_local_config};
+use super::cross_cluster::{find_counterpart, is_local_config, topic_default_id};
 use super::describe::{Describer, format_subject, object_name};
 use super::matching::ImagePair;
 use super::record_losses::RecordLosses;
@@ -130,6 +130,8 @@ pub struct Comparison<'a> {
     /// Whether a created or deleted topic stands for its partitions and configs, and one change for
     /// all keys that a broker began to report.
     has_whole_topics: bool,
+    /// Whether what topics inherit is compared in place of the keys that set it.
+    compares_topic_defaults: bool,
     /// The `server.properties` of the nodes in the first and in the second state.
     server_properties: [&'a [ServerProperties]; 2],
 }
@@ -146,6 +148,7 @@ impl<'a> Comparison<'a> {
             assessor,
             losses,
             risk_filter: RiskFilter::default(),
+            compares_topic_defaults: selection.is_cross_cluster,
             has_whole_topics: !selection.is_exact(),
             server_properties: [&[], &[]],
         }
@@ -174,7 +177,7 @@ impl<'a> Comparison<'a> {
         for new in new_files {
             let mut old = old_files.iter().find(|old| old.node_id() == new.node_id());
             if self.selection.is_cross_cluster {
-                old = find_counterpart(new, old_files).or(old);
+                old = find_counterpart(new, old_files);
             }
             let Some(old) = old else { continue };
 
@@ -182,20 +185,62 @@ impl<'a> Comparison<'a> {
                 let is_reported = reports(self.images.before, &difference.id)
                     && reports(self.images.after, &difference.id);
                 let is_local = self.selection.is_cross_cluster && is_local_config(&difference.id);
-                if is_reported || is_local {
-                    continue;
+                if !is_reported && !is_local && !self.is_topic_default(&difference) {
+                    outcomes.push(self.judge_config_without_record(difference));
                 }
-                outcomes.push(match self.is_inherited(&difference) {
-                    Ok(true) => self.assess(difference, Reach::SelectedTopics),
-                    Ok(false) if self.selects_with(&difference, Effects::default()) => {
-                        self.assess(difference, Reach::AllTopics)
-                    }
-                    Ok(false) => DifferenceOutcome::Unselected,
-                    Err(Unknown) => unrated::unrated(difference, false),
-                });
             }
         }
         outcomes
+    }
+
+    fn judge_config_without_record(&self, difference: Difference) -> DifferenceOutcome {
+        match self.is_inherited(&difference) {
+            Ok(true) => self.assess(difference, Reach::SelectedTopics),
+            Ok(false) if self.selects_with(&difference, Effects::default()) => {
+                self.assess(difference, Reach::AllTopics)
+            }
+            Ok(false) => DifferenceOutcome::Unselected,
+            Err(Unknown) => unrated::unrated(difference, false),
+        }
+    }
+
+    /// Whether [`Self::topic_default_outcomes`] stands for a difference. One that is selected, as
+    /// by `--only static-configs`, stays if its replacement would not be.
+    fn is_topic_default(&self, difference: &Difference) -> bool {
+        let (Id::Config(_, key) | Id::StaticConfig(_, key)) = &difference.id else { return false };
+        if !self.compares_topic_defaults || !self.assessor.is_compared_as_topic_default(difference)
+        {
+            return false;
+        }
+
+        let asked = Selection { ignore: Vec::new(), ..self.selection.clone() };
+        let is_asked_for = |id| asked.selects_object(&RecordSubject::of(id));
+        is_asked_for(topic_default_id(key)) || !is_asked_for(difference.id.clone())
+    }
+
+    fn topic_default_outcomes(&self) -> Vec<DifferenceOutcome> {
+        if !self.compares_topic_defaults {
+            return Vec::new();
+        }
+        let differences = self.assessor.topic_default_differences().into_iter();
+        let outcomes = differences.map(|difference| match self.losses {
+            Some(losses) if losses.may_explain(&difference) => DifferenceOutcome::HiddenByDamage,
+            _ => self.judge_config_without_record(difference),
+        });
+        outcomes.collect()
+    }
+
+    /// For each of two clusters, the nodes whose defaults for topics could not be compared.
+    pub(crate) fn nodes_with_unknown_defaults(&self) -> [BTreeSet<i32>; 2] {
+        if !self.compares_topic_defaults {
+            return Default::default();
+        }
+        self.assessor.nodes_with_unknown_defaults()
+    }
+
+    /// Compares the broker configs of two clusters as they were written, as a revert needs them.
+    pub(crate) fn with_keys_as_written(self) -> Self {
+        Self { compares_topic_defaults: false, ..self }
     }
 
     /// Whether a term selects this object, which must not be an ACL, a topic or a partition.
@@ -364,6 +409,9 @@ impl<'a> Comparison<'a> {
 
     /// Decides what becomes of a difference. `None` if it is not even counted.
     fn judge(&self, difference: Difference, object: &Object<'_>) -> Option<DifferenceOutcome> {
+        if self.is_topic_default(&difference) {
+            return None;
+        }
         let mut difference = strip_routine(self.known_part(difference)?, self.selection)?;
         self.mark_if_only_reported(&mut difference);
         let is_change = self.selection.include_volatile || !difference.is_volatile();
@@ -434,8 +482,11 @@ impl<'a> Comparison<'a> {
         };
         let is_cross_cluster = self.selection.is_cross_cluster;
         for_each_difference(self.images, is_cross_cluster, |_| true, judge, &mut merge_or_emit)?;
-        let others =
-            self.server_properties_outcomes().into_iter().chain(self.outcomes_of_unknowns());
+        let others = self
+            .topic_default_outcomes()
+            .into_iter()
+            .chain(self.server_properties_outcomes())
+            .chain(self.outcomes_of_unknowns());
         for outcome in reported_keys.into_changes().chain(others) {
             count_and_emit((None, outcome))?;
         }

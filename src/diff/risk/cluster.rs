@@ -4,6 +4,7 @@ use super::{Action, Difference, MIN_SAFE_COPIES, RiskAssessor, RiskCode as R, Ri
 use crate::base::text::{Thousands, counted};
 use crate::image::KRAFT_VERSION;
 use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
+use crate::model::Id;
 use crate::model::known::{Known, KnownState, Unknown, is_any_true};
 
 impl RiskAssessor<'_> {
@@ -108,7 +109,11 @@ impl RiskAssessor<'_> {
 
     /// The listeners and the release of a broker or controller.
     fn assess_registration(&self, difference: &Difference, found: &mut RiskList) -> Known<()> {
-        if difference.fields.iter().any(|field| field.name.starts_with("endpoints.")) {
+        // Nobody connects to a controller that does not vote.
+        let had_clients =
+            !matches!(difference.id, Id::Controller(id) if !self.before.may_be_voter(id));
+        if had_clients && difference.fields.iter().any(|field| field.name.starts_with("endpoints."))
+        {
             self.assess_registered_listeners(&difference.id, found)?;
         }
         if let [Some(Value::LevelRange(_, old)), Some(Value::LevelRange(_, new))] =

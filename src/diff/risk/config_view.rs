@@ -1,13 +1,14 @@
 //! The effective configs of one side of a comparison, each with the place that it comes from.
 
+use super::topic_defaults::DefaultGroup;
 use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ConfigKey, Scope};
 use crate::log::ServerProperties;
-use crate::model::effective_configs::{ConfigSource, Setting};
+use crate::model::effective_configs::{ConfigLink, ConfigSource, DynamicEdits};
 use crate::model::known::{Known, KnownImage, KnownTopic};
 use std::borrow::Cow;
-use std::collections::{BTreeMap, HashMap};
+use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 type ConfigOnNode = (&'static str, i32);
@@ -20,22 +21,32 @@ pub(super) struct Resolved {
     source: ConfigSource,
     /// The key at that source, which may be a synonym.
     key: String,
-    /// Whether the node's static configs, which decide here, are unknown.
+    /// Whether the node's static configs, which decide here, are not all known.
     pub(super) is_assumed: bool,
+    /// Whether none of them is.
+    pub(super) is_guessed: bool,
 }
 
 impl Resolved {
-    fn new(setting: Option<Setting>) -> Self {
-        let Setting { source, key, value, .. } =
-            setting.unwrap_or_else(|| Setting::new(ConfigSource::Default, "", None, None));
+    fn new(link: Option<ConfigLink>) -> Self {
+        let Some(link) = link else { return Self::known(ConfigSource::Default, None) };
+        let is_guessed = link.is_guessed();
+        let is_assumed =
+            is_guessed || (!link.is_known() && link.setting.source != ConfigSource::Default);
+
         // What a broker reports is what its file said.
+        let source = link.setting.source;
         let source = if source == ConfigSource::BrokerStatic { ConfigSource::File } else { source };
-        Self { value, source, key, is_assumed: false }
+        Self { value: link.setting.value, source, key: link.setting.key, is_assumed, is_guessed }
+    }
+
+    fn known(source: ConfigSource, value: Option<String>) -> Self {
+        Self { value, source, key: String::new(), is_assumed: false, is_guessed: false }
     }
 
     /// A value that the topic itself sets.
     pub(super) fn of_topic(value: String) -> Arc<Self> {
-        Arc::new(Self::new(Some(Setting::new(ConfigSource::Topic, "", Some(value), None))))
+        Arc::new(Self::known(ConfigSource::Topic, Some(value)))
     }
 
     /// Whether this key at this source supplies the value. Static configs are
@@ -48,17 +59,24 @@ impl Resolved {
 /// The configs of a state, and of the states that further changes would lead to.
 #[derive(Debug)]
 pub(super) struct ConfigView<'a> {
-    image: KnownImage<'a>,
-    files: &'a [ServerProperties],
-    /// Dynamic configs that replace those of the image. `None` deletes one.
-    edits: BTreeMap<ConfigResource, BTreeMap<String, Option<String>>>,
+    pub(super) image: KnownImage<'a>,
+    pub(super) files: &'a [ServerProperties],
+    edits: DynamicEdits,
     /// By topic config and node. Every topic asks for the same few values.
     inherited: Mutex<HashMap<ConfigOnNode, Known<Arc<Resolved>>>>,
+    /// By topic config.
+    pub(super) default_groups: Mutex<HashMap<&'static str, Known<Arc<[DefaultGroup]>>>>,
 }
 
 impl<'a> ConfigView<'a> {
     pub(super) fn new(image: KnownImage<'a>, files: &'a [ServerProperties]) -> Self {
-        Self { image, files, edits: BTreeMap::new(), inherited: Mutex::default() }
+        Self {
+            image,
+            files,
+            edits: DynamicEdits::new(),
+            inherited: Mutex::default(),
+            default_groups: Mutex::default(),
+        }
     }
 
     /// Sets or deletes a dynamic config.
@@ -67,6 +85,7 @@ impl<'a> ConfigView<'a> {
         edits.insert(key.to_owned(), value.map(str::to_owned));
         if resource.kind == ConfigResourceType::BROKER.0 {
             self.inherited = Mutex::default();
+            self.default_groups = Mutex::default();
         }
     }
 
@@ -109,40 +128,13 @@ impl<'a> ConfigView<'a> {
     pub(super) fn inherited(&self, config: &'static ConfigKey, node: i32) -> Known<Arc<Resolved>> {
         let mut cache = self.inherited.lock().unwrap_or_else(PoisonError::into_inner);
         let entry = cache.entry((config.name, node));
-        entry.or_insert_with(|| self.resolve_inherited(config, node).map(Arc::new)).clone()
-    }
-
-    fn resolve_inherited(&self, config: &ConfigKey, node: i32) -> Known<Resolved> {
-        let mut settings = self.image.inherited_topic_settings(self.files, node, config)?;
-        // Only the first synonym can be set dynamically.
-        if let Some(key) = config.broker_synonyms.first() {
-            self.apply_edits(&mut settings, node, key)?;
-        }
-
-        let first = settings.into_iter().next();
-        let file = self.file_of(node).map_or(&[][..], std::slice::from_ref);
-        let is_known = |key| self.image.knows_static_config(file, node, key);
-        let is_assumed = first.as_ref().is_none_or(|it| it.source >= ConfigSource::File)
-            && !config.broker_synonyms.iter().copied().all(is_known);
-        Ok(Resolved { is_assumed, ..Resolved::new(first) })
+        let resolve = || self.image.inherited_link(self.files, &self.edits, node, config);
+        entry.or_insert_with(|| Ok(Arc::new(Resolved::new(resolve()?)))).clone()
     }
 
     /// The value of a broker config on a node.
     pub(super) fn of_node(&self, node: i32, key: &str) -> Known<Resolved> {
-        let mut settings = self.image.broker_settings(self.files, node, key)?;
-        self.apply_edits(&mut settings, node, key)?;
-        let first = settings.into_iter().find(|setting| setting.value.is_some());
-
-        // Kafka: AbstractConfig.valuesWithPrefixOverride. The connection limits of a listener apply
-        // in addition to the broker's.
-        if first.as_ref().is_none_or(|setting| setting.source == ConfigSource::Default)
-            && let Some(bare) = configs::definition(ConfigResourceType::BROKER, key)
-            && bare.name != key
-            && !bare.name.starts_with("max.connection")
-        {
-            return self.of_node(node, bare.name);
-        }
-        Ok(Resolved::new(first))
+        Ok(Resolved::new(self.image.effective_link(self.files, &self.edits, node, key)?))
     }
 
     /// Whether [`Self::of_node`] is known, and not just assumed to be Kafka's default.
@@ -154,22 +146,5 @@ impl<'a> ConfigView<'a> {
     /// The `server.properties` that was given for a node.
     pub(super) fn file_of(&self, node: i32) -> Option<&'a ServerProperties> {
         self.files.iter().find(|file| file.node_id() == Some(node))
-    }
-
-    fn apply_edits(&self, settings: &mut Vec<Setting>, node: i32, key: &str) -> Known<()> {
-        let places =
-            [(ConfigSource::Broker, node.to_string()), (ConfigSource::ClusterDefault, "".into())];
-        for (source, name) in places {
-            let resource = ConfigResource { kind: ConfigResourceType::BROKER.0, name: name.into() };
-            let Some(value) = self.edited(&resource, key) else { continue };
-
-            settings.retain(|setting| setting.source != source);
-            let setting = Setting::new(source, key, value.clone(), None);
-            let releases = self.image.releases(node)?;
-            if value.is_some() && setting.why_ignored(releases).is_none() {
-                settings.insert(settings.partition_point(|other| other.source < source), setting);
-            }
-        }
-        Ok(())
     }
 }

@@ -14,7 +14,7 @@ use crate::model::effective_configs::{ConfigSource, NO_NODE};
 use crate::model::known::{Known, KnownTopic, is_any_true};
 use std::collections::BTreeSet;
 
-const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
+pub(super) const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
 
 /// A key at the place where it is set.
 #[derive(Clone, Copy, Debug)]
@@ -22,27 +22,21 @@ pub(super) enum ConfigPlace<'a> {
     Dynamic(&'a ConfigResource, &'a str),
     /// In the `server.properties` of a node, or in what it reports of that.
     Static(i32, &'a str),
+    /// Wherever the brokers of two clusters have this default for topics.
+    TopicDefault(&'a str),
 }
 
 impl<'a> ConfigPlace<'a> {
-    pub(super) fn of(id: &'a Id) -> Option<Self> {
-        match id {
-            Id::Config(resource, key) => Some(Self::Dynamic(resource, key)),
-            Id::StaticConfig(node, key) => Some(Self::Static(*node, key)),
-            _ => None,
-        }
-    }
-
     fn key(self) -> &'a str {
         match self {
-            Self::Dynamic(_, key) | Self::Static(_, key) => key,
+            Self::Dynamic(_, key) | Self::Static(_, key) | Self::TopicDefault(key) => key,
         }
     }
 
     fn resource_type(self) -> ConfigResourceType {
         match self {
             Self::Dynamic(resource, _) => ConfigResourceType(resource.kind),
-            Self::Static(..) => ConfigResourceType::BROKER,
+            Self::Static(..) | Self::TopicDefault(_) => ConfigResourceType::BROKER,
         }
     }
 
@@ -60,6 +54,7 @@ impl<'a> ConfigPlace<'a> {
             Self::Dynamic(resource, _) if resource.name.is_empty() => ConfigSource::ClusterDefault,
             Self::Dynamic(..) => ConfigSource::Broker,
             Self::Static(..) => ConfigSource::File,
+            Self::TopicDefault(_) => return true,
         };
         value.is_from(source, self.key())
     }
@@ -74,10 +69,12 @@ pub(super) struct Transition {
     pub(super) is_old_assumed: bool,
     pub(super) is_new_assumed: bool,
     pub(super) nodes: Vec<i32>,
+    /// Whether these are the least safe values of some topics in two clusters.
+    pub(super) is_by_name: bool,
 }
 
 impl Transition {
-    fn between(config: &ConfigKey, old: &Resolved, new: &Resolved) -> Self {
+    pub(super) fn between(config: &ConfigKey, old: &Resolved, new: &Resolved) -> Self {
         Self {
             config: config.name,
             old: old.value.clone(),
@@ -85,6 +82,7 @@ impl Transition {
             is_old_assumed: old.is_assumed,
             is_new_assumed: new.is_assumed,
             nodes: Vec::new(),
+            is_by_name: false,
         }
     }
 
@@ -110,13 +108,27 @@ impl Transition {
 }
 
 impl RiskAssessor<'_> {
+    pub(super) fn place_of<'d>(&self, difference: &'d Difference) -> Option<ConfigPlace<'d>> {
+        let has_record = difference.before_record.or(difference.after_record).is_some();
+        match &difference.id {
+            Id::Config(resource, key)
+                if self.is_cross_cluster && !has_record && resource.name.is_empty() =>
+            {
+                Some(ConfigPlace::TopicDefault(key))
+            }
+            Id::Config(resource, key) => Some(ConfigPlace::Dynamic(resource, key)),
+            Id::StaticConfig(node, key) => Some(ConfigPlace::Static(*node, key)),
+            _ => None,
+        }
+    }
+
     pub(super) fn assess_config(
         &self,
         difference: &Difference,
         reach: Reach,
         found: &mut RiskList,
     ) -> Known<()> {
-        let Some(place) = ConfigPlace::of(&difference.id) else { return Ok(()) };
+        let Some(place) = self.place_of(difference) else { return Ok(()) };
         let values = difference.old_and_new("value");
         if values == [None, None] {
             return Ok(());
@@ -261,6 +273,9 @@ impl RiskAssessor<'_> {
             return topic.map_or(Ok(Vec::new()), |topic| self.topic_transitions(topic, key));
         }
         let Some(config) = place.inheriting_config() else { return Ok(Vec::new()) };
+        if let ConfigPlace::TopicDefault(_) = place {
+            return self.transitions_by_name(config);
+        }
 
         // The same edit in the files of all brokers then has the same effect, and is one row.
         let edited_nodes = self.nodes_with(place);
@@ -290,6 +305,10 @@ impl RiskAssessor<'_> {
             return Ok(Vec::new());
         };
         let is_new = self.is_new(topic)?;
+        if self.is_cross_cluster && !is_new {
+            return Ok(vec![self.transition_by_name(config, Some(topic))?]);
+        }
+
         let old_override =
             if is_new { None } else { self.configs_before.topic_override(topic, key)? };
         let old_override = old_override.map(Resolved::of_topic);
@@ -339,6 +358,7 @@ impl RiskAssessor<'_> {
     fn nodes_with(&self, place: ConfigPlace<'_>) -> Vec<i32> {
         match place {
             ConfigPlace::Static(node, _) => vec![node],
+            ConfigPlace::TopicDefault(_) => self.broker_ids(),
             ConfigPlace::Dynamic(resource, _) if resource.name.is_empty() => self.broker_ids(),
             ConfigPlace::Dynamic(resource, _) => Vec::from_iter(resource.name.parse().ok()),
         }

@@ -18,6 +18,7 @@ mod partitions;
 mod quotas;
 mod steps;
 mod topic_configs;
+mod topic_defaults;
 mod values;
 
 pub(crate) use access::rate_lone_acl;
@@ -36,7 +37,7 @@ use crate::model::known::{Known, KnownImage, KnownState, KnownTopic, Unknown, is
 use crate::model::{Id, Value};
 use access::{AccessFacts, CheckedPasswords};
 use config_view::ConfigView;
-use configs::{ConfigPlace, Transition};
+use configs::Transition;
 use listeners::BrokersByAddress;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -171,7 +172,7 @@ impl<'a> RiskAssessor<'a> {
                 && is_any_true(selected().map(|topic| topic?.has_replica_on(&[id])))?);
         }
 
-        let Some(place) = ConfigPlace::of(&difference.id) else { return Ok(false) };
+        let Some(place) = self.place_of(difference) else { return Ok(false) };
         if matches!(difference.action, Action::Reported | Action::Unreported) {
             return Ok(false);
         }

@@ -4,7 +4,7 @@ use super::{Action, Difference, MIN_SAFE_COPIES, RiskAssessor, RiskCode as R, Ri
 use crate::base::ids::Uuid;
 use crate::image::BrokerList;
 use crate::model::Id;
-use crate::model::availability::ElectionLoss;
+use crate::model::availability::{ElectionLoss, MIN_ISR_KEY};
 use crate::model::known::{Known, KnownPartition, KnownState, Unknown};
 
 impl RiskAssessor<'_> {
@@ -138,12 +138,36 @@ impl RiskAssessor<'_> {
         let replicas = partition.replica_count()?;
         found.add_if(replicas == 1 && self.has_brokers_for_safe_topic()?, R::SingleReplica);
 
+        let rated = self.assess_new_min_isr(partition, found);
+
         // A topic with fewer replicas than its min.insync.replicas may never take a write.
         if let Some(required) = self.derived_after.unmet_min_isr(partition)?
             && usize::try_from(required).is_ok_and(|required| replicas < required)
         {
             found
                 .add_with_details(R::UnderMinIsr, format!("{replicas} of the {required} required"));
+        }
+        rated
+    }
+
+    /// Any replica may become the leader, and then applies its own broker's default.
+    fn assess_new_min_isr(&self, partition: KnownPartition<'_>, found: &mut RiskList) -> Known<()> {
+        let replicas = partition.target_replicas()?;
+        let count = replicas.len();
+        if count < 2 {
+            return Ok(());
+        }
+
+        for broker in replicas {
+            let min_isr = self.configs_after.of_topic(partition.topic(), broker, MIN_ISR_KEY)?;
+            if min_isr.and_then(|value| value.trim().parse().ok()) >= Some(count) {
+                let reason = format!(
+                    "its {MIN_ISR_KEY} needs all {count} replicas, so one restart stops writes with \
+                     acks=all"
+                );
+                found.add_with_reason(R::MinIsrAboveReplicas, reason);
+                break;
+            }
         }
         Ok(())
     }

@@ -31,16 +31,20 @@ impl<'a> StepRater<'a> {
         files: &'a [ServerProperties],
         is_cross_cluster: bool,
     ) -> Self {
-        let assessor = |first, second| {
+        let assessor = |first, second, is_cross_cluster| {
             let [first, second] = [first, second].map(|state| KnownState::new(state, files));
             RiskAssessor::new(first, second, is_cross_cluster)
         };
 
         // Deleting a topic is a step that may be skipped, so every topic may keep its clients.
-        let mut backward = assessor(after, before);
+        let mut backward = assessor(after, before, is_cross_cluster);
         backward.remaining_topics = sorted_topic_names(backward.before).into();
 
-        Self { forward: assessor(before, after), backward, running: assessor(after, after) }
+        Self {
+            forward: assessor(before, after, is_cross_cluster),
+            backward,
+            running: assessor(after, after, false),
+        }
     }
 
     /// Whether a difference is itself a high risk.

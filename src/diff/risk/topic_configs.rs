@@ -4,7 +4,7 @@ use super::configs::Transition;
 use super::values::ValueChange;
 use super::{Reach, Risk, RiskAssessor, RiskCode, RiskCode as R, RiskList};
 use crate::base::text::{Thousands, counted};
-use crate::kafka::configs::DangerousConfig;
+use crate::kafka::configs::{DangerousConfig, Scope, exact_definition};
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::known::{Known, KnownPartition, KnownTopic, is_any_true};
 use std::collections::{BTreeMap, BTreeSet};
@@ -48,13 +48,20 @@ impl RiskAssessor<'_> {
         let is_everywhere = nodes.iter().any(|it| self.decides_for_all_topics(*it, values.name))
             || self.broker_ids().iter().all(|broker| nodes.contains(broker));
 
+        let is_reached = |topic: KnownTopic<'_>| {
+            if transition.is_by_name
+                && let Some(config) = exact_definition(Scope::Topic, transition.config)
+            {
+                return Ok(self.transition_by_name(config, Some(topic))? == *transition);
+            }
+            if is_everywhere { Ok(true) } else { topic.has_replica_on(nodes) }
+        };
+
         let mut topics_by_code = BTreeMap::<RiskCode, u64>::new();
         let mut rated = Ok(());
         let mut has_heir = false;
         let mut visit = |topic: KnownTopic<'_>, codes: &mut BTreeSet<RiskCode>| {
-            if self.inherits(topic, values.name)?
-                && (is_everywhere || topic.has_replica_on(nodes)?)
-            {
+            if self.inherits(topic, values.name)? && is_reached(topic)? {
                 has_heir = true;
                 self.rate_for_topic(&TopicChange { topic, values: &values, nodes }, code, codes)?;
             }

@@ -8,6 +8,7 @@ use crate::kafka::configs::{
     self, ConfigKey, DangerousConfig, SUPER_USERS_KEY, Type, parse_java_double,
 };
 use crate::kafka::secrets::is_masked_or_from_provider;
+use crate::model::effective_configs::unit_factor;
 use std::collections::BTreeSet;
 
 /// A retention that falls by this factor loses nearly all that it kept.
@@ -50,7 +51,7 @@ impl<'a> ValueChange<'a> {
             && let Some(inheriting) = configs::inheriting_topic_configs(key).next()
         {
             definition = Some(inheriting);
-            factor = milliseconds_per_unit(key);
+            factor = unit_factor(key, inheriting.name);
         }
 
         let normalize = |value: Option<&str>| {
@@ -269,7 +270,7 @@ impl<'a> ValueChange<'a> {
             return Some("unlimited".to_owned());
         }
 
-        let factor = milliseconds_per_unit(self.name);
+        let factor = unit_factor(self.name, "retention.ms");
         if factor > 1 || self.name.ends_with(".ms") {
             let milliseconds = number.saturating_mul(factor).to_string();
             let readable = humanize_config_value("retention.ms", &milliseconds);
@@ -324,15 +325,6 @@ impl<'a> ValueChange<'a> {
 
 fn is_true(value: &str) -> bool {
     value.eq_ignore_ascii_case("true")
-}
-
-/// 1 for a key that is not in hours or minutes.
-fn milliseconds_per_unit(key: &str) -> i64 {
-    match key.rsplit('.').next() {
-        Some("hours") => 3_600_000,
-        Some("minutes") => 60_000,
-        _ => 1,
-    }
 }
 
 #[cfg(test)]

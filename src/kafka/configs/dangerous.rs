@@ -2,7 +2,7 @@
 //!
 //! The risks of `diff` and the warnings in advice both ask here.
 
-use super::{definition, inheriting_topic_configs};
+use super::{definition, inheriting_topic_configs, must_match};
 use crate::kafka::codes::ConfigResourceType;
 
 /// What a dangerous config controls.
@@ -131,6 +131,18 @@ impl DangerousConfig {
             }
             _ => None,
         }
+    }
+}
+
+/// A sort key for broker configs that differ between nodes: the lower, the more harm that can do.
+pub(crate) fn risk_rank(key: &str) -> u8 {
+    use DangerousConfig as D;
+    match D::of(ConfigResourceType::BROKER, key) {
+        Some(D::Retention | D::CleanupPolicy) => 0,
+        Some(D::Authorization | D::MinIsr | D::UncleanElection) => 1,
+        Some(_) => 2,
+        None if must_match(key) => 3,
+        None => 4,
     }
 }
 

@@ -13,12 +13,12 @@ mod units;
 mod unread_keys;
 mod valid_values;
 
-pub(crate) use dangerous::DangerousConfig;
+pub(crate) use dangerous::{DangerousConfig, risk_rank};
 pub(crate) use dynamic::{THREAD_COUNT_KEYS, can_resize_thread_pool, why_broker_ignores};
 pub(crate) use reported::parse_reported_value;
 pub(crate) use roles::{
     BOOTSTRAP_SERVERS_KEY, BROKERS_DEFER_TO_CONTROLLER, ConfigReader, PROTOCOL_MAP_KEY,
-    SHARED_CONFIGS, is_in_example_of_controller, may_differ_by_node, parse_protocol_map, reader_of,
+    is_in_example_of_controller, may_differ_by_node, must_match, parse_protocol_map, reader_of,
 };
 pub(crate) use unread_keys::{
     CorrectedLine, WrongKey, find_wrong_key, has_capitalized_listener, is_read_from_file,
@@ -38,6 +38,8 @@ use std::sync::LazyLock;
 /// The settings of StandardAuthorizer, which are not among the broker's definitions.
 pub(crate) const ALLOW_EVERYONE_KEY: &str = "allow.everyone.if.no.acl.found";
 pub(crate) const SUPER_USERS_KEY: &str = "super.users";
+
+pub(crate) const AUTO_JOIN_KEY: &str = "controller.quorum.auto.join.enable";
 
 /// The principals in one entry of `super.users`. There are several if commas or spaces stand where
 /// Kafka expects semicolons. The commas in the name of a certificate separate nothing.
@@ -346,7 +348,12 @@ pub(crate) fn is_non_secret_mirror_key(name: &str) -> bool {
 pub(crate) fn inheriting_topic_configs(
     broker_name: &str,
 ) -> impl Iterator<Item = &'static ConfigKey> {
-    all().iter().filter(move |c| c.broker_synonyms.contains(&broker_name))
+    // This is asked for every key of every broker.
+    static BY_SYNONYM: LazyLock<BTreeMap<&str, &ConfigKey>> = LazyLock::new(|| {
+        let pairs = all().iter().flat_map(|c| c.broker_synonyms.iter().map(move |key| (*key, c)));
+        pairs.collect()
+    });
+    BY_SYNONYM.get(broker_name).copied().into_iter()
 }
 
 /// Whether Kafka 4.2 and later keep a key of a resource when they replay its record. Other keys

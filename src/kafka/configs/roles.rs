@@ -1,6 +1,8 @@
 //! Which nodes read a static config, and on which configs these must agree.
 
-use super::{ALLOW_EVERYONE_KEY, SUPER_USERS_KEY, inheriting_topic_configs, is_node_specific};
+use super::{
+    ALLOW_EVERYONE_KEY, AUTO_JOIN_KEY, SUPER_USERS_KEY, inheriting_topic_configs, is_node_specific,
+};
 use crate::kafka::releases::Release;
 use std::collections::BTreeMap;
 
@@ -29,7 +31,7 @@ pub(crate) const BOOTSTRAP_SERVERS_KEY: &str = "controller.quorum.bootstrap.serv
 /// The configs on which all nodes that read them must agree.
 // Kafka: ControllerServer.startup passes the controllers' configs to QuorumController.Builder.
 // ControllerApis reads delete.topic.enable, and KafkaApis auto.create.topics.enable.
-pub(crate) const SHARED_CONFIGS: &[(&str, ConfigReader)] = &[
+const SHARED_CONFIGS: &[(&str, ConfigReader)] = &[
     ("authorizer.class.name", ConfigReader::AllNodes),
     ("auto.create.topics.enable", ConfigReader::Brokers),
     ("log.cleanup.policy", ConfigReader::Brokers),
@@ -52,6 +54,11 @@ pub(crate) const SHARED_CONFIGS: &[(&str, ConfigReader)] = &[
     ("default.replication.factor", ConfigReader::ControllersForNewTopics),
     ("num.partitions", ConfigReader::ControllersForNewTopics),
 ];
+
+/// Whether all nodes that read a broker config must agree on it, whatever their roles.
+pub(crate) fn must_match(key: &str) -> bool {
+    SHARED_CONFIGS.iter().any(|(name, _)| *name == key)
+}
 
 pub(crate) const PROTOCOL_MAP_KEY: &str = "listener.security.protocol.map";
 
@@ -118,12 +125,14 @@ pub(crate) fn is_in_example_of_controller(key: &str, value: &str) -> bool {
 }
 
 /// Whether the nodes of one cluster may well have their own values of a broker config. Besides
-/// [`is_node_specific`], these are the keys that follow from a node's listeners and addresses.
+/// [`is_node_specific`], these are the keys that follow from a node's listeners and addresses, or
+/// from whether it is joining or leaving the quorum.
 pub(crate) fn may_differ_by_node(name: &str) -> bool {
     is_node_specific(name)
         || matches!(
             name,
             "controller.listener.names"
+                | AUTO_JOIN_KEY
                 | BOOTSTRAP_SERVERS_KEY
                 | "early.start.listeners"
                 | "inter.broker.listener.name"

@@ -1,7 +1,9 @@
 //! The configs of all brokers side by side, and where each value comes from.
 
-use super::resolution::static_setting;
-use crate::image::{ConfigResource, Image};
+use super::RACK_KEY;
+use super::chain::{Certainty, ConfigChain, ConfigLink};
+use super::resolution::{NodeStatics, setting_name, static_setting};
+use crate::image::{Broker, ConfigResource, Image};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ConfigKey, THREAD_COUNT_KEYS};
 use crate::kafka::releases::{Release, ReleaseRange};
@@ -43,10 +45,12 @@ pub(crate) struct BrokerConfigs<'a> {
     pub(crate) reveals_secrets: bool,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct StaticSources<'a> {
     /// `None` if the registration has no such list, which is not the same as an empty one.
     pub(super) from_registration: Option<BTreeMap<Arc<str>, Setting>>,
+    /// The rack that it registered with, if its file has another.
+    pub(super) outdated_rack: Option<Setting>,
     file: Option<&'a ServerProperties>,
 }
 
@@ -56,23 +60,19 @@ impl StaticSources<'_> {
         reported.chain(self.file.into_iter().flat_map(setting_keys))
     }
 
+    /// What the broker's registration shows of a key.
+    pub(super) fn reported(&self, key: &str) -> Option<&Setting> {
+        let listed = self.from_registration.as_ref().and_then(|all| all.get(key));
+        listed.or_else(|| self.outdated_rack.as_ref().filter(|rack| rack.key == key))
+    }
+
     /// The value as it was written. `None` if it is unset or unknown.
     fn text(&self, key: &str) -> Option<&str> {
-        match self.from_registration.as_ref().and_then(|all| all.get(key)) {
+        match self.reported(key) {
             Some(reported) => reported.value.as_deref(),
             None => self.file?.get(key),
         }
     }
-}
-
-/// One of the four places where a broker looks for a config.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct ConfigLayer {
-    pub source: ConfigSource,
-    /// `None` if the key is not set there, or if that is unknown.
-    pub setting: Option<Setting>,
-    /// Whether the broker uses this value.
-    pub is_effective: bool,
 }
 
 /// A broker's value for a key, as far as it may be shown.
@@ -101,7 +101,8 @@ impl<'a> BrokerConfigs<'a> {
                 all.iter().map(|(key, value)| ((*key).into(), setting(&key, value))).collect()
             });
             let file = files.iter().find(|file| file.node_id() == Some(broker.id));
-            (broker.id, StaticSources { from_registration, file })
+            let outdated_rack = file.and_then(|file| find_outdated_rack(image, broker, file));
+            (broker.id, StaticSources { from_registration, outdated_rack, file })
         });
         let mut brokers: BTreeMap<_, _> = brokers.collect();
 
@@ -109,7 +110,8 @@ impl<'a> BrokerConfigs<'a> {
         if brokers.is_empty() {
             for file in files.iter().filter(|file| file.is_broker()) {
                 if let Some(id) = file.node_id() {
-                    brokers.insert(id, StaticSources { from_registration: None, file: Some(file) });
+                    let file = Some(file);
+                    brokers.insert(id, StaticSources { file, ..StaticSources::default() });
                 }
             }
         }
@@ -179,23 +181,22 @@ impl<'a> BrokerConfigs<'a> {
             || self.file(broker).is_some_and(|file| file.get(key).is_some() || file.is_complete())
     }
 
-    /// The keys that brokers do not all set to the same text, with their synonyms. Most keys are
-    /// the same everywhere, which is much cheaper to see than with [`Self::compare`].
-    pub(crate) fn keys_with_unequal_static_values(&self) -> BTreeSet<&str> {
+    /// The settings that are not written alike on all nodes, or that a dynamic config sets. Most
+    /// are the same everywhere, which is much cheaper to see than with [`Self::compare`].
+    pub(crate) fn settings_that_may_differ(&self) -> BTreeSet<&str> {
         let mut known = Vec::from_iter(self.brokers.values());
         known.retain(|sources| sources.from_registration.is_some() || sources.file.is_some());
-        let mut new_files = Vec::from_iter(self.other_files.values().copied());
-        new_files.retain(|file| file.is_broker());
 
         let mut keys: BTreeSet<&str> = known.iter().flat_map(|sources| sources.keys()).collect();
-        keys.extend(new_files.iter().flat_map(|file| setting_keys(file)));
+        keys.extend(self.other_files.values().flat_map(|file| setting_keys(file)));
         keys.retain(|key| {
             let texts = known.iter().map(|sources| sources.text(key));
-            !texts.chain(new_files.iter().map(|file| file.get(key))).all_equal()
+            !texts.chain(self.other_files.values().map(|file| file.get(key))).all_equal()
         });
-        let synonyms = Vec::from_iter(keys.iter().flat_map(|key| synonyms_of(key)).copied());
-        keys.extend(synonyms);
-        keys
+        for (_, dynamic) in self.image.configs().for_brokers() {
+            keys.extend(dynamic.keys().map(|key| &**key));
+        }
+        keys.into_iter().map(setting_name).collect()
     }
 
     /// Whether Kafka itself reads a key from a node's file.
@@ -233,6 +234,14 @@ impl<'a> BrokerConfigs<'a> {
         self.other_files.get(&node).copied().or_else(|| self.brokers.get(&node)?.file)
     }
 
+    /// A node's file, if it sets a key that the node has not reported.
+    pub(crate) fn file_of_unreported(&self, node: i32, key: &str) -> Option<&'a ServerProperties> {
+        if self.reported_static_configs(node).is_some_and(|all| all.contains_key(key)) {
+            return None;
+        }
+        self.file(node).filter(|file| file.get(key).is_some())
+    }
+
     /// The keys that are set for a broker anywhere. If its file was given, these include the keys
     /// that Kafka reads from the files of the other brokers.
     pub(crate) fn keys(&self, broker: i32) -> BTreeSet<Arc<str>> {
@@ -265,62 +274,34 @@ impl<'a> BrokerConfigs<'a> {
         keys
     }
 
-    /// The four places where a broker looks for a key, highest precedence first: dynamic for this
-    /// broker, dynamic for all, static, Kafka's default. None is in force if the static value is
-    /// needed but unknown, or if Kafka does not read the key.
-    // Kafka: DynamicBrokerConfig.updateCurrentConfig.
-    pub(crate) fn layers(&self, broker: i32, key: &str) -> [ConfigLayer; 4] {
-        let dynamic =
-            |source, name: &str| (source, self.effective.dynamic_setting(source, name, key, 1));
-        let static_setting = self.static_setting(broker, key);
-        let has_file = self.properties_path(broker).is_some();
-        let mut layers = [
-            dynamic(ConfigSource::Broker, &broker.to_string()),
-            dynamic(ConfigSource::ClusterDefault, ""),
-            match static_setting {
-                Some(static_setting) => (static_setting.source, Some(static_setting)),
-                None if has_file => (ConfigSource::File, None),
-                None => (ConfigSource::BrokerStatic, None),
-            },
-            (ConfigSource::Default, self.default_setting(broker, key)),
-        ]
-        .map(|(source, setting)| ConfigLayer { source, setting, is_effective: false });
-        let applies = |layer: &&mut ConfigLayer| {
-            let is_reached = match layer.source {
-                ConfigSource::File | ConfigSource::Default => has_file && self.is_read(broker, key),
-                _ => true,
-            };
-            is_reached
-                && layer.setting.as_ref().is_some_and(|it| self.why_ignored(broker, it).is_none())
+    /// Like [`EffectiveConfigs::chain`], but no other node's file stands in for a missing one.
+    pub(crate) fn chain(&self, node: i32, key: &str) -> ConfigChain {
+        let mut chain = self.resolve(node, key);
+
+        // Only the static configs of all brokers together show this.
+        let mut has_refused_step = false;
+        for link in &mut chain.links {
+            if self.is_too_large_a_step(node, &link.setting) {
+                let why = "a thread count can at most be doubled or halved in one step";
+                link.why_ignored = Some(why.to_owned());
+                has_refused_step = true;
+            } else if has_refused_step && link.is_known() {
+                // The default may have been changed in several smaller steps.
+                link.certainty = Certainty::Assumed;
+            }
+        }
+        chain
+    }
+
+    fn resolve(&self, id: i32, key: &str) -> ConfigChain {
+        let node = NodeStatics {
+            id,
+            releases: self.releases(id),
+            reported: &|key| self.brokers.get(&id)?.reported(key).cloned(),
+            file: self.file(id),
+            guessed_file: None,
         };
-        if let Some(layer) = layers.iter_mut().find(applies) {
-            layer.is_effective = true;
-        }
-        layers
-    }
-
-    /// What a node uses if a key is not set: the default of its release, or for
-    /// `listener.name.LISTENER.KEY` its value of the bare key.
-    // Kafka: AbstractConfig.valuesWithPrefixOverride. ConnectionQuotas applies the limits of a
-    // listener in addition to the broker's.
-    pub(super) fn default_setting(&self, node: i32, key: &str) -> Option<Setting> {
-        if let Some(bare_key) = definition(key).map(|known| known.name)
-            && bare_key != key
-            && !bare_key.starts_with("max.connection")
-            && let Some(setting) = self.effective_setting(node, bare_key)
-        {
-            return Some(Setting { key: key.to_owned(), ..setting });
-        }
-        Setting::kafka_default(ConfigResourceType::BROKER, key, self.releases(node))
-    }
-
-    /// Why a broker does not apply a dynamic config, as a clause. `None` if it does, and for any
-    /// other setting.
-    pub(crate) fn why_ignored(&self, broker: i32, setting: &Setting) -> Option<String> {
-        if self.is_too_large_a_step(broker, setting) {
-            return Some("a thread count can at most be doubled or halved in one step".to_owned());
-        }
-        setting.why_ignored(self.releases(broker))
+        self.effective.resolve(&node, key)
     }
 
     /// Whether a broker cannot go from its static thread count to this cluster default.
@@ -356,71 +337,35 @@ impl<'a> BrokerConfigs<'a> {
 
     /// The value that a node has without dynamic configs, be it the default.
     pub(super) fn static_value(&self, node: i32, key: &str) -> ConfigValue {
-        if let Some(setting) = self.static_setting(node, key) {
-            return self.display_value(&setting);
-        }
-        // A node that may be too new for a key may have no default for it either.
-        let may_lack_key =
-            definition(key).is_some_and(|known| known.is_removed_as_of(self.releases(node).newest));
-        if may_lack_key || !self.file(node).is_some_and(ServerProperties::is_complete) {
-            return ConfigValue::Unknown;
-        }
-        self.default_setting(node, key).map_or(ConfigValue::Null, |it| self.display_value(&it))
+        self.winning_value(node, &self.resolve(node, key).without_dynamic())
     }
 
-    /// Whether a broker's effective value, which is from `source`, is only assumed.
-    pub(crate) fn is_assumed(&self, broker: i32, key: &str, source: ConfigSource) -> bool {
-        if source < ConfigSource::BrokerStatic {
-            return false;
+    /// The value that a chain gives its node, as it is shown. A guess counts as unknown.
+    pub(crate) fn winning_value(&self, node: i32, chain: &ConfigChain) -> ConfigValue {
+        match chain.winner() {
+            Some(link) if !link.is_guessed() => self.display_value(&link.setting),
+            None if self.file(node).is_some_and(ServerProperties::is_complete) => ConfigValue::Null,
+            _ => ConfigValue::Unknown,
         }
-
-        // The state does not show whether the default was changed in several smaller steps.
-        let cluster_default =
-            self.effective.dynamic_setting(ConfigSource::ClusterDefault, "", key, 1);
-        if cluster_default.is_some_and(|it| self.is_too_large_a_step(broker, &it)) {
-            return true;
-        }
-        if let Some(topic_config) = configs::inheriting_topic_configs(key).next()
-            && self.effective.forgotten_setting(broker, topic_config.name).is_some()
-        {
-            return true;
-        }
-        source == ConfigSource::Default
-            && (!self.knows_static_value(broker, key)
-                || definition(key).is_some_and(|it| !it.is_default_known(self.releases(broker))))
     }
 
-    /// For a key such as `log.roll.ms`, which is null by default: what a broker whose file does not
-    /// set it uses instead, in the unit of that key.
-    // Kafka: AbstractKafkaConfig.logRollTimeMillis.
-    pub(crate) fn setting_of_synonym(&self, broker: i32, key: &str) -> Option<Setting> {
-        let topic_config = configs::inheriting_topic_configs(key).next()?;
-        if topic_config.broker_synonyms.first() != Some(&key) {
-            return None;
-        }
-        let setting = self
-            .effective
-            .inherited_topic_settings(broker, topic_config.name)
-            .into_iter()
-            .next()?;
-        Some(Setting { key: key.to_owned(), ..setting })
+    /// The link that a node runs with. `None` if that takes a file which was not given, or if Kafka
+    /// does not read the key.
+    pub(crate) fn effective_link(&self, node: i32, key: &str) -> Option<ConfigLink> {
+        let link = self.chain(node, key).winner()?.clone();
+        let is_blind_guess = link.is_guessed() && self.file(node).is_none();
+        let is_unread = !link.is_dynamic() && !self.is_read(node, key);
+        (!is_blind_guess && !is_unread).then_some(link)
     }
 
-    /// Whether a key such as `log.retention.hours` gives way to one such as `log.retention.ms`.
-    pub(crate) fn is_overridden_by_synonym(&self, broker: i32, key: &str) -> bool {
-        let earlier = synonyms_of(key).iter().take_while(|name| **name != key);
-        let mut settings = earlier.filter_map(|name| self.effective_setting(broker, name));
-        settings.any(|setting| setting.source != ConfigSource::Default && setting.value.is_some())
-    }
-
-    /// The setting that a broker runs with; `None` if that is unknown.
-    pub(crate) fn effective_setting(&self, broker: i32, key: &str) -> Option<Setting> {
-        self.layers(broker, key).into_iter().find(|layer| layer.is_effective)?.setting
+    /// The setting of [`Self::effective_link`].
+    pub(crate) fn effective_setting(&self, node: i32, key: &str) -> Option<Setting> {
+        Some(self.effective_link(node, key)?.setting)
     }
 
     /// What a node reported for a key, or else what its file sets.
     pub(crate) fn static_setting(&self, broker: i32, key: &str) -> Option<Setting> {
-        let reported = self.reported_static_configs(broker).and_then(|all| all.get(key));
+        let reported = self.brokers.get(&broker).and_then(|sources| sources.reported(key));
         static_setting(key, reported.cloned(), self.file(broker))
     }
 
@@ -450,10 +395,17 @@ pub(super) fn definition(key: &str) -> Option<&'static ConfigKey> {
     configs::definition(ConfigResourceType::BROKER, key)
 }
 
-/// The broker configs that set the same thing as this one, with itself, highest precedence first.
-/// Empty unless topics inherit it.
-pub(crate) fn synonyms_of(key: &str) -> &'static [&'static str] {
-    configs::inheriting_topic_configs(key).next().map_or(&[], |config| &config.broker_synonyms)
+/// Every release registers its rack, so this static config is known even without KIP-1326.
+fn find_outdated_rack(image: &Image, broker: &Broker, file: &ServerProperties) -> Option<Setting> {
+    // A rack that the file lacks is often passed with --override.
+    let configured = file.get(RACK_KEY)?.trim();
+    let registered = image.records().broker_record(broker.registration)?.rack.map(|it| it.to_str());
+    if registered.as_deref().unwrap_or_default() == configured
+        || secrets::is_masked_or_from_provider(Some(configured))
+    {
+        return None;
+    }
+    Some(Setting::from_registration(RACK_KEY, registered, Some(broker.registration)))
 }
 
 impl ConfigValue {
@@ -472,22 +424,10 @@ impl Setting {
     /// Whether the value of this broker config is hidden.
     pub(crate) fn is_secret_on_broker(&self) -> bool {
         let Some(value) = &self.value else { return false };
-        if self.source == ConfigSource::File {
-            secrets::is_secret_property(&self.key, value)
-        } else {
-            secrets::is_secret_static_config(&self.key, value)
-        }
-    }
-}
-
-impl ConfigLayer {
-    /// The name of the layer: `dynamic, this node`, `static`.
-    pub(crate) fn label(&self) -> &'static str {
         match self.source {
-            ConfigSource::Topic | ConfigSource::Broker => "dynamic, this node",
-            ConfigSource::ClusterDefault => "dynamic, all brokers",
-            ConfigSource::BrokerStatic | ConfigSource::File => "static",
-            ConfigSource::Default => "Kafka default",
+            ConfigSource::Default => false,
+            ConfigSource::File => secrets::is_secret_property(&self.key, value),
+            _ => secrets::is_secret_static_config(&self.key, value),
         }
     }
 }

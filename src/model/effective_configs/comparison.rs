@@ -1,11 +1,11 @@
 //! Whether nodes differ in a broker config. Rules, tables, pages and grids all ask
 //! [`BrokerConfigs::compare`].
 
-use super::broker_configs::{definition, synonyms_of};
-use super::resolution::{scale, unit_factor};
-use super::{BrokerConfigs, ConfigSource, ConfigValue, Setting};
+use super::broker_configs::definition;
+use super::resolution::{setting_name, synonyms_of};
+use super::{BrokerConfigs, ConfigChain, ConfigSource, ConfigValue};
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{join_and, named};
+use crate::base::text::{humanize_config_value, join_all, join_with_noun, named};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{
     self, ALLOW_EVERYONE_KEY, BOOTSTRAP_SERVERS_KEY, ConfigReader, PROTOCOL_MAP_KEY,
@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
-const RACK_KEY: &str = "broker.rack";
+pub(crate) const RACK_KEY: &str = "broker.rack";
 
 /// The lists whose order means nothing.
 const UNORDERED_LISTS: [&str; 6] = [
@@ -29,6 +29,16 @@ const UNORDERED_LISTS: [&str; 6] = [
     "metric.reporters",
     "sasl.enabled.mechanisms",
     "ssl.enabled.protocols",
+];
+
+/// The settings in which one broker's override is drift, because all replicas of a partition need
+/// the same value. Other overrides, such as thread counts and throttles, are deliberate.
+const NOT_TUNED_PER_BROKER: [&str; 5] = [
+    "log.cleanup.policy",
+    "log.retention.bytes",
+    "log.retention.ms",
+    "message.max.bytes",
+    "min.insync.replicas",
 ];
 
 /// The brokers that share a value, by ascending id.
@@ -49,16 +59,17 @@ named! {
         Unknown = "unknown",
         /// The static values differ, but are overridden.
         DiffersOverridden = "overridden",
-        /// A difference would mean nothing: each node has its own value by nature, Kafka does not
-        /// read the key, or it is compared under a synonym.
+        /// A difference would mean nothing: each node has its own value by nature, or Kafka does not
+        /// read the key.
         PerNode = "per-node",
         Same = "same",
     }
 }
 
-/// One key on all nodes.
+/// One setting on all nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct KeyComparison {
+    /// Its first synonym, whose unit all values have.
     pub key: Arc<str>,
     pub agreement: ConfigAgreement,
     /// The static values, the most common first. Brokers whose static configs are all unknown are
@@ -68,9 +79,6 @@ pub(crate) struct KeyComparison {
     pub effective_groups: Vec<BrokersWithValue>,
     /// The nodes that apply a dynamic config, by its source and then by ascending id.
     pub dynamic_overrides: BTreeMap<ConfigSource, Vec<i32>>,
-    /// A key with the same meaning that takes precedence on all brokers: `log.retention.ms` for
-    /// `log.retention.hours`.
-    pub overriding_synonym: Option<&'static str>,
     /// Whether only files set it, and Kafka does not read it from them. A plugin may.
     pub is_unread: bool,
     /// The values of the nodes that the key does not concern.
@@ -78,7 +86,7 @@ pub(crate) struct KeyComparison {
 }
 
 impl BrokerConfigs<'_> {
-    /// Compares every key that is set on any node: those that differ first, and then by name.
+    /// Compares all that is set on any node: what differs comes first, the riskiest at the top.
     pub(crate) fn compare_all(&self) -> Vec<KeyComparison> {
         let mut keys: BTreeSet<_> = self.broker_ids().flat_map(|id| self.keys(id)).collect();
         for (key, value) in self.other_files.values().flat_map(|file| file.entries()) {
@@ -86,37 +94,33 @@ impl BrokerConfigs<'_> {
                 keys.insert(key.into());
             }
         }
-        let comparisons = keys.into_iter().map(|key| self.compare(key));
-        sorted_by_key(comparisons, |comparison| comparison.agreement)
+        let names: BTreeSet<&str> = keys.iter().map(|key| setting_name(key)).collect();
+        sorted_by_key(names.into_iter().map(|name| self.compare(name)), |comparison| {
+            let rank = comparison.differs().then(|| configs::risk_rank(&comparison.key));
+            (comparison.agreement, rank)
+        })
     }
 
-    /// Compares one key between the nodes that it concerns.
-    pub(crate) fn compare(&self, key: Arc<str>) -> KeyComparison {
+    /// Compares one setting between the nodes that it concerns. `key` may be any synonym.
+    pub(crate) fn compare(&self, key: &str) -> KeyComparison {
+        let key: Arc<str> = setting_name(key).into();
         let all_nodes: BTreeSet<i32> =
             self.broker_ids().chain(self.other_files.keys().copied()).collect();
         let nodes = self.nodes_to_compare(&key, &all_nodes);
-        let leading_synonym = self.leading_synonym(&key, &nodes);
 
         let mut hidden_values = Vec::new();
         let mut statics = Vec::new();
         let mut effective = Vec::new();
         let mut dynamic_overrides: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for &node in &nodes {
-            let mut static_value = match self.static_setting(node, &key) {
-                Some(setting) => self.comparable_value(&setting, &mut hidden_values),
-                None => canonical(&key, self.static_value(node, &key)),
-            };
-            if let Some(dynamic) = self.applied_dynamic_setting(node, &key) {
-                dynamic_overrides.entry(dynamic.source).or_default().push(node);
-                effective.push((node, self.comparable_value(&dynamic, &mut hidden_values)));
-            } else {
-                if static_value == ConfigValue::Null && leading_synonym == Some(&*key) {
-                    static_value = self.value_of_later_synonym(node, &key);
-                }
-                effective.push((node, static_value.clone()));
+            let chain = self.chain(node, &key);
+            if let Some(link) = chain.winner().filter(|link| link.is_dynamic()) {
+                dynamic_overrides.entry(link.setting.source).or_default().push(node);
             }
+            effective.push((node, self.comparable_value(node, &chain, &mut hidden_values)));
             if self.knows_static_configs(node) {
-                statics.push((node, static_value));
+                let chain = chain.without_dynamic();
+                statics.push((node, self.comparable_value(node, &chain, &mut hidden_values)));
             }
         }
 
@@ -138,12 +142,13 @@ impl BrokerConfigs<'_> {
             keep_only_listeners(&conflicts, &mut statics);
         }
 
-        let uncompared = all_nodes.difference(&nodes).map(|&id| (id, self.value_of(id, &key)));
+        let uncompared = all_nodes
+            .difference(&nodes)
+            .map(|&id| (id, self.comparable_value(id, &self.chain(id, &key), &mut hidden_values)));
         let mut comparison = KeyComparison {
             agreement: ConfigAgreement::PerNode,
             static_groups: group_by_value(&key, statics),
             effective_groups: group_by_value(&key, effective),
-            overriding_synonym: self.overriding_synonym(&key),
             is_unread: dynamic_overrides.is_empty()
                 && !nodes.iter().any(|id| self.is_read(*id, &key)),
             uncompared_groups: group_by_value(&key, uncompared.collect()),
@@ -154,24 +159,22 @@ impl BrokerConfigs<'_> {
         let name = definition(&key).map_or(&*key, |known| known.name);
         let is_per_node =
             configs::may_differ_by_node(name) && !lacks_a_rack && conflicts.is_empty();
-        let is_compared_as_synonym = leading_synonym.is_some_and(|leading| leading != &*key)
-            && comparison.overriding_synonym.is_none();
-        if !is_per_node && !is_compared_as_synonym && !comparison.is_unread {
+        if !is_per_node && !comparison.is_unread {
             comparison.agreement = judge_values(&comparison);
         }
         comparison
     }
 
-    /// Like [`Self::compare`], under the synonym that stands for the key if it has one.
-    pub(crate) fn compare_with_synonyms(&self, key: &str) -> KeyComparison {
-        let leading = self.leading_synonym(key, &self.broker_ids().collect());
-        self.compare(leading.unwrap_or(key).into())
-    }
-
-    /// A setting's value as it is compared. `hidden_values` collects those of one key that are
+    /// A node's value as it is compared. `hidden_values` collects those of one key that are
     /// hidden only as a precaution.
-    fn comparable_value(&self, setting: &Setting, hidden_values: &mut Vec<String>) -> ConfigValue {
-        let shown = self.display_value(setting);
+    fn comparable_value(
+        &self,
+        node: i32,
+        chain: &ConfigChain,
+        hidden_values: &mut Vec<String>,
+    ) -> ConfigValue {
+        let shown = self.winning_value(node, chain);
+        let Some(setting) = chain.winner().map(|link| &link.setting) else { return shown };
         let text = setting.value.as_deref().unwrap_or_default().trim();
         if shown != ConfigValue::Secret
             || secrets::is_evident_secret(ConfigResourceType::BROKER, &setting.key, text)
@@ -192,19 +195,21 @@ impl BrokerConfigs<'_> {
         let is_broker = |id: &i32| self.role(*id) == "broker";
         let has_controller = all_nodes.iter().any(|id| self.is_controller(*id));
         let controllers_agree = || {
+            let controllers = all_nodes.iter().filter(|id| !is_broker(id));
             let values =
-                all_nodes.iter().filter(|id| !is_broker(id)).map(|id| self.value_of(*id, key));
+                controllers.map(|&id| canonical(key, self.winning_value(id, &self.chain(id, key))));
             values.filter(ConfigValue::is_comparable).all_equal()
         };
 
+        let names = || synonyms_of(key).iter().copied().chain([key]);
         let mut nodes = all_nodes.clone();
         match configs::reader_of(key) {
             // Whoever sets it on another node expects it to have an effect.
             ConfigReader::Controllers | ConfigReader::ControllersForNewTopics if has_controller => {
                 nodes.retain(|id| self.acts_on(*id, key) || self.sets_in_file(*id, key))
             }
-            ConfigReader::Brokers if self.find_misplaced(key).is_some() => {
-                nodes.retain(|id| is_broker(id) || self.sets_in_file(*id, key))
+            ConfigReader::Brokers if names().any(|name| self.find_misplaced(name).is_some()) => {
+                nodes.retain(|id| is_broker(id) || names().any(|name| self.sets_in_file(*id, name)))
             }
             ConfigReader::Brokers => nodes.retain(is_broker),
             ConfigReader::EachNode if controllers_agree() => nodes.retain(is_broker),
@@ -231,57 +236,72 @@ impl BrokerConfigs<'_> {
         names.any(|(name, _)| name.eq_ignore_ascii_case(listener))
     }
 
-    pub(super) fn applied_dynamic_setting(&self, node: i32, key: &str) -> Option<Setting> {
-        let setting = self.effective_setting(node, key)?;
-        (setting.source < ConfigSource::BrokerStatic).then_some(setting)
-    }
-
-    /// A node's effective value, regardless of synonyms.
-    fn value_of(&self, node: i32, key: &str) -> ConfigValue {
-        let value = match self.applied_dynamic_setting(node, key) {
-            Some(dynamic) => self.display_value(&dynamic),
-            None => self.static_value(node, key),
-        };
-        canonical(key, value)
-    }
-
-    fn has_value(&self, node: i32, key: &str) -> bool {
-        self.effective_setting(node, key).is_some_and(|setting| setting.value.is_some())
-    }
-
-    /// Of a key and its synonyms, the first that has a value on any node. They are all compared
-    /// under that name, and in its unit.
-    // Kafka: AbstractKafkaConfig.logRetentionTimeMillis takes the first of its synonyms that is not
-    // null.
-    fn leading_synonym(&self, key: &str, nodes: &BTreeSet<i32>) -> Option<&'static str> {
-        let mut synonyms = synonyms_of(key).iter().copied();
-        synonyms.find(|name| nodes.iter().any(|id| self.has_value(*id, name)))
-    }
-
-    fn overriding_synonym(&self, key: &str) -> Option<&'static str> {
-        let mut earlier = synonyms_of(key).iter().copied().take_while(|name| *name != key);
-        earlier.find(|name| self.broker_ids().all(|id| self.has_value(id, name)))
-    }
-
-    /// What a node uses in place of a key that is null, in the unit of that key.
-    fn value_of_later_synonym(&self, node: i32, key: &str) -> ConfigValue {
-        for name in synonyms_of(key).iter().skip_while(|name| **name != key).skip(1) {
-            match self.static_value(node, name) {
-                ConfigValue::Null => {}
-                ConfigValue::Text(text) => {
-                    return ConfigValue::Text(scale(&text, unit_factor(name, key)));
-                }
-                hidden => return hidden,
-            }
+    /// What the nodes run with, or that an override hides their difference.
+    pub(crate) fn describe_comparison(&self, comparison: &KeyComparison) -> String {
+        let KeyComparison { key, effective_groups: groups, .. } = comparison;
+        if comparison.differs() {
+            return self.describe_groups(key, comparison.displayed_groups());
         }
-        ConfigValue::Null
+        let [all] = groups.as_slice() else { return self.describe_groups(key, groups) };
+        let value = describe_value(key, &all.value, groups);
+        format!("{value} everywhere, but the static values differ")
+    }
+
+    /// `1 hour on broker 3 (dynamic), but 7 days on brokers 1 and 2 (default)`. `groups` has
+    /// effective values, the most common first.
+    pub(crate) fn describe_groups(&self, key: &str, groups: &[BrokersWithValue]) -> String {
+        let mut parts = Vec::new();
+        for group in groups {
+            let roles = group.brokers.iter().map(|id| self.role(*id)).all_equal_value();
+            let nodes = join_with_noun(roles.unwrap_or("node"), &group.brokers);
+            let mut part = format!("{} on {nodes}", describe_value(key, &group.value, groups));
+
+            let mut sources = group.brokers.iter().map(|id| self.describe_source(*id, key));
+            if let Ok(Some(source)) = sources.all_equal_value() {
+                part += &format!(" ({source})");
+            }
+            parts.push(part);
+        }
+        match parts.as_slice() {
+            [common, others @ ..] if !others.is_empty() => {
+                format!("{}, but {common}", join_all(others))
+            }
+            _ => parts.concat(),
+        }
+    }
+
+    /// Where a node's value comes from, unless that is a static config with this very key.
+    fn describe_source(&self, node: i32, key: &str) -> Option<String> {
+        let link = self.effective_link(node, key).filter(|it| !it.is_guessed())?;
+        match link.setting.source {
+            ConfigSource::Topic | ConfigSource::Broker => Some("dynamic".to_owned()),
+            ConfigSource::ClusterDefault => Some("cluster default".to_owned()),
+            ConfigSource::Default => Some("default".to_owned()),
+            _ => Some(link.setting.key).filter(|written| written != key),
+        }
     }
 }
 
+/// `7 days`, unless another value in `groups` would be rounded to the same.
+pub(crate) fn describe_value(
+    key: &str,
+    value: &ConfigValue,
+    groups: &[BrokersWithValue],
+) -> String {
+    if *value == ConfigValue::Unknown {
+        return "unknown".to_owned();
+    }
+
+    let amount = |value: &ConfigValue| humanize_config_value(key, &value.to_string());
+    let Some(rounded) = amount(value) else { return value.to_string() };
+    let mut others = groups.iter().filter(|group| group.value != *value);
+    let is_ambiguous = others.any(|group| amount(&group.value).as_ref() == Some(&rounded));
+    if is_ambiguous { value.to_string() } else { rounded }
+}
+
 fn judge_values(comparison: &KeyComparison) -> ConfigAgreement {
-    let is_overridden = comparison.overriding_synonym.is_some();
     let is_singled_out = comparison.dynamic_overrides.contains_key(&ConfigSource::Broker);
-    if count_comparable(&comparison.effective_groups) > 1 && !is_overridden {
+    if count_comparable(&comparison.effective_groups) > 1 {
         ConfigAgreement::Differs
     } else if is_singled_out && comparison.effective_groups.len() > 1 {
         ConfigAgreement::Unknown
@@ -356,10 +376,12 @@ fn sorted_entries<'t>(entries: impl Iterator<Item = &'t str>) -> Vec<&'t str> {
 
 /// Groups brokers by value: known values first, then the largest group, then Kafka's default.
 fn group_by_value(key: &str, values: Vec<(i32, ConfigValue)>) -> Vec<BrokersWithValue> {
+    // log.retention.ms has no default of its own.
+    let known = configs::inheriting_topic_configs(key).next().or_else(|| definition(key));
     let by_value = values.into_iter().map(|(broker, value)| (value, broker)).into_group_map();
     let groups = by_value.into_iter().map(|(value, brokers)| BrokersWithValue { value, brokers });
     sorted_by_key(groups, |BrokersWithValue { value, brokers }| {
-        let is_default = match (value, definition(key)) {
+        let is_default = match (value, known) {
             (ConfigValue::Text(text), Some(definition)) => definition.is_default(text),
             _ => false,
         };
@@ -384,20 +406,20 @@ impl KeyComparison {
     }
 
     /// If the key differs: the effective values that are known, on the nodes that `includes`
-    /// selects and that no dynamic config singles out. The most common comes first.
+    /// selects and that are not tuned on purpose. The most common comes first.
     pub(crate) fn drift_among(&self, includes: impl Fn(i32) -> bool) -> Vec<BrokersWithValue> {
         if !self.differs() {
             return Vec::new();
         }
 
-        let singled_out = self.dynamic_overrides.get(&ConfigSource::Broker);
+        let counts_overrides = NOT_TUNED_PER_BROKER.contains(&&*self.key);
         let mut values = Vec::new();
         for group in &self.effective_groups {
             if !group.value.is_comparable() {
                 continue;
             }
             for &id in &group.brokers {
-                if includes(id) && singled_out.is_none_or(|ids| ids.binary_search(&id).is_err()) {
+                if includes(id) && (counts_overrides || !self.has_override(id)) {
                     values.push((id, group.value.clone()));
                 }
             }
@@ -405,60 +427,27 @@ impl KeyComparison {
         group_by_value(&self.key, values)
     }
 
-    /// The values to show side by side: the static ones, or those in force if the static ones
-    /// explain nothing.
-    pub(crate) fn displayed_groups(&self) -> &[BrokersWithValue] {
-        if count_comparable(&self.static_groups) > 1 {
-            &self.static_groups
-        } else {
-            &self.effective_groups
-        }
+    /// Whether a node runs with a dynamic config of its own.
+    pub(crate) fn has_override(&self, node: i32) -> bool {
+        let nodes = self.dynamic_overrides.get(&ConfigSource::Broker);
+        nodes.is_some_and(|ids| ids.binary_search(&node).is_ok())
     }
 
-    /// What the brokers run with: `differs`, `2 everywhere: cluster default`,
-    /// `overridden by log.retention.ms`.
-    pub(crate) fn describe_effective(&self) -> String {
-        if let Some(synonym) = self.overriding_synonym {
-            return format!("overridden by {synonym}");
-        }
-        let overriding =
-            self.dynamic_overrides.get(&ConfigSource::Broker).map_or(&[][..], Vec::as_slice);
-        match (self.agreement, self.effective_groups.as_slice()) {
-            (_, [all]) if !overriding.is_empty() => {
-                format!("{} everywhere: dynamic on {}", all.value, join_and(overriding))
-            }
-            (_, [all]) if !self.dynamic_overrides.is_empty() => {
-                format!("{} everywhere: cluster default", all.value)
-            }
-            (_, [all]) => format!("{} everywhere", all.value),
-            (ConfigAgreement::Differs | ConfigAgreement::Unknown, groups)
-                if !overriding.is_empty() =>
-            {
-                let dynamic = groups.iter().filter_map(|group| {
-                    let brokers: Vec<_> = group
-                        .brokers
-                        .iter()
-                        .copied()
-                        .filter(|id| overriding.contains(id))
-                        .collect();
-                    (!brokers.is_empty())
-                        .then(|| BrokersWithValue { value: group.value.clone(), brokers })
-                });
-                format!("{}: dynamic {}", self.agreement.name(), join_and(dynamic))
-            }
-            (ConfigAgreement::Differs, _) => "differs".to_owned(),
-            (_, groups) => join_and(groups),
-        }
+    /// The values to show side by side: the effective ones, unless only the static ones differ.
+    pub(crate) fn displayed_groups(&self) -> &[BrokersWithValue] {
+        let groups = match self.agreement {
+            ConfigAgreement::Differs => &self.effective_groups,
+            ConfigAgreement::DiffersOverridden => &self.static_groups,
+            _ => return &self.effective_groups,
+        };
+        // The known values come first. A node whose value is unknown is not to blame.
+        &groups[..count_comparable(groups)]
     }
 }
 
-/// `8 (1, 2)`, or `8 (998 nodes)`.
+/// `8 on nodes 1 and 2`.
 impl fmt::Display for BrokersWithValue {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        const MAX_LISTED: usize = 6;
-        if self.brokers.len() > MAX_LISTED {
-            return write!(f, "{} ({} nodes)", self.value, self.brokers.len());
-        }
-        write!(f, "{} ({})", self.value, self.brokers.iter().format(", "))
+        write!(f, "{} on {}", self.value, join_with_noun("node", &self.brokers))
     }
 }

@@ -1,12 +1,11 @@
 //! The static defaults of topics that older brokers drop when they apply a dynamic config
 //! (KAFKA-17584).
 
-use super::resolution::broker_synonyms;
+use super::chain::{Certainty, ConfigChain};
+use super::resolution::{NodeStatics, broker_synonyms, setting_name};
 use super::{ConfigSource, EffectiveConfigs, Setting};
-use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs;
-use crate::kafka::releases::{Release, ReleaseRange};
-use crate::model::nodes::possible_releases;
+use crate::kafka::releases::Release;
 
 /// All patch releases up to this one have the bug.
 const LAST_WITHOUT_FIX: Release = Release::new(3, 6);
@@ -29,41 +28,50 @@ pub(crate) struct ForgottenSetting {
     pub is_certain: bool,
 }
 
+impl ForgottenSetting {
+    pub(super) fn apply_to(&self, chain: &mut ConfigChain) {
+        for link in &mut chain.links {
+            if !matches!(link.setting.source, ConfigSource::BrokerStatic | ConfigSource::File) {
+                continue;
+            }
+            if self.is_certain {
+                link.why_ignored = Some("the broker has dropped it (KAFKA-17584)".to_owned());
+            } else if link.is_known() {
+                link.certainty = Certainty::Assumed;
+            }
+        }
+    }
+}
+
 impl EffectiveConfigs<'_> {
     /// The static default of a topic config that a broker has replaced with Kafka's, or may have.
     pub(crate) fn forgotten_setting(&self, broker: i32, key: &str) -> Option<ForgottenSetting> {
-        let releases = possible_releases(self.image, broker);
-        if releases.newest > LAST_WITH_BUG {
-            return None;
-        }
-        let settings = self.configured_topic_defaults(broker, key, releases);
-        self.find_forgotten(broker, key, settings.first()?, releases)
+        let name = broker_synonyms(key).first()?;
+        self.with_statics(broker, name, |node| {
+            self.find_forgotten(node, &self.configured(node, name))
+        })
     }
 
-    /// `setting` is what would otherwise give the topic config `key` its default.
     // Kafka: DynamicLogConfig.reconfigure of 3.8.0 rebuilds the defaults of topics from the first
     // synonym of each, and removes those whose first synonym is null.
     pub(super) fn find_forgotten(
         &self,
-        broker: i32,
-        key: &str,
-        setting: &Setting,
-        releases: ReleaseRange,
+        node: &NodeStatics<'_>,
+        chain: &ConfigChain,
     ) -> Option<ForgottenSetting> {
-        if releases.newest > LAST_WITH_BUG
-            || setting.source < ConfigSource::BrokerStatic
-            || setting.key == *broker_synonyms(key).first()?
-        {
+        let releases = node.releases;
+        let setting = &chain.winner()?.setting;
+        if releases.newest > LAST_WITH_BUG || setting.key == setting_name(&setting.key) {
             return None;
         }
-        let topic_config = configs::definition(ConfigResourceType::TOPIC, key)?;
+        let topic_config = configs::inheriting_topic_configs(&setting.key).next()?;
         if topic_config.is_default_in(releases.newest, setting.value.as_deref()) {
             return None;
         }
 
         Some(ForgottenSetting {
             setting: setting.clone(),
-            trigger: self.find_changed_topic_default(broker)?,
+            trigger: self.find_changed_topic_default(node.id)?,
             is_certain: releases.newest <= LAST_WITHOUT_FIX,
         })
     }

@@ -1,6 +1,7 @@
 //! What applies where a topic or a broker has no override, which may differ from broker to broker.
 
-use super::{BrokerConfigs, ConfigSource, NO_NODE};
+use super::comparison::canonical;
+use super::{BrokerConfigs, ConfigChain, ConfigSource, ConfigValue, NO_NODE};
 use crate::base::text::{join_and, join_with_noun};
 use crate::kafka::configs::{self, ConfigKey};
 use crate::model::availability::UNCLEAN_ELECTION_KEY;
@@ -10,19 +11,21 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The values that some brokers would use for a key, as they may be shown.
 #[derive(Debug, Default)]
 pub(crate) struct InheritedValues {
-    brokers_by_value: BTreeMap<String, Vec<i32>>,
+    groups: BTreeMap<ConfigValue, ValueGroup>,
     /// Where the values come from, such as `cluster default`.
     sources: BTreeSet<&'static str>,
     /// The brokers whose value is unknown, while that of others is known.
     unknown: Vec<i32>,
 }
 
-struct BrokerValue {
-    broker: i32,
-    value: String,
-    source: ConfigSource,
-    /// Whether a static config that would take precedence is unknown, or the release's default is.
-    is_assumed: bool,
+/// The brokers whose values mean the same.
+#[derive(Debug)]
+pub(crate) struct ValueGroup {
+    pub brokers: Vec<i32>,
+    /// The value of the first broker, as it may be shown.
+    pub text: String,
+    /// The chain of the first broker.
+    pub chain: ConfigChain,
 }
 
 impl BrokerConfigs<'_> {
@@ -32,20 +35,10 @@ impl BrokerConfigs<'_> {
         key: &str,
         brokers: impl IntoIterator<Item = i32>,
     ) -> InheritedValues {
-        let mut values = Vec::new();
-        for broker in self.deciding_nodes(key, brokers) {
-            let settings = self.effective.inherited_topic_settings(broker, key);
-            let Some(setting) = settings.first() else { continue };
-
-            let value = match (setting.source, &setting.value) {
-                // This has the topic's key, which would be masked as an unknown key of a broker.
-                (ConfigSource::Default, Some(value)) => value.clone(),
-                _ => self.display_value(setting).to_string(),
-            };
-            let is_assumed = self.effective.is_inherited_setting_assumed(broker, key);
-            values.push(BrokerValue { broker, value, source: setting.source, is_assumed });
-        }
-        InheritedValues::new(values)
+        let nodes = self.deciding_nodes(key, brokers).into_iter();
+        self.group_by_winner(
+            nodes.map(|id| (id, self.effective.inherited_chain(id, key))).collect(),
+        )
     }
 
     /// The topic configs for which somebody has set a default on any of these brokers.
@@ -87,40 +80,41 @@ impl BrokerConfigs<'_> {
         }
     }
 
-    /// The value of a broker config on these brokers, without the dynamic config in `source` and
-    /// any that overrides it.
-    pub(crate) fn inherited_below(
+    /// What would take over if a dynamic broker config were deleted, on those of `brokers` that
+    /// run with it. If none does, it is what they all keep.
+    pub(crate) fn values_without(
         &self,
         source: ConfigSource,
         key: &str,
         brokers: impl IntoIterator<Item = i32>,
     ) -> InheritedValues {
-        let mut values = Vec::new();
-        for broker in brokers {
-            let settings = self.effective.broker_settings(broker, key);
-            let Some(setting) = settings.iter().find(|it| it.source > source) else { continue };
-
-            let value = self.display_value(setting).to_string();
-            let is_assumed = self.is_assumed(broker, key, setting.source);
-            values.push(BrokerValue { broker, value, source: setting.source, is_assumed });
+        let nodes = self.deciding_nodes(key, brokers).into_iter();
+        let mut chains = Vec::from_iter(nodes.map(|id| (id, self.effective.chain(id, key))));
+        let runs_with_it = |(_, chain): &(i32, ConfigChain)| {
+            chain.winner().is_some_and(|link| link.setting.source == source)
+        };
+        if chains.iter().any(runs_with_it) {
+            chains.retain(runs_with_it);
         }
-        InheritedValues::new(values)
+
+        let remaining = chains.into_iter().map(|(id, chain)| (id, chain.without(source, key)));
+        self.group_by_winner(remaining.collect())
     }
-}
 
-impl InheritedValues {
-    fn new(values: Vec<BrokerValue>) -> Self {
+    fn group_by_winner(&self, chains: Vec<(i32, ConfigChain)>) -> InheritedValues {
         // Beside a value that is known, an assumed one would look like a difference.
-        let has_known = values.iter().any(|value| !value.is_assumed);
+        let has_known =
+            chains.iter().any(|(_, chain)| chain.winner().is_some_and(|it| it.is_known()));
 
-        let mut inherited = Self::default();
-        for BrokerValue { broker, value, source, is_assumed } in values {
+        let mut inherited = InheritedValues::default();
+        for (broker, chain) in chains {
+            let Some(link) = chain.winner() else { continue };
+            let is_assumed = !link.is_known();
             if is_assumed && has_known {
                 inherited.unknown.push(broker);
                 continue;
             }
-            inherited.brokers_by_value.entry(value).or_default().push(broker);
-            inherited.sources.insert(match source {
+            inherited.sources.insert(match link.setting.source {
                 ConfigSource::Topic | ConfigSource::Broker => "per broker",
                 ConfigSource::ClusterDefault => "cluster default",
                 ConfigSource::Default if is_assumed => "assumed default",
@@ -128,13 +122,31 @@ impl InheritedValues {
                 _ if is_assumed => "assumed static",
                 ConfigSource::BrokerStatic | ConfigSource::File => "static",
             });
+
+            let value = self.display_value(&link.setting);
+            let text = value.to_string();
+            let group = inherited.groups.entry(canonical(&link.setting.key, value));
+            group.or_insert(ValueGroup { brokers: Vec::new(), text, chain }).brokers.push(broker);
         }
         inherited
+    }
+}
+
+impl InheritedValues {
+    /// Their values are only assumed if no broker's value is known.
+    pub(crate) fn groups(&self) -> impl Iterator<Item = &ValueGroup> {
+        self.groups.values()
+    }
+
+    /// Whether the value of every broker is known.
+    pub(crate) fn are_all_known(&self) -> bool {
+        let mut winners = self.groups().filter_map(|group| group.chain.winner());
+        self.unknown.is_empty() && winners.all(|link| link.is_known())
     }
 
     /// The value, if the brokers agree on it.
     pub(crate) fn only_value(&self) -> Option<&String> {
-        self.brokers_by_value.keys().exactly_one().ok()
+        Some(&self.groups().exactly_one().ok()?.text)
     }
 
     /// Where the values come from, such as `cluster default and static`.
@@ -147,9 +159,8 @@ impl InheritedValues {
         if let Some(value) = self.only_value() {
             return format_value(value);
         }
-        let values = self.brokers_by_value.iter();
-        join_and(values.map(|(value, ids)| {
-            format!("{} on {}", format_value(value), join_with_noun("broker", ids))
+        join_and(self.groups().map(|ValueGroup { text, brokers, .. }| {
+            format!("{} on {}", format_value(text), join_with_noun("broker", brokers))
         }))
     }
 

@@ -1,7 +1,7 @@
 //! The static configs that are set on the nodes of one role, but read by those of the other.
 
-use super::broker_configs::{definition, setting_keys, synonyms_of};
-use super::{BrokerConfigs, ConfigValue};
+use super::broker_configs::{definition, setting_keys};
+use super::{BrokerConfigs, ConfigValue, synonyms_of};
 use crate::kafka::configs::{self, BROKERS_DEFER_TO_CONTROLLER, ConfigReader};
 use crate::log::ServerProperties;
 use itertools::Itertools as _;
@@ -21,7 +21,12 @@ pub(crate) struct MisplacedConfig {
 impl<'a> BrokerConfigs<'a> {
     /// The keys that the file of any node sets.
     pub(crate) fn keys_in_files(&self) -> BTreeSet<&'a str> {
-        self.nodes_with_files().flat_map(|(_, file)| setting_keys(file)).collect()
+        self.keys_by_file().map(|(_, key)| key).collect()
+    }
+
+    /// Each key that a node's file sets, with that node.
+    pub(crate) fn keys_by_file(&self) -> impl Iterator<Item = (i32, &'a str)> {
+        self.nodes_with_files().flat_map(|(id, file)| setting_keys(file).map(move |key| (id, key)))
     }
 
     /// `None` unless the files show that a key has no effect where it is set, or only half of it.
@@ -106,9 +111,8 @@ impl<'a> BrokerConfigs<'a> {
     /// Whether a node's file or a dynamic config sets a key, under any of its names.
     fn overrides_default(&self, node: i32, key: &str) -> bool {
         let mut names = synonyms_of(key).iter().copied().chain([key]);
-        names.any(|name| {
-            self.sets_in_file(node, name) || self.applied_dynamic_setting(node, name).is_some()
-        })
+        names.any(|name| self.sets_in_file(node, name))
+            || self.effective_link(node, key).is_some_and(|link| link.is_dynamic())
     }
 
     fn nodes_with_files(&self) -> impl Iterator<Item = (i32, &'a ServerProperties)> {

@@ -1,6 +1,7 @@
 //! Which value of a config is in effect, and where brokers differ.
 
 mod broker_configs;
+mod chain;
 mod comparison;
 mod forgotten;
 mod inherited_values;
@@ -9,14 +10,20 @@ mod misplaced;
 mod pending;
 mod resolution;
 mod thread_counts;
+mod topic_values;
 
-pub(crate) use broker_configs::{
-    BrokerConfigs, ConfigLayer, ConfigValue, NO_NODE, NOT_READ, synonyms_of,
+pub(crate) use broker_configs::{BrokerConfigs, ConfigValue, NO_NODE, NOT_READ};
+pub(crate) use chain::{ConfigChain, ConfigLink};
+pub(crate) use comparison::{
+    BrokersWithValue, ConfigAgreement, KeyComparison, RACK_KEY, describe_value,
 };
-pub(crate) use comparison::{BrokersWithValue, ConfigAgreement, KeyComparison};
 pub(crate) use forgotten::{FORGETTABLE_KEYS, ForgottenSetting};
 pub(crate) use inherited_values::InheritedValues;
 pub(crate) use misplaced::MisplacedConfig;
 pub(crate) use pending::{NextRestart, PendingChange};
 pub use resolution::{ConfigSource, EffectiveConfigs, Setting};
-pub(crate) use resolution::{scale, topic_config_override, unit_factor};
+pub(crate) use resolution::{
+    DynamicEdits, fallback_of_listener_key, scale, setting_name, synonyms_of,
+    topic_config_override, unit_factor,
+};
+pub(crate) use topic_values::{MAIN_TOPIC_KEYS, POLICY_KEY, TopicDefaults, TopicValues};

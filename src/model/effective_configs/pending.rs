@@ -1,11 +1,12 @@
 //! What the next restart will change: where a broker's file differs from what it reported.
 
-use super::broker_configs::{definition, synonyms_of};
+use super::broker_configs::definition;
 use super::comparison::canonical;
-use super::resolution::{scale, static_setting, unit_factor};
-use super::{BrokerConfigs, ConfigSource, ConfigValue, KeyComparison, Setting};
+use super::resolution::{setting_name, static_setting};
+use super::{BrokerConfigs, ConfigSource, ConfigValue, KeyComparison, RACK_KEY, Setting};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::ServerProperties;
+use itertools::Itertools as _;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -51,15 +52,12 @@ impl BrokerConfigs<'_> {
         let restarted = self.after(&changes);
         let mut comparisons = BTreeMap::new();
         for PendingChange { broker, key, effect, .. } in &mut changes {
-            let old = self.value_in_use(*broker, key);
-            let new = restarted.value_in_use(*broker, key);
+            let old = self.effective_setting(*broker, key).and_then(|it| it.value);
+            let new = restarted.effective_setting(*broker, key).and_then(|it| it.value);
             if old != new {
-                let leading = synonyms_of(key).first().map_or(Arc::clone(key), |it| (*it).into());
-                *effect = Some(EffectiveChange { key: leading, old, new });
+                *effect = Some(EffectiveChange { key: setting_name(key).into(), old, new });
             }
-            comparisons
-                .entry(Arc::clone(key))
-                .or_insert_with(|| restarted.compare_with_synonyms(key));
+            comparisons.entry(Arc::clone(key)).or_insert_with(|| restarted.compare(key));
         }
         Some(NextRestart { changes, comparisons })
     }
@@ -67,14 +65,14 @@ impl BrokerConfigs<'_> {
     /// Without their effects.
     fn pending_changes(&self) -> Vec<PendingChange> {
         let mut changes = Vec::new();
-        for broker in self.broker_ids() {
-            let Some(reported) = self.reported_static_configs(broker) else { continue };
+        for (&broker, sources) in &self.brokers {
             let Some(file) = self.file(broker) else { continue };
-            for (key, current) in reported {
+            let listed = sources.from_registration.iter().flat_map(BTreeMap::values);
+            for current in listed.chain(&sources.outdated_rack).unique_by(|it| &it.key) {
                 if let Some(next) = self.setting_at_next_start(broker, current, file)
                     && self.are_known_to_differ(current, &next)
                 {
-                    let key = Arc::clone(key);
+                    let key = current.key.as_str().into();
                     let current = current.clone();
                     changes.push(PendingChange { broker, key, current, next, effect: None });
                 }
@@ -83,20 +81,14 @@ impl BrokerConfigs<'_> {
         changes
     }
 
-    /// The effective value of a key, or of the first of its synonyms that has one. It is in the
-    /// unit of the synonym with the highest precedence.
-    fn value_in_use(&self, broker: i32, key: &str) -> Option<String> {
-        let value_of = |name: &str| self.effective_setting(broker, name)?.value;
-        let synonyms = synonyms_of(key);
-        let Some(leading) = synonyms.first() else { return value_of(key) };
-        synonyms.iter().find_map(|name| Some(scale(&value_of(name)?, unit_factor(name, leading))))
-    }
-
     fn after(&self, changes: &[PendingChange]) -> Self {
         let mut restarted = self.clone();
         for PendingChange { broker, key, next, .. } in changes {
-            let sources = restarted.brokers.get_mut(broker);
-            if let Some(reported) = sources.and_then(|it| it.from_registration.as_mut()) {
+            let Some(sources) = restarted.brokers.get_mut(broker) else { continue };
+            if **key == *RACK_KEY {
+                sources.outdated_rack = None;
+            }
+            if let Some(reported) = &mut sources.from_registration {
                 let setting = Setting { source: ConfigSource::BrokerStatic, ..next.clone() };
                 reported.insert(Arc::clone(key), setting);
             }

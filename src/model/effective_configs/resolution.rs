@@ -1,5 +1,8 @@
-//! Effective configs: resolves a key through all its sources, highest precedence first.
+//! The one resolver of configs: [`EffectiveConfigs::chain`] follows a key through all its synonyms
+//! and sources. Everything else in this module reads such chains.
 
+use super::broker_configs::definition;
+use super::chain::{Certainty, ConfigChain, ConfigLink};
 use crate::base::text::named;
 use crate::image::{ConfigResource, Image, Topic};
 use crate::kafka::codes::ConfigResourceType;
@@ -9,7 +12,6 @@ use crate::kafka::secrets::is_masked_value;
 use crate::log::ServerProperties;
 use crate::model::nodes::possible_releases;
 use crate::source::RecordRef;
-use itertools::Itertools;
 use serde::Serialize;
 use std::borrow::Cow;
 use std::cmp::Reverse;
@@ -121,15 +123,6 @@ impl Setting {
         }
         configs::why_broker_ignores(&self.key, self.value.as_ref()?, is_cluster_default, releases)
     }
-
-    /// Whether a broker would use this broker config, if no other took precedence.
-    fn is_usable(&self, releases: ReleaseRange) -> bool {
-        if self.source != ConfigSource::File {
-            return self.why_ignored(releases).is_none();
-        }
-        let known = configs::definition(ConfigResourceType::BROKER, &self.key);
-        known.is_none_or(|known| known.exists_in_any(releases))
-    }
 }
 
 /// Resolves an image's configs as its nodes do. In each returned list, the first setting is the
@@ -138,7 +131,11 @@ impl Setting {
 pub struct EffectiveConfigs<'a> {
     pub(crate) image: &'a Image,
     files: NodeFiles<'a>,
+    edits: Option<&'a DynamicEdits>,
 }
+
+/// Dynamic configs that replace those of an image, by resource and key. `None` deletes one.
+pub(crate) type DynamicEdits = BTreeMap<ConfigResource, BTreeMap<String, Option<String>>>;
 
 /// The files that supply the static configs which a broker does not report.
 #[derive(Clone, Copy, Debug)]
@@ -149,17 +146,79 @@ enum NodeFiles<'a> {
     OfCluster(&'a [ServerProperties]),
 }
 
+/// What is known about the static configs of one node.
+pub(super) struct NodeStatics<'a> {
+    pub id: i32,
+    pub releases: ReleaseRange,
+    /// Looks up a key in the node's registration.
+    pub reported: &'a dyn Fn(&str) -> Option<Setting>,
+    pub file: Option<&'a ServerProperties>,
+    /// Another broker's file, which stands in for a missing one.
+    pub guessed_file: Option<&'a ServerProperties>,
+}
+
+impl NodeStatics<'_> {
+    /// Adds the static links of `keys`, and returns whether all of them are known, set or not.
+    fn add_links(&self, name: &str, keys: &[&str], links: &mut Vec<ConfigLink>) -> bool {
+        let mut knows_all = true;
+        for key in keys {
+            let mut setting = static_setting(key, (self.reported)(key), self.file);
+            let mut certainty = if knows_all { Certainty::Known } else { Certainty::Assumed };
+            // An excerpt of a file says nothing about the keys that it lacks.
+            if setting.is_none() && !self.file.is_some_and(ServerProperties::is_complete) {
+                knows_all = false;
+                setting = static_setting(key, None, self.guessed_file);
+                certainty = Certainty::Guessed;
+            }
+            let Some(setting) = setting else { continue };
+
+            let mut link = ConfigLink::new(setting, name, certainty);
+            if link.setting.source == ConfigSource::File
+                && definition(key).is_some_and(|known| !known.exists_in_any(self.releases))
+            {
+                link.why_ignored =
+                    Some(format!("Kafka {} has no such config", self.releases.newest));
+            }
+            links.push(link);
+        }
+        knows_all
+    }
+}
+
+/// Kafka's default, for a node that is known not to set the key.
+fn default_link(
+    resource: ConfigResourceType,
+    key: &str,
+    name: &str,
+    releases: ReleaseRange,
+) -> Option<ConfigLink> {
+    let setting = Setting::kafka_default(resource, key, releases)?;
+    let certainty = match configs::definition(resource, key) {
+        // A node that may be too new for a key may have no default for it either.
+        Some(known) if known.is_removed_as_of(releases.newest) => Certainty::Guessed,
+        Some(known) if !known.is_default_known(releases) => Certainty::Assumed,
+        _ => Certainty::Known,
+    };
+    Some(ConfigLink::new(setting, name, certainty))
+}
+
 impl<'a> EffectiveConfigs<'a> {
     /// For questions about one node, whose `server.properties` is `file`.
     pub fn new(image: &'a Image, file: Option<&'a ServerProperties>) -> Self {
-        Self { image, files: NodeFiles::OfOneNode(file) }
+        Self { image, files: NodeFiles::OfOneNode(file), edits: None }
     }
 
     /// For questions about any node. `files` are those of any nodes, in any order.
     ///
     /// A broker without a file is assumed to have the topic defaults that most other brokers have.
     pub fn from_files(image: &'a Image, files: &'a [ServerProperties]) -> Self {
-        Self { image, files: NodeFiles::OfCluster(files) }
+        Self { image, files: NodeFiles::OfCluster(files), edits: None }
+    }
+
+    /// Resolves the configs as they would be after these edits.
+    #[must_use]
+    pub(crate) fn with_edits(self, edits: &'a DynamicEdits) -> Self {
+        Self { edits: Some(edits), ..self }
     }
 
     fn file(&self, node: i32) -> Option<&'a ServerProperties> {
@@ -174,13 +233,15 @@ impl<'a> EffectiveConfigs<'a> {
         }
     }
 
-    /// A broker's file with the most common value of `keys`. A dedicated controller's file is no
-    /// evidence of what brokers have.
-    fn typical_broker_file(&self, keys: &[(&str, i64)]) -> Option<&'a ServerProperties> {
+    /// A broker's file with the most common value of these synonyms. A dedicated controller's
+    /// file is no evidence of what brokers have.
+    fn typical_broker_file(&self, keys: &[&str]) -> Option<&'a ServerProperties> {
+        let name = keys.first()?;
         let NodeFiles::OfCluster(files) = self.files else { return None };
         let mut files_by_value: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for file in files.iter().filter(|file| file.may_be_of_broker()) {
-            let value = keys.iter().find_map(|&(key, factor)| Some(scale(file.get(key)?, factor)));
+            let value =
+                keys.iter().find_map(|key| Some(scale(file.get(key)?, unit_factor(key, name))));
             files_by_value.entry(value).or_default().push(file);
         }
 
@@ -196,97 +257,110 @@ impl<'a> EffectiveConfigs<'a> {
             || self.reported_setting(node, key).is_some()
     }
 
-    /// Whether the first of [`Self::inherited_topic_settings`] is only assumed, because a static
-    /// config that would take precedence is unknown, or the default of the broker's release is.
-    pub(crate) fn is_inherited_setting_assumed(&self, broker: i32, key: &str) -> bool {
-        let settings = self.inherited_topic_settings(broker, key);
-        let Some(effective) = settings.first() else { return false };
-        if effective.source < ConfigSource::BrokerStatic {
-            return false;
-        }
-        if effective.source == ConfigSource::Default
-            && let Some(known) = configs::exact_definition(Scope::Topic, key)
-            && !known.is_default_known(possible_releases(self.image, broker))
-        {
-            return true;
-        }
-        if self.forgotten_setting(broker, key).is_some_and(|forgotten| !forgotten.is_certain) {
-            return true;
-        }
-
-        for &synonym in broker_synonyms(key) {
-            if !self.knows_static_config(broker, synonym) {
-                return true;
-            }
-            if effective.source != ConfigSource::Default && effective.key == synonym {
-                break;
-            }
-        }
-        false
+    /// The places that give a node its value of a broker config. `key` may be any synonym.
+    pub(crate) fn chain(&self, node: i32, key: &str) -> ConfigChain {
+        self.with_statics(node, key, |statics| self.resolve(statics, key))
     }
 
-    /// Returns all settings of a broker config, ending with the default of the broker's release if
-    /// there is one. Omits settings that the broker ignores.
+    /// The same for a topic config, in a topic that does not set it.
+    // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig.
+    pub(crate) fn inherited_chain(&self, broker: i32, key: &str) -> ConfigChain {
+        let name = broker_synonyms(key).first();
+        let mut chain = name.map(|name| self.chain(broker, name)).unwrap_or_default();
+        if chain.usable().next().is_none() {
+            let releases = possible_releases(self.image, broker);
+            chain.links.extend(default_link(ConfigResourceType::TOPIC, key, key, releases));
+        }
+        chain
+    }
+
+    /// Whether the value that topics inherit from a broker is not known for sure.
+    pub(crate) fn is_inherited_setting_assumed(&self, broker: i32, key: &str) -> bool {
+        self.inherited_chain(broker, key).winner().is_some_and(|link| !link.is_known())
+    }
+
+    /// Returns the settings of exactly this broker config as they were written, without its
+    /// synonyms, as in DescribeConfigs. Omits settings that the broker ignores.
     pub fn broker_settings(&self, broker: i32, key: &str) -> Vec<Setting> {
-        let releases = possible_releases(self.image, broker);
-        let mut settings = self.node_settings(broker, &[(key, 1)], self.file(broker));
-        settings.retain(|setting| setting.is_usable(releases));
-        settings.extend(Setting::kafka_default(ConfigResourceType::BROKER, key, releases));
-        settings
+        let mut links = self.with_statics(broker, key, |node| self.configured(node, key)).links;
+        links.retain(|link| link.setting.key == key && link.why_ignored.is_none());
+        links.iter().map(ConfigLink::as_written).collect()
     }
 
     /// Returns all settings of a topic config, as seen by this broker.
-    // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig.
     pub fn topic_settings(&self, topic: &str, broker: i32, key: &str) -> Vec<Setting> {
-        let per_topic = self.dynamic_setting(ConfigSource::Topic, topic, key, 1);
+        let per_topic = self.dynamic_setting(ConfigSource::Topic, topic, key);
         per_topic.into_iter().chain(self.inherited_topic_settings(broker, key)).collect()
     }
 
     /// Like [`Self::topic_settings`], for a topic without an override.
     pub fn inherited_topic_settings(&self, broker: i32, key: &str) -> Vec<Setting> {
-        let releases = possible_releases(self.image, broker);
-        let mut settings = self.configured_topic_defaults(broker, key, releases);
-        if let Some(first) = settings.first()
-            && self.find_forgotten(broker, key, first, releases).is_some_and(|it| it.is_certain)
-        {
-            settings.clear();
-        }
-        settings.extend(Setting::kafka_default(ConfigResourceType::TOPIC, key, releases));
-        settings
+        self.inherited_chain(broker, key).usable().map(|link| link.setting.clone()).collect()
     }
 
-    /// The broker configs that give a topic config its default, in the unit of that config.
-    pub(super) fn configured_topic_defaults(
+    pub(super) fn with_statics<T>(
         &self,
-        broker: i32,
+        id: i32,
         key: &str,
-        releases: ReleaseRange,
-    ) -> Vec<Setting> {
-        let synonyms = broker_synonyms(key).iter();
-        let synonyms = synonyms.map(|&synonym| (synonym, unit_factor(synonym, key))).collect_vec();
-        let file = self.file(broker).or_else(|| self.typical_broker_file(&synonyms));
-        let mut settings = self.node_settings(broker, &synonyms, file);
-        // Topics do not inherit a null broker value.
-        settings.retain(|setting| {
-            setting.value.is_some() && (broker < 0 || setting.is_usable(releases))
-        });
-        settings
+        read: impl FnOnce(&NodeStatics<'_>) -> T,
+    ) -> T {
+        let file = self.file(id);
+        let guessed_file =
+            if file.is_none() { self.typical_broker_file(synonyms_of(key)) } else { None };
+        read(&NodeStatics {
+            id,
+            releases: possible_releases(self.image, id),
+            reported: &|key| self.reported_setting(id, key),
+            file,
+            guessed_file,
+        })
     }
 
-    /// Returns a node's settings for any of `keys`, each value multiplied by its key's factor.
-    fn node_settings(
-        &self,
-        broker: i32,
-        keys: &[(&str, i64)],
-        file: Option<&ServerProperties>,
-    ) -> Vec<Setting> {
-        let dynamic = |source, name: &str| {
-            keys.iter().find_map(|&(key, factor)| self.dynamic_setting(source, name, key, factor))
+    /// [`Self::chain`], for a caller that has looked up the node already.
+    pub(super) fn resolve(&self, node: &NodeStatics<'_>, key: &str) -> ConfigChain {
+        let mut chain = self.configured(node, key);
+        if let Some(forgotten) = self.find_forgotten(node, &chain) {
+            forgotten.apply_to(&mut chain);
+        }
+        chain
+    }
+
+    /// The chain of a node that does not have KAFKA-17584.
+    // Kafka: DynamicBrokerConfig.updateCurrentConfig, AbstractKafkaConfig.logRetentionTimeMillis.
+    pub(super) fn configured(&self, node: &NodeStatics<'_>, key: &str) -> ConfigChain {
+        let name = setting_name(key);
+        let keys = match synonyms_of(key) {
+            [] => std::slice::from_ref(&key),
+            synonyms => synonyms,
         };
-        let per_broker = dynamic(ConfigSource::Broker, &broker.to_string());
-        let default = dynamic(ConfigSource::ClusterDefault, "");
-        let configured = self.static_setting(broker, keys, file);
-        [per_broker, default, configured].into_iter().flatten().collect()
+
+        let mut links = Vec::new();
+        let id = node.id.to_string();
+        for (source, resource) in [(ConfigSource::Broker, &*id), (ConfigSource::ClusterDefault, "")]
+        {
+            for setting in keys.iter().filter_map(|key| self.dynamic_setting(source, resource, key))
+            {
+                let why_ignored = setting.why_ignored(node.releases);
+                let mut link = ConfigLink::new(setting, name, Certainty::Known);
+                link.why_ignored = why_ignored;
+                links.push(link);
+            }
+        }
+        let knows_statics = node.add_links(name, keys, &mut links);
+
+        let fallbacks = match fallback_of_listener_key(key) {
+            Some(bare_key) => self.configured(node, bare_key).links,
+            None => Vec::from_iter(keys.iter().filter_map(|key| {
+                default_link(ConfigResourceType::BROKER, key, name, node.releases)
+            })),
+        };
+        for mut link in fallbacks {
+            if !knows_statics {
+                link.certainty = Certainty::Guessed;
+            }
+            links.push(link);
+        }
+        ConfigChain { links }
     }
 
     pub(crate) fn dynamic_setting(
@@ -294,7 +368,6 @@ impl<'a> EffectiveConfigs<'a> {
         source: ConfigSource,
         name: &str,
         key: &str,
-        multiplier: i64,
     ) -> Option<Setting> {
         let kind = if source == ConfigSource::Topic {
             ConfigResourceType::TOPIC
@@ -302,25 +375,12 @@ impl<'a> EffectiveConfigs<'a> {
             ConfigResourceType::BROKER
         };
         let resource = ConfigResource { kind: kind.0, name: name.into() };
+        if let Some(edited) = self.edits.and_then(|all| all.get(&resource)?.get(key)) {
+            return Some(Setting::new(source, key, Some(edited.clone()?), None));
+        }
         let record = *self.image.configs().get(&resource)?.get(key)?;
         let value = self.image.config_value(record)?;
-        Some(Setting::new(source, key, Some(scale(&value, multiplier)), Some(record)))
-    }
-
-    /// The first of `keys` that is set statically.
-    fn static_setting(
-        &self,
-        broker: i32,
-        keys: &[(&str, i64)],
-        file: Option<&ServerProperties>,
-    ) -> Option<Setting> {
-        let settings = keys.iter().filter_map(|&(key, factor)| {
-            let mut setting = static_setting(key, self.reported_setting(broker, key), file)?;
-            setting.value = setting.value.map(|value| scale(&value, factor));
-            Some(setting)
-        });
-        // A node whose log.retention.ms is null uses log.retention.minutes.
-        settings.find_or_first(|setting| setting.value.is_some())
+        Some(Setting::new(source, key, Some(value.into_owned()), Some(record)))
     }
 
     fn reported_setting(&self, broker: i32, key: &str) -> Option<Setting> {
@@ -357,6 +417,25 @@ pub(super) fn static_setting(
 /// The broker configs that give a topic config its default, highest precedence first.
 pub(super) fn broker_synonyms(topic_key: &str) -> &'static [&'static str] {
     configs::exact_definition(Scope::Topic, topic_key).map_or(&[], |known| &known.broker_synonyms)
+}
+
+/// The broker configs that set the same thing as this one, with itself, highest precedence first.
+/// Empty unless topics inherit it.
+pub(crate) fn synonyms_of(key: &str) -> &'static [&'static str] {
+    configs::inheriting_topic_configs(key).next().map_or(&[], |config| &config.broker_synonyms)
+}
+
+/// The one name for a broker config and its synonyms: `log.retention.ms` for `log.retention.hours`.
+pub(crate) fn setting_name(key: &str) -> &str {
+    synonyms_of(key).first().copied().unwrap_or(key)
+}
+
+/// The bare key that applies if `listener.name.LISTENER.KEY` is not set.
+// Kafka: AbstractConfig.valuesWithPrefixOverride. ConnectionQuotas applies the limits of a listener
+// in addition to the broker's.
+pub(crate) fn fallback_of_listener_key(key: &str) -> Option<&'static str> {
+    let bare_key = definition(key)?.name;
+    (bare_key != key && !bare_key.starts_with("max.connection")).then_some(bare_key)
 }
 
 /// The value that a topic itself sets for a key.

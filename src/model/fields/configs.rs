@@ -1,17 +1,21 @@
 //! Fields of dynamic, static and effective configs, quotas and producer ids.
 
 use super::{Field, FieldType as T};
+use crate::base::ids::Timestamp;
 use crate::image::{ConfigResource, QuotaEntity};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ConfigKey};
 use crate::kafka::releases::Release;
 use crate::kafka::secrets;
 use crate::model::effective_configs::{
-    BrokersWithValue, ConfigAgreement, ConfigLayer, ConfigSource, KeyComparison, Setting,
+    BrokersWithValue, ConfigAgreement, ConfigLink, ConfigSource, KeyComparison, Setting,
+    setting_name, synonyms_of,
 };
+use crate::model::nodes::EventTime;
 use crate::model::{DerivedState, Id, Object, ObjectData, ValueSink, quota_entity_name};
 use crate::record::MetadataRecord;
 use std::borrow::Cow;
+use std::cmp::Ordering;
 
 const NAME: Field =
     Field::text("name", "its key").default_column().identity().read(|o, to| match o.id() {
@@ -70,6 +74,18 @@ const DIFFERS: Field = Field::flag(
     key => to.put(key.is_some_and(KeyComparison::differs)),
 });
 
+const STATIC_FILE: Field =
+    Field::text("staticFile", "its file from --server-properties; null if it reported the key")
+        .derive_from_state(|o, d, to| {
+            let file = match (o.id(), o.data()) {
+                (_, ObjectData::ConfigFile(file)) => Some(file),
+                _ if static_setting(o, d).is_some_and(|it| it.source != ConfigSource::File) => None,
+                (Id::EffectiveConfig(broker, _), _) => d.broker_configs().file(*broker),
+                _ => None,
+            };
+            to.put(file.map(|file| file.path.display().to_string()));
+        });
+
 const FIRST_RELEASE: Field = Field::text("firstRelease", "first release since 3.3 that defines it")
     .derive(|o, to| to.put(definition(o).map(|known| known.first_release)));
 
@@ -117,6 +133,14 @@ pub(super) static STATIC_CONFIG: &[Field] = &[
         .default_column()
         .in_unit_of_key()
         .read(write_value),
+    Field::text("source", "broker-static if the broker reported it, or file")
+        .one_of(|| vec![ConfigSource::BrokerStatic.name(), ConfigSource::File.name()])
+        .default_column()
+        .derive(|o, to| match o.data() {
+            ObjectData::ConfigFile(_) => to.put(ConfigSource::File.name()),
+            _ => to.put(ConfigSource::BrokerStatic.name()),
+        }),
+    STATIC_FILE,
     VALUE_TYPE,
     DEFAULT.default_column(),
     DIFFERS,
@@ -130,7 +154,7 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
     Field::text("value", "the effective value")
         .default_column()
         .in_unit_of_key()
-        .derive_from_state(|o, d, to| write_layer(effective_layer(o, d).as_ref(), d, to)),
+        .derive_from_state(|o, d, to| write_setting(effective_value(o, d).0, d, to)),
     Field::text(
         "source",
         "where that is set: broker, cluster-default, broker-static, file or default; assumed-default or assumed-static if it is not certain; not-read if Kafka ignores the key; overridden if the same setting in another unit takes precedence",
@@ -139,58 +163,45 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
         [ConfigSource::names_with_assumed(), vec![UNREAD_SOURCE, OVERRIDDEN_SOURCE]].concat()
     })
     .default_column()
-    .derive_from_state(|o, d, to| to.put(effective_source(o, d))),
+    .derive_from_state(|o, d, to| to.put(effective_value(o, d).1)),
     Field::text("dynamic", "the dynamic config of this broker")
         .default_column()
         .in_unit_of_key()
-        .derive_from_state(|o, d, to| write_layer(layers(o, d).first(), d, to)),
+        .derive_from_state(|o, d, to| write_dynamic(o, ConfigSource::Broker, d, to)),
     Field::text("clusterDefault", "the dynamic config of all brokers")
         .default_column()
         .in_unit_of_key()
-        .derive_from_state(|o, d, to| write_layer(layers(o, d).get(1), d, to)),
+        .derive_from_state(|o, d, to| write_dynamic(o, ConfigSource::ClusterDefault, d, to)),
     Field::text("static", "the value that the broker reported, or the one in its file")
         .default_column()
         .in_unit_of_key()
-        .derive_from_state(|o, d, to| write_layer(layers(o, d).get(2), d, to)),
+        .derive_from_state(|o, d, to| write_setting(static_setting(o, d), d, to)),
     DEFAULT.default_column(),
     Field::new("ignored", T::Texts, "", "the dynamic configs that the broker does not apply: broker, cluster-default")
         .default_column()
         .derive_from_state(|o, d, to| to.put_all(ignored_sources(o, d).into_iter())),
-    Field::text("staticFile", "its file from --server-properties; null if it reported the key")
-        .derive_from_state(|o, d, to| match (o.id(), layers(o, d).get(2)) {
-            (Id::EffectiveConfig(broker, _), Some(layer)) if layer.source == ConfigSource::File => {
-                to.put(
-                    d.broker_configs()
-                        .properties_path(*broker)
-                        .map(|path| path.display().to_string()),
-                );
-            }
-            _ => to.null(),
-        }),
+    STATIC_FILE,
 ];
 
 pub(super) static CONFIG_DIFFERENCE: &[Field] = &[
     NAME,
     Field::text(
         "majority",
-        "the most common static value and its brokers; the dynamic value if the static ones agree",
+        "the most common effective value and its nodes; the static one if only those differ",
     )
-    .default_column()
     .derive_from_state(|o, d, to| {
         to.put(
             comparison(o, d)
                 .and_then(|key| key.displayed_groups().first().map(ToString::to_string)),
         )
     }),
-    Field::new("others", T::Texts, "", "the other values, and their brokers")
+    Field::new("others", T::Texts, "", "the other values, and their nodes").derive_from_state(
+        |o, d, to| to.put_all(minority_groups(o, d).iter().map(ToString::to_string)),
+    ),
+    Field::text("effective", "what the nodes run with, and where that is set")
         .default_column()
         .derive_from_state(|o, d, to| {
-            to.put_all(minority_groups(o, d).iter().map(ToString::to_string))
-        }),
-    Field::text("effective", "what the brokers run with, and what overrides the static values")
-        .default_column()
-        .derive_from_state(|o, d, to| {
-            to.put(comparison(o, d).map(KeyComparison::describe_effective))
+            to.put(comparison(o, d).map(|it| d.broker_configs().describe_comparison(it)))
         }),
     Field::time(
         "since",
@@ -198,11 +209,8 @@ pub(super) static CONFIG_DIFFERENCE: &[Field] = &[
     )
     .default_column()
     .derive_from_state(|o, d, to| {
-        let Id::ConfigDifference(key) = o.id() else { return to.null() };
         let brokers = minority_groups(o, d).into_iter().flat_map(|group| group.brokers);
-        let changes =
-            brokers.filter_map(|broker| d.node_history().last_static_config_change(broker, key));
-        to.put(changes.filter(|(since, _)| since.is_exact).map(|(since, _)| since.time).max());
+        to.put(brokers.filter_map(|broker| time_of_difference(o, d, broker)).max());
     }),
     DIFFERS,
     Field::new("brokers", T::Numbers, "broker IDs", "the brokers with other values")
@@ -261,6 +269,10 @@ fn value_and_is_secret<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> 
             Some((value, must_hide(secret)))
         }
         Id::StaticConfig(_, key) => {
+            if let ObjectData::ConfigFile(file) = object.data() {
+                let value = file.get(key)?;
+                return Some((value.into(), secrets::is_secret_property(key, value)));
+            }
             let ObjectData::Broker(broker) = object.data() else { return None };
             let value = object.records().static_configs(broker)?.get(key)??;
             let secret = secrets::is_secret_static_config(key, &value);
@@ -308,57 +320,61 @@ fn definition_and_release(
     is_known.then_some((known, releases.newest))
 }
 
-fn layers(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<ConfigLayer> {
-    match object.id() {
-        Id::EffectiveConfig(broker, key) => derived.broker_configs().layers(*broker, key).into(),
-        _ => Vec::new(),
-    }
-}
-
-fn effective_layer(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<ConfigLayer> {
-    let Id::EffectiveConfig(broker, key) = object.id() else { return None };
-    if derived.broker_configs().is_overridden_by_synonym(*broker, key) {
-        return None;
-    }
-    let layer = layers(object, derived).into_iter().find(|layer| layer.is_effective)?;
-
-    let is_null = layer.setting.as_ref().is_none_or(|setting| setting.value.is_none());
-    if layer.source == ConfigSource::Default
-        && is_null
-        && let Some(setting) = derived.broker_configs().setting_of_synonym(*broker, key)
-    {
-        return Some(ConfigLayer { source: setting.source, setting: Some(setting), ..layer });
-    }
-    // The default of a listener's key is the bare key, wherever that is set.
-    let source = layer.setting.as_ref().map_or(layer.source, |setting| setting.source);
-    Some(ConfigLayer { source, ..layer })
-}
-
-fn effective_source(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<&'static str> {
-    let Id::EffectiveConfig(broker, key) = object.id() else { return None };
+/// The value of an effective config in the unit of its key, and the name of its source.
+fn effective_value(
+    object: &Object<'_>,
+    derived: &DerivedState<'_>,
+) -> (Option<Setting>, Option<&'static str>) {
+    let Id::EffectiveConfig(broker, key) = object.id() else { return (None, None) };
     let configs = derived.broker_configs();
-    if configs.is_overridden_by_synonym(*broker, key) {
-        return Some(OVERRIDDEN_SOURCE);
-    }
-    let Some(layer) = effective_layer(object, derived) else {
-        return (!configs.is_read(*broker, key)).then_some(UNREAD_SOURCE);
+    let Some(link) = configs.effective_link(*broker, key) else {
+        return (None, (!configs.is_read(*broker, key)).then_some(UNREAD_SOURCE));
     };
 
-    if configs.is_assumed(*broker, key, layer.source) {
-        return Some(layer.source.assumed_name());
+    let source = link.setting.source;
+    let source = if link.is_known() { source.name() } else { source.assumed_name() };
+    if setting_name(key) == &**key {
+        return (Some(link.setting), Some(source));
     }
-    Some(layer.source.name())
+
+    let rank = |name: &str| synonyms_of(key).iter().position(|synonym| *synonym == name);
+    match rank(&link.setting.key).cmp(&rank(key)) {
+        Ordering::Less => (None, Some(OVERRIDDEN_SOURCE)),
+        Ordering::Equal => (Some(link.as_written()), Some(source)),
+        // log.retention.minutes is not set, so the hours apply.
+        Ordering::Greater => (None, Some(ConfigSource::Default.name())),
+    }
+}
+
+/// The dynamic configs that have exactly the key of an effective config.
+fn dynamic_links(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<ConfigLink> {
+    let Id::EffectiveConfig(broker, key) = object.id() else { return Vec::new() };
+    let chain = derived.broker_configs().chain(*broker, key);
+    chain.links().iter().filter(|it| it.is_dynamic() && it.setting.key == **key).cloned().collect()
+}
+
+fn static_setting(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<Setting> {
+    let Id::EffectiveConfig(broker, key) = object.id() else { return None };
+    derived.broker_configs().static_setting(*broker, key)
 }
 
 fn ignored_sources(object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<&'static str> {
-    let Id::EffectiveConfig(broker, _) = object.id() else { return Vec::new() };
-    let settings = layers(object, derived).into_iter().filter_map(|layer| layer.setting);
-    let ignored = settings.filter(|it| derived.broker_configs().why_ignored(*broker, it).is_some());
-    ignored.map(|setting| setting.source.name()).collect()
+    let ignored = dynamic_links(object, derived).into_iter().filter(|it| it.why_ignored.is_some());
+    ignored.map(|link| link.setting.source.name()).collect()
 }
 
-fn write_layer(layer: Option<&ConfigLayer>, derived: &DerivedState<'_>, to: &mut dyn ValueSink) {
-    match layer.and_then(|layer| layer.setting.as_ref()) {
+fn write_dynamic(
+    object: &Object<'_>,
+    source: ConfigSource,
+    derived: &DerivedState<'_>,
+    to: &mut dyn ValueSink,
+) {
+    let link = dynamic_links(object, derived).into_iter().find(|it| it.setting.source == source);
+    write_setting(link.map(|link| link.as_written()), derived, to);
+}
+
+fn write_setting(setting: Option<Setting>, derived: &DerivedState<'_>, to: &mut dyn ValueSink) {
+    match &setting {
         Some(setting @ Setting { value: Some(value), .. }) => {
             to.text_or_secret(value, derived.broker_configs().should_redact(setting))
         }
@@ -366,10 +382,34 @@ fn write_layer(layer: Option<&ConfigLayer>, derived: &DerivedState<'_>, to: &mut
     }
 }
 
+/// When a broker got the value that a difference shows, if the log has the exact time.
+fn time_of_difference(
+    object: &Object<'_>,
+    derived: &DerivedState<'_>,
+    broker: i32,
+) -> Option<Timestamp> {
+    let comparison = comparison(object, derived)?;
+    let mut chain = derived.broker_configs().chain(broker, &comparison.key);
+    if comparison.agreement == ConfigAgreement::DiffersOverridden {
+        chain = chain.without_dynamic();
+    }
+
+    let link = chain.winner()?;
+    let since = if link.is_dynamic() {
+        EventTime::from(&derived.state().image().log().origin(link.setting.record?)?)
+    } else {
+        derived.node_history().last_static_config_change(broker, &link.setting.key)?.0
+    };
+    since.is_exact.then_some(since.time)
+}
+
 /// `None` if the nodes agree on the key.
 fn comparison<'d>(object: &Object<'_>, derived: &'d DerivedState<'_>) -> Option<&'d KeyComparison> {
     let key = extract!(object.id(), Id::ConfigDifference(key) | Id::StaticConfig(_, key) => key)?;
-    derived.differing_broker_configs().iter().find(|comparison| comparison.key == *key)
+    derived
+        .differing_broker_configs()
+        .iter()
+        .find(|comparison| *comparison.key == *setting_name(key))
 }
 
 /// The values of a key other than the most common one.

@@ -24,6 +24,7 @@ mod security;
 mod topics;
 mod users;
 
+use super::effective_configs::MAIN_TOPIC_KEYS;
 use super::value::DirectoryId;
 use super::{DerivedState, Fields, Kind, Object, ObjectData, Value, ValueSink};
 use crate::base::ids::Uuid;
@@ -86,7 +87,7 @@ impl FieldType {
 /// A field of an object kind.
 #[derive(Debug)]
 pub struct Field {
-    /// Camel-case, the same in JSON, `--where`, `--only`, tables and `cat`.
+    /// Camel-case or the key of a config, the same in JSON, `--where`, `--only`, tables and `cat`.
     pub name: &'static str,
     /// The type of its values.
     pub value_type: FieldType,
@@ -106,7 +107,8 @@ pub struct Field {
     pub same_for_snapshot_objects: bool,
     /// Whether it follows from other fields of the object, which excludes it from diffs.
     is_derived_from_own_fields: bool,
-    /// Whether it is a value of the row's config or quota key, which then decides its unit.
+    /// Whether it is a value of a config or quota, whose key then decides its unit. That is the
+    /// field's name if [`Self::is_named_after_config`], and otherwise the key of the row.
     pub(crate) has_unit_of_key: bool,
     allowed_values: fn() -> Vec<&'static str>,
     getter: Getter,
@@ -266,6 +268,11 @@ impl Field {
     /// Whether it is a list whose order means nothing, as in an ISR.
     pub(crate) fn is_set(&self) -> bool {
         matches!(self.getter, Getter::Brokers(list) if list != BrokerList::Replicas)
+    }
+
+    /// Whether it is a column such as `retention.ms`.
+    pub(crate) fn is_named_after_config(&self) -> bool {
+        MAIN_TOPIC_KEYS.contains(&self.name)
     }
 
     /// Whether it holds the name of a topic.
@@ -528,7 +535,7 @@ mod tests {
                 );
                 assert_eq!(kind.field(name), Ok(field));
                 assert!(!field.description.is_empty(), "{name}");
-                assert!(name.chars().all(|c| c.is_ascii_alphanumeric()), "{name}");
+                assert!(name.chars().all(|c| c.is_ascii_alphanumeric() || c == '.'), "{name}");
                 // Filter keywords are reserved.
                 let reserved = ["and", "or", "not", "in", "is", "null", "contains", "len"];
                 assert!(!reserved.contains(&name), "{name}");

@@ -3,8 +3,8 @@
 use super::{Field, FieldType as T};
 use crate::image::{BrokerList, Partition};
 use crate::kafka::codes::MirrorState;
-use crate::model::availability::{OfflineCause, is_at_min_isr, is_under_min_isr};
-use crate::model::effective_configs::ConfigSource;
+use crate::model::availability::{MIN_ISR_KEY, OfflineCause, is_at_min_isr, is_under_min_isr};
+use crate::model::effective_configs::{ConfigSource, MAIN_TOPIC_KEYS, TopicValues};
 use crate::model::{DerivedState, Object, ObjectData, ValueSink};
 use std::borrow::Cow;
 
@@ -71,6 +71,30 @@ pub(super) static TOPIC: &[Field] = &[
             }));
         },
     ),
+    Field::number("retention.ms", "ms", "the effective value; -1 for no limit, null if unknown")
+        .in_unit_of_key()
+        .derive_from_state(|o, d, to| to.put(&topic_values(o, d).get("retention.ms").to_value())),
+    Field::number(
+        "retention.bytes",
+        "bytes",
+        "the effective value; -1 for no limit, null if unknown",
+    )
+    .in_unit_of_key()
+    .derive_from_state(|o, d, to| to.put(&topic_values(o, d).get("retention.bytes").to_value())),
+    Field::text("cleanup.policy", "the effective policies, sorted; null if unknown")
+        .derive_from_state(|o, d, to| to.put(&topic_values(o, d).get("cleanup.policy").to_value())),
+    Field::number(MIN_ISR_KEY, "replicas", "the effective value; null if unknown")
+        .derive_from_state(|o, d, to| to.put(&topic_values(o, d).get(MIN_ISR_KEY).to_value())),
+    Field::new(
+        "configsDiffer",
+        T::Texts,
+        "",
+        "those of these four in which its brokers differ; the column has the least safe value",
+    )
+    .derive_from_state(|o, d, to| {
+        let values = topic_values(o, d);
+        to.put_all(MAIN_TOPIC_KEYS.into_iter().filter(|key| values.get(key).differs));
+    }),
     Field::flag("nameTaken", "another topic has its name, and this one is only found by id")
         .derive_from_state(|o, d, to| {
             to.put(o.topic().map(|topic| !d.state().image().topics().is_reachable_by_name(topic)))
@@ -191,6 +215,13 @@ fn mirror_name_and_state<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, Mirro
         _ => None,
     };
     object.records().mirror_name_and_state(record?)
+}
+
+fn topic_values<'o>(object: &'o Object<'_>, derived: &DerivedState<'_>) -> &'o TopicValues {
+    object.topic_values.get_or_init(|| {
+        let Some(topic) = object.topic() else { return Box::default() };
+        Box::new(derived.topic_defaults().of_topic(derived.state().image(), topic))
+    })
 }
 
 fn write_partition_count(

@@ -7,7 +7,9 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ConfigKey};
 use crate::log::ServerProperties;
 use crate::model::Kind;
-use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, Setting};
+use crate::model::effective_configs::{
+    ConfigLink, ConfigSource, DynamicEdits, EffectiveConfigs, fallback_of_listener_key, synonyms_of,
+};
 use crate::model::nodes::possible_releases;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -28,28 +30,44 @@ impl<'a> KnownImage<'a> {
         Ok(None)
     }
 
-    /// Like [`EffectiveConfigs::broker_settings`], up to the first source that is unknown.
-    pub(crate) fn broker_settings(
+    /// The link of [`EffectiveConfigs::chain`] that gives a node its value. `None` for null.
+    pub(crate) fn effective_link(
         self,
         files: &[ServerProperties],
+        edits: &DynamicEdits,
         node: i32,
         key: &str,
-    ) -> Known<Vec<Setting>> {
-        let settings = EffectiveConfigs::from_files(self.image, files).broker_settings(node, key);
+    ) -> Known<Option<ConfigLink>> {
+        let chain =
+            EffectiveConfigs::from_files(self.image, files).with_edits(edits).chain(node, key);
+        let link = chain.usable().next();
+
         let config = configs::definition(ConfigResourceType::BROKER, key);
-        settings_before(self.first_unknown_source(node, &[key], config), settings)
+        let mut unknown =
+            self.first_unknown_source(node, &[synonyms_of(key), &[key]].concat(), config);
+        if let Some(bare_key) = fallback_of_listener_key(key)
+            && link.is_none_or(|link| link.setting.key == bare_key)
+        {
+            // At any source, the listener's key would come before the bare one.
+            if unknown.is_some() {
+                return Err(Unknown);
+            }
+            unknown = self.first_unknown_source(node, &[bare_key], config);
+        }
+        unless_overridden(link, unknown)
     }
 
-    /// Like [`EffectiveConfigs::inherited_topic_settings`], up to the first source that is unknown.
-    pub(crate) fn inherited_topic_settings(
+    /// The same for [`EffectiveConfigs::inherited_chain`].
+    pub(crate) fn inherited_link(
         self,
         files: &[ServerProperties],
+        edits: &DynamicEdits,
         node: i32,
         config: &ConfigKey,
-    ) -> Known<Vec<Setting>> {
-        let effective = EffectiveConfigs::from_files(self.image, files);
+    ) -> Known<Option<ConfigLink>> {
+        let effective = EffectiveConfigs::from_files(self.image, files).with_edits(edits);
         let unknown = self.first_unknown_source(node, &config.broker_synonyms, Some(config));
-        settings_before(unknown, effective.inherited_topic_settings(node, config.name))
+        unless_overridden(effective.inherited_chain(node, config.name).usable().next(), unknown)
     }
 
     /// Whether a known registration, or one of the files, shows a node's static value of a key.
@@ -121,11 +139,12 @@ impl KnownTopic<'_> {
     }
 }
 
-fn settings_before(
+fn unless_overridden(
+    link: Option<&ConfigLink>,
     unknown: Option<ConfigSource>,
-    mut settings: Vec<Setting>,
-) -> Known<Vec<Setting>> {
-    let Some(unknown) = unknown else { return Ok(settings) };
-    settings.retain(|setting| setting.source < unknown);
-    if settings.is_empty() { Err(Unknown) } else { Ok(settings) }
+) -> Known<Option<ConfigLink>> {
+    if unknown.is_some_and(|source| link.is_none_or(|link| source <= link.setting.source)) {
+        return Err(Unknown);
+    }
+    Ok(link.cloned())
 }

@@ -107,4 +107,10 @@ impl<'a> KnownImage<'a> {
         self.require_object(|| Key::Voters)?;
         Ok(self.image.quorum().voters().map_or(0, |set| set.voters.len()))
     }
+
+    /// False only if the voters are named, and this node is not among them.
+    pub(crate) fn may_be_voter(self, node: i32) -> bool {
+        let voters = self.image.quorum().voter_ids();
+        self.voter_count().is_err() || voters.is_empty() || voters.iter().any(|id| id.0 == node)
+    }
 }

@@ -13,7 +13,8 @@ use crate::image::{
     Provenance, RecordResolver, Topic, Transaction, Voter,
 };
 use crate::kafka::codes::ZkMigrationState;
-use crate::log::{IgnoredFile, Log, LogFile, Origin};
+use crate::log::{IgnoredFile, Log, LogFile, Origin, ServerProperties};
+use crate::model::effective_configs::TopicValues;
 use crate::record::{MetadataRecord, Text};
 use crate::source::RecordRef;
 use std::cell::OnceCell;
@@ -26,6 +27,8 @@ pub(crate) enum ObjectData<'a> {
     FeatureLevel(Option<i16>, Option<RecordRef>),
     /// A broker, or one key of its static configs.
     Broker(&'a Broker),
+    /// A static config that only a `server.properties` shows.
+    ConfigFile(&'a ServerProperties),
     Controller(&'a Controller),
     /// A voter, and the record that contains the voter set.
     Voter(&'a Voter, RecordRef),
@@ -75,6 +78,7 @@ impl ObjectData<'_> {
             Self::Partition(_, partition) => Some(partition.last_record()),
             Self::Transaction(transaction) => Some(transaction.begin_record),
             Self::Provenance(_)
+            | Self::ConfigFile(_)
             | Self::Derived
             | Self::Unknown
             | Self::Replica(_)
@@ -113,6 +117,8 @@ pub struct Object<'a> {
     origin: OnceCell<Option<Origin>>,
     /// The min.insync.replicas that its topic sets.
     pub(super) topic_min_isr_override: OnceCell<Option<i32>>,
+    /// The main configs of a topic.
+    pub(super) topic_values: OnceCell<Box<TopicValues>>,
 }
 
 // The decoded records can include secrets.
@@ -137,6 +143,7 @@ impl<'a> Object<'a> {
             record: OnceCell::new(),
             origin: OnceCell::new(),
             topic_min_isr_override: OnceCell::new(),
+            topic_values: OnceCell::new(),
         }
     }
 

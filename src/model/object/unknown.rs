@@ -10,6 +10,7 @@ use crate::image::{
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::Log;
 use crate::model::availability::MIN_ISR_KEY;
+use crate::model::effective_configs::{MAIN_TOPIC_KEYS, topic_config_override};
 use crate::model::known::KnownImage;
 use crate::model::{DerivedState, Field, FieldChange, Id, Kind, Object, ObjectData, Value};
 use std::collections::BTreeMap;
@@ -226,7 +227,7 @@ impl Partial<'_> {
             }
             ObjectData::Broker(broker) => return self.of_broker(field, broker, derived),
             _ if field.is_about_origin() => true,
-            ObjectData::Topic(topic) => return self.of_topic(field, topic),
+            ObjectData::Topic(topic) => return self.of_topic(field, topic, derived),
             ObjectData::Partition(Some(topic), partition) => {
                 self.knows_of_partition(field.name, topic, partition)
             }
@@ -294,7 +295,31 @@ impl Partial<'_> {
             && (is_only_cluster_wide || (knows_leader && self.unknowns.knows_registrations()))
     }
 
-    fn of_topic(self, field: &Field, topic: &Topic) -> Option<Value> {
+    /// Whether all is known that decides a topic's effective value of a config.
+    fn knows_topic_value(
+        self,
+        topic: &Topic,
+        key: &str,
+        derived: Option<&DerivedState<'_>>,
+    ) -> bool {
+        if topic_config_override(self.image, topic, key).is_some() {
+            return true;
+        }
+
+        let Some(defaults) = derived.map(DerivedState::topic_defaults) else { return false };
+        let mut partitions = topic.partitions().iter();
+        self.unknowns.topic_config_keys(topic).all(|unknown| unknown != key)
+            && !defaults.keys_with_unknown_past.contains(key)
+            && (!defaults.depends_on_replicas()
+                || partitions.all(|it| self.knows_of_partition("replicas", topic, it)))
+    }
+
+    fn of_topic(
+        self,
+        field: &Field,
+        topic: &Topic,
+        derived: Option<&DerivedState<'_>>,
+    ) -> Option<Value> {
         let knows = |name, partition| self.knows_of_partition(name, topic, partition);
         let mut partitions = topic.partitions().iter();
         let is_known = match field.name {
@@ -302,6 +327,10 @@ impl Partial<'_> {
                 true
             }
             "configs" => self.unknowns.topic_config_keys(topic).next().is_none(),
+            "configsDiffer" => {
+                MAIN_TOPIC_KEYS.iter().all(|key| self.knows_topic_value(topic, key, derived))
+            }
+            key if field.is_named_after_config() => self.knows_topic_value(topic, key, derived),
             "replicationFactor" => partitions
                 .next()
                 .is_none_or(|first| knows("replicas", first) && knows("addingReplicas", first)),

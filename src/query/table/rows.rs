@@ -144,7 +144,7 @@ impl<'a> Table<'a> {
     pub(super) fn sort_value(&self, field: &Field, object: &Object<'a>) -> Value {
         let value = self.comparable_value(field, object);
         if field.has_unit_of_key {
-            return value_order::with_no_limit_as_infinity(object.id(), value);
+            return value_order::with_no_limit_as_infinity(field, object.id(), value);
         }
         value
     }

@@ -2,7 +2,7 @@
 
 use crate::base::text::java_cmp;
 use crate::kafka::secrets::REDACTED;
-use crate::model::{Id, NamedValue, Value, ValueFormat};
+use crate::model::{Field, Id, NamedValue, Value, ValueFormat};
 use std::cmp::Ordering;
 
 /// A value with a total order: numbers by value regardless of unit, text in Java string order
@@ -63,7 +63,7 @@ pub(super) enum KeyUnit {
 }
 
 impl KeyUnit {
-    pub(super) fn of(id: &Id) -> Option<Self> {
+    pub(super) fn of(field: &Field, id: &Id) -> Option<Self> {
         const BY_END_OF_KEY: [(&str, KeyUnit); 8] = [
             ("bytes", KeyUnit::Bytes),
             ("byte_rate", KeyUnit::Bytes),
@@ -74,20 +74,20 @@ impl KeyUnit {
             (".minutes", KeyUnit::Millis(60_000.0)),
             (".hours", KeyUnit::Millis(3_600_000.0)),
         ];
-        let (Id::Config(_, key)
-        | Id::StaticConfig(_, key)
-        | Id::EffectiveConfig(_, key)
-        | Id::Quota(_, key)) = id
-        else {
-            return None;
+        let key: &str = match id {
+            Id::Config(_, key)
+            | Id::StaticConfig(_, key)
+            | Id::EffectiveConfig(_, key)
+            | Id::Quota(_, key) => key,
+            _ => field.name,
         };
         BY_END_OF_KEY.into_iter().find(|(end, _)| key.ends_with(end)).map(|(_, unit)| unit)
     }
 }
 
 /// A duration or a size of -1 means no limit, as in `retention.ms`, and is above all others.
-pub(super) fn with_no_limit_as_infinity(id: &Id, value: Value) -> Value {
-    if as_integer(&value) == Some(-1) && KeyUnit::of(id).is_some() {
+pub(super) fn with_no_limit_as_infinity(field: &Field, id: &Id, value: Value) -> Value {
+    if as_integer(&value) == Some(-1) && KeyUnit::of(field, id).is_some() {
         return Value::Real(f64::INFINITY);
     }
     value

@@ -2,6 +2,7 @@
 //! columns are dropped, and the widest texts are cut.
 
 use crate::base::text::{display_width, join_all, truncate_end, truncate_middle, truncate_start};
+use crate::render::wrap_text;
 
 pub(crate) const COLUMN_GAP: usize = 2;
 
@@ -21,6 +22,8 @@ pub(crate) enum Content {
     Name,
     Path,
     Text,
+    /// It is wrapped, so it gives way before anything is cut.
+    Sentence,
 }
 
 impl Content {
@@ -31,6 +34,7 @@ impl Content {
             "code" | "entity" => Self::Name,
             "path" | "file" | "logDir" | "staticFile" => Self::Path,
             "since" | "until" => Self::Indivisible,
+            "effective" => Self::Sentence,
             _ => Self::Text,
         }
     }
@@ -39,9 +43,13 @@ impl Content {
     fn readable_width(self) -> usize {
         match self {
             Self::Number | Self::Indivisible => usize::MAX,
-            Self::Name | Self::Path => 24,
+            Self::Name | Self::Path | Self::Sentence => 24,
             Self::Text => 12,
         }
+    }
+
+    fn lossless_width(self) -> usize {
+        if self == Self::Sentence { self.readable_width() } else { usize::MAX }
     }
 
     fn least_width(self) -> usize {
@@ -65,6 +73,15 @@ pub(crate) struct FittedColumn<'a> {
 impl<'a> FittedColumn<'a> {
     pub(crate) fn new(name: &'a str, short_name: &'a str, content: Content) -> Self {
         Self { name, short_name, content, cell_width: 0, heading: name, width: 0, is_shown: true }
+    }
+
+    /// The lines of an escaped cell. `None` if the column is not wrapped.
+    pub(crate) fn wrap(&self, cell: &str) -> Option<Vec<String>> {
+        if self.content != Content::Sentence {
+            return None;
+        }
+        let lines = wrap_text(cell, self.width);
+        Some(lines.iter().map(|line| truncate_middle(line, self.width)).collect())
     }
 
     /// Cuts an escaped cell to the width of the column.
@@ -121,7 +138,7 @@ pub(crate) fn set_widths(columns: &mut [FittedColumn<'_>], screen_width: Option<
     for column in columns.iter_mut() {
         column.width = column.width.min(screen_width.max(column.content.least_width()));
     }
-    for floor in [Content::readable_width, Content::least_width] {
+    for floor in [Content::lossless_width, Content::readable_width, Content::least_width] {
         while total_width(columns) > screen_width {
             let cuttable =
                 columns.iter_mut().filter(|it| it.is_shown && it.width > floor(it.content));

@@ -303,12 +303,21 @@ impl<'s> TextLayout<'s> {
         // Blanks are written only before a cell: one huge cell in the last column must not cost its
         // width in every row.
         let mut pending_blanks = 0;
+        let mut indent = 0;
+        let mut continuation = String::new();
         let columns = self.columns.iter().zip(self.table.columns);
         for (&cell, (column, Column(_, kind))) in cells.iter().zip(columns) {
             if !column.is_shown {
                 continue;
             }
 
+            let wrapped = column.wrap(cell).unwrap_or_default();
+            for text in wrapped.iter().skip(1) {
+                continuation += &format!("{}{text}\n", " ".repeat(indent));
+            }
+            indent += column.width + COLUMN_GAP;
+
+            let cell = wrapped.first().map_or(cell, String::as_str);
             let cell = if self.table.screen_width.is_some() { &column.cut(cell) } else { cell };
             let blanks = column.width.saturating_sub(cell_width(cell));
             let (before, after) = if kind.is_numeric() { (blanks, 0) } else { (0, blanks) };
@@ -318,6 +327,7 @@ impl<'s> TextLayout<'s> {
         }
         line.truncate(line.trim_end_matches(' ').len());
         line.push('\n');
+        line.push_str(&continuation);
     }
 }
 

@@ -380,12 +380,13 @@ fn detail_rows(cause: &Cause, is_loss_stated: bool) -> Vec<Row> {
 }
 
 fn is_explained(problem: &Problem) -> bool {
-    matches!(problem.notes.first(), Some(Note::Explanation(_)))
+    matches!(problem.notes.first(), Some(Note::Explanation(_) | Note::ListItem(_)))
 }
 
 fn note_row(note: &Note) -> Row {
     match note {
         Note::Explanation(text) => sentence_row(text),
+        Note::ListItem(text) => Row::prose("-", text),
         Note::AtRisk(text) | Note::Remark(text) => Row::note(text),
     }
 }
@@ -495,7 +496,8 @@ fn salvageable_batch_rows(problem: &Problem, max: usize) -> Vec<Row> {
 
 /// The first objects that it is about, each with the record that made it so.
 fn subject_rows(problem: &Problem, max: usize) -> Vec<Row> {
-    if !problem.has_itemized_subjects() {
+    let has_own_list = matches!(problem.notes.first(), Some(Note::ListItem(_)));
+    if !problem.has_itemized_subjects() || has_own_list {
         return Vec::new();
     }
     let subjects = &problem.subjects;

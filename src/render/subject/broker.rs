@@ -223,8 +223,9 @@ impl<'a> PageBuilder<'_, 'a> {
         }
 
         for row in &mut rows {
-            let [per_broker, ..] = configs.layers(broker, &row.label);
-            if let Some(why) = per_broker.setting.and_then(|it| configs.why_ignored(broker, &it)) {
+            let chain = configs.chain(broker, &row.label);
+            let link = chain.links().iter().find(|link| link.setting.key == row.label);
+            if let Some(why) = link.and_then(|link| link.why_ignored.as_ref()) {
                 row.text += &format!("; ignored: {why}");
             }
         }
@@ -261,18 +262,22 @@ impl<'a> PageBuilder<'_, 'a> {
             return None;
         }
 
-        let source =
-            self.derived.broker_configs().effective_setting(broker, key).map(|it| it.source);
+        let mut chain = self.derived.broker_configs().chain(broker, key);
+        if !is_effective {
+            chain = chain.without_dynamic();
+        }
+        let source = chain.winner().map(|link| link.setting.source);
+        let written_key = chain.winner().map_or(&**key, |link| &link.setting.key).into();
         let dynamic_resource = match source {
-            Some(ConfigSource::Broker) if is_effective => Some(broker.to_string().into()),
-            Some(ConfigSource::ClusterDefault) if is_effective => Some("".into()),
+            Some(ConfigSource::Broker) => Some(broker.to_string().into()),
+            Some(ConfigSource::ClusterDefault) => Some("".into()),
             _ => None,
         };
         let id = if let Some(name) = dynamic_resource {
             let resource = ConfigResource { kind: ConfigResourceType::BROKER.0, name };
-            Id::Config(resource, key.clone())
+            Id::Config(resource, written_key)
         } else {
-            Id::StaticConfig(broker, key.clone())
+            Id::StaticConfig(broker, written_key)
         };
 
         let show = |value: &ConfigValue| format_setting_value(key, &Value::Text(value.to_string()));

@@ -5,6 +5,7 @@ use crate::base::problem::{self, Code, Severity, SubjectId, SubjectRole};
 use crate::base::text::{join_and, to_sentence};
 use crate::diagnosis::{Cause, Situation};
 use crate::evidence::Cluster;
+use crate::model::effective_configs::setting_name;
 use crate::plan::Assessment;
 use crate::predict::outage::Readiness;
 use crate::predict::{AdminObject, Loss, ReplicaLoss};
@@ -178,7 +179,7 @@ impl ProblemMarks {
     }
 
     pub(crate) fn of_broker_config(&self, key: &str) -> &[Mark] {
-        self.all_of(&MarkedObject::BrokerConfig(key.to_owned()))
+        self.all_of(&MarkedObject::BrokerConfig(setting_name(key).to_owned()))
     }
 
     pub(crate) fn of_tree_path(&self, path: String) -> &[Mark] {
@@ -248,7 +249,7 @@ fn marked_objects(subject: &problem::Subject) -> Vec<MarkedObject> {
 
     let mut objects = Vec::from_iter(subjects.into_iter().map(MarkedObject::Subject));
     if let (Some(key), None) = (id.config_key(), id.topic()) {
-        objects.push(MarkedObject::BrokerConfig(key.to_owned()));
+        objects.push(MarkedObject::BrokerConfig(setting_name(key).to_owned()));
     }
     if !path.is_empty() {
         objects.push(MarkedObject::TreePath(path.clone()));

@@ -17,7 +17,8 @@ use crate::image::{ConfigResource, Needs};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::Id;
 use crate::model::effective_configs::{
-    BrokerConfigs, ConfigLayer, ConfigSource, ConfigValue, KeyComparison, NOT_READ, Setting,
+    BrokerConfigs, ConfigLink, ConfigSource, ConfigValue, KeyComparison, NOT_READ, Setting,
+    setting_name,
 };
 use crate::model::nodes::{EventTime, NodeHistory};
 use crate::query::tree::Node;
@@ -32,6 +33,7 @@ use crate::tui::keymap::Command;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::grid::Column;
+use itertools::Itertools as _;
 use ratatui::text::{Line, Span};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -56,7 +58,7 @@ pub(super) fn open() -> Box<dyn View> {
 pub(crate) fn open_key(name: String) -> Box<dyn View> {
     ListView::open("Broker config", vec![Column::key("key")], &[], move |ctx, _, progress| {
         let layer_renderer = ConfigLayerRenderer::new(ctx, progress)?;
-        let keys = [layer_renderer.configs.compare(name.as_str().into())];
+        let keys = [layer_renderer.configs.compare(&name)];
         let grid = ConfigGrid::new(&keys);
         let listing = grid_listing(&grid, Vec::from_iter(&grid.rows), &layer_renderer)?;
         Some(listing.with_summary(&name).with_command_line("list effective-configs"))
@@ -295,42 +297,68 @@ impl<'w> ConfigLayerRenderer<'w> {
             .clone()
             .filter(|value| self.ctx.tree().reveals_secrets() && !value.is_empty());
         let value = revealed.unwrap_or_else(|| self.configs.display_value(setting).to_string());
-        with_unit(&setting.key, &value)
+        with_unit(setting_name(&setting.key), &value)
     }
 
-    /// The four places where a broker looks for a key.
+    /// The four places where a broker looks for a setting.
     pub(super) fn layer_rows(&self, broker: i32, key: &str) -> Vec<render::Row> {
-        let row = |link: ConfigLayer| {
-            let label = format!("{} {}", if link.is_effective { "▶" } else { " " }, link.label());
-            let Some(setting) = &link.setting else {
-                let is_unknown = link.source == ConfigSource::BrokerStatic;
-                return render::Row::new(
-                    label,
-                    if is_unknown { "not reported" } else { "not set" },
-                )
-                .with_tone(Tone::Dim);
+        const LAYERS: [(&str, &[ConfigSource]); 4] = [
+            ("dynamic, this node", &[ConfigSource::Broker]),
+            ("dynamic, all brokers", &[ConfigSource::ClusterDefault]),
+            ("static", &[ConfigSource::BrokerStatic, ConfigSource::File]),
+            ("Kafka default", &[ConfigSource::Default]),
+        ];
+        let chain = self.configs.chain(broker, key);
+        let effective = self.configs.effective_link(broker, key);
+
+        let mut rows = Vec::new();
+        for (label, sources) in LAYERS {
+            let links = chain.links().iter().filter(|link| sources.contains(&link.setting.source));
+            let Some(link) = links.find_or_first(|link| link.setting.value.is_some()) else {
+                let is_unknown =
+                    sources.contains(&ConfigSource::File) && self.configs.file(broker).is_none();
+                let text = if is_unknown { "not reported" } else { "not set" };
+                rows.push(render::Row::new(format!("  {label}"), text).with_tone(Tone::Dim));
+                continue;
             };
-            let origin = self
-                .describe_origin(broker, setting)
-                .map(|origin| format!(", {origin}"))
-                .unwrap_or_default();
-            let mut text = self.display_value(setting) + &origin;
-            if let Some(why) = self.configs.why_ignored(broker, setting) {
-                text += &format!("; ignored: {why}");
-            } else if link.is_effective && self.configs.is_assumed(broker, key, link.source) {
-                text += "; assumed";
-            } else if setting.source == ConfigSource::File && !self.configs.is_read(broker, key) {
-                text += &format!("; {NOT_READ}");
-            }
-            let row = render::Row::new(label, text)
-                .with_value(RowValue::config(key, self.unmasked_value(setting)))
-                .with_tone(link.is_effective.then_some(Tone::Heading));
-            render::Row {
-                link: setting_node(setting, "", broker).map(|node| self.ctx.tree().path(&node)),
-                ..row
-            }
-        };
-        self.configs.layers(broker, key).map(row).into()
+
+            let is_effective = effective.as_ref() == Some(link);
+            let label = format!("{} {label}", if is_effective { "▶" } else { " " });
+            let mut row =
+                render::Row::new(label, self.describe_link(broker, key, link, is_effective))
+                    .with_value(RowValue::config(key, self.unmasked_value(&link.setting)))
+                    .with_tone(is_effective.then_some(Tone::Heading));
+            row.link =
+                setting_node(&link.setting, "", broker).map(|node| self.ctx.tree().path(&node));
+            rows.push(row);
+        }
+        rows
+    }
+
+    fn describe_link(
+        &self,
+        broker: i32,
+        key: &str,
+        link: &ConfigLink,
+        is_effective: bool,
+    ) -> String {
+        let setting = &link.setting;
+        let mut text = self.display_value(setting);
+        if setting.key != key && setting.source != ConfigSource::Default {
+            text += &format!(", as {}", setting.key);
+        }
+        if let Some(origin) = self.describe_origin(broker, setting) {
+            text += &format!(", {origin}");
+        }
+
+        if let Some(why) = &link.why_ignored {
+            text += &format!("; ignored: {why}");
+        } else if is_effective && !link.is_known() {
+            text += "; assumed";
+        } else if setting.source == ConfigSource::File && !self.configs.is_read(broker, key) {
+            text += &format!("; {NOT_READ}");
+        }
+        text
     }
 
     fn describe_origin(&self, broker: i32, setting: &Setting) -> Option<String> {
@@ -343,7 +371,10 @@ impl<'w> ConfigLayerRenderer<'w> {
                         format!(
                             "reported on startup, {}; it was {} before",
                             since(when),
-                            self.display_value(&before)
+                            with_unit(
+                                &before.key,
+                                &self.configs.display_value(&before).to_string()
+                            )
                         )
                     }
                     (when, None) => {

@@ -18,9 +18,8 @@ use crate::kafka::configs::{self, Scope};
 use crate::kafka::releases::Release;
 use crate::kafka::secrets::{REDACTED, is_secret_config};
 use crate::model::effective_configs::{
-    BrokerConfigs, ConfigSource, EffectiveConfigs, NO_NODE, NOT_READ, Setting,
+    BrokerConfigs, ConfigSource, EffectiveConfigs, NO_NODE, NOT_READ, Setting, setting_name,
 };
-use crate::model::nodes::possible_releases;
 use crate::model::{Id, Value};
 use crate::query::table::quote_value;
 use crate::query::tree::Node;
@@ -30,7 +29,8 @@ use crate::tui::data::copy_items::config_items;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use crate::tui::widgets::grid::Column;
-use std::collections::{BTreeMap, BTreeSet};
+use itertools::Itertools as _;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// None unless the node is or belongs to a broker or topic.
@@ -45,8 +45,9 @@ pub(crate) fn open(node: &Node, ctx: &Context) -> Option<Box<dyn View>> {
                 move |ctx, _, progress| {
                     let layer_renderer = ConfigLayerRenderer::new(ctx, progress)?;
                     let keys = layer_renderer.configs.keys(id);
+                    let names: BTreeSet<&str> = keys.iter().map(|key| setting_name(key)).collect();
                     let rows =
-                        keys.iter().map(|key| broker_row(id, key, &layer_renderer, ctx)).collect();
+                        names.iter().map(|key| broker_row(id, key, &layer_renderer, ctx)).collect();
                     Some(listing(rows, "effective-configs", &format!("broker = {id}")))
                 },
             )
@@ -110,17 +111,18 @@ fn broker_row(
 ) -> ListRow {
     let mut details = Page::default();
     details.rows(layer_renderer.layer_rows(broker, key));
-    let setting = layer_renderer.configs.effective_setting(broker, key);
-    let row = match &setting {
-        Some(setting) => {
+    let link = layer_renderer.configs.effective_link(broker, key);
+    let row = match &link {
+        Some(link) => {
+            let setting = &link.setting;
             let configs = &layer_renderer.configs;
             let release = configs.releases(broker).newest;
             setting_row(
                 key,
                 &layer_renderer.display_value(setting),
                 setting,
-                is_default(ConfigResourceType::BROKER, key, setting, release),
-                configs.is_assumed(broker, key, setting.source),
+                is_default(ConfigResourceType::BROKER, &setting.key, &link.as_written(), release),
+                !link.is_known(),
             )
         }
         None if !layer_renderer.configs.is_read(broker, key) => {
@@ -128,7 +130,7 @@ fn broker_row(
         }
         None => row_without_value(Status::Inactive, key, "not set"),
     };
-    let node = setting.and_then(|setting| setting_node(&setting, "", broker));
+    let node = link.and_then(|link| setting_node(&link.setting, "", broker));
     let items = config_items(key, layer_renderer.plain_value(broker, key).as_deref());
     row.with_copy_items(items).with_details(key, details, node.as_ref().map(|node| (node, ctx)))
 }
@@ -137,7 +139,7 @@ fn row_without_value(status: Status, key: &str, reason: &str) -> ListRow {
     ListRow::new(status, [key, "-", reason]).with_saved_value(1, Value::Null)
 }
 
-fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
+fn topic_row(topic: &str, key: &str, configs: &BrokerConfigs<'_>, ctx: &Context) -> ListRow {
     let image = ctx.state.image();
     let is_masked = |setting: &Setting| {
         let is_secret = setting
@@ -156,63 +158,58 @@ fn topic_row(topic: &str, key: &str, ctx: &Context) -> ListRow {
             with_unit(key, setting.value.as_deref().unwrap_or("-"))
         }
     };
-    // The brokers by the value that they apply. Without a broker, only what the log sets for all of
-    // them counts.
-    let mut groups: BTreeMap<String, (Vec<i32>, Vec<Setting>)> = BTreeMap::new();
-    let brokers = image.cluster().brokers();
-    let mut broker_ids: Vec<i32> = brokers.keys().copied().collect();
-    if broker_ids.is_empty() {
-        broker_ids.push(NO_NODE);
-    }
-    let mut is_assumed = false;
-    let configs = EffectiveConfigs::from_files(image, &ctx.input.server_properties);
-    for broker in broker_ids {
-        let chain = configs.topic_settings(topic, broker, key);
-        is_assumed |= configs.is_inherited_setting_assumed(broker, key);
-        let value = chain.first().map_or("-".to_owned(), show);
-        groups.entry(value).or_insert((Vec::new(), chain)).0.push(broker);
-    }
-    let mut details = Page::default();
-    for (brokers, chain) in groups.values() {
-        if groups.len() > 1 {
-            details
-                .line(format!("On {}", join_with_noun("broker", brokers)), render::Tone::Heading);
+    let row = |setting: &Setting, is_effective: bool| {
+        let label = format!("{} {}", if is_effective { "▶" } else { " " }, setting.source.label());
+        let mut text = show(setting);
+        if setting.key != key && setting.source != ConfigSource::Default {
+            text += &format!(", as {}", setting.key);
         }
-        let row = |(index, setting): (usize, &Setting)| {
-            let label =
-                format!("{} {}", if index == 0 { "▶" } else { " " }, setting.source.label());
-            let synonym =
-                if setting.key == key { String::new() } else { format!(", as {}", setting.key) };
-            render::Row::new(label, show(setting) + &synonym)
-        };
-        details.rows(chain.iter().enumerate().map(row).collect());
+        render::Row::new(label, text)
+    };
+
+    let on_topic =
+        EffectiveConfigs::new(image, None).dynamic_setting(ConfigSource::Topic, topic, key);
+    // Without a broker, only what the log sets for all of them counts.
+    let inherited =
+        configs.inherited_by_topics(key, configs.broker_ids().pad_using(1, |_| NO_NODE));
+    let groups = Vec::from_iter(inherited.groups());
+    let mut details = Page::default();
+    for group in &groups {
+        if groups.len() > 1 {
+            let brokers = join_with_noun("broker", &group.brokers);
+            details.line(format!("On {brokers}"), render::Tone::Heading);
+        }
+        let settings = on_topic.iter().chain(group.chain.usable().map(|link| &link.setting));
+        details.rows(settings.enumerate().map(|(index, it)| row(it, index == 0)).collect());
     }
 
-    let only = if groups.len() == 1 { groups.first_key_value() } else { None };
-    match only
-        .and_then(|(value, (brokers, chain))| Some((value, *brokers.first()?, chain.first()?)))
-    {
-        Some((value, broker, setting)) => {
-            let node = setting_node(setting, topic, broker);
-            let plain_value = if is_masked(setting) { None } else { setting.value.as_deref() };
-            let release = possible_releases(image, broker).newest;
-            let is_default = is_default(ConfigResourceType::TOPIC, key, setting, release);
-            let is_assumed = is_assumed && setting.source != ConfigSource::Topic;
-            let row = setting_row(key, value, setting, is_default, is_assumed)
-                .with_copy_items(config_items(key, plain_value));
-            row.with_details(key, details, node.as_ref().map(|node| (node, ctx)))
+    let first = groups.first().and_then(|it| Some((it.chain.winner()?, *it.brokers.first()?)));
+    let (setting, broker) = match (&on_topic, first) {
+        (Some(setting), _) => (setting, NO_NODE),
+        _ if groups.len() > 1 => {
+            let row = row_without_value(Status::Plain, key, "differs between brokers");
+            return row.with_details(key, details, None);
         }
-        None if only.is_some() => row_without_value(Status::Inactive, key, "not set"),
-        None => row_without_value(Status::Plain, key, "differs between brokers")
-            .with_details(key, details, None),
-    }
+        (None, Some((link, broker))) => (&link.setting, broker),
+        (None, None) => return row_without_value(Status::Inactive, key, "not set"),
+    };
+
+    let node = setting_node(setting, topic, broker);
+    let plain_value = if is_masked(setting) { None } else { setting.value.as_deref() };
+    let release = configs.releases(broker).newest;
+    let is_default = is_default(ConfigResourceType::TOPIC, key, setting, release);
+    let is_assumed = on_topic.is_none() && !inherited.are_all_known();
+    setting_row(key, &show(setting), setting, is_default, is_assumed)
+        .with_copy_items(config_items(key, plain_value))
+        .with_details(key, details, node.as_ref().map(|node| (node, ctx)))
 }
 
 fn topic_rows(topic: &Arc<str>, ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {
     let overrides = ctx.state.image().configs().for_topic(topic);
     let mut keys: BTreeSet<&str> =
         overrides.iter().flat_map(|overrides| overrides.keys()).map(|key| &**key).collect();
-    let releases = BrokerConfigs::new(ctx.state.image(), &[]).broker_releases;
+    let brokers = BrokerConfigs::new(ctx.state.image(), &ctx.input.server_properties);
+    let releases = brokers.broker_releases;
     let known = configs::all()
         .iter()
         .filter(|config| config.scope == Scope::Topic && config.exists_in_release(releases.newest));
@@ -230,7 +227,7 @@ fn topic_rows(topic: &Arc<str>, ctx: &Context, progress: &TaskProgress) -> Optio
         {
             rows.push(ListRow::new(Status::Plain, [key, "?", "unknown"]));
         } else {
-            rows.push(topic_row(topic, key, ctx));
+            rows.push(topic_row(topic, key, &brokers, ctx));
         }
     }
     Some(rows)

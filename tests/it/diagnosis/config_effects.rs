@@ -98,7 +98,8 @@ fn a_key_is_reported_if_the_nodes_that_read_it_lack_it() {
         ("num.partitions=6", "", "4.3", None),
     ] {
         let problems = problems_of_files(&files(controller, &[broker]), release);
-        let keys = Vec::from_iter(problems.iter().flat_map(subject_names));
+        let subjects = problems.iter().flat_map(|it| items(&it["subjects"]["objects"]));
+        let keys = Vec::from_iter(subjects.map(|it| it["key"].as_str().unwrap()));
         assert_eq!(keys, expected.as_slice(), "{controller} / {broker} on {release}");
     }
 }

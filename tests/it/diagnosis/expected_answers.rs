@@ -71,7 +71,10 @@ const EXPECTED: &[(&str, &[(Severity, &str)])] = &[
     ),
     ("snapshots/two-unfinished/older-is-better", &[(Error, "no-footer")]),
     ("snapshots/two-unfinished/newer-is-better", &[(Error, "no-footer")]),
-    ("configs/values-that-brokers-ignore", &[(Warning, "ignored-broker-config")]),
+    (
+        "configs/values-that-brokers-ignore",
+        &[(Warning, "static-config-drift"), (Warning, "ignored-broker-config")],
+    ),
     ("quorum/voters-only-in-first-snapshot/dynamic", &[]),
     ("quorum/voters-only-in-first-snapshot/static", &[]),
     ("disks/in-the-wrong-machines/controller-4", &[]),

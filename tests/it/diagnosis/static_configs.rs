@@ -451,8 +451,11 @@ fn codes_with_lines(lines: [&str; 3]) -> [BTreeSet<String>; 2] {
     let template = fs::read_to_string(template).unwrap().replace("segment.ms", "log.roll.ms");
     let mut files = Vec::new();
     for (id, line) in (1..).zip(lines) {
-        let text =
-            format!("{template}node.id={id}\nlisteners=PLAINTEXT://broker-{id}:9092\n{line}");
+        // Broker 1 has a dynamic retention of one day.
+        let text = format!(
+            "{template}node.id={id}\nlisteners=PLAINTEXT://broker-{id}:9092\n\
+             log.retention.hours=24\n{line}"
+        );
         files.push(write(temp.path(), &format!("{id}.properties"), &text));
     }
 
@@ -483,7 +486,7 @@ fn files_get_the_checks_of_reported_configs() {
         (["", "background.threads=5", ""], Some("static-config-drift")),
         (["", "num.io.threads=0", ""], Some("server-properties")),
         ([POLICY, POLICY, ""], Some("client-push-policy")),
-        (["message.max.bytes=5000000", "", ""], Some("config-mismatch")),
+        (["message.max.bytes=5000000", "", ""], Some("static-config-drift")),
         // The default, a secret, and the key of a plugin.
         (["", "background.threads= 10", ""], None),
         (["", "", "ssl.keystore.password=secret"], None),

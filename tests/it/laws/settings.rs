@@ -112,6 +112,16 @@ fn valid_settings_of_only_one_node_are_drift() {
 }
 
 #[test]
+fn start_is_not_safe_if_the_files_differ_in_what_must_match() {
+    for line in ["log.retention.hours=1", "delete.topic.enable=false"] {
+        let dir = cluster_with(1, &[line]);
+        let answer = assess_path(dir.path());
+        assert_eq!(alarms(&answer), [(Warning, "static-config-drift")]);
+        assert!(matches!(answer.diagnosis.verdict, Verdict::Unknown(_)), "{line}");
+    }
+}
+
+#[test]
 fn start_is_not_safe_if_a_node_would_look_for_its_data_elsewhere() {
     let dir = cluster_with(1, &["log.dirs"]);
     let answer = assess_path(dir.path());

@@ -11,17 +11,17 @@ use tempfile::TempDir;
 
 /// The highest metadata.version of Kafka 3.9 and of 4.4, and one that 3.9 has as unstable.
 const KAFKA_3_9: i16 = 21;
-const KAFKA_4_4: i16 = 33;
+pub(super) const KAFKA_4_4: i16 = 33;
 const KAFKA_3_9_OR_4_0: i16 = 22;
 
 /// A log with one broker for each entry of `lines`, and a complete file for each that ends with it.
-struct Cluster {
+pub(super) struct Cluster {
     temp: TempDir,
-    files: Vec<String>,
+    pub(super) files: Vec<String>,
 }
 
 impl Cluster {
-    fn new(max_level: i16, lines: &[&str], records: &[RecordBuilder]) -> Self {
+    pub(super) fn new(max_level: i16, lines: &[&str], records: &[RecordBuilder]) -> Self {
         let temp = tempfile::tempdir().unwrap();
         let mut log = vec![feature("metadata.version", KAFKA_3_9)];
         let mut files = Vec::new();
@@ -44,12 +44,12 @@ impl Cluster {
         Self { temp, files }
     }
 
-    fn log(&self) -> PathBuf {
+    pub(super) fn log(&self) -> PathBuf {
         self.temp.path().join("log")
     }
 
     /// The arguments of a command on the log with all files.
-    fn args(&self, command: &str, more: &[&str]) -> Vec<String> {
+    pub(super) fn args(&self, command: &str, more: &[&str]) -> Vec<String> {
         let mut args = vec![command.to_owned(), arg(&self.log()).to_owned()];
         args.extend(more.iter().map(|word| (*word).to_owned()));
         args.extend(self.files.iter().map(|file| format!("--server-properties={file}")));
@@ -57,14 +57,14 @@ impl Cluster {
     }
 
     /// The value, the source and the ignored sources of a key on each broker.
-    fn effective(&self, key: &str) -> Value {
+    pub(super) fn effective(&self, key: &str) -> Value {
         let args = self.args("list", &["effective-configs", "--where", &format!("name = {key}")]);
         let table = run_json(&Vec::from_iter(args.iter().map(String::as_str)));
         let rows = items(&table["rows"]).iter();
         rows.map(|row| json!([row["value"], row["source"], row["ignored"]])).collect()
     }
 
-    fn has_problem(&self, code: &str) -> bool {
+    pub(super) fn has_problem(&self, code: &str) -> bool {
         let args = self.args("audit", &[]);
         let cluster = only_cluster(&Vec::from_iter(args.iter().map(String::as_str)));
         problems(&cluster).iter().any(|problem| problem["code"] == code)
@@ -78,7 +78,7 @@ impl Cluster {
     }
 }
 
-fn cluster_default(key: &str, value: &str) -> RecordBuilder {
+pub(super) fn cluster_default(key: &str, value: &str) -> RecordBuilder {
     config(4, "", key, Some(value))
 }
 
@@ -226,7 +226,7 @@ fn audit_and_the_table_agree_on_what_differs() {
         ("", "default.replication.factor=2", Some("default.replication.factor")),
         ("broker.rack=a", "", Some("broker.rack")),
         ("broker.rack=a", "broker.rack=b", None),
-        ("", "log.retention.hours=24", Some("log.retention.hours")),
+        ("", "log.retention.hours=24", Some("log.retention.ms")),
         ("log.retention.hours=24", "log.retention.ms=1000", Some("log.retention.ms")),
         ("log.retention.hours=24", "log.retention.ms=86400000", None),
         ("log.retention.hours=24", "log.retention.minutes=1440", None),
@@ -296,8 +296,15 @@ fn a_new_topic_that_refuses_all_writes_fails_the_gate_for_settings() {
         let new = [topic("t", T), partition(T, 0, replicas)];
         let after = Cluster::new(7, &["", ""], &[&old[..], &new].concat());
         let logs = [before.log(), after.log()];
-        let gate =
-            ["diff", arg(&logs[0]), arg(&logs[1]), "--only", "settings", "--fail-on", "high"];
+        let gate = [
+            "diff",
+            arg(&logs[0]),
+            arg(&logs[1]),
+            "--only",
+            "settings",
+            "--fail-on",
+            "under-min-isr",
+        ];
         assert_eq!(kraftlens(gate).status, status, "{replicas:?}");
     }
 }

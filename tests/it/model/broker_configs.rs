@@ -102,7 +102,7 @@ fn server_properties_supply_unreported_static_configs() {
     // Explicitly setting the default value is not a difference, and secrets are not compared.
     assert_eq!(
         rows(&list("config-differences"), "name,differs,brokers"),
-        json!([["num.io.threads", true, [3]], ["log.retention.hours", false, [2]]])
+        json!([["num.io.threads", true, [3]], ["log.retention.ms", false, [2]]])
     );
     assert_eq!(
         rows(&list("effective-config:num.io.threads"), "value,source,staticFile"),

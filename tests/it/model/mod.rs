@@ -9,3 +9,5 @@ mod described_configs;
 pub(crate) mod effective_configs;
 pub(crate) mod every_kind;
 mod reported_configs;
+#[cfg(feature = "cli")]
+mod spellings;

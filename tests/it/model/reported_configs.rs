@@ -5,7 +5,7 @@ use crate::support::{has_facts, samples};
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions, ServerProperties};
 use kraftlens::internal::model::effective_configs::{ConfigSource, EffectiveConfigs};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -77,6 +77,7 @@ fn files_supply_the_keys_that_are_not_reported() {
 
 #[test]
 fn listed_configs_are_those_of_kafka() {
+    let inherited = BTreeMap::from_iter(described("TOPIC", "orders"));
     for name in ["after", "validator-only"] {
         let list = run_json(&["list", arg(&sample(name)), "effective-configs"]);
         let expected = BROKERS.map(|broker| described("BROKER", &broker.to_string()));
@@ -84,7 +85,16 @@ fn listed_configs_are_those_of_kafka() {
 
         for row in items(&list["rows"]) {
             let of_broker = &expected[row["broker"].as_u64().unwrap() as usize - 1];
-            let (_, value) = of_broker.iter().find(|(key, _)| row["name"] == *key).unwrap();
+            let (key, value) = of_broker.iter().find(|(key, _)| row["name"] == *key).unwrap();
+            // Kafka describes these as null if a synonym applies. A topic shows the real value.
+            let topic_key = match key.as_str() {
+                "log.flush.interval.ms" => "flush.ms",
+                "log.retention.ms" => "retention.ms",
+                "log.roll.jitter.ms" => "segment.jitter.ms",
+                "log.roll.ms" => "segment.ms",
+                _ => "",
+            };
+            let value = inherited.get(topic_key).unwrap_or(value);
             assert_eq!(row["value"].as_str(), value.as_deref(), "{name}: {row}");
         }
     }

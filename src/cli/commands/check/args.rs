@@ -235,11 +235,6 @@ impl BaselineArgs {
         global: &GlobalArgs,
     ) -> Result<(), Failure> {
         let Some(path) = &self.write_baseline else { return Ok(()) };
-        if report.config_files.is_some() {
-            return Err(usage_error(
-                "--write-baseline needs a log directory; use --ignore instead",
-            ));
-        }
         // Never overwrite anything but a baseline: it could be the log.
         if Storage::Disk.size(path).is_some()
             && (!Storage::Disk.is_file(path) || read_baseline(path).is_err())
@@ -255,9 +250,11 @@ impl BaselineArgs {
         guard.protect_found(clusters, &report.read_errors);
         admit(&guard, path)?;
 
-        let text = to_baseline(report.all_selected_causes().map(|(_, cause)| cause))
-            .to_json()
-            .map_err(io::Error::from)?;
+        let mut baseline = to_baseline(report.all_selected_causes().map(|(_, cause)| cause));
+        for problem in report.config_file_problems() {
+            baseline.add(problem);
+        }
+        let text = baseline.to_json().map_err(io::Error::from)?;
         let mut file =
             OutputFile::create(path, OutputOptions { overwrite: true, has_secrets: false })?;
         writeln!(file, "{text}").map_err(|error| file.error_with_path(error))?;

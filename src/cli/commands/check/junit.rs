@@ -4,7 +4,7 @@ use super::{CheckReport, CheckRequest};
 use crate::base::problem::{Code, Problem, Severity};
 use crate::diagnosis::Cause;
 use crate::diagnosis::rule_runner::RULES;
-use crate::diagnosis::rules::static_configs::config_mismatch;
+use crate::diagnosis::rules::static_configs::{config_mismatch, static_config_drift};
 use crate::render::cluster_label;
 use std::collections::BTreeSet;
 use std::fmt::{self, Write as _};
@@ -59,10 +59,14 @@ pub(super) fn write(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result
 }
 
 fn write_config_files(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result<()> {
-    let codes = [Code::SERVER_PROPERTIES, config_mismatch::RULE.code()];
+    let usual =
+        [Code::SERVER_PROPERTIES, config_mismatch::RULE.code(), static_config_drift::RULE.code()];
+    let mut codes = BTreeSet::from(usual);
+    codes.retain(|code| report.request.wants_code(code.as_str()));
+    codes.extend(report.config_file_problems().iter().map(|problem| problem.code));
     let mut cases = String::new();
     let mut failures = 0;
-    for code in codes {
+    for &code in &codes {
         let matching: Vec<_> =
             report.config_file_problems().iter().filter(|problem| problem.code == code).collect();
         let failed = matching.iter().any(|it| report.request.fail_on.includes(it.severity));

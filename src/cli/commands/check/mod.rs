@@ -158,7 +158,9 @@ impl<'a> CheckRequest<'a> {
         global: &GlobalArgs,
     ) -> Result<CheckReport<'_>, Failure> {
         let mut audit = ConfigFilesAudit::new(&files, &self.options.audit_options)?;
-        audit.problems.retain(|problem| self.wants_code(problem.code.as_str()));
+        audit.problems.retain(|problem| {
+            self.wants_code(problem.code.as_str()) && !self.filter.baseline.accepts(problem)
+        });
         let others = collect(&self.check_args.paths, &[], &global.log_options());
         audit.not_checked.extend(self.describe_server_logs(&others.server_logs));
         Ok(CheckReport {
@@ -409,9 +411,11 @@ impl CheckReport<'_> {
         self.server_log.as_ref().is_some_and(|answer| answer.cause.as_ref() == Some(cause))
     }
 
-    /// Whether a cause is more than a note.
+    /// Whether a cause is more than a note, or fails the check.
     fn is_problem(&self, cause: &Cause) -> bool {
-        cause.needs_action() || self.explains_server_log(cause)
+        cause.needs_action()
+            || self.request.fail_on.includes(cause.problem.severity)
+            || self.explains_server_log(cause)
     }
 
     /// The answer about the server log, if that ends with a failure.

@@ -10,7 +10,7 @@ mod script;
 mod text;
 
 use crate::base::problem::{Code, Severity};
-use crate::base::text::{Thousands, counted};
+use crate::base::text::{Thousands, counted, join_with_noun};
 use crate::cli::args::at_flag::{MomentSpec, parse_moment, parse_start};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
@@ -168,7 +168,7 @@ pub(crate) fn run(
         comparison = comparison.include_hidden_by_damage();
     }
     if args.format == DiffFormat::Commands {
-        comparison = comparison.with_separate_topic_parts();
+        comparison = comparison.with_separate_topic_parts().with_keys_as_written();
     }
     let totals = print(args, &inputs, &comparison, global, console)?;
     console.out.flush()?;
@@ -212,6 +212,9 @@ pub(crate) fn run(
                 .to_owned(),
         );
     }
+    if depends_on_files(&selection) {
+        note_unknown_defaults(&inputs, &comparison, global);
+    }
     note_what_is_missing(&inputs, &totals, global);
     if outcome.is_negative_verdict
         && !outcome.has_failed
@@ -221,6 +224,23 @@ pub(crate) fn run(
         global.queue_note(note);
     }
     Ok(outcome)
+}
+
+fn note_unknown_defaults(
+    inputs: &DiffInputs<'_>,
+    comparison: &Comparison<'_>,
+    global: &GlobalArgs,
+) {
+    let sides = [&inputs.before, &inputs.after];
+    for (input, nodes) in sides.into_iter().zip(comparison.nodes_with_unknown_defaults()) {
+        if !nodes.is_empty() {
+            global.queue_note(format!(
+                "without server.properties, it is unknown what topics inherit from {} in {}",
+                join_with_noun("node", &Vec::from_iter(nodes)),
+                input.path.display()
+            ));
+        }
+    }
 }
 
 fn note_what_is_missing(inputs: &DiffInputs<'_>, totals: &Totals, global: &GlobalArgs) {

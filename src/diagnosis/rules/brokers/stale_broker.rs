@@ -37,8 +37,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 with_replicas.push(broker.id);
             }
             let name = broker.id.to_string();
-            if context.configs.dynamic_setting(ConfigSource::Broker, &name, CORDON_KEY, 1).is_some()
-            {
+            if context.configs.dynamic_setting(ConfigSource::Broker, &name, CORDON_KEY).is_some() {
                 cordoned.push(broker.id);
             }
         }

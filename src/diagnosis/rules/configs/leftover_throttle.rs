@@ -97,8 +97,8 @@ fn lowest_rate(context: &Context<'_>, key: &str) -> Option<u64> {
     let configs = context.configs;
     let rates = context.registered_brokers().filter_map(|broker| {
         let setting = configs
-            .dynamic_setting(ConfigSource::Broker, &broker.id.to_string(), key, 1)
-            .or_else(|| configs.dynamic_setting(ConfigSource::ClusterDefault, "", key, 1))?;
+            .dynamic_setting(ConfigSource::Broker, &broker.id.to_string(), key)
+            .or_else(|| configs.dynamic_setting(ConfigSource::ClusterDefault, "", key))?;
         setting.value?.trim().parse::<u64>().ok()
     });
     // Kafka: the default is Long.MAX_VALUE.

@@ -71,6 +71,7 @@ pub struct Violations<'a> {
     first_ids: Vec<Id>,
     faulty_nodes: Vec<NodeId>,
     endangers_start: bool,
+    casts_doubt_on_start: bool,
     /// Whether `summary_if_one` makes the description of the only object redundant.
     is_summary_full: bool,
 }
@@ -105,6 +106,7 @@ impl<'a> Violations<'a> {
             first_ids: Vec::new(),
             faulty_nodes: Vec::new(),
             endangers_start: false,
+            casts_doubt_on_start: false,
             is_summary_full: false,
         }
     }
@@ -361,6 +363,16 @@ impl<'a> Violations<'a> {
         self.endangers_start = true;
     }
 
+    /// Keeps a start from being called safe, although `verify` does not report the problem.
+    pub(crate) fn set_casts_doubt_on_start(&mut self) {
+        self.casts_doubt_on_start = true;
+    }
+
+    /// Adds a line to a list that is shown in full, in place of the first few objects.
+    pub(crate) fn add_list_item(&mut self, text: String) {
+        self.notes.push(Note::ListItem(text));
+    }
+
     /// Adds a fact about all the objects together.
     pub(crate) fn add_note(&mut self, text: impl Into<String>) {
         self.notes.push(Note::Remark(text.into()));
@@ -551,6 +563,7 @@ impl<'a> Violations<'a> {
             notes: self.notes,
             faulty_nodes: self.faulty_nodes,
             endangers_start: self.endangers_start,
+            casts_doubt_on_start: self.casts_doubt_on_start,
             ..problem
         })
     }

@@ -32,7 +32,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let mut logins = find_logins(file);
         logins.retain(|login| {
             let broker = id.to_string();
-            context.configs.dynamic_setting(ConfigSource::Broker, &broker, &login.key, 1).is_none()
+            context.configs.dynamic_setting(ConfigSource::Broker, &broker, &login.key).is_none()
         });
 
         for credential in logins.iter().map(Login::credential).collect::<BTreeSet<_>>() {

@@ -66,7 +66,7 @@ pub(super) fn report_outliers(
 }
 
 /// `another broker`, or `2 other brokers`.
-pub(super) fn other_brokers(count: usize) -> String {
+fn other_brokers(count: usize) -> String {
     if count == 1 { "another broker".to_owned() } else { format!("{count} other brokers") }
 }
 

@@ -1,39 +1,31 @@
-use super::pending_config_change::{find_corrected_brokers, restart_fix};
+use crate::base::text::humanize_config_value;
 use crate::diagnosis::cross_node::config_conflicts::{Conflict, find_conflicts};
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::configs::{
-    ALLOW_EVERYONE_KEY, ConfigReader, SHARED_CONFIGS, SUPER_USERS_KEY, reader_of,
-};
+use crate::kafka::configs::{ALLOW_EVERYONE_KEY, ConfigReader, SUPER_USERS_KEY, reader_of};
 use crate::kafka::releases::Release;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
-use crate::log::ServerProperties;
 use crate::model::availability::MIN_ISR_KEY;
-use crate::model::effective_configs::{
-    BrokersWithValue, ConfigValue, KeyComparison, MisplacedConfig,
-};
+use crate::model::effective_configs::{ConfigValue, MisplacedConfig, setting_name};
 
 pub(crate) const RULE: Rule = rule!("config-mismatch", Severity::Warning, Check::State(check), {
-    title: "Settings in server.properties that must match across nodes but do not",
+    title: "Settings in server.properties that do not fit the other nodes",
     summary: SummaryTemplate::WithCount(
-        "setting(s) in server.properties must match across nodes but {does|do} not",
+        "setting(s) in server.properties {does|do} not fit the other nodes",
     ),
     meaning:
-        "When these settings differ, the cluster's behavior depends on which controller is active \
-         or which broker a client connects to. A setting that only controllers read has no effect \
-         in a broker's file, and vice versa. Only settings that must match are compared, and only \
-         if no dynamic config overrides them. This rule also checks the controller listener's \
-         protocol, the addresses of voters and brokers, the heartbeat interval, and whether only \
-         some nodes set log.dirs.",
+        "A setting that only controllers read has no effect in a broker's file, and vice versa. \
+         This rule also checks the listeners between nodes, the addresses of voters and brokers, \
+         the heartbeat interval, and whether only some nodes set log.dirs. Other values that \
+         differ are reported as static-config-drift.",
     advice:
-        "Another retention or cleanup policy can delete messages, and an authorizer cuts off \
-         every node whose own principal is not in super.users. With that in mind, set the same \
-         value on all of these nodes, and restart the changed nodes one at a time.\n\
-         To see all differences, run `kraftlens list PATH config-differences`.",
+        "Another retention or cleanup policy can delete messages, and other security settings can \
+         cut off a node. With that in mind, correct the files, and restart the changed nodes one \
+         at a time.",
     kafka_references: "ControllerServer, BrokerServer, KafkaConfigSchema",
     properties: [NeedsStaticConfigs],
 });
 
-const AUTHORIZER_KEY: &str = "authorizer.class.name";
+pub(super) const AUTHORIZER_KEY: &str = "authorizer.class.name";
 const TOKEN_SECRET_KEY: &str = "delegation.token.secret.key";
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
@@ -50,32 +42,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 
     check_min_isr_of_new_cluster(context, violations);
-    let misplaced_keys = report_misplaced(context, violations);
-
-    let mut differing_keys = Vec::new();
-    for &(key, reader) in SHARED_CONFIGS.iter().filter(|(key, _)| !misplaced_keys.contains(key)) {
-        let Some(groups) = find_mismatch(context, &context.broker_configs.compare(key.into()))
-        else {
-            continue;
-        };
-        report(key, reader, groups, violations);
-        match find_corrected_brokers(context, key) {
-            Some(brokers) => violations.add_fix(restart_fix(key, &brokers)),
-            None => differing_keys.push(key),
-        }
-    }
-
-    // Between brokers, a difference in these is drift. Controllers need not have the brokers'
-    // values.
-    let configs = &context.broker_configs;
-    for key in [ALLOW_EVERYONE_KEY, SUPER_USERS_KEY] {
-        let groups = configs.compare(key.into()).drift_among(|id| configs.role(id) == "controller");
-        if groups.len() > 1 {
-            report(key, ConfigReader::Controllers, groups, violations);
-            differing_keys.push(key);
-        }
-    }
-    add_fixes(&differing_keys, violations);
+    report_misplaced(context, violations);
 }
 
 /// Once the cluster exists, shadowed-static-config reports the result.
@@ -116,10 +83,9 @@ fn check_min_isr_of_new_cluster(context: &Context<'_>, violations: &mut Violatio
     violations.add_fix(set.setting_in_files(&ids, MIN_ISR_KEY, &wanted.to_string()));
 }
 
-/// Reports the keys that are not set on the nodes that read them, and returns them.
-fn report_misplaced<'a>(context: &Context<'a>, violations: &mut Violations<'_>) -> Vec<&'a str> {
+/// Reports the keys that are not set on the nodes that read them.
+fn report_misplaced(context: &Context<'_>, violations: &mut Violations<'_>) {
     let configs = &context.broker_configs;
-    let mut keys = Vec::new();
     let mut undecided_keys = Vec::new();
     let mut keys_by_fix: BTreeMap<_, Vec<_>> = BTreeMap::new();
     for key in configs.keys_in_files() {
@@ -136,7 +102,6 @@ fn report_misplaced<'a>(context: &Context<'a>, violations: &mut Violations<'_>) 
         );
         violations.set_summary_if_one(format!("{key} is not set on the {readers}s, which read it"));
         add_key(key, detail, violations);
-        keys.push(key);
         // One node's stray line must not be spread to the cluster.
         if !misplaced.is_unanimous {
             undecided_keys.push(key);
@@ -163,7 +128,6 @@ fn report_misplaced<'a>(context: &Context<'a>, violations: &mut Violations<'_>) 
         violations
             .add_fix(format!("check which value is intended for {}", join_all(undecided_keys)));
     }
-    keys
 }
 
 /// Leaves out the keys that other checks report, and those that may not matter.
@@ -194,7 +158,10 @@ fn describe_effect_of_default(
     let configs = &context.broker_configs;
     let setting = misplaced.missing_on.first().and_then(|id| configs.effective_setting(*id, key));
     let default = match setting.map(|setting| configs.display_value(&setting)) {
-        Some(ConfigValue::Text(text)) if !text.is_empty() => format!("the default of {text}"),
+        Some(ConfigValue::Text(text)) if !text.is_empty() => {
+            let amount = humanize_config_value(setting_name(key), &text).unwrap_or(text);
+            format!("the default of {amount}")
+        }
         _ => "the default".to_owned(),
     };
     match reader_of(key) {
@@ -206,44 +173,6 @@ fn describe_effect_of_default(
         }
         _ => format!("{default} applies"),
     }
-}
-
-/// The harmless keys come first, and share a fix.
-fn add_fixes(keys: &[&str], violations: &mut Violations<'_>) {
-    let mut keys_by_warning: BTreeMap<_, Vec<&str>> = BTreeMap::new();
-    for &key in keys.iter().filter(|key| **key != AUTHORIZER_KEY) {
-        keys_by_warning.entry(broker_config_warning(key)).or_default().push(key);
-    }
-
-    for (warning, keys) in keys_by_warning {
-        let action = format!(
-            "set the same {} on all of these nodes, and restart the changed nodes one at a time",
-            join_all(keys)
-        );
-        violations.add_fix(Fix::new(action).dangerous(warning));
-    }
-    if keys.contains(&AUTHORIZER_KEY) {
-        violations.add_fix(enable_authorizer_fix());
-    }
-}
-
-/// The values in the nodes' files, if they differ in a key that must match.
-pub(super) fn find_mismatch(
-    context: &Context<'_>,
-    comparison: &KeyComparison,
-) -> Option<Vec<BrokersWithValue>> {
-    let (_, reader) = SHARED_CONFIGS.iter().find(|(key, _)| **key == *comparison.key)?;
-    let file = |id| context.broker_configs.file(id);
-    let is_controller = |id| context.broker_configs.is_controller(id);
-    let groups = comparison.drift_among(|id| match reader {
-        ConfigReader::Brokers => file(id).is_some_and(ServerProperties::is_broker),
-        _ => file(id).is_some(),
-    });
-
-    let has_controller = groups.iter().flat_map(|it| &it.brokers).any(|id| is_controller(*id));
-    let is_read =
-        has_controller || matches!(reader, ConfigReader::Brokers | ConfigReader::AllNodes);
-    (groups.len() > 1 && is_read).then_some(groups)
 }
 
 /// Brokers may use different listeners, as while these are changed, but all must offer each of
@@ -291,50 +220,6 @@ fn lacks_listener(context: &Context<'_>, id: i32, listener: &str) -> bool {
     let Some(view) = context.image().broker_view(broker) else { return false };
     let mut registered = view.registration.end_points.iter();
     !broker.fenced && !registered.any(|endpoint| is_it(&endpoint.name.to_str()))
-}
-
-fn report(
-    key: &str,
-    reader: ConfigReader,
-    mut groups: Vec<BrokersWithValue>,
-    violations: &mut Violations<'_>,
-) {
-    let subject =
-        Subject::new(SubjectId::Setting(key.to_owned())).with_value(identify_values(&groups));
-
-    groups.sort_by(|one, other| one.value.cmp(&other.value));
-    let describe = |BrokersWithValue { value, brokers }: &BrokersWithValue| {
-        let nodes = join_with_noun("node", brokers);
-        match value {
-            ConfigValue::Text(text) if text.is_empty() => format!("not set on {nodes}"),
-            _ => format!("{value} on {nodes}"),
-        }
-    };
-    let values = groups.iter().map(describe).join(", but ");
-    let effect = match reader {
-        ConfigReader::Brokers => "each broker uses its own value",
-        ConfigReader::Controllers => "the active controller's value applies",
-        ConfigReader::ControllersForNewTopics => {
-            "a new topic gets the active controller's value, or that of a broker which creates it \
-             automatically"
-        }
-        ConfigReader::AllNodes | ConfigReader::EachNode => {
-            "brokers and controllers each use their own value"
-        }
-    };
-
-    violations.set_summary_if_one(format!("{key} differs between nodes"));
-    violations.add_subject(subject, None, format!("{values}; {effect}"));
-}
-
-/// What a baseline accepts. It leaves out the nodes with the most common value, which comes first
-/// in `groups`, so that another such node is no news.
-fn identify_values(groups: &[BrokersWithValue]) -> String {
-    let mut parts = Vec::from_iter(groups.first().map(|common| common.value.to_string()));
-    for BrokersWithValue { value, brokers } in groups.iter().skip(1) {
-        parts.push(format!("{value} on {}", brokers.iter().join(",")));
-    }
-    parts.join("; ")
 }
 
 fn add_key(key: &str, detail: String, violations: &mut Violations<'_>) {

@@ -1,16 +1,17 @@
 use crate::base::text::to_sentence;
 use crate::diagnosis::rules::framework::*;
 use crate::diff::is_high_risk_config_change;
-use crate::model::effective_configs::{KeyComparison, PendingChange, synonyms_of};
+use crate::model::effective_configs::{KeyComparison, PendingChange, RACK_KEY, setting_name};
 
 pub(crate) const RULE: Rule = rule!("pending-config-change", Severity::Info, Check::State(check), {
     title: "Static configs that will change at the next restart",
     summary: SummaryTemplate::WithCount("static config(s) will change at the next restart"),
     meaning:
-        "A broker's server.properties differs from what the broker reported when it registered \
-         (RegisterBrokerRecord version 5, a draft). This is a warning if `diff` would rate the \
-         change as a high risk, or if it makes the broker differ from others. Secrets are not \
-         compared, and `--override` options are unknown.",
+        "A broker's server.properties differs from what the broker reported when it registered: \
+         its rack, or any static config (RegisterBrokerRecord version 5, a draft). This is a \
+         warning if `diff` would rate the change as a high risk, if the broker leaves its rack, \
+         or if it would differ from other brokers. Secrets are not compared, and `--override` \
+         options are unknown.",
     advice: "Review server.properties, and undo any unintended change before the broker restarts.",
     kafka_references: "RegisterBrokerRecord, KIP-1326",
 });
@@ -19,6 +20,7 @@ pub(crate) const RULE: Rule = rule!("pending-config-change", Severity::Info, Che
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Rating {
     HighRisk,
+    MovesRack,
     AddsDrift,
     EndsDrift,
     Ordinary,
@@ -29,6 +31,7 @@ impl Rating {
     fn describe(self) -> Option<&'static str> {
         match self {
             Self::HighRisk => Some("this could lose messages, open access or stop clients"),
+            Self::MovesRack => Some("Kafka does not move any replicas when a rack changes"),
             Self::AddsDrift => Some("the brokers will then have different values"),
             Self::EndsDrift => Some("this ends the difference between the brokers"),
             Self::Ordinary => None,
@@ -45,9 +48,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut brokers_by_change: BTreeMap<_, Vec<i32>> = BTreeMap::new();
     for change in &restart.changes {
         let Some(after) = restart.comparisons.get(&change.key) else { continue };
-        let before = comparisons
-            .entry(&change.key)
-            .or_insert_with(|| configs.compare_with_synonyms(&change.key));
+        let before = comparisons.entry(&change.key).or_insert_with(|| configs.compare(&change.key));
         let rating = rate(change, before, after);
         let values = [&change.current, &change.next].map(|it| configs.display_value(it));
         brokers_by_change.entry((rating, &change.key, values)).or_default().push(change.broker);
@@ -73,7 +74,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
     }
 
-    if reported.iter().any(|rating| matches!(rating, Rating::HighRisk | Rating::AddsDrift)) {
+    if reported
+        .iter()
+        .any(|rating| matches!(rating, Rating::HighRisk | Rating::MovesRack | Rating::AddsDrift))
+    {
         violations.set_severity(Severity::Warning);
     }
     if let [only] = reported[..]
@@ -91,6 +95,8 @@ fn rate(change: &PendingChange, before: &KeyComparison, after: &KeyComparison) -
 
     if is_high_risk_config_change(&effect.key, effect.old.as_deref(), effect.new.as_deref()) {
         Rating::HighRisk
+    } else if *effect.key == *RACK_KEY && effect.old.is_some() {
+        Rating::MovesRack
     } else if differing_after > differing_before {
         Rating::AddsDrift
     } else if before.differs() && !after.differs() {
@@ -103,9 +109,8 @@ fn rate(change: &PendingChange, before: &KeyComparison, after: &KeyComparison) -
 /// The brokers that only have to restart for all to agree on a key. `None` if that is not enough.
 pub(super) fn find_corrected_brokers(context: &Context<'_>, key: &str) -> Option<Vec<i32>> {
     let restart = context.next_restart()?;
-    let synonyms = synonyms_of(key);
     let mut changes = Vec::from_iter(&restart.changes);
-    changes.retain(|change| *change.key == *key || synonyms.contains(&&*change.key));
+    changes.retain(|change| setting_name(&change.key) == key);
 
     if restart.comparisons.get(&changes.first()?.key)?.differs() {
         return None;

@@ -2,7 +2,9 @@ use crate::diagnosis::rules::framework::*;
 use crate::kafka::configs::definition;
 use crate::kafka::secrets::is_masked_or_from_provider;
 use crate::model::availability::MIN_ISR_KEY;
-use crate::model::effective_configs::{FORGETTABLE_KEYS, ForgottenSetting, Setting};
+use crate::model::effective_configs::{
+    FORGETTABLE_KEYS, ForgottenSetting, Setting, describe_value, setting_name,
+};
 use std::cell::LazyCell;
 
 pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Check::State(check), {
@@ -134,7 +136,8 @@ fn add_override(
     };
     let since = effective.record.map(|record| context.format_since(record)).unwrap_or_default();
 
-    let detail = format!("set to {value}, but {source} has been {actual} {since}");
+    let [value, shown] = [&value, &actual].map(|it| describe_value(&effective.key, it, &[]));
+    let detail = format!("set to {value}, but {source} has been {shown} {since}");
     let id = Id::StaticConfig(broker, configured.key.as_str().into());
     violations.add_with_value(id, actual.to_string(), configured.record, detail)
 }
@@ -206,22 +209,34 @@ fn describe_forgotten(context: &Context<'_>, forgotten: &ForgottenSetting) -> St
 
 fn check_overridden(context: &Context<'_>, violations: &mut Violations<'_>) {
     let configs = &context.broker_configs;
-    let keys: BTreeSet<_> =
-        context.image().configs().for_brokers().flat_map(|(_, configs)| configs.keys()).collect();
+    let keys: BTreeSet<_> = context
+        .image()
+        .configs()
+        .for_brokers()
+        .flat_map(|(_, configs)| configs.keys())
+        .map(|key| setting_name(key))
+        .collect();
     for key in keys {
-        let common =
-            LazyCell::new(|| configs.compare(key.clone()).static_groups.into_iter().next());
+        let common = LazyCell::new(|| configs.compare(key).static_groups.into_iter().next());
         for broker in configs.broker_ids() {
-            let Some(configured) = &configs.static_setting(broker, key) else { continue };
-            let Some(text) = &configured.value else { continue };
-            let Some(effective) = configs.effective_setting(broker, key) else { continue };
+            let chain = configs.chain(broker, key);
+            let Some(winner) = chain.winner().filter(|link| link.is_dynamic()) else { continue };
+            let Some(shadowed) = chain.usable().find(|link| !link.is_dynamic()) else { continue };
+            let effective = &winner.setting;
+            let configured = &shadowed.setting;
+            let Some(text) = &shadowed.as_written().value else { continue };
+            // The bare key behind a listener's key still applies to the other listeners.
+            if configured.source == ConfigSource::Default || setting_name(&configured.key) != key {
+                continue;
+            }
 
             let value = configs.display_value(configured);
-            let effective_value = configs.display_value(&effective);
+            let effective_value = configs.display_value(effective);
             // A value is deliberate if it differs from Kafka's default or from most other brokers.
-            let is_default = definition(ConfigResourceType::BROKER, key).is_some_and(|known| {
-                known.is_default_in(configs.releases(broker).newest, Some(text))
-            });
+            let is_default =
+                definition(ConfigResourceType::BROKER, &configured.key).is_some_and(|known| {
+                    known.is_default_in(configs.releases(broker).newest, Some(text))
+                });
             let is_outlier = || {
                 common
                     .as_ref()
@@ -234,16 +249,16 @@ fn check_overridden(context: &Context<'_>, violations: &mut Violations<'_>) {
             };
             if is_same
                 || is_masked_or_from_provider(Some(text))
-                || [configured, &effective].iter().any(|setting| setting.is_masked())
+                || [configured, effective].iter().any(|setting| setting.is_masked())
                 || is_default && !is_outlier()
             {
                 continue;
             }
 
             // `check_weakened` has seen these, and the baseline has accepted them.
-            let is_about_durability = [MIN_ISR_KEY, UNCLEAN_ELECTION_KEY].contains(&&**key);
-            if !(is_about_durability && is_weaker(context, &effective, configured)) {
-                add_override(context, broker, configured, &effective, violations);
+            let is_about_durability = [MIN_ISR_KEY, UNCLEAN_ELECTION_KEY].contains(&key);
+            if !(is_about_durability && is_weaker(context, effective, configured)) {
+                add_override(context, broker, configured, effective, violations);
             }
         }
     }

@@ -1,4 +1,4 @@
-use super::static_config_drift::differing_static_configs;
+use super::static_config_drift::{differing_settings, is_set_by_somebody, values_by_release};
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("static-config-by-release",
@@ -19,11 +19,12 @@ pub(crate) const RULE: Rule = rule!("static-config-by-release",
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    // Where brokers of one release differ, static-config-drift reports the key.
-    for (key, releases) in differing_static_configs(context)
-        .into_iter()
-        .filter(|(_, all)| all.values().all(|one| one.len() == 1))
-    {
+    for comparison in differing_settings(context) {
+        // static-config-drift reports the other differences.
+        let releases = values_by_release(context, &comparison);
+        if is_set_by_somebody(context, &comparison) || releases.values().any(|it| it.len() > 1) {
+            continue;
+        }
         let known: Vec<_> =
             releases.iter().map(|(release, groups)| (release.max_level, &groups[0])).collect();
         let Some((_, newest)) = known.last() else { continue };
@@ -38,7 +39,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             let broker = newest.brokers[0];
             let detail = values.collect::<Vec<_>>().join(", ");
             violations.add(
-                Id::StaticConfig(broker, key),
+                Id::StaticConfig(broker, comparison.key),
                 context.broker_registration(broker),
                 detail,
             );

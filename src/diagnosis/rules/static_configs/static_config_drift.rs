@@ -1,44 +1,146 @@
-use super::client_push_policy::{
-    CLIENT_CONFIGS_MAX_BYTES_KEY, CLIENT_CONFIGS_POLICY_KEY, other_brokers,
-};
+use super::client_push_policy::{CLIENT_CONFIGS_MAX_BYTES_KEY, CLIENT_CONFIGS_POLICY_KEY};
+use super::config_mismatch::{AUTHORIZER_KEY, find_misplaced};
 use super::pending_config_change::{find_corrected_brokers, restart_fix};
-use super::{config_mismatch, tiered_storage_mismatch};
+use super::tiered_storage_mismatch;
+use crate::base::sort::sorted_by_key;
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::configs::definition;
-use crate::log::STATIC_VOTERS_KEY;
-use crate::model::effective_configs::BrokersWithValue;
+use crate::diagnosis::subjects;
+use crate::kafka::configs::{
+    ALLOW_EVERYONE_KEY, ConfigReader, SUPER_USERS_KEY, definition, must_match, reader_of, risk_rank,
+};
+use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
+use crate::model::availability::MIN_ISR_KEY;
+use crate::model::effective_configs::{
+    BrokersWithValue, KeyComparison, RACK_KEY, describe_value, synonyms_of,
+};
 use crate::model::nodes::NodeHistory;
 use std::cell::OnceCell;
 
 pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Check::State(check), {
-    title: "Static configs that differ between brokers",
-    summary: SummaryTemplate::WithCount(
-        "static config(s) {differs|differ} from most other brokers",
-    ),
+    title: "Settings that differ between nodes",
+    summary: SummaryTemplate::WithCount("setting(s) {differs|differ} between nodes"),
     meaning:
-        "A broker's static configs are known from its server.properties, or because it reported \
-         them when it registered (RegisterBrokerRecord version 5, a draft). Defaults are compared \
-         only within a release. Per-node configs (node.id, listeners, log.dirs, ...) and \
-         dynamically overridden ones are ignored, and secrets are not compared. Changing a \
-         retention, listener or security setting can delete messages, open access or cut off a \
-         broker.",
+        "The nodes that read a setting run with different values, whatever unit or synonym they \
+         use. Static configs are known from server.properties, or because a broker reported them \
+         (RegisterBrokerRecord version 5, a draft). One broker's dynamic config counts only for \
+         retention, cleanup policy, min ISR and message size. Defaults are compared only within \
+         a release, and secrets and per-node configs (node.id, listeners, ...) not at all. \
+         `kraftlens list PATH config-differences` shows all differences.",
     advice:
         "Check which value is intended. It need not be the most common one.",
     kafka_references: "RegisterBrokerRecord, AbstractKafkaConfig",
     properties: [NeedsStaticConfigs],
 });
 
-/// For each release, its brokers grouped by value, the largest group first.
-type ValuesByRelease = BTreeMap<levels::NodeRelease, Vec<BrokersWithValue>>;
+/// A setting whose values differ among nodes that should agree.
+struct Drift<'a> {
+    comparison: &'a KeyComparison,
+    /// At least two, the most common value first.
+    groups: Vec<BrokersWithValue>,
+}
 
-/// The keys in which the static configs make brokers differ, except those that have their own
-/// rules.
-pub(super) fn differing_static_configs(context: &Context<'_>) -> Vec<(Arc<str>, ValuesByRelease)> {
-    const WITH_OWN_RULE: [&str; 3] =
-        [CLIENT_CONFIGS_POLICY_KEY, CLIENT_CONFIGS_MAX_BYTES_KEY, STATIC_VOTERS_KEY];
+impl Drift<'_> {
+    fn key(&self) -> &str {
+        &self.comparison.key
+    }
+
+    fn nodes(&self) -> impl Iterator<Item = i32> {
+        self.groups.iter().flat_map(|group| &group.brokers).copied()
+    }
+
+    /// The nodes that do not have the most common value.
+    fn odd_nodes(&self) -> impl Iterator<Item = i32> {
+        self.groups.iter().skip(1).flat_map(|group| &group.brokers).copied()
+    }
+}
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let configs = &context.broker_configs;
+    let comparisons = differing_settings(context);
+    let mut drifts = Vec::new();
+    for drift in comparisons.iter().flat_map(|comparison| find_drift(context, comparison)) {
+        if add_subjects(context, &drift, violations) {
+            drifts.push(drift);
+        }
+    }
 
+    // This also heads the page of each broker, so it does not count the differences of all.
+    let keys = Vec::from_iter(drifts.iter().map(Drift::key).dedup());
+    let verb = if keys.len() == 1 { "differs" } else { "differ" };
+    let role = drifts.iter().flat_map(Drift::nodes).map(|id| configs.role(id)).all_equal_value();
+    let role = role.unwrap_or("node");
+    violations.set_summary(format!("{} {verb} between {role}s", join_and(&keys)));
+
+    for drift in &drifts {
+        let values = configs.describe_groups(drift.key(), &drift.groups);
+        if drifts.len() == 1 {
+            violations.set_explanation(format!("It is {values}."));
+        } else {
+            violations.add_list_item(format!("{}: {values}", drift.key()));
+        }
+        if casts_doubt_on_start(context, drift.comparison) {
+            violations.set_casts_doubt_on_start();
+        }
+    }
+
+    let history = OnceCell::new();
+    for key in keys.iter().take(Violations::MAX_NAMED_OBJECTS) {
+        if let Some(change) = describe_last_change(context, &history, key) {
+            violations.add_note(change);
+        }
+    }
+    if drifts.len() > 1 {
+        violations.add_note("`kraftlens list PATH config-differences` shows all differences.");
+    }
+    add_fixes(context, &drifts, violations);
+}
+
+/// The settings in which nodes differ, the riskiest first, except those that other rules report.
+pub(super) fn differing_settings(context: &Context<'_>) -> Vec<KeyComparison> {
+    let configs = &context.broker_configs;
+    let comparisons = configs.settings_that_may_differ().into_iter().map(|it| configs.compare(it));
+    let differing = comparisons.filter(|it| it.differs() && !has_other_rule(context, it));
+    sorted_by_key(differing, |comparison| risk_rank(&comparison.key))
+}
+
+fn has_other_rule(context: &Context<'_>, comparison: &KeyComparison) -> bool {
+    let key = &*comparison.key;
+    let has_cluster_default =
+        comparison.dynamic_overrides.contains_key(&ConfigSource::ClusterDefault);
+    let names = synonyms_of(key).iter().copied().chain([key]);
+    let mut misplaced = names.filter_map(|name| find_misplaced(context, name));
+    [CLIENT_CONFIGS_POLICY_KEY, CLIENT_CONFIGS_MAX_BYTES_KEY, STATIC_VOTERS_KEY].contains(&key)
+        || misplaced.any(|it| it.is_unanimous || must_match(key))
+        || tiered_storage_mismatch::is_reported(context, key)
+        // Only an override can differ from that default, and elr-min-isr reports it.
+        || (key == MIN_ISR_KEY && context.elr_enabled && has_cluster_default)
+        // While a rolling restart gives the brokers their racks, that is a pending change.
+        || (key == RACK_KEY && find_corrected_brokers(context, key).is_some())
+}
+
+fn find_drift<'a>(context: &Context<'_>, comparison: &'a KeyComparison) -> Vec<Drift<'a>> {
+    let with_role = |role| comparison.drift_among(|id| context.broker_configs.role(id) == role);
+    let mut peers = if !is_set_by_somebody(context, comparison) {
+        values_by_release(context, comparison).into_values().collect()
+    } else if must_match(&comparison.key) {
+        vec![comparison.drift_among(|_| true)]
+    } else if reader_of(&comparison.key) == ConfigReader::Brokers {
+        vec![with_role("broker")]
+    } else {
+        // Dedicated controllers need not have the brokers' values.
+        vec![with_role("broker"), with_role("controller")]
+    };
+    peers.retain(|groups| groups.len() > 1);
+    peers.into_iter().map(|groups| Drift { comparison, groups }).collect()
+}
+
+/// For each release, its brokers grouped by value, the largest group first.
+pub(super) fn values_by_release(
+    context: &Context<'_>,
+    comparison: &KeyComparison,
+) -> BTreeMap<levels::NodeRelease, Vec<BrokersWithValue>> {
     // A broker that has not registered yet is taken to run the newest release of the others.
+    let configs = &context.broker_configs;
     let level_of = |id: i32| context.node(id).release.max_level;
     let newest = configs.broker_ids().map(level_of).max().unwrap_or_default();
     let registered = context.image().cluster().brokers();
@@ -46,104 +148,161 @@ pub(super) fn differing_static_configs(context: &Context<'_>) -> Vec<(Arc<str>, 
         .present_and_future_broker_ids()
         .into_group_map_by(|id| if registered.contains_key(id) { level_of(*id) } else { newest });
 
-    let mut differing = Vec::new();
-    for key in configs.keys_with_unequal_static_values() {
-        let comparison = configs.compare(key.into());
-        if !comparison.differs()
-            || WITH_OWN_RULE.contains(&key)
-            || config_mismatch::find_mismatch(context, &comparison).is_some()
-            || config_mismatch::find_misplaced(context, key).is_some_and(|it| it.is_unanimous)
-            || tiered_storage_mismatch::is_reported(context, key)
-        {
-            continue;
+    let mut releases = BTreeMap::new();
+    for (max_level, brokers) in brokers_by_release {
+        let groups = comparison.drift_among(|id| brokers.binary_search(&id).is_ok());
+        if !groups.is_empty() {
+            releases.insert(levels::NodeRelease { max_level }, groups);
         }
-
-        let mut releases = ValuesByRelease::new();
-        if is_written_in_a_file(context, key) {
-            let groups = comparison.drift_among(|id| configs.role(id) == "broker");
-            releases.insert(levels::NodeRelease { max_level: newest }, groups);
-            releases.retain(|_, groups| !groups.is_empty());
-            differing.push((comparison.key, releases));
-            continue;
-        }
-        for (&max_level, brokers) in &brokers_by_release {
-            let groups = comparison.drift_among(|id| brokers.binary_search(&id).is_ok());
-            if !groups.is_empty() {
-                releases.insert(levels::NodeRelease { max_level }, groups);
-            }
-        }
-        differing.push((comparison.key, releases));
     }
-    differing
+    releases
 }
 
-/// Whether somebody has set a key on any broker. No release explains a difference then.
-fn is_written_in_a_file(context: &Context<'_>, key: &str) -> bool {
+/// Whether any node runs with a value that somebody chose. No release explains a difference then.
+pub(super) fn is_set_by_somebody(context: &Context<'_>, comparison: &KeyComparison) -> bool {
     let configs = &context.broker_configs;
-    let known = definition(ConfigResourceType::BROKER, key);
-    configs.present_and_future_broker_ids().any(|id| {
-        let Some(setting) = configs.static_setting(id, key) else { return false };
-        if configs.file(id).is_some_and(|file| file.get(key).is_some()) {
+    let mut nodes = comparison.drift_among(|_| true).into_iter().flat_map(|group| group.brokers);
+    nodes.any(|id| {
+        let Some(link) = configs.effective_link(id, &comparison.key) else { return false };
+        let setting = link.as_written();
+        if link.is_dynamic() || configs.file(id).is_some_and(|it| it.get(&setting.key).is_some()) {
             return true;
         }
 
         // Brokers report their defaults too.
         let releases = configs.releases(id);
-        known.is_some_and(|known| {
+        definition(ConfigResourceType::BROKER, &setting.key).is_some_and(|known| {
             known.is_default_known(releases)
                 && !known.is_default_in(releases.newest, setting.value.as_deref())
         })
     })
 }
 
-fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let mut reported = Vec::new();
-    let mut needs_decision = false;
-    let history = OnceCell::new();
-    for (key, releases) in differing_static_configs(context) {
-        for (common, others) in releases.values().filter_map(|groups| groups.split_first()) {
-            let mut is_reported = false;
-            for BrokersWithValue { value, brokers } in others {
-                let detail = format!(
-                    "it is {value}, but on {} it is {}",
-                    other_brokers(common.brokers.len()),
-                    common.value
-                );
-                for &broker in brokers {
-                    let id = Id::StaticConfig(broker, Arc::clone(&key));
-                    let setting = context.broker_configs.static_setting(broker, &key);
-                    let record = setting.and_then(|it| it.record);
-                    let values = format!("{value}, elsewhere {}", common.value);
-                    is_reported |= violations.add_with_value(id, values, record, detail.clone());
-                }
-            }
-            if !is_reported {
-                continue;
-            }
+/// Whether the files that the nodes would start on disagree in something that must match.
+fn casts_doubt_on_start(context: &Context<'_>, comparison: &KeyComparison) -> bool {
+    let configs = &context.broker_configs;
+    let key = &*comparison.key;
+    if [ALLOW_EVERYONE_KEY, SUPER_USERS_KEY].contains(&key) {
+        return comparison.drift_among(|id| configs.role(id) == "controller").len() > 1;
+    }
 
-            reported.push((Arc::clone(&key), describe_values(common, others)));
-            if let Some(brokers) = find_corrected_brokers(context, &key) {
-                violations.add_fix(restart_fix(&key, &brokers));
+    let reader = reader_of(key);
+    let has_file = |id| match reader {
+        ConfigReader::Brokers => configs.file(id).is_some_and(ServerProperties::is_broker),
+        _ => configs.file(id).is_some(),
+    };
+    let groups = comparison.drift_among(|id| has_file(id) && !comparison.has_override(id));
+    let is_read = matches!(reader, ConfigReader::Brokers | ConfigReader::AllNodes)
+        || groups.iter().flat_map(|it| &it.brokers).any(|id| configs.is_controller(*id));
+    must_match(key) && groups.len() > 1 && is_read
+}
+
+/// Adds the config of each odd node. Returns false if the baseline accepts them all.
+fn add_subjects(context: &Context<'_>, drift: &Drift<'_>, violations: &mut Violations<'_>) -> bool {
+    let configs = &context.broker_configs;
+    let key = &drift.comparison.key;
+    let Some((common, others)) = drift.groups.split_first() else { return false };
+    let usual = describe_value(key, &common.value, &drift.groups);
+    let role =
+        common.brokers.iter().map(|id| configs.role(*id)).all_equal_value().unwrap_or("node");
+    let elsewhere =
+        counted(common.brokers.len(), &format!("other {role}"), &format!("other {role}s"));
+
+    let mut is_reported = false;
+    for BrokersWithValue { value, brokers } in others {
+        let shown = describe_value(key, value, &drift.groups);
+        for &node in brokers {
+            let id = if drift.comparison.has_override(node) {
+                override_id(node, key)
             } else {
-                needs_decision = true;
+                Id::StaticConfig(node, Arc::clone(key))
+            };
+            let mut subject = subjects::from_object(&id, context.image())
+                .with_value(format!("{value}, elsewhere {}", common.value));
+            if configs.role(node) == "controller" {
+                subject = subject.named(format!("config {key} of controller {node}"));
+            }
+
+            let record = configs.effective_setting(node, key).and_then(|it| it.record);
+            let detail = format!("it is {shown}, but on {elsewhere} it is {usual}");
+            is_reported |= violations.add_subject(subject, record, detail);
+        }
+    }
+    is_reported
+}
+
+fn override_id(broker: i32, key: &str) -> Id {
+    let kind = ConfigResourceType::BROKER.0;
+    Id::Config(ConfigResource { kind, name: broker.to_string().into() }, key.into())
+}
+
+fn add_fixes(context: &Context<'_>, drifts: &[Drift<'_>], violations: &mut Violations<'_>) {
+    let mut undecided = Vec::new();
+    for drift in drifts {
+        match find_corrected_brokers(context, drift.key()) {
+            Some(brokers) => violations.add_fix(restart_fix(drift.key(), &brokers)),
+            None => undecided.push(drift),
+        }
+    }
+    if undecided.is_empty() {
+        return;
+    }
+    violations.add_general_advice();
+
+    // The harmless keys come first, and share a fix.
+    let mut keys_by_warning: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
+    let mut overrides = Vec::new();
+    for drift in &undecided {
+        let key = drift.key();
+        let warning = broker_config_warning(key);
+        for node in drift.odd_nodes() {
+            if drift.comparison.has_override(node) {
+                overrides.push((node, key));
+            } else if key != AUTHORIZER_KEY && (warning.is_some() || must_match(key)) {
+                keys_by_warning.entry(warning).or_default().insert(key);
             }
         }
     }
 
-    // This also heads the page of each broker, so it does not count the differences of all.
-    let keys = Vec::from_iter(reported.iter().map(|(key, _)| key).dedup());
-    let verb = if keys.len() == 1 { "differs" } else { "differ" };
-    violations.set_summary(format!("{} {verb} between brokers", join_and(keys)));
-    if let [(_, values)] = reported.as_slice() {
-        violations.set_explanation(values.clone());
+    for (warning, keys) in keys_by_warning {
+        let action = format!(
+            "set the same {} on all of these nodes, and restart the changed nodes one at a time",
+            join_all(keys)
+        );
+        violations.add_fix(Fix::new(action).dangerous(warning));
     }
-    for key in reported.iter().map(|(key, _)| key).dedup().take(Violations::MAX_NAMED_OBJECTS) {
-        if let Some(change) = describe_last_change(context, &history, key) {
-            violations.add_note(change);
-        }
+    if undecided.iter().any(|drift| drift.key() == AUTHORIZER_KEY) {
+        violations.add_fix(enable_authorizer_fix());
     }
-    if needs_decision {
-        violations.add_general_advice();
+    for (broker, key) in overrides.into_iter().take(Violations::MAX_NAMED_OBJECTS) {
+        add_override_fixes(context, broker, key, violations);
+    }
+}
+
+/// Offers to delete a broker's override only if it is known what would apply then.
+fn add_override_fixes(
+    context: &Context<'_>,
+    broker: i32,
+    key: &str,
+    violations: &mut Violations<'_>,
+) {
+    let configs = &context.broker_configs;
+    let remaining = configs.chain(broker, key).without(ConfigSource::Broker, key);
+    let next = configs.winning_value(broker, &remaining);
+    if !next.is_comparable() || !remaining.winner().is_some_and(|link| link.is_known()) {
+        return violations.add_note(format!(
+            "It is unknown which {key} broker {broker} would use without its dynamic config."
+        ));
+    }
+
+    let next = describe_value(key, &next, &[]);
+    let action =
+        format!("delete the dynamic {key} of broker {broker}, which would then use {next}");
+    let change = ConfigChange::delete("brokers", Some(&broker.to_string()), key);
+    let warning =
+        broker_config_warning(key).unwrap_or("if no message is larger than the new limit");
+    for fix in config_change_fixes(context.image(), action, change) {
+        violations.add_dangerous_fix(warning, fix);
     }
 }
 
@@ -155,27 +314,20 @@ fn describe_last_change(
 ) -> Option<String> {
     let configs = &context.broker_configs;
     let mut changes = Vec::new();
-    for broker in configs.broker_ids().filter(|id| configs.reported_static_configs(*id).is_some()) {
+    for broker in configs.broker_ids() {
+        let Some(setting) = configs.effective_setting(broker, key) else { continue };
+        if setting.source != ConfigSource::BrokerStatic {
+            continue;
+        }
         let history = history.get_or_init(|| NodeHistory::read(context.image()));
-        if let Some((time, Some(previous))) = history.last_static_config_change(broker, key) {
+        if let Some((time, Some(previous))) =
+            history.last_static_config_change(broker, &setting.key)
+        {
             changes.push((time, broker, previous));
         }
     }
 
     let (time, broker, previous) = changes.into_iter().max_by_key(|(time, ..)| time.offset)?;
-    let previous = configs.display_value(&previous);
-    Some(format!("Broker {broker} was the last to change {key} (from {previous}), {time}."))
-}
-
-/// `It is 2 on broker 3, but 8 on brokers 1 and 2.`
-fn describe_values(common: &BrokersWithValue, others: &[BrokersWithValue]) -> String {
-    format!(
-        "It is {}, but {}.",
-        join_and(others.iter().map(describe_group)),
-        describe_group(common)
-    )
-}
-
-fn describe_group(group: &BrokersWithValue) -> String {
-    format!("{} on {}", group.value, join_with_noun("broker", &group.brokers))
+    let value = configs.display_value(&previous);
+    Some(format!("Broker {broker} was the last to change {} (from {value}), {time}.", previous.key))
 }

@@ -74,9 +74,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     );
 }
 
-/// Whether this rule reports a difference in `key` between brokers.
+/// Whether this rule reports a difference in `key`.
 pub(super) fn is_reported(context: &Context<'_>, key: &str) -> bool {
-    key == KEY && context.configs_by_node().any(|(_, file)| file.is_broker() && is_off(file))
+    key == KEY && context.configs_by_node().any(|(_, file)| is_off(file))
 }
 
 fn is_true(value: &str) -> bool {

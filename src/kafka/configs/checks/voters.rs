@@ -132,7 +132,7 @@ fn check_own_port(checker: &mut Checker<'_>, listeners: &Listeners, id: i32, vot
 }
 
 fn check_auto_join(checker: &mut Checker<'_>, roles: Roles) {
-    const KEY: &str = "controller.quorum.auto.join.enable";
+    const KEY: &str = crate::kafka::configs::AUTO_JOIN_KEY;
     if checker.is_at_least(4, 2) && roles.is_only_broker() && checker.is_enabled(KEY) {
         let fault = format!("{KEY} is true, but {ROLES} lacks controller");
         checker.refuse(Check::AutoJoin, KEY, fault, format!("remove {KEY}"));

@@ -2,7 +2,7 @@
 
 use super::literal::{parse_number, parse_size};
 use crate::base::text::parse_duration_ms;
-use crate::model::{Id, Value};
+use crate::model::{Field, FieldType, Id, Value};
 use crate::query::table::value_order::{
     KeyUnit, is_number, value_order, with_no_limit_as_infinity,
 };
@@ -30,23 +30,28 @@ impl Amount {
         (millis.is_some() || bytes.is_some()).then(|| Self { text: word.to_owned(), millis, bytes })
     }
 
-    pub(super) fn is_size(&self) -> bool {
-        self.bytes.is_some()
+    /// Whether a field that has the unit of a key can be compared with it.
+    pub(super) fn fits(&self, field: &Field) -> bool {
+        match field.value_type {
+            FieldType::Text => true,
+            _ if field.unit == "ms" => self.millis.is_some(),
+            _ => self.bytes.is_some(),
+        }
     }
 
     /// How the value of the config or quota `id` compares with this amount. `None` if its key has
     /// another unit, or none.
-    pub(super) fn compare(&self, id: &Id, value: Value) -> Option<Ordering> {
+    pub(super) fn compare(&self, field: &Field, id: &Id, value: Value) -> Option<Ordering> {
         // The config of a plugin may be written with its unit.
         if matches!(&value, Value::Text(text) if *text == self.text) {
             return Some(Ordering::Equal);
         }
 
-        let amount = match KeyUnit::of(id)? {
+        let amount = match KeyUnit::of(field, id)? {
             KeyUnit::Bytes => self.bytes?,
             KeyUnit::Millis(unit) => self.millis? as f64 / unit,
         };
-        let value = with_no_limit_as_infinity(id, value);
+        let value = with_no_limit_as_infinity(field, id, value);
         is_number(&value).then(|| value_order(&value, &Value::Real(amount)))
     }
 }

@@ -342,11 +342,15 @@ impl Predicate {
                         &as_set(left.value(table, object)),
                         &as_set(right.value(table, object)),
                     ),
+                    _ if !comparison.is_equality() => comparison.eval(
+                        &left.ordered_value(table, object),
+                        &right.ordered_value(table, object),
+                    ),
                     _ => comparison.eval(&left.value(table, object), &right.value(table, object)),
                 }
             }
             Self::CompareAmount(field, comparison, amount) => {
-                match amount.compare(object.id(), table.comparable_value(field, object)) {
+                match amount.compare(field, object.id(), table.comparable_value(field, object)) {
                     Some(order) => comparison.accepts(order),
                     None => *comparison == Comparison::NotEqual,
                 }
@@ -408,6 +412,14 @@ impl Operand {
             Self::Literal(Value::Int(number)) => Some(Some(*number)),
             Self::Literal(Value::Null) => Some(None),
             Self::Length(_) | Self::Literal(_) => None,
+        }
+    }
+
+    /// Like [`Self::value`], but a topic's unlimited retention is above every number.
+    fn ordered_value<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> Value {
+        match self {
+            Self::Field(field) if field.is_named_after_config() => table.sort_value(field, object),
+            _ => self.value(table, object),
         }
     }
 

@@ -527,8 +527,7 @@ fn compare_with_amount(
     let is_text = field.value_type == FieldType::Text;
     let amount = Amount::parse(word);
     let hint = match amount {
-        // No quota is a duration.
-        Some(amount) if field.has_unit_of_key && (is_text || amount.is_size()) => {
+        Some(amount) if field.has_unit_of_key && amount.fits(field) => {
             return Ok(Some(Predicate::CompareAmount(field, comparison, amount)));
         }
         // A rack may be called 1a.
@@ -536,6 +535,9 @@ fn compare_with_amount(
         _ if field.has_unit_of_key && is_text => {
             "write durations as 500ms, 30s, 5m, 12h or 7d, and sizes as 10K, 1.4M or 2GiB"
                 .to_owned()
+        }
+        _ if field.has_unit_of_key && field.unit == "ms" => {
+            "write a duration such as 30s, 12h or 7d".to_owned()
         }
         _ if field.has_unit_of_key => "write a plain number, or bytes as 10K or 1.4M".to_owned(),
         Some(_) if is_text => format!("{name} is text; to compare it as text, write \"{word}\""),

@@ -48,9 +48,17 @@ fn only_dangerous_keys_get_a_warning_and_the_harmless_way_comes_first() {
         ("unread-config", ["super.user=User:a", "", ""], &[false, true]),
         ("unread-config", ["max.message.bytes=1000", "", ""], &[false]),
         ("unread-config", ["listener.name.A.ssl.client.auth=required", "", ""], &[false, true]),
-        ("config-mismatch", ["log.retention.hours=1", "", ""], &[true]),
-        ("config-mismatch", ["authorizer.class.name=com.acme.Authorizer", "", ""], &[true]),
-        ("config-mismatch", ["log.retention.hours=1", "message.max.bytes=9", ""], &[false, true]),
+        ("static-config-drift", ["log.retention.hours=1", "", ""], &[false, true]),
+        (
+            "static-config-drift",
+            ["authorizer.class.name=com.acme.Authorizer", "", ""],
+            &[false, true],
+        ),
+        (
+            "static-config-drift",
+            ["log.retention.hours=1", "message.max.bytes=9", ""],
+            &[false, false, true],
+        ),
         ("unenforced-acls", ["", "", ""], &[false, true]),
     ] {
         assert_eq!(dangers(&audit_with_files(lines, &[]), code), expected, "{code}: {lines:?}");

@@ -182,36 +182,41 @@ fn inter_broker_user_needs_a_credential_of_its_mechanism() {
 fn files_are_compared_by_role() {
     const AUTHORIZER: &str =
         "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+    const DRIFT: &[&str] = &["static-config-drift"];
+    const MISMATCH: &[&str] = &["config-mismatch"];
+    // Only the files are compared, so broker 1 reports nothing.
+    let silent = [broker(1, 3, 33, "a", &[])];
     // The first node has the line, and the second lacks it.
     let cases = [
-        (AUTHORIZER, 11, 3000, true),
-        ("inter.broker.listener.name=INT", 1, 3000, true),
-        ("inter.broker.listener.name=ext", 1, 3000, false),
-        ("min.insync.replicas=2", 11, 12, true),
-        ("min.insync.replicas=2", 11, 3000, false),
-        ("min.insync.replicas=1", 11, 12, false),
-        ("min.insync.replicas=${env:MIN}", 11, 12, false),
-        ("delete.topic.enable=false", 11, 3000, true),
-        ("delete.topic.enable=false", 3000, 11, false),
-        ("delete.topic.enable=TRUE", 3000, 3002, false),
-        ("num.partitions=6", 3000, 3002, true),
-        ("num.partitions=6", 11, 3000, true),
-        ("num.io.threads=16", 11, 12, false),
-        ("log.retention.hours=1", 11, 12, true),
-        ("log.retention.minutes=10080", 11, 12, false),
+        (AUTHORIZER, 11, 3000, DRIFT),
+        ("inter.broker.listener.name=INT", 1, 3000, MISMATCH),
+        ("inter.broker.listener.name=ext", 1, 3000, &[]),
+        ("min.insync.replicas=2", 11, 12, DRIFT),
+        ("min.insync.replicas=2", 11, 3000, &[]),
+        ("min.insync.replicas=1", 11, 12, &[]),
+        ("min.insync.replicas=${env:MIN}", 11, 12, &[]),
+        ("delete.topic.enable=false", 11, 3000, MISMATCH),
+        ("delete.topic.enable=false", 3000, 11, &[]),
+        ("delete.topic.enable=TRUE", 3000, 3002, &[]),
+        ("num.partitions=6", 3000, 3002, DRIFT),
+        ("num.partitions=6", 11, 3000, MISMATCH),
+        ("num.io.threads=16", 11, 12, DRIFT),
+        ("log.retention.hours=1", 11, 12, DRIFT),
+        ("log.retention.minutes=10080", 11, 12, &[]),
         // The cluster default overrides it.
-        ("unclean.leader.election.enable=true", 3000, 3002, false),
+        ("unclean.leader.election.enable=true", 3000, 3002, &[]),
     ];
     for (line, with, without, expected) in cases {
         let complete = |id, line| file(id, &format!("listeners=PLAINTEXT://:9092\n{line}"));
-        let audit = audit_with(&[], &[complete(with, line), complete(without, "")]);
-        let is_reported = severity(&audit, "config-mismatch").is_some();
-        assert_eq!(is_reported, expected, "{line} on {with}, not on {without}");
+        let audit = audit_with(&silent, &[complete(with, line), complete(without, "")]);
+        let mut codes = [DRIFT, MISMATCH].concat();
+        codes.retain(|code| severity(&audit, code).is_some());
+        assert_eq!(codes, expected, "{line} on {with}, not on {without}");
     }
 
     // An excerpt says nothing about the keys that it lacks.
-    let audit = audit_with(&[], &[file(11, AUTHORIZER), file(3000, "")]);
-    assert_eq!(severity(&audit, "config-mismatch"), None);
+    let audit = audit_with(&silent, &[file(11, AUTHORIZER), file(3000, "")]);
+    assert_eq!(severity(&audit, "static-config-drift"), None);
 }
 
 #[test]

@@ -1,0 +1,192 @@
+//! The effective retention, cleanup policy and min ISR of each topic, for tables.
+//!
+//! Each replica uses its own broker's default, and any replica may become the leader. So where the
+//! brokers disagree, a topic has the least safe of their values.
+
+use super::{DynamicEdits, NO_NODE};
+use crate::image::{Image, Topic};
+use crate::kafka::configs::{Scope, exact_definition};
+use crate::log::ServerProperties;
+use crate::model::Value;
+use crate::model::known::KnownImage;
+use crate::source::RecordRef;
+use itertools::Itertools as _;
+use std::collections::BTreeSet;
+
+pub(crate) const POLICY_KEY: &str = "cleanup.policy";
+const UNLIMITED: i64 = -1;
+
+/// The topic configs that are columns of the table of topics.
+pub(crate) const MAIN_TOPIC_KEYS: [&str; 4] =
+    ["retention.ms", "retention.bytes", POLICY_KEY, "min.insync.replicas"];
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Parsed {
+    Limit(i64),
+    Policy { compacts: bool, deletes: bool },
+}
+
+impl Parsed {
+    /// `None` for a value that is invalid, masked, damaged or from a config provider.
+    fn new(image: &Image, key: &str, text: &str, record: Option<RecordRef>) -> Option<Self> {
+        if record.is_some_and(|record| !image.records().has_valid_crc(record)) {
+            return None;
+        }
+        if key != POLICY_KEY {
+            return Some(Self::Limit(UNLIMITED.max(text.trim().parse().ok()?)));
+        }
+
+        let mut compacts = false;
+        let mut deletes = false;
+        for item in text.split(',').map(str::trim) {
+            match item {
+                "compact" => compacts = true,
+                "delete" => deletes = true,
+                "" => {}
+                _ => return None,
+            }
+        }
+        Some(Self::Policy { compacts, deletes })
+    }
+
+    fn least_safe(self, other: Self) -> Self {
+        match (self, other) {
+            (Self::Limit(UNLIMITED), limit) | (limit, Self::Limit(UNLIMITED)) => limit,
+            (Self::Limit(one), Self::Limit(other)) => Self::Limit(one.min(other)),
+            (Self::Policy { compacts, deletes }, Self::Policy { compacts: c, deletes: d }) => {
+                Self::Policy { compacts: compacts || c, deletes: deletes || d }
+            }
+            _ => self,
+        }
+    }
+}
+
+/// One config on the brokers of a topic's replicas.
+#[derive(Clone, Copy, Debug, Default)]
+pub(crate) struct TopicValue {
+    least_safe: Option<Parsed>,
+    /// Whether the brokers are known to have different values.
+    pub differs: bool,
+    /// Whether the value of any of these brokers is unknown.
+    pub has_unknown_broker: bool,
+}
+
+impl TopicValue {
+    fn add(&mut self, value: Option<Parsed>) {
+        let Some(value) = value else {
+            self.has_unknown_broker = true;
+            return;
+        };
+        let known = self.least_safe.unwrap_or(value);
+        self.differs |= known != value;
+        self.least_safe = Some(known.least_safe(value));
+    }
+
+    /// Null if no broker's value is known.
+    pub(crate) fn to_value(self) -> Value {
+        let policy = match self.least_safe {
+            None => return Value::Null,
+            Some(Parsed::Limit(limit)) => return Value::Int(limit),
+            Some(Parsed::Policy { compacts: true, deletes: true }) => "compact,delete",
+            Some(Parsed::Policy { compacts: true, .. }) => "compact",
+            Some(Parsed::Policy { deletes: true, .. }) => "delete",
+            Some(Parsed::Policy { .. }) => "",
+        };
+        Value::Text(policy.to_owned())
+    }
+}
+
+/// A topic's value for each of [`MAIN_TOPIC_KEYS`].
+#[derive(Debug, Default)]
+pub(crate) struct TopicValues([TopicValue; MAIN_TOPIC_KEYS.len()]);
+
+impl TopicValues {
+    pub(crate) fn get(&self, key: &str) -> TopicValue {
+        index_of(key).map(|index| self.0[index]).unwrap_or_default()
+    }
+
+    fn add(&mut self, defaults: &BrokerDefaults) {
+        for (value, default) in self.0.iter_mut().zip(defaults) {
+            value.add(*default);
+        }
+    }
+}
+
+fn index_of(key: &str) -> Option<usize> {
+    MAIN_TOPIC_KEYS.iter().position(|main| *main == key)
+}
+
+/// What one broker gives the topics, for each of [`MAIN_TOPIC_KEYS`]. `None` if it is unknown.
+type BrokerDefaults = [Option<Parsed>; MAIN_TOPIC_KEYS.len()];
+
+/// The defaults of all brokers. They are resolved once, since there may be a million topics.
+#[derive(Debug)]
+pub(crate) struct TopicDefaults {
+    by_broker: foldhash::HashMap<i32, BrokerDefaults>,
+    of_unregistered: BrokerDefaults,
+    /// Set if all brokers have the same, so that no replica has to be visited.
+    unanimous: Option<BrokerDefaults>,
+    /// The keys whose default depends on a value from before the oldest snapshot.
+    pub keys_with_unknown_past: BTreeSet<&'static str>,
+}
+
+impl TopicDefaults {
+    pub(crate) fn new(image: &Image, files: &[ServerProperties]) -> Self {
+        let view = KnownImage::new(image);
+        let mut keys_with_unknown_past = BTreeSet::new();
+        let mut resolve = |broker| {
+            MAIN_TOPIC_KEYS.map(|key| {
+                let config = exact_definition(Scope::Topic, key)?;
+                let Ok(link) = view.inherited_link(files, &DynamicEdits::new(), broker, config)
+                else {
+                    keys_with_unknown_past.insert(key);
+                    return None;
+                };
+                let setting = link.filter(|link| link.is_known())?.setting;
+                Parsed::new(image, key, &setting.value?, setting.record)
+            })
+        };
+
+        let brokers = view.possible_broker_ids().into_iter();
+        let by_broker: foldhash::HashMap<_, _> = brokers.map(|id| (id, resolve(id))).collect();
+        let of_unregistered = resolve(NO_NODE);
+        let unanimous = by_broker.values().all_equal_value().ok().copied();
+        Self { by_broker, of_unregistered, unanimous, keys_with_unknown_past }
+    }
+
+    /// The registered brokers whose default of a key is unknown, in any order.
+    pub(crate) fn unknown_brokers(&self, key: &str) -> impl Iterator<Item = i32> {
+        let index = index_of(key);
+        let brokers = self.by_broker.iter();
+        brokers.filter_map(move |(id, defaults)| defaults[index?].is_none().then_some(*id))
+    }
+
+    pub(crate) fn depends_on_replicas(&self) -> bool {
+        self.unanimous.is_none()
+    }
+
+    pub(crate) fn of_topic(&self, image: &Image, topic: &Topic) -> TopicValues {
+        let mut values = TopicValues::default();
+        if let Some(defaults) = &self.unanimous {
+            values.add(defaults);
+        } else {
+            let views = topic.partitions().iter().map(|it| image.partition_view(it));
+            let brokers = views.flat_map(|view| view.replicas.iter());
+            let defaults =
+                brokers.map(|id| self.by_broker.get(&id).unwrap_or(&self.of_unregistered));
+            for of_broker in defaults.dedup() {
+                values.add(of_broker);
+            }
+        }
+
+        let Some(overrides) = image.configs().for_topic(topic.name()) else { return values };
+        for (value, key) in values.0.iter_mut().zip(MAIN_TOPIC_KEYS) {
+            if let Some(&record) = overrides.get(key) {
+                let text = image.config_value(record);
+                let least_safe = text.and_then(|text| Parsed::new(image, key, &text, Some(record)));
+                *value = TopicValue { least_safe, ..TopicValue::default() };
+            }
+        }
+        values
+    }
+}
