@@ -8,10 +8,11 @@ use crate::base::problem::{Fix, FixAction};
 use crate::base::text::{join_all_with_noun, join_with_noun};
 use crate::image::{BrokerList, Image};
 use crate::kafka::admin_commands::{AdminCommand, Endpoints};
-use crate::kafka::configs::BOOTSTRAP_SERVERS_KEY;
+use crate::kafka::configs::{AUTO_JOIN_KEY, BOOTSTRAP_SERVERS_KEY};
 use crate::kafka::levels;
 use crate::kafka::releases::Release;
-use crate::log::STATIC_VOTERS_KEY;
+use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
+use crate::model::effective_configs::EffectiveConfigs;
 use crate::model::nodes::{admin_endpoints, admin_endpoints_without};
 use crate::predict::upgrade::{ClusterFeatures, RegisteredNode, RetirementKind};
 use std::collections::BTreeSet;
@@ -25,6 +26,17 @@ const ACCEPTS_NEW_VOTERS_SINCE: Release = Release::new(3, 9);
 pub(crate) struct VoterChanges<'a> {
     pub image: &'a Image,
     pub cluster: &'a ClusterFeatures,
+    /// The `server.properties` of any nodes.
+    pub files: &'a [ServerProperties],
+}
+
+/// Whether a running controller adds itself to the voters whenever it is not among them.
+// Kafka: KafkaRaftClient.pollFollowerAsObserver, since 4.2.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum AutoJoin {
+    Enabled,
+    Disabled,
+    Unknown,
 }
 
 /// Whether each majority of one list of voters shares a node with each majority of the other.
@@ -34,6 +46,34 @@ pub(crate) fn have_overlapping_majorities<T: Ord>(one: &BTreeSet<T>, other: &BTr
 }
 
 impl VoterChanges<'_> {
+    pub(crate) fn auto_join(self, id: i32) -> AutoJoin {
+        if self.cluster.live_voters.is_none() {
+            return AutoJoin::Disabled;
+        }
+
+        let file = self.files.iter().find(|file| file.node_id() == Some(id));
+        let chain = EffectiveConfigs::new(self.image, file).chain(id, AUTO_JOIN_KEY);
+        // Without any link, its release does not have the key.
+        let Some(link) = chain.winner() else { return AutoJoin::Disabled };
+        match link.setting.value.as_deref().map(str::trim) {
+            _ if link.is_guessed() => AutoJoin::Unknown,
+            Some(value) if value.eq_ignore_ascii_case("true") => AutoJoin::Enabled,
+            Some(value) if value.eq_ignore_ascii_case("false") => AutoJoin::Disabled,
+            _ => AutoJoin::Unknown,
+        }
+    }
+
+    /// Whether a voter is stopped before it is removed, so that it cannot join again. It still
+    /// counts until then, so the others must be a majority without it. The first step of
+    /// [`Self::remove_voter`] makes sure that they run.
+    fn stops_before_removal(self, id: i32) -> bool {
+        self.auto_join(id) != AutoJoin::Disabled && self.other_voters(id).len() >= self.majority()
+    }
+
+    fn majority(self) -> usize {
+        self.voters().len() / 2 + 1
+    }
+
     /// Whether all nodes would start with another list of static voters than they had before.
     pub(crate) fn accepts_new_list(self) -> bool {
         let level = self.cluster.metadata_version.unwrap_or(0);
@@ -144,11 +184,15 @@ impl VoterChanges<'_> {
 
     /// The instruction that ends a controller which is no voter. Its node may go on as a broker.
     pub(crate) fn describe_stop(self, id: i32) -> String {
-        if self.cluster.brokers.contains_key(&id) {
+        let mut text = if self.cluster.brokers.contains_key(&id) {
             format!("make sure that node {id} no longer runs as a controller")
         } else {
             format!("stop controller {id} if it is still running")
+        };
+        if self.auto_join(id) == AutoJoin::Enabled {
+            text += ", check that auto-join has not made it a voter again";
         }
+        text
     }
 
     fn check_other_voters(self, id: i32, others: &[i32]) -> Fix {
@@ -182,14 +226,47 @@ impl VoterChanges<'_> {
             )));
         }
 
+        let auto_join = self.auto_join(id);
+        let stops_first = self.stops_before_removal(id);
+        if stops_first {
+            let reason = if auto_join == AutoJoin::Enabled { "Because" } else { "If" };
+            steps.push(Fix::new(format!(
+                "{}, but only while at least {} other voters are running. {reason} it has \
+                 {AUTO_JOIN_KEY}=true, it would rejoin if it were removed first",
+                self.describe_stop_for_good(id),
+                self.majority()
+            )));
+        } else if auto_join != AutoJoin::Disabled {
+            steps.push(Self::restart_without_auto_join(id, auto_join));
+        }
+
         let voters = self.image.quorum().voters().into_iter().flat_map(|set| &set.voters);
         for voter in voters.filter(|voter| voter.id == NodeId(id)) {
             let remove =
                 AdminCommand::RemoveController { id: voter.id, directory_id: voter.directory_id };
             steps.push(self.with_command(format!("remove voter {id}"), &remove));
         }
-        steps.push(self.stop_for_good(id));
+        if auto_join != AutoJoin::Disabled {
+            let check = format!("check that controller {id} is no longer a voter");
+            steps.push(self.with_command(check, &AdminCommand::DescribeQuorum));
+        }
+        if !stops_first {
+            steps.push(Fix::new(self.describe_stop_for_good(id)));
+        }
         steps
+    }
+
+    /// For a voter without which the others are no majority.
+    fn restart_without_auto_join(id: i32, auto_join: AutoJoin) -> Fix {
+        let unless = if auto_join == AutoJoin::Unknown {
+            ", unless it already runs without auto-join"
+        } else {
+            ""
+        };
+        Fix::new(format!(
+            "restart controller {id} with {AUTO_JOIN_KEY}=false{unless}. The quorum pauses until \
+             it is back; to avoid that, add another voter first"
+        ))
     }
 
     fn remove_static_voter(self, id: i32) -> Vec<Fix> {
@@ -214,14 +291,14 @@ impl VoterChanges<'_> {
             restart += &format!(". Keep controller {id} running until then");
         }
         steps.push(Fix::new(restart));
-        steps.push(self.stop_for_good(id));
+        steps.push(Fix::new(self.describe_stop_for_good(id)));
         steps.extend(self.restart_brokers(id));
         steps
     }
 
-    fn stop_for_good(self, id: i32) -> Fix {
+    fn describe_stop_for_good(self, id: i32) -> String {
         let noun = if self.cluster.brokers.contains_key(&id) { "node" } else { "controller" };
-        Fix::new(format!("stop {noun} {id} and disable automatic restarts"))
+        format!("stop {noun} {id} and disable automatic restarts")
     }
 
     fn describe_restart_of_others(self, id: i32) -> String {

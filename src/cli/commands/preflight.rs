@@ -135,8 +135,9 @@ pub(crate) fn run(
 
     if matches!(args.kafka, Some(KafkaVariantArg::Stock)) && !args.decommission.is_empty() {
         return Err(usage_error(
-            "stock Kafka cannot decommission a controller. Leave it registered until the cluster is \
-             at metadata.version 4.4-IV2, and then use --unregister",
+            "stock Kafka cannot decommission a controller. To get an upgrade past its \
+             registration, register it again from a temporary node: run this with a target \
+             release and without --decommission for the steps",
         ));
     }
 

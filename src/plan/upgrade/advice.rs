@@ -16,6 +16,7 @@ use crate::kafka::levels::{
     CONTROLLER_REGISTRATION, CONTROLLER_UNREGISTRATION, METADATA_VERSION, format_level,
 };
 use crate::kafka::releases::Release;
+use crate::log::ServerProperties;
 use crate::model::availability::MIN_ISR_KEY;
 use crate::predict::upgrade::{
     BlockingNode, ClusterFeatures, FeatureChange, FeatureVerdict, MinIsrRewrite, Refusal, Request,
@@ -85,6 +86,7 @@ pub(super) struct Adviser<'a> {
     pub(super) cluster: &'a ClusterFeatures,
     pub(super) request: &'a Request,
     pub(super) endpoints: &'a Endpoints,
+    pub(super) files: &'a [ServerProperties],
 }
 
 impl Adviser<'_> {
@@ -422,7 +424,7 @@ impl Adviser<'_> {
     }
 
     fn voter_changes(&self) -> VoterChanges<'_> {
-        VoterChanges { image: self.image, cluster: self.cluster }
+        VoterChanges { image: self.image, cluster: self.cluster, files: self.files }
     }
 
     fn fix_with_command(&self, action: String, command: AdminCommand) -> Fix {

@@ -397,18 +397,18 @@ pub(crate) fn preflight(
     let mut steps = Vec::new();
     for &(kind, id) in &request.retirements {
         let retirement = Retirement::decide(kind, id, &mut cluster);
-        let adviser = Adviser { image, cluster: &prepared, request, endpoints };
+        let adviser = Adviser { image, cluster: &prepared, request, endpoints, files };
         steps.extend(adviser.retirement_steps(&retirement).into_iter().map(UpgradeStep::from));
         retirement.carry_out(&mut prepared);
         retirements.push(retirement);
     }
 
-    let adviser = Adviser { image, cluster: &prepared, request, endpoints };
+    let adviser = Adviser { image, cluster: &prepared, request, endpoints, files };
     let variant_verdicts: Vec<_> =
         variants.iter().map(|&variant| decide_for_variant(&cluster, &adviser, variant)).collect();
     let is_possible = !retirements.iter().any(Retirement::is_impossible);
     let (sent_changes, afterwards) = match deciding_verdict(&variant_verdicts) {
-        Some(verdict) if is_possible => simulate_commands(&adviser, verdict, files),
+        Some(verdict) if is_possible => simulate_commands(&adviser, verdict),
         _ => Default::default(),
     };
     let changes = if sent_changes.is_empty() { &request.changes } else { &sent_changes };
@@ -491,14 +491,13 @@ fn decide_for_variant(
 fn simulate_commands(
     adviser: &Adviser<'_>,
     verdict: &VariantVerdict,
-    files: &[ServerProperties],
 ) -> (Vec<FeatureChange>, Aftermath) {
     if verdict.commands.is_empty() {
         return Default::default();
     }
     let actions = verdict.remedy_actions();
     let (cluster, changes) = simulate_actions(actions, adviser.cluster, &adviser.request.changes);
-    let aftermath = Aftermath::new(adviser.image, &cluster, &changes, files);
+    let aftermath = Aftermath::new(adviser.image, &cluster, &changes, adviser.files);
     (changes, aftermath)
 }
 

@@ -13,6 +13,8 @@ mod ordinary_day;
 #[cfg(feature = "cli")]
 mod partition_counts;
 pub(crate) mod real_advice;
+#[cfg(feature = "cli")]
+mod removed_voters;
 mod rules;
 #[cfg(feature = "cli")]
 mod separate_causes;

@@ -204,7 +204,10 @@ fn audit_and_preflight_remove_a_voter_with_the_same_steps() {
 
     // The first help is the alternative to retiring it, and it is already decommissioned.
     assert_eq!(of_audit[1..], of_preflight);
-    assert_eq!(subcommands(&answer["steps"]), ["describe", "remove-controller", "unregister"]);
+    assert_eq!(
+        subcommands(&answer["steps"]),
+        ["describe", "remove-controller", "describe", "unregister"]
+    );
     assert!(of_preflight[0].contains("node 3"), "{of_preflight:?}");
 }
 
@@ -214,7 +217,14 @@ fn a_retired_combined_node_is_unregistered_and_not_upgraded() {
     let answer = run_json(&["preflight", &files.path(""), "4.3", "--decommission", "4"]);
     assert_eq!(
         subcommands(&answer["steps"]),
-        ["describe", "remove-controller", "unregister", "decommission-controller", "upgrade"]
+        [
+            "describe",
+            "remove-controller",
+            "describe",
+            "unregister",
+            "decommission-controller",
+            "upgrade"
+        ]
     );
     assert!(items(&answer["variants"]).iter().all(|it| it["remedy"].is_null()), "{answer}");
 }

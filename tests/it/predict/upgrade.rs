@@ -213,6 +213,7 @@ fn steps_remove_voter_then_retire_it_then_upgrade() {
         [
             "describe",
             "remove-controller",
+            "describe",
             "decommission-controller",
             "decommission-controller",
             "upgrade"
@@ -701,9 +702,9 @@ fn steps_for_a_voter_do_not_bring_it_back() {
     let answer = answer(&samples().join("demo"), &["--decommission", "3001", "--voters", "none"]);
     let steps = answer["steps"].as_array().unwrap().iter();
     let commands: Vec<String> = steps.map(|step| step["command"]["argv"].to_string()).collect();
-    assert_eq!(commands.len(), 5, "{commands:?}");
-    assert!(commands[2].contains("remove-controller"), "{commands:?}");
-    assert!(commands[4].contains("decommission-controller"), "{commands:?}");
+    assert_eq!(commands.len(), 6, "{commands:?}");
+    assert!(commands[3].contains("remove-controller"), "{commands:?}");
+    assert!(commands[5].contains("decommission-controller"), "{commands:?}");
 }
 
 fn note_codes(answer: &Value) -> Vec<&str> {

@@ -43,7 +43,7 @@ fn is_rolling_change(cluster: &Cluster, lists: &BTreeMap<Vec<NodeId>, Vec<NodeIn
     let features = ClusterFeatures::from_image(image, &ClusterOverrides::default());
     let mut pairs = lists.keys().map(BTreeSet::from_iter).tuple_combinations();
     pairs.all(|(one, other)| have_overlapping_majorities(&one, &other))
-        && VoterChanges { image, cluster: &features }.accepts_new_list()
+        && VoterChanges { image, cluster: &features, files: &[] }.accepts_new_list()
 }
 
 impl Report for VoterListsDiffer {

@@ -45,18 +45,18 @@ fn find_join_or_leave(
     let id = controller.id;
     let presence = controller_presence(context, id);
     let is_alive = presence.is_some_and(Presence::is_alive);
-    let registered = context.log().origin(controller.registration)?;
 
-    if let Some(removal) = find_removal(context, NodeId(id)) {
-        // A voter with a new disk is removed, restarted, and added again.
-        let has_returned = is_alive && registered.offset > context.log().origin(removal)?.offset;
-        if !has_returned {
-            return Operation::new(OperationKind::ControllerLeaving(id), removal, context);
-        }
+    let removal = find_removal(context, NodeId(id));
+    if let Some(removal) = removal
+        && !context.has_controller_registered_since(id, removal)
+    {
+        return Operation::new(OperationKind::ControllerLeaving(id), removal, context);
     }
 
     // A retired controller also registers again, from the temporary node that unblocks an upgrade.
-    let may_be_retired = earlier.controllers.contains_key(&id) || !may_be_new(context, controller);
+    let may_be_retired = removal.is_some()
+        || earlier.controllers.contains_key(&id)
+        || !may_be_new(context, controller);
     let has_caught_up =
         matches!(presence, Some(Presence::Following | Presence::Running { has_caught_up: true }));
     let kind = OperationKind::ControllerJoining { id, has_caught_up, may_be_retired };
@@ -81,9 +81,12 @@ fn controller_presence(context: &Context<'_>, id: i32) -> Option<Presence> {
     if is_controller { context.presence(id) } else { None }
 }
 
-/// Whether nothing in the metadata shows that a controller without a vote is a former voter.
+/// Whether nothing in the metadata shows that a controller without a vote is retired.
 fn may_be_new(context: &Context<'_>, controller: &Controller) -> bool {
-    if find_removal(context, NodeId(controller.id)).is_some()
+    // A voter with a new disk is removed, restarted, and added again.
+    let id = controller.id;
+    let removal = find_removal(context, NodeId(id));
+    if removal.is_some_and(|removal| !context.has_controller_registered_since(id, removal))
         || registered_in_static_quorum(context, controller)
     {
         return false;

@@ -66,7 +66,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     possibly_new.retain(|id| stale_ids.contains(id));
     if !possibly_new.is_empty() {
         let add = add_voters_fix(context, &possibly_new);
-        violations.add_fix_when("if it is a new controller rather than a retired one", add);
+        violations.add_fix_when("if it is new or has a new disk, and is not retired", add);
     }
 
     if blocking == 0 {

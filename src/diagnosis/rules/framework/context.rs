@@ -294,8 +294,21 @@ impl<'a> Context<'a> {
         }
     }
 
+    /// Whether a controller is known to have been started after this record.
+    pub(crate) fn has_controller_registered_since(&self, id: i32, record: RecordRef) -> bool {
+        let Some(controller) = self.image().cluster().controllers().get(&id) else { return false };
+        let Some(registered) = self.log().origin(controller.registration) else { return false };
+        controller.decommission_record.is_none()
+            && !registered.in_snapshot
+            && self.log().origin(record).is_some_and(|it| it.offset < registered.offset)
+    }
+
     pub(crate) fn voter_changes(&self) -> VoterChanges<'_> {
-        VoterChanges { image: self.image(), cluster: self.cluster_features() }
+        VoterChanges {
+            image: self.image(),
+            cluster: self.cluster_features(),
+            files: self.node_configs,
+        }
     }
 
     /// The brokers that are up, and have no replicas.

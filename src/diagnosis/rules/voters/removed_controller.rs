@@ -1,23 +1,26 @@
 use crate::diagnosis::rules::framework::*;
+use crate::diagnosis::voter_changes::AutoJoin;
+use crate::kafka::configs::AUTO_JOIN_KEY;
 use crate::model::nodes::EventTime;
 
 pub(crate) const RULE: Rule = rule!("removed-controller", Severity::Warning, Check::State(check), {
     title: "A controller that is no longer a voter",
     summary: SummaryTemplate::WithCount("controller(s) {is|are} no longer {a voter|voters}"),
     meaning:
-        "The node's own log shows that it was removed from the voters. In a dynamic quorum, it \
-         would start as an observer and re-register, and Kafka would then reject any upgrade that \
-         it does not support. In a static quorum, it would keep requesting votes as long as it is \
-         listed in its own controller.quorum.voters.",
+        "The node was removed from the voters. In a dynamic quorum, it would re-register when it \
+         starts, and Kafka would then reject any upgrade that it does not support. With auto-join, \
+         it would also become a voter again. In a static quorum, it would keep requesting votes as \
+         long as it is listed in its own controller.quorum.voters.",
     advice:
-        "Keep the node shut down. To make it a voter again, add it with kafka-metadata-quorum.sh \
-         or, in a static quorum, change controller.quorum.voters on every node.",
+        "Keep the node shut down if it is retired. To make it a voter again, add it with \
+         kafka-metadata-quorum.sh or, in a static quorum, change controller.quorum.voters on \
+         every node.",
     kafka_references: "KafkaRaftClient, ControllerRegistrationManager, KIP-853",
     properties: [OfMetadataLogDir],
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let Some((node, _)) = context.node_and_directory_id else { return };
+    let Some((node, directory)) = context.node_and_directory_id else { return };
     let quorum = context.image().quorum();
     // A node that is also a broker stays in use without a vote.
     if quorum.voter_ids().contains(&node) || context.node(node.0).is_broker {
@@ -39,6 +42,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     };
     let removed = sets.iter().rposition(|(_, votes)| *votes).and_then(|last| sets.get(last + 1));
     let Some((record, _)) = removed else { return };
+
+    // The voter that was removed had another disk. stale-controller says how to add this one.
+    let has_returned = is_dynamic && context.has_controller_registered_since(node.0, *record);
+    let mut former_voters = quorum.voter_history().iter().flat_map(|set| &set.voters);
+    if has_returned && former_voters.all(|voter| Some(voter.directory_id) != directory) {
+        return;
+    }
+
     let time = context.format_at(*record);
     violations
         .set_full_summary_if_one(format!("controller {node} was removed from the voters {time}"));
@@ -48,14 +59,28 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let (reason, rejoin) = if is_dynamic {
         let add = Fix::start([node], "make sure that it is running, then run this command on it")
             .command(context.admin_command(AdminCommand::AddController));
-        ("It can only be an observer, and re-registers whenever it starts", vec![add])
+        (describe_start(context.voter_changes().auto_join(node.0)), vec![add])
     } else {
         let edit = context.voter_changes().add_static_voter(node.0);
-        ("With its old controller.quorum.voters, it would keep requesting votes", edit)
+        ("With its old controller.quorum.voters, it would keep requesting votes".to_owned(), edit)
     };
-    violations
-        .add_fix(format!("keep node {node} shut down, or stop it if it is running. {reason}"));
+    let keep_off = format!("keep node {node} shut down, or stop it if it is running. {reason}");
+    violations.add_fix(Fix::new(keep_off).when(has_returned.then_some("if it is retired")));
     for step in rejoin {
         violations.add_fix_when("if you want it to be a voter again", step);
+    }
+}
+
+/// What a start of the removed controller does in a dynamic quorum.
+fn describe_start(auto_join: AutoJoin) -> String {
+    match auto_join {
+        AutoJoin::Disabled => "It would start as an observer, and register again".to_owned(),
+        AutoJoin::Enabled => {
+            format!("It has {AUTO_JOIN_KEY}=true, so it becomes a voter again if it is started")
+        }
+        AutoJoin::Unknown => format!(
+            "It registers again if it is started, and also becomes a voter if it has \
+             {AUTO_JOIN_KEY}=true"
+        ),
     }
 }
