@@ -2,6 +2,7 @@
 
 tests/judge retired_controller KRAFTLENS static|dynamic DIR
 tests/judge retired_controller KRAFTLENS static-voter|static-combined|dynamic-voter|dynamic-combined DIR
+tests/judge retired_controller KRAFTLENS auto-join|auto-join-pair DIR
 
 A cluster runs in DIR, which must not exist. One of its controllers is on an old release, and is
 retired, so that three voters remain. Retention then deletes every record that shows it as a voter.
@@ -13,6 +14,9 @@ cannot be unregistered, and then for one at which it can. After each stage, it c
 In the second form, the leader of four voters is retired while it runs, with the steps of
 `preflight --unregister`. The quorum must commit a change after each step and while each node is
 down, and `audit` must end without a warning.
+
+In the third, the controllers have auto-join, and a plain removal is first shown not to last. A pair
+of voters has no majority without the one that is retired.
 """
 
 import itertools

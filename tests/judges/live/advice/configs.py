@@ -31,7 +31,9 @@ def config_mismatch(c):
     c.given("a large message is refused", not c.can_write("orders", size=LARGE))
     c.do("kafka-topics --delete --topic spare")
 
-    c.audit("before").advises("config-mismatch", "on all of these nodes")
+    audit = c.audit("before")
+    audit.advises("static-config-drift", "on all of these nodes")
+    audit.advises("config-mismatch", "on the controllers")
     c.edit([1], misplaced)
     c.edit([6], limit)
     c.check("the nodes start", c.restart(1, 6))
@@ -39,7 +41,7 @@ def config_mismatch(c):
     c.check("large messages are accepted", c.can_write("orders", size=LARGE))
     c.check("a new topic has the defaults", len(c.partitions()["plain", 2].replicas) == 3)
     c.check("deletion is refused", not c.tool("kafka-topics --delete --topic orders").is_accepted)
-    c.check_silence("config-mismatch")
+    c.check_silence("config-mismatch", "static-config-drift")
 
 
 @story
@@ -49,12 +51,12 @@ def retention_mismatch(c):
     c.topic("orders", "6")
     c.write("orders", 100, age_ms=2 * DAY_MS)
 
-    warning = c.audit("before").warning("config-mismatch", "set the same log.retention.ms")
+    warning = c.audit("before").warning("static-config-drift", "set the same log.retention.ms")
     c.edit([6], {"log.retention.ms": DAY_MS})
     c.restart(6)
     c.given("the messages are deleted", within(10, lambda: c.read("orders") == 0))
     c.check("audit has warned of that", "delete messages" in warning, warning)
-    c.check_silence("config-mismatch")
+    c.check_silence("config-mismatch", "static-config-drift")
 
 
 @story

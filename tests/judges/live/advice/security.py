@@ -53,14 +53,14 @@ def authorizer_mismatch(c):
     grant = acl("add", "alice", WRITE_ORDERS)
     c.given("ACLs are refused", not c.tool(grant).is_accepted)
 
-    warning = c.audit("before").warning("config-mismatch", "to super.users on all")
+    warning = c.audit("before").warning("static-config-drift", "to super.users on all")
     c.check("audit warns that nodes can be cut off", "cuts off any node" in warning, warning)
     c.edit([1], SUPER_USERS)
     c.edit([1], AUTHORIZER_CLASS)
     c.check("the controller starts", c.restart(1))
     c.follow(grant)
     c.check("only alice can write", within(5, lambda: writers(c) == ["alice"]))
-    c.check_silence("config-mismatch")
+    c.check_silence("config-mismatch", "static-config-drift")
 
 
 @story

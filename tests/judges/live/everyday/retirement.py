@@ -1,4 +1,4 @@
-"""Retires the leader of four voters with the steps of `preflight --unregister`, on stock Kafka."""
+"""Retires the leader of the voters with the steps of `preflight --unregister`, on stock Kafka."""
 
 import re
 import time
@@ -10,13 +10,17 @@ RELEASE = "4.4.0"
 STATIC_SEED = 2
 DYNAMIC_SEED = 5
 SEPARATE = dict.fromkeys((1, 2, 3, 7), "controller") | dict.fromkeys((4, 5, 6), "broker")
+PAIR = dict.fromkeys((1, 2), "controller") | dict.fromkeys((4, 5, 6), "broker")
 COMBINED = dict.fromkeys((3, 4, 5, 6), "broker,controller")
 LAYOUTS = {
     "static-voter": (STATIC_SEED, SEPARATE),
     "static-combined": (STATIC_SEED, COMBINED),
     "dynamic-voter": (DYNAMIC_SEED, SEPARATE),
     "dynamic-combined": (DYNAMIC_SEED, COMBINED),
+    "auto-join": (DYNAMIC_SEED, SEPARATE),
+    "auto-join-pair": (DYNAMIC_SEED, PAIR),
 }
+AUTO_JOIN = "controller.quorum.auto.join.enable"
 # What a step without a command says, and the method that does it to the nodes that it names.
 MANUAL_STEPS = {
     r"move all replicas away from node (\d+) .*": "drain",
@@ -24,7 +28,8 @@ MANUAL_STEPS = {
     r"remove controller (\d+) from controller.quorum.voters on every other node": "unlist",
     r"restart controllers (.*) one at a time, ending with the leader\. Keep .*": "restart_voters",
     r"make sure that each broker was started with a voter other than (\d+) .*": "list_other_voters",
-    r"stop (?:controller|node) (\d+) and disable automatic restarts": "take_down",
+    r"stop (?:controller|node) (\d+) and disable automatic restarts.*": "take_down",
+    rf"restart controller (\d+) with {AUTO_JOIN}=false.* pauses .*": "disable_auto_join",
     r"restart brokers (.*) one at a time, .*": "restart_each",
 }
 
@@ -34,12 +39,17 @@ class Retirement(Drill):
         super().__init__(binary, RELEASE, *LAYOUTS[layout])
         self.commits = 0
         self.listed_by_brokers = self.voters
+        self.has_auto_join = layout.startswith("auto-join")
+        if self.has_auto_join:
+            self.edits |= dict.fromkeys(self.voters, f"{AUTO_JOIN}=true\n")
 
     def run(self):
         self.start_all()
         self.tool("topics --create --topic orders --partitions 4 --replication-factor 2")
         self.settle()
         retired = self.facts["leader"]
+        if self.has_auto_join:
+            self.check_that_it_rejoins(retired)
         if self.is_dynamic:
             # As in a cluster that has grown from this one controller.
             self.restart_brokers_with([retired])
@@ -63,7 +73,26 @@ class Retirement(Drill):
             check(not codes, f"audit {path} reports {codes}")
 
         # The retired leader told the brokers of its successor. They must find the next one too.
-        self.restart_each(self.facts["leader"])
+        if len(self.facts["voters"]) > 2:
+            self.restart_each(self.facts["leader"])
+
+    def check_that_it_rejoins(self, node):
+        """Removes a voter while it runs. Kafka must take it back, and `audit` must say so."""
+        steps = self.ask("preflight", "live", "--unregister", str(node))["steps"]
+        commands = [step["command"]["argv"] for step in steps if step["command"]]
+        [removal] = [argv for argv in commands if "remove-controller" in argv]
+        self.run_command(removal)
+
+        def is_reported():
+            return any(it["code"] == "returned-controller" for it in self.problems())
+
+        wait_for("the warning about its return", is_reported, interval=3)
+        check(str(node) in self.fresh_facts()["voters"], "the controller has not rejoined")
+
+    def disable_auto_join(self, node):
+        self.take_down(node)
+        self.edits[node] = f"{AUTO_JOIN}=false\n"
+        self.start(node)
 
     def carry_out(self, step):
         if step["command"]:

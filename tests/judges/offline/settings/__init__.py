@@ -1,0 +1,1 @@
+"""The clusters on which spelling.py checks its laws."""
