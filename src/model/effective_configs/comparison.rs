@@ -59,8 +59,8 @@ named! {
         Unknown = "unknown",
         /// The static values differ, but are overridden.
         DiffersOverridden = "overridden",
-        /// A difference would mean nothing: each node has its own value by nature, or Kafka does not
-        /// read the key.
+        /// A difference would mean nothing: each node has its own value by nature, or Kafka does
+        /// not read the key.
         PerNode = "per-node",
         Same = "same",
     }
