@@ -4,6 +4,7 @@
 pub(super) mod changes;
 pub(super) mod configs;
 pub(super) mod replica;
+pub(super) mod side_file;
 pub(super) mod unknown;
 
 use super::{Id, Replica};

@@ -1,8 +1,8 @@
 //! The small files beside a log, as objects.
 
-use super::Fields;
 use crate::base::text::named;
 use crate::log::SideFiles;
+use crate::model::Fields;
 use std::path::Path;
 
 named! {
