@@ -29,6 +29,8 @@ pub(super) struct Message {
     pub(super) to: BTreeSet<i64>,
     /// The brokers that caused it, each with why it cannot lead: `is down`.
     pub(super) absences: BTreeMap<i32, &'static str>,
+    /// Whether some of its objects have only a part of these causes.
+    pub(super) has_mixed_causes: bool,
 }
 
 impl Message {
@@ -42,6 +44,7 @@ impl Message {
             from: from.into_iter().collect(),
             to: to.into_iter().collect(),
             absences: BTreeMap::new(),
+            has_mixed_causes: false,
         }
     }
 
@@ -57,6 +60,8 @@ impl Message {
     pub(super) fn merge(&mut self, other: Self) {
         self.from.extend(other.from);
         self.to.extend(other.to);
+        self.has_mixed_causes |=
+            self.wording == Wording::Offline && self.absences != other.absences;
         self.absences.extend(other.absences);
     }
 
@@ -93,6 +98,7 @@ impl fmt::Display for Message {
             return Ok(());
         }
         let causes = self.absences.iter().map(|(id, absence)| format!("broker {id} {absence}"));
-        write!(f, ", because {}", join_and(causes))
+        let link = if self.has_mixed_causes { " while" } else { ", because" };
+        write!(f, "{link} {}", join_and(causes))
     }
 }

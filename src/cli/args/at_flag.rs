@@ -92,6 +92,26 @@ pub(crate) fn settle(
     path: &Path,
     global: &GlobalArgs,
 ) -> Option<Moment> {
+    move_out_of_write(spec, moment, spec == Some(MomentSpec::LastHealthy), path, global)
+}
+
+/// Like [`settle`], but always moves back, so that a comparison from there skips no record.
+pub(crate) fn settle_before(
+    spec: Option<MomentSpec>,
+    moment: Option<Moment>,
+    path: &Path,
+    global: &GlobalArgs,
+) -> Option<Moment> {
+    move_out_of_write(spec, moment, true, path, global)
+}
+
+fn move_out_of_write(
+    spec: Option<MomentSpec>,
+    moment: Option<Moment>,
+    moves_back: bool,
+    path: &Path,
+    global: &GlobalArgs,
+) -> Option<Moment> {
     let moment = moment?;
     if spec == Some(MomentSpec::End) {
         return Some(moment);
@@ -100,7 +120,7 @@ pub(crate) fn settle(
 
     let place = if write.is_transaction { "a transaction" } else { "a batch" };
     let (settled, reason) = match write.last {
-        _ if spec == Some(MomentSpec::LastHealthy) => (write.before, ", so the state before it"),
+        _ if moves_back => (write.before, ", so the state before it"),
         Some(last) => (last, ", so the state at its end"),
         None => (write.before, " that never ends, so the state before it"),
     };

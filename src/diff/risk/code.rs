@@ -66,12 +66,14 @@ codes! {
     SingleReplica = "single-replica" High,
         "with a single replica, one failed broker or disk loses the records";
     SingleRack = "single-rack" High, "all replicas are now in one rack";
+    RackToleranceLost = "rack-tolerance-lost" High,
+        "the loss of one rack would now stop writes with acks=all";
     KeyedPartitionsAdded = "keyed-partitions-added" High,
         "the topic is compacted, and its keys now map to partitions that lack their records";
     UnderMinIsr = "under-min-isr" High,
         "too few replicas are in sync, so writes with acks=all are refused";
     MinIsrAboveReplicas = "min-isr-above-replicas" High,
-        "writes with acks=all need every replica, and before Kafka 3.7 they are always refused";
+        "writes with acks=all need every replica to be in sync";
     MinIsrLowered = "min-isr-lowered" High,
         "the leader alone can acknowledge a write with acks=all";
     UncleanElectionEnabled = "unclean-election-enabled" High,
@@ -164,6 +166,7 @@ impl RiskCode {
             Self::TopicRecreated => Self::TopicRemoved,
             Self::RetentionCut => Self::RetentionShortened,
             Self::ReplicasReduced => Self::ReplicationLowered,
+            Self::SingleRack => Self::RackToleranceLost,
             Self::MinIsrLowered => Self::MinIsrRelaxed,
             Self::KeyedPartitionsAdded => Self::PartitionsAdded,
             Self::QuotaTooLow => Self::QuotaTightened,

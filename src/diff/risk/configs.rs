@@ -245,9 +245,10 @@ impl RiskAssessor<'_> {
             return self.assess_in_isolation(resource, key, found);
         }
 
-        let is_set_in_both = !is_new
-            && self.configs_before.dynamic_value(resource, key)?.is_some()
-            && self.configs_after.dynamic_value(resource, key)?.is_some();
+        // A new topic had no value, and with both set, the effect would only repeat the difference.
+        let omits_effect = is_new
+            || (self.configs_before.dynamic_value(resource, key)?.is_some()
+                && self.configs_after.dynamic_value(resource, key)?.is_some());
         for transition in self.topic_transitions(topic, key)? {
             let values = transition.values();
             let Some(code) = values.rate() else { continue };
@@ -256,8 +257,7 @@ impl RiskAssessor<'_> {
             let mut codes = BTreeSet::new();
             let rated = self.rate_for_topic(&change, code, &mut codes);
             for code in codes {
-                // With both values set, the effect would only repeat the difference.
-                found.add_with_effect(code, if is_set_in_both { None } else { values.describe() });
+                found.add_with_effect(code, if omits_effect { None } else { values.describe() });
             }
             rated?;
         }

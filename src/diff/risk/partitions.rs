@@ -6,6 +6,7 @@ use crate::image::BrokerList;
 use crate::model::Id;
 use crate::model::availability::{ElectionLoss, MIN_ISR_KEY};
 use crate::model::known::{Known, KnownPartition, KnownState, Unknown};
+use itertools::Itertools as _;
 
 impl RiskAssessor<'_> {
     pub(super) fn assess_partition(
@@ -123,11 +124,34 @@ impl RiskAssessor<'_> {
         let keeps_a_replica = replicas.is_empty() || replicas.iter().any(|id| target.contains(&id));
         found.add_if(!keeps_a_replica, R::AllReplicasReplaced);
 
-        if target.len() > 1 && is_in_one_rack(&target, &self.derived_after)? == Some(true) {
-            found.add_if(
-                is_in_one_rack(&former, &self.derived_before)? == Some(false),
-                R::SingleRack,
-            );
+        if target.len() > 1 {
+            self.assess_racks(&former, &target, new, found)?;
+        }
+        Ok(())
+    }
+
+    fn assess_racks(
+        &self,
+        former: &[i32],
+        target: &[i32],
+        new: KnownPartition<'_>,
+        found: &mut RiskList,
+    ) -> Known<()> {
+        let Some(left) = left_after_rack_loss(target, &self.derived_after)? else { return Ok(()) };
+        // With one replica in each rack, losing a rack is no worse than losing a broker.
+        if left + 1 >= target.len() {
+            return Ok(());
+        }
+        let Some(left_before) = left_after_rack_loss(former, &self.derived_before)? else {
+            return Ok(());
+        };
+
+        if left == 0 {
+            found.add_if(left_before > 0, R::SingleRack);
+        } else if left < left_before {
+            let (min_isr, _) = self.derived_after.min_isr(new)?;
+            let required = usize::try_from(min_isr).unwrap_or(0);
+            found.add_if(left < required && required <= left_before, R::RackToleranceLost);
         }
         Ok(())
     }
@@ -198,14 +222,14 @@ fn assess_leader(
     Ok(())
 }
 
-/// `None` if it depends on a broker without a rack.
-fn is_in_one_rack(brokers: &[i32], state: &KnownState<'_>) -> Known<Option<bool>> {
-    let mut first = None;
+/// How many of these brokers are outside the rack that has the most. `None` if one has no rack.
+fn left_after_rack_loss(brokers: &[i32], state: &KnownState<'_>) -> Known<Option<usize>> {
+    let mut racks = Vec::with_capacity(brokers.len());
     for broker in brokers {
         let Some(rack) = state.rack(*broker)? else { return Ok(None) };
-        if *first.get_or_insert(rack) != rack {
-            return Ok(Some(false));
-        }
+        racks.push(rack);
     }
-    Ok(first.and(Some(true)))
+    racks.sort_unstable();
+    let most = racks.into_iter().dedup_with_count().map(|(count, _)| count).max();
+    Ok(most.map(|most| brokers.len() - most))
 }

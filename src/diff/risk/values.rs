@@ -248,6 +248,7 @@ impl<'a> ValueChange<'a> {
         let old = self.describe_value(&self.old)?;
         let new = self.describe_value(&self.new)?;
         let verb = match self.numbers() {
+            _ if self.follows_total_retention(&self.old) => "goes",
             [Some(old), Some(new @ 0.0..)] if old < 0.0 || new < old => "falls",
             _ => "goes",
         };
@@ -258,6 +259,11 @@ impl<'a> ValueChange<'a> {
         Some(format!("{subject} {verb} from {old} to {new}"))
     }
 
+    // Kafka: LogConfig.DEFAULT_LOCAL_RETENTION_MS and DEFAULT_LOCAL_RETENTION_BYTES.
+    fn follows_total_retention(&self, value: &str) -> bool {
+        self.name.starts_with("local.retention.") && value == "-2"
+    }
+
     fn describe_value(&self, value: &str) -> Option<String> {
         if self.definition.is_some_and(|known| known.kind == Type::Password) {
             return None;
@@ -266,6 +272,9 @@ impl<'a> ValueChange<'a> {
             let is_word = |word| matches!(word, "true" | "false" | "compact" | "delete");
             return value.split(',').all(is_word).then(|| value.to_owned());
         };
+        if self.follows_total_retention(value) {
+            return Some("the total retention".to_owned());
+        }
         if number < 0 || number == i64::MAX || number == i64::from(i32::MAX) {
             return Some("unlimited".to_owned());
         }

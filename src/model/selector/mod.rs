@@ -323,7 +323,7 @@ impl Selector {
                 self.look_up_in_topics(image).is_some()
             }
             Self::Named(Kind::Controller | Kind::Voter, name) if is_voter(name) => true,
-            Self::Named(kind, _) => self.find(image).any(|id| id.kind() == *kind),
+            Self::Named(kind, _) => self.find_of_kind(image, *kind).next().is_some(),
             _ => self.find(image).next().is_some(),
         }
     }
@@ -365,7 +365,11 @@ impl Selector {
     /// The objects of `image` that it [names](Self::names), by kind.
     pub(crate) fn find<'a>(&'a self, image: &'a Image) -> impl Iterator<Item = Id> + 'a {
         let kinds = Kind::ALL.iter().filter(|kind| self.can_match(**kind));
-        kinds.flat_map(|kind| ids_in_image(image, *kind)).filter(|id| {
+        kinds.flat_map(|kind| self.find_of_kind(image, *kind))
+    }
+
+    fn find_of_kind<'a>(&'a self, image: &'a Image, kind: Kind) -> impl Iterator<Item = Id> + 'a {
+        ids_in_image(image, kind).into_iter().filter(|id| {
             let object = find_data_in_image(image, id)
                 .map(|data| Object::new(image.log(), id.clone(), data));
             object.is_some_and(|object| self.names(&object.subject_with_id(id.clone())))

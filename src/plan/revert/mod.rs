@@ -47,6 +47,10 @@ impl RevertCommand {
         Self { is_dangerous: true, ..Self::new(purpose, admin) }
     }
 
+    pub(crate) fn deletes_topic(&self) -> bool {
+        matches!(self.admin, AdminCommand::DeleteTopic(_))
+    }
+
     /// The command for bash, with `"$@"` in place of the connection options.
     pub(crate) fn to_shell(&self) -> String {
         const CONNECTION: &str = "\"$@\"";

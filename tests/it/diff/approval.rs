@@ -80,6 +80,14 @@ fn code_is_suggested_if_the_objects_cannot_be() {
     assert_eq!(approve(&cluster(), &grants, &["--fail-on", "high"]), "acl-opened-widely");
 }
 
+#[test]
+fn approval_says_what_else_it_covers() {
+    let deletion = [record("RemoveTopicRecord", 0).set("TopicId", T)];
+    let by_name = diff(&cluster(), &deletion, &["--fail-on", "high"]).err;
+    let by_code = diff(&cluster(), &deletion, &["--fail-on", "high", "--only", "topic:t"]).err;
+    insta::assert_snapshot!(by_name + &by_code);
+}
+
 fn is_refused(base: &[RecordBuilder], code: &str, ignored: &str) -> bool {
     let output = diff(base, &[], &["--fail-on", code, "--ignore", ignored]);
     assert_eq!(output.status == 2, output.err.contains("--fail-on"), "{}", output.err);

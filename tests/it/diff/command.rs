@@ -51,7 +51,7 @@ fn exit_status_follows_diff_convention() {
                 "--to",
                 "106",
                 "--only",
-                "topic:orders,topic:absent*,/image/delegationToken",
+                "topic:orders,/image/delegationToken",
             ],
             0,
             "",

@@ -138,6 +138,11 @@ pub(super) fn edits() -> Vec<Edit> {
         in_log(R::MinIsrRelaxed, min_isr("2"), min_isr("4")),
         in_log(R::ReplicationLowered, partition(T, 0, &[1, 2, 3, 4]), partition(T, 0, &[1, 2])),
         in_log(R::MinIsrAboveReplicas, partition(T, 0, &[1, 2, 3]), partition(T, 0, &[1, 2, 3, 4])),
+        Edit {
+            code: R::RackToleranceLost,
+            texts: [""; 3],
+            records: ["2", "1"].map(|value| vec![min_isr(value), partition(T, 0, &[1, 2, 3, 4])]),
+        },
         in_log(R::SingleRack, partition(U, 0, &[2, 3, 4]), partition(U, 0, &[2, 3, 5])),
         in_log(R::ListenerWeakened, broker(2, 0, 33, "b", &[]), broker(2, 3, 33, "c", &[])),
     ]
@@ -151,6 +156,63 @@ fn settings_show_each_risk_and_not_its_near_miss() {
         assert!(has_code(&output, code), "{code}: {}", output.out);
         let output = diff(&other, (old, other_text), &options);
         assert!(output.status == 1 && !has_code(&output, code), "{code}: {}", output.out);
+    }
+}
+
+fn has_risk(base: &[RecordBuilder], change: RecordBuilder, file: &str, code: R) -> bool {
+    let temp = tempfile::tempdir().unwrap();
+    let [before, after] = ["before", "after"].map(|name| temp.path().join(name));
+    write_node(&before, base, file);
+    write_node(&after, &[base, &[change]].concat(), file);
+    has_code(&kraftlens(["diff", arg(&before), arg(&after), "-o", "json"]), code)
+}
+
+#[test]
+fn first_acl_on_an_open_cluster_cuts_off_nodes_that_use_certificates() {
+    const OPEN: &str = "\
+process.roles=broker
+node.id=1
+listeners=SSL://b1:9092
+security.inter.broker.protocol=SSL
+authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
+allow.everyone.if.no.acl.found=true
+";
+    let [all, alter, cluster_action] = [2, 7, 9];
+    for (operation, super_users, is_cut_off) in [
+        (alter, "", true),
+        (all, "", true),
+        (cluster_action, "", false),
+        (alter, "User:CN=kafka", false),
+    ] {
+        let first = acl(ALLOW, ("kafka-cluster", 3), ("User:CN=a", "*"), operation, 3)
+            .set("ResourceType", 4i8);
+        let file = format!("{OPEN}super.users={super_users}\n");
+        assert_eq!(has_risk(&base(), first, &file, R::NodesCutOff), is_cut_off, "{operation}");
+    }
+}
+
+#[test]
+fn move_to_two_racks_is_a_risk_only_if_the_loss_of_one_now_stops_writes() {
+    for (former, min_isr, is_risk) in
+        [([1, 2, 5], "2", true), ([1, 2, 5], "1", false), ([1, 2, 4], "2", false)]
+    {
+        let mut before = base();
+        before.extend([
+            partition(U, 0, &former),
+            config(2, "u", "min.insync.replicas", Some(min_isr)),
+        ]);
+        let moved = partition(U, 0, &[1, 2, 3]);
+        assert_eq!(has_risk(&before, moved, FILE, R::RackToleranceLost), is_risk, "{former:?}");
+    }
+}
+
+#[test]
+fn pattern_that_matches_nothing_gets_a_note() {
+    for (pattern, has_note) in
+        [("topic:x*", true), ("topic:t*", false), ("user:x*", true), ("user:a*", false)]
+    {
+        let output = diff(&[], SAME_FILE, &["--only", pattern, "--fail-on", "high"]);
+        assert_eq!((output.status, output.err.contains(pattern)), (0, has_note), "{pattern}");
     }
 }
 

@@ -15,12 +15,21 @@ fn unpack(name: &str) -> Unpacked {
 #[test]
 fn an_offset_inside_a_batch_is_moved_to_its_end() {
     assert!(codes(&only_cluster(&["audit", DEMO, "--at", "484017"])).contains(&"broker-down"));
-    let diff = run_json(&["diff", DEMO, "--from", "484017", "--to", "484112"]);
+    let diff = run_json(&["diff", DEMO, DEMO, "--from", "484017", "--to", "484017"]);
     assert_eq!(diff["changes"], json!([]));
 
     // Kafka's tree is exact.
     let tree = kraftlens(["tree", DEMO, "/image/provenance", "--at", "484017", "-o", "kafka"]);
     assert!(tree.out.contains("offset 484017"), "{}", tree.out);
+}
+
+/// The batch that ends at offset 484112 takes audit-0 offline.
+#[test]
+fn a_diff_from_inside_a_batch_includes_that_batch() {
+    for (from, status) in [("483999", 1), ("484017", 1), ("484111", 1), ("484112", 0)] {
+        let gate = kraftlens(["diff", DEMO, "--from", from, "--fail-on", "partition-offline"]);
+        assert_eq!(gate.status, status, "{from}");
+    }
 }
 
 /// The transactions are at offsets 6-16, 17-24, and from 26 to the end. The last is open.

@@ -259,8 +259,14 @@ fn dangerous_commands_need_delete_yes() {
     let (actual_calls, report) = calls(&script, &[]);
     assert_eq!(actual_calls.len(), 1, "{actual_calls:?}");
     assert!(actual_calls[0].ends_with(&["--delete-config".into(), "flush.ms".into()]));
-    let skipped =
-        ["topic new", "log.retention.ms", "min.compaction.lag.ms", "User:eve", "user eve"];
+    let skipped = [
+        "topic new",
+        "log.retention.ms",
+        "min.compaction.lag.ms",
+        "User:eve",
+        "user eve",
+        "--only",
+    ];
     assert_eq!(report.lines().count(), skipped.len(), "{report}");
     for (line, object) in report.lines().zip(skipped) {
         assert!(line.contains("DELETE=yes") && line.contains(object), "{report}");
@@ -407,6 +413,17 @@ fn refused_thread_count_holds_up_no_other_config() {
     let (actual_calls, report) =
         calls(&script(&after(vec![with_threads("6")]), &doubled, &[]), &[]);
     assert_eq!((actual_calls.len(), report.as_str()), (2, ""));
+}
+
+#[test]
+fn report_says_how_to_unlock_a_step_without_deleting_topics() {
+    let new_topic = vec![topic("new", D1), partition(D1, 0, &[1, 2, 3])];
+    let unlimited = vec![config(2, "t", "retention.ms", Some("-1"))];
+    let both = [new_topic.clone(), unlimited.clone()].concat();
+    for (changes, has_hint) in [(both, true), (new_topic, false), (unlimited, false)] {
+        let (_, report) = calls(&script(&after(Vec::new()), &after(changes), &[]), &[]);
+        assert_eq!(report.contains("--only configs,acls"), has_hint, "{report}");
+    }
 }
 
 /// Without its own retention, the topic would inherit the hour that the first command undoes.

@@ -32,15 +32,23 @@ pub(super) fn describe_approval(
     // An object cannot be ignored if `--only` names it, nor a code if `--fail-on` does.
     // Nor do codes cover the risks that are unknown.
     let by_code = (totals.partly_rated == 0).then(|| codes.iter().join(","));
-    let candidates = [list_objects(comparison, &codes), by_code];
+    let candidates = [list_objects(comparison, &codes), by_code.clone()];
     let terms = candidates.into_iter().flatten().find(|terms| {
         let mut approved = args.clone();
         approved.selection.ignore.push(terms.clone());
         check_gate(&approved, inputs).is_ok()
     })?;
+
+    let side_effect = if by_code.as_ref() == Some(&terms) {
+        " That approves every change with such a risk, so check them all with -v."
+    } else if terms.split(',').any(|term| term.starts_with("topic:")) {
+        " Ignoring a topic also approves any change to its partitions, configs and ACLs."
+    } else {
+        ""
+    };
     Some(format!(
-        "if these changes are planned, approve this run with `--ignore {}`. Do not keep that in a \
-         script, where it could hide later changes.",
+        "if these changes are planned, approve this run with `--ignore {}`.{side_effect} Do not keep \
+         that in a script, where it could hide later changes.",
         shell_quote(&terms)
     ))
 }

@@ -157,7 +157,7 @@ fn sources_of(code: RiskCode) -> &'static [Source] {
         R::IsrShrunk => &[Partition(Some("isr"))],
         R::ReplicaDirectoryLost => &[Partition(Some("directories"))],
         R::ReplicasReduced | R::ReplicationLowered | R::AllReplicasReplaced => &[REPLICAS],
-        R::SingleRack => &[REPLICAS, Broker(Some("rack"))],
+        R::SingleRack | R::RackToleranceLost => &[REPLICAS, Broker(Some("rack"))],
         R::UnderMinIsr => &[Partition(Some("isr")), Topic, TopicConfig, BrokerConfig, StaticConfig],
         R::MinIsrAboveReplicas => &[REPLICAS, TopicConfig, BrokerConfig, StaticConfig],
 

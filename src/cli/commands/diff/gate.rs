@@ -3,8 +3,9 @@
 use super::blind_spots::is_never_selected;
 use super::{DiffArgs, DiffInputs};
 use crate::base::text::distance_if_similar;
+use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{Failure, usage_error};
-use crate::diff::{RiskCode, RiskLevel, Selection, Totals};
+use crate::diff::{RiskCode, RiskLevel, Selection, SelectionTerm, Totals};
 use crate::model::{Kind, Selector};
 use std::str::FromStr;
 
@@ -34,6 +35,33 @@ pub(super) fn check_gate(args: &DiffArgs, inputs: &DiffInputs<'_>) -> Result<(),
         return Ok(());
     }
     terms.check_terms_can_differ(&selection, images, has_files)
+}
+
+/// A note for each pattern that selects nothing. It may have a typo, or its objects may be planned.
+pub(super) fn describe_unmatched_patterns(
+    terms: &SelectionArgs,
+    selection: &Selection,
+    inputs: &DiffInputs<'_>,
+) -> Vec<String> {
+    let sides = [&inputs.before, &inputs.after];
+    let mut notes = Vec::new();
+    for ((_, text), term) in terms.wanted_texts().zip(selection.wanted_terms()) {
+        let SelectionTerm::Objects(selector) = term else { continue };
+        let is_pattern = text.contains(['*', '?', '{']) && !selector.names_specific_objects();
+        // The keys of a server.properties are in neither state.
+        if !is_pattern
+            || selector.targets_directly(Kind::StaticConfig)
+            || sides.iter().any(|side| selector.exists_in(side.state.image()))
+        {
+            continue;
+        }
+
+        let may_lack_objects =
+            inputs.is_damaged() || sides.iter().any(|side| side.state.image().unknowns().is_some());
+        let nothing = if may_lack_objects { "nothing that is known" } else { "nothing" };
+        notes.push(format!("'{text}' matches {nothing} in either state; check its spelling"));
+    }
+    notes
 }
 
 /// One value of `--fail-on`.

@@ -3,7 +3,7 @@
 use super::DiffArgs;
 use crate::base::error::ErrorKind;
 use crate::base::text::{Escaped, HumanTime, join_with_noun};
-use crate::cli::args::at_flag::{resolve_period, settle};
+use crate::cli::args::at_flag::{resolve_period, settle, settle_before};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{Selection, are_different_clusters, is_reversed};
@@ -187,8 +187,11 @@ impl<'a> DiffInputs<'a> {
                 to: resolve_period(None, args.to, second, of_second)?.to,
             }
         };
+        // Two copies that are compared at one moment must stay at the same one.
+        let is_one_moment = args.paths.len() == 2 && period.from == period.to;
+        let settle_start = if is_one_moment { settle } else { settle_before };
         let period = HistoryBounds {
-            from: settle(args.from, period.from, first, of_first),
+            from: settle_start(args.from, period.from, first, of_first),
             to: settle(args.to, period.to, second, of_second),
         };
         let from = of_first.with_moment(period.from);

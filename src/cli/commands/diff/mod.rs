@@ -158,6 +158,11 @@ pub(crate) fn run(
     global.print_queued_messages(console);
     global.warn_of_contradictions(&inputs.contradictions);
     gate::check_gate(args, &inputs)?;
+    if !global.quiet {
+        for note in gate::describe_unmatched_patterns(&terms, &selection, &inputs) {
+            global.queue_note(note);
+        }
+    }
     let mut comparison = Comparison::new(before, after, &selection)
         .with_server_properties_of_each(
             &inputs.before.server_properties,

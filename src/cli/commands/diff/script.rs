@@ -6,6 +6,7 @@ use crate::cli::args::global::GlobalArgs;
 use crate::diff::{Action, AssessedDifference, Comparison, Totals};
 use crate::kafka::releases::NEWEST_RELEASE;
 use crate::plan::revert::{RevertCommand, RevertOptions, RevertPlanner, TEMP_FILE_VARIABLE};
+use itertools::Itertools as _;
 use std::io::{self, Write};
 
 const BEFORE_DAMAGED_WARNING: &str = "\
@@ -63,6 +64,11 @@ unless_gone() {
   return 1
 }"#;
 
+const TOPIC_DELETION_HINT: &str = r#"
+if [ "${DELETE:-}" != yes ]; then
+  remaining+=('DELETE=yes also deletes topics. To keep them, run diff with --only configs,acls.')
+fi"#;
+
 const FINAL_REPORT: &str = r#"
 if [ "${#remaining[@]}" -gt 0 ]; then
   printf '%s\n' 'The cluster is not fully restored.' "${remaining[@]}" >&2
@@ -114,6 +120,11 @@ pub(super) fn write_script(
     }
     for difference in &revert.left_over {
         writeln!(out, "remaining+=({})", quote_message(&format!("left over: {difference}")))?;
+    }
+    // Whoever unlocks an urgent step must not lose the new topics by accident.
+    let guarded = revert.commands.iter().filter(|command| command.is_dangerous);
+    if !guarded.map(RevertCommand::deletes_topic).all_equal() {
+        writeln!(out, "{TOPIC_DELETION_HINT}")?;
     }
     writeln!(out, "{FINAL_REPORT}")?;
     Ok(totals)

@@ -11,7 +11,9 @@ pub(super) use passwords::CheckedPasswords;
 use super::values::ValueChange;
 use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList};
 use crate::kafka::codes::{AclOperation, ScramMechanism};
-use crate::model::access::{Credential, Login, Principal, Resources, Scope, find_logins};
+use crate::model::access::{
+    Authorizer, Credential, Login, Principal, Resources, Scope, find_logins,
+};
 use crate::model::known::{Known, KnownImage, is_any_true};
 use lockout::{CLIENT_OPERATIONS, every_topic};
 use std::collections::{BTreeSet, HashMap};
@@ -136,7 +138,17 @@ impl RiskAssessor<'_> {
     /// Reports the nodes among these principals that have lost CLUSTER_ACTION.
     fn assess_node_rights(&self, principals: &Principal, found: &mut RiskList) -> Known<()> {
         let authorizers = [self.derived_before.authorizer()?, self.derived_after.authorizer()?];
-        for node in self.node_principals()? {
+        let nodes = self.node_principals()?;
+        if nodes.is_empty()
+            && *principals == Principal::Everyone
+            && closes_cluster_to_nodes(authorizers)
+        {
+            let reason =
+                "the nodes lose CLUSTER_ACTION, unless their user has all rights on the cluster";
+            found.add_with_reason(R::NodesCutOff, reason);
+        }
+
+        for node in nodes {
             let scope = Scope { principal: node.clone(), ..Scope::from(Resources::cluster()) };
             let [was_allowed, is_allowed] =
                 authorizers.map(|it| it.decide(&scope, AclOperation::CLUSTER_ACTION));
@@ -221,6 +233,19 @@ impl RiskAssessor<'_> {
         }
         Ok(with_that_right)
     }
+}
+
+/// Whether everyone had CLUSTER_ACTION, and nothing is set up for the nodes instead. This needs no
+/// names, which no file shows for nodes that use certificates.
+fn closes_cluster_to_nodes([before, after]: [&Authorizer; 2]) -> bool {
+    let everyone = Scope::from(Resources::cluster());
+    let is_open = |it: &Authorizer| it.decide(&everyone, AclOperation::CLUSTER_ACTION).is_allowed;
+    let mut acls = after.acls.for_resources(&everyone.resources);
+    is_open(before)
+        && !is_open(after)
+        && after.settings.knows_super_users()
+        && after.settings.super_users().next().is_none()
+        && !acls.any(|acl| acl.is_allow() && acl.binding.operation == AclOperation::CLUSTER_ACTION)
 }
 
 fn has_credential(

@@ -69,7 +69,11 @@ impl RiskAssessor<'_> {
             }
         }
 
-        if is_new_password {
+        // A masked log shows only that the password was changed, perhaps back again.
+        if is_new_password && (self.before.is_masked() || self.after.is_masked()) {
+            found
+                .add_with_reason(R::ScramPasswordChanged, "the former password may no longer work");
+        } else if is_new_password {
             found.add_with_reason(R::ScramPasswordChanged, "the former password no longer works");
         } else if !is_same_password {
             found.add(R::ScramPasswordChanged);
