@@ -5,6 +5,7 @@ use crate::base::text::{HumanTime, Rfc3339};
 use crate::image::Image;
 use crate::image::rewind::{Key, longest_log, removals_of_unknown};
 use crate::log::Log;
+use crate::model::known::KnownImage;
 use crate::model::nodes::EventTime;
 use crate::model::{Kind, NameHint, Selector, suggest_names};
 use std::str::FromStr;
@@ -75,6 +76,11 @@ impl ObjectName {
         matches!(&self.selector, Selector::Named(Kind::Topic, name) if **name == *self.text)
     }
 
+    fn may_be_nameless_topic(&self, image: &Image) -> bool {
+        self.selector.can_match(Kind::Partition)
+            && KnownImage::new(image).require_topic_names().is_err()
+    }
+
     /// Looks it up in `image`. Only if that lacks it, the whole log is searched, including the
     /// part after the image.
     pub(crate) fn resolve(&self, image: &Image) -> ResolvedName {
@@ -95,8 +101,7 @@ impl ObjectName {
                 let mut presence = mentions.presence_in(image);
                 // An earlier topic of that name may be known only by its ID.
                 if matches!(presence, Presence::CreatedLater(_) | Presence::Mentioned)
-                    && name.selector.can_match(Kind::Partition)
-                    && image.unknowns().is_some_and(|it| it.has_nameless_topic())
+                    && name.may_be_nameless_topic(image)
                 {
                     presence = Presence::Unknown(None);
                 }
@@ -106,7 +111,7 @@ impl ObjectName {
         }
 
         let hint = suggest_names(&self.selector, image, &former_topics);
-        let presence = if image.is_incomplete() {
+        let presence = if image.is_incomplete() || self.may_be_nameless_topic(image) {
             Presence::Unknown(hint)
         } else {
             Presence::NeverMentioned(hint)
@@ -221,16 +226,33 @@ impl ResolvedName {
 
     /// What to try next, as an unescaped clause. `log` is the one that was searched.
     pub(crate) fn help(&self, log: &Log) -> Option<String> {
+        let mut clauses = Vec::from_iter(self.describe_possible_deletions(log));
+        clauses.extend(self.next_step(log));
+        (!clauses.is_empty()).then(|| clauses.join("; "))
+    }
+
+    /// Whether it may be the name of a topic of which `log` has only the ID and the deletion.
+    pub(crate) fn may_be_deleted_topic(&self, log: &Log) -> bool {
+        self.describe_possible_deletions(log).is_some()
+    }
+
+    fn describe_possible_deletions(&self, log: &Log) -> Option<String> {
         let is_missing = matches!(
             self.presence,
             Presence::Mentioned | Presence::NeverMentioned(_) | Presence::Unknown(_)
         );
-        let mut clauses = Vec::new();
-        if is_missing && self.name.selector.can_match(Kind::Partition) {
-            clauses.extend(describe_nameless_deletions(log));
+        if !is_missing || !self.name.selector.can_match(Kind::Partition) {
+            return None;
         }
-        clauses.extend(self.next_step(log));
-        (!clauses.is_empty()).then(|| clauses.join("; "))
+        describe_nameless_deletions(log)
+    }
+
+    /// [`Self::describe_absence`] and [`Self::help`] as one text.
+    pub(crate) fn describe_with_help(&self, log: &Log) -> String {
+        match self.help(log) {
+            Some(help) => format!("{}; {help}", self.describe_absence()),
+            None => self.describe_absence(),
+        }
     }
 
     fn next_step(&self, log: &Log) -> Option<String> {

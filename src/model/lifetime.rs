@@ -2,7 +2,7 @@
 //! drops all this, so it is read from the oldest files.
 
 use super::{
-    DerivedState, Id, KnownSubjects, Object, ObjectChange, ObjectData, diff_fields,
+    DerivedState, Id, Kind, KnownSubjects, Object, ObjectChange, ObjectData, diff_fields,
     for_each_changed_object,
 };
 use crate::base::ids::{Offset, Uuid};
@@ -13,7 +13,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::log::{Log, Origin};
 use crate::model::nodes::EventTime;
 use crate::source::RecordRef;
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 /// When an object was created, and when it last changed.
@@ -48,6 +48,8 @@ pub(crate) struct LoggedChanges {
     by_object: HashMap<Id, Lifetime>,
     /// By topic name. A config that was deleted has no entry of its own.
     last_config_changes: HashMap<Arc<str>, EventTime>,
+    /// The records that replace an unknown object, or repeat it.
+    first_kept_offsets: HashSet<Offset>,
     pub(crate) deleted_topics: HashMap<Uuid, DeletedTopic>,
 }
 
@@ -146,6 +148,10 @@ impl Observer for Recorder<'_> {
         };
         // The object may have been the same before.
         let time = EventTime { is_exact: false, ..EventTime::from(&origin) };
+        if matches!(change, PartialChange::Set(_) | PartialChange::Unseen) {
+            self.changes.first_kept_offsets.insert(origin.offset);
+        }
+
         let records = RecordResolver::from_log(self.log);
         match change {
             PartialChange::Set(change) => for_each_changed_object(change, records, &mut |change| {
@@ -242,6 +248,16 @@ impl<'a> DerivedState<'a> {
             }
         }
         Some(lifetime)
+    }
+
+    /// Whether a time in the [`Lifetime`] of an object is that of its first kept record. The object
+    /// was set then, but may have been the same before.
+    pub(crate) fn is_first_kept_record(&self, id: &Id, time: EventTime) -> bool {
+        !time.is_exact
+            && id.kind() != Kind::Partition
+            && self
+                .lifetimes()
+                .is_some_and(|all| all.changes.first_kept_offsets.contains(&time.offset))
     }
 
     /// When its configs last changed, and when its last partition was added.

@@ -98,8 +98,8 @@ fn after_help() -> String {
     )
 }
 
-const INEXACT_TIME_NOTE: &str = "some times are only known to be before a snapshot. They were \
-    compared as the time of that snapshot, but may be much earlier";
+const INEXACT_TIME_NOTE: &str = "some times are those of a snapshot, or of a record that may repeat \
+    an older value. They were compared as shown, but the change may be much earlier";
 
 pub(crate) fn run(
     args: &ListArgs,

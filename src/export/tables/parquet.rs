@@ -346,7 +346,9 @@ impl ColumnBuffer {
 impl ValueSink for ColumnBuffer {
     fn scalar(&mut self, value: &Value) {
         match (value, self.leaves.as_mut_slice()) {
-            (Value::Null | Value::TimeAtOrBefore(..) | Value::Unknown, _) => self.null(),
+            (Value::Null | Value::TimeAtOrBefore(..) | Value::SetAt(_) | Value::Unknown, _) => {
+                self.null()
+            }
             (Value::Uuid(id) | Value::Directory(id), [leaf]) => {
                 let text = self
                     .id_text_cache

@@ -17,6 +17,22 @@ use std::fmt;
 /// How many names a text lists.
 const MAX_LISTED_NAMES: usize = 3;
 
+/// The first kept record of an object may only repeat its value.
+fn group_verb(events: &[ClusterEvent]) -> &'static str {
+    let has = |action| {
+        events
+            .iter()
+            .any(|event| matches!(&event.kind, Kind::OtherObject(it) if it.action == action))
+    };
+    if !has(Action::Set) {
+        "changed"
+    } else if has(Action::Removed) {
+        "set or removed"
+    } else {
+        "set"
+    }
+}
+
 fn replaces_object(event: &ClusterEvent) -> bool {
     matches!(&event.kind, Kind::OtherObject(update) if update.action == Action::Changed)
 }
@@ -236,7 +252,11 @@ impl ClusterEvent {
             Kind::Topic { change: TopicChange::Deleted, .. } => format!("{count} topics deleted"),
             Kind::Topic { .. } => format!("partitions added to {count} topics"),
             Kind::OtherObject(update) => {
-                let verb = if update.is_migrated { "migrated from ZooKeeper" } else { "changed" };
+                let verb = if update.is_migrated {
+                    "migrated from ZooKeeper"
+                } else {
+                    group_verb(&group.children)
+                };
                 match update.id.kind() {
                     model::Kind::Acl => format!("{count} ACLs {verb}"),
                     // With a new salt, the passwords may well be the same.

@@ -2,18 +2,19 @@
 
 use super::Field;
 use crate::image::Image;
-use crate::model::Fields;
+use crate::model::nodes::EventTime;
+use crate::model::{DerivedState, Fields, Id, Value, ValueSink};
 use crate::source::RecordRef;
 
 const CREATED: Field =
     Field::time("created", "since when it exists; null in JSON if the files do not show it")
         .same_for_snapshot_objects()
-        .derive_from_state(|o, d, to| to.put(d.lifetime(o).map(|lifetime| lifetime.created)));
+        .derive_from_state(|o, d, to| put_time(d.lifetime(o).map(|it| it.created), o.id(), d, to));
 
 const CHANGED: Field =
     Field::time("changed", "when it last changed; null in JSON if the files do not show it")
         .same_for_snapshot_objects()
-        .derive_from_state(|o, d, to| to.put(d.lifetime(o).map(|lifetime| lifetime.changed)));
+        .derive_from_state(|o, d, to| put_time(d.lifetime(o).map(|it| it.changed), o.id(), d, to));
 
 const CREATED_BEFORE: Field =
     Field::time("createdBefore", "if created is null, the first time it is known to exist")
@@ -22,6 +23,13 @@ const CREATED_BEFORE: Field =
             let created = d.lifetime(o).map(|lifetime| lifetime.created);
             to.put(created.filter(|created| !created.is_exact).map(|created| created.time));
         });
+
+fn put_time(time: Option<EventTime>, id: &Id, derived: &DerivedState<'_>, to: &mut dyn ValueSink) {
+    match time {
+        Some(time) if derived.is_first_kept_record(id, time) => to.scalar(&Value::SetAt(time.time)),
+        time => to.put(time),
+    }
+}
 
 pub(super) static LIFETIME: &[Field] = &[CREATED, CHANGED, CREATED_BEFORE];
 pub(super) static ACL_LIFETIME: &[Field] = &[CREATED.default_column(), CHANGED, CREATED_BEFORE];

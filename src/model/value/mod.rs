@@ -39,6 +39,9 @@ pub enum Value {
     /// At or before the first time, which is that of a snapshot, and after the second if one is
     /// known. JSON and CSV have null, so that no script takes it for exact.
     TimeAtOrBefore(Timestamp, Option<Timestamp>),
+    /// The time of the first kept record that sets an object, which may only repeat an older value.
+    /// JSON and CSV have null.
+    SetAt(Timestamp),
     /// The id of a topic, an ACL or an incarnation.
     Uuid(Uuid),
     /// A log directory id. Some ids are reserved (`DirectoryId`).
@@ -344,6 +347,7 @@ impl fmt::Debug for Value {
             Self::Real(value) => write!(f, "Real({value:?})"),
             Self::Time(value) => write!(f, "Time({value:?})"),
             Self::TimeAtOrBefore(time, after) => write!(f, "TimeAtOrBefore({time:?}, {after:?})"),
+            Self::SetAt(time) => write!(f, "SetAt({time:?})"),
             Self::Uuid(value) => write!(f, "Uuid({value:?})"),
             Self::Directory(value) => write!(f, "Directory({value:?})"),
             Self::LevelRange(min, max) => write!(f, "LevelRange({min:?}, {max:?})"),
@@ -371,7 +375,7 @@ impl PartialEq for Value {
             (Self::Real(a), Self::Real(b)) => {
                 a.to_bits() == b.to_bits() || (a.is_nan() && b.is_nan())
             }
-            (Self::Time(a), Self::Time(b)) => a == b,
+            (Self::Time(a), Self::Time(b)) | (Self::SetAt(a), Self::SetAt(b)) => a == b,
             (Self::TimeAtOrBefore(a, b), Self::TimeAtOrBefore(c, d)) => (a, b) == (c, d),
             (Self::Uuid(a), Self::Uuid(b)) | (Self::Directory(a), Self::Directory(b)) => a == b,
             (Self::LevelRange(a, b), Self::LevelRange(c, d)) => (a, b) == (c, d),
@@ -504,9 +508,11 @@ impl Serialize for Value {
             Self::Real(value) => serializer.collect_str(&JavaDouble(*value)),
             Self::Time(time) => JsonTime(*time).serialize(serializer),
             Self::Command(command) => command.serialize(serializer),
-            Self::Null | Self::TimeAtOrBefore(..) | Self::Unknown | Self::AtLeast(_) => {
-                serializer.serialize_unit()
-            }
+            Self::Null
+            | Self::TimeAtOrBefore(..)
+            | Self::SetAt(_)
+            | Self::Unknown
+            | Self::AtLeast(_) => serializer.serialize_unit(),
             Self::Uuid(id) | Self::Directory(id) => id.serialize(serializer),
             Self::LevelRange(min, max) => serializer.collect_map([("min", min), ("max", max)]),
             Self::Endpoint(host, port, protocol) => {

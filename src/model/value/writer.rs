@@ -148,7 +148,10 @@ impl ValueSink for ValueWriter<'_> {
             Value::TimeAtOrBefore(time, None) if time.0 >= 0 && !is_machine_readable => {
                 out.add("before ").add(&HumanTime(*time).to_string())
             }
-            Value::Null | Value::TimeAtOrBefore(..) => write_null(format, out),
+            Value::SetAt(time) if time.0 >= 0 && !is_machine_readable => {
+                out.add("set at ").add(&HumanTime(*time).to_string())
+            }
+            Value::Null | Value::TimeAtOrBefore(..) | Value::SetAt(_) => write_null(format, out),
             _ if format == ValueFormat::Json => {
                 self.push_json(value);
                 &mut *self.out

@@ -133,7 +133,9 @@ impl<'a> Table<'a> {
     /// subfields as text, and sets in ascending order.
     pub(crate) fn comparable_value(&self, field: &Field, object: &Object<'a>) -> Value {
         let value = field.value(object, Some(&self.derived));
-        if matches!(value, Value::TimeAtOrBefore(..)) && !self.has_compared_inexact_time() {
+        if matches!(value, Value::TimeAtOrBefore(..) | Value::SetAt(_))
+            && !self.has_compared_inexact_time()
+        {
             self.has_compared_inexact_time.store(true, Ordering::Relaxed);
         }
         let value = value_order::to_comparable(value, self.reveal_secrets);

@@ -160,7 +160,7 @@ fn sort_by_keys<K: Copy + Default + Ord + Send + Sync>(
 fn integer_key(value: &Value) -> Option<i64> {
     match value {
         Value::Bool(flag) => Some((*flag).into()),
-        Value::Time(time) | Value::TimeAtOrBefore(time, _) => Some(time.0),
+        Value::Time(time) | Value::TimeAtOrBefore(time, _) | Value::SetAt(time) => Some(time.0),
         value => value.as_i64(),
     }
 }

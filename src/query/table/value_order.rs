@@ -36,8 +36,10 @@ pub(super) fn to_comparable(value: Value, reveal: bool) -> Value {
     match value {
         Value::Secret(text) => Value::Text(if reveal { text } else { REDACTED.to_owned() }),
         // Text and JSON output also treat negative times as null.
-        Value::Time(time) | Value::TimeAtOrBefore(time, _) if time.0 < 0 => Value::Null,
-        Value::TimeAtOrBefore(time, _) => Value::Time(time),
+        Value::Time(time) | Value::TimeAtOrBefore(time, _) | Value::SetAt(time) if time.0 < 0 => {
+            Value::Null
+        }
+        Value::TimeAtOrBefore(time, _) | Value::SetAt(time) => Value::Time(time),
         Value::List(all) => {
             Value::List(all.into_iter().map(|value| to_comparable(value, reveal)).collect())
         }
@@ -162,7 +164,7 @@ fn type_rank(value: &Value) -> u8 {
     match value {
         Value::Bool(_) => 0,
         Value::Int(_) | Value::Count(_) | Value::Size(_) | Value::Real(_) => 1,
-        Value::Time(_) | Value::TimeAtOrBefore(..) => 2,
+        Value::Time(_) | Value::TimeAtOrBefore(..) | Value::SetAt(_) => 2,
         Value::Uuid(_) | Value::Directory(_) => 3,
         Value::Text(_)
         | Value::Secret(_)

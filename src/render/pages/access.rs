@@ -352,7 +352,11 @@ fn missing_topic_note(image: &Image, resources: &Resources) -> Option<String> {
 
     let selector = Selector::Named(Kind::Topic, (*resources.name).into());
     let name = ObjectName { text: format!("topic:{}", resources.name), selector: selector.clone() };
-    if let Presence::Removed(removal) = name.resolve(image).presence {
+    let resolved = name.resolve(image);
+    if resolved.may_be_deleted_topic(image.log()) {
+        return Some(to_sentence(&resolved.describe_with_help(image.log())));
+    }
+    if let Presence::Removed(removal) = resolved.presence {
         return Some(format!("Topic {} was deleted {}.", resources.name, removal.time));
     }
 

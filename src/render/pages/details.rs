@@ -35,9 +35,15 @@ pub(crate) fn fields_page<'a>(
     let mut rows: Vec<Row> =
         shown.labeled_lines().into_iter().map(|(label, text)| Row::new(label, text)).collect();
     if let Some(Lifetime { created, changed }) = derived.lifetime(&object) {
-        rows.push(Row::new("created", describe_time(created)));
+        let row = |label, time| {
+            if derived.is_first_kept_record(object.id(), time) {
+                return Row::new("set at", describe_time(EventTime { is_exact: true, ..time }));
+            }
+            Row::new(label, describe_time(time))
+        };
+        rows.push(row("created", created));
         if changed != created {
-            rows.push(Row::new("changed", describe_time(changed)));
+            rows.push(row("changed", changed));
         }
     }
     rows.into()

@@ -152,7 +152,10 @@ impl<'a> PageBuilder<'_, 'a> {
             }
 
             let id = Id::Config(resource.clone(), key.as_ref().into());
-            let since = self.since(self.last_change(id.clone()).filter(|time| time.is_exact));
+            let since = match self.first_set_at(&id) {
+                Some(at) => format!(" {at}"),
+                None => self.since(self.last_change(id.clone()).filter(|time| time.is_exact)),
+            };
             let text = format!("{} · set here{since}", format_setting_value(&key, &value));
             rows.push(self.link_to_object(Row::new(&*key, text), id));
         }

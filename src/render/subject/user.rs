@@ -181,7 +181,12 @@ impl PageBuilder<'_, '_> {
         for (mechanism, name) in self.image().scram().keys() {
             if principal.strip_prefix("User:") == Some(name) {
                 let id = Id::Scram(*mechanism, name.clone());
-                let text = format!("the same password{}", self.since(self.last_change(id.clone())));
+                let text = match self.first_set_at(&id) {
+                    Some(at) => format!("set {at}"),
+                    None => {
+                        format!("the same password{}", self.since(self.last_change(id.clone())))
+                    }
+                };
                 let row = Row::new(ScramMechanism(*mechanism).display_name(), text);
                 rows.push(self.link_to_object(row, id));
             }

@@ -178,3 +178,18 @@ fn a_time_does_not_wait_for_the_search_and_a_name_can_follow_at_once() {
     assert!(breadcrumbs(&model).ends_with("orders"));
     assert!(!browser(&model).ctx.log_position.is_end);
 }
+
+/// drafts and invoices are older than the records, which delete them by their IDs.
+#[test]
+fn near_match_does_not_pass_for_a_topic_whose_name_is_unknown() {
+    let mut model = open_overview("sample-snapshots/aged/kept", (120, 40));
+    for name in ["drafts", "invoices", "ledger2"] {
+        assert_eq!(matches(&mut model, name)[0], format!("topic {name} may be a deleted topic"));
+    }
+    for text in ["ledger", "ledg"] {
+        assert!(matches(&mut model, text)[0].starts_with("topic ledger "), "{text}");
+    }
+
+    keys(&mut model, ":drafts<Enter>");
+    line_with(&model, &["records mention it"]);
+}

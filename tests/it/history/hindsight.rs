@@ -1,10 +1,11 @@
 //! What is said about a change before the oldest snapshot does not depend on what came later.
-//! Each log has a change at 10:10, and most have another at 10:20.
+//! Each generated log has a change at 10:10, and most have another at 10:20.
 
 use super::one_story::Unpacked;
-use crate::cli::{items, kraftlens, run_json};
+use crate::cli::{codes, items, kraftlens, only_cluster, run_json};
 use serde_json::Value;
 
+const AGED: &str = "sample-snapshots/aged/kept";
 const PERIOD: [&str; 4] = ["--from", "10:05", "--to", "10:15"];
 
 fn unpack(name: &str) -> Unpacked {
@@ -94,5 +95,42 @@ fn refused_writes_are_found_whether_or_not_the_partition_ends_up_offline() {
         let mut intervals = items(&history["intervals"]).iter();
         let refused = intervals.find(|it| it["interval"] == "writes-refused").unwrap();
         assert_eq!(refused["durationMs"], 120_000, "{name}");
+    }
+}
+
+/// The password of alice is set at 03:33:52. That of bob is older than the records.
+#[test]
+fn a_first_kept_record_has_its_time_but_is_no_change() {
+    let list = ["list", AGED, "scram", "--columns", "user,changed"];
+    insta::assert_snapshot!(kraftlens(list).out, @r"
+    user   changed
+    alice  set at 2027-01-01 03:33:52 UTC
+    bob    before 2027-01-01 03:31:48 UTC
+    dave   set at 2027-01-01 03:31:56 UTC
+    ");
+    assert!(items(&run_json(&list)["rows"]).iter().all(|row| row["changed"].is_null()));
+
+    let page = kraftlens(["cat", AGED, "metrics"]).out;
+    let config = page.lines().find(|line| line.trim_start().starts_with("retention.bytes"));
+    assert!(config.unwrap().ends_with("at 2027-01-01 03:33:49 UTC"), "{page}");
+}
+
+/// invoices exists at that time, and is deleted later by its ID. No record mentions the other name.
+#[test]
+fn access_and_cat_agree_on_a_name_that_a_deleted_topic_may_have_had() {
+    for topic in ["topic:invoices", "topic:unheard-of"] {
+        let cat = kraftlens(["cat", AGED, topic, "--at", "03:31:55"]).err;
+        let answer = cat.lines().find_map(|line| line.strip_prefix("error: ")).unwrap();
+        assert!(answer.contains("may exist"), "{cat}");
+        let access = kraftlens(["access", AGED, topic, "--at", "03:31:55"]).out;
+        assert!(access.contains(answer), "{access}");
+    }
+}
+
+#[test]
+fn snapshots_that_kafka_has_deleted_since_are_not_missing() {
+    for (name, expected) in [("cleaned", &[][..]), ("never-written", &["missing-snapshot"])] {
+        let path = format!("tests/data/cases/snapshots/deleted-by-the-cleaner/{name}");
+        assert_eq!(codes(&only_cluster(&["audit", &path, "--at", "03:00"])), expected, "{name}");
     }
 }

@@ -29,8 +29,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
 
-    // The snapshots of that time have been deleted since.
-    if log.rewind().is_some_and(|it| !log.is_within_cutoff(it.snapshot_end.plus(-1))) {
+    // The snapshots of that time have been deleted since. Kafka cuts leader-epoch-checkpoint at the
+    // oldest one that it keeps, even if the segment still begins at offset 0.
+    let first_epoch = log.side_files().leader_epochs.as_ref().and_then(|file| file.entries.first());
+    let oldest_kept =
+        log.rewind().map(|it| it.snapshot_end).or(first_epoch.map(|(_, start)| *start));
+    if oldest_kept.is_some_and(|end| !log.is_within_cutoff(end.plus(-1))) {
         return;
     }
 

@@ -3,6 +3,7 @@
 use super::names::{Absence, LoggedNames, Meaning, Name, Names};
 use crate::base::text::distance_if_similar;
 use crate::model::Id;
+use crate::model::known::KnownImage;
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use nucleo_matcher::pattern::{AtomKind, CaseMatching, Normalization, Pattern};
@@ -35,20 +36,47 @@ pub(super) struct Match {
 }
 
 impl Match {
-    /// The best match has the least key.
-    fn sort_key(&self) -> impl Ord + '_ {
-        // An ACL may still name a deleted topic, but the topic is what one looks for.
-        let is_secondary = match &self.name.meaning {
+    /// An ACL may still name a deleted topic, but the topic is what one looks for.
+    fn is_secondary(&self) -> bool {
+        match &self.name.meaning {
             Meaning::Object(id) => matches!(id, Id::Config(..) | Id::Quota(..) | Id::Scram(..)),
             meaning => matches!(meaning, Meaning::AclResource | Meaning::TreeNode(_)),
-        };
+        }
+    }
+
+    /// Whether `text` is more likely the full name of another topic than a way to find this.
+    pub(super) fn may_hide_topic_named(&self, text: &str, ctx: &Context) -> bool {
+        let is_topic = matches!(self.name.meaning, Meaning::Object(Id::Topic(_)));
+        match self.fit {
+            Fit::Exact if is_topic && matches!(self.absence, Some(Absence::AddedLater(_))) => {
+                KnownImage::new(ctx.state.image()).topic_named(text).is_err()
+            }
+            // Nobody names a topic by half a word.
+            Fit::Prefix if is_topic => self
+                .name
+                .text
+                .strip_prefix(text)
+                .is_some_and(|rest| !rest.starts_with(char::is_alphabetic)),
+            Fit::NearSpelling(_) => true,
+            _ => self.is_secondary(),
+        }
+    }
+
+    /// The best match has the least key.
+    fn sort_key(&self) -> impl Ord + '_ {
         // What exists comes first, and then what was deleted last.
         let last_seen = match self.absence {
             None => i64::MAX,
             Some(Absence::Removed(point)) => point.offset.0,
             Some(Absence::AddedLater(_)) => i64::MIN,
         };
-        (Reverse(self.fit), is_secondary, Reverse(last_seen), self.name.text.len(), &self.name)
+        (
+            Reverse(self.fit),
+            self.is_secondary(),
+            Reverse(last_seen),
+            self.name.text.len(),
+            &self.name,
+        )
     }
 }
 

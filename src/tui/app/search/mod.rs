@@ -11,6 +11,8 @@ mod suggestion;
 use crate::base::ids::Offset;
 use crate::base::text::{PadRight, display_width, escape, truncate_distinctly};
 use crate::image::State;
+use crate::kafka::is_legal_topic_name;
+use crate::render::subject::Subject;
 use crate::tui::data::context::Context;
 use crate::tui::data::inputs::Inputs;
 use crate::tui::task::{Task, TaskProgress, take_if_finished};
@@ -175,8 +177,10 @@ impl PromptSearch {
             self.needs_search = false;
             let logged = self.logged_names.value.clone().unwrap_or_default();
             let text = self.text.clone();
-            self.task =
-                ctx.spawn(move |ctx, progress| suggest(&text, &current, &logged, ctx, progress));
+            let is_only_name = self.line_meaning.is_none();
+            self.task = ctx.spawn(move |ctx, progress| {
+                suggest(&text, is_only_name, &current, &logged, ctx, progress)
+            });
         }
         if let Some(results) = take_if_finished(&mut self.task) {
             self.set_results(results);
@@ -254,9 +258,11 @@ impl PromptSearch {
     }
 }
 
-/// All results for a text, the best one first. None if canceled.
+/// All results for a text, the best one first. `is_only_name` says that it is no command, time or
+/// path. None if canceled.
 fn suggest(
     text: &str,
+    is_only_name: bool,
     current: &Names,
     logged: &LoggedNames,
     ctx: &Context,
@@ -285,5 +291,15 @@ fn suggest(
     }
 
     results.sort_by_key(|result| !result.is_exact);
+
+    // A near match must not pass for a topic whose name is not in these files.
+    let may_be_topic = is_only_name && results.len() == matches.len() && is_legal_topic_name(text);
+    if logged.lacks_topic_name
+        && may_be_topic
+        && matches.first().is_none_or(|best| best.may_hide_topic_named(text, ctx))
+    {
+        let target = Target::Page(Subject::Topic(text.into()));
+        results.insert(0, Suggestion::new("topic", text, "may be a deleted topic", target));
+    }
     Some(results)
 }

@@ -2,7 +2,7 @@
 //! One function names an object for both, so that a deleted object is found as it was before.
 
 use crate::base::ids::Offset;
-use crate::image::rewind::longest_log;
+use crate::image::rewind::{Key, longest_log, removals_of_unknown};
 use crate::image::{Change, EventFilter, Observer, PartialChange, RecordResolver, ReplayPass};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::Log;
@@ -223,6 +223,8 @@ pub(super) struct LoggedNames {
     pub(super) changes: HashMap<Name, NameChanges>,
     /// The end of the log that was read, since a log that is followed grows.
     pub(super) end_offset: Option<Offset>,
+    /// Whether the log deletes a topic whose name it does not have.
+    pub(super) lacks_topic_name: bool,
 }
 
 impl LoggedNames {
@@ -240,7 +242,8 @@ impl LoggedNames {
         }
         let (_, recorder) = pass.finish_with_observer();
         let end_offset = log.end_offset().max(state_log.end_offset());
-        Some(Self { changes: recorder.changes, end_offset })
+        let lacks_topic_name = !removals_of_unknown(&log, Key::is_topic).is_empty();
+        Some(Self { changes: recorder.changes, end_offset, lacks_topic_name })
     }
 }
 

@@ -151,21 +151,17 @@ fn origin_offset(node: &Node, derived: &DerivedState<'_>) -> Option<Offset> {
     time.is_exact.then_some(time.offset)
 }
 
-/// What the commands say, if no record ever mentions the subject.
+/// What the commands say, if no record ever mentions the subject, or none has its name.
 fn mistaken_name_page(subject: &Subject, ctx: &Context) -> Option<Page> {
     let image = ctx.state.image();
     let name: ObjectName = subject.to_string().parse().ok()?;
     let resolved = name.resolve(image);
-    if !resolved.is_mistake() {
+    if !resolved.is_mistake() && !resolved.may_be_deleted_topic(image.log()) {
         return None;
     }
 
-    let mut text = resolved.describe_absence();
-    if let Some(help) = resolved.help(image.log()) {
-        text += &format!("; {help}");
-    }
     let mut page = Page::default();
-    page.line(text, Tone::Dim);
+    page.line(resolved.describe_with_help(image.log()), Tone::Dim);
     Some(page)
 }
 
