@@ -385,6 +385,28 @@ impl Selection {
         self.parts_of(subject, Action::Changed).has_any(&[])
     }
 
+    /// Whether it may include the removal of an object of which only the ID is known.
+    /// `names_another` tells the selectors that cannot mean that object.
+    pub(crate) fn may_select_removal(
+        &self,
+        id: Id,
+        names_another: &dyn Fn(&Selector) -> bool,
+    ) -> bool {
+        let kind = id.kind();
+        let subject = RecordSubject::of(id);
+        let may_match = |term: &SelectionTerm| match term {
+            SelectionTerm::Objects(selector) if names_another(selector) => {
+                selector.matches(&subject)
+            }
+            _ => term.can_match(kind),
+        };
+
+        let parts = self.parts_of(&subject, Action::Removed);
+        !parts.ignore.cover(None, parts.settings_kind.is_some())
+            && (self.objects.is_empty() || self.objects.iter().any(may_match))
+            && (self.only.is_empty() || self.only.iter().any(may_match))
+    }
+
     /// Whether it includes a difference that one record made. `image` is any image of its log.
     pub(crate) fn selects_difference(&self, difference: &Difference, image: &Image) -> bool {
         let mut subject = RecordSubject::of(difference.id.clone());

@@ -30,13 +30,13 @@ pub use cluster::{AffectedPartitions, ClusterHistory, HistoryOptions, IntervalKi
 pub(crate) use cluster::{Interval, unwritable_periods, watched};
 pub(crate) use contradiction::{Contradiction, ContradictionKind, Version};
 pub use coverage::{Coverage, Gap, Stretch};
+pub(crate) use durations::Elapsed;
 pub(crate) use event_subject::EventSubject;
 pub(crate) use events::HistoryRecorder;
 pub(crate) use events::effects::PartitionEffects;
 pub use events::event::PointInTime;
 pub(crate) use events::event::{
-    BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Elapsed, ReleaseChange,
-    TopicChange,
+    BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, ReleaseChange, TopicChange,
 };
 pub use events::index::HistoryIndex;
 pub(crate) use events::select::has_events_for;

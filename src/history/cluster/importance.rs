@@ -46,8 +46,13 @@ impl EventRanking {
         events.iter().map(|event| (self.importance(event), event)).collect()
     }
 
+    /// Whether it is never folded, however long the history is.
+    pub(crate) fn is_important(&self, event: &ClusterEvent) -> bool {
+        self.importance(event) <= Importance::High
+    }
+
     pub(crate) fn importance(&self, event: &ClusterEvent) -> Importance {
-        if event.severity() == Some(Severity::Error) {
+        if event.severity() == Some(Severity::Error) || event.is_uncertain {
             return Importance::High;
         }
         if let Some((id, action)) = changed_object(event) {
@@ -100,6 +105,11 @@ fn least_listed_importance(events: &[RankedEvent<'_>]) -> Option<Importance> {
 
 /// `11 other changes and 312 routine events`, or `312 events of short-lived objects`.
 pub(crate) fn describe_fold(events: &[RankedEvent<'_>]) -> String {
+    if events.iter().all(|(_, event)| event.is_uncertain) {
+        let removals: usize = events.iter().map(|(_, event)| event.children.len().max(1)).sum();
+        return format!("{} removals by ID that may be unrelated", Thousands(removals as u64));
+    }
+
     let count = |wanted| events.iter().filter(|(importance, _)| *importance == wanted).count();
     if count(Importance::ShortLived) == events.len() {
         return format!("{} events of short-lived objects", Thousands(events.len() as u64));

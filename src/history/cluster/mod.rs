@@ -64,6 +64,8 @@ pub struct Interval {
     pub not_before: Option<Timestamp>,
     /// Whether it is an outage that began when Kafka noticed a crash. Clients failed earlier.
     pub(crate) follows_crash: bool,
+    /// Whether it is about a fenced broker that may have been stopped in an orderly way.
+    pub(crate) may_be_clean_stop: bool,
     /// Whether it was already the case where the log begins, or resumes after a gap.
     pub began_before_log: bool,
     /// Whether the files lack the state of older partitions, so that a total is a lower bound.
@@ -148,8 +150,14 @@ impl AffectedPartitions {
 
 impl Interval {
     pub(crate) fn duration(&self) -> Elapsed {
-        let ms = self.end.millis_since(self.start);
-        Elapsed { ms, is_ongoing: self.is_ongoing, ends_at_gap: self.ends_at_gap }
+        // Kafka: BrokerHeartbeatManager fences a broker only after its session has timed out.
+        let is_down = matches!(self.kind, IntervalKind::Broker { state: BrokerPhase::Down, .. });
+        Elapsed {
+            ms: self.end.millis_since(self.start),
+            is_ongoing: self.is_ongoing,
+            ends_at_gap: self.ends_at_gap,
+            may_begin_earlier: is_down || self.follows_crash || !self.start_time().is_exact,
+        }
     }
 
     /// Cuts it off at the last record before a gap.

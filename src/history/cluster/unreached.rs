@@ -116,6 +116,8 @@ impl ClusterHistory {
                     let beginning = lasting.remove(index);
                     interval.start = beginning.start;
                     interval.began_before_log = beginning.began_before_log;
+                    interval.follows_crash = beginning.follows_crash;
+                    interval.may_be_clean_stop = beginning.may_be_clean_stop;
                 } else if matches!(interval.kind, IntervalKind::Broker { .. }) {
                     // No record of the run is about this broker.
                     interval.start = first;

@@ -1,6 +1,6 @@
 //! Describes events and intervals. All texts are unescaped.
 
-use crate::base::text::{HumanDuration, HumanTime, Thousands, counted, join_and};
+use crate::base::text::{HumanTime, Thousands, counted, join_and};
 use crate::diff::{Action, describe_setting_change, format_ids};
 use crate::history::durations::Durations;
 use crate::history::events::effects::{Effect, MAX_KEPT_NAMES};
@@ -12,10 +12,11 @@ use crate::history::{
 };
 use crate::model::{self, Id};
 use std::collections::BTreeSet;
-use std::fmt;
 
 /// How many names a text lists.
 const MAX_LISTED_NAMES: usize = 3;
+/// The state of a broker whose orderly stop would have left the same records as a failure.
+const STOPPED_OR_DOWN: &str = "stopped or down";
 
 /// The first kept record of an object may only repeat its value.
 fn group_verb(events: &[ClusterEvent]) -> &'static str {
@@ -35,56 +36,6 @@ fn group_verb(events: &[ClusterEvent]) -> &'static str {
 
 fn replaces_object(event: &ClusterEvent) -> bool {
     matches!(&event.kind, Kind::OtherObject(update) if update.action == Action::Changed)
-}
-
-/// Durations of a second or more are shown without milliseconds.
-fn rounded_duration(ms: i64) -> HumanDuration {
-    HumanDuration(if ms < 1000 { ms } else { ms - ms % 1000 })
-}
-
-/// `for 6m`, `for 48m so far` or `for at least 12s`; with `{:#}` the duration alone.
-impl fmt::Display for Elapsed {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match rounded_duration(self.ms) {
-            span if f.alternate() => write!(f, "{span}"),
-            HumanDuration(..1000) if self.ends_at_gap => write!(f, "for an unknown time"),
-            span if self.ends_at_gap => write!(f, "for at least {span}"),
-            HumanDuration(..1000) if self.is_ongoing => write!(f, "as of the last record"),
-            span if self.is_ongoing => write!(f, "for {span} so far"),
-            span => write!(f, "for {span}"),
-        }
-    }
-}
-
-/// As one [`Elapsed`] if that is true of all, or else `for up to 6m`.
-impl fmt::Display for Durations {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.are_alike() {
-            return write!(f, "{}", self.longest);
-        }
-        if self.longest.ends_at_gap {
-            return write!(f, "{}", Elapsed::until_gap(self.shortest.ms));
-        }
-        let so_far = if self.longest.is_ongoing { " so far" } else { "" };
-        write!(f, "for up to {:#}{so_far}", self.longest)
-    }
-}
-
-/// ` for at least 6m`, for what may have begun before its record.
-fn describe_minimum(elapsed: Elapsed) -> String {
-    let so_far = if elapsed.is_ongoing { " so far" } else { "" };
-    format!(" for at least {elapsed:#}{so_far}")
-}
-
-/// The length of an outage that is counted from when Kafka noticed a crash.
-fn describe_after_crash(durations: Durations) -> String {
-    if durations.longest.is_lower_bound() {
-        format!(" {durations}")
-    } else if durations.are_alike() {
-        describe_minimum(durations.shortest)
-    } else {
-        format!(" {durations} after Kafka noticed")
-    }
 }
 
 fn format_partition_count(count: u64) -> String {
@@ -139,18 +90,14 @@ impl ClusterEvent {
 
     fn title_with_duration(&self, elapsed: Option<Elapsed>) -> String {
         let took = elapsed.map_or_else(String::new, |elapsed| format!(" in {elapsed:#}"));
-        let elapsed = match elapsed {
-            None => String::new(),
-            Some(elapsed) if self.follows_silence => describe_minimum(elapsed),
-            Some(elapsed) => format!(" {elapsed}"),
-        };
         match &self.kind {
             Kind::Election { leader, epoch, previous_leader, .. } => {
                 let again = if *previous_leader == Some(*leader) { " again" } else { "" };
-                format!("controller {leader} becomes leader{again} (epoch {epoch}){elapsed}")
+                let term = elapsed.map_or_else(String::new, |elapsed| format!(" {elapsed}"));
+                format!("controller {leader} becomes leader{again} (epoch {epoch}){term}")
             }
             Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigChange { .. } => {
-                self.node_title(std::slice::from_ref(self)) + &elapsed
+                self.node_title(std::slice::from_ref(self), elapsed.map(Durations::from))
             }
             Kind::Topic { change: TopicChange::Deleted, id, .. } if self.is_object_unseen => {
                 describe_topic_deletion(*id)
@@ -192,22 +139,27 @@ impl ClusterEvent {
             return None;
         }
         Some(format!(
-            "{} were down at the same time, for {} from {}",
+            "{} were down at the same time, {} from {}",
             format_brokers(&overlap.brokers),
-            rounded_duration(overlap.end.millis_since(overlap.start)),
+            overlap.duration,
             HumanTime(overlap.start.time)
         ))
     }
 
     /// Describes this event's step as that of all `members`.
-    fn node_title(&self, members: &[Self]) -> String {
+    fn node_title(&self, members: &[Self], durations: Option<Durations>) -> String {
         let (role, phrase) = match self.kind {
-            Kind::Broker(..) if self.may_be_clean_stop => ("broker", "stopped or down"),
+            Kind::Broker(..) if self.may_be_clean_stop => ("broker", STOPPED_OR_DOWN),
             Kind::Broker(_, change) => ("broker", change.label()),
             Kind::Controller(_, change) => ("controller", change.label()),
             _ => ("broker", "restarted with different static configs"),
         };
-        format!("{} {phrase}", describe_nodes(role, members))
+        let mut title = format!("{} {phrase}", describe_nodes(role, members));
+        let Some(durations) = durations else { return title };
+        if matches!(self.kind, Kind::Broker(_, BrokerChange::StartedUncleanly)) {
+            title += ", down";
+        }
+        durations.after(&title)
     }
 
     /// The title of a `group` of events like this one.
@@ -216,28 +168,17 @@ impl ClusterEvent {
         let until = HumanTime(group.end.time);
         match &self.kind {
             Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigChange { .. } => {
-                let title = self.node_title(&group.children);
-                let is_repeated =
-                    group.children.iter().all(|other| node_id(other) == node_id(self));
-                let are_ongoing = group
-                    .children
-                    .iter()
-                    .all(|other| other.duration.is_some_and(|its| its.is_ongoing));
-                let reaches_gap = group
-                    .children
-                    .iter()
-                    .any(|other| other.duration.is_some_and(|its| its.ends_at_gap));
-                let longest = group.children.iter().map(|other| other.duration).max().flatten();
-                match longest.filter(|longest| longest.ms >= 1000 || longest.is_ongoing) {
-                    _ if is_repeated => format!("{title} {count} times, until {until}"),
-                    _ if reaches_gap => title,
-                    _ if group.children.iter().any(|other| other.follows_silence) => title,
-                    Some(longest) if are_ongoing => format!("{title} {longest}"),
-                    Some(longest) if !longest.is_ongoing => {
-                        format!("{title} for up to {longest:#}")
-                    }
-                    _ => title,
+                let members = &group.children;
+                if members.iter().all(|other| node_id(other) == node_id(self)) {
+                    let title = self.node_title(members, None);
+                    return format!("{title} {count} times, until {until}");
                 }
+                let each = members.iter().filter_map(|member| member.duration);
+                let all = each.map(Durations::from).reduce(Durations::merge);
+                self.node_title(
+                    members,
+                    all.filter(|it| it.longest.ms >= 1000 || it.longest.is_lower_bound()),
+                )
             }
             Kind::Election { .. } => {
                 format!(
@@ -327,9 +268,10 @@ impl ClusterEvent {
         details.extend(self.describe_registration_changes());
         match &self.kind {
             Kind::Election { no_leader_ms, .. } => {
-                details.extend(no_leader_ms.map(|ms| {
-                    format!("the quorum had no leader for up to {}", rounded_duration(ms))
-                }));
+                details.extend(
+                    no_leader_ms
+                        .map(|ms| format!("the quorum had no leader {}", Durations::up_to(ms))),
+                );
             }
             // Internal topics have the same configs everywhere.
             Kind::Topic { change: TopicChange::Created, name, .. } if name.starts_with("__") => {}
@@ -351,7 +293,8 @@ impl ClusterEvent {
             }
             Kind::Restart { .. } | Kind::RollingRestart => {
                 details.extend(self.describe_overlap());
-                details.extend(self.effects.describe_restart_outages());
+                details.extend(self.effects.describe_outages());
+                details.extend(self.describe_shared_outages());
                 details.extend(self.effects.describe_unclean_elections());
                 return details;
             }
@@ -371,23 +314,40 @@ impl ClusterEvent {
             _ => {}
         }
         details.extend(self.effects.describe(self));
+        details.extend(self.describe_shared_outages());
         if let Some(time) = self.not_before
             && self.follows_silence
         {
             details.push(format!(
-                "it failed at or before this time, as the log was silent after {}",
+                "it may have stopped or gone down earlier, as the log was silent after {}",
                 HumanTime(time)
             ));
         }
         details
     }
 
+    /// `with broker 1 down too, orders-0 was offline for at least 15s`.
+    fn describe_shared_outages(&self) -> Option<String> {
+        let (effects, brokers) = self.outages_shared_with_others();
+        if effects.is_empty() {
+            return None;
+        }
+        let outages = effects.describe_outages().join(", and ");
+        if brokers.is_empty() {
+            return Some(format!("meanwhile, {outages}"));
+        }
+        Some(format!("with {} down too, {outages}", format_brokers(&brokers)))
+    }
+
     /// The title and the details on one line.
     pub(crate) fn summary(&self) -> String {
-        let summary = match self.details() {
+        let mut summary = match self.details() {
             details if details.is_empty() => self.title(),
             details => format!("{}: {}", self.title(), details.join("; ")),
         };
+        if self.is_uncertain {
+            summary += " (uncertain: known only by ID, so it may be unrelated)";
+        }
         match self.not_before {
             Some(time) if !self.follows_silence => {
                 format!("{summary} (between {} and {})", HumanTime(time), HumanTime(self.end.time))
@@ -428,17 +388,13 @@ impl PartitionEffects {
         phrases
     }
 
-    /// What a restart cost the clients, in the past tense.
-    fn describe_restart_outages(&self) -> Vec<String> {
+    /// What it cost the clients, in the past tense.
+    fn describe_outages(&self) -> Vec<String> {
         let offline =
             self.describe_effect(Effect::WentOffline, ["was offline", "were offline"], None);
         let refused =
             self.describe_effect(Effect::RefusedWrites, ["refused writes with acks=all"; 2], None);
-
-        let mut phrases =
-            vec![offline.unwrap_or_else(|| "it took no partition offline".to_owned())];
-        phrases.extend(refused);
-        phrases
+        offline.into_iter().chain(refused).collect()
     }
 
     /// `orders-0 goes offline for 6m`. If the effect lasts until the log ends, as its `cause` does,
@@ -457,33 +413,21 @@ impl PartitionEffects {
 
         let is_implied = match (self.durations(effect), cause.and_then(|it| it.duration)) {
             (Some(durations), Some(cause)) if cause.is_ongoing => {
-                let mut both = durations;
-                both.add(cause.into());
-                both.are_alike()
+                durations.merge(cause.into()).are_alike
             }
             _ => false,
         };
-        let duration = match self.durations(effect) {
-            _ if is_implied => String::new(),
-            Some(durations) if cause.is_some_and(|it| it.follows_silence) => {
-                describe_minimum(durations.shortest)
-            }
-            Some(durations) if cause.is_some_and(ClusterEvent::is_crash) => {
-                describe_after_crash(durations)
-            }
-            _ => self.describe_duration(effect),
-        };
-        Some(text + &duration)
+        Some(if is_implied { text } else { self.with_duration(text, effect) })
     }
 
-    /// ` for 6m`, or nothing if the effect has no duration.
-    fn describe_duration(&self, effect: Effect) -> String {
+    /// Adds how long an effect lasted to a statement about it.
+    fn with_duration(&self, statement: String, effect: Effect) -> String {
         match self.durations(effect) {
             Some(durations) if self.is_summed(effect) && !durations.longest.is_lower_bound() => {
-                format!(" {durations} at a time")
+                durations.after(&statement) + " per outage"
             }
-            Some(durations) => format!(" {durations}"),
-            None => String::new(),
+            Some(durations) => durations.after(&statement),
+            None => statement,
         }
     }
 
@@ -496,8 +440,8 @@ impl PartitionEffects {
         for broker in brokers {
             let effect = Effect::LeftIsr(broker);
             let (partitions, _) = self.describe_partitions(effect);
-            let duration = self.describe_duration(effect);
-            phrases.push(format!("broker {broker} left the ISR of {partitions}{duration}"));
+            let statement = format!("broker {broker} left the ISR of {partitions}");
+            phrases.push(self.with_duration(statement, effect));
         }
         if !others.is_empty() {
             phrases.push(format!("{} also left an ISR", format_brokers(&others)));
@@ -524,10 +468,13 @@ impl PartitionEffects {
             return (text, count == 1);
         }
 
+        // The outages of a rolling restart follow one another.
+        let is_outage = matches!(effect, Effect::WentOffline | Effect::RefusedWrites);
+        let total = if is_outage && self.is_summed(effect) { "a total of " } else { "" };
         let text = match self.only_topic() {
             _ if are_all_named && names.len() <= MAX_LISTED_NAMES => join_and(&names),
-            Some(topic) => format!("{} of {topic}", format_partition_count(count)),
-            None => format_partition_count(count),
+            Some(topic) => format!("{total}{} of {topic}", format_partition_count(count)),
+            None => format!("{total}{}", format_partition_count(count)),
         };
         (text, count == 1)
     }
@@ -584,27 +531,20 @@ impl AffectedPartitions {
 impl Interval {
     /// How long it lasted, for all of its partitions.
     pub(crate) fn durations(&self) -> Durations {
-        let mut durations = Durations::from(self.duration());
-        let shortest_ms = match self.kind {
-            // The old leader may have led on after its last record.
-            IntervalKind::NoQuorumLeader => Some(0),
-            _ => self.affected_partitions().and_then(|affected| affected.shortest_ms),
-        };
-        if let Some(ms) = shortest_ms {
-            durations.add(Elapsed::ended(ms).into());
+        // The old leader may have led on after its last record.
+        if self.kind == IntervalKind::NoQuorumLeader {
+            return Durations::up_to(self.duration().ms);
         }
-        durations
+        let longest = Durations::from(self.duration());
+        match self.affected_partitions().and_then(|affected| affected.shortest_ms) {
+            Some(ms) => longest.merge(Elapsed::ended(ms).into()),
+            None => longest,
+        }
     }
 
-    /// `for 6m`, or a lower bound if it may have begun before its record.
-    pub(crate) fn describe_length(&self) -> String {
-        if self.not_before.is_some() {
-            return describe_minimum(self.durations().shortest).trim_start().to_owned();
-        }
-        if self.follows_crash {
-            return describe_after_crash(self.durations()).trim_start().to_owned();
-        }
-        self.durations().to_string()
+    /// What was the case, and for how long.
+    pub(crate) fn summary(&self) -> String {
+        self.durations().after(&self.title())
     }
 
     /// What was the case: `broker 2 down`.
@@ -617,6 +557,9 @@ impl Interval {
                 format!("an unknown controller leads (epoch {epoch})")
             }
             IntervalKind::NoQuorumLeader => "no leader".to_owned(),
+            IntervalKind::Broker { id, .. } if self.may_be_clean_stop => {
+                format!("broker {id} {STOPPED_OR_DOWN}")
+            }
             IntervalKind::Broker { id, state } => format!("broker {id} {}", state.label()),
             IntervalKind::PartitionsOffline(affected) => affected.describe("offline"),
             IntervalKind::WritesRefused(affected) => {

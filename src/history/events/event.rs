@@ -1,14 +1,16 @@
 //! The events in the history of a cluster.
 
+use super::effects::shared_outages::SharedOutage;
 use super::effects::{Effect, PartitionEffects};
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::problem::Severity;
 use crate::base::text::named;
 use crate::diff::{Action, RiskCode};
-use crate::history::EventSubject;
+use crate::history::{Elapsed, EventSubject};
 use crate::log::Reset;
 use crate::model::{Id, Kind, ObjectKey, Value};
 use ClusterEventKind as K;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// A record, and when it was written.
@@ -29,31 +31,6 @@ impl PointInTime {
     }
 }
 
-/// How long something lasted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Elapsed {
-    /// Whether it had not ended when the log ends, so that `ms` is a lower bound.
-    pub is_ongoing: bool,
-    pub ms: i64,
-    /// Whether it had not ended where a gap in the records begins. `ms` is the time until then.
-    pub ends_at_gap: bool,
-}
-
-impl Elapsed {
-    pub(crate) fn ended(ms: i64) -> Self {
-        Self { is_ongoing: false, ms, ends_at_gap: false }
-    }
-
-    pub(crate) fn until_gap(ms: i64) -> Self {
-        Self { is_ongoing: false, ms, ends_at_gap: true }
-    }
-
-    /// Whether the records end before it does, at the end of the log or at a gap.
-    pub(crate) fn is_lower_bound(self) -> bool {
-        self.is_ongoing || self.ends_at_gap
-    }
-}
-
 /// Something that happened to a cluster, with its effects on partitions.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ClusterEvent {
@@ -65,12 +42,15 @@ pub struct ClusterEvent {
     /// If it only shows in a snapshot after a gap, or in a fencing after a silence, when that
     /// begins. It happened between then and `start`.
     pub not_before: Option<Timestamp>,
-    /// Whether it is a failure that was recorded after a silence. Its durations are lower bounds.
+    /// Whether it is the loss of a broker that was recorded after a silence.
     pub(crate) follows_silence: bool,
     /// Whether it is the fencing of a broker that led nothing, which may have been stopped cleanly.
     // Kafka: BrokerHeartbeatManager.calculateNextBrokerState then skips the controlled shutdown.
     pub(crate) may_be_clean_stop: bool,
     pub effects: PartitionEffects,
+    /// If it took a broker out of service: the outages that later events caused in that broker's
+    /// partitions, by the first offset of each such event.
+    pub(super) shared_outages: BTreeMap<Offset, SharedOutage>,
     /// How long the broker stayed down, the leader led, or the restart took. `None` for events
     /// without a duration.
     pub duration: Option<Elapsed>,
@@ -88,6 +68,8 @@ pub struct ClusterEvent {
     pub(crate) is_object_selected: bool,
     /// Whether it is about a topic that was created before the files begin.
     pub(crate) is_object_unseen: bool,
+    /// Whether it removes an object of which only the ID is known, and that may be a selected one.
+    pub(crate) is_uncertain: bool,
 }
 
 /// What kind of event it is.
@@ -138,10 +120,16 @@ named! {
         /// A new process registered after the previous one was fenced.
         Started = "broker-started" => "started",
         /// A new process registered while the previous one still counted as up.
-        StartedUncleanly = "broker-started-uncleanly" => "restarted without a clean shutdown",
+        StartedUncleanly = "broker-started-uncleanly" =>
+            "restarted without a controlled shutdown",
+        /// A new process registered after the previous one was fenced while it led partitions.
+        StartedAfterTimeout = "broker-started-uncleanly" =>
+            "restarted without a controlled shutdown",
         /// It was unfenced for the first time.
         FirstUp = "broker-up" => "up",
         UpAgain = "broker-up-again" => "up again",
+        /// The process that had been fenced was unfenced.
+        Resumed = "broker-up-again" => "up again after missed heartbeats, without a restart",
         /// It began a controlled shutdown.
         ShuttingDown = "broker-shutting-down" => "shutting down",
         /// It was fenced at the end of a controlled shutdown.
@@ -215,8 +203,8 @@ pub(crate) struct Overlap {
     /// In ascending order.
     pub brokers: Vec<i32>,
     pub start: PointInTime,
-    /// When the first of them was up again.
-    pub end: PointInTime,
+    /// Until the first of them was up again.
+    pub duration: Elapsed,
 }
 
 /// A change to an object that has no event kind of its own.
@@ -247,6 +235,7 @@ impl ClusterEvent {
             follows_silence: false,
             may_be_clean_stop: false,
             effects: PartitionEffects::default(),
+            shared_outages: BTreeMap::new(),
             duration: None,
             children: Vec::new(),
             release_change: None,
@@ -254,6 +243,7 @@ impl ClusterEvent {
             overlap: None,
             is_object_selected: true,
             is_object_unseen: false,
+            is_uncertain: false,
         }
     }
 
@@ -275,9 +265,18 @@ impl ClusterEvent {
         matches!(self.kind, K::Restart { .. } | K::RollingRestart | K::Group)
     }
 
-    /// Whether a broker failed. Its record shows when Kafka noticed that, and clients failed earlier.
+    /// Whether a broker left without a controlled shutdown. Its record shows when Kafka noticed
+    /// that, and clients may have failed earlier.
     pub(crate) fn is_crash(&self) -> bool {
         matches!(self.kind, K::Broker(_, BrokerChange::Down | BrokerChange::StartedUncleanly))
+    }
+
+    /// Turns all that is counted from its record into lower bounds.
+    pub(super) fn mark_as_recorded_late(&mut self) {
+        if let Some(duration) = &mut self.duration {
+            duration.may_begin_earlier = true;
+        }
+        self.effects.mark_as_recorded_late();
     }
 
     /// The kind of object that it removes, if the files have nothing but its ID.
@@ -383,6 +382,7 @@ impl ClusterEvent {
         let without_children = if self.effects.went_offline > 0
             || self.effects.unclean_elections > 0
             || self.effects.count(Effect::RefusedWrites) > 0
+            || !self.shared_outages.is_empty()
             || matches!(self.kind, K::MissingOffsets { .. })
         {
             Some(Severity::Error)

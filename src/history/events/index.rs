@@ -4,6 +4,7 @@
 //! each partition under its topic, and a lookup feeds just those steps to a new recorder.
 
 use super::HistoryRecorder;
+use super::effects::shared_outages::AbsentReplica;
 use super::partitions::PartitionTransition;
 use crate::base::ids::Uuid;
 use crate::diff::{Selection, SelectionTerm};
@@ -63,6 +64,14 @@ pub(super) enum StepKind {
     },
     UnderReplicated(bool),
     RefusesWrites(bool),
+    /// It has just gone offline, and an earlier event had taken one of its replicas away.
+    OfflineWithoutReplica {
+        event: u32,
+    },
+    /// The same, for a partition that has just begun to refuse writes.
+    RefusesWithoutReplica {
+        event: u32,
+    },
     /// No broker event explains it.
     LeftIsr {
         event: u32,
@@ -89,6 +98,8 @@ impl Step {
         match self.kind {
             StepKind::Created { event, .. }
             | StepKind::Transition { event, .. }
+            | StepKind::OfflineWithoutReplica { event }
+            | StepKind::RefusesWithoutReplica { event }
             | StepKind::LeftIsr { event, .. } => Some(event),
             StepKind::CreatedOffline { event } => event,
             StepKind::DeletedOffline
@@ -266,6 +277,7 @@ impl HistoryRecorder {
         first_record: Option<RecordRef>,
     ) -> ClusterEvent {
         let mut copy = ClusterEvent { effects: PartitionEffects::default(), ..event.clone() };
+        copy.shared_outages.clear();
 
         // Without a cause, an event is no more than the changes that it counts.
         if copy.kind == ClusterEventKind::OtherPartitionChanges
@@ -308,8 +320,17 @@ impl HistoryRecorder {
                 (StepKind::LeftIsr { broker, .. }, Some(event)) => {
                     self.begin_isr_absence((topic, partition), broker, record, event);
                 }
+                (StepKind::OfflineWithoutReplica { .. }, Some(departure)) => {
+                    let partition = (topic, partition);
+                    self.share_offline_partition(AbsentReplica { partition, record, departure });
+                }
+                (StepKind::RefusesWithoutReplica { .. }, Some(departure)) => {
+                    self.share_latest_refusal(record, departure);
+                }
                 (
                     StepKind::Created { .. }
+                    | StepKind::OfflineWithoutReplica { .. }
+                    | StepKind::RefusesWithoutReplica { .. }
                     | StepKind::Transition { .. }
                     | StepKind::LeftIsr { .. },
                     _,

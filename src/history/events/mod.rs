@@ -18,7 +18,7 @@ pub(super) mod unseen;
 use super::cluster::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
 use super::event_finder::EventFinder;
 use super::log_events::missing_offset_ranges;
-use super::{Coverage, EventSubject, Stretch};
+use super::{BrokerPhase, Coverage, Elapsed, EventSubject, Stretch};
 use crate::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use crate::base::problem::Defect;
 use crate::diff::{
@@ -26,7 +26,7 @@ use crate::diff::{
     for_each_record_diff,
 };
 use crate::history::events::event::{
-    ClusterEvent, ClusterEventKind, Elapsed, ObjectUpdate, PointInTime, TopicChange,
+    ClusterEvent, ClusterEventKind, ObjectUpdate, PointInTime, TopicChange,
 };
 use crate::history::events::fold::fold_and_select;
 use crate::image::{
@@ -43,7 +43,7 @@ use nodes::NodeTracker;
 use partitions::PartitionTracker;
 use reassignments::ReassignmentTracker;
 use refused_writes::RefusalTracker;
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use unseen::UnseenPartitions;
 
@@ -121,6 +121,8 @@ pub(crate) struct HistoryRecorder {
     /// The last record that set an object whose earlier value is unknown.
     first_record_of_object: Option<RecordRef>,
     unseen_partitions: UnseenPartitions,
+    /// The selected names that a known topic has had so far.
+    taken_topic_names: BTreeSet<Arc<str>>,
     unread_snapshot_batches: usize,
     /// `None` unless an index is being built.
     index_entries: Option<IndexEntries>,
@@ -157,6 +159,7 @@ impl HistoryRecorder {
             has_unknowns: false,
             first_record_of_object: None,
             unseen_partitions: UnseenPartitions::default(),
+            taken_topic_names: BTreeSet::new(),
             unread_snapshot_batches: log.snapshot().map_or(0, |file| file.batch_indexes.len()),
             index_entries: None,
         }
@@ -171,6 +174,7 @@ impl HistoryRecorder {
     pub(crate) fn take_new_events(&mut self) -> Vec<ClusterEvent> {
         self.flush_transitions();
         self.add_refusals_to_events(None);
+        self.complete_durations();
         let new = self.events[self.emitted_event_count..].to_vec();
         self.emitted_event_count = self.events.len();
         self.select_and_fold(new)
@@ -196,8 +200,21 @@ impl HistoryRecorder {
         self.finish_isr_absences(end);
         self.finish_nodes(end);
         let offline_counts = self.finish_offline_counts(end);
+        self.complete_durations();
         self.split_intervals_at_gaps();
         offline_counts
+    }
+
+    /// Marks the lower bounds in the events that have not been returned yet.
+    fn complete_durations(&mut self) {
+        let log = self.empty_image.log();
+        let events = &mut self.events[self.emitted_event_count..];
+        for event in events.iter_mut() {
+            if event.is_crash() || log.gap_ending_at(event.start.offset).is_some() {
+                event.mark_as_recorded_late();
+            }
+        }
+        self.add_durations_to_shared_outages();
     }
 
     fn into_history(
@@ -244,7 +261,10 @@ impl HistoryRecorder {
             if cause.follows_silence {
                 interval.not_before = cause.not_before;
             }
-            interval.follows_crash = cause.is_crash() && interval.affected_partitions().is_some();
+            interval.follows_crash = cause.is_crash() && interval.is_partition_problem();
+            if matches!(interval.kind, IntervalKind::Broker { state: BrokerPhase::Down, .. }) {
+                interval.may_be_clean_stop = cause.may_be_clean_stop;
+            }
         }
     }
 
@@ -260,6 +280,7 @@ impl HistoryRecorder {
             (bounds.overlaps(event.start, event.end)
                 || gap.is_some_and(|it| bounds.overlaps_gap(it)))
                 && (event.is_object_selected
+                    || event.is_uncertain
                     || !event.children.is_empty()
                     || (selects_partitions && !event.effects.is_empty()))
         };
@@ -339,6 +360,7 @@ impl HistoryRecorder {
             end: start,
             not_before: gap.map(|gap| gap.from),
             follows_crash: false,
+            may_be_clean_stop: false,
             began_before_log: self.is_loading_initial_state,
             may_miss_partitions: self.lacks_earlier_records || self.has_unknowns,
             is_ongoing: true,
@@ -594,11 +616,9 @@ impl Observer for HistoryRecorder {
             | Change::Quota { .. }
             | Change::AclScramOrToken { .. }
             | Change::ZkMigration { .. } => self.other_object_changed(record_ref, change),
-            // Producer id allocation is routine, and mirrors are a draft feature.
-            Change::None
-            | Change::ElrCleared { .. }
-            | Change::Mirror { .. }
-            | Change::ProducerIds { .. } => {}
+            Change::ProducerIds { .. } => self.note_sign_of_life(record_ref),
+            // Mirrors are a draft feature.
+            Change::None | Change::ElrCleared { .. } | Change::Mirror { .. } => {}
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::HistoryRecorder;
 use super::node_changes::{BrokerLife, controller_change};
-use crate::base::ids::{Epoch, NodeId};
+use crate::base::ids::{Epoch, NodeId, Offset};
 use crate::diff::{Action, describe_registration_changes, for_each_record_diff};
 use crate::history::shutdown::has_clean_shutdown_file;
 use crate::history::silence::{MIN_SILENCE_MS, Silence};
@@ -14,6 +14,7 @@ use crate::image::{Broker, Change, Controller, EpochLeader};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::Batch;
 use crate::model::{Id, Object, ObjectData};
+use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -36,6 +37,10 @@ struct TrackedBroker {
     interval_index: usize,
     /// The event that took the broker out of service, whose duration is not known yet.
     downtime_event_index: Option<usize>,
+    /// The first event since it was last up. `None` if it is up, or the history lacks that event.
+    departure_event_index: Option<usize>,
+    /// The last record that it is known to have asked for, or else where its state began.
+    last_seen: Offset,
 }
 
 #[derive(Debug)]
@@ -46,6 +51,11 @@ struct Leadership {
 }
 
 impl NodeTracker {
+    /// The event with which the current absence of a broker began.
+    pub(super) fn departure_of(&self, broker: i32) -> Option<usize> {
+        self.brokers.get(&broker)?.departure_event_index
+    }
+
     pub(super) fn has_voters(&self) -> bool {
         self.voters.is_some()
     }
@@ -66,6 +76,7 @@ impl HistoryRecorder {
             life.advance(before, after, self.is_loading_initial_state, self.empty_image.records());
         let state = life.phase;
 
+        let change = change.map(|change| self.refine_return(id, change, record));
         let event = change.map(|change| {
             let release = match (before, after) {
                 (Some(old), Some(new)) if old.registration != new.registration => {
@@ -76,7 +87,12 @@ impl HistoryRecorder {
             let index = self.push_event(ClusterEventKind::Broker(id, change), record);
             self.select_by_fields(index, image_change);
             self.events[index].release_change = release;
-            if matches!(change, BrokerChange::Started | BrokerChange::StartedUncleanly) {
+            if matches!(
+                change,
+                BrokerChange::Started
+                    | BrokerChange::StartedUncleanly
+                    | BrokerChange::StartedAfterTimeout
+            ) {
                 self.events[index].registration_changes = self.registration_changes(image_change);
             }
             if matches!(change, BrokerChange::Down | BrokerChange::StartedUncleanly) {
@@ -86,14 +102,64 @@ impl HistoryRecorder {
             index
         });
         if state != old_state {
+            // It was down, although it came back before Kafka had fenced it.
+            if change == Some(BrokerChange::StartedUncleanly) {
+                self.enter_broker_phase(id, Some(BrokerPhase::Down), event);
+            }
             self.enter_broker_phase(id, state, event);
+        }
+    }
+
+    /// How a broker comes back shows how it had left, unless records are missing in between.
+    pub(super) fn refine_return(
+        &mut self,
+        id: i32,
+        change: BrokerChange,
+        record: RecordRef,
+    ) -> BrokerChange {
+        let Some(tracked) = self.nodes.brokers.get(&id) else { return change };
+        let since = self.intervals[tracked.interval_index].start;
+        let now = self.log_point_of(record);
+        if change == BrokerChange::StartedUncleanly
+            && self.first_unbridged_gap(since, now).is_some()
+        {
+            return BrokerChange::Started;
+        }
+
+        let is_on_record = self.gaps_between(since, now).next().is_none()
+            && self.log().gap_ending_at(since.offset).is_none();
+        if tracked.state != BrokerPhase::Down || !is_on_record {
+            return change;
+        }
+        let Some(index) = tracked.downtime_event_index else { return change };
+        let fencing = &mut self.events[index];
+        match change {
+            BrokerChange::Started if !fencing.may_be_clean_stop => {
+                BrokerChange::StartedAfterTimeout
+            }
+            // A process that is stopping never asks to be unfenced.
+            BrokerChange::UpAgain => {
+                fencing.may_be_clean_stop = false;
+                BrokerChange::Resumed
+            }
+            _ => change,
+        }
+    }
+
+    /// A broker that asks for producer IDs has outlived any earlier silence.
+    pub(super) fn note_sign_of_life(&mut self, record: RecordRef) {
+        let offset = self.log_point_of(record).offset;
+        if let Some(MetadataRecord::ProducerIds(block)) = self.empty_image.records().read(record)
+            && let Some(tracked) = self.nodes.brokers.get_mut(&block.broker_id)
+        {
+            tracked.last_seen = offset;
         }
     }
 
     /// Marks the failure of a broker that may be older than its record, or no failure at all.
     pub(super) fn note_doubts_about_failure(&mut self, id: i32, index: usize) {
         let last_seen = match self.nodes.brokers.get(&id) {
-            Some(tracked) => self.intervals[tracked.interval_index].start.offset,
+            Some(tracked) => tracked.last_seen,
             None => self.history_start.offset,
         };
         let start = self.events[index].start;
@@ -107,7 +173,7 @@ impl HistoryRecorder {
         }
         event.may_be_clean_stop = event.kind == ClusterEventKind::Broker(id, BrokerChange::Down)
             && !is_inferred
-            && !self.partitions.was_just_deposed(NodeId(id), start);
+            && !self.partitions.was_deposed_in(NodeId(id), self.current_batch_end);
     }
 
     /// Ends the broker's interval, and begins the next one with `event`.
@@ -119,11 +185,13 @@ impl HistoryRecorder {
     ) {
         let start = self.event_start(event);
         let mut downtime_event_index = None;
+        let mut departure_event_index = None;
         let mut unknown_since = None;
         if let Some(tracked) = self.nodes.brokers.remove(&id) {
             unknown_since =
                 self.first_unbridged_gap(self.intervals[tracked.interval_index].start, start);
             self.close_interval(tracked.interval_index, start);
+            departure_event_index = tracked.departure_event_index;
             // A broker that is starting is still absent.
             if state == Some(BrokerPhase::Starting) && tracked.state != BrokerPhase::ShuttingDown {
                 downtime_event_index = tracked.downtime_event_index;
@@ -134,6 +202,9 @@ impl HistoryRecorder {
         let Some(state) = state else { return };
         if !matches!(state, BrokerPhase::Up | BrokerPhase::Starting) {
             downtime_event_index = event;
+            departure_event_index = departure_event_index.or(event);
+        } else if state == BrokerPhase::Up {
+            departure_event_index = None;
         }
         let interval_index = self.open_interval(IntervalKind::Broker { id, state }, start);
 
@@ -144,9 +215,14 @@ impl HistoryRecorder {
         {
             self.intervals[interval_index].not_before = unknown_since;
         }
-        self.nodes
-            .brokers
-            .insert(id, TrackedBroker { state, interval_index, downtime_event_index });
+        let tracked = TrackedBroker {
+            state,
+            interval_index,
+            downtime_event_index,
+            departure_event_index,
+            last_seen: start.offset,
+        };
+        self.nodes.brokers.insert(id, tracked);
     }
 
     pub(super) fn static_configs_changed(

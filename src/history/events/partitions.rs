@@ -7,6 +7,7 @@
 
 use super::HistoryRecorder;
 use super::effects::Effect;
+use super::effects::shared_outages::AbsentReplica;
 use super::index::StepKind;
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::sort::sort_by_key;
@@ -36,6 +37,8 @@ pub(super) struct PartitionTracker {
     pending_since: Option<PointInTime>,
     /// Whether any of them has shrunk an ISR.
     has_pending_shrink: bool,
+    /// The absent replicas of the partitions that they take offline.
+    pending_absent_replicas: Vec<AbsentReplica>,
     /// The batch in which each broker last lost a leadership, whether that is selected or not.
     last_depositions: HashMap<NodeId, Option<PointInTime>>,
     /// The offline partitions, each with its index in `outages`.
@@ -79,6 +82,10 @@ pub(super) struct RecordedTransition {
 impl PartitionTransition {
     pub(super) fn at(self, topic: Uuid, partition: i32, record: RecordRef) -> RecordedTransition {
         RecordedTransition { record, topic, partition, transition: self, former_isr: None }
+    }
+
+    pub(super) fn goes_offline(&self) -> bool {
+        self.old_leader.0 >= 0 && self.new_leader.0 < 0
     }
 
     /// Whether people look for it under the name of its topic.
@@ -125,9 +132,12 @@ impl CandidateCause {
         match self.change {
             // Only an operator changes the replicas, however soon after a broker's event.
             _ if change.replica_change.is_some() => false,
-            B::FirstUp | B::UpAgain => has_new_leader && change.new_leader == self.broker,
+            B::FirstUp | B::UpAgain | B::Resumed => {
+                has_new_leader && change.new_leader == self.broker
+            }
             B::FirstRegistered
             | B::Started
+            | B::StartedAfterTimeout
             | B::CertificatesReloaded
             | B::UnknownIdUnregistered => false,
             _ if has_new_leader => change.old_leader == self.broker,
@@ -142,9 +152,13 @@ impl PartitionTracker {
         self.pending_since.is_some_and(|first| now.millis_since(first) > MAX_CAUSE_DELAY_MS)
     }
 
-    pub(super) fn was_just_deposed(&self, broker: NodeId, now: PointInTime) -> bool {
-        let last = self.last_depositions.get(&broker).copied().flatten();
-        last.is_some_and(|last| now.millis_since(last) <= MAX_CAUSE_DELAY_MS)
+    pub(super) fn was_deposed_in(&self, broker: NodeId, batch_end: Option<PointInTime>) -> bool {
+        self.last_depositions.get(&broker) == Some(&batch_end)
+    }
+
+    /// The event that took a partition offline, if it still is.
+    pub(super) fn cause_of_outage(&self, partition: (Uuid, i32)) -> Option<usize> {
+        self.outages[*self.outage_by_partition.get(&partition)?].event_index
     }
 
     pub(super) fn known_topic_name(&self, topic: Uuid) -> Option<Arc<str>> {
@@ -204,6 +218,7 @@ impl HistoryRecorder {
 
     pub(super) fn name_topic(&mut self, topic: &Topic) {
         self.partitions.topic_names.insert(topic.id(), topic.name().clone());
+        self.note_if_name_is_selected(topic.name());
     }
 
     pub(super) fn topic_created(&mut self, record: RecordRef, topic: &Topic) {
@@ -330,7 +345,7 @@ impl HistoryRecorder {
             self.flush_pending_shrinks();
         }
         self.track_isr_returns(topic, after);
-        if before.leader() != after.leader() {
+        if before.leader() != after.leader() && keeps_replicas {
             self.note_deposition(before.leader());
         }
         let is_unclean = selected.leader
@@ -340,6 +355,7 @@ impl HistoryRecorder {
         let change = PartitionTransition {
             old_leader: if selected.leader { before.leader() } else { after.leader() },
             new_leader: after.leader(),
+
             election: is_unclean.then_some(ElectionLoss::Possible),
             has_isr_shrunk: selected.isr
                 && keeps_replicas
@@ -358,7 +374,22 @@ impl HistoryRecorder {
             self.index_step(topic, after.id(), record, step);
             self.track_under_replicated(!is_under_replicated, is_under_replicated, record);
         }
+        if change.goes_offline() {
+            self.note_absent_replicas(topic, after, record);
+        }
         self.queue_transition(change, (topic, after.id()), record, Some(before.isr_record()));
+    }
+
+    pub(super) fn note_absent_replicas(
+        &mut self,
+        topic: Uuid,
+        offline: &Partition,
+        record: RecordRef,
+    ) {
+        for departure in self.departures_of_replicas(offline) {
+            let replica = AbsentReplica { partition: (topic, offline.id()), record, departure };
+            self.partitions.pending_absent_replicas.push(replica);
+        }
     }
 
     pub(super) fn note_deposition(&mut self, leader: NodeId) {
@@ -495,6 +526,10 @@ impl HistoryRecorder {
         }
         transitions.clear();
         self.partitions.pending_transitions = transitions;
+
+        for replica in std::mem::take(&mut self.partitions.pending_absent_replicas) {
+            self.share_offline_partition(replica);
+        }
     }
 
     fn add_isr_departures_to_event(&mut self, index: usize, transitions: &[RecordedTransition]) {

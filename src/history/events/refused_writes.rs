@@ -8,7 +8,7 @@ use super::index::StepKind;
 use crate::base::ids::Uuid;
 use crate::history::event_finder::EventFinder;
 use crate::history::{AffectedPartitions, Elapsed, IntervalKind, PointInTime};
-use crate::image::{Broker, Change, Image, Partition, RecordResolver, Topic};
+use crate::image::{Broker, Change, FieldSet, Image, Partition, RecordResolver, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::ServerProperties;
 use crate::model::availability::{MIN_ISR_KEY, inherited_min_isr, topic_min_isr};
@@ -35,6 +35,8 @@ pub(super) struct RefusalTracker {
     all: Vec<Refusal>,
     /// How many of them have been added to their events.
     attributed_count: usize,
+    /// For those that have not: the index in `all`, and an event that had taken a replica away.
+    departures: Vec<(usize, usize)>,
     /// The partitions that refuse writes, each with its index in `all`.
     open_by_partition: HashMap<(Uuid, i32), usize>,
     /// How many of these each open interval has.
@@ -172,7 +174,16 @@ impl HistoryRecorder {
                 && let Some(partition) = topic.partition(number)
                 && self.refusals.refuses(topic, partition, image)
             {
+                let earlier_count = self.refusals.all.len();
                 self.begin_refusal(id, number, record);
+                if self.refusals.all.len() > earlier_count
+                    && let Some(known) =
+                        image.known_of_partition(id, partition).get(FieldSet::REPLICAS)
+                {
+                    for departure in self.departures_of_replicas(known) {
+                        self.share_latest_refusal(record, departure);
+                    }
+                }
             } else {
                 self.end_refusal(id, number, record);
             }
@@ -202,6 +213,14 @@ impl HistoryRecorder {
         if let IntervalKind::WritesRefused(affected) = &mut self.intervals[index].kind {
             affected.add(&self.partitions.topic_name(topic), number);
         }
+    }
+
+    /// Notes that the event `departure` had taken away a replica that the partition now lacks.
+    pub(super) fn share_latest_refusal(&mut self, record: RecordRef, departure: usize) {
+        let Some(&Refusal { topic, partition, .. }) = self.refusals.all.last() else { return };
+        let step = StepKind::RefusesWithoutReplica { event: departure as u32 };
+        self.index_step(topic, partition, record, step);
+        self.refusals.departures.push((self.refusals.all.len() - 1, departure));
     }
 
     fn refusal_interval_at(&mut self, point: PointInTime) -> usize {
@@ -260,6 +279,14 @@ impl HistoryRecorder {
             effects.record(Effect::RefusedWrites, refusal.topic, refusal.partition, name);
             if let Some(elapsed) = refusal.duration.or(so_far) {
                 effects.add_duration(Effect::RefusedWrites, elapsed);
+            }
+        }
+
+        for (position, departure) in std::mem::take(&mut self.refusals.departures) {
+            let Refusal { topic, partition, start, .. } = self.refusals.all[position];
+            if let Some(index) = finder.find(start.offset) {
+                let cause = self.emitted_event_count + index;
+                self.share_outage(departure, cause, Effect::RefusedWrites, (topic, partition));
             }
         }
     }

@@ -5,10 +5,12 @@ use super::HistoryRecorder;
 use crate::diff::{Action, SelectionTerm, for_each_record_diff};
 use crate::history::{
     BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Interval, IntervalKind,
+    changed_object,
 };
 use crate::image::Change;
-use crate::model::{Id, Kind, RecordSubject};
+use crate::model::{Id, Kind, RecordSubject, Selector};
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 /// Whether any event can be about what a term names.
 pub(crate) fn has_events_for(term: &SelectionTerm) -> bool {
@@ -70,18 +72,39 @@ impl HistoryRecorder {
         });
     }
 
-    /// How many removed objects may be left out because only their IDs are known.
-    pub(crate) fn count_unknown_removals(&self) -> u64 {
-        let mut count = 0;
-        for event in self.events.iter().filter(|event| !event.is_object_selected) {
-            if let Some(kind) = event.kind_removed_by_id()
-                && self.options.selection.can_select(kind)
-                && self.options.bounds.overlaps(event.start, event.end)
+    /// Keeps the removal of an object that may be a selected one, since only its ID is known.
+    pub(super) fn select_if_uncertain(&mut self, index: usize) {
+        let event = &self.events[index];
+        if event.is_object_selected || event.kind_removed_by_id().is_none() {
+            return;
+        }
+        let Some((id, _)) = changed_object(event) else { return };
+
+        let kind = id.kind();
+        let names_another = |selector: &Selector| match selector {
+            _ if !selector.names_specific_objects() => false,
+            // The topic is older than the files, so no other one has had its name since.
+            Selector::Named(Kind::Topic, name) | Selector::Partition(name, _)
+                if kind == Kind::Topic =>
             {
-                count += 1;
+                selector.names_topic_by_id() || self.taken_topic_names.contains(&**name)
+            }
+            Selector::Named(named_kind, _) => *named_kind == kind,
+            _ => false,
+        };
+        self.events[index].is_uncertain =
+            self.options.selection.may_select_removal(id, &names_another);
+    }
+
+    pub(super) fn note_if_name_is_selected(&mut self, topic: &Arc<str>) {
+        for term in self.options.selection.wanted_terms() {
+            if let SelectionTerm::Objects(selector) = term
+                && let Selector::Named(Kind::Topic, name) | Selector::Partition(name, _) = selector
+                && **name == **topic
+            {
+                self.taken_topic_names.insert(Arc::clone(topic));
             }
         }
-        count
     }
 
     /// Whether particular partitions are asked for, and so every broker event that hits them.

@@ -139,11 +139,11 @@ impl Incident<'_> {
         }
         let outages = Thousands(alike.len() as u64);
         let periods = unwritable_periods(intervals());
-        let total_ms = periods.iter().map(|it| it.duration().ms).fold(0, i64::saturating_add);
+        let total = periods.iter().map(|it| it.duration()).fold(Elapsed::ended(0), Elapsed::plus);
         html! {
             (partitions) " not writable in " (outages) " outages"
             (worst.interval.ongoing_suffix())
-            (format!(" ({:#} in total)", Elapsed::ended(total_ms)))
+            (format!(" ({total:#} in total)"))
         }
     }
 

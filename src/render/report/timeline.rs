@@ -67,15 +67,7 @@ struct Bar<'a> {
 
 impl LaneInterval {
     pub(super) fn duration_text(&self) -> String {
-        let is_cut = self.interval.duration().is_lower_bound() || self.interval.began_before_log;
-        let bound = if is_cut || self.interval.follows_crash {
-            "≥ "
-        } else if !self.interval.durations().are_alike() {
-            "up to "
-        } else {
-            ""
-        };
-        format!("{bound}{:#}", self.interval.duration())
+        format!("{:#}", self.interval.durations())
     }
 }
 
@@ -85,7 +77,7 @@ impl Bar<'_> {
             (IntervalKind::QuorumLeader { id: Some(id), .. }, 1) => format!("controller {id}"),
             _ if self.longest.severity <= BarSeverity::AccessChange => String::new(),
             (_, 1) => self.longest.duration_text(),
-            (_, count) => format!("{count}×, longest {}", self.longest.duration_text()),
+            (_, count) => format!("{count}×, longest {:#}", self.longest.interval.duration()),
         }
     }
 }
@@ -170,6 +162,7 @@ impl Timeline {
                 start: event.start,
                 end: event.start,
                 follows_crash: false,
+                may_be_clean_stop: false,
                 began_before_log: false,
                 may_miss_partitions: false,
                 is_ongoing: false,
@@ -222,7 +215,7 @@ impl Timeline {
                 @for severity in BarSeverity::ALL.into_iter().filter(is_used) {
                     span.(severity.name()) { (severity.label()) }
                 }
-                "≥ began before the log, or has not ended"
+                "≥ may have begun earlier, or has not ended"
             }
         }
     }

@@ -215,7 +215,9 @@ fn only_moves_leaders(event: &ClusterEvent) -> bool {
         event.kind,
         ClusterEventKind::Restart { .. } | ClusterEventKind::OtherPartitionChanges
     );
-    is_planned && (event.effects.is_empty() || event.effects.only_moves_leaders())
+    is_planned
+        && event.severity().is_none()
+        && (event.effects.is_empty() || event.effects.only_moves_leaders())
 }
 
 /// Marks a lane as up between two times. They default to the ends of the history.

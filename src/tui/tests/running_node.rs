@@ -225,12 +225,12 @@ fn durations_count_with_the_clock() {
     node.idle_for_seconds(24);
     line_with(&node.model, &["✗ 2", "down 24s"]);
     // An event lasts up to the last record.
-    line_with(&node.model, &["broker 2 stopped or down for 23s"]);
+    line_with(&node.model, &["broker 2 stopped or down for at least 23s"]);
 
     node.wait_seconds(2);
     line_with(&node.model, &["✗ 2", "down 26s"]);
 
     keys(&mut node.model, ":broker:2<Enter>");
     node.idle_for_seconds(4);
-    line_with(&node.model, &["broker 2 stopped or down for 29s"]);
+    line_with(&node.model, &["broker 2 stopped or down for at least 29s"]);
 }

@@ -40,7 +40,7 @@ fn which_topics_were_hit_by_the_outage_saved_as_csv() {
         Vec::from_iter(saved(&mut model, "hit.csv").lines()),
         [
             "topic,was,from,how long,cause",
-            "audit,offline,2026-12-07T16:57:02Z,for 48m so far,broker 2 down"
+            "audit,offline,2026-12-07T16:57:02Z,for at least 48m so far,broker 2 down"
         ]
     );
 

@@ -410,9 +410,9 @@ fn two_snapshots_without_names_are_two_states() {
 #[test]
 fn latest_events_do_not_tell_the_future() {
     let mut model = open_overview(DEMO, (160, 50));
-    line_with(&model, &["broker 2 down for 48m so far"]);
+    line_with(&model, &["broker 2 down for at least 48m so far"]);
     keys(&mut model, ":17:00<Enter>");
-    line_with(&model, &["broker 2 down for 2m"]);
+    line_with(&model, &["broker 2 down for at least 2m"]);
     keys(&mut model, ":12:50<Enter>");
     line_with(&model, &["broker 2 shut down for 4m"]);
     assert!(!text(&model).contains("rolling restart"), "{}", text(&model));

@@ -69,6 +69,13 @@ impl Matcher {
         matches!(self.syntax, Syntax::Empty)
     }
 
+    /// A matcher for each word, if it is plain text with several.
+    pub(crate) fn split_into_words(&self) -> Option<Vec<Self>> {
+        let is_plain = matches!(self.syntax, Syntax::Literal(_)) && !self.negated;
+        let words: Vec<Self> = self.pattern().split_whitespace().map(Self::new).collect();
+        (is_plain && words.len() > 1).then_some(words)
+    }
+
     /// The bytes of `text` that the pattern matches, regardless of negation.
     pub(crate) fn find(&self, text: &str) -> Option<Range<usize>> {
         match &self.syntax {

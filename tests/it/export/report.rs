@@ -76,7 +76,7 @@ fn page_agrees_with_audit_and_history() {
     );
     // The time without a leader, audit-0 during the restart of broker 2, and the outage at the end.
     let labels = captures(r#"<text class="label[^>]*>([^<]*)"#, &page);
-    for length in ["up to 23s", "6m 12s", "≥ 48m"] {
+    for length in ["up to 24s", "6m 12s", "≥ 48m"] {
         assert!(
             labels.iter().any(|label| label == length) && section(&page, 2).contains(length),
             "{labels:?}"

@@ -725,3 +725,40 @@ fn a_broker_is_not_blamed_for_new_replicas() {
     assert_eq!(lines(script(shrink)), ["partitions-changed partition:t-0", "broker-down broker:1"]);
     assert_eq!(lines(script(leader(0, 2))), ["broker-down broker:1"]);
 }
+
+#[test]
+fn a_broker_that_was_never_fenced_was_down_all_the_same() {
+    let dir = LogScript::new()
+        .batch_at(10, &[registration(1, 2, &[])])
+        .batch_at(12, &[flag(1, "Fenced", -1)])
+        .write();
+    let intervals =
+        rows(dir.path(), &["broker:1", "--intervals"], &["interval", "durationIsLowerBound"]);
+    assert_eq!(intervals[1], json!(["broker-down", true]));
+    let events =
+        rows(dir.path(), &["--from", "7"], &["event", "durationMs", "durationIsLowerBound"]);
+    assert_eq!(events[0], json!(["broker-started-uncleanly", 2000, true]));
+}
+
+#[test]
+fn missing_records_may_hide_a_controlled_shutdown() {
+    let mut script = LogScript::new();
+    script.log.end.0 += 10;
+    let events = lines(script.batch_at(10, &[registration(1, 2, &[])]));
+    assert_eq!(events, ["missing", "broker-started broker:1"]);
+}
+
+#[test]
+fn only_a_broker_with_a_replica_shares_refused_writes() {
+    let isr = |ids: &[i32]| partition_change(0).set("TopicId", U).set("Isr", ids.to_vec());
+    for (replicas, severity) in [(&[1, 2][..], json!(null)), (&[1, 2, 3], json!("error"))] {
+        let dir = LogScript::new()
+            .batch_at(1, &[topic("u", U), partition(U, 0, replicas)])
+            .batch_at(2, &[config(2, "u", "min.insync.replicas", Some("2"))])
+            .batch_at(10, &[flag(3, "InControlledShutdown", 1), isr(&[1, 2])])
+            .batch_at(20, &[isr(&[1])])
+            .write();
+        let events = rows(dir.path(), &["broker:3", "--from", "7"], &["severity"]);
+        assert_eq!(events, json!([[severity]]));
+    }
+}

@@ -20,6 +20,8 @@ mod partial_pages;
 #[cfg(feature = "cli")]
 mod past;
 #[cfg(feature = "cli")]
+mod postmortem;
+#[cfg(feature = "cli")]
 mod rewind;
 #[cfg(feature = "cli")]
 mod same_answers;

@@ -117,14 +117,14 @@ fn records_counts_the_removals_that_it_cannot_resolve() {
 }
 
 #[test]
-fn history_counts_the_removals_that_it_cannot_resolve() {
+fn history_marks_the_removals_that_it_cannot_resolve() {
     let dir = tempfile::tempdir().unwrap();
     let mut log = LogBuilder { end: Offset(100), ..LogBuilder::default() };
     log.append(WRITE_TIME, &[remove_acl(ALLOW)]);
     log.write(dir.path());
     for (term, is_noted) in [("user:*", true), ("acls", false), ("quotas", false)] {
         let ran = kraftlens(["history", arg(dir.path()), "--only", term]);
-        assert_eq!(ran.err.contains("1 removal"), is_noted, "{term}: {}", ran.err);
+        assert_eq!(ran.out.contains("uncertain"), is_noted, "{term}: {}", ran.out);
     }
 }
 
@@ -133,7 +133,7 @@ fn a_topic_that_was_deleted_by_its_id_is_not_passed_over() {
     for (copy, is_noted) in [("aged/kept", true), ("aged/whole", false)] {
         let ran =
             kraftlens(["history", arg(&samples().join(copy)), "invoices", "--only", "topics"]);
-        assert_eq!(ran.err.contains("not shown"), is_noted, "{}", ran.err);
+        assert_eq!(ran.out.contains("uncertain"), is_noted, "{}", ran.out);
     }
 }
 

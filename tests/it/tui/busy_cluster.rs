@@ -69,6 +69,15 @@ fn short_lived_objects_are_folded_but_can_be_found() {
 }
 
 #[test]
+fn words_narrow_the_timeline() {
+    let (_dir, mut browser) = open_with_changes(&[]);
+    browser.press("2").wait_for_screen();
+    let screen = browser.press("/deleted ci-17<Enter>").wait_for_screen();
+    assert!(screen.contains("topic ci-17 deleted"), "{screen}");
+    assert!(!screen.contains("ci-17 created") && !screen.contains("ci-18"), "{screen}");
+}
+
+#[test]
 fn what_is_risky_is_not_folded_even_if_it_was_undone() {
     let retention = |value| config(2, "t", "retention.ms", value);
     for (changes, text) in [
@@ -119,6 +128,8 @@ fn history_folds_like_the_browser_but_only_on_a_terminal() {
         (&[][..], true, true),
         (&[], false, false),
         (&["-v"], true, false),
+        (&["--ignore", "isr"], true, true),
+        (&["--only", "important", "-o", "markdown"], false, true),
         (&["--only", "topics"], true, false),
     ] {
         let args = [&["history", dir.path().to_str().unwrap()], options].concat();

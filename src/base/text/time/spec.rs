@@ -7,6 +7,9 @@ use crate::base::text::{BareTime, DAY_MS, parse_time};
 const SECOND_MS: i64 = 1000;
 const MINUTE_MS: i64 = 60 * SECOND_MS;
 const HOUR_MS: i64 = 60 * MINUTE_MS;
+/// In the order in which they follow from 1970-01-01 on.
+const WEEKDAYS: [&str; 7] =
+    ["thursday", "friday", "saturday", "sunday", "monday", "tuesday", "wednesday"];
 
 /// Text that is not a valid time.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -28,6 +31,8 @@ pub(crate) enum TimeSpec {
     TimeOfDayMs(i64),
     /// `01-05`, `01-05 14:00`, as screens show a date without its year.
     DayWithoutYear { month: u8, day: u8, time_of_day_ms: i64 },
+    /// `fri 03:20`: on the last such day in the log.
+    Weekday { days_after_thursday: i64, time_of_day_ms: i64 },
 }
 
 impl std::str::FromStr for TimeSpec {
@@ -60,6 +65,7 @@ impl TimeSpec {
             Self::Exact(Timestamp(ms))
             | Self::MsFromLastMidnight(ms)
             | Self::TimeOfDayMs(ms)
+            | Self::Weekday { time_of_day_ms: ms, .. }
             | Self::DayWithoutYear { time_of_day_ms: ms, .. } => *ms = end_of_second(*ms),
             Self::RelativeMs(_) => {}
         }
@@ -77,6 +83,13 @@ impl TimeSpec {
             } else {
                 span
             }));
+        }
+        // Without a time of day, `mon` is more likely the beginning of a name.
+        if let Some((day, clock)) = text.split_once(' ')
+            && let Some(days_after_thursday) = parse_weekday(day)
+        {
+            let time_of_day_ms = parse_time_of_day_ms(clock.trim())?;
+            return Ok(Self::Weekday { days_after_thursday, time_of_day_ms });
         }
         let (day, clock) = text.split_once([' ', 'T']).unwrap_or((text, ""));
         let time = if clock.trim().is_empty() { 0 } else { parse_time_of_day_ms(clock.trim())? };
@@ -107,6 +120,11 @@ impl TimeSpec {
                 } else {
                     today
                 }
+            }
+            Self::Weekday { days_after_thursday, time_of_day_ms } => {
+                let last_day = wall_clock(log_end).0.div_euclid(DAY_MS);
+                let days_ago = (last_day - days_after_thursday).rem_euclid(7);
+                after_midnight(log_end, time_of_day_ms - days_ago * DAY_MS)
             }
             Self::DayWithoutYear { month, day, time_of_day_ms } => {
                 // A period may end a few days after the log does.
@@ -139,6 +157,13 @@ fn is_clock_with_seconds(word: &str) -> bool {
 
 fn end_of_second(ms: i64) -> i64 {
     ms.saturating_add(SECOND_MS - 1 - ms.rem_euclid(SECOND_MS))
+}
+
+/// `fri` or `Friday`: the days after a Thursday.
+fn parse_weekday(text: &str) -> Option<i64> {
+    let text = text.to_ascii_lowercase();
+    let index = WEEKDAYS.iter().position(|day| text.len() >= 3 && day.starts_with(&text))?;
+    i64::try_from(index).ok()
 }
 
 /// `01-05`.
@@ -250,6 +275,8 @@ mod tests {
             ("03-04 14:00:05", "2026-03-04T14:00:05Z"),
             ("12-31", "2025-12-31T00:00:00Z"),
             ("02-29", "2024-02-29T00:00:00Z"),
+            ("fri 03:20", "2026-02-27T03:20:00Z"),
+            ("Monday 03:20", "2026-03-02T03:20:00Z"),
             ("today", "2026-03-02T00:00:00Z"),
             ("-2h30m", "2026-03-02T06:30:00Z"),
             ("+90 s", "2026-03-02T09:01:30Z"),
@@ -262,6 +289,7 @@ mod tests {
         for text in [
             "",
             "x",
+            "mon",
             "14",
             "02-30",
             "2026-01-01 14:00 CET",

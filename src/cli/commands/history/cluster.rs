@@ -3,7 +3,9 @@
 use super::rows::{DocumentFooter, EventRow, IntervalRow, begin_rows, event_rows};
 use super::{DayHeadings, HistoryArgs, HistoryFormat, gaps_page, markdown};
 use crate::base::ids::Timestamp;
-use crate::base::text::{DAY_MS, HumanTime, Thousands, counted, shell_quote, wall_clock};
+use crate::base::text::{
+    DAY_MS, HumanTime, Thousands, counted, shell_quote, to_sentence, wall_clock,
+};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::object_name::absence_error;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome};
@@ -23,7 +25,11 @@ use crate::render::formats::rows::RowFormat;
 use crate::render::records::formats::formatter::describe_divergence;
 use crate::render::time_axis::format_since;
 use crate::render::{Page, Row, Tone, UNKNOWN_DELETER_NOTE};
+use std::borrow::Cow;
 use std::io;
+
+/// A terminal folds the uncertain removals of a history that has more.
+const MAX_UNFOLDED_UNCERTAIN_EVENTS: usize = 5;
 
 pub(super) fn run(
     args: &HistoryArgs,
@@ -56,14 +62,15 @@ pub(super) fn run(
     let may_exist =
         |selector: &Selector| state.has_unaccepted_damage() || is_mentioned_in_log(selector, &log);
     args.selection.check_names_exist(&[state.image()], may_exist)?;
+    let mut doubts = Vec::new();
     if let Some(object) = &args.object {
-        check_object(object, &state, bounds, global)?;
+        doubts.extend(check_object(object, &state, bounds, global)?);
     }
 
-    if !args.intervals {
-        global.note_unknown_removals(recorder.count_unknown_removals());
-    }
     let history = recorder.finish();
+    if history.coverage.may_miss_outages && options.selection.can_select(Kind::Partition) {
+        doubts.push(Coverage::MAY_MISS_OUTAGES.to_owned());
+    }
     let gaps = history.coverage.gaps(bounds);
     let damage = Damage::of_state(&state);
     let caveats = Caveats { gaps: &gaps, contradictions: &contradictions, damage: &damage };
@@ -78,23 +85,36 @@ pub(super) fn run(
         if args.intervals {
             add_intervals(&history, args.verbose, &mut page);
         } else {
-            let folds =
-                console.is_terminal && !args.verbose && options.selection.selects_everything();
+            let asks_for_objects = options.selection.wanted_terms().next().is_some();
+            let folding = if !console.is_terminal || args.verbose {
+                Folding::Nothing
+            } else if asks_for_objects {
+                Folding::UncertainRemovals
+            } else {
+                Folding::LessImportant
+            };
             add_problems_at_start(&history.problems_at_start(bounds), args.verbose, &mut page);
-            add_events(args, &history, folds, &mut page);
+            add_events(args, &history, folding, &mut page);
         }
-        add_end_of_period(bounds, &mut page);
+        if let Some(sentence) = describe_end_of_period(bounds) {
+            page.blank_line();
+            page.line(sentence, Tone::Dim);
+        }
         console.show(&page)?;
+    } else if let Some(format) = args.format.row_format() {
+        print_rows(args, format, &state, &history, caveats, console)?;
     } else {
-        print_table(args, &state, &history, bounds, caveats, console)?;
+        let mut sentences = caveats.sentences();
+        for defect in state.lost_records().iter() {
+            sentences.push(to_sentence(&format!("events may be missing: {}", defect.summary)));
+        }
+        sentences.extend(explain_lack_of_records(&history, bounds).map(to_sentence));
+        sentences.extend(doubts.iter().map(|doubt| to_sentence(doubt)));
+        print_markdown(args, &history, bounds, sentences, console)?;
     }
 
-    let is_covered = history.coverage.covers_any(bounds);
-    if !is_covered {
-        console.note(Coverage::NOT_COVERED)?;
-    } else if history.replayed_range.is_none() {
-        let hint = "a snapshot has no history; open the whole metadata directory to read the log";
-        console.note(hint)?;
+    if let Some(reason) = explain_lack_of_records(&history, bounds) {
+        console.note(reason)?;
     } else if history.events.is_empty() && !args.intervals && damage.is_empty() {
         let note = if history.problems_at_start(bounds).is_empty() {
             "no events; `kraftlens records` lists every record"
@@ -105,25 +125,50 @@ pub(super) fn run(
     } else if history.intervals.is_empty() && args.intervals && damage.is_empty() {
         global.queue_note("no outages match; without --intervals, events are listed".to_owned());
     }
-
-    if history.coverage.may_miss_outages && options.selection.can_select(Kind::Partition) {
-        global.queue_note(Coverage::MAY_MISS_OUTAGES.to_owned());
+    for doubt in doubts {
+        global.queue_note(doubt);
     }
 
     let mut outcome = Outcome::new(&global.defects_with_newest_snapshot(&log, &state)?);
     outcome.is_negative_verdict = state.has_unaccepted_damage();
-    outcome.has_failed = !is_covered;
+    outcome.has_failed = !history.coverage.covers_any(bounds);
     Ok(outcome)
 }
 
-/// Fails for a name that the files never mention, and notes the object's records that are no events
-/// because they were not applied.
+fn explain_lack_of_records(
+    history: &ClusterHistory,
+    bounds: HistoryBounds,
+) -> Option<&'static str> {
+    if !history.coverage.covers_any(bounds) {
+        Some(Coverage::NOT_COVERED)
+    } else if history.replayed_range.is_none() {
+        Some("a snapshot has no history; open the whole metadata directory to read the log")
+    } else {
+        None
+    }
+}
+
+/// Applies `--only important`. The history keeps all events, as they are the causes of intervals.
+fn listed_events<'a>(
+    args: &HistoryArgs,
+    history: &'a ClusterHistory,
+    ranking: &EventRanking,
+) -> Cow<'a, [ClusterEvent]> {
+    if args.only_important {
+        history.events.iter().filter(|event| ranking.is_important(event)).cloned().collect()
+    } else {
+        Cow::Borrowed(&history.events)
+    }
+}
+
+/// Fails for a name that the files never mention. Returns a note on the object's records that are
+/// no events because they were not applied.
 fn check_object(
     object: &ObjectName,
     state: &State,
     bounds: HistoryBounds,
     global: &GlobalArgs,
-) -> Result<(), Failure> {
+) -> Result<Option<String>, Failure> {
     let log = state.image().log();
     if object.selector.names_specific_objects() {
         let resolved = object.resolve(state.image());
@@ -142,24 +187,40 @@ fn check_object(
     if state.defects().is_empty()
         && state.transactions().iter().all(|it| matches!(it.end, TransactionEnd::Committed(_)))
     {
-        return Ok(());
+        return Ok(None);
     }
     let mut count = 0;
     let add = |event: &ObjectEvent<'_>| count += u64::from(event.kind.is_unapplied());
     ObjectHistory::new(log, object.selector.clone(), bounds, add).read(log, &());
-    if count > 0 {
-        let records = counted(Thousands(count), "record was", "records were");
-        let command = format!("kraftlens records PATH {} --changes", shell_quote(&object.text));
-        global.queue_note(format!("{records} not applied normally; see `{command}`"));
+    if count == 0 {
+        return Ok(None);
     }
-    Ok(())
+    let records = counted(Thousands(count), "record was", "records were");
+    let command = format!("kraftlens records PATH {} --changes", shell_quote(&object.text));
+    Ok(Some(format!("{records} not applied normally; see `{command}`")))
 }
 
-fn print_table(
+fn print_markdown(
     args: &HistoryArgs,
-    state: &State,
     history: &ClusterHistory,
     bounds: HistoryBounds,
+    caveats: Vec<String>,
+    console: &mut Console<'_>,
+) -> io::Result<()> {
+    markdown::begin(args, bounds, caveats, console.out)?;
+    if args.intervals {
+        return markdown::write_intervals(history, args.verbose, console.out);
+    }
+    markdown::write_problems_at_start(&history.problems_at_start(bounds), console.out)?;
+    let events = listed_events(args, history, &EventRanking::new(history));
+    markdown::write_events(&events, args.verbose, console.out)
+}
+
+fn print_rows(
+    args: &HistoryArgs,
+    format: RowFormat,
+    state: &State,
+    history: &ClusterHistory,
     caveats: Caveats<'_>,
     console: &mut Console<'_>,
 ) -> io::Result<()> {
@@ -168,21 +229,12 @@ fn print_table(
         .iter()
         .map(|interval| IntervalRow::new(interval, history.cause(interval)));
 
-    match args.format.row_format() {
-        None => {
-            markdown::begin(args, bounds, caveats, console.out)?;
-            if args.intervals {
-                markdown::write_intervals(history, args.verbose, console.out)
-            } else {
-                markdown::write_problems_at_start(&history.problems_at_start(bounds), console.out)?;
-                markdown::write_events(&history.events, args.verbose, console.out)
-            }
-        }
-        Some(RowFormat::Jsonl) if args.intervals => {
+    match format {
+        RowFormat::Jsonl if args.intervals => {
             let mut writer = begin_rows(RowFormat::Jsonl, None, caveats, "", console.out)?;
             intervals.try_for_each(|row| writer.write(&row, console.out))
         }
-        Some(RowFormat::Csv) if args.intervals => {
+        RowFormat::Csv if args.intervals => {
             let header = IntervalRow::CSV_HEADER;
             let mut writer =
                 begin_rows(RowFormat::Csv, None, Caveats::default(), header, console.out)?;
@@ -193,10 +245,11 @@ fn print_table(
             }
             intervals.try_for_each(|row| writer.write(&row, console.out))
         }
-        Some(format) => {
+        _ => {
             let mut writer =
                 begin_rows(format, Some(state), caveats, EventRow::CSV_HEADER, console.out)?;
-            for row in event_rows(&history.events, &mut 0) {
+            let ranking = EventRanking::new(history);
+            for row in event_rows(&listed_events(args, history, &ranking), &ranking, &mut 0) {
                 writer.write(&row, console.out)?;
             }
             writer.end(&DocumentFooter { intervals: intervals.collect() }, console.out)
@@ -230,14 +283,16 @@ pub(super) fn follow(
     let mut next_id = 0;
     loop {
         recorder = following.live_state.apply_new_records(recorder);
-        let events = recorder.take_new_events();
+        let new = ClusterHistory { events: recorder.take_new_events(), ..Default::default() };
+        let ranking = EventRanking::new(&new);
+        let events = listed_events(args, &new, &ranking);
         if let Some(writer) = &mut writer {
-            for row in event_rows(&events, &mut next_id) {
+            for row in event_rows(&events, &ranking, &mut next_id) {
                 writer.write(&row, console.out)?;
             }
         } else {
             let mut page = Page::default();
-            for event in &events {
+            for event in events.iter() {
                 add_event(event, 0, args.verbose, &mut days, &mut page);
             }
             console.show(&page)?;
@@ -288,7 +343,7 @@ fn add_intervals(history: &ClusterHistory, verbose: bool, page: &mut Page) {
         } else {
             String::new()
         };
-        let text = format!("{} {}{cause}{earlier}", interval.title(), interval.describe_length());
+        let text = format!("{}{cause}{earlier}", interval.summary());
         days.add_line(
             interval.start.time,
             text,
@@ -298,10 +353,29 @@ fn add_intervals(history: &ClusterHistory, verbose: bool, page: &mut Page) {
     }
 }
 
-/// With `folds`, a long history lists only its most important events, as the browser does.
-fn add_events(args: &HistoryArgs, history: &ClusterHistory, folds: bool, page: &mut Page) {
-    let ranked = EventRanking::new(history).rank(&history.events);
-    let runs = if folds { split_into_folds(&ranked) } else { ranked.chunks(1).collect() };
+/// Which events share a line if there are many.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Folding {
+    Nothing,
+    /// As in the browser.
+    LessImportant,
+    /// All that is known to match a selection is listed.
+    UncertainRemovals,
+}
+
+fn add_events(args: &HistoryArgs, history: &ClusterHistory, folding: Folding, page: &mut Page) {
+    let ranking = EventRanking::new(history);
+    let events = listed_events(args, history, &ranking);
+    let ranked = ranking.rank(&events);
+    let uncertain_count = events.iter().filter(|event| event.is_uncertain).count();
+    let runs = match folding {
+        Folding::LessImportant => split_into_folds(&ranked),
+        Folding::UncertainRemovals if uncertain_count > MAX_UNFOLDED_UNCERTAIN_EVENTS => {
+            ranked.chunk_by(|(_, a), (_, b)| a.is_uncertain && b.is_uncertain).collect()
+        }
+        _ => ranked.chunks(1).collect(),
+    };
+
     let mut days = DayHeadings::default();
     for run in &runs {
         if let [(_, first), .., (_, last)] = run {
@@ -314,12 +388,17 @@ fn add_events(args: &HistoryArgs, history: &ClusterHistory, folds: bool, page: &
 
     let is_deletion = |event: &ClusterEvent| {
         matches!(event.kind, ClusterEventKind::Topic { change: TopicChange::Deleted, .. })
+            && !event.is_uncertain
     };
-    let hint = if runs.len() < ranked.len() {
-        "Less important events are folded. Use -v to list them all, or select some with --only."
-    } else if args.object.is_some() && history.events.iter().any(is_deletion) {
+    let hint = if runs.len() < ranked.len() && folding == Folding::UncertainRemovals {
+        "Use -v to list each removal."
+    } else if runs.len() < ranked.len() {
+        "Less important events are folded. Use -v to list them, or --only important to omit them."
+    } else if events.is_empty() && !history.events.is_empty() {
+        "There are no important events."
+    } else if args.object.is_some() && events.iter().any(is_deletion) {
         &format!("Who deleted it? {UNKNOWN_DELETER_NOTE}")
-    } else if !args.verbose && history.events.iter().any(ClusterEvent::is_aggregate) {
+    } else if !args.verbose && events.iter().any(ClusterEvent::is_aggregate) {
         "Use -v to expand restarts and groups, or --intervals to list the outages."
     } else {
         return;
@@ -329,16 +408,10 @@ fn add_events(args: &HistoryArgs, history: &ClusterHistory, folds: bool, page: &
 }
 
 /// A date in `--to` is easily taken to include that day.
-fn add_end_of_period(bounds: HistoryBounds, page: &mut Page) {
-    if let Some(Moment::Time(end)) = bounds.to
-        && wall_clock(end).0 % DAY_MS == 0
-    {
-        page.blank_line();
-        page.line(
-            format!("The period ends at {}, when that day begins.", HumanTime(end)),
-            Tone::Dim,
-        );
-    }
+pub(super) fn describe_end_of_period(bounds: HistoryBounds) -> Option<String> {
+    let Some(Moment::Time(end)) = bounds.to else { return None };
+    let is_midnight = wall_clock(end).0 % DAY_MS == 0;
+    is_midnight.then(|| format!("The period ends at {}, when that day begins.", HumanTime(end)))
 }
 
 /// No state is known before a reset, or for the records that are older than the snapshot.
@@ -390,11 +463,7 @@ fn add_problems_at_start(problems: &[&Interval], lists_all: bool, page: &mut Pag
     let mut rows = Vec::new();
     for interval in problems.iter().take(if lists_all { usize::MAX } else { MAX_ROWS }) {
         let since = format_since(interval.start_time(), |time| HumanTime(time).to_string());
-        let mut text = format!("{} {}", interval.title(), interval.durations());
-        if interval.affected_partitions().is_some_and(|it| it.count > 1 && it.shortest_ms.is_some())
-        {
-            text += "; some may have been back by then";
-        }
+        let text = describe_problem_at_start(interval);
         rows.push(
             Row::new(since, text).with_tone(interval.severity().and_then(Tone::from_severity)),
         );
@@ -404,6 +473,14 @@ fn add_problems_at_start(problems: &[&Interval], lists_all: bool, page: &mut Pag
     page.blank_line();
     page.line("Problems that began before this period", Tone::Heading);
     page.rows(rows);
+}
+
+pub(super) fn describe_problem_at_start(interval: &Interval) -> String {
+    let mut text = interval.summary();
+    if interval.affected_partitions().is_some_and(|it| it.count > 1 && it.shortest_ms.is_some()) {
+        text += "; some may have been back by then";
+    }
+    text
 }
 
 fn add_event(

@@ -1,19 +1,19 @@
 //! A history as a Markdown table. It is handed on without stderr, so it names its own limits.
 
-use super::HistoryArgs;
+use super::cluster::{describe_end_of_period, describe_problem_at_start};
+use super::{HistoryArgs, IMPORTANT};
 use crate::base::text::HumanTime;
 use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, Interval};
 use crate::log::Moment;
-use crate::render::formats::caveats::Caveats;
 use crate::render::formats::markdown::{write_header, write_page, write_row};
 use crate::render::{Page, Row};
 use std::io::{self, Write};
 
-/// Writes the question, the gaps in its answer, and the head of the table.
+/// Writes the question, the caveats of its answer, and the head of the table.
 pub(super) fn begin(
     args: &HistoryArgs,
     bounds: HistoryBounds,
-    caveats: Caveats<'_>,
+    caveats: Vec<String>,
     out: &mut dyn Write,
 ) -> io::Result<()> {
     let mut rows = vec![Row::new("Source", args.path.display().to_string())];
@@ -27,6 +27,9 @@ pub(super) fn begin(
             None => {}
         }
     }
+    if args.only_important {
+        rows.push(Row::new("Only", IMPORTANT));
+    }
     for (label, terms) in [("Only", &args.selection.only), ("Without", &args.selection.ignore)] {
         if !terms.is_empty() {
             rows.push(Row::new(label, terms.join(", ")));
@@ -35,7 +38,7 @@ pub(super) fn begin(
 
     let mut page = Page::default();
     page.rows(rows);
-    for sentence in caveats.sentences() {
+    for sentence in caveats.into_iter().chain(describe_end_of_period(bounds)) {
         page.line(sentence, None);
     }
     page.line("Kafka records what changed and when, but not who asked for it.", None);
@@ -54,11 +57,10 @@ pub(super) fn write_problems_at_start(
     out: &mut dyn Write,
 ) -> io::Result<()> {
     for interval in problems {
-        let before = if interval.began_before_log { "before " } else { "" };
         let cells = [
-            format!("{before}{}", HumanTime(interval.start.time)),
+            format_start(interval),
             interval.start.offset.to_string(),
-            format!("began earlier: {} {}", interval.title(), interval.durations()),
+            format!("began earlier: {}", describe_problem_at_start(interval)),
         ];
         write_row(&cells, out)?;
     }
@@ -95,16 +97,24 @@ pub(super) fn write_intervals(
 ) -> io::Result<()> {
     for interval in history.intervals.iter().filter(|interval| verbose || !interval.is_broker_up())
     {
-        let before = if interval.began_before_log { "before " } else { "" };
         let cause = if interval.is_partition_problem() { history.cause(interval) } else { None };
         let cells = [
-            format!("{before}{}", HumanTime(interval.start.time)),
+            format_start(interval),
             interval.start.offset.to_string(),
             interval.title(),
-            interval.describe_length(),
+            interval.durations().to_string(),
             cause.map(ClusterEvent::title_without_duration).unwrap_or_default(),
         ];
         write_row(&cells, out)?;
     }
     Ok(())
+}
+
+fn format_start(interval: &Interval) -> String {
+    let time = HumanTime(interval.start.time);
+    match interval.not_before {
+        _ if interval.began_before_log => format!("before {time}"),
+        Some(earliest) => format!("between {} and {time}", HumanTime(earliest)),
+        None => time.to_string(),
+    }
 }

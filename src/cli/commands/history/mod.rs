@@ -25,15 +25,22 @@ use clap::Args;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+/// The term of `--only` for the events that are never folded.
+const IMPORTANT: &str = "important";
+
 /// Show what happened to the cluster, or to one object
 ///
 /// Lists events such as elections, restarts and config changes, with their effects and how long
 /// they lasted. With OBJECT, shows how that object was at the start, and then its events. Kafka
 /// does not record who requested a change.
+///
+/// A terminal folds the less important events of a long history. `--only important` leaves them
+/// out, in any format.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "\
 Examples:
   kraftlens history /var/lib/kafka --from yesterday
+  kraftlens history /var/lib/kafka --only important -o markdown
   kraftlens history /var/lib/kafka --only acls,scram -o csv
   kraftlens history /var/lib/kafka topic:orders --intervals
   kraftlens history /var/lib/kafka partition:orders-3 --from last-healthy")]
@@ -54,6 +61,10 @@ pub(crate) struct HistoryArgs {
 
     #[command(flatten)]
     selection: SelectionArgs,
+
+    /// Whether `--only` was [`IMPORTANT`], which `selection` then lacks.
+    #[arg(skip)]
+    only_important: bool,
 
     /// List the quorum leaders, and the periods in which brokers were down or partitions offline
     #[arg(long, conflicts_with = "follow")]
@@ -109,7 +120,7 @@ pub(crate) fn run(
 
     let (path, object) = path_and_object(&args.path, &args.more, global)?;
     let object = object.map(|name| global.disambiguate(&name, &path));
-    let args = &HistoryArgs { path, object, ..args.clone() };
+    let args = &split_off_important(HistoryArgs { path, object, ..args.clone() })?;
 
     let selection = parse_selection(args)?;
     let bounds = args.bounds.resolve(&args.path, global)?;
@@ -128,6 +139,25 @@ pub(crate) fn run(
     } else {
         cluster::run(args, options, global, console)
     }
+}
+
+/// Importance belongs to events, and a selection to objects, so the two cannot be united.
+fn split_off_important(mut args: HistoryArgs) -> Result<HistoryArgs, Failure> {
+    args.only_important = selection::terms(&args.selection.only).any(|term| term == IMPORTANT);
+    if !args.only_important {
+        return Ok(args);
+    }
+
+    if let Some(other) = selection::terms(&args.selection.only).find(|term| *term != IMPORTANT) {
+        return Err(usage_error(format!(
+            "--only: {IMPORTANT} cannot be combined with {other}; narrow it with OBJECT or --ignore"
+        )));
+    }
+    if args.intervals {
+        return Err(usage_error(format!("--only: {IMPORTANT} selects events, not --intervals")));
+    }
+    args.selection.only.clear();
+    Ok(args)
 }
 
 /// Refuses what no event is about, since the empty answer would say that nothing has changed.

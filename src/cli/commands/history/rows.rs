@@ -5,7 +5,8 @@ use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
 use crate::export::tables::ColumnSpec;
 use crate::history::{
-    ClusterEvent, ClusterEventKind, Elapsed, EventSubject, Gap, Interval, IntervalKind,
+    ClusterEvent, ClusterEventKind, Elapsed, EventRanking, EventSubject, Gap, Interval,
+    IntervalKind,
 };
 use crate::image::State;
 use crate::log::Log;
@@ -78,16 +79,25 @@ pub(crate) struct EventRow<'a> {
     summary: String,
     /// Null for routine events.
     severity: Option<Severity>,
+    /// Whether `--only important` selects it. The parts of an event go with that event.
+    important: bool,
+    /// Whether it removes an object of which only the ID is known, and that may not be a selected
+    /// one.
+    uncertain: bool,
     /// How long the broker was down, the leader led, or the restart took.
     duration_ms: Option<i64>,
+    /// Whether that may have begun before its record, or had not ended.
+    duration_is_lower_bound: bool,
     /// Whether that had not ended where the records end: at the end of the log, or at a gap.
     ongoing: bool,
-    /// Got another leader.
-    moved: u64,
-    /// Lost their leader.
+    /// Got another leader. Null if the files do not show how many.
+    moved: Option<u64>,
+    /// Lost their leader. A restart includes those that lost it while they lacked its replica.
     offline: u64,
     /// How long it took until none of these was offline.
     offline_ms: Option<i64>,
+    /// Whether their outage may have begun before its record, or had not ended.
+    offline_is_lower_bound: bool,
     /// Whether some of these are still offline where the records end.
     still_offline: bool,
     /// Got a leader after being offline.
@@ -184,12 +194,17 @@ impl<'a> EventRow<'a> {
         ("id", T::Number, |row, to| to.put(row.id)),
         ("parent", T::Number, |row, to| to.put(row.parent)),
         ("notBefore", T::Time, |row, to| to.put(row.not_before)),
+        ("durationIsLowerBound", T::Bool, |row, to| to.put(row.duration_is_lower_bound)),
+        ("offlineIsLowerBound", T::Bool, |row, to| to.put(row.offline_is_lower_bound)),
+        ("important", T::Bool, |row, to| to.put(row.important)),
+        ("uncertain", T::Bool, |row, to| to.put(row.uncertain)),
     ];
 
     pub(super) const CSV_HEADER: &'static str = "time,offset,event,object,summary,severity,\
         durationMs,ongoing,moved,offline,offlineMs,stillOffline,online,unclean,before,after,id,\
         parent,principal,permissionType,operation,resourceType,resourceName,patternType,host,\
-        clientId,resource,name,notBefore";
+        clientId,resource,name,notBefore,durationIsLowerBound,offlineIsLowerBound,important,\
+        uncertain";
 
     /// Tells a script to discard the events from `offset` on, because the log was truncated.
     pub(super) fn cut(offset: Offset, log: &Log, summary: String, id: usize) -> Self {
@@ -201,6 +216,7 @@ impl<'a> EventRow<'a> {
             last_offset: offset,
             time,
             summary,
+            important: true,
             id,
             ..Self::default()
         }
@@ -209,17 +225,26 @@ impl<'a> EventRow<'a> {
 
 /// A row for each event and each of its parts, in log order. Groups exist only to save lines, and
 /// have no row.
-pub(crate) fn event_rows<'a>(events: &'a [ClusterEvent], next_id: &mut usize) -> Vec<EventRow<'a>> {
+pub(crate) fn event_rows<'a>(
+    events: &'a [ClusterEvent],
+    ranking: &EventRanking,
+    next_id: &mut usize,
+) -> Vec<EventRow<'a>> {
     let logs = events.chunk_by(|_, next| !next.is_reset());
-    logs.flat_map(|events| event_rows_of_one_log(events, next_id)).collect()
+    logs.flat_map(|events| event_rows_of_one_log(events, ranking, next_id)).collect()
 }
 
-fn event_rows_of_one_log<'a>(events: &'a [ClusterEvent], next_id: &mut usize) -> Vec<EventRow<'a>> {
+fn event_rows_of_one_log<'a>(
+    events: &'a [ClusterEvent],
+    ranking: &EventRanking,
+    next_id: &mut usize,
+) -> Vec<EventRow<'a>> {
     let mut rows = Vec::new();
-    let mut pending = Vec::from_iter(events.iter().rev().map(|event| (event, None)));
-    while let Some((event, mut parent)) = pending.pop() {
+    let mut pending =
+        Vec::from_iter(events.iter().rev().map(|event| (event, None, ranking.is_important(event))));
+    while let Some((event, mut parent, important)) = pending.pop() {
         if event.kind != ClusterEventKind::Group {
-            let effects = &event.effects;
+            let effects = event.counted_effects();
             let update = event.object_update();
             rows.push(EventRow {
                 event: event.kind_name(),
@@ -230,12 +255,18 @@ fn event_rows_of_one_log<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
                 object: event.subject(),
                 summary: event.summary(),
                 severity: event.severity(),
+                important,
+                uncertain: event.is_uncertain,
                 duration_ms: event.duration.map(|lasted| lasted.ms),
-                ongoing: event.duration.is_some_and(Elapsed::is_lower_bound),
-                moved: effects.leader_changes,
+                duration_is_lower_bound: event.duration.is_some_and(Elapsed::is_lower_bound),
+                ongoing: event.duration.is_some_and(Elapsed::is_unfinished),
+                moved: effects.known_leader_changes(),
                 offline: effects.went_offline,
                 offline_ms: effects.offline_duration().map(|lasted| lasted.ms),
-                still_offline: effects.offline_duration().is_some_and(Elapsed::is_lower_bound),
+                offline_is_lower_bound: effects
+                    .offline_duration()
+                    .is_some_and(Elapsed::is_lower_bound),
+                still_offline: effects.offline_duration().is_some_and(Elapsed::is_unfinished),
                 online: effects.back_online,
                 unclean: effects.known_unclean_elections(),
                 directory_moves: effects.directory_moves,
@@ -253,7 +284,7 @@ fn event_rows_of_one_log<'a>(events: &'a [ClusterEvent], next_id: &mut usize) ->
             });
             *next_id += 1;
         }
-        pending.extend(event.children.iter().rev().map(|child| (child, parent)));
+        pending.extend(event.children.iter().rev().map(|child| (child, parent, important)));
     }
     sort_by_key(&mut rows, |row| row.offset);
     rows
@@ -285,6 +316,8 @@ pub(crate) struct IntervalRow {
     end: Option<Timestamp>,
     last_offset: Option<Offset>,
     duration_ms: Option<i64>,
+    /// Whether it may have begun before `start`, or had not ended at `end`.
+    duration_is_lower_bound: bool,
     /// Set if it began in a gap between two copies, at some point from this time to `start`. It may
     /// then have lasted longer than `durationMs`.
     not_before: Option<Timestamp>,
@@ -325,10 +358,12 @@ impl IntervalRow {
         ("cause", T::Text, |row, to| to.put(row.cause.as_deref())),
         ("causeObject", T::Text, |row, to| to.put(row.cause_object.as_deref())),
         ("summary", T::Text, |row, to| to.put(&*row.summary)),
+        ("durationIsLowerBound", T::Bool, |row, to| to.put(row.duration_is_lower_bound)),
     ];
 
     pub(super) const CSV_HEADER: &'static str = "start,end,durationMs,interval,node,partitions,\
-        beganEarlier,ongoing,cause,causeObject,summary,firstOffset,lastOffset,topics,notBefore";
+        beganEarlier,ongoing,cause,causeObject,summary,firstOffset,lastOffset,topics,notBefore,\
+        durationIsLowerBound";
 
     pub(super) const CAVEAT_COLUMNS: CaveatColumns =
         CaveatColumns { mark: "interval", summary: "summary", period: Some(["start", "end"]) };
@@ -378,9 +413,10 @@ impl IntervalRow {
             end: Some(interval.end.time),
             last_offset: Some(interval.end.offset),
             duration_ms: Some(interval.duration().ms),
+            duration_is_lower_bound: interval.duration().is_lower_bound(),
             not_before: interval.not_before,
             began_earlier: interval.began_before_log,
-            ongoing: interval.duration().is_lower_bound(),
+            ongoing: interval.duration().is_unfinished(),
             cause: cause.map(ClusterEvent::kind_name),
             cause_object: cause.and_then(ClusterEvent::selector_text),
             summary: interval.title(),

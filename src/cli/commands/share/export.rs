@@ -15,7 +15,7 @@ use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::Cause;
 use crate::export::tables::{ExportTable, table_dir, write_parquet};
 use crate::export::{OutputFile, OutputOptions};
-use crate::history::{ClusterHistory, HistoryOptions};
+use crate::history::{ClusterHistory, EventRanking, HistoryOptions};
 use crate::image::Progress;
 use crate::image::rewind::describe_unknown_past;
 use crate::model::{DerivedState, Kind, state_with_elections};
@@ -206,11 +206,8 @@ fn export_cluster(
     let history = ClusterHistory::replay_from_earliest(&node.log, &options, &progress)
         .ok_or_else(interrupted_error)?;
     drop(progress);
-    write(
-        "events",
-        create("events")?,
-        ExportTable::from_rows(event_rows(&history.events, &mut 0), EventRow::FIELDS),
-    )?;
+    let events = event_rows(&history.events, &EventRanking::new(&history), &mut 0);
+    write("events", create("events")?, ExportTable::from_rows(events, EventRow::FIELDS))?;
     let intervals = history
         .intervals
         .iter()

@@ -73,12 +73,16 @@ fn count_essential_parts(aggregate: &Kind, parts: &[ClusterEvent]) -> usize {
 fn aggregate(kind: Kind, children: Vec<ClusterEvent>) -> ClusterEvent {
     let steps = children.iter().filter(|child| child.kind != Kind::OtherPartitionChanges);
     let last = steps.map(|child| child.end).max();
+    let may_begin_earlier = children[0].duration.is_some_and(|first| first.may_begin_earlier);
 
     let mut folded = ClusterEvent::new(kind, children[0].start);
     for child in children {
         folded.add_child(child);
     }
-    folded.duration = last.map(|last| Elapsed::ended(last.millis_since(folded.start)));
+    folded.duration = last.map(|last| Elapsed {
+        may_begin_earlier,
+        ..Elapsed::ended(last.millis_since(folded.start))
+    });
     folded
 }
 
@@ -157,7 +161,13 @@ fn fold_rolling_restarts(events: Vec<ClusterEvent>) -> Vec<ClusterEvent> {
                 members.push(index);
                 continue;
             }
-            // What follows a failure is not shown before it.
+            // The roll goes on if a broker fails after its turn.
+            (Kind::Broker(id, change), Some((brokers, _)))
+                if brokers.contains(id) && *change != BrokerChange::ShuttingDown =>
+            {
+                continue;
+            }
+            // What follows any other failure is not shown before it.
             (Kind::Broker(..), _) => {
                 latest = None;
                 continue;
@@ -234,6 +244,7 @@ fn is_same_change_across_nodes(a: &ClusterEvent, b: &ClusterEvent) -> bool {
 fn join_group(group: &mut ClusterEvent, event: ClusterEvent) {
     if group.kind != Kind::Group {
         let first = std::mem::replace(group, ClusterEvent::new(Kind::Group, group.start));
+        group.is_uncertain = first.is_uncertain;
         group.add_child(first);
     }
     group.add_child(event);
@@ -279,6 +290,7 @@ fn continues_burst(a: &ClusterEvent, b: &ClusterEvent) -> bool {
     let is_within = |ms| b.start.millis_since(a.end) <= ms;
     let is_level = |id: &Id| matches!(id, Id::Feature(name) if **name == *METADATA_VERSION);
     match (&a.kind, &b.kind) {
+        _ if a.is_uncertain != b.is_uncertain => false,
         (Kind::OtherObject(a), Kind::OtherObject(b)) => {
             a.id.kind() == b.id.kind()
                 && a.is_migrated == b.is_migrated
@@ -296,6 +308,7 @@ fn continues_burst(a: &ClusterEvent, b: &ClusterEvent) -> bool {
         // A node that keeps restarting.
         (Kind::Broker(..) | Kind::Controller(..), _) => {
             (&a.kind, &a.release_change) == (&b.kind, &b.release_change)
+                && a.may_be_clean_stop == b.may_be_clean_stop
         }
         _ => false,
     }

@@ -1,7 +1,9 @@
 //! Finds the brokers that were down at once during a rolling restart.
 
 use crate::history::events::event::Overlap;
-use crate::history::{BrokerPhase, ClusterEvent, ClusterEventKind, Interval, IntervalKind};
+use crate::history::{
+    BrokerPhase, ClusterEvent, ClusterEventKind, Elapsed, Interval, IntervalKind,
+};
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
@@ -33,7 +35,10 @@ fn find_largest_overlap(intervals: &[&Interval]) -> Option<Overlap> {
                     && is_largest_open
                     && let Some(overlap) = &mut largest
                 {
-                    overlap.end = interval.start;
+                    overlap.duration = Elapsed {
+                        may_begin_earlier: overlap.duration.may_begin_earlier,
+                        ..Elapsed::ended(interval.start.millis_since(overlap.start))
+                    };
                     is_largest_open = false;
                 }
             }
@@ -41,7 +46,8 @@ fn find_largest_overlap(intervals: &[&Interval]) -> Option<Overlap> {
                 down.insert(id);
                 if down.len() > largest.as_ref().map_or(1, |overlap| overlap.brokers.len()) {
                     let brokers = down.iter().copied().collect();
-                    largest = Some(Overlap { brokers, start: interval.start, end: interval.end });
+                    let duration = interval.duration();
+                    largest = Some(Overlap { brokers, start: interval.start, duration });
                     is_largest_open = true;
                 }
             }

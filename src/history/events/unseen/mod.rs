@@ -279,6 +279,7 @@ impl HistoryRecorder {
         let Some(change) = life.advance_unseen(record) else { return };
         let phase = life.phase;
 
+        let change = self.refine_return(id, change, record_ref);
         let kind = ClusterEventKind::Broker(id, change);
         let event = self.push_event(kind, record_ref);
         if change == BrokerChange::Down {
@@ -317,6 +318,7 @@ impl HistoryRecorder {
         let kind = self.topic_event_kind(TopicChange::Deleted, id, 0);
         let event = self.push_event(kind, record_ref);
         self.events[event].is_object_unseen = true;
+        self.select_if_uncertain(event);
     }
 
     fn unseen_object_removed(&mut self, record_ref: RecordRef, record: &MetadataRecord<'_>) {
@@ -339,7 +341,8 @@ impl HistoryRecorder {
             after: None,
         };
         self.flush_transitions();
-        self.push_event(ClusterEventKind::OtherObject(Box::new(update)), record_ref);
+        let event = self.push_event(ClusterEventKind::OtherObject(Box::new(update)), record_ref);
+        self.select_if_uncertain(event);
     }
 
     fn unseen_partition_changed(
@@ -393,19 +396,19 @@ impl HistoryRecorder {
             cause = self.find_cause_in_batch(record_ref, change);
         }
 
+        // Kafka also names the old leader, only to give it a new epoch.
+        let may_be_repeat = is_first_leader
+            && self.log().rewind().is_some_and(|it| it.possible_repeats.contains(&record_ref));
         let new_leader = after.leader.unwrap_or(UNKNOWN_LEADER);
         let old_leader = match (before.leader, cause) {
             (Some(leader), _) => leader,
             _ if after.leader.is_none() => new_leader,
             (None, Some((_, BrokerRecord::Unfences))) => NodeId(NO_LEADER),
             (None, Some((broker, _))) => NodeId(broker),
-            // Kafka also names the old leader, only to give it a new epoch.
-            (None, None) if self.log().origin(record_ref).is_some_and(|it| it.may_be_repeat) => {
-                new_leader
-            }
+            (None, None) if may_be_repeat => new_leader,
             (None, None) => UNKNOWN_LEADER,
         };
-        if old_leader != new_leader {
+        if old_leader != new_leader && !may_be_repeat && change.replicas.value().is_none() {
             self.note_deposition(old_leader);
         }
         let has_isr_shrunk = match cause {

@@ -125,6 +125,11 @@ impl HistoryRecorder {
             self.index_step(topic, number, record, StepKind::UnderReplicated(is_under_replicated));
             self.track_under_replicated(!is_under_replicated, is_under_replicated, record);
         }
+        if transition.goes_offline()
+            && let Some(known) = after.get(FieldSet::REPLICAS)
+        {
+            self.note_absent_replicas(topic, known, record);
+        }
         self.queue_transition(transition, (topic, number), record, old.isr_record);
     }
 }

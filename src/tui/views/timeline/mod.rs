@@ -132,14 +132,15 @@ impl TimelineView {
             .listed_and_unfolded
             .get(self.list.cursor())
             .map_or(usize::MAX, |(index, _)| *index);
-        // How many rows before each index match, to tell at once whether a descendant does.
-        let mut hits = vec![0];
+        let mut hits = Vec::new();
         if !self.matcher.is_empty() {
-            for row in &history.rows {
-                let time = short_time(row.start.time, Some(row.start.time));
-                let is_hit = self.matcher.accepts_row([&time, &row.folded_text]);
-                hits.push(hits.last().unwrap_or(&0) + usize::from(is_hit));
-            }
+            hits = count_hits(&history.rows, std::slice::from_ref(&self.matcher));
+        }
+        // The phrase comes first, since the words of `broker 2` are in many other rows.
+        if hits.last() == Some(&0)
+            && let Some(words) = self.matcher.split_into_words()
+        {
+            hits = count_hits(&history.rows, &words);
         }
 
         let has_hit =
@@ -583,4 +584,16 @@ impl View for TimelineView {
     fn command_line(&self, _: &Context) -> Vec<String> {
         split_args("history")
     }
+}
+
+/// How many rows before each index all matchers accept, to tell at once whether a descendant is a
+/// hit.
+fn count_hits(rows: &[EventRow], matchers: &[Matcher]) -> Vec<usize> {
+    let mut hits = vec![0];
+    for row in rows {
+        let time = short_time(row.start.time, Some(row.start.time));
+        let is_hit = matchers.iter().all(|it| it.accepts_row([&time, &row.folded_text]));
+        hits.push(hits.last().unwrap_or(&0) + usize::from(is_hit));
+    }
+    hits
 }

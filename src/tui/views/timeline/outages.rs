@@ -1,8 +1,8 @@
 //! The topics that outages have hit, a row for each topic and outage.
 //!
 //! ```text
-//!    topic  was      from                 how long        cause
-//!  ✗ audit  offline  2026-12-07 16:57:02  for 48m so far  broker 2 down
+//!    topic  was      from                 how long    cause
+//!    audit  offline  2026-12-07 12:41:02  for 6m 12s  broker 2 shutting down
 //! ```
 
 use crate::base::ids::Offset;
@@ -88,7 +88,7 @@ fn outage_row(topic: &str, outage: &Interval, cause: &str) -> ListRow {
     let start = outage.start_time();
     let from = short_event_time(start, None);
 
-    let duration = outage.describe_length();
+    let duration = outage.durations().to_string();
     let status = if outage.is_ongoing { Status::Error } else { Status::Plain };
     ListRow::new(status, [topic, state, &from, &duration, cause]).with_saved_time(2, Some(start))
 }

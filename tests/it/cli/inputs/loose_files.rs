@@ -553,7 +553,10 @@ fn history_of_a_segment_has_the_events_of_its_directory() {
         assert!(kinds.iter().any(|it| it == kind), "{kind} is not among {kinds:?}");
     }
 
-    let of_object = |name| run_json(&["history", arg(&segment), name])["events"][0].clone();
+    let of_object = |name| {
+        let history = run_json(&["history", arg(&segment), name]);
+        items(&history["events"]).iter().find(|it| it["uncertain"] == false).unwrap().clone()
+    };
     assert_eq!(of_object("user:bob")["event"], "scram-removed");
     assert_eq!(of_object("broker:3")["object"], "broker:3");
 }

@@ -30,8 +30,11 @@ def rows(*args):
 
 
 def steps(*args):
-    """The events of a history without those that only group others, as a filter regroups them."""
-    events = document(*args)["events"]
+    """The events of a history without those that only group others, as a filter regroups them.
+
+    An uncertain event does not claim to match the filter, so it is left out too.
+    """
+    events = [it for it in document(*args)["events"] if not it["uncertain"]]
     groups = {(it["parent"], it["offset"]) for it in events if it.get("parent") is not None}
     return [it for it in events if it["time"] and (it.get("id"), it["offset"]) not in groups]
 

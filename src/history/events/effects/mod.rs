@@ -1,9 +1,10 @@
 //! What an event did to partitions: how many, and which.
 
-use super::event::Elapsed;
+pub(super) mod shared_outages;
+
 use crate::base::ids::Uuid;
 use crate::diff::ReplicaChange;
-use crate::history::durations::Durations;
+use crate::history::durations::{Durations, Elapsed};
 use crate::model::{Id, ObjectKey};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
@@ -136,7 +137,14 @@ impl PartitionEffects {
     /// Notes how long an effect lasted for some of its partitions.
     pub(super) fn add_duration(&mut self, effect: Effect, duration: impl Into<Durations>) {
         let duration = duration.into();
-        self.durations.entry(effect).or_insert(duration).add(duration);
+        let all = self.durations.entry(effect).or_insert(duration);
+        *all = all.merge(duration);
+    }
+
+    pub(super) fn mark_as_recorded_late(&mut self) {
+        for durations in self.durations.values_mut() {
+            durations.longest.may_begin_earlier = true;
+        }
     }
 
     pub(super) fn durations(&self, effect: Effect) -> Option<Durations> {
@@ -170,11 +178,17 @@ impl PartitionEffects {
         self.spans_topics |= other.spans_topics;
         self.may_repeat_leaders |= other.may_repeat_leaders;
         self.summed.extend(&other.summed);
-        for (effect, durations) in &other.durations {
-            self.add_duration(*effect, *durations);
-        }
 
         for effect in other.kinds() {
+            // The longest is unknown if that of any part is.
+            if let Some(durations) = other.durations(effect)
+                && (self.count(effect) == 0 || self.durations.contains_key(&effect))
+            {
+                self.add_duration(effect, durations);
+            } else {
+                self.durations.remove(&effect);
+            }
+
             if self.count(effect) > 0 {
                 self.summed.insert(effect);
             }
@@ -194,6 +208,11 @@ impl PartitionEffects {
     /// The first partitions that lost their leader, each once: `orders-3`.
     pub fn offline_names(&self) -> Vec<String> {
         self.names(Effect::WentOffline)
+    }
+
+    /// How many got another leader. `None` if the files do not show that for all.
+    pub(crate) fn known_leader_changes(&self) -> Option<u64> {
+        (!self.may_repeat_leaders).then_some(self.leader_changes)
     }
 
     /// How many had an unclean election. `None` if the files do not show that for all.
