@@ -12,6 +12,10 @@ The laws, for `audit` and `verify`, on running nodes and on copies of them:
   harm     No step stops a node, or moves, deletes or rewrites a file. Steps for a node that has
            given up a role, or whose server.properties was edited since its start, are allowed.
   verify   `verify --fail-on error` exits with 0.
+And for `history`, against the walk's diary:
+  diary    Each kill of a broker shows in the next moment, if that still has its records: as an
+           outage, an unclean restart or "stopped or down", and never with an exact downtime.
+           No orderly stop is called a failure or unclean, but it may be "stopped or down".
 Warnings break no law, since the changes include unwise settings. They are listed for you to read.
 
 A seed fixes the random choices, but not the timing:
@@ -26,6 +30,7 @@ import sys
 import tempfile
 from pathlib import Path
 
+from judges.live.everyday import diary
 from judges.live.everyday.moments import Moment, compile_fixed_clock
 from judges.live.everyday.walk import Walk, enter
 from judges.support import kraftlens
@@ -114,12 +119,15 @@ def judge(binary, walks, scratch):
         folders += sorted(file.parent for file in path.resolve().glob("**/truth.json"))
 
     examples_by_fault = collections.defaultdict(dict)
+    judged = collections.Counter()
     for folder in folders:
         moment = Moment(folder, binary, fixed_clock)
         name = f"{folder.parent.name}/{folder.name}"
         for line, is_live in views(moment):
             for law, kind, details in find_faults(moment, line, is_live):
                 examples_by_fault[law, kind].setdefault(name, f"{Moment.last_question}: {details}")
+        for kind, details in diary.find_faults(moment, judged):
+            examples_by_fault["diary", kind].setdefault(name, details)
 
     failed = set()
     for (law, kind), examples in sorted(examples_by_fault.items()):
@@ -128,6 +136,7 @@ def judge(binary, walks, scratch):
             print(f"       {name}: {examples[name]}")
         if law != "warning":
             failed.update(examples)
+    print(f"The diaries have {judged['kills']} kills and {judged['stops']} stops of brokers.")
     print(f"{len(folders) - len(failed)} of {len(folders)} moments keep the laws.")
     return int(bool(failed)) if folders else 2
 

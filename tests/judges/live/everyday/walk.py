@@ -8,6 +8,7 @@ import time
 from pathlib import Path
 
 from judges.live.changes import administrator
+from judges.live.everyday import diary
 from judges.live.everyday.cluster import HOSTS, SETTINGS, Cluster, controller_address
 from judges.live.everyday.month import NEW_BROKER, NEW_CONTROLLER
 from judges.support import kafka
@@ -144,7 +145,7 @@ class Walk(Cluster):
                 self.tool(command.replace("move.json", "live/move.json"), must_succeed=False)
 
     def take_down(self, node, is_killed=False):
-        print(time.strftime("%T"), "kill -9" if is_killed else "stop", node, flush=True)
+        diary.write("kill -9" if is_killed else "stop", node)
         if is_killed:
             self.kafka.kill(node)
         else:
@@ -201,7 +202,7 @@ class Walk(Cluster):
         truth |= {key: value for key, value in self.facts.items() if key != "configs"}
         self.saved.append((folder, truth))
         self.write_last_truth()
-        print(time.strftime("%T"), "moment", folder, flush=True)
+        diary.write("moment", folder)
 
     def restart(self, is_killed=False):
         node = self.random.choice(list(self.nodes))
