@@ -25,7 +25,7 @@ pub(super) struct Disk {
 
 #[derive(Clone, Default, PartialEq)]
 pub(super) struct Node {
-    /// The text of its `server.properties`.
+    /// The text of its `server.properties`; empty if it has none.
     pub(super) config: String,
     pub(super) disks: BTreeMap<String, Disk>,
 }
@@ -97,7 +97,9 @@ impl Cluster {
         for (name, node) in &self.nodes {
             let home = root.join(name);
             fs::create_dir_all(&home).unwrap();
-            fs::write(home.join("server.properties"), &node.config).unwrap();
+            if !node.config.is_empty() {
+                fs::write(home.join("server.properties"), &node.config).unwrap();
+            }
 
             for (name, disk) in &node.disks {
                 write_files(&home.join(name), &disk.files);

@@ -481,7 +481,9 @@ def answer(command, paths, earlier, out):
         return status, document and pick(document["changes"], "object", "action")
     if command == "report":
         done = run_plain("report", *paths, "--out", out, "--force")
-        return done.returncode, re.findall(r"(?m)^Wrote .*", done.stdout + done.stderr)
+        # The law `strangers` demands this caveat of files in different folders.
+        text = re.sub(r" This assumes that .* pass each by itself\.", "", done.stdout + done.stderr)
+        return done.returncode, re.findall(r"(?m)^Wrote .*", text)
     if command == "bundle":
         status = run_plain("bundle", *paths, "--out", out, "--force").returncode
         return status, status < 2 and judged("audit", [out])
