@@ -98,8 +98,10 @@ fn after_help() -> String {
     )
 }
 
-const INEXACT_TIME_NOTE: &str = "some times are those of a snapshot, or of a record that may repeat \
-    an older value. They were compared as shown, but the change may be much earlier";
+const INEXACT_TIME_NOTE: &str = "some times are only known to be before a snapshot. They were \
+    compared as the time of that snapshot, but may be much earlier";
+const FIRST_RECORD_NOTE: &str = "a time that reads \"set at\" counts as null, because that record may \
+    repeat an older value. To include such rows, also test for null";
 
 pub(crate) fn run(
     args: &ListArgs,
@@ -161,6 +163,9 @@ pub(crate) fn run(
     let envelope = Envelope::new(&state, caveats.as_caveats());
     print(&table, rows, &request, &envelope, args, console)?;
     console.out.flush()?;
+    if table.has_compared_first_record() {
+        global.queue_note(FIRST_RECORD_NOTE.to_owned());
+    }
     if table.has_compared_inexact_time() {
         global.queue_note(INEXACT_TIME_NOTE.to_owned());
     }

@@ -20,6 +20,7 @@ pub struct Table<'a> {
     /// Whether secrets can be read.
     pub(crate) reveal_secrets: bool,
     has_compared_inexact_time: AtomicBool,
+    has_compared_first_record: AtomicBool,
     undecided_row_count: AtomicUsize,
     derived: DerivedState<'a>,
     /// The id of each row. Unused for partitions, of which there can be millions.
@@ -48,6 +49,7 @@ impl<'a> Table<'a> {
             kind,
             reveal_secrets,
             has_compared_inexact_time: AtomicBool::new(false),
+            has_compared_first_record: AtomicBool::new(false),
             undecided_row_count: AtomicUsize::new(0),
             derived,
             ids: Vec::new(),
@@ -133,9 +135,16 @@ impl<'a> Table<'a> {
     /// subfields as text, and sets in ascending order.
     pub(crate) fn comparable_value(&self, field: &Field, object: &Object<'a>) -> Value {
         let value = field.value(object, Some(&self.derived));
-        if matches!(value, Value::TimeAtOrBefore(..) | Value::SetAt(_))
-            && !self.has_compared_inexact_time()
-        {
+        // The record may repeat an older value, so no filter may take it for a change.
+        if let Value::SetAt(_) = value {
+            self.has_compared_first_record.store(true, Ordering::Relaxed);
+            return Value::Null;
+        }
+        self.normalize(field, value)
+    }
+
+    fn normalize(&self, field: &Field, value: Value) -> Value {
+        if matches!(value, Value::TimeAtOrBefore(..)) && !self.has_compared_inexact_time() {
             self.has_compared_inexact_time.store(true, Ordering::Relaxed);
         }
         let value = value_order::to_comparable(value, self.reveal_secrets);
@@ -144,11 +153,16 @@ impl<'a> Table<'a> {
 
     /// The value that a row is sorted by.
     pub(super) fn sort_value(&self, field: &Field, object: &Object<'a>) -> Value {
-        let value = self.comparable_value(field, object);
+        let value = self.normalize(field, field.value(object, Some(&self.derived)));
         if field.has_unit_of_key {
             return value_order::with_no_limit_as_infinity(field, object.id(), value);
         }
         value
+    }
+
+    /// Whether a time that reads "set at" has been compared as null.
+    pub(crate) fn has_compared_first_record(&self) -> bool {
+        self.has_compared_first_record.load(Ordering::Relaxed)
     }
 
     pub(super) fn note_undecided_row(&self) {

@@ -110,6 +110,11 @@ fn a_first_kept_record_has_its_time_but_is_no_change() {
     ");
     assert!(items(&run_json(&list)["rows"]).iter().all(|row| row["changed"].is_null()));
 
+    let count =
+        |filter| items(&run_json(&["list", AGED, "scram", "--where", filter])["rows"]).len();
+    assert_eq!(count("changed > 2027-01-01T03:32:00"), 0);
+    assert_eq!(count("changed = null"), 2);
+
     let page = kraftlens(["cat", AGED, "metrics"]).out;
     let config = page.lines().find(|line| line.trim_start().starts_with("retention.bytes"));
     assert!(config.unwrap().ends_with("at 2027-01-01 03:33:49 UTC"), "{page}");
