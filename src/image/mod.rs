@@ -14,7 +14,6 @@ mod live;
 mod progress;
 mod record_data;
 mod record_resolver;
-mod repeats;
 mod replay;
 mod retired_records;
 pub mod rewind;

@@ -6,6 +6,7 @@ mod lost_records;
 pub(crate) mod observer;
 mod parallel;
 mod reader;
+pub(super) mod repeats;
 pub(crate) mod state;
 pub(crate) mod tally;
 pub(crate) mod transactions;

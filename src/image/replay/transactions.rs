@@ -4,11 +4,11 @@
 //! loaders of brokers (`MetadataBatchLoader`) differ in one case, which is reported.
 
 use super::context::ReplayContext;
+use super::repeats::Repeats;
 use crate::base::ids::{Epoch, Uuid};
 use crate::base::problem::Code;
 use crate::image::conflict::Conflict;
 use crate::image::record_resolver::RecordResolver;
-use crate::image::repeats::Repeats;
 use crate::image::state_machine::partition::Partition;
 use crate::image::state_machine::partition_counts::PartitionCounts;
 use crate::image::state_machine::topics::DeferredPartitionChange;

@@ -6,8 +6,8 @@
 use super::Base;
 use super::unknowns::{BrokerUpdate, FieldSet, Key, SkippedRecord, UnknownObject, Unknowns};
 use crate::base::ids::{Offset, Uuid};
-use crate::image::repeats::Repeats;
 use crate::image::replay::context::ReplayResult;
+use crate::image::replay::repeats::Repeats;
 use crate::image::state_machine::broker_lists::list_set_by_change;
 use crate::image::{
     DecodedRecord, Directories, Image, KRAFT_VERSION, NoObserver, Partition, PartitionView,

@@ -13,7 +13,7 @@ use std::hash::BuildHasher as _;
 
 /// The runs that have begun and not ended, in a log that is read in either direction.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Repeats {
+pub(in crate::image) struct Repeats {
     /// By the hash of the record's value, so that no secret is copied.
     runs: HashMap<u64, Run>,
     hasher: RandomState,
@@ -28,14 +28,14 @@ struct Run {
 impl Repeats {
     /// Begins a run with a record that has just been processed. The caller must end that run
     /// before it processes any other record about the same credential.
-    pub(super) fn begin_run(&mut self, record: &Record<'_>) {
+    pub(in crate::image) fn begin_run(&mut self, record: &Record<'_>) {
         let hash = self.hasher.hash_one(record.value);
         self.runs.entry(hash).or_insert(Run { first: record.reference, last_repeat: None });
     }
 
     /// Adds a record to the run that it repeats, and returns whether there is one.
     #[inline]
-    pub(super) fn extend_run(&mut self, log: &Log, record: &Record<'_>) -> bool {
+    pub(in crate::image) fn extend_run(&mut self, log: &Log, record: &Record<'_>) -> bool {
         let hash = self.hasher.hash_one(record.value);
         let Some(run) = self.runs.get_mut(&hash) else { return false };
 
@@ -48,7 +48,7 @@ impl Repeats {
     }
 
     /// Ends the run that has this record, and returns its last repeat.
-    pub(super) fn end_run(&mut self, log: &Log, member: RecordRef) -> Option<RecordRef> {
+    pub(in crate::image) fn end_run(&mut self, log: &Log, member: RecordRef) -> Option<RecordRef> {
         let value = log.record_value(member);
         let hash = self.hasher.hash_one(value);
         if log.record_value(self.runs.get(&hash)?.first) != value {
@@ -58,7 +58,7 @@ impl Repeats {
     }
 
     /// The last repeat of each run that has been extended since the previous call.
-    pub(super) fn take_last_repeats(&mut self) -> impl Iterator<Item = RecordRef> {
+    pub(in crate::image) fn take_last_repeats(&mut self) -> impl Iterator<Item = RecordRef> {
         self.runs.values_mut().filter_map(|run| run.last_repeat.take())
     }
 }
