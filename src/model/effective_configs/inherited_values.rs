@@ -138,6 +138,11 @@ impl InheritedValues {
         self.groups.values()
     }
 
+    /// Whether the value is known for some brokers, and unknown for others.
+    pub(crate) fn is_partly_known(&self) -> bool {
+        !self.unknown.is_empty()
+    }
+
     /// Whether the value of every broker is known.
     pub(crate) fn are_all_known(&self) -> bool {
         let mut winners = self.groups().filter_map(|group| group.chain.winner());

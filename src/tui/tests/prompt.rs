@@ -187,7 +187,8 @@ fn default_configs_show_their_source() {
     let mut model = open_tree(DYNAMIC, (120, 40));
     keys(&mut model, "3/orders<Enter>c");
     line_with(&model, &["cleanup.policy", "compact", "this topic"]);
-    line_with(&model, &["retention.ms", "differs between brokers"]);
+    // One broker overrides it, and the static configs of the others are unknown.
+    line_with(&model, &["retention.ms", "unknown on some brokers"]);
     keys(&mut model, "/^retention.ms<Enter>");
     line_with(&model, &["▶", "86400000", "log.retention.ms"]);
     keys(&mut model, "/<C-u>^segment.bytes<Enter>");

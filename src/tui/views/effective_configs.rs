@@ -175,7 +175,7 @@ fn topic_row(topic: &str, key: &str, configs: &BrokerConfigs<'_>, ctx: &Context)
     let groups = Vec::from_iter(inherited.groups());
     let mut details = Page::default();
     for group in &groups {
-        if groups.len() > 1 {
+        if groups.len() > 1 || inherited.is_partly_known() {
             let brokers = join_with_noun("broker", &group.brokers);
             details.line(format!("On {brokers}"), render::Tone::Heading);
         }
@@ -188,6 +188,10 @@ fn topic_row(topic: &str, key: &str, configs: &BrokerConfigs<'_>, ctx: &Context)
         (Some(setting), _) => (setting, NO_NODE),
         _ if groups.len() > 1 => {
             let row = row_without_value(Status::Plain, key, "differs between brokers");
+            return row.with_details(key, details, None);
+        }
+        _ if inherited.is_partly_known() => {
+            let row = row_without_value(Status::Plain, key, "unknown on some brokers");
             return row.with_details(key, details, None);
         }
         (None, Some((link, broker))) => (&link.setting, broker),
