@@ -208,7 +208,8 @@ fn run_rules(state: &State, node: &Node, id: NodeId) -> Vec<Problem> {
             && dir.directory_id().is_some_and(|directory| !registered.contains(&directory));
         let is_for_metadata = dir.metadata_dir.is_some() || is_new;
 
-        for problem in run_log_dir_rules(state, (id, dir.directory_id()), is_for_metadata) {
+        let identity = (id, dir.directory_id());
+        for problem in run_log_dir_rules(state, identity, is_for_metadata, node.config.as_slice()) {
             // A problem in the metadata is the same for every directory, so report it once.
             if !problems.contains(&problem) {
                 problems.push(problem);

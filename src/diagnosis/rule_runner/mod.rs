@@ -33,7 +33,7 @@ use crate::image::{
     Change, EventFilter, Observer, PartialChange, Progress, RecordResolver, ReplayPass, State,
     UnbrokenState,
 };
-use crate::log::{BaseSnapshot, Log, may_be_log_file};
+use crate::log::{BaseSnapshot, Log, ServerProperties, may_be_log_file};
 use crate::model::access::AclSet;
 use crate::model::availability::AvailabilityCounts;
 use crate::source::RecordRef;
@@ -110,10 +110,12 @@ pub(crate) fn run_log_dir_rules(
     state: &State,
     identity: (NodeId, Option<Uuid>),
     is_metadata_log_dir: bool,
+    files: &[ServerProperties],
 ) -> Vec<Problem> {
     let options = AuditOptions::default();
     let mut context = options.new_context_for_node_rules(state);
     context.node_and_directory_id = Some(identity);
+    context.node_configs = files;
     let selected = RULES.iter().filter(|rule| {
         rule.has(Property::OfLogDir)
             || (is_metadata_log_dir && rule.has(Property::OfMetadataLogDir))

@@ -122,8 +122,9 @@ fn a_removal_is_no_retirement_if_the_controller_has_registered_since() {
 
         let cluster = only_cluster(&["audit", arg(temp.path())]);
         assert_eq!(find(&cluster, "removed-controller").is_none(), has_new_disk);
-        let fixes = find(&cluster, "stale-controller").unwrap()["fixes"].to_string();
-        assert_eq!(fixes.contains("add-controller"), has_new_disk);
+        let joining = find(&cluster, "joining-controller");
+        let is_added = joining.is_some_and(|it| it["fixes"].to_string().contains("add-controller"));
+        assert_eq!(is_added, has_new_disk, "{cluster}");
     }
 }
 

@@ -217,14 +217,7 @@ fn a_retired_combined_node_is_unregistered_and_not_upgraded() {
     let answer = run_json(&["preflight", &files.path(""), "4.3", "--decommission", "4"]);
     assert_eq!(
         subcommands(&answer["steps"]),
-        [
-            "describe",
-            "remove-controller",
-            "describe",
-            "unregister",
-            "decommission-controller",
-            "upgrade"
-        ]
+        ["describe", "remove-controller", "unregister", "decommission-controller", "upgrade"]
     );
     assert!(items(&answer["variants"]).iter().all(|it| it["remedy"].is_null()), "{answer}");
 }

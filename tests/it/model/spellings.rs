@@ -76,7 +76,7 @@ fn every_drifted_setting_is_shown_whole_and_the_riskiest_first() {
     let mut pages = Vec::new();
     for args in [&["audit"][..], &["list", "config-differences"]] {
         let files = Vec::from_iter(cluster.files.iter().map(String::as_str));
-        let (_, out, _) = run_in_process(&[args, &files].concat(), true);
+        let (_, out, _) = run_in_process([args, &files].concat(), true);
         pages.push(String::from_utf8(out).unwrap());
     }
     insta::assert_snapshot!(pages.join("\n"));

@@ -43,7 +43,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let removed = sets.iter().rposition(|(_, votes)| *votes).and_then(|last| sets.get(last + 1));
     let Some((record, _)) = removed else { return };
 
-    // The voter that was removed had another disk. stale-controller says how to add this one.
+    // The voter that was removed had another disk. Other rules say how to add this one.
     let has_returned = is_dynamic && context.has_controller_registered_since(node.0, *record);
     let mut former_voters = quorum.voter_history().iter().flat_map(|set| &set.voters);
     if has_returned && former_voters.all(|voter| Some(voter.directory_id) != directory) {
