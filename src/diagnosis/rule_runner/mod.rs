@@ -30,8 +30,8 @@ use crate::base::sort::sort_by_key;
 use crate::evidence::snapshots_and_epochs::check_epochs;
 use crate::history::shutdown::Shutdown;
 use crate::image::{
-    Change, EventFilter, Observer, PartialChange, Progress, RecordResolver, ReplayPass, State,
-    UnbrokenState,
+    Change, EventFilter, Needs, Observer, PartialChange, Progress, RecordResolver, ReplayPass,
+    State, UnbrokenState,
 };
 use crate::log::{BaseSnapshot, Log, ServerProperties, may_be_log_file};
 use crate::model::access::AclSet;
@@ -50,6 +50,8 @@ pub struct Audit {
     pub shutdown_and_prior_state: Option<(Shutdown, State)>,
     /// Set if the files do not show that state, so that another one stands in for it.
     pub(crate) unknown_prior_state: Option<UnknownPriorState>,
+    /// A final shutdown before which the replay had no state, or only a partly known one.
+    unaudited_shutdown: Option<Shutdown>,
     /// The partitions of the audited state. `None` if the files do not show them.
     pub(crate) partition_counts: Option<AvailabilityCounts>,
     /// Problems found by rules, at most one per rule.
@@ -215,7 +217,7 @@ fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> 
     if log.find_break().is_some() {
         return audit;
     }
-    let Some(found) = detect_shutdown(log).filter(|found| found.began_before_snapshot(log)) else {
+    let Some(found) = audit.unaudited_shutdown.take() else {
         return audit;
     };
     let earlier =
@@ -315,12 +317,15 @@ fn replay_and_run_rules(
     let mut pass = ReplayPass::new(log, observer);
     let mut batch_index = 0;
     let mut shutdown = None;
-    if let Some(found) = detect_shutdown(log).filter(|found| !found.began_before_snapshot(log)) {
+    let mut unaudited_shutdown = detect_shutdown(log);
+    if let Some(found) = unaudited_shutdown.take_if(|found| !found.began_before_snapshot(log)) {
         batch_index = found.first_batch_index;
         if !pass.read_unless_canceled(0..batch_index, progress) {
             return None;
         }
-        if found.stopped_entire_cluster(pass.replay().image()) {
+        if !Needs::Health.are_met_by(pass.replay().image()) {
+            unaudited_shutdown = Some(found);
+        } else if found.stopped_entire_cluster(pass.replay().image()) {
             let state = pass.preview_filtered_state(batch_index, |parsed| {
                 !Shutdown::may_have_caused(&parsed.record)
             });
@@ -342,6 +347,7 @@ fn replay_and_run_rules(
     Some(Audit {
         state,
         shutdown_and_prior_state: shutdown,
+        unaudited_shutdown,
         unknown_prior_state: None,
         partition_counts: results.partition_counts,
         rule_problems: results.problems,

@@ -9,8 +9,7 @@ pub(crate) use node_exit::{
 use super::PointInTime;
 use super::log_activity::LogActivity;
 use crate::base::ids::{Offset, Timestamp};
-use crate::image::rewind::require_known;
-use crate::image::{DecodedRecord, Image, Needs};
+use crate::image::{DecodedRecord, Image};
 use crate::kafka::codes::{fencing_change, shutdown_change};
 use crate::kafka::levels;
 use crate::log::{Batch, Log};
@@ -332,13 +331,7 @@ impl Shutdown {
     /// Whether it began before the end of the snapshot, so that replay never passes through the
     /// state before it.
     pub(crate) fn began_before_snapshot(&self, log: &Log) -> bool {
-        if self.start_offset < log.first_applied_offset() {
-            return true;
-        }
-        // A state that is only partly known cannot be audited either.
-        log.rewind().is_some()
-            && require_known(&log.with_cutoff(Some(self.start_offset.plus(-1))), Needs::Health)
-                .is_err()
+        self.start_offset < log.first_applied_offset()
     }
 
     /// Whether all brokers did a controlled shutdown.
