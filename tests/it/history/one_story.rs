@@ -243,11 +243,13 @@ fn history_names_every_setting_that_differs() {
 
         for from in (20..end).step_by(WINDOW) {
             let to = end.min(from + WINDOW as u64).to_string();
-            let named = objects_in_history(path, &(from + 1).to_string(), &to);
             let from = from.to_string();
             let diff =
                 run_json(&["diff", path, "--from", &from, "--to", &to, "--only", "settings"]);
 
+            // From inside a batch, diff goes back to the start of that batch.
+            let first = diff["before"]["offset"].as_i64().unwrap() + 1;
+            let named = objects_in_history(path, &first.to_string(), &to);
             for change in items(&diff["changes"]) {
                 // New partitions are named by their topic.
                 let is_new_partition = change["kind"] == "partition" && change["action"] == "added";
