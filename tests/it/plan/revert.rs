@@ -701,7 +701,11 @@ fn assignment_that_the_tool_cannot_take_is_left_to_kafka() {
         let count = partitions.len();
         let mut before = after(vec![topic("u", U)]);
         before.extend(partitions);
-        let (actual_calls, report) = calls(&script(&before, &cluster(), &[]), &[]);
+        let script = script(&before, &cluster(), &[]);
+
+        // Two replicas are a high risk under the brokers' min ISR of 2, so the step is guarded.
+        assert!(calls(&script, &[]).0.is_empty());
+        let (actual_calls, report) = calls(&script, &[("DELETE", "yes")]);
         assert_eq!(actual_calls.len(), 1);
         let layout = format!("--partitions {count} --replication-factor 2");
         assert_eq!(actual_calls[0][7..].join(" "), layout);
