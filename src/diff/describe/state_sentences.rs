@@ -1,30 +1,46 @@
 //! The selected objects of one state, in the words that their changes have.
 
 use super::Describer;
-use crate::base::text::join_all;
+use crate::base::ids::Uuid;
+use crate::base::text::{Thousands, join_all};
 use crate::diff::matching::is_unset;
 use crate::diff::selection::compared_kinds;
 use crate::diff::{Action, Difference, Selection, describe_as_sentence};
 use crate::image::Image;
+use crate::model::access::{Acl, AclBinding, MAX_NAMED_READERS};
 use crate::model::nodes::BrokerPhase;
-use crate::model::{Id, Kind, Object, diff_fields, find_data_in_image, ids_in_image};
+use crate::model::{
+    Id, Kind, KnownSubjects, Object, diff_fields, find_data_in_image, ids_in_image,
+};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// An unescaped line for each of the first `max` selected objects of these `kinds`, and how many
 /// more there are. Topics come before all else. What is only partly known is left out.
+/// With `folds_readers`, many principals with the same read-only ACL share a line at the end.
 pub(crate) fn describe_state(
     image: &Image,
     selection: &Selection,
     kinds: &dyn Fn(Kind) -> bool,
     max: usize,
+    folds_readers: bool,
     reveal: bool,
 ) -> (Vec<String>, u64) {
     let mut selected_kinds: Vec<Kind> =
         compared_kinds().filter(|kind| kinds(*kind) && selection.can_select(*kind)).collect();
     selected_kinds.sort_by_key(|kind| *kind != Kind::Topic);
 
+    let mut shared = Vec::new();
+    if folds_readers && selected_kinds.contains(&Kind::Acl) {
+        shared = find_shared_grants(image, selection);
+    }
+    let folded: BTreeSet<Uuid> = shared.iter().flatten().map(|acl| acl.id).collect();
+
     let mut lines = Vec::new();
     let mut omitted_count = 0;
     for id in selected_kinds.into_iter().flat_map(|kind| ids_in_image(image, kind)) {
+        if matches!(id, Id::Acl(id) if folded.contains(&id)) {
+            continue;
+        }
         let Some(data) = find_data_in_image(image, &id) else { continue };
         if image.unknowns().is_some_and(|unknowns| unknowns.affects(&id, image)) {
             continue;
@@ -41,7 +57,32 @@ pub(crate) fn describe_state(
             omitted_count += 1;
         }
     }
+
+    for acls in shared {
+        if lines.len() < max {
+            let mut all = acls[0].clone();
+            all.binding.principal = format!("{} principals", Thousands(acls.len() as u64)).into();
+            lines.push(format!("ACL {}", all.describe()));
+        } else {
+            omitted_count += acls.len() as u64;
+        }
+    }
     (lines, omitted_count)
+}
+
+/// The selected ACLs that give many principals the same read-only access, grouped by that access.
+fn find_shared_grants(image: &Image, selection: &Selection) -> Vec<Vec<Acl>> {
+    let mut by_grant = BTreeMap::<AclBinding, Vec<Acl>>::new();
+    for &handle in image.acls().values() {
+        if let Some(record) = image.records().read(handle)
+            && selection.selects_object(&KnownSubjects::default().record_subject(&record))
+            && let Some(acl) = Acl::read(image.records(), handle, false)
+            && let Some(grant) = acl.read_only_grant()
+        {
+            by_grant.entry(grant).or_default().push(acl);
+        }
+    }
+    by_grant.into_values().filter(|acls| acls.len() > MAX_NAMED_READERS).collect()
 }
 
 fn describe_object(object: &Object<'_>, image: &Image, reveals_secrets: bool) -> String {

@@ -132,6 +132,17 @@ impl Acl {
         possible.iter().copied().filter(|operation| self.matches_operation(*operation))
     }
 
+    /// What it has in common with the same grant to other principals. `None` unless it only lets
+    /// one principal read, since a summary must name every denial and every writer.
+    pub(crate) fn read_only_grant(&self) -> Option<AclBinding> {
+        let reading = [AclOperation::READ, AclOperation::DESCRIBE, AclOperation::DESCRIBE_CONFIGS];
+        let is_read_only = self.is_allow() && reading.contains(&self.binding.operation);
+        if !is_read_only || self.scope.principal == Principal::Everyone {
+            return None;
+        }
+        Some(AclBinding { principal: Arc::default(), ..self.binding.clone() })
+    }
+
     /// `allows User:alice READ on topic orders`, not escaped.
     pub(crate) fn describe(&self) -> String {
         let AclBinding { principal, host, operation, permission, .. } = &self.binding;
@@ -143,6 +154,9 @@ impl Acl {
         format!("{verb} {who} {} on {}", operation.display_name(), self.scope.resources)
     }
 }
+
+/// A summary names at most this many principals that have the same read-only grant.
+pub(crate) const MAX_NAMED_READERS: usize = 3;
 
 /// Whether an operation by itself neither reads messages nor changes anything.
 pub(crate) fn is_harmless_operation(operation: AclOperation) -> bool {

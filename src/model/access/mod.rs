@@ -18,8 +18,8 @@ mod scope;
 mod settings;
 mod users;
 
-pub(crate) use acl::is_harmless_operation;
 pub use acl::{Acl, AclBinding};
+pub(crate) use acl::{MAX_NAMED_READERS, is_harmless_operation};
 pub use acl_set::AclSet;
 pub use authorizer::{Authorizer, Decision, Reason};
 pub use history::AccessHistory;

@@ -1,4 +1,4 @@
-//! The page of a topic: its health, configs, access and replicas.
+//! The page of a topic: its health, configs, replicas, history and access.
 
 use super::partition::{Health, ReplicaState};
 use super::{PageBuilder, Subject};
@@ -37,9 +37,9 @@ impl<'a> PageBuilder<'_, 'a> {
         self.add_caveat(&mut page);
 
         page.section("Effective configs", self.topic_configs(topic).into());
-        page.section("Access", self.current_rights(&Subject::Topic(topic.name().clone())));
         page.section("Replicas", self.replica_map(topic));
         self.add_availability_history(&object, &mut page);
+        page.section("Access", self.current_rights(&Subject::Topic(topic.name().clone())));
         Some(page)
     }
 

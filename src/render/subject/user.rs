@@ -3,18 +3,22 @@
 use super::history::add_period;
 use super::{PageBuilder, Subject};
 use crate::base::sort::sort_by_key;
-use crate::base::text::{HumanTime, join_and};
+use crate::base::text::{HumanTime, Thousands, join_and};
 use crate::diff::format_setting_value;
 use crate::history::{ClusterEventKind, ClusterHistory};
 use crate::kafka::codes::{AclOperation, AclResourceType, ScramMechanism};
-use crate::model::access::{Hosts, Principal, Reason, Resources, Right, User};
+use crate::model::access::{
+    Hosts, MAX_NAMED_READERS, Period, Principal, Reason, Resources, Right, User,
+};
 use crate::model::{Id, Value};
 use crate::render::lanes::Lane;
 use crate::render::pages::access::{
     access_notes, describe_resources, describe_rule, summarize_rights,
 };
 use crate::render::{Link, Page, Row, Tone};
+use itertools::Itertools as _;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
 impl PageBuilder<'_, '_> {
     /// `None` if neither the state nor its history names the principal.
@@ -126,10 +130,30 @@ impl PageBuilder<'_, '_> {
     }
 
     fn right_rows(&self, rights: &[&Right<'_>], subject: &Subject) -> Vec<Row> {
-        let listed = rights.iter().take(self.row_limit());
-        let mut rows: Vec<Row> = listed.map(|right| self.right_row(right, subject)).collect();
-        if let Some(more) = Row::and_n_more((rights.len() - rows.len()) as u64) {
-            rows.push(more.with_link(Link::Rights(&subject.to_string())));
+        let groups = if self.options.lists_all_rows {
+            rights.iter().map(|right| vec![*right]).collect()
+        } else {
+            group_readers(rights)
+        };
+        let name = subject.to_string();
+
+        let mut rows = Vec::new();
+        let mut omitted_count = rights.len();
+        for group in groups.iter().take(self.row_limit()) {
+            omitted_count -= group.len();
+            if let [right] = group[..] {
+                rows.push(self.right_row(right, subject));
+                continue;
+            }
+
+            // Each of them may have been granted at another time.
+            let undated = Right { period: Period::default(), ..group[0].clone() };
+            let label = format!("{} principals", Thousands(count_principals(group) as u64));
+            let row = Row::new(label, self.right_row(&undated, subject).text);
+            rows.push(row.with_link(Link::Rights(&name)));
+        }
+        if let Some(more) = Row::and_n_more(omitted_count as u64) {
+            rows.push(more.with_link(Link::Rights(&name)));
         }
         rows
     }
@@ -140,7 +164,8 @@ impl PageBuilder<'_, '_> {
         if !right.reason.is_allow() {
             text.insert_str(0, "denied: ");
         }
-        text += &self.since(right.period.since);
+        // A mere upper bound is the start of the log, which says nothing about this right.
+        text += &self.since(right.period.since.filter(|it| it.is_exact || it.after.is_some()));
         if let Some(until) = right.period.until {
             text += &format!(" until {}", self.time(until));
         }
@@ -221,6 +246,29 @@ impl PageBuilder<'_, '_> {
         }
         rows
     }
+}
+
+/// Each right by itself, and then the read-only grants that many principals share.
+fn group_readers<'r, 'a>(rights: &[&'r Right<'a>]) -> Vec<Vec<&'r Right<'a>>> {
+    // A DENY may leave one principal fewer operations than the others.
+    let grant = |right: &Right<'_>| match right.reason {
+        Reason::Acl(acl) => Some((acl.read_only_grant()?, right.operations.clone())),
+        _ => None,
+    };
+    let mut shared = BTreeMap::<_, Vec<_>>::new();
+    for &right in rights {
+        shared.entry(grant(right)).or_default().push(right);
+    }
+    shared.retain(|grant, group| grant.is_some() && count_principals(group) > MAX_NAMED_READERS);
+
+    let single = rights.iter().filter(|right| !shared.contains_key(&grant(right)));
+    let mut groups: Vec<_> = single.map(|right| vec![*right]).collect();
+    groups.extend(shared.into_values());
+    groups
+}
+
+fn count_principals(rights: &[&Right<'_>]) -> usize {
+    rights.iter().unique_by(|right| right.scope.principal.describe()).count()
 }
 
 fn is_read_only(right: &Right<'_>) -> bool {

@@ -106,7 +106,7 @@ fn what_billing_may_write_and_since_when() {
     for size in SIZES {
         let mut model = open_page("User:billing", size);
         line_with(&model, &["topic invoices.v2", "WRITE", "since 15:21:30"]);
-        line_with(&model, &["topics payments*", "WRITE", "since at least 09:00:00"]);
+        assert!(!line_with(&model, &["topics payments*", "WRITE"]).1.contains("since"));
         assert!(!line_with(&model, &["topic orders"]).1.contains("WRITE"));
 
         keys(&mut model, ":15:21:29<Enter>");

@@ -31,7 +31,7 @@ fn assert_has(page: &str, present: &[&str], absent: &[&str]) {
 }
 
 #[test]
-fn topic_has_its_configs_and_access_before_its_partitions() {
+fn topic_has_its_configs_before_its_partitions_and_access_last() {
     let acls = [
         acl(U, ("t", 4), ("User:carol", "*"), 3, 3),
         acl(Uuid([0x43; 16]), ("*", 3), ("User:dave", "*"), 3, 3),
@@ -39,9 +39,49 @@ fn topic_has_its_configs_and_access_before_its_partitions() {
     ];
     let page = cat(&acls, &["t"]).unwrap();
     assert_has(&page, &["partition 1"], &["bob", "erin", "mirrorName"]);
-    let (top, _) = page.split_once("partition 0").unwrap();
-    assert_has(top, &["86400000", "alice", "carol", "dave"], &[]);
+    let (top, rest) = page.split_once("partition 0").unwrap();
+    assert_has(top, &["86400000"], &["alice"]);
+    assert_has(rest.split_once("\nAccess\n").unwrap().1, &["alice", "carol", "dave"], &["History"]);
     assert_has(&cat(&acls, &["t", "-v"]).unwrap(), &["mirrorName"], &[]);
+}
+
+#[test]
+fn only_many_readers_share_a_row() {
+    const READ: i8 = 3;
+    const WRITE: i8 = 4;
+    const DENY: i8 = 2;
+    const ALLOW: i8 = 3;
+    for (count, operation, permission, is_folded) in [
+        (4, READ, ALLOW, true),
+        (3, READ, ALLOW, false),
+        (4, WRITE, ALLOW, false),
+        (4, READ, DENY, false),
+    ] {
+        let mut records = cluster();
+        for n in 0..count {
+            let principal = format!("User:app-{n}");
+            records.push(acl(
+                Uuid([0x70 + n; 16]),
+                ("t", 4),
+                (&principal, "*"),
+                operation,
+                permission,
+            ));
+        }
+        let last = records.len().to_string();
+        records.push(config(2, "t", "segment.ms", Some("777")));
+        let dir = tempfile::tempdir().unwrap();
+        write(dir.path(), &records);
+
+        let path = arg(dir.path());
+        for command in [&["cat", path, "t"][..], &["history", path, "t", "--from", &last]] {
+            let text = kraftlens(command.to_vec()).out;
+            let access = text.rsplit("\nAccess\n").next().unwrap();
+            assert_eq!(access.contains("4 principals"), is_folded, "{text}");
+            assert_eq!(access.contains("app-0"), !is_folded, "{text}");
+            assert_has(&kraftlens([command, &["-v"]].concat()).out, &["app-0"], &["4 principals"]);
+        }
+    }
 }
 
 #[test]

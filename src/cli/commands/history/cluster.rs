@@ -52,7 +52,12 @@ pub(super) fn run(
     {
         let first_batch = first_batch_of_period(&log, bounds);
         pass.read_batches(0..first_batch);
-        state_at_start = describe_state_at_start(&object.selector, pass.replay().image(), &options);
+        state_at_start = describe_state_at_start(
+            &object.selector,
+            pass.replay().image(),
+            &options,
+            args.verbose,
+        );
         pass.read_batches(first_batch..log.batch_count());
     } else {
         pass.read_all();
@@ -434,7 +439,12 @@ fn first_batch_of_period(log: &Log, bounds: HistoryBounds) -> usize {
     log.split_batches_at_offset(last_before).0
 }
 
-fn describe_state_at_start(object: &Selector, image: &Image, options: &HistoryOptions) -> Vec<Row> {
+fn describe_state_at_start(
+    object: &Selector,
+    image: &Image,
+    options: &HistoryOptions,
+    is_verbose: bool,
+) -> Vec<Row> {
     const MAX_ROWS: usize = 20;
     // A topic stands for its partitions, and a broker for its hundreds of static configs.
     let is_shown = |kind| match kind {
@@ -443,8 +453,14 @@ fn describe_state_at_start(object: &Selector, image: &Image, options: &HistoryOp
         Kind::StaticConfig => !object.can_match(Kind::Config),
         _ => true,
     };
-    let (lines, omitted_count) =
-        describe_state(image, &options.selection, &is_shown, MAX_ROWS, options.reveals_secrets);
+    let (lines, omitted_count) = describe_state(
+        image,
+        &options.selection,
+        &is_shown,
+        MAX_ROWS,
+        !is_verbose,
+        options.reveals_secrets,
+    );
 
     let mut rows: Vec<Row> = lines.into_iter().map(|line| Row::prose("-", line)).collect();
     if omitted_count > 0 {
