@@ -383,7 +383,7 @@ fn describe_share(count: u64, median: u64, max: u64) -> String {
 }
 
 fn uptime_lane(history: &ClusterHistory) -> Lane {
-    let mut lane = Lane::with_share("up");
+    let mut lane = Lane::new("up");
     for interval in &history.intervals {
         let state = match interval.kind {
             IntervalKind::Broker { state: BrokerPhase::Up, .. } => LaneState::Up,

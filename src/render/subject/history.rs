@@ -122,9 +122,9 @@ impl<'a> PageBuilder<'_, 'a> {
             }
         }
         if !lanes.is_empty() {
-            let has_bounds = lanes.iter().any(|lane| lane.is_upper_bound);
+            let may_miss_outages = lanes.iter().any(|lane| lane.may_miss_outages);
             body.lanes(Lanes { range, lanes });
-            if has_bounds {
+            if may_miss_outages {
                 body.note(to_sentence(Coverage::MAY_MISS_OUTAGES));
             }
         }
@@ -181,10 +181,12 @@ impl<'a> PageBuilder<'_, 'a> {
         let created = self.derived.lifetime(object).map(|lifetime| lifetime.created);
 
         let mut writable = Lane::writable(&history.intervals);
-        let mut in_sync = Lane::with_share("all in sync");
-        writable.is_upper_bound = history.coverage.may_miss_outages;
-        in_sync.is_upper_bound = history.coverage.may_miss_outages;
-        add_period(&mut writable, created, None, &history);
+        let mut in_sync = Lane::new("all in sync");
+        in_sync.may_miss_outages = history.coverage.may_miss_outages;
+        // An unbroken lane would promise that no write was ever refused.
+        if !writable.is_empty() || !history.coverage.may_miss_outages {
+            add_period(&mut writable, created, None, &history);
+        }
         add_period(&mut in_sync, created, None, &history);
         for interval in &history.intervals {
             match interval.kind {

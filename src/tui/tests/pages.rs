@@ -301,7 +301,7 @@ fn pane_has_the_events_of_its_selection_only() {
     assert!(!text(&model).contains("broker 1 "), "{}", text(&model));
 
     keys(&mut model, "/<C-u>^payments$<Enter>");
-    assert!(!line_with(&model, &["writable", "100.0%"]).1.contains('×'));
+    assert!(!line_with(&model, &["writable", "━"]).1.contains('×'));
     assert!(!text(&model).contains("audit-0"));
     line_with(&model, &["12:24:00", "rolling restart"]);
     click_on(&mut model, "16:57:02  ", true);

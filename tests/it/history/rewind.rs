@@ -180,9 +180,9 @@ fn a_topic_that_is_deleted_by_its_id_takes_its_configs_along() {
 
 /// payments refused writes while its min.insync.replicas is unknown.
 #[test]
-fn availability_is_only_an_upper_bound() {
+fn a_topic_that_may_have_refused_writes_is_not_shown_as_writable() {
     for path in [KEPT, WHOLE] {
-        assert_eq!(kraftlens(["cat", path, "payments"]).out.contains('≤'), path == KEPT);
+        assert_eq!(kraftlens(["cat", path, "payments"]).out.contains("writable"), path == WHOLE);
         let notes = kraftlens(["history", path, "payments", "--intervals"]).err;
         assert_eq!(notes.contains("may be missing"), path == KEPT);
     }
