@@ -3,7 +3,7 @@
 use super::{PageBuilder, Subject};
 use crate::base::text::join_with_noun;
 use crate::image::BrokerList;
-use crate::model::availability::{ElectionLoss, ReplicaSet};
+use crate::model::availability::{ElectionLoss, ReplicaSet, is_directory_online};
 use crate::model::effective_configs::{ConfigSource, NO_NODE};
 use crate::model::known::{Known, KnownPartition};
 use crate::model::{Id, Object};
@@ -144,7 +144,10 @@ impl<'a> PageBuilder<'_, 'a> {
             rows.push(Row::new("Topic", &**topic.name()).with_link(link));
         }
         rows.push(self.min_isr_row(partition));
-        let fields = [("Leader epoch", "leaderEpoch"), ("Directories", "directories")];
+        let mut fields = vec![("Leader epoch", "leaderEpoch")];
+        if self.options.lists_all_rows || self.has_offline_directory(partition) {
+            fields.push(("Directories", "directories"));
+        }
         rows.extend(self.field_rows(&object, &fields));
         page.section("Partition", rows.into());
 
@@ -187,6 +190,16 @@ impl<'a> PageBuilder<'_, 'a> {
     fn add_health(&self, health: Health, partition: KnownPartition<'a>, page: &mut Page) {
         let state = health.describe(&self.lagging_brokers(health, partition));
         self.add_state(health.symbol(), &state, health.tone(), page);
+    }
+
+    /// Whether a replica is known to be in a log directory that is lost or has failed.
+    fn has_offline_directory(&self, partition: KnownPartition<'a>) -> bool {
+        let Ok(replicas) = partition.list(BrokerList::Replicas) else { return false };
+        let Ok(directories) = partition.directories() else { return false };
+        replicas.iter().zip(directories.iter()).any(|(broker, directory)| {
+            let online = self.view().log_dirs(broker).ok().flatten().unwrap_or_default();
+            !is_directory_online(directory, online.into_iter())
+        })
     }
 
     fn min_isr_row(&self, partition: KnownPartition<'a>) -> Row {

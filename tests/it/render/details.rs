@@ -3,7 +3,7 @@
 use crate::cli::{arg, kraftlens};
 use crate::history::cluster::copy_of_retained_log;
 use crate::support::builder::{
-    T, U, acl, broker, cluster, config, partition, remove_acl, topic, write,
+    D2, T, U, acl, broker, cluster, config, partition, remove_acl, topic, write,
 };
 use crate::support::samples;
 use kraftlens::internal::base::ids::Uuid;
@@ -82,6 +82,15 @@ fn only_many_readers_share_a_row() {
             assert_has(&kraftlens([command, &["-v"]].concat()).out, &["app-0"], &["4 principals"]);
         }
     }
+}
+
+#[test]
+fn partition_shows_its_directories_if_one_has_failed() {
+    assert_has(&cat(&[], &["t-0"]).unwrap(), &[], &["Directories"]);
+    assert_has(&cat(&[], &["t-0", "-v"]).unwrap(), &["Directories"], &[]);
+
+    let without_first_dir = broker(3, 3, 33, "c", &[]).set("LogDirs", vec![D2]);
+    assert_has(&cat(&[without_first_dir], &["t-0"]).unwrap(), &["Directories"], &[]);
 }
 
 #[test]
