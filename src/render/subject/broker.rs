@@ -1,5 +1,6 @@
 //! The page of a broker: in what it differs from the others, and what stopping it would do.
 
+use super::marks::says_down_since;
 use super::{PageBuilder, Subject};
 use crate::base::lazy::get_or_init_parallel;
 use crate::base::text::{Thousands, join_and, join_with_noun};
@@ -207,6 +208,12 @@ impl<'a> PageBuilder<'_, 'a> {
             ObjectData::Broker(broker) => Some(phase.first_record(broker)),
             _ => None,
         });
+        if phase == BrokerPhase::Down
+            && began.is_some_and(|it| says_down_since(self.marks(), it.time))
+        {
+            return;
+        }
+
         let (symbol, tone) = match phase {
             BrokerPhase::Up => ("●", Tone::Added),
             BrokerPhase::Down => ("✗", Tone::Error),

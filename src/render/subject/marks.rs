@@ -1,8 +1,9 @@
 //! Which objects the problems of a diagnosis are about, for their rows and their pages.
 
 use super::Subject;
+use crate::base::ids::Timestamp;
 use crate::base::problem::{self, Code, Severity, SubjectId, SubjectRole};
-use crate::base::text::{join_and, to_sentence};
+use crate::base::text::{HumanTime, join_and, to_sentence};
 use crate::diagnosis::{Cause, Situation};
 use crate::evidence::Cluster;
 use crate::model::effective_configs::setting_name;
@@ -209,6 +210,13 @@ impl Page {
             self.line(format!("  and {} more", marks.len() - MAX_MARKS_ON_PAGE), Tone::Dim);
         }
     }
+}
+
+/// Whether one of the marks that a page shows says that its broker went down at this time.
+pub(super) fn says_down_since(marks: &[Mark], time: Timestamp) -> bool {
+    let time = HumanTime(time).to_string();
+    let mut shown = marks.iter().take(MAX_MARKS_ON_PAGE);
+    shown.any(|mark| mark.code == Some(Code::BROKER_DOWN) && mark.title.contains(&time))
 }
 
 /// Whether another topic has taken the name of the one that a directory belongs to.

@@ -94,6 +94,14 @@ fn partition_shows_its_directories_if_one_has_failed() {
 }
 
 #[test]
+fn broker_is_down_once() {
+    let demo = samples().join("demo/controller-3001");
+    let page = kraftlens(["cat", arg(&demo), "broker:2"]).out;
+    let (top, _) = page.split_once("\n\n").unwrap();
+    assert_eq!(top.matches("16:57:02").count(), 1, "{top}");
+}
+
+#[test]
 fn broker_masks_its_secrets() {
     assert_has(&cat(&[], &["broker:1"]).unwrap(), &["ssl.keystore.password"], &["hunter2"]);
 }
