@@ -54,6 +54,8 @@ pub(crate) struct Column {
     pub(crate) name: String,
     /// Whether its cells have the color of the status of their row.
     has_status_color: bool,
+    /// Whether the names before it are cut to make room for it.
+    pub(crate) is_essential: bool,
     kind: ColumnKind,
     /// The widest cell so far. Columns never shrink while one scrolls.
     max_cell_width: usize,
@@ -67,6 +69,7 @@ impl Column {
             title: title.to_owned(),
             name: title.to_owned(),
             has_status_color: false,
+            is_essential: false,
             kind: ColumnKind::Text,
             max_cell_width: display_width(title),
             usual_width: 0,
@@ -183,7 +186,9 @@ pub(crate) struct GridRow {
 #[derive(Debug, Default)]
 pub(crate) struct Grid {
     pub(crate) columns: Vec<Column>,
-    /// How many columns after the first are scrolled out.
+    /// The index of the last column that stays in view while the others scroll.
+    pub(crate) last_pinned_column: usize,
+    /// How many columns after that one are scrolled out.
     scrolled_out_columns: usize,
     /// The column that rows are sorted by, and whether the greatest come first.
     pub(crate) sort_column_and_descending: Option<(usize, bool)>,
@@ -237,9 +242,11 @@ impl Grid {
         // Scrolling takes away the first column that is shown, which helps only those after it.
         let visible = self.visible_columns(width);
         let is_cut = |(_, column, width): &VisibleColumn<'_>| *width < column.max_cell_width;
-        if self.hides_columns_after(&visible) || visible.iter().skip(2).any(is_cut) {
+        if self.hides_columns_after(&visible)
+            || visible.iter().skip(self.last_pinned_column + 2).any(is_cut)
+        {
             let last = self.columns.iter().rposition(|column| column.max_cell_width > 0);
-            let max = last.unwrap_or(0).saturating_sub(1);
+            let max = last.unwrap_or(0).saturating_sub(self.last_pinned_column + 1);
             self.scrolled_out_columns = max.min(self.scrolled_out_columns + 1);
         }
     }
@@ -280,7 +287,8 @@ impl Grid {
     fn width_kept_from_names(&self) -> usize {
         // A row says nothing without its key or its sentence. The columns before them stay too.
         let is_essential = |column: &Column| {
-            matches!(column.kind, ColumnKind::Name | ColumnKind::Key | ColumnKind::Wrapped)
+            column.is_essential
+                || matches!(column.kind, ColumnKind::Name | ColumnKind::Key | ColumnKind::Wrapped)
         };
         let count = self.columns.iter().rposition(is_essential).map_or(0, |last| last + 1);
         let (essential, optional) = self.columns.split_at(count);
@@ -292,10 +300,15 @@ impl Grid {
             }
         }
 
+        // Scrolling these out makes room for the others.
+        let sort_arrow = usize::from(self.sort_column_and_descending.is_some());
+        if essential.last().is_some_and(|column| column.is_essential) {
+            return kept + sort_arrow;
+        }
+
         // The others share one place, into which each of them can be scrolled.
         let Some(first) = optional.first() else { return kept };
         let widest = optional.iter().map(Column::min_width).fold(first.modest_width(), usize::max);
-        let sort_arrow = usize::from(self.sort_column_and_descending.is_some());
         kept + widest + sort_arrow + COLUMN_GAP
     }
 
@@ -324,12 +337,13 @@ impl Grid {
         let name_width = self.name_width(width);
         let mut remaining = width.saturating_add(COLUMN_GAP).saturating_sub(SYMBOL_WIDTH + 1);
         let mut visible = Vec::new();
-        for (index, column) in self
-            .columns
-            .iter()
-            .enumerate()
-            .filter(|(index, _)| *index == 0 || *index > self.scrolled_out_columns)
-        {
+        let first_scrolled = self.last_pinned_column + 1;
+        let scrolled_out = first_scrolled..first_scrolled + self.scrolled_out_columns;
+        for (index, column) in self.columns.iter().enumerate() {
+            if scrolled_out.contains(&index) {
+                continue;
+            }
+
             let room = remaining.saturating_sub(COLUMN_GAP);
             let title = display_width(&self.title_with_sort_arrow(index, column));
             let wanted = match column.kind {

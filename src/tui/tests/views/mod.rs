@@ -125,6 +125,15 @@ fn a_single_long_name_loses_its_middle_and_leaves_the_others_their_columns() {
 }
 
 #[test]
+fn partitions_with_long_names_keep_their_main_columns() {
+    let mut model = open_overview(DEMO, (80, 24));
+    keys(&mut model, ":partitions<Enter>/search<Enter>");
+    line_with(&model, &["topic", "partition", "leader", "replicas", "ISR"]);
+    keys(&mut model, "<Right>");
+    line_with(&model, &["‹", "topic", "partition", "replicas"]);
+}
+
+#[test]
 fn a_tab_shows_one_list_and_names_the_others() {
     let mut model = open_overview(DEMO, (200, 50));
     keys(&mut model, "4j");

@@ -158,6 +158,17 @@ impl TableView {
             _ => Column::text(&column_title(field)),
         };
         self.grid = Grid::new(self.column_fields.iter().enumerate().map(column).collect());
+
+        // Topic names can be long enough to crowd out all that tells their partitions apart.
+        if self.kind == Kind::Partition && !self.shows_all_fields {
+            for (index, field) in self.column_fields.iter().enumerate() {
+                self.grid.columns[index].is_essential =
+                    ["leader", "replicas", "isr"].contains(&field.name);
+                if field.name == "partition" {
+                    self.grid.last_pinned_column = index;
+                }
+            }
+        }
     }
 
     /// The page of the selected row, or else its details.
