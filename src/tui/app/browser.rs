@@ -558,7 +558,12 @@ impl Browser {
                 view
             }
             Some(Node::Object(Id::Broker(id))) => {
-                let title = format!("On broker {id}");
+                // The page of the broker is the breadcrumb before this one.
+                let title = if self.shows_page() {
+                    "Partitions".to_owned()
+                } else {
+                    format!("Partitions on broker {id}")
+                };
                 TableView::open_where(Kind::Partition, &title, format!("{id} in replicas"))
             }
             _ => return Some("select a broker or a topic that exists at this moment".to_owned()),
@@ -877,8 +882,14 @@ impl Browser {
             self.ctx.results_revision += 1;
         }
         self.update_past_history();
-        self.banner =
-            banner::lines(self.main_screen_id(), &self.ctx, self.liveness(now), size.0.into());
+        let is_overview = self.shows_main_screen(ScreenId::Overview);
+        self.banner = banner::lines(
+            self.main_screen_id(),
+            is_overview,
+            &self.ctx,
+            self.liveness(now),
+            size.0.into(),
+        );
         // A page begins with a verdict of its own.
         if self.shows_page() {
             self.banner.clear();

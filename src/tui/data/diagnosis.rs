@@ -33,6 +33,8 @@ pub(crate) struct DiagnosisSummary {
     pub(crate) verdict: String,
     /// How bad the verdict is.
     pub(crate) status: Status,
+    /// The verdict's `Do not start node 1.`, if it has that.
+    pub(crate) start_warning: Option<String>,
     pub(crate) next_step: String,
     /// The most urgent first, including those that need no action.
     pub(crate) problems: Vec<ProblemSummary>,
@@ -98,6 +100,7 @@ impl DiagnosisSummary {
             lacks_newer_kafka_records: incomplete.is_some(),
             verdict,
             status,
+            start_warning: assessment.verdict_warning(),
             next_step: assessment
                 .next_step()
                 .unwrap_or_else(|| hints.collect::<Vec<_>>().join(" ")),

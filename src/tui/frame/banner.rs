@@ -22,21 +22,31 @@ struct Banner {
     width: usize,
 }
 
-/// The lines for a screen that is `width` columns wide.
+/// The lines for a screen that is `width` columns wide. `screen` is its tab, and
+/// `is_overview` is false for a list that was opened from the overview.
 pub(crate) fn lines(
     screen: ScreenId,
+    is_overview: bool,
     ctx: &Context,
     liveness: Option<Liveness>,
     width: usize,
 ) -> Vec<Line<'static>> {
     let mut banner = Banner { lines: Vec::new(), width: width.saturating_sub(MARGINS).max(1) };
-    if screen != ScreenId::Overview && ctx.state.image().is_incomplete() {
+    if !is_overview && ctx.state.image().is_incomplete() {
         let text = "Incomplete: some records are missing or unreadable. Press 1 for details.";
         banner.add(Status::Error, text, theme::ERROR);
     }
+    if screen == ScreenId::Overview
+        && !is_overview
+        && let Some(warning) = ctx.diagnosis.as_ref().and_then(|it| it.start_warning.as_ref())
+    {
+        banner.add(Status::Error, warning, Status::Error.verdict_style());
+    }
     match screen {
-        ScreenId::Overview => banner.add_verdict(ctx, liveness),
-        ScreenId::Topics | ScreenId::Partitions | ScreenId::Nodes if ctx.is_cluster_stopped() => {
+        _ if is_overview => banner.add_verdict(ctx, liveness),
+        ScreenId::Overview | ScreenId::Topics | ScreenId::Partitions | ScreenId::Nodes
+            if ctx.is_cluster_stopped() =>
+        {
             let text = "Shut down, so no partition has a leader. Press L to see the state before.";
             banner.add(Status::Warning, text, theme::WARNING);
         }
@@ -46,11 +56,7 @@ pub(crate) fn lines(
     if let Some(unknowns) = ctx.state.image().unknowns()
         && !matches!(screen, ScreenId::Timeline | ScreenId::Outages | ScreenId::Records)
     {
-        let caveat = if screen == ScreenId::Overview {
-            unknowns.describe()
-        } else {
-            Doubt::Entries.to_string()
-        };
+        let caveat = if is_overview { unknowns.describe() } else { Doubt::Entries.to_string() };
         banner.add(Status::Plain, &to_sentence(&caveat), theme::DIM);
     }
     banner.lines

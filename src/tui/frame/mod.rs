@@ -181,10 +181,12 @@ fn describe_rows(view: &dyn View, is_overview: bool, ctx: &Context) -> String {
     let is_list = !is_overview && view.detail_placement() == DetailPlacement::BesideOrBelow;
     if is_list && list.len() > 0 && view.is_loaded() {
         let count = Thousands(list.len() as u64);
-        let position = format!("{}/{count}", Thousands(list.cursor() as u64 + 1));
+        let row = Thousands(list.cursor() as u64 + 1);
+        let position = format!("{row}/{count}");
         summary = match own {
             None => format!(": {position}"),
             Some(TitleSummary::Count(rows)) if rows == list.len() => format!(": {position}"),
+            Some(bound @ TitleSummary::AtLeast(_)) => format!(": {row} of {bound}"),
             Some(own) => format!(": {own} ({position})"),
         };
     }
@@ -263,7 +265,7 @@ impl Border<'_> {
 
         // A long name gives way to the summary.
         let name_width = room.saturating_sub(display_width(&self.summary)).max(room / 2);
-        let name = truncate_middle(&self.name, name_width);
+        let name = fit_breadcrumbs(&self.name, name_width);
         let summary = truncate_end(&self.summary, room - display_width(&name));
         let title = [
             Span::styled(before, theme::DIM.remove_modifier(Modifier::BOLD)),
@@ -281,6 +283,20 @@ impl Border<'_> {
         }
         block.render(area, buffer);
     }
+}
+
+/// Drops the oldest breadcrumbs, and shortens the current name only if that is not enough.
+fn fit_breadcrumbs(breadcrumbs: &str, width: usize) -> String {
+    let mut shown = breadcrumbs.to_owned();
+    let mut rest = breadcrumbs;
+    while display_width(&shown) > width {
+        let Some((_, newer)) = rest.split_once(" › ") else {
+            return truncate_middle(rest, width);
+        };
+        shown = format!("… › {newer}");
+        rest = newer;
+    }
+    shown
 }
 
 /// Draws the thumb on a panel's right border, when not all lines fit.

@@ -134,6 +134,24 @@ fn what_happens_without_broker_1() {
 }
 
 #[test]
+fn a_list_below_the_overview_keeps_only_a_warning_not_to_start() {
+    let mut model = open_page("broker:1", (80, 24));
+    keys(&mut model, "p");
+    assert!(browser(&model).banner.is_empty(), "{}", text(&model));
+
+    let mut model = open_overview("sample-snapshots/broken", (80, 24));
+    keys(&mut model, ":broker:1<Enter>p");
+    line_with(&model, &["Do not start node 1."]);
+}
+
+#[test]
+fn a_long_title_drops_its_oldest_breadcrumbs() {
+    let mut model = open_page("__consumer_offsets", (60, 24));
+    keys(&mut model, "p");
+    line_with(&model, &["┏ … ›", " __consumer_offsets: 1/"]);
+}
+
+#[test]
 fn what_invoices_was_like_before_it_was_deleted() {
     for size in SIZES {
         let mut model = open_page("invoices", size);

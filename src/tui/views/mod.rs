@@ -312,6 +312,8 @@ pub(crate) enum Response {
 pub(super) enum TitleSummary {
     /// Only a number. If it is that of the rows, the position of the cursor can take its place.
     Count(usize),
+    /// The number of the rows, if unknown values may keep others out.
+    AtLeast(usize),
     Text(String),
 }
 
@@ -319,6 +321,7 @@ impl std::fmt::Display for TitleSummary {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
             Self::Count(count) => Thousands(*count as u64).fmt(f),
+            Self::AtLeast(count) => write!(f, "at least {}", Thousands(*count as u64)),
             Self::Text(text) => f.write_str(text),
         }
     }

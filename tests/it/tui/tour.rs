@@ -57,9 +57,9 @@ fn filter_prompt_and_drill_down_work() {
     session.press("3").wait_for("weird_name-1.2");
     session.press("/pay").wait_for_absence("weird_name-1.2");
     session.wait_for("payments").press("<Enter>").wait_for("? help");
-    session.press("p").wait_for("payments: 5 partitions");
+    session.press("p").wait_for("payments: 1/5");
     session.wait_for("/image/topics/byName/payments/0").press("<Esc>");
-    session.wait_for_absence("payments: 5").press("<Esc>");
+    session.wait_for_absence("payments: 1/5").press("<Esc>");
     session.wait_for("weird_name-1.2").press(":partitions<Enter>/minIsr > 1 and topic = orders");
     session.wait_for("6 found").press("<C-u>minIsr > ").wait_for("/minIsr >");
     session.press("<Esc>").wait_for("? help");

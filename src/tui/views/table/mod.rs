@@ -8,7 +8,7 @@ mod rows;
 use super::overview::describe_broker_state;
 use super::{Response, Selection, Target, TitleSummary, View};
 use crate::base::ids::Uuid;
-use crate::base::text::{Thousands, capitalize, counted, escape};
+use crate::base::text::{Thousands, capitalize, escape};
 use crate::model::{Field, FieldType, Id, Kind};
 use crate::query::table::RowIndex;
 use crate::query::tree::{Node, quote};
@@ -269,22 +269,18 @@ impl View for TableView {
     }
 
     fn summary(&self, _: &Context) -> Option<TitleSummary> {
-        let shown = Thousands(self.len() as u64);
         let result = self.result.as_ref()?;
+        let shown = if result.may_lack_rows {
+            TitleSummary::AtLeast(self.len())
+        } else {
+            TitleSummary::Count(self.len())
+        };
+        if !self.filter_input.is_active() {
+            return Some(shown);
+        }
+
         let all = Thousands(result.unfiltered_count as u64);
-        let bound = if result.may_lack_rows { "at least " } else { "" };
-        Some(match &self.scope {
-            _ if self.filter_input.is_active() => {
-                let filter = self.filter_input.describe();
-                TitleSummary::Text(format!("{bound}{shown} of {all} {filter}"))
-            }
-            Some(_) => {
-                let rows = counted(shown, self.kind.name(), self.kind.plural());
-                TitleSummary::Text(format!("{bound}{rows}"))
-            }
-            None if result.may_lack_rows => TitleSummary::Text(format!("{bound}{shown}")),
-            None => TitleSummary::Count(self.len()),
-        })
+        Some(TitleSummary::Text(format!("{shown} of {all} {}", self.filter_input.describe())))
     }
 
     fn is_known_empty(&self, ctx: &Context) -> bool {
