@@ -18,7 +18,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::model::Id;
 use crate::model::effective_configs::{
     BrokerConfigs, ConfigLink, ConfigSource, ConfigValue, KeyComparison, NOT_READ, Setting,
-    setting_name,
+    setting_name, synonyms_of,
 };
 use crate::model::nodes::{EventTime, NodeHistory};
 use crate::query::tree::Node;
@@ -144,8 +144,9 @@ fn key_row(
     let mut details = Page::default();
     details.add_marks(marks);
     details.append(layer_renderer.comparison_page(row.comparison));
-    let values = row.cells.iter().map(ConfigCell::text).collect();
-    list_row.with_copy_items(items).with_search_texts(values).with_details(key, details, None)
+    let mut texts = Vec::from_iter(row.cells.iter().map(ConfigCell::text));
+    texts.extend(synonyms_of(key).iter().map(ToString::to_string));
+    list_row.with_copy_items(items).with_search_texts(texts).with_details(key, details, None)
 }
 
 /// The key, and each value with the first broker that has it.

@@ -19,6 +19,7 @@ use crate::kafka::releases::Release;
 use crate::kafka::secrets::{REDACTED, is_secret_config};
 use crate::model::effective_configs::{
     BrokerConfigs, ConfigSource, EffectiveConfigs, NO_NODE, NOT_READ, Setting, setting_name,
+    synonyms_of,
 };
 use crate::model::{Id, Value};
 use crate::query::table::quote_value;
@@ -132,7 +133,12 @@ fn broker_row(
     };
     let node = link.and_then(|link| setting_node(&link.setting, "", broker));
     let items = config_items(key, layer_renderer.plain_value(broker, key).as_deref());
-    row.with_copy_items(items).with_details(key, details, node.as_ref().map(|node| (node, ctx)))
+    let synonyms = synonyms_of(key).iter().map(ToString::to_string).collect();
+    row.with_copy_items(items).with_search_texts(synonyms).with_details(
+        key,
+        details,
+        node.as_ref().map(|node| (node, ctx)),
+    )
 }
 
 fn row_without_value(status: Status, key: &str, reason: &str) -> ListRow {
