@@ -68,7 +68,8 @@ impl Log {
         merge_ranges(all)
     }
 
-    fn contiguous_ranges(&self) -> Vec<OffsetRange> {
+    /// The runs of records in the segments, in log order and regardless of the cutoff.
+    pub(crate) fn contiguous_ranges(&self) -> Vec<OffsetRange> {
         let mut ranges: Vec<OffsetRange> = Vec::new();
         for batch in self.folded_applicable_batches() {
             let first = batch.first_covered_offset().min(batch.header.base_offset);

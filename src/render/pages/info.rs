@@ -3,19 +3,20 @@
 use super::cluster_names::{cluster_label, describe_id_collisions};
 use super::plan::{help_rows, loss_on_start_rows, step_rows};
 use super::problem::evidence_below_headline;
+use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{
     HumanDuration, HumanTime, Thousands, counted, join_and, join_with_noun, to_sentence,
 };
 use crate::diagnosis::{Diagnosis, Situation};
-use crate::evidence::{IdCollision, Node, NodeProfile};
+use crate::evidence::{Cluster, IdCollision, Node, NodeProfile};
 use crate::history::BrokerPhase;
 use crate::history::shutdown::StopKind;
 use crate::image::{Image, State};
 use crate::kafka::levels::CONTROLLER_UNREGISTRATION;
 use crate::log::{Log, has_metadata_dir_name};
-use crate::plan::{Assessment, InstructionOptions};
+use crate::plan::{Assessment, Condition, InstructionOptions};
 use crate::query::tree::metadata_version_name;
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
@@ -45,6 +46,8 @@ enum Priority {
     Low,
     Medium,
     High,
+    /// Identifies the files, so it is never dropped.
+    Essential,
 }
 
 /// The parts of the page for one cluster, which are cut down until it fits.
@@ -309,7 +312,15 @@ fn advice_and_step_rows(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
         }
         sentences.push(to_sentence(&fix.text()));
     }
-    let rows = help_rows(assessment, 0, sentences.len());
+
+    let mut other_fixes = Vec::from_iter(assessment.fixes_for_cause(0).skip(sentences.len()));
+    if !sentences.is_empty() {
+        // A last resort is left to `audit`, where the evidence stands above it.
+        other_fixes.retain(|(_, condition)| {
+            !matches!(condition, Some(Condition::Dangerous { .. } | Condition::LossAccepted))
+        });
+    }
+    let rows = help_rows(assessment, 0, other_fixes);
     ((!sentences.is_empty()).then(|| sentences.join(" ")), rows)
 }
 
@@ -394,12 +405,15 @@ fn ranked_cluster_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Ve
     }
 
     let mut rows = vec![
-        (Priority::Low, Row::new("Cluster", identity)),
+        (Priority::Essential, Row::new("Cluster", identity)),
         (
-            Priority::High,
+            Priority::Essential,
             Row::new("Read from", describe_node(best, cluster.profile(cluster.best_node_index))),
         ),
     ];
+    if let Some(period) = describe_period(cluster) {
+        rows.push((Priority::Essential, Row::new("Period", period)));
+    }
     if best.has_records() {
         let audited = diagnosis.audited_state.image();
         let with_voters = cluster.node_with_voter_set();
@@ -499,6 +513,37 @@ fn describe_node(node: &Node, profile: NodeProfile) -> String {
     }
 }
 
+/// The time that the records of the best node cover. `None` if it has only a snapshot.
+fn describe_period(cluster: &Cluster) -> Option<String> {
+    let node = cluster.best_node();
+    let mut ranges = node.log.contiguous_ranges();
+    ranges.retain(|range| node.log.is_within_cutoff(range.first));
+    let start = ranges.first()?.first_time?;
+    let mut end = ranges.last()?.last_time?;
+    if node.log.has_records_past_cutoff() {
+        end = node.state().image().provenance().time;
+    }
+    if start.0 <= 0 || end < start {
+        return None;
+    }
+
+    let mut length = HumanDuration::in_seconds(end.0 - start.0).to_string();
+    if let gaps @ 1.. = ranges.len() as u64 - 1 {
+        length += &format!(", with {}", counted(Thousands(gaps), "gap", "gaps"));
+    }
+    let mut text = format!("{} to {} ({length})", HumanTime(start), HumanTime(end));
+    if cluster.is_series() {
+        text += ", in the newest copy";
+    }
+
+    let mut profiles = cluster.node_indexes().map(|index| cluster.profile(index));
+    let has_only_brokers = profiles.all(|profile| profile.is_broker && !profile.is_controller);
+    if has_only_brokers && !node.log.has_records_past_cutoff() {
+        text += "; a broker's copy ends when the broker stops";
+    }
+    Some(text)
+}
+
 /// Whether a snapshot was given without a log, rather than a node that has lost its log.
 fn is_only_a_snapshot(node: &Node) -> bool {
     let log = &node.log;
@@ -574,10 +619,32 @@ fn describe_brokers(image: &Image, diagnosis: &Diagnosis) -> String {
         match in_phase.count() {
             0 => {}
             count if phase == BrokerPhase::Up => parts.push(format!("{count} up{until}")),
+            // The headline has the time only if a single broker is down.
+            count @ 2.. if phase == BrokerPhase::Down => match find_first_failure(image) {
+                Some(time) => {
+                    parts.push(format!("{count} down (the first since {})", HumanTime(time)));
+                }
+                None => parts.push(format!("{count} down")),
+            },
             count => parts.push(format!("{count} {}", phase.label())),
         }
     }
     parts.join(", ")
+}
+
+/// When the first of the brokers that are down was fenced. `None` if a snapshot hides that.
+fn find_first_failure(image: &Image) -> Option<Timestamp> {
+    let mut times = Vec::new();
+    for broker in image.cluster().brokers().values() {
+        if BrokerPhase::of(broker, image.records()) == BrokerPhase::Down {
+            let origin = image.log().origin(broker.fenced_change_record)?;
+            if origin.in_snapshot {
+                return None;
+            }
+            times.push(origin.time);
+        }
+    }
+    times.into_iter().min()
 }
 
 fn describe_topics(image: &Image) -> String {

@@ -1,6 +1,6 @@
 //! A plan as people read it: what it loses, then its steps.
 
-use crate::base::problem::FixAction;
+use crate::base::problem::{Fix, FixAction};
 use crate::plan::{Assessment, Condition, Instruction, InstructionOptions, Safety, with_condition};
 use crate::render::{Row, Tone};
 
@@ -75,16 +75,20 @@ pub(crate) fn fix_rows(assessment: &Assessment, cause_index: usize) -> Vec<Row> 
     let fixes = assessment.fixes_for_cause(cause_index);
     let mut rows: Vec<Row> =
         fixes.filter_map(|(fix, _)| fix.as_note()).map(|note| Row::note(&note)).collect();
-    rows.extend(help_rows(assessment, cause_index, 0));
+    rows.extend(help_rows(assessment, cause_index, assessment.fixes_for_cause(cause_index)));
     rows
 }
 
-/// The `help:` rows of one cause, without its first `skipped` fixes.
-pub(super) fn help_rows(assessment: &Assessment, cause_index: usize, skipped: usize) -> Vec<Row> {
+/// The `help:` rows for some fixes of one cause.
+pub(super) fn help_rows<'a>(
+    assessment: &Assessment,
+    cause_index: usize,
+    fixes: impl IntoIterator<Item = (&'a Fix, Option<Condition>)>,
+) -> Vec<Row> {
     let cause = assessment.diagnosis.causes.get(cause_index);
     let has_one_subject = cause.is_some_and(|cause| cause.problem.subjects.count == 1);
     let mut rows = Vec::new();
-    for (fix, condition) in assessment.fixes_for_cause(cause_index).skip(skipped) {
+    for (fix, condition) in fixes {
         if fix.as_note().is_some() {
             continue;
         }

@@ -52,7 +52,7 @@ impl CauseCard {
             for (fix, _) in assessment.fixes_for_cause(index) {
                 card.effects.extend(fix.as_note().as_deref().map(to_sentence));
             }
-            card.advice = help_rows(assessment, index, 0);
+            card.advice = help_rows(assessment, index, assessment.fixes_for_cause(index));
         }
 
         card.background.extend(general_remarks(problem).into_iter().map(sentence_row));
@@ -107,6 +107,7 @@ impl Page {
         }
         rows.extend(impact.further.map(sentence_row));
         rows.extend(custom_consequence_rows(&cause.problem));
+        rows.extend(first_subject_rows(&cause.problem));
         rows.extend(detail_rows(cause, is_loss_stated));
 
         self.add_cause_block(assessment, index, rows);
@@ -280,6 +281,7 @@ fn behavior_and_loss_rows(assessment: &Assessment, cause: &Cause) -> Vec<Row> {
 pub(crate) fn evidence_rows(cause: &Cause) -> Vec<Row> {
     let mut rows = place_rows(cause);
     rows.extend(cause.problem.kafka_behavior.as_ref().map(sentence_row));
+    rows.extend(first_subject_rows(&cause.problem));
     rows.extend(detail_rows(cause, false));
     rows
 }
@@ -292,6 +294,10 @@ pub(super) fn evidence_below_headline(cause: &Cause, impact: &Impact) -> Vec<Row
     };
     let mut rows = place_rows(cause);
     rows.extend(behavior.map(sentence_row));
+    // The headline names the brokers.
+    if cause.problem.code != Code::BROKER_DOWN {
+        rows.extend(first_subject_rows(&cause.problem));
+    }
     rows.extend(detail_rows(cause, impact.names_loss));
     rows
 }
@@ -342,15 +348,18 @@ fn metadata_dir_of(location: &Location) -> Option<&Path> {
     dir.ends_with(METADATA_DIR).then_some(dir)
 }
 
-/// The affected objects, the notes and the first symptoms.
-fn detail_rows(cause: &Cause, is_loss_stated: bool) -> Vec<Row> {
+fn first_subject_rows(problem: &Problem) -> Vec<Row> {
     const MAX_LISTED_OBJECTS: usize = 3;
+    if is_explained(problem) { Vec::new() } else { subject_rows(problem, MAX_LISTED_OBJECTS) }
+}
+
+/// The notes and the first symptoms.
+fn detail_rows(cause: &Cause, is_loss_stated: bool) -> Vec<Row> {
     /// Enough to see what they have in common.
     const MAX_SYMPTOMS: usize = 2;
     let problem = &cause.problem;
 
-    let mut rows =
-        if is_explained(problem) { Vec::new() } else { subject_rows(problem, MAX_LISTED_OBJECTS) };
+    let mut rows = Vec::new();
     for note in &problem.notes {
         if !is_loss_stated || !matches!(note, Note::AtRisk(_)) {
             rows.push(note_row(note));
