@@ -123,21 +123,38 @@ impl Page {
         let dir = only_metadata_dir(assessment, cause);
 
         let mut rows = Vec::from_iter(verbose_place_row(problem, dir));
-        rows.extend(other_line_rows(cause));
+        let mut symptoms = Vec::from_iter(&cause.symptoms);
+        if !cause.needs_action() && !rows.is_empty() {
+            symptoms.retain(|it| it.code != problem.code || it.summary != problem.summary);
+        }
+        if let more @ 1.. = (cause.symptoms.len() - symptoms.len()) as u64 {
+            let places = counted(Thousands(more), "more place", "more places");
+            rows.push(Row::prose("-->", format!("and {places}")));
+        } else {
+            rows.extend(other_line_rows(cause));
+        }
+
         rows.extend(effect_rows(problem, &assessment.impact_under(cause)));
         // Each line of a server.properties has to be corrected by hand.
         let is_about_lines = problem.subjects.ids().all(|id| matches!(id, SubjectId::Setting(_)));
         let max = if is_about_lines { problem.subjects.listed.len() } else { MAX_VERBOSE_ITEMS };
-        rows.extend(subject_rows(problem, max));
+        let bullets = subject_rows(problem, max);
+        let has_one_bullet = bullets.len() == 1;
+        rows.extend(bullets);
         rows.extend(finding_rows(problem, dir));
-        rows.extend(problem.notes.iter().map(note_row));
+        for note in &problem.notes {
+            // An explanation sums up the bullets.
+            if !has_one_bullet || !matches!(note, Note::Explanation(_)) {
+                rows.push(note_row(note));
+            }
+        }
         rows.extend(general_remarks(problem).into_iter().map(Row::note));
 
-        for symptom in cause.symptoms.iter().take(MAX_VERBOSE_ITEMS) {
+        for symptom in symptoms.iter().take(MAX_VERBOSE_ITEMS) {
             let marker = format!("note[{}]:", symptom.code);
             rows.push(Row::prose(marker, describe_symptom(symptom, dir)));
         }
-        let hidden = cause.symptoms.len().saturating_sub(MAX_VERBOSE_ITEMS);
+        let hidden = symptoms.len().saturating_sub(MAX_VERBOSE_ITEMS);
         rows.extend(hidden_symptoms_row(cause, hidden));
         self.add_cause_block(assessment, index, rows);
     }
