@@ -52,7 +52,7 @@ impl Cluster {
     }
 
     /// `None` if one of the nodes has no ID, or shares it with another copy.
-    fn sorted_unique_ids(&self, nodes: &[NodeIndex]) -> Option<Vec<i32>> {
+    pub(crate) fn sorted_unique_ids(&self, nodes: &[NodeIndex]) -> Option<Vec<i32>> {
         let unique_id = |&node: &NodeIndex| {
             let id = self.nodes[node].id()?;
             let copies = self.nodes.iter().filter(|other| other.id() == Some(id));

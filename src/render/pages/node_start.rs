@@ -4,29 +4,40 @@ use crate::base::problem::Code;
 use crate::base::text::{Thousands, counted, to_sentence};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::predict::{ConditionStatus, Outcome, StartCondition};
-use crate::render::Row;
 use itertools::Itertools as _;
 
-/// What Kafka would do with a node's files on startup.
-pub(super) fn start_rows(cluster: &Cluster, outcome: &Outcome, index: NodeIndex) -> Vec<Row> {
+pub(super) const NORMAL_STARTUP: &str = "Kafka would load all records.";
+
+/// What Kafka would do with a node's files on startup, in sentences.
+pub(super) fn describe_startup(
+    cluster: &Cluster,
+    outcome: &Outcome,
+    index: NodeIndex,
+) -> Option<String> {
     // The prediction is for Apache Kafka, which stops at the records of another distribution.
     if cluster.profile(index).distribution.is_some() {
-        return Vec::new();
+        return None;
     }
 
     let mishaps = describe_mishaps(outcome, index);
     if !mishaps.is_empty() {
-        return vec![Row::new("Startup", mishaps.iter().map(|text| to_sentence(text)).join(" "))];
+        return Some(mishaps.iter().map(|text| to_sentence(text)).join(" "));
     }
     let node = &cluster.nodes[index];
     if node.log.dir().is_none() || !node.has_records() {
-        return Vec::new();
+        return None;
     }
     if node.log.find_record_loss_defect().is_some() {
-        return vec![Row::new("Startup", "Kafka would load what is left of the metadata.")];
+        return Some("Kafka would load what is left of the metadata.".to_owned());
     }
 
-    vec![Row::new("Startup", "Kafka would load all records.")]
+    Some(NORMAL_STARTUP.to_owned())
+}
+
+/// The same, if it holds for every node.
+pub(crate) fn describe_shared_startup(cluster: &Cluster, outcome: &Outcome) -> Option<String> {
+    let mut all = cluster.node_indexes().map(|index| describe_startup(cluster, outcome, index));
+    all.all_equal_value().ok()?
 }
 
 /// What a successful startup also depends on, but the files of some node cannot show. Leaves out

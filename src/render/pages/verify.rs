@@ -1,11 +1,16 @@
 //! The nodes of a cluster side by side: their logs, their files and their log directories.
 
+use super::node_start::{NORMAL_STARTUP, describe_shared_startup, describe_startup};
 use crate::base::text::{ByteSize, HumanTime, Thousands, capitalize, counted, join_and};
-use crate::evidence::{Cluster, CommitProof, ForkKind, NodeIndex, state_changing_records};
+use crate::evidence::snapshots_and_epochs::log_and_snapshots_size;
+use crate::evidence::{Cluster, CommitProof, ForkKind, Node, NodeIndex, state_changing_records};
 use crate::plan::Assessment;
 use crate::predict::first_topic_to_expire;
+use crate::predict::partition_dirs::{DirClass, DirClassification};
+use crate::render::config_grid::format_id_ranges;
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
+use std::sync::Arc;
 
 /// How the logs of a cluster relate, if there is no problem between them.
 pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
@@ -43,110 +48,175 @@ pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
     }
 }
 
+/// Names the copy that has all that the others have. Between copies that have diverged, or if
+/// a damaged one goes further, the choice loses something and is left to the plan.
+pub(crate) fn describe_copy_to_keep(cluster: &Cluster) -> Option<String> {
+    let best = cluster.best_node();
+    let has_diverged = cluster.forks.iter().any(|fork| fork.kind != ForkKind::UncommittedTail);
+    let is_newest = cluster.nodes.iter().all(|node| node.log_end() <= best.log_end());
+    let is_intact = best.has_records() && !cluster.is_damaged(cluster.best_node_index);
+    // A lone segment may be the newest, but it lacks everything older.
+    let is_whole = !best.state().image().is_incomplete();
+    // If a folder has several logs, it is only a guess which files belong to each.
+    let is_guess = best.log.has_segment(best.log.path());
+    if has_diverged || !is_newest || !is_intact || !is_whole || is_guess {
+        return None;
+    }
+
+    let copy = cluster.path_label(cluster.best_node_index);
+    Some(format!("If you keep only one copy of the metadata, keep {copy}."))
+}
+
 impl Page {
-    /// How far each node's log goes, and what is known to be committed.
-    pub(crate) fn add_log_ends(&mut self, Assessment { cluster, .. }: &Assessment) {
-        let nodes = cluster.lineages.iter().flat_map(|history| &history.nodes);
-        let mut rows: Vec<Row> = nodes.map(|&node| log_end_row(cluster, node)).collect();
-        let history = cluster.lineage_of(cluster.best_node_index);
-        rows.extend(history.commit_proof.map(|proof| {
-            let why = match proof {
-                CommitProof::Snapshot => "a snapshot has them",
-                CommitProof::AllVoters => "all voters have them",
-                CommitProof::Majority => "a majority of the voters has them",
-            };
-            Row::new("Committed", format!("offsets below {} ({why})", history.committed_below))
-        }));
-        self.rows(rows);
-    }
+    /// A block for each node that stands out, or with `is_verbose` for every node.
+    pub(crate) fn add_node_blocks(&mut self, assessment: &Assessment, is_verbose: bool) {
+        let Assessment { cluster, diagnosis, .. } = assessment;
+        let outcome = &diagnosis.outcome;
+        let is_startup_shared = describe_shared_startup(cluster, outcome).is_some();
 
-    /// Names the copy that has all that the others have. Between copies that have diverged, or if
-    /// a damaged one goes further, the choice loses something and is left to the plan.
-    pub(crate) fn add_copy_to_keep(&mut self, cluster: &Cluster) {
-        let best = cluster.best_node();
-        let has_diverged = cluster.forks.iter().any(|fork| fork.kind != ForkKind::UncommittedTail);
-        let is_newest = cluster.nodes.iter().all(|node| node.log_end() <= best.log_end());
-        let is_intact = best.has_records() && !cluster.is_damaged(cluster.best_node_index);
-        // A lone segment may be the newest, but it lacks everything older.
-        let is_whole = !best.state().image().is_incomplete();
-        // If a folder has several logs, it is only a guess which files belong to each.
-        let is_guess = best.log.has_segment(best.log.path());
-        if has_diverged || !is_newest || !is_intact || !is_whole || is_guess {
-            return;
-        }
-
-        let copy = cluster.path_label(cluster.best_node_index);
-        self.blank_line();
-        self.line(format!("If you keep only one copy of the metadata, keep {copy}."), None);
-    }
-
-    /// What was checked on each node, and what Kafka would do with it.
-    pub(crate) fn add_verified_files(
-        &mut self,
-        Assessment { cluster, diagnosis, .. }: &Assessment,
-    ) {
         for (index, node) in cluster.nodes.iter().enumerate() {
-            let loaded = node.log.files().iter().map(|file| &file.path);
-            let files = loaded.chain(node.log.snapshot_paths()).unique().count();
-            let size =
-                ByteSize(crate::evidence::snapshots_and_epochs::log_and_snapshots_size(&node.log));
-
-            let checked = format!("{} ({size})", counted(files, "file", "files"));
-            let mut rows = vec![Row::new("Checked", checked)];
-            rows.extend(super::node_start::start_rows(cluster, &diagnosis.outcome, index));
-            for (dir, classifications) in
-                node.log_dirs.iter().zip(&diagnosis.outcome.nodes[index].dirs.classifications)
-            {
-                let counts =
-                    classifications.iter().map(|dir| dir.class).sorted().dedup_with_count();
-                let classes =
-                    counts.map(|(n, class)| format!("{} {}", Thousands(n as u64), class.label()));
-                let classes: Vec<String> = classes.collect();
-                if classes.is_empty() && node.log_dirs.len() == 1 && node.has_records() {
-                    continue;
-                }
-                let partitions =
-                    if classes.is_empty() { "none".to_owned() } else { classes.join(", ") };
-                let id = dir.directory_id().map_or_else(String::new, |id| format!(" ({id})"));
-                rows.push(Row::new(
-                    "Partitions",
-                    format!("{partitions}, in {}{id}", dir.path.display()),
-                ));
-                let renamed: Vec<&str> = dir
-                    .partitions
-                    .iter()
-                    .filter(|p| p.suffix.is_some())
-                    .map(|p| &*p.name)
-                    .collect();
-                if !renamed.is_empty() {
-                    rows.push(Row::new("Set aside", join_and(&renamed)));
-                }
+            let mut rows = Vec::new();
+            if is_verbose && cluster.nodes.len() > 1 {
+                rows.push(checked_row(std::slice::from_ref(node)));
             }
-            self.blank_line();
-            self.optional_line(
-                (cluster.nodes.len() > 1).then(|| cluster.path_label(index)),
-                Some(Tone::Dim),
-            );
-            self.rows(rows);
+            if !is_startup_shared
+                && let Some(startup) = describe_startup(cluster, outcome, index)
+                && (is_verbose || startup != NORMAL_STARTUP)
+            {
+                rows.push(Row::new("Startup", startup));
+            }
+            let by_dir = &outcome.nodes[index].dirs.classifications;
+            if is_verbose || by_dir.iter().flatten().any(|dir| dir.class != DirClass::Expected) {
+                rows.extend(log_dir_rows(node, by_dir));
+            }
+
+            if !rows.is_empty() {
+                self.blank_line();
+                self.line(cluster.path_label(index), Tone::Dim);
+                self.rows(rows);
+            }
+        }
+    }
+}
+
+/// The table of `verify`. Without `has_startup`, the headline says what Kafka would do.
+pub(crate) fn verified_rows(assessment: &Assessment, has_startup: bool) -> Vec<Row> {
+    let Assessment { cluster, diagnosis, .. } = assessment;
+    let outcome = &diagnosis.outcome;
+
+    let mut rows = Vec::new();
+    if cluster.nodes.len() > 1 {
+        rows = log_end_rows(cluster);
+    }
+    rows.push(checked_row(&cluster.nodes));
+    if has_startup && let Some(startup) = describe_shared_startup(cluster, outcome) {
+        rows.push(Row::new("Startup", startup));
+    }
+    let dirs = outcome.nodes.iter().flat_map(|node| &node.dirs.classifications).flatten();
+    if let Some(counts) = count_by_class(dirs) {
+        rows.push(Row::new("Partitions", counts));
+    }
+    rows.extend(retention_row(assessment));
+    rows
+}
+
+fn checked_row(nodes: &[Arc<Node>]) -> Row {
+    let mut file_count = 0;
+    let mut size = 0;
+    for node in nodes {
+        let loaded = node.log.files().iter().map(|file| &file.path);
+        file_count += loaded.chain(node.log.snapshot_paths()).unique().count() as u64;
+        size += log_and_snapshots_size(&node.log);
+    }
+    let files = counted(Thousands(file_count), "file", "files");
+    Row::new("Checked", format!("{files} ({})", ByteSize(size)))
+}
+
+/// `12 as expected, 1 duplicated`. `None` if there are no partition directories.
+fn count_by_class<'a>(dirs: impl IntoIterator<Item = &'a DirClassification>) -> Option<String> {
+    let counts = dirs.into_iter().map(|dir| dir.class).sorted().dedup_with_count();
+    let mut parts = counts.map(|(n, class)| format!("{} {}", Thousands(n as u64), class.label()));
+    let text = parts.join(", ");
+    (!text.is_empty()).then_some(text)
+}
+
+/// What each log directory of a node holds.
+fn log_dir_rows(node: &Node, by_dir: &[Vec<DirClassification>]) -> Vec<Row> {
+    let mut rows = Vec::new();
+    for (dir, classifications) in node.log_dirs.iter().zip(by_dir) {
+        if classifications.is_empty() && node.log_dirs.len() == 1 && node.has_records() {
+            continue;
+        }
+        let counts = count_by_class(classifications).unwrap_or_else(|| "none".to_owned());
+        let id = dir.directory_id().map_or_else(String::new, |id| format!(" ({id})"));
+        rows.push(Row::new("Partitions", format!("{counts}, in {}{id}", dir.path.display())));
+
+        let renamed = dir.partitions.iter().filter(|partition| partition.suffix.is_some());
+        let names = join_and(renamed.map(|partition| &partition.name));
+        if !names.is_empty() {
+            rows.push(Row::new("Set aside", names));
+        }
+    }
+    rows
+}
+
+/// From when on a start would empty a topic. That is what retention is for, so it is no problem.
+fn retention_row(Assessment { cluster, diagnosis, .. }: &Assessment) -> Option<Row> {
+    let expiry = first_topic_to_expire(cluster, diagnosis.outcome.surviving_state.image())?;
+
+    let assumed = if expiry.is_assumed { "the default " } else { "" };
+    let text = format!(
+        "A start after {} would delete all messages of {}, the first topic to expire \
+         ({assumed}retention.ms is {}).",
+        HumanTime(expiry.time),
+        expiry.topic,
+        expiry.retention_ms
+    );
+    Some(Row::new("Retention", text))
+}
+
+/// How far each node's log goes, and what is known to be committed.
+pub(crate) fn log_end_rows(cluster: &Cluster) -> Vec<Row> {
+    let mut rows = Vec::new();
+    for lineage in &cluster.lineages {
+        let all = Vec::from_iter(lineage.nodes.iter().map(|&it| (it, log_end_row(cluster, it))));
+        for alike in all.chunk_by(|(_, one), (_, next)| one.text == next.text) {
+            rows.extend(merge_rows(cluster, alike));
         }
     }
 
-    /// From when on a start would empty a topic. That is what retention is for, so it is no
-    /// problem.
-    pub(crate) fn add_retention_row(&mut self, Assessment { cluster, diagnosis, .. }: &Assessment) {
-        let image = diagnosis.outcome.surviving_state.image();
-        let Some(expiry) = first_topic_to_expire(cluster, image) else { return };
-
-        let assumed = if expiry.is_assumed { "the default " } else { "" };
-        let text = format!(
-            "A start after {} would delete all messages of {}, the first topic to expire \
-             ({assumed}retention.ms is {}).",
-            HumanTime(expiry.time),
-            expiry.topic,
-            expiry.retention_ms
-        );
-        self.paragraph(vec![Row::new("Retention", text)]);
+    let history = cluster.lineage_of(cluster.best_node_index);
+    if let Some(proof) = history.commit_proof {
+        let why = match proof {
+            CommitProof::Snapshot => "a snapshot has them",
+            CommitProof::AllVoters => "all voters have them",
+            CommitProof::Majority => "a majority of the voters has them",
+        };
+        let text = format!("offsets below {} ({why})", history.committed_below);
+        rows.push(Row::new("Committed", text));
     }
+    rows
+}
+
+/// One row for nodes with the same text, unless only their paths tell them apart.
+fn merge_rows(cluster: &Cluster, alike: &[(NodeIndex, Row)]) -> Vec<Row> {
+    /// A label cannot be wrapped.
+    const MAX_IDS_WIDTH: usize = 16;
+    let (nodes, mut rows): (Vec<NodeIndex>, Vec<Row>) = alike.iter().cloned().unzip();
+
+    if nodes.len() > 1
+        && let Some(ids) = cluster.sorted_unique_ids(&nodes)
+    {
+        rows.truncate(1);
+        let ids = format_id_ranges(&ids);
+        if ids.len() > MAX_IDS_WIDTH {
+            rows[0].label = format!("{} nodes", nodes.len());
+            rows[0].text += &format!(" (nodes {ids})");
+        } else {
+            rows[0].label = format!("Nodes {ids}");
+        }
+    }
+    rows
 }
 
 fn log_end_row(cluster: &Cluster, index: NodeIndex) -> Row {

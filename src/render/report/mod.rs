@@ -14,6 +14,7 @@ mod ratings;
 mod timeline;
 
 use super::pages::info::cluster_summary_rows;
+use super::pages::verify::log_end_rows;
 use super::subject::ProblemMarks;
 use super::{Page, Row, describe_not_checked, stopped_cluster_note};
 use crate::base::ids::Offset;
@@ -211,7 +212,7 @@ impl ClusterReport<'_> {
         let timelines: Vec<_> = self.histories_by_lineage.iter().map(timeline).collect();
         let unknown_configs = describe_unknown_configs(&derived);
         let mut copies = Page::default();
-        copies.add_log_ends(self.assessment);
+        copies.rows(log_end_rows(&self.assessment.cluster));
         let lineages = self.histories_by_lineage.iter().zip(&timelines);
         let first_fork = cluster.forks.iter().map(|fork| fork.offset).min();
         let sections = [

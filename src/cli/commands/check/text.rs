@@ -8,6 +8,7 @@ use crate::diagnosis::{Cause, Diagnosis, describe_assumptions};
 use crate::plan::{Assessment, InstructionOptions};
 use crate::predict::Verdict;
 use crate::render::pages::info::SummaryFrame;
+use crate::render::pages::verify::{describe_copy_to_keep, verified_rows};
 use crate::render::{self, Page, Row, Tone};
 use std::path::Path;
 
@@ -119,51 +120,61 @@ fn assumption_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec<Ro
     rows
 }
 
+/// Whether the answer of `verify` is that the files are intact.
+fn finds_no_damage(report: &CheckReport<'_>, assessment: &Assessment) -> bool {
+    let diagnosis = &assessment.diagnosis;
+    if report.request.command != CheckCommand::Verify
+        || !report.read_errors.is_empty()
+        || report.baseline_accepted_count(assessment) > 0
+        || diagnosis.unchecked_data_lines.is_some()
+        || report.selected_causes(assessment).any(|(_, cause)| report.is_problem(cause))
+    {
+        return false;
+    }
+
+    // `verify` judges only the files that it was given.
+    let has_caveat = diagnosis.no_problem_caveat().is_some() && diagnosis.broken_by.is_none();
+    (diagnosis.situation.has_cluster_state() && !has_caveat) || diagnosis.worst_severity().is_some()
+}
+
 /// The first line of a command that found none of the problems that it looks for.
 fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> String {
     let filter = &report.request.filter;
     let situation = assessment.diagnosis.describe_situation();
-    let is_empty = !assessment.diagnosis.situation.has_cluster_state();
-    // `verify` judges only the files that it was given.
-    let has_caveat = assessment.diagnosis.no_problem_caveat().is_some()
-        && assessment.diagnosis.broken_by.is_none();
-    match report.request.command {
+    if report.server_log.is_some() {
         // An all-clear would contradict the error that the user is looking at.
-        _ if report.server_log.is_some() => situation,
-        _ if !report.read_errors.is_empty() => {
-            "No problems found in the files that could be read.".to_owned()
-        }
-        CheckCommand::Verify if !is_empty && !has_caveat => intact_files_headline(assessment),
-        _ if !filter.only_codes.is_empty() => {
-            format!("None of the selected problems were found. {situation}")
-        }
-        _ if !filter.ignored_codes.is_empty() => format!("No other problems found. {situation}"),
-        _ if report.baseline_accepted_count(assessment) > 0 => {
-            format!("No new problems found. {situation}")
-        }
-        CheckCommand::Verify if assessment.diagnosis.worst_severity().is_some() => {
-            intact_files_headline(assessment)
-        }
-        _ => assessment.diagnosis.headline_lines(&assessment.cluster).join(" "),
+        situation
+    } else if !report.read_errors.is_empty() {
+        "No problems found in the files that could be read.".to_owned()
+    } else if finds_no_damage(report, assessment) {
+        no_damage_headline(assessment)
+    } else if !filter.only_codes.is_empty() {
+        format!("None of the selected problems were found. {situation}")
+    } else if !filter.ignored_codes.is_empty() {
+        format!("No other problems found. {situation}")
+    } else if report.baseline_accepted_count(assessment) > 0 {
+        format!("No new problems found. {situation}")
+    } else {
+        assessment.diagnosis.headline_lines(&assessment.cluster).join(" ")
     }
 }
 
-fn intact_files_headline(assessment: &Assessment) -> String {
-    let headline = match assessment.cluster.nodes.as_slice() {
+fn no_damage_headline(Assessment { cluster, diagnosis, .. }: &Assessment) -> String {
+    let headline = match cluster.nodes.as_slice() {
         [node] if node.is_loose() => {
-            if node.log.files().len() == 1 && assessment.cluster.superseded_copy_count == 0 {
+            if node.log.files().len() == 1 && cluster.superseded_copy_count == 0 {
                 "The file is intact."
             } else {
                 "The files are intact."
             }
         }
-        _ if assessment.diagnosis.broken_by.is_some() => "The files are intact.",
-        _ => "No problems found in these files.",
+        _ if diagnosis.broken_by.is_some() => "The files are intact.",
+        _ => "No damage found.",
     };
-    if assessment.cluster.nodes.len() == 1 {
-        return headline.to_owned();
+    match render::describe_shared_startup(cluster, &diagnosis.outcome) {
+        Some(startup) => format!("{headline} {startup}"),
+        None => headline.to_owned(),
     }
-    format!("{headline} {}", render::describe_agreement(&assessment.cluster))
 }
 
 /// The page of `audit` or `verify` for one cluster.
@@ -201,16 +212,6 @@ fn add_check_page(
         page.line(text, Tone::from_severity(worst.problem.severity));
     }
 
-    let compares_copies = command == CheckCommand::Verify && assessment.cluster.nodes.len() > 1;
-    if compares_copies {
-        page.blank_line();
-        page.add_log_ends(assessment);
-        // A copy that could not be read may be newer.
-        if report.read_errors.is_empty() {
-            page.add_copy_to_keep(&assessment.cluster);
-        }
-    }
-
     let shown = if verbose {
         [problems.as_slice(), &notes].concat()
     } else {
@@ -237,6 +238,7 @@ fn add_check_page(
 
     page.paragraph(assessment.shared_loss_rows(&shown, verbose));
 
+    let compares_copies = command == CheckCommand::Verify && assessment.cluster.nodes.len() > 1;
     // Intact brokers do not suggest that the voters are gone, so the way back from that takes -v.
     let wants_steps_for_copies = compares_copies && (verbose || !assessment.plan.replaces_voters());
     let is_wanted = !problems.is_empty() || !hidden.is_empty() || wants_steps_for_copies;
@@ -257,8 +259,8 @@ fn add_check_page(
     }
 
     if command == CheckCommand::Verify {
-        page.add_verified_files(assessment);
-        page.add_retention_row(assessment);
+        page.paragraph(verified_rows(assessment, !finds_no_damage(report, assessment)));
+        page.add_node_blocks(assessment, verbose);
     }
     page.paragraph(unreadable_rows(report));
     add_footer(report, assessment, page);
@@ -313,6 +315,9 @@ fn add_heading(
             Some(warning) => page.line(format!("{warning} {headline}"), Tone::Warning),
             None => page.line(headline, Tone::Heading),
         }
+        if finds_no_damage(report, assessment) && assessment.cluster.nodes.len() > 1 {
+            page.line(render::describe_agreement(&assessment.cluster), None);
+        }
         return;
     };
 
@@ -339,8 +344,9 @@ fn add_footer(report: &CheckReport<'_>, assessment: &Assessment, page: &mut Page
         more.push(counted(notes.len(), "more note", "more notes"));
     }
 
+    let is_verify = report.request.command == CheckCommand::Verify;
     let mut not_checked = assessment.diagnosis.not_checked.clone();
-    if report.request.command == CheckCommand::Verify {
+    if is_verify {
         not_checked.extend(render::unchecked_start_conditions(&assessment.diagnosis.outcome));
     }
     let mut left_out = Vec::from_iter(render::describe_not_checked(&not_checked));
@@ -352,9 +358,16 @@ fn add_footer(report: &CheckReport<'_>, assessment: &Assessment, page: &mut Page
         left_out.push(format!("{subject} accepted by the baseline."));
     }
 
-    if !left_out.is_empty() || !problems.is_empty() {
+    let mut copy_to_keep = None;
+    // A copy that could not be read may be newer.
+    if is_verify && assessment.cluster.nodes.len() > 1 && report.read_errors.is_empty() {
+        copy_to_keep = describe_copy_to_keep(&assessment.cluster);
+    }
+
+    if copy_to_keep.is_some() || !left_out.is_empty() || !problems.is_empty() {
         page.blank_line();
     }
+    page.optional_line(copy_to_keep, None);
     if !left_out.is_empty() {
         page.line(left_out.join(" "), Tone::Dim);
     }
