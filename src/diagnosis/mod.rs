@@ -53,7 +53,9 @@ use findings::{
 };
 pub(crate) use headline::{Impact, count_strayed_messages};
 use node_files::{liveness, metadata_files};
-pub(crate) use not_checked::{SERVER_PROPERTIES_NOT_CHECKED, describe_assumptions};
+pub(crate) use not_checked::{
+    SERVER_PROPERTIES_NOT_CHECKED, describe_assumptions, without_older_records,
+};
 use rule_runner::operations::{Operation, Operations};
 use rule_runner::{Audit, AuditOptions, UnknownPriorState};
 use std::borrow::Cow;

@@ -32,20 +32,29 @@ const CHECKS_SKIPPED_IF_MASKED: [&str; 6] = [
 /// The entry for a cluster that comes without any configuration file.
 pub(crate) const SERVER_PROPERTIES_NOT_CHECKED: &str = "server.properties";
 
+const OLDER_RECORDS: &str = "older records that Kafka does not load (use `verify`)";
+
+/// Leaves out the entry that matters only to an answer that the files have no errors.
+pub(crate) fn without_older_records(phrases: &[String]) -> Vec<String> {
+    phrases.iter().filter(|phrase| *phrase != OLDER_RECORDS).cloned().collect()
+}
+
+/// What is particular to this input comes before what most inputs lack.
 pub(super) fn find_not_checked(
     cluster: &Cluster,
     audit: &Audit,
     outcome: &Outcome,
     options: &DiagnoseOptions,
 ) -> Vec<String> {
-    let mut phrases = find_unseen_files(cluster, audit, outcome);
+    let mut phrases = find_open_questions(cluster, outcome);
     for uses in outcome.assumptions.chunk_by(|a, b| a.assumption == b.assumption) {
         if uses[0].support == Support::NotChecked {
             phrases.push(format!("whether {}", describe_uses(cluster, uses)));
         }
     }
+    phrases.extend(find_unseen_files(cluster, audit, outcome));
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
-        phrases.push("older records that Kafka does not load (use `verify`)".to_owned());
+        phrases.push(OLDER_RECORDS.to_owned());
     }
     phrases
 }
@@ -109,6 +118,39 @@ fn describe_uses(cluster: &Cluster, uses: &[Assumed]) -> String {
     format!("{} ({place})", first.assumption.describe())
 }
 
+/// What the user has to confirm about the present files.
+fn find_open_questions(cluster: &Cluster, outcome: &Outcome) -> Vec<String> {
+    let mut phrases = Vec::new();
+    if cluster.best_node().log.cutoff_offset().is_some() {
+        return phrases;
+    }
+
+    let renamed = cluster.node_ids(&find_nodes_with_other_log_dirs(cluster));
+    if !renamed.is_empty() {
+        phrases.push(format!(
+            "whether log.dirs points to the files of {}",
+            join_with_noun("node", &renamed)
+        ));
+    }
+    if !cluster.outdated_bundles.is_empty() {
+        let nodes = cluster.node_names(&cluster.outdated_bundles);
+        phrases.push(format!("the current files of {nodes} (bundle all nodes at the same time)"));
+    }
+    phrases.extend(describe_choice_of_copies(cluster));
+    phrases.extend(describe_unsearched_copies(cluster, outcome));
+
+    phrases.extend(describe_unknown_addresses(cluster));
+    phrases.extend(unseen_link_targets(cluster));
+    if cluster.log_dirs().any(|dir| dir.has_other_owner_than_its_files()) {
+        phrases.push(
+            "whether Kafka can write to its files (they have a different owner than their \
+             directory)"
+                .to_owned(),
+        );
+    }
+    phrases
+}
+
 fn find_unseen_files(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec<String> {
     let mut phrases = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
@@ -140,8 +182,6 @@ fn find_unseen_files(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec
 
     phrases.extend(unseen_segments(cluster));
     phrases.extend(unseen_nodes_and_log_dirs(cluster, audit, outcome));
-    phrases.extend(describe_unknown_addresses(cluster));
-    phrases.extend(unseen_link_targets(cluster));
     phrases.extend(unseen_partition_files(cluster));
     if cluster.nodes.iter().any(|node| node.log.dir().is_some() && node.meta_properties().is_none())
     {
@@ -234,13 +274,6 @@ fn unseen_nodes_and_log_dirs(cluster: &Cluster, audit: &Audit, outcome: &Outcome
     let image = audit.audited_state().image();
     let mut phrases = Vec::new();
 
-    if !cluster.outdated_bundles.is_empty() {
-        let nodes = cluster.node_names(&cluster.outdated_bundles);
-        phrases.push(format!("the current files of {nodes} (bundle all nodes at the same time)"));
-    }
-    phrases.extend(describe_choice_of_copies(cluster));
-    phrases.extend(describe_unsearched_copies(cluster, outcome));
-
     let mut absent = cluster.absent_voters();
     absent.retain(|id| cluster.nodes.iter().all(|node| node.id() != Some(*id)));
     if !absent.is_empty() {
@@ -278,14 +311,6 @@ fn unseen_nodes_and_log_dirs(cluster: &Cluster, audit: &Audit, outcome: &Outcome
     let partial: Vec<i32> = partial.filter(|id| !brokers.contains(id)).dedup().collect();
     if !partial.is_empty() {
         phrases.push(format!("some log directories of {}", join_with_noun("node", &partial)));
-    }
-
-    let renamed = cluster.node_ids(&find_nodes_with_other_log_dirs(cluster));
-    if !renamed.is_empty() {
-        phrases.push(format!(
-            "whether log.dirs points to the files of {}",
-            join_with_noun("node", &renamed)
-        ));
     }
     phrases
 }
@@ -357,13 +382,6 @@ fn unseen_partition_files(cluster: &Cluster) -> Vec<String> {
     let mut partitions = cluster.log_dirs().flat_map(|dir| &dir.partitions);
     if partitions.any(|dir| dir.is_link() || matches!(dir.topic_id, TopicIdFile::Unreadable(_))) {
         phrases.push("partition directories that are links or unreadable".to_owned());
-    }
-    if cluster.log_dirs().any(|dir| dir.has_other_owner_than_its_files()) {
-        phrases.push(
-            "whether Kafka can write to its files (they have a different owner than their \
-             directory)"
-                .to_owned(),
-        );
     }
 
     let with_messages =

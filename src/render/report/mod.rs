@@ -20,6 +20,7 @@ use super::{Page, Row, describe_not_checked, stopped_cluster_note};
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
 use crate::base::text::{Thousands, counted, escape, to_sentence, zone_name};
+use crate::diagnosis::without_older_records;
 use crate::diff::RiskCode;
 use crate::evidence::describe_lost_records;
 use crate::evidence::series::CopyReceipt;
@@ -398,7 +399,8 @@ impl ClusterReport<'_> {
     /// What these files cannot show, a sentence each.
     fn describe_unknowns(&self) -> Vec<String> {
         let Assessment { cluster, diagnosis, .. } = self.assessment;
-        let mut gaps = Vec::from_iter(describe_not_checked(&diagnosis.not_checked));
+        let mut gaps =
+            Vec::from_iter(describe_not_checked(&without_older_records(&diagnosis.not_checked)));
         for (nodes, history) in &self.histories_by_lineage {
             let source = if self.histories_by_lineage.len() > 1 {
                 format!("On {}: ", cluster.node_names(nodes))

@@ -5,7 +5,9 @@ use super::context::Context;
 use crate::base::problem::{Code, Severity, Subjects};
 use crate::base::text::{Thousands, capitalize, counted, join_with_noun};
 use crate::diagnosis::rule_runner::find_rule;
-use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, Scope, Situation};
+use crate::diagnosis::{
+    Cause, DiagnoseOptions, Diagnosis, Scope, Situation, without_older_records,
+};
 use crate::evidence::{Cluster, IncompleteState};
 use crate::image::Needs;
 use crate::log::Moment;
@@ -83,7 +85,8 @@ impl DiagnosisSummary {
             IncompleteState::from_state(&ctx.state).map(|incomplete| incomplete.summary.join(" "));
         let is_cluster_stopped =
             matches!(assessment.diagnosis.situation, Situation::Stopped { .. });
-        let not_checked = describe_not_checked(&assessment.diagnosis.not_checked);
+        let not_checked =
+            describe_not_checked(&without_older_records(&assessment.diagnosis.not_checked));
         let hints = is_cluster_stopped
             .then(|| "Press L to see the cluster before the shutdown.".to_owned())
             .into_iter()

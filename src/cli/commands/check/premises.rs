@@ -6,7 +6,7 @@ use crate::base::text::{Escaped, Thousands, counted};
 use crate::cli::args::contradictions::StateCaveats;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{Failure, usage_error};
-use crate::diagnosis::{DiagnoseOptions, Diagnosis};
+use crate::diagnosis::{DiagnoseOptions, Diagnosis, without_older_records};
 use crate::image::{Needs, State};
 use crate::plan::{Assessment, Premises};
 use crate::render::formats::caveats::Envelope;
@@ -105,7 +105,8 @@ impl CheckedCluster {
             );
             answer.paragraph(vec![Row::note(&text)]);
         }
-        if let Some(text) = describe_not_checked(&self.premises.not_checked) {
+        if let Some(text) = describe_not_checked(&without_older_records(&self.premises.not_checked))
+        {
             answer.blank_line();
             answer.line(text, Tone::Dim);
         }

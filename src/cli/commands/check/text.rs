@@ -1,10 +1,10 @@
 //! The pages of `info`, `audit` and `verify`.
 
 use super::{CheckCommand, CheckReport};
-use crate::base::problem::{ConsequenceKind, Problem};
+use crate::base::problem::{ConsequenceKind, Problem, Severity};
 use crate::base::text::{Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
-use crate::diagnosis::{Cause, Diagnosis, describe_assumptions};
+use crate::diagnosis::{Cause, Diagnosis, describe_assumptions, without_older_records};
 use crate::plan::{Assessment, InstructionOptions};
 use crate::predict::Verdict;
 use crate::render::pages::info::SummaryFrame;
@@ -346,7 +346,10 @@ fn add_footer(report: &CheckReport<'_>, assessment: &Assessment, page: &mut Page
 
     let is_verify = report.request.command == CheckCommand::Verify;
     let mut not_checked = assessment.diagnosis.not_checked.clone();
-    if is_verify {
+    if assessment.diagnosis.worst_severity() == Some(Severity::Error) {
+        not_checked = without_older_records(&not_checked);
+    }
+    if is_verify && report.request.check_args.verbose {
         not_checked.extend(render::unchecked_start_conditions(&assessment.diagnosis.outcome));
     }
     let mut left_out = Vec::from_iter(render::describe_not_checked(&not_checked));
