@@ -14,6 +14,22 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashSet};
 use std::path::PathBuf;
 
+/// `1 error and 2 warnings`
+pub(crate) fn count_by_severity(problems: &[&Cause]) -> String {
+    let mut counts = Vec::new();
+    for (severity, one, many) in [
+        (Severity::Error, "error", "errors"),
+        (Severity::Warning, "warning", "warnings"),
+        (Severity::Info, "note", "notes"),
+    ] {
+        let count = problems.iter().filter(|it| it.problem.severity == severity).count();
+        if count > 0 {
+            counts.push(counted(Thousands(count as u64), one, many));
+        }
+    }
+    join_and(counts)
+}
+
 impl Diagnosis {
     /// The answer: the worst problem, or the situation. The first line has at most two sentences.
     pub(crate) fn headline_lines(&self, cluster: &Cluster) -> Vec<String> {
@@ -131,19 +147,7 @@ impl Diagnosis {
 
     /// `Found 1 error and 2 warnings as of TIME.`, and the situation if a time does not say it all.
     pub(crate) fn problems_heading(&self, problems: &[&Cause]) -> (String, Option<String>) {
-        let mut counts = Vec::new();
-        for (severity, one, many) in [
-            (Severity::Error, "error", "errors"),
-            (Severity::Warning, "warning", "warnings"),
-            (Severity::Info, "note", "notes"),
-        ] {
-            let count = problems.iter().filter(|it| it.problem.severity == severity).count();
-            if count > 0 {
-                counts.push(counted(Thousands(count as u64), one, many));
-            }
-        }
-
-        let found = format!("Found {}", join_and(counts));
+        let found = format!("Found {}", count_by_severity(problems));
         if self.running_nodes_summary.is_none() {
             if let Some(time) = self.situation.time_of_state() {
                 return (format!("{found} as of {}.", HumanTime(time)), None);

@@ -51,7 +51,7 @@ use findings::{
     ClusterFacts, CopiedWhileRunning, Finding, IncompleteReplicas, InterruptedApply, LostUsers,
     NoSegments, NotPermitted, OldLastRecord, StrayedTopics, TooNewRecord, UnsafeStart,
 };
-pub(crate) use headline::{Impact, count_strayed_messages};
+pub(crate) use headline::{Impact, count_by_severity, count_strayed_messages};
 use node_files::{liveness, metadata_files};
 pub(crate) use not_checked::{
     SERVER_PROPERTIES_NOT_CHECKED, describe_assumptions, without_older_records,

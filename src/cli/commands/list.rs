@@ -16,7 +16,7 @@ use crate::log::{Log, LogOptions, Origin, ReadDepth, ServerProperties};
 use crate::model::effective_configs::MAIN_TOPIC_KEYS;
 use crate::model::known::KnownImage;
 use crate::model::{
-    Column, DerivedState, Doubt, Field, FieldType, Kind, Selector, UnknownField, Value,
+    Column, DerivedState, Doubt, Field, FieldType, Kind, Replica, Selector, UnknownField, Value,
     state_with_elections, suggest_names,
 };
 use crate::query::table::{Filter, FilterError, RowIndex, Table, count_by_field, select, sort};
@@ -124,44 +124,61 @@ pub(crate) fn run(
     {
         return list_config_files(&files, (*kind, name), &request, args, global, console);
     }
-    let path = &args.operands.path(global)?;
-    let global = &global.needing(kind.table_needs());
-    let mut replicas = Vec::new();
-    let (state, unlisted) = match kind {
-        Kind::Replica => {
-            let (state, found) = super::check::read_replicas(path, global)?;
-            replicas = found;
-            (state, 0)
-        }
+    list_table((*kind, name), &request, args, &global.needing(kind.table_needs()), console)
+}
+
+/// The state to list, and for the table of replicas the partition directories.
+fn read_state(
+    kind: Kind,
+    path: &Path,
+    global: &GlobalArgs,
+) -> Result<(State, Vec<Replica>), Failure> {
+    let state = match kind {
+        Kind::Replica => return super::check::read_replicas(path, global),
         Kind::Problem => {
             super::check::read_diagnosed_state(path, &global.server_properties, global)?
         }
-        _ => (global.read_unchecked_state(path)?, 0),
+        _ => global.read_unchecked_state(path)?,
     };
+    Ok((state, Vec::new()))
+}
+
+fn list_table(
+    (kind, name): (Kind, &ObjectName),
+    request: &ListRequest,
+    args: &ListArgs,
+    global: &GlobalArgs,
+    console: &mut Console<'_>,
+) -> CommandResult {
+    let path = &args.operands.path(global)?;
+    let (state, replicas) = read_state(kind, path, global)?;
     let state = global.leak_if_exiting(state);
     global.warnings.warn_if_damaged(&state);
     let caveats = global.check_state(&[path.to_owned()], &state, &|it| kind.depends_on(it));
+
     let files = global.find_server_properties(path);
-    let with_elections = state_with_elections(&state, *kind);
+    let with_elections = state_with_elections(&state, kind);
     let derived =
         DerivedState::with_server_properties(with_elections.as_ref().unwrap_or(&state), &files)
             .with_replicas(&replicas)
             .with_full_replay();
     let table =
-        Table::from_derived(derived, *kind, global.reveal).with_keys_named_by(&request.filters);
+        Table::from_derived(derived, kind, global.reveal).with_keys_named_by(&request.filters);
     let rows = select_rows(&table, &name.selector, &request.filters);
     let row_count = rows.len();
-    let doubt = find_doubt(&table, &rows, name, &request);
+
+    let doubt = find_doubt(&table, &rows, name, request);
     if let Some(doubt) = doubt {
         global.queue_note(doubt.to_string());
     }
     let empty_note = if rows.is_empty() && doubt.is_none() {
-        explain_empty_table(&table, name, &request, global)?
+        explain_empty_table(&table, name, request, global)?
     } else {
         None
     };
+
     let envelope = Envelope::new(&state, caveats.as_caveats());
-    print(&table, rows, &request, &envelope, args, console)?;
+    print(&table, rows, request, &envelope, args, console)?;
     console.out.flush()?;
     if table.has_compared_first_record() {
         global.queue_note(FIRST_RECORD_NOTE.to_owned());
@@ -170,45 +187,56 @@ pub(crate) fn run(
         global.queue_note(INEXACT_TIME_NOTE.to_owned());
     }
 
-    let shows_table = row_count > 0 && args.format == RowFormat::Text;
-    let shows_offline = args.format == RowFormat::Text
-        || args.filters.iter().any(|filter| filter.contains("offline"));
-    let unreadable = replicas.iter().filter(|replica| replica.is_unreadable).count();
-    let note = match kind {
-        Kind::Replica if unreadable > 0 => Some(format!(
-            "{unreadable} of the partition directories could not be read; `kraftlens audit` says \
-             why"
-        )),
-        Kind::Problem if unlisted > 0 => Some(format!(
-            "{} more problems with the same codes are not listed",
-            Thousands(unlisted)
-        )),
-        Kind::Topic | Kind::Partition | Kind::Broker if shows_offline => {
-            stopped_cluster_note(state.image())
-                .map(|note| format!("{note}; --at last-healthy shows the state before"))
-        }
-        Kind::Replica if global.at.is_some() => {
-            Some("partition directories have no history; remove --at".into())
-        }
-        Kind::Replica if replicas.is_empty() => {
-            Some("there are no partition directories here; pass a broker's log directory".into())
-        }
-        Kind::EffectiveConfig | Kind::ConfigDifference => {
-            broker_config_note(table.derived(), &files)
-        }
-        Kind::StaticConfig => static_config_source_note(table.derived(), &files),
-        _ => acl_note(&table, name, row_count, args),
-    };
-    let assumption = unknown_config_note(&table, &request, shows_table);
-    let cordons = if shows_table && *kind == Kind::Broker { cordon_note(&state) } else { None };
     if !global.quiet {
-        for note in empty_note.into_iter().chain(note).chain(cordons).chain(assumption) {
+        let shows_table = row_count > 0 && args.format == RowFormat::Text;
+        let mut notes = Vec::from_iter(empty_note);
+        notes.extend(match kind {
+            Kind::Replica => replica_note(&replicas, global),
+            Kind::Topic | Kind::Partition | Kind::Broker => shutdown_note(&state, args),
+            Kind::EffectiveConfig | Kind::ConfigDifference => {
+                broker_config_note(table.derived(), &files)
+            }
+            Kind::StaticConfig => static_config_source_note(table.derived(), &files),
+            _ => acl_note(&table, name, row_count, args),
+        });
+        if shows_table && kind == Kind::Broker {
+            notes.extend(cordon_note(&state));
+        }
+        notes.extend(unknown_config_note(&table, request, shows_table));
+        for note in notes {
             console.note(&note)?;
         }
     }
-    let mut outcome = Outcome { has_failed: unreadable > 0, ..Outcome::from_state(&state) };
+
+    let has_failed = replicas.iter().any(|replica| replica.is_unreadable);
+    let mut outcome = Outcome { has_failed, ..Outcome::from_state(&state) };
     outcome.is_negative_verdict |= doubt.is_some();
     Ok(outcome)
+}
+
+/// Why the table of replicas is incomplete or empty.
+fn replica_note(replicas: &[Replica], global: &GlobalArgs) -> Option<String> {
+    if let count @ 1.. = replicas.iter().filter(|replica| replica.is_unreadable).count() {
+        Some(format!(
+            "{count} of the partition directories could not be read; `kraftlens audit` says why"
+        ))
+    } else if global.at.is_some() {
+        Some("partition directories have no history; remove --at".into())
+    } else if replicas.is_empty() {
+        Some("there are no partition directories here; pass a broker's log directory".into())
+    } else {
+        None
+    }
+}
+
+/// After a shutdown, everything looks offline.
+fn shutdown_note(state: &State, args: &ListArgs) -> Option<String> {
+    let asks_for_offline = args.filters.iter().any(|filter| filter.contains("offline"));
+    if args.format != RowFormat::Text && !asks_for_offline {
+        return None;
+    }
+    let note = stopped_cluster_note(state.image())?;
+    Some(format!("{note}; --at last-healthy shows the state before"))
 }
 
 /// Set if an unknown value is in the table, or could add a row to it or change its order.
@@ -509,7 +537,7 @@ fn list_kinds(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_>) -
     let files = &global.server_properties;
     let (state, caveats) = global.read_state_for(path, &|_| true)?;
     let state = global.leak_if_exiting(state);
-    let (diagnosed, _) = super::check::read_diagnosed_state(path, files, global)?;
+    let diagnosed = super::check::read_diagnosed_state(path, files, global)?;
     let diagnosed = global.leak_if_exiting(diagnosed);
 
     let mut counts = Vec::new();

@@ -534,13 +534,12 @@ impl CheckReport<'_> {
     }
 }
 
-/// For `list problems`: the newest state, with everything that `audit` finds as its problems, each
-/// cause before its symptoms. Also returns how many more were only counted.
+/// For `list problems`: the newest state, with the root causes that `audit` finds as its problems.
 pub(crate) fn read_diagnosed_state(
     path: &Path,
     configs: &[ServerProperties],
     global: &GlobalArgs,
-) -> Result<(State, u64), Failure> {
+) -> Result<State, Failure> {
     let mut global = global.clone();
     global.server_properties = configs.to_vec();
     let AssessedClusters { clusters, read_errors, .. } =
@@ -558,10 +557,8 @@ pub(crate) fn read_diagnosed_state(
     global.warnings.warn_if_incomplete(&state);
 
     // A hostile file has megabytes of problems, so they are moved rather than cloned.
-    let causes: Vec<Cause> = clusters.into_iter().flat_map(|it| it.diagnosis.causes).collect();
-    let omitted_count = causes.iter().map(|cause| cause.omitted_count).sum();
-    let problems = causes.into_iter().flat_map(Cause::into_problems).collect();
-    Ok((state.with_defects_from(problems), omitted_count))
+    let causes = clusters.into_iter().flat_map(|it| it.diagnosis.causes);
+    Ok(state.with_defects_from(causes.map(|cause| cause.problem).collect()))
 }
 
 /// The replicas on all disks at `path`, with the state of the first cluster there.

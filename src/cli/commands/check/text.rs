@@ -4,7 +4,9 @@ use super::{CheckCommand, CheckReport};
 use crate::base::problem::{ConsequenceKind, Problem, Severity};
 use crate::base::text::{Thousands, counted};
 use crate::cli::args::global::GlobalArgs;
-use crate::diagnosis::{Cause, Diagnosis, describe_assumptions, without_older_records};
+use crate::diagnosis::{
+    Cause, Diagnosis, count_by_severity, describe_assumptions, without_older_records,
+};
 use crate::plan::{Assessment, InstructionOptions};
 use crate::predict::Verdict;
 use crate::render::pages::info::SummaryFrame;
@@ -202,10 +204,11 @@ fn add_check_page(
 
     let hidden: Vec<&Cause> = report.causes_hidden_by_filter(assessment).collect();
     if let Some(worst) = hidden.first() {
-        let count = counted(hidden.len(), "other problem is", "other problems are");
+        let count = count_by_severity(&hidden);
+        let has = if problems.is_empty() { "has" } else { "also has" };
         let which = if hidden.len() == 1 { "" } else { "the worst: " };
         let text = format!(
-            "{count} not shown ({which}{}). Run `{}`.",
+            "The cluster {has} {count} ({which}{}). Run `{}`.",
             worst.title(&assessment.cluster),
             command_for_paths(report, &["audit"], global),
         );

@@ -274,16 +274,16 @@ fn list_problems_matches_audit() {
         ["partitions/offline", "segments/crc-mismatch", "quorum/empty-disk-beside-a-lagging-one"]
     {
         let path = project().join("tests/data/cases").join(name);
-        let codes = |args: &[&str]| -> std::collections::BTreeSet<String> {
+        let codes = |args: &[&str]| -> Vec<String> {
             let rows = kraftlens([args, &[arg(&path), "-o", "jsonl"]].concat()).out;
             let code =
                 |row| serde_json::from_str::<serde_json::Value>(row).unwrap()["code"].to_string();
             rows.lines().map(code).collect()
         };
-        let audited = codes(&["audit"]);
-        assert!(
-            !audited.is_empty() && codes(&["list", "problems"]).is_superset(&audited),
-            "{name}"
-        );
+        let cluster = crate::cli::only_cluster(&["audit", arg(&path)]);
+        let causes = crate::cli::items(&cluster["problems"]);
+        let audited = Vec::from_iter(causes.iter().map(|cause| cause["code"].to_string()));
+        assert!(!audited.is_empty(), "{name}");
+        assert_eq!(codes(&["list", "problems"]), audited, "{name}");
     }
 }
