@@ -303,6 +303,13 @@ impl Page {
         self.blocks.push(Block::Lanes(lanes));
     }
 
+    /// Adds a line directly below those that the page begins with.
+    pub(crate) fn add_to_first_paragraph(&mut self, text: String, tone: Tone) {
+        let is_line = |block: &&Block| matches!(block, Block::Text(text, _) if !text.is_empty());
+        let end = self.blocks.iter().take_while(is_line).count();
+        self.blocks.insert(end, Block::Text(text, Some(tone)));
+    }
+
     /// An empty line, unless nothing is above it.
     pub(crate) fn blank_line(&mut self) {
         if !self.blocks.is_empty() {

@@ -173,6 +173,9 @@ pub(crate) fn run(
     let mut preflight = preflight(state, &copies, &request, &overrides, variants, files);
     preflight.keeps_nodes_running &= premises.unsafe_because.is_none();
 
+    if args.format != RowFormat::Text {
+        checked.warn_of_existing_error(global);
+    }
     match args.format {
         RowFormat::Json => {
             json::print(
@@ -181,7 +184,8 @@ pub(crate) fn run(
             )?;
         }
         RowFormat::Text => {
-            console.show(&checked.finish_page(render::preflight_page(&preflight, args.verbose)))?;
+            let page = render::preflight_page(&preflight, args.verbose);
+            console.show(&checked.finish_page(page, None))?;
         }
         RowFormat::Jsonl | RowFormat::Csv => {
             checked.note_if_unsafe(global);

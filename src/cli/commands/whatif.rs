@@ -179,7 +179,7 @@ pub(crate) fn run(
     note_assumed_configs(image, &premises.server_properties, global);
 
     let outages;
-    let mut page;
+    let page;
     let is_harmful;
     if let Some(Components(parts)) = &args.parts {
         let failed = FailedComponents::resolve(image, &assessment.cluster.nodes, parts);
@@ -197,17 +197,17 @@ pub(crate) fn run(
         is_harmful = is_none_safe || brokers.iter().any(Outage::is_harmful);
     }
 
+    if args.format != RowFormat::Text {
+        checked.warn_of_existing_error(global);
+    }
     match args.format {
         RowFormat::Text => {
             let time = image.provenance().time;
-            if let Some(note) = describe_shutdown(premises) {
-                page.blank_line();
-                page.line(note, None);
-            } else if time.0 > 0 {
-                page.blank_line();
-                page.line(format!("This is based on the state at {}.", HumanTime(time)), None);
+            let mut basis = describe_shutdown(premises);
+            if basis.is_none() && time.0 > 0 {
+                basis = Some(format!("This is based on the state at {}.", HumanTime(time)));
             }
-            console.show(&checked.finish_page(page))?;
+            console.show(&checked.finish_page(page, basis))?;
         }
         RowFormat::Json => {
             let envelope = checked.envelope(state);

@@ -9,6 +9,7 @@ use crate::predict::outage::{
     AffectedPartition, Impact, Outage, OutageAssumptions, RemainingVoters,
 };
 use crate::render::{Page, Row, Tone};
+use itertools::Itertools as _;
 use std::cmp::Reverse;
 
 /// How many brokers or partitions are shown; JSON has them all.
@@ -273,13 +274,40 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
     } else {
         page.line(format!("Without {parts}, {impact}."), tone);
     }
-    let mut rows = capped_rows(
-        outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)),
-    );
+
+    let mut rows: Vec<Row> = if outage.affected_partitions.len() > MAX_ROWS {
+        outage.counts_by_impact.keys().map(|impact| impact_row(outage, *impact)).collect()
+    } else {
+        outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)).collect()
+    };
     rows.push(quorum_row(&outage.quorum));
     rows.extend(outage_summary_rows(outage));
     page.paragraph(rows);
     page
+}
+
+/// The topics that suffer one kind of harm, those with the most partitions first.
+fn impact_row(outage: &Outage<'_>, impact: Impact) -> Row {
+    const MAX_TOPICS: usize = 3;
+    let affected = outage.affected_partitions.iter().filter(|it| it.impact == impact);
+    let counts = affected.map(|it| it.topic.name()).counts();
+    let topics = sorted_by_key(counts, |&(name, count)| (Reverse(count), name));
+
+    let mut parts = Vec::new();
+    for (name, count) in topics.iter().take(MAX_TOPICS) {
+        parts.push(format!("{name} ({})", Thousands(*count as u64)));
+    }
+    if let more @ 1.. = (topics.len() - parts.len()) as u64 {
+        parts.push(counted(Thousands(more), "more topic", "more topics") + " (use -o json)");
+    }
+
+    let (label, tone) = match impact {
+        Impact::UncleanElection => ("Lost messages", Tone::Error),
+        Impact::NoLeader => ("Offline", Tone::Error),
+        Impact::LosesLastReplica => ("Last replica", Tone::Error),
+        Impact::UnderMinIsr => ("Under min ISR", Tone::Warning),
+    };
+    Row::new(label, join_and(parts)).with_tone(tone)
 }
 
 /// What the simulation could not know, and who takes over.

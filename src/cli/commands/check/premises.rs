@@ -2,7 +2,7 @@
 
 use super::assess_newest_copies;
 use crate::base::problem::Code;
-use crate::base::text::{Escaped, Thousands, counted};
+use crate::base::text::{Escaped, Thousands, counted, sentence_to_clause};
 use crate::cli::args::contradictions::StateCaveats;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{Failure, usage_error};
@@ -40,7 +40,7 @@ fn without_given_files(global: &GlobalArgs) -> GlobalArgs {
 }
 
 impl CheckedCluster {
-    /// Diagnoses the files at `path`. Fails if `prevents_answer`, and warns of any other error.
+    /// Diagnoses the files at `path`. Fails if `prevents_answer`.
     pub(crate) fn load(
         path: &Path,
         prevents_answer: impl Fn(&Diagnosis) -> bool,
@@ -71,11 +71,6 @@ impl CheckedCluster {
             });
         }
 
-        if let Some(error) = &premises.error
-            && premises.unsafe_because.is_none()
-        {
-            global.warnings.push_unique(format!("`{audit}` reports an error: {error}"));
-        }
         let state = assessment.cluster.best_node().state();
         let caveats = global.check_state(&[path.to_owned()], state, &|_| true);
         Ok(Self { assessment, premises, caveats, audit_command: audit })
@@ -87,7 +82,8 @@ impl CheckedCluster {
     }
 
     /// The page with an answer and what it could not see, or the refusal if no step is safe.
-    pub(crate) fn finish_page(&self, mut answer: Page) -> Page {
+    /// `basis` says which state the answer is about.
+    pub(crate) fn finish_page(&self, mut answer: Page, basis: Option<String>) -> Page {
         if let Some(reason) = &self.premises.unsafe_because {
             let mut page = Page::default();
             page.line(format!("No: repair this cluster first. {reason}"), Tone::Error);
@@ -95,6 +91,9 @@ impl CheckedCluster {
             return page;
         }
 
+        if let Some(error) = self.describe_existing_error() {
+            answer.add_to_first_paragraph(error, Tone::Warning);
+        }
         if self.premises.lagging_replicas > 0 {
             let count = Thousands(self.premises.lagging_replicas as u64);
             let text = format!(
@@ -105,12 +104,29 @@ impl CheckedCluster {
             );
             answer.paragraph(vec![Row::note(&text)]);
         }
-        if let Some(text) = describe_not_checked(&without_older_records(&self.premises.not_checked))
-        {
+
+        let not_checked = describe_not_checked(&without_older_records(&self.premises.not_checked));
+        if basis.is_some() || not_checked.is_some() {
             answer.blank_line();
-            answer.line(text, Tone::Dim);
         }
+        answer.optional_line(basis, None);
+        answer.optional_line(not_checked, Some(Tone::Dim));
         answer
+    }
+
+    fn describe_existing_error(&self) -> Option<String> {
+        if self.premises.unsafe_because.is_some() {
+            return None;
+        }
+        let error = sentence_to_clause(self.premises.error.as_ref()?);
+        Some(format!("The cluster already has an error: {error}. Run `{}`.", self.audit_command))
+    }
+
+    /// Mentions an existing error on stderr, for formats that have no place for it.
+    pub(crate) fn warn_of_existing_error(&self, global: &GlobalArgs) {
+        if let Some(error) = self.describe_existing_error() {
+            global.warnings.push_unique(error);
+        }
     }
 
     /// Says on stderr why no step is safe, for formats that have no place for it.
