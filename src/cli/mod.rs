@@ -16,7 +16,7 @@ mod threads;
 mod usage_hints;
 
 use crate::base::error::{Error, ErrorKind};
-use crate::base::text::{HumanTime, TimeZone, escape_keeping_shell_quotes};
+use crate::base::text::{TimeZone, escape_keeping_shell_quotes};
 use crate::kafka::levels::NEXT_RELEASE;
 use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::{FileGroups, Moment};
@@ -226,6 +226,7 @@ impl Cli {
             }
         }
 
+        self.global.shows_positions = matches!(self.command, Some(Command::Records(_)));
         self.global.needs_no_state = match &self.command {
             Some(Command::Records(args)) => !args.changes,
             command => matches!(command, Some(Command::Bundle(_))),
@@ -307,10 +308,7 @@ impl Cli {
         if let Some(MomentSpec::Relative(_)) = when
             && let Some(Moment::Time(time)) = self.global.at
         {
-            self.global.queue_note(format!(
-                "relative to the last record, the requested time is {}",
-                HumanTime(time)
-            ));
+            self.global.note_requested_time(time);
         }
         if !self.command.as_ref().is_some_and(Command::prints_kafka_tree) {
             self.global.at = settle(when, self.global.at, path, &self.global);

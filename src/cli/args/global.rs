@@ -1,8 +1,10 @@
 //! Flags that every command takes.
 
 use crate::base::error::Result;
+use crate::base::ids::Timestamp;
 use crate::base::messages::MessageQueue;
 use crate::base::problem::Command;
+use crate::base::text::HumanTime;
 use crate::base::text::{Rfc3339, TimeZone, join_and};
 use crate::cli::accepts_flag;
 use crate::cli::output::console::{ColorWhen, Console};
@@ -145,6 +147,10 @@ pub(crate) struct GlobalArgs {
     #[arg(skip)]
     pub(crate) needs_no_state: bool,
 
+    /// Whether the output has files and byte positions, which differ between copies.
+    #[arg(skip)]
+    pub(crate) shows_positions: bool,
+
     /// What the command must know of a state before the oldest snapshot.
     #[arg(skip)]
     pub(super) needs: Needs,
@@ -181,6 +187,8 @@ pub(crate) struct GlobalArgs {
     #[arg(skip)]
     pub(super) notes: MessageQueue,
 }
+
+const REQUESTED_TIME_NOTE: &str = "relative to the last record, the requested time is";
 
 impl GlobalArgs {
     pub(crate) fn log_options(&self) -> LogOptions {
@@ -241,6 +249,16 @@ impl GlobalArgs {
 
     pub(crate) fn schemas(&self) -> &Schemas {
         self.schemas.as_deref().unwrap_or(Schemas::builtin())
+    }
+
+    /// What a relative `--at` came to, since `-2h` does not count from now.
+    pub(crate) fn note_requested_time(&self, time: Timestamp) {
+        self.queue_note(format!("{REQUESTED_TIME_NOTE} {}", HumanTime(time)));
+    }
+
+    /// Drops that note, for a page that shows the time itself.
+    pub(crate) fn omit_requested_time(&self) {
+        self.notes.withdraw(REQUESTED_TIME_NOTE);
     }
 
     /// Queues a note for stderr, unless it is a duplicate.

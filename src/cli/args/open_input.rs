@@ -74,6 +74,7 @@ impl GlobalArgs {
             options: self.log_options(),
             needs: self.needs,
             several_inputs: &self.several_inputs,
+            always_names_copy: self.shows_positions,
             cache: &self.copies,
             notes: &self.notes,
         }

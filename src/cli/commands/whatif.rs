@@ -206,6 +206,7 @@ pub(crate) fn run(
             let mut basis = describe_shutdown(premises);
             if basis.is_none() && time.0 > 0 {
                 basis = Some(format!("This is based on the state at {}.", HumanTime(time)));
+                global.omit_requested_time();
             }
             console.show(&checked.finish_page(page, basis))?;
         }

@@ -32,6 +32,8 @@ pub(crate) struct LogOpener<'a> {
     pub(crate) needs: Needs,
     /// The inputs, if there are several. The first stands for all.
     pub(crate) several_inputs: &'a [PathBuf],
+    /// Whether a note names the chosen copy even if all copies are intact and agree.
+    pub(crate) always_names_copy: bool,
     pub(crate) cache: &'a CopyCache,
     /// Gets unescaped notes on what was read, and what was not.
     pub(crate) notes: &'a MessageQueue,
@@ -251,7 +253,10 @@ impl LogOpener<'_> {
             [cluster] if !is_split(cluster) => {
                 let path = cluster.best_node().log_path();
                 let count = cluster.nodes.len();
-                if count > 1 {
+                // A copy that is merely behind is normal.
+                let has_odd_copy = !cluster.forks.is_empty()
+                    || cluster.node_indexes().any(|index| cluster.is_damaged(index));
+                if count > 1 && (has_odd_copy || self.always_names_copy) {
                     self.notes.push_unique(format!(
                         "reading {}, the newest intact of {count} copies: {}",
                         cluster.node_name(cluster.best_node_index),

@@ -153,6 +153,7 @@ fn read_state(path: &Path, ctx: &Context) -> Result<Arc<State>, String> {
         },
         needs: Needs::Everything,
         several_inputs: &[],
+        always_names_copy: false,
         cache: &CopyCache::default(),
         notes: &MessageQueue::default(),
     };

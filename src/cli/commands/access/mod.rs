@@ -160,7 +160,10 @@ pub(crate) fn run(
     }
     let header = json::DocumentHeader::new(&review, &history, &state);
     match args.format {
-        AccessFormat::Text => console.show(&review.to_page(&state, &filter))?,
+        AccessFormat::Text => {
+            console.show(&review.to_page(&state, &filter))?;
+            global.omit_requested_time();
+        }
         AccessFormat::Markdown => {
             let mut page = Page::default();
             review.contradictions.iter().for_each(|it| page.line(it.to_string(), None));

@@ -482,7 +482,12 @@ impl CheckReport<'_> {
         }
         match self.request.check_args.format {
             CheckFormat::Text if self.clusters.is_empty() && self.config_files.is_none() => {}
-            CheckFormat::Text => console.show(&text::page(self, global))?,
+            CheckFormat::Text => {
+                console.show(&text::page(self, global))?;
+                if self.request.command != CheckCommand::Verify {
+                    global.omit_requested_time();
+                }
+            }
             CheckFormat::Json => json::print(self, global, console.out)?,
             CheckFormat::Jsonl => json::print_rows(self, RowFormat::Jsonl, console.out)?,
             CheckFormat::Csv => json::print_rows(self, RowFormat::Csv, console.out)?,

@@ -61,6 +61,7 @@ pub(super) fn info(
         page.line(OpenOutages::HEADLINE, Tone::Heading);
         if let Some(text) = describe_last_record(state.image()) {
             page.line(text, Tone::Dim);
+            global.omit_requested_time();
         }
         page.append(outages.page(&state));
         console.show(&page)?;

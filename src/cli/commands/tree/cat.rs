@@ -205,6 +205,7 @@ fn show_text<'a>(
         && let Some(text) = describe_last_record(tree.state().image())
     {
         writeln!(console.out, "\n{}", console.paint.colorize(Tone::Dim, &text))?;
+        global.omit_requested_time();
     }
     Ok(printer.shortfall)
 }
