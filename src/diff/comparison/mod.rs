@@ -518,33 +518,43 @@ impl<'a> Comparison<'a> {
     /// Like [`Self::run`], but by risk level, the worst first. There may be millions of changes, so
     /// it compares once for each level that occurs, instead of sorting them. Only the changes of
     /// users are held back, so that those of each user stand together.
+    ///
+    /// The unrated changes follow those of high risk, since any of them could be one. `emit` is told
+    /// whether a change is unrated.
     pub(crate) fn run_worst_first<E>(
         &self,
-        emit: &mut dyn FnMut(AssessedDifference) -> Result<(), E>,
+        emit: &mut dyn FnMut(AssessedDifference, bool) -> Result<(), E>,
     ) -> Result<Totals, E> {
-        let mut emit_level = |level: Option<RiskLevel>| -> Result<Totals, E> {
-            let mut by_user = BTreeMap::<String, Vec<_>>::new();
-            let totals = self.run(&mut |change| {
-                if change.worst_risk_level() != level {
-                    return Ok(());
-                }
-                let Some(user) = change.difference.user() else { return emit(change) };
-                by_user.entry(user.to_owned()).or_default().push(change);
-                Ok(())
-            })?;
-            by_user.into_values().flatten().try_for_each(&mut *emit)?;
-            Ok(totals)
-        };
-
-        let totals = emit_level(Some(RiskLevel::High))?;
+        let totals = self.run_level(Some(RiskLevel::High), &mut |change| emit(change, false))?;
+        for unrated in &totals.unrated {
+            emit(unrated.change.clone(), true)?;
+        }
         for level in [RiskLevel::Medium, RiskLevel::Low] {
             if totals.by_risk_level.contains_key(&level) {
-                emit_level(Some(level))?;
+                self.run_level(Some(level), &mut |change| emit(change, false))?;
             }
         }
         if totals.changes > totals.by_risk_level.values().sum::<u64>() {
-            emit_level(None)?;
+            self.run_level(None, &mut |change| emit(change, false))?;
         }
+        Ok(totals)
+    }
+
+    fn run_level<E>(
+        &self,
+        level: Option<RiskLevel>,
+        emit: &mut dyn FnMut(AssessedDifference) -> Result<(), E>,
+    ) -> Result<Totals, E> {
+        let mut by_user = BTreeMap::<String, Vec<_>>::new();
+        let totals = self.run(&mut |change| {
+            if change.worst_risk_level() != level {
+                return Ok(());
+            }
+            let Some(user) = change.difference.user() else { return emit(change) };
+            by_user.entry(user.to_owned()).or_default().push(change);
+            Ok(())
+        })?;
+        by_user.into_values().flatten().try_for_each(emit)?;
         Ok(totals)
     }
 
@@ -564,7 +574,8 @@ impl<'a> Comparison<'a> {
         let totals = totals.ok()?;
 
         let mut rows = summary.finish();
-        rows.extend(self.unrated_rows(&totals, true, reveal));
+        let after_high = rows.partition_point(|row| row.risk_level() == Some(RiskLevel::High));
+        rows.splice(after_high..after_high, self.unrated_rows(&totals, reveal));
         Some((rows, totals))
     }
 

@@ -308,14 +308,9 @@ impl<'a> Comparison<'a> {
             && (self.selection.can_select(Kind::StaticConfig) || self.selection.asks_for_topics())
     }
 
-    /// The rows of the unrated changes. With `folds`, what is written again and again in normal
-    /// operation gets one row for each kind.
-    pub(crate) fn unrated_rows(
-        &self,
-        totals: &Totals,
-        folds: bool,
-        reveal: bool,
-    ) -> Vec<SummaryRow> {
+    /// The rows of the unrated changes. What is written again and again in normal operation
+    /// gets one row for each kind.
+    pub(super) fn unrated_rows(&self, totals: &Totals, reveal: bool) -> Vec<SummaryRow> {
         const MAX_SAMPLES: usize = 20;
         let mut rows = Vec::new();
         let mut groups = BTreeMap::<Kind, SummaryRow>::new();
@@ -329,9 +324,9 @@ impl<'a> Comparison<'a> {
                     Kind::Broker | Kind::Controller | Kind::Scram | Kind::Token | Kind::Partition
                 );
 
-            if folds && !self.describer(reveal).has_unknown_side(difference) {
+            if !self.describer(reveal).has_unknown_side(difference) {
                 known_changes.add(change);
-            } else if !folds || !is_routine {
+            } else if !is_routine {
                 rows.push(self.row(change.clone(), reveal));
             } else if let Some(group) = groups.get_mut(&kind) {
                 group.count += 1;

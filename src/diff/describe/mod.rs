@@ -6,6 +6,7 @@ mod unrated;
 pub(crate) use state_sentences::describe_state;
 
 use super::message::{Message, Wording};
+use super::risk::restates_values;
 use super::server_properties::SEVERAL_KEYS;
 use super::{Action, AssessedDifference, Difference, ReplicaChange, RiskCode, RiskLevel};
 use crate::base::ids::Uuid;
@@ -56,6 +57,7 @@ impl<'a> Describer<'a> {
         let Some(risk) = change.risks.first() else { return message };
         let is_evident = match change.difference.kind() {
             Kind::Topic => change.difference.action != Action::Added,
+            Kind::Feature => self.is_cross_cluster,
             kind => kind == Kind::Partition,
         };
         if is_evident {
@@ -65,6 +67,7 @@ impl<'a> Describer<'a> {
         let needs_reason = !self.is_cross_cluster
             && matches!(risk.code, RiskCode::UpgradeIrreversible | RiskCode::ScramPasswordChanged);
         match &risk.effect {
+            Some(effect) if restates_values(effect, &change.difference) => message,
             Some(effect) if risk.code.level() != RiskLevel::Low => format!("{message}; {effect}"),
             _ if risk.code.is_high() || needs_reason => {
                 format!("{message}; {}", risk.reason)

@@ -99,8 +99,11 @@ impl RiskAssessor<'_> {
         };
         let is_irreversible = name == KRAFT_VERSION
             || (is_metadata_version && downgrade_blocker(after, before).is_some());
-        found.add_if(after < before, R::FeatureLowered);
-        if after > before && is_irreversible && !self.is_cross_cluster {
+        if after < before && self.is_cross_cluster {
+            found.add_with_reason(R::FeatureLowered, "the second cluster has a lower level");
+        } else if after < before {
+            found.add(R::FeatureLowered);
+        } else if after > before && is_irreversible && !self.is_cross_cluster {
             found.add(R::UpgradeIrreversible);
         } else if after > before {
             found.add(R::FeatureRaised);

@@ -25,7 +25,7 @@ pub(crate) use access::rate_lone_acl;
 pub use code::{RiskCode, RiskLevel};
 pub(crate) use configs::decides_what_is_kept;
 pub(crate) use steps::StepRater;
-pub(crate) use values::is_high_risk_config_change;
+pub(crate) use values::{is_high_risk_config_change, restates_values};
 
 use super::{Action, Difference, Selection};
 use crate::base::sort::sort_by_key;

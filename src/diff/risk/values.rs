@@ -3,12 +3,14 @@
 use super::limits::leaves_working_range;
 use super::{RiskCode, RiskCode as R};
 use crate::base::text::{counted, humanize_config_value};
+use crate::diff::Difference;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{
     self, ConfigKey, DangerousConfig, SUPER_USERS_KEY, Type, parse_java_double,
 };
 use crate::kafka::secrets::is_masked_or_from_provider;
 use crate::model::effective_configs::unit_factor;
+use crate::model::{Id, Value};
 use std::collections::BTreeSet;
 
 /// A retention that falls by this factor loses nearly all that it kept.
@@ -24,6 +26,19 @@ const GENEROUS_RETENTION_BYTES: f64 = (10u64 << 30) as f64;
 pub(crate) fn is_high_risk_config_change(key: &str, old: Option<&str>, new: Option<&str>) -> bool {
     let change = ValueChange::new(ConfigResourceType::BROKER, key, old, new);
     change.rate().is_some_and(RiskCode::is_high)
+}
+
+/// Whether the effect of a risk says no more than the old and new value of its config do.
+pub(crate) fn restates_values(effect: &str, difference: &Difference) -> bool {
+    let (resource, key) = match &difference.id {
+        Id::Config(resource, key) => (ConfigResourceType(resource.kind), key),
+        Id::StaticConfig(_, key) => (ConfigResourceType::BROKER, key),
+        _ => return false,
+    };
+    let [Some(Value::Text(old)), Some(Value::Text(new))] = difference.old_and_new("value") else {
+        return false;
+    };
+    ValueChange::new(resource, key, Some(old), Some(new)).describe().as_deref() == Some(effect)
 }
 
 /// Two effective values of a config, each in one spelling. Null is the empty text.

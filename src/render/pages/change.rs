@@ -48,12 +48,19 @@ pub(crate) fn field_rows<'a>(
         };
         Row::new(&*field.name, text)
     };
-    // A partition without a leader or an ISR is worth a line.
-    fields
-        .into_iter()
-        .filter(|field| !field.has_no_values() || ["leader", "isr"].contains(&&*field.name))
-        .map(row)
-        .collect()
+    fields.into_iter().filter(|field| is_worth_a_row(field)).map(row).collect()
+}
+
+fn is_worth_a_row(field: &FieldChange) -> bool {
+    match &*field.name {
+        // It matters that a partition has no leader or ISR.
+        "leader" | "isr" => true,
+        // Hardly any topic is mirrored.
+        "mirrorName" | "mirrorDesiredState" => {
+            field.before.iter().chain(&field.after).any(|value| value.as_text().is_some())
+        }
+        _ => !field.has_no_values(),
+    }
 }
 
 /// The color of an event in the history of an object.

@@ -253,15 +253,13 @@ impl ComparedStates {
         // With `all`, and so for a filter, no object hides in a group.
         let (lines, totals) = if shows_all {
             let mut lines = Vec::new();
-            let totals = comparison.run_worst_first(&mut |change| {
+            let totals = comparison.run_worst_first(&mut |change, is_unrated| {
                 if lines.len() < MAX_LISTED_CHANGES {
-                    lines.push(comparison.row(change, reveal));
+                    lines.push(SummaryRow { is_unrated, ..comparison.row(change, reveal) });
                 }
                 progress.advance(0).then_some(()).ok_or(())
             });
-            let totals = totals.ok()?;
-            lines.extend(comparison.unrated_rows(&totals, false, reveal));
-            (lines, totals)
+            (lines, totals.ok()?)
         } else {
             comparison.summary(reveal, &|| progress.advance(0))?
         };

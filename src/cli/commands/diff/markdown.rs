@@ -16,16 +16,15 @@ pub(super) fn write(
     write_page(&introduction(inputs), out)?;
 
     let mut has_header = false;
+    let mut has_groups = false;
     let totals = if args.verbose > 0 {
-        let totals = comparison.run_worst_first(&mut |change| {
-            write_change(&comparison.row(change, reveal), &mut has_header, out)
-        })?;
-        for row in comparison.unrated_rows(&totals, false, reveal) {
-            write_change(&row, &mut has_header, out)?;
-        }
-        totals
+        comparison.run_worst_first(&mut |change, is_unrated| {
+            let row = SummaryRow { is_unrated, ..comparison.row(change, reveal) };
+            write_change(&row, &mut has_header, out)
+        })?
     } else {
         let (rows, totals) = comparison.summary(reveal, &|| true).unwrap_or_default();
+        has_groups = rows.iter().any(|row| row.count > 1);
         for row in &rows {
             write_change(row, &mut has_header, out)?;
         }
@@ -35,7 +34,7 @@ pub(super) fn write(
     if has_header {
         writeln!(out)?;
     }
-    write_page(&text::footer(inputs, args, &totals), out)?;
+    write_page(&text::footer(inputs, &totals, has_groups), out)?;
     Ok(totals)
 }
 

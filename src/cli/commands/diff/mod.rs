@@ -17,8 +17,8 @@ use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::diff::{
-    AssessedDifference, Comparison, RiskFilter, RiskLevel, Selection, SelectionTerm, Totals,
-    is_reversed, server_properties_differences,
+    AssessedDifference, Comparison, RiskFilter, RiskLevel, Selection, SelectionTerm, SummaryRow,
+    Totals, is_reversed, server_properties_differences,
 };
 use crate::evidence::describe_lost_records;
 use crate::model::Kind;
@@ -221,6 +221,7 @@ pub(crate) fn run(
         note_unknown_defaults(&inputs, &comparison, global);
     }
     note_what_is_missing(&inputs, &totals, global);
+    note_unrated(args, &totals, &outcome, global);
     if outcome.is_negative_verdict
         && !outcome.has_failed
         && !global.quiet
@@ -261,7 +262,11 @@ fn note_what_is_missing(inputs: &DiffInputs<'_>, totals: &Totals, global: &Globa
             "omitted {count} that the damage may have caused; use --include-damaged to show all"
         ));
     }
-    if !totals.unrated.is_empty() {
+}
+
+fn note_unrated(args: &DiffArgs, totals: &Totals, outcome: &Outcome, global: &GlobalArgs) {
+    let has_footer = matches!(args.format, DiffFormat::Text | DiffFormat::Markdown);
+    if !totals.unrated.is_empty() && (outcome.has_failed || !has_footer) {
         let count = counted(Thousands(totals.unrated_object_count()), "change is", "changes are");
         global.queue_note(format!(
             "{count} unrated; compare with a bundle or snapshot from that time instead"
@@ -394,25 +399,24 @@ fn print(
         _ if global.quiet => comparison.run(&mut |_| Ok(())),
         DiffFormat::Text => {
             let mut table = text::ChangeTable::new(inputs, args, reveal, console.terminal_width());
+            let mut has_groups = false;
             let totals = if args.verbose > 0 {
-                let totals = comparison.run_worst_first(&mut |change| {
+                comparison.run_worst_first(&mut |change, is_unrated| {
                     if global.is_output_discarded.load(Ordering::Relaxed) {
                         return Ok(());
                     }
-                    table.print_row(&comparison.row(change, reveal), console)
-                })?;
-                for row in comparison.unrated_rows(&totals, false, reveal) {
-                    table.print_row(&row, console)?;
-                }
-                totals
+                    let row = SummaryRow { is_unrated, ..comparison.row(change, reveal) };
+                    table.print_row(&row, console)
+                })?
             } else {
                 let (rows, totals) = comparison.summary(reveal, &|| true).unwrap_or_default();
+                has_groups = rows.iter().any(|row| row.count > 1);
                 table.print_summary(&rows, console)?;
                 totals
             };
             // Like diff(1), it prints nothing for a script if there is no difference.
             if totals.changes > 0 || !totals.unrated.is_empty() || console.is_terminal {
-                console.show(&text::footer(inputs, args, &totals))?;
+                console.show(&text::footer(inputs, &totals, has_groups))?;
             }
             Ok(totals)
         }

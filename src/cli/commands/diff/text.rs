@@ -161,8 +161,8 @@ fn risk_tone(level: RiskLevel) -> Tone {
     }
 }
 
-/// The last lines: the totals.
-pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals) -> Page {
+/// The last lines: the totals. `has_groups` says whether a row stood for several objects.
+pub(super) fn footer(inputs: &DiffInputs<'_>, totals: &Totals, has_groups: bool) -> Page {
     let mut page = Page::default();
     if totals.changes > 0 {
         page.line("", None);
@@ -173,7 +173,7 @@ pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals) 
             .map(|(level, count)| format!("{} {level}", Thousands(*count)));
         let levels = levels.collect::<Vec<_>>().join(", ");
         let risks = if levels.is_empty() { levels } else { format!(" Risk: {levels}.") };
-        let more = if args.verbose > 0 { "" } else { " -v lists each object." };
+        let more = if has_groups { " -v lists each object." } else { "" };
         page.line(format!("{changes}{}.{risks}{more}", describe_span(inputs)), Tone::Dim);
     } else if totals.unrated.is_empty() {
         page.line(
@@ -187,10 +187,11 @@ pub(super) fn footer(inputs: &DiffInputs<'_>, args: &DiffArgs, totals: &Totals) 
     }
     if !totals.unrated.is_empty() {
         let objects = counted(Thousands(totals.unrated_object_count()), "object", "objects");
-        page.line(
-            format!("Unrated: {objects} whose risk depends on unknown values before the oldest snapshot."),
-            Tone::Dim,
+        let text = format!(
+            "Unrated: {objects} whose risk depends on unknown values before the oldest snapshot. \
+             Compare with a bundle or snapshot from that time instead."
         );
+        page.line(text, Tone::Dim);
     }
     if totals.unselected > 0 {
         let objects = counted(Thousands(totals.unselected), "object", "objects");
