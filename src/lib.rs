@@ -12,7 +12,7 @@
 //! | ACLs | [`Image::acl_bindings`] |
 //! | Any object's fields, such as a quota's | [`ids`], [`Object`] |
 //! | The differences between two states | [`diff()`] |
-//! | A cluster's problems, and what to do | `unstable`, with the feature of that name |
+//! | A cluster's problems, and what to do | The command `kraftlens audit -o json` |
 //!
 //! Use `default-features = false` to build only the reader, without the audit, the command line and
 //! the browser. The code on this page runs on the demo cluster in `sample-snapshots`, and
@@ -113,26 +113,26 @@ mod kafka;
 
 // View: objects, tree and tables, differences, events.
 mod diff;
-#[cfg(any(feature = "unstable", test))]
+#[cfg(any(feature = "cli", test))]
 mod history;
 mod model;
-#[cfg(any(feature = "unstable", test))]
+#[cfg(any(feature = "cli", test))]
 mod query;
 
 // Judge: what is there, what Kafka would do, what is wrong, what to do.
-#[cfg(any(feature = "unstable", test))]
+#[cfg(any(feature = "cli", test))]
 mod diagnosis;
-#[cfg(any(feature = "unstable", test))]
+#[cfg(any(feature = "cli", test))]
 mod evidence;
-#[cfg(any(feature = "unstable", test))]
+#[cfg(any(feature = "cli", test))]
 mod plan;
-#[cfg(any(feature = "unstable", test))]
+#[cfg(any(feature = "cli", test))]
 mod predict;
 
 // Write: repaired metadata, files for others, pages and machine-readable formats.
 #[cfg(feature = "cli")]
 mod export;
-#[cfg(any(feature = "unstable", test))]
+#[cfg(any(feature = "cli", test))]
 mod recover;
 #[cfg(feature = "cli")]
 mod render;
@@ -206,124 +206,8 @@ pub mod problems {
     pub use crate::image::NewerKafkaRecords;
 }
 
-/// Auditing a cluster. **Anything in here may change in any release**, including a patch release.
-///
-/// These types change whenever kraftlens learns about another failure. If you use them, pin the
-/// exact version (`=0.1.0`). For a stable interface, use `kraftlens audit -o json`.
-///
-/// # Diagnosing
-///
-/// Pass the directories or archives of all nodes together, because some problems, such as a split
-/// brain, only show up across nodes. Match on a problem's [`Code`], never on its text.
-///
-/// ```
-/// use kraftlens::LogOptions;
-/// use kraftlens::unstable::diagnosis::{DiagnoseOptions, diagnose};
-/// use kraftlens::unstable::evidence::collect;
-/// use kraftlens::unstable::plan::{Safety, plan};
-///
-/// let evidence = collect(&["sample-snapshots/demo".into()], &[], &LogOptions::default());
-/// // A node that cannot be read could change any conclusion.
-/// assert!(evidence.read_errors.is_empty());
-/// let cluster = &evidence.clusters[0];
-/// assert_eq!(cluster.nodes.len(), 3);
-///
-/// let diagnosis =
-///     diagnose(cluster, &DiagnoseOptions::default(), &()).expect("`()` never cancels");
-/// assert_eq!(diagnosis.causes[0].problem.code.as_str(), "broker-down");
-///
-/// // The plan has been simulated on the files. Without those of the brokers, it is not called
-/// // safe.
-/// let plan = plan(cluster, &diagnosis);
-/// assert_eq!(plan.safety, Safety::Unknown);
-/// assert!(plan.missing_input.is_some());
-/// assert!(!plan.steps.is_empty());
-/// for index in 0..plan.steps.len() {
-///     println!("{}", plan.describe_step(index, cluster));
-/// }
-/// ```
-#[cfg(feature = "unstable")]
-pub mod unstable {
-    /// Unstable: which clusters, nodes and log directories are in the given paths.
-    pub mod evidence {
-        pub use crate::evidence::inventory::Presence;
-        pub use crate::evidence::log_dirs::{
-            Checkpointed, DamageKind, DirSuffix, EpochRange, LateSegment, LogDir,
-            MetaPropertiesError, OffsetCheckpoints, PartitionDir, PartitionSummary, SegmentDamage,
-            SegmentOverlap, TopicIdFile, WrongEpoch, WrongOwner,
-        };
-        pub use crate::evidence::{
-            Assumed, Assumption, Cluster, ClusterRelation, CommitProof, Evidence, Fork, ForkKind,
-            IdCollision, LogLineage, Node, NodeIndex, RunState, Sighting, Support, UncheckedData,
-            collect,
-        };
-        pub use crate::log::{LiveProbe, ReadDepth, ServerProperties, SystemProbe};
-        pub use crate::source::Volume;
-    }
-
-    /// Unstable: what Kafka would do if the nodes were started.
-    pub mod predict {
-        pub use crate::base::offset_set::OffsetSet;
-        pub use crate::kafka::releases::{ParseReleaseError, Release};
-        pub use crate::predict::partition_dirs::{
-            DirClass, DirClassification, DirClassifications, DirStartupAction,
-        };
-        pub use crate::predict::replay_bugs::{EmptiedMechanism, FatalRecord, OldTopicConfig};
-        pub use crate::predict::upgrade::{ClusterOverrides, VoterSource};
-        pub use crate::predict::{
-            AdminObject, ConditionStatus, DataAhead, IncompleteReplica, Loss, MessageLoss,
-            MissingInput, NodeStart, Obstacle, Outcome, PartitionOutcome, QuorumOutcome,
-            ReplicaFate, ReplicaFault, ReplicaLoss, ReplicaRecovery, StartCondition, StartFailure,
-            StartupEvent, StartupPrediction, Unknown, UnknownNumber, Verdict,
-        };
-    }
-
-    /// Unstable: what is wrong, and which problem causes which.
-    pub mod diagnosis {
-        pub use crate::base::problem::{
-            Command, ConfigEdit, ConfigScope, Consequence, ConsequenceKind, Fix, FixAction,
-            MissingVolume, Note, Problem, Subject, SubjectId, Subjects, Timing, When,
-        };
-        /// The facts behind the problems of the quorum, the log directories and the replicas.
-        pub mod findings {
-            pub use crate::diagnosis::findings::*;
-        }
-        pub use crate::diagnosis::rule_runner::operations::{
-            Operation, OperationKind, Operations, Presence,
-        };
-        pub use crate::diagnosis::rule_runner::{Audit, AuditOptions, Baseline};
-        pub use crate::diagnosis::{
-            Cause, DiagnoseOptions, Diagnosis, Disproof, Disproved, MaxAge, Scope, Situation,
-            diagnose,
-        };
-        pub use crate::history::shutdown::{BrokerStop, Shutdown, StopKind};
-        pub use crate::history::{AffectedPartitions, BrokerPhase, PointInTime, Reassignment};
-        pub use crate::image::Progress;
-        pub use crate::log::Break;
-        pub use crate::model::nodes::EventTime;
-    }
-
-    /// Unstable: which steps to take. [`assess`](plan::assess) runs both the diagnosis and the
-    /// planning, as the commands do.
-    pub mod plan {
-        pub use crate::plan::{
-            Action, Assessment, Condition, FileEdit, Plan, Preparation, RecoverArgument, Safety,
-            Step, assess, plan,
-        };
-    }
-
-    /// Unstable: the record schemas of a newer or patched Kafka, for
-    /// [`LogOptions::schemas`](crate::LogOptions::schemas).
-    pub mod schema {
-        pub use crate::record::schema::{
-            DefaultValue, Field, RecordSchema, Schemas, SkippedFile, Struct, SuppliedSchemas, Type,
-            Versions,
-        };
-    }
-}
-
 /// The types of hidden methods and fields, of the bounds of `Array`, and of those options that only
-/// `unstable` documents.
+/// the command line sets.
 #[doc(hidden)]
 pub mod details {
     pub use crate::base::bytes::Cursor;

@@ -197,10 +197,10 @@ fn secrets_are_not_printed_by_accident() {
     assert_has_no_password(&printed);
 }
 
-#[cfg(feature = "unstable")]
+#[cfg(feature = "cli")]
 #[test]
 fn debug_output_of_server_properties_has_no_password() {
-    use kraftlens::unstable::evidence::ServerProperties;
+    use kraftlens::internal::log::ServerProperties;
 
     let text = format!("node.id=1\nssl.keystore.password={PASSWORD}\n");
     let properties = ServerProperties::parse("server.properties".as_ref(), text.as_bytes());

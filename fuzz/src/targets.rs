@@ -757,9 +757,8 @@ pub fn bundle(data: &[u8]) {
             let config = dir.join("server.properties");
             let key = ["log.dirs=", "listeners=", "super.users=", ""][usize::from(choice >> 1 & 3)];
             std::fs::write(&config, [key.as_bytes(), rest].concat()).expect("a temporary file");
-            let configs = Vec::from_iter(
-                kraftlens::unstable::evidence::ServerProperties::read_from_disk(&config),
-            );
+            let configs =
+                Vec::from_iter(kraftlens::internal::log::ServerProperties::read_from_disk(&config));
             let Ok(contents) = BundleContents::find(std::slice::from_ref(&node), &configs, &log)
             else {
                 return;
@@ -772,7 +771,7 @@ pub fn bundle(data: &[u8]) {
             bytes.truncate(bytes.len() * usize::from(choice >> 3) / 32);
             std::fs::write(&path, &bytes).expect("a temporary file");
             let evidence = collect(&[path], &[], &LogOptions::default());
-            let is_damaged = |node: &Arc<kraftlens::unstable::evidence::Node>| {
+            let is_damaged = |node: &Arc<kraftlens::internal::evidence::Node>| {
                 node.defects().has_damage_errors()
             };
             assert!(

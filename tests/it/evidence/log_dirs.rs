@@ -758,7 +758,7 @@ fn unformatted_disks_do_not_hide_each_other() {
         );
         fs::write(disks.path("k.conf"), config).unwrap();
         let configs = [ServerProperties::read_from_disk(&disks.path("k.conf")).unwrap()];
-        let found = kraftlens::unstable::evidence::collect(
+        let found = kraftlens::internal::evidence::collect(
             &[disks.path("")],
             &configs,
             &kraftlens::LogOptions::default(),

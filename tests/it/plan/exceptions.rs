@@ -5,8 +5,8 @@ use crate::recover::Drill;
 use crate::support::builder::{LogBuilder, WRITE_TIME, config, feature};
 use crate::support::{case, copy_dir};
 use kraftlens::Code;
+use kraftlens::internal::plan::Safety;
 use kraftlens::internal::record::record;
-use kraftlens::unstable::plan::Safety;
 use std::fs;
 
 #[test]

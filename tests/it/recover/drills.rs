@@ -4,9 +4,9 @@
 use super::{Drill, contents, none, subjects};
 use crate::cli::{arg, items, kraftlens};
 use crate::support::{project, subdirs, sweep};
+use kraftlens::internal::diagnosis::{DiagnoseOptions, Scope};
+use kraftlens::internal::plan::{Safety, assess};
 use kraftlens::internal::recover::{NoteCode, RecoveryPlan};
-use kraftlens::unstable::diagnosis::{DiagnoseOptions, Scope};
-use kraftlens::unstable::plan::{Safety, assess};
 use kraftlens::{Code, Severity};
 use serde_json::Value;
 use std::fs;

@@ -5,12 +5,12 @@ use kraftlens::internal::evidence::collect_sharing_logs;
 use kraftlens::internal::log::BaseSnapshot;
 
 fn problem_codes(evidence: &Evidence) -> Vec<Code> {
-    let options = kraftlens::unstable::diagnosis::DiagnoseOptions {
+    let options = kraftlens::internal::diagnosis::DiagnoseOptions {
         is_only_for_plan: true,
         ..Default::default()
     };
     let answer =
-        kraftlens::unstable::plan::assess(evidence.clusters[0].clone(), &options, &()).unwrap();
+        kraftlens::internal::plan::assess(evidence.clusters[0].clone(), &options, &()).unwrap();
     let causes = answer.diagnosis.actionable_causes();
     causes.flat_map(|cause| cause.problems()).map(|problem| problem.code).collect()
 }

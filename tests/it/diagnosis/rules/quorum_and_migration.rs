@@ -119,8 +119,7 @@ fn audit_paced(
 fn bytes_from_before_a_restart_make_no_snapshot_overdue() {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, "metadata.log.max.record.bytes.between.snapshots=1000").unwrap();
-    let config =
-        kraftlens::unstable::evidence::ServerProperties::read_from_disk(file.path()).unwrap();
+    let config = kraftlens::internal::log::ServerProperties::read_from_disk(file.path()).unwrap();
     let options = AuditOptions { server_properties: Some(config), ..AuditOptions::default() };
 
     let mut records = vec![(0, feature("metadata.version", 33))];

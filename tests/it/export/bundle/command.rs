@@ -225,7 +225,7 @@ fn summary_cannot_name_a_path_outside_its_log_directory() {
     let lines = fs::read_to_string(&file).unwrap();
     for (name, is_accepted) in [("..orders-0", true), ("../orders-0", false), ("orders", false)] {
         fs::write(&file, lines.replace("orders-0", name)).unwrap();
-        let evidence = kraftlens::unstable::evidence::collect(
+        let evidence = kraftlens::internal::evidence::collect(
             std::slice::from_ref(&dir),
             &[],
             &LogOptions::default(),

@@ -165,7 +165,7 @@ fn planted_secrets_are_only_in_an_exact_bundle() {
         assert!(!contains(&masked, word) && !contains(printed.as_bytes(), word), "{word} leaks");
         assert!(!contains(shared.as_bytes(), word), "{word}");
     }
-    let codes = |answer: &kraftlens::unstable::plan::Assessment| {
+    let codes = |answer: &kraftlens::internal::plan::Assessment| {
         let defects = answer.cluster.nodes[0].defects().stored().iter();
         defects
             .map(|defect| (defect.code, defect.severity, defect.location.offset))

@@ -5,10 +5,10 @@ use crate::assessed::{assess_all, assess_path, assess_paths, codes};
 use crate::cli::{arg, kraftlens};
 use crate::support::{all_cases, case, copy_dir, samples, subdirs, sweep, walk};
 use kraftlens::LogOptions;
+use kraftlens::internal::diagnosis::DiagnoseOptions;
+use kraftlens::internal::evidence::collect;
 use kraftlens::internal::evidence::log_dirs::PartitionSummary;
-use kraftlens::unstable::diagnosis::DiagnoseOptions;
-use kraftlens::unstable::evidence::collect;
-use kraftlens::unstable::plan::{Action, Assessment, FileEdit};
+use kraftlens::internal::plan::{Action, Assessment, FileEdit};
 use rayon::prelude::*;
 use std::path::{Path, PathBuf};
 
