@@ -84,7 +84,6 @@ fn whole_cluster_is_safe_until_any_node_is_left_out() {
 }
 
 #[test]
-#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn nothing_is_safe_that_verify_objects_to() {
     for name in ["cloned-disk", "all-brokers-formatted", "all-replicas-emptied"] {
         let (_temp, dir) = misleading(name);
@@ -93,7 +92,6 @@ fn nothing_is_safe_that_verify_objects_to() {
 }
 
 #[test]
-#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn reason_not_to_start_is_an_error() {
     for (name, code) in
         [("voter-without-log", "empty-voter"), ("last-leader-forgot", "forgotten-election")]

@@ -38,7 +38,6 @@ fn file_of_broker(files: &Path, id: i32) -> PathBuf {
 }
 
 #[test]
-#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn restarts_are_predicted_as_kafka_did_them() {
     let (_temp, root) = recorded("");
     for (name, expected) in [
@@ -68,7 +67,6 @@ fn restarts_are_predicted_as_kafka_did_them() {
 }
 
 #[test]
-#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn verify_does_not_call_such_a_start_safe() {
     for name in [
         "lost-users/before",
@@ -168,7 +166,6 @@ fn all_wrong_snapshots_are_moved_away_and_no_other() {
 }
 
 #[test]
-#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn recover_follows_the_log_where_the_snapshot_contradicts_it() {
     for (name, table, word, count) in [
         ("lost-users/stops", "scram", "admin", 1),
