@@ -28,7 +28,7 @@ const MIN_VISIBLE_BROKERS: usize = 3;
 const MAX_TOPICS: usize = 100;
 const BAR_WIDTH: usize = 10;
 
-/// The panels, in the order that `layout::layout_overview` knows.
+/// The panels, in the order of `layout::Panel`.
 pub(super) fn open(ctx: &Context) -> Vec<Box<dyn View>> {
     vec![
         broker_grid::open_if_many(ctx).unwrap_or_else(open_brokers),

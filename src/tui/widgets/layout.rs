@@ -189,55 +189,103 @@ fn split_rows(area: Rect, mut heights: Vec<u16>, wanted: &[u16]) -> Vec<Rect> {
     heights.into_iter().map(take_rows(area)).collect()
 }
 
-/// The overview, whose panels are brokers, controllers, problems, cluster facts, events, topics and
-/// the strip of time.
-fn layout_overview(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
-    /// A row has the index and the share of the width of each of its panels.
-    type Row = &'static [(usize, u16)];
-    let has_room_for_topics = area.height >= 42 || wanted[4] <= MIN_PANEL_HEIGHT;
-    // The rows from top to bottom, and the order in which they get room.
-    let (rows, priority): (&[Row], &[usize]) = match area.width {
-        180.. => {
-            (&[&[(0, 1), (1, 1)], &[(2, 2), (3, 1)], &[(4, 2), (5, 1)], &[(6, 1)]], &[0, 1, 3, 2])
+/// The panels of the overview, in the order of their views.
+#[derive(Clone, Copy)]
+enum Panel {
+    Brokers,
+    Controllers,
+    Problems,
+    Facts,
+    Events,
+    Topics,
+    TimeStrip,
+}
+
+/// Panels side by side, each with its share of the width.
+type PanelRow = &'static [(Panel, u16)];
+
+/// Where the panels of the overview go.
+struct Arrangement {
+    /// From top to bottom.
+    rows: &'static [PanelRow],
+    /// The order in which the rows get room, each named by one of its panels.
+    priority: &'static [Panel],
+}
+
+impl Arrangement {
+    fn new(area: Rect, wanted: &[u16]) -> Self {
+        use Panel::{Brokers, Controllers, Events, Facts, Problems, TimeStrip, Topics};
+        const NODES: PanelRow = &[(Brokers, 1), (Controllers, 1)];
+        const TIME: PanelRow = &[(TimeStrip, 1)];
+        let has_room_for_topics = area.height >= 42 || wanted[Events as usize] <= MIN_PANEL_HEIGHT;
+
+        match area.width {
+            180.. => Self {
+                rows: &[NODES, &[(Problems, 2), (Facts, 1)], &[(Events, 2), (Topics, 1)], TIME],
+                priority: &[Brokers, Problems, TimeStrip, Events],
+            },
+            // Events are sentences, and need the full width. They also come before the topics,
+            // which have a tab.
+            100.. => Self {
+                rows: &[NODES, &[(Problems, 3), (Facts, 2)], &[(Events, 1)], &[(Topics, 1)], TIME],
+                priority: if has_room_for_topics {
+                    &[Brokers, Problems, TimeStrip, Events, Topics]
+                } else {
+                    &[Brokers, Problems, TimeStrip, Events]
+                },
+            },
+            76.. => Self {
+                rows: &[NODES, &[(Problems, 1)], &[(Events, 1)], &[(Facts, 1), (Topics, 1)], TIME],
+                priority: &[Brokers, Problems, TimeStrip, Events, Facts],
+            },
+            _ => Self {
+                rows: &[
+                    &[(Brokers, 1)],
+                    &[(Controllers, 1)],
+                    &[(Problems, 1)],
+                    &[(Facts, 1)],
+                    &[(Events, 1)],
+                    &[(Topics, 1)],
+                    TIME,
+                ],
+                priority: &[Problems, Brokers, Controllers, Events, TimeStrip, Topics, Facts],
+            },
         }
-        // Events are sentences, and need the full width. They also come before the topics, which
-        // have a tab.
-        100.. => (
-            &[&[(0, 1), (1, 1)], &[(2, 3), (3, 2)], &[(4, 1)], &[(5, 1)], &[(6, 1)]],
-            if has_room_for_topics { &[0, 1, 4, 2, 3] } else { &[0, 1, 4, 2] },
-        ),
-        76.. => (
-            &[&[(0, 1), (1, 1)], &[(2, 1)], &[(4, 1)], &[(3, 1), (5, 1)], &[(6, 1)]],
-            &[0, 1, 4, 2, 3],
-        ),
-        _ => (
-            &[&[(0, 1)], &[(1, 1)], &[(2, 1)], &[(3, 1)], &[(4, 1)], &[(5, 1)], &[(6, 1)]],
-            &[2, 0, 1, 4, 6, 5, 3],
-        ),
+    }
+}
+
+fn layout_overview(area: Rect, wanted: &[u16], active: usize) -> Vec<Rect> {
+    let Arrangement { rows, priority } = Arrangement::new(area, wanted);
+    let tallest =
+        |row: &PanelRow| row.iter().map(|(panel, _)| wanted[*panel as usize]).max().unwrap_or(0);
+    let row_of = |index: usize| {
+        rows.iter().position(|row| row.iter().any(|(panel, _)| *panel as usize == index))
     };
-    let tallest = |row: &Row| row.iter().map(|(panel, _)| wanted[*panel]).max().unwrap_or(0);
-    let row_of =
-        |index: usize| rows.iter().position(|row| row.iter().any(|(panel, _)| *panel == index));
     let needs: Vec<u16> = rows.iter().map(tallest).collect();
+    let priority = Vec::from_iter(priority.iter().filter_map(|panel| row_of(*panel as usize)));
+
     // On a low screen, the nodes leave room for the problems and the strip of time.
     let left_for_nodes = area.height.saturating_sub(2 * (MIN_PANEL_HEIGHT - 1));
     let top_height = left_for_nodes.clamp(MIN_PANEL_HEIGHT - 1, MIN_PANEL_HEIGHT + 1);
-    let mut heights = allocate_heights(&needs, priority.to_vec(), top_height, area.height);
+    let mut heights = allocate_heights(&needs, priority.clone(), top_height, area.height);
     if let Some(hidden) = row_of(active).filter(|row| heights[*row] == 0) {
         heights = allocate_heights(
             &needs,
-            [&[hidden], priority].concat(),
+            [vec![hidden], priority].concat(),
             MIN_PANEL_HEIGHT - 1,
             area.height,
         );
     }
+
     let mut panels = vec![Rect::ZERO; wanted.len()];
     // The strip of time, which is last, has no use for more lines.
     for (row, area) in rows.iter().zip(split_rows(area, heights, &needs[..rows.len() - 1])) {
-        let shown = row.iter().filter(|(panel, _)| wanted[*panel] > 0);
+        let shown = row.iter().filter(|(panel, _)| wanted[*panel as usize] > 0);
         let areas =
             Split::horizontal(shown.clone().map(|(_, share)| Constraint::Fill(*share))).split(area);
-        shown.zip(areas.iter()).for_each(|((panel, _), area)| panels[*panel] = *area);
+        for ((panel, _), area) in shown.zip(areas.iter()) {
+            panels[*panel as usize] = *area;
+        }
     }
     panels
 }
