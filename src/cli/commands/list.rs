@@ -1,7 +1,7 @@
 //! `list`: tables for people and scripts.
 
 use crate::base::problem::Code;
-use crate::base::text::{Escaped, Thousands, counted, join_and, join_with_noun, similar_names};
+use crate::base::text::{Escaped, counted, join_and, join_with_noun, similar_names};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::list_operands::{KINDS_HINT, ListOperands};
