@@ -69,12 +69,9 @@ impl RiskAssessor<'_> {
             }
         }
 
-        // A masked log shows only that the password was changed, perhaps back again.
-        if is_new_password && (self.before.is_masked() || self.after.is_masked()) {
-            found
-                .add_with_reason(R::ScramPasswordChanged, "the former password may no longer work");
-        } else if is_new_password {
-            found.add_with_reason(R::ScramPasswordChanged, "the former password no longer works");
+        if is_new_password {
+            // Not that the former one fails: a masked log cannot show that it was set again.
+            found.add_with_reason(R::ScramPasswordChanged, "its clients need the current password");
         } else if !is_same_password {
             found.add(R::ScramPasswordChanged);
         }
