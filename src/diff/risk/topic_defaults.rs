@@ -2,7 +2,7 @@
 //! brokers are grouped by value, and a topic counts with the least safe value of its replicas.
 
 use super::config_view::{ConfigView, Resolved};
-use super::configs::{Transition, UNCLEAN_ELECTION_KEY};
+use super::configs::{ConfigPlace, Transition, UNCLEAN_ELECTION_KEY};
 use super::values::ValueChange;
 use super::{Action, Difference, RiskAssessor, RiskCode};
 use crate::diff::cross_cluster::topic_default_id;
@@ -137,8 +137,17 @@ impl RiskAssessor<'_> {
 
     /// Whether [`Self::topic_default_differences`] stands for a difference in a broker config.
     pub(in crate::diff) fn is_compared_as_topic_default(&self, difference: &Difference) -> bool {
-        let config = self.place_of(difference).and_then(|place| place.inheriting_config());
-        config.is_some_and(|config| self.known_defaults(config).is_some())
+        let Some(place) = self.place_of(difference) else { return false };
+        let Some(config) = place.inheriting_config() else { return false };
+
+        // Elections go by the controllers' value, which says nothing about a broker's file.
+        if config.name == UNCLEAN_ELECTION_KEY
+            && let ConfigPlace::Static(node, _) = place
+            && !self.configs_after.deciding_nodes(config).is_ok_and(|it| it.contains(&node))
+        {
+            return false;
+        }
+        self.known_defaults(config).is_some()
     }
 
     /// One difference for each default of topics, as if it were set for the whole cluster.
