@@ -194,7 +194,8 @@ fn casts_doubt_on_start(context: &Context<'_>, comparison: &KeyComparison) -> bo
     let groups = comparison.drift_among(|id| has_file(id) && !comparison.has_override(id));
     let is_read = matches!(reader, ConfigReader::Brokers | ConfigReader::AllNodes)
         || groups.iter().flat_map(|it| &it.brokers).any(|id| configs.is_controller(*id));
-    must_match(key) && groups.len() > 1 && is_read
+    // Equal files can differ in effect (KAFKA-17584), which says nothing about a start.
+    must_match(key) && comparison.static_groups.len() > 1 && groups.len() > 1 && is_read
 }
 
 /// Adds the config of each odd node. Returns false if the baseline accepts them all.
