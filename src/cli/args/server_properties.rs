@@ -11,7 +11,7 @@ use crate::log::{
     may_be_config,
 };
 use crate::log::{ServerProperties, parse_voter_ids};
-use crate::source::{STDIN, Storage, default_to_current_dir};
+use crate::source::{STDIN, Storage, default_to_current_dir, is_archive};
 use std::path::{Path, PathBuf};
 
 #[derive(Clone, Debug)]
@@ -237,6 +237,10 @@ impl GlobalArgs {
         for path in self.properties_paths.clone() {
             if Storage::Disk.is_dir(&path) {
                 self.load_server_properties_dir(&path)?;
+            } else if Storage::Disk.is_file(&path) && is_archive(&path) {
+                // A tar would even parse as properties.
+                let message = "it is an archive; unpack it, and pass the folder";
+                return Err(Error::io(std::io::Error::other(message), &path));
             } else {
                 self.add_server_properties(read_server_properties(&path)?)?;
             }

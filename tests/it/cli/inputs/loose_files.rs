@@ -494,6 +494,15 @@ fn server_properties_count_among_the_paths_and_in_a_directory() {
     assert_eq!(fetchers(&["--server-properties", arg(&hosts)]), 2);
     assert_eq!(fetchers(&[arg(&hosts)]), 2);
 
+    // An archive, or a glob that the shell has expanded.
+    let archive = temp.path().join("hosts.tar");
+    super::archives::write_tar(&hosts, std::fs::File::create(&archive).unwrap());
+    for values in [&[arg(&archive)][..], &[arg(&files[0]), arg(&files[1])]] {
+        let list = ["list", arg(&snapshot), "effective-configs", "--server-properties"];
+        let ran = kraftlens([&list, values].concat());
+        assert!(ran.status == 2 && ran.err.contains("folder"), "{}", ran.err);
+    }
+
     let as_option = ["audit", arg(&snapshot), "--server-properties", arg(&files[0])];
     let as_path = ["audit", arg(&snapshot), arg(&files[0])];
     assert_eq!(only_cluster(&as_path)["notSeen"], only_cluster(&as_option)["notSeen"]);
