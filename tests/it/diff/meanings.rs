@@ -48,6 +48,26 @@ fn voters_that_joined_or_left_on_the_way_are_changes() {
 }
 
 #[test]
+fn new_listener_of_a_controller_is_a_risk_only_if_it_votes() {
+    for (voter, status) in [(1, 1), (2, 0)] {
+        // SASL_SSL, and then PLAINTEXT.
+        let dirs = [3, 0].map(|protocol| {
+            let dir = tempfile::tempdir().unwrap();
+            let records = [
+                feature("metadata.version", 21),
+                record("KRaftVersionRecord", 0).set("KRaftVersion", 1),
+                voters(&[(voter, 1, "a")]),
+                controller(1, protocol, false),
+            ];
+            builder::write(dir.path(), &records);
+            dir
+        });
+        let ran = kraftlens(["diff", arg(dirs[0].path()), arg(dirs[1].path()), "--fail-on=high"]);
+        assert_eq!(ran.status, status, "{}", ran.out);
+    }
+}
+
+#[test]
 fn registered_controllers_stand_in_for_unnamed_static_voters() {
     let before = [controller(1, 3, false)];
     let after = [
