@@ -527,7 +527,8 @@ fn describe_period(cluster: &Cluster) -> Option<String> {
         return None;
     }
 
-    let mut length = HumanDuration::in_seconds(end.0 - start.0).to_string();
+    // In whole seconds, like the two times beside it.
+    let mut length = HumanDuration::in_seconds((end.0 / 1000 - start.0 / 1000) * 1000).to_string();
     if let gaps @ 1.. = ranges.len() as u64 - 1 {
         length += &format!(", with {}", counted(Thousands(gaps), "gap", "gaps"));
     }

@@ -1,4 +1,4 @@
-//! The complete answers of `info` and `audit` at 80 columns, so that a change of wording or layout
+//! The complete answers of the checks at 80 columns, so that a change of wording or layout
 //! shows up in review.
 
 use kraftlens::internal::cli::run_in_process;
@@ -65,5 +65,44 @@ fn info_and_audit_read_as_reviewed() {
         insta::with_settings!({ prepend_module_to_snapshot => false, omit_expression => true }, {
             insta::assert_snapshot!(name, text);
         });
+    }
+}
+
+#[test]
+fn other_checks_read_as_reviewed() {
+    let mut text = String::new();
+    for line in [
+        "verify sample-snapshots/demo",
+        "verify sample-snapshots/broken",
+        "verify tests/data/cases/brokers/cluster-stopped/three-nodes-stopped",
+        "verify tests/data/cases/brokers/cluster-stopped/three-nodes-stopped -v",
+        "verify tests/data/cases/disks/in-the-wrong-machines",
+        "whatif sample-snapshots/demo 1,3",
+        "preflight sample-snapshots/demo 4.5",
+        "audit sample-snapshots/demo -v --only draft-version,decommissioned-controller",
+        "list sample-snapshots/demo problems --count-by severity",
+        "diff sample-snapshots/aged/kept --from 03:32:50 --only settings",
+    ] {
+        let answer = on_screen(&Vec::from_iter(line.split(' ')));
+        text += &format!("$ kraftlens {line}\n{answer}\n");
+    }
+    insta::assert_snapshot!(text);
+}
+
+#[test]
+fn stderr_has_only_what_the_answer_lacks() {
+    for (line, is_silent) in [
+        ("diff DEMO DEMO", true),
+        ("list DEMO brokers", true),
+        ("info DEMO --at -2h", true),
+        ("cat DEMO orders --at -2h", true),
+        ("whatif DEMO 1", true),
+        ("list DEMO brokers --at -2h", false),
+        ("whatif DEMO 1 -o json", false),
+        ("records DEMO --from 484200", false),
+    ] {
+        let ran = super::kraftlens(line.replace("DEMO", PATHS[0]).split(' '));
+        assert!(ran.status < 2, "{line}: {}", ran.err);
+        assert_eq!(ran.err.is_empty(), is_silent, "{line}: {}", ran.err);
     }
 }

@@ -109,3 +109,14 @@ fn stray_deleted_and_future_directories_are_named() {
         assert!(ran.out.contains(name), "{name}: {}", ran.out);
     }
 }
+
+#[test]
+fn damage_that_a_baseline_accepts_is_not_denied() {
+    let temp = tempfile::tempdir().unwrap();
+    let baseline = temp.path().join("baseline");
+    let path = samples().join("broken");
+    kraftlens(["verify", arg(&path), "--write-baseline", arg(&baseline)]);
+
+    let text = kraftlens(["verify", arg(&path), "--baseline", arg(&baseline)]).out;
+    assert!(text.contains("No new problems") && !text.contains("No damage"), "{text}");
+}
