@@ -1,7 +1,7 @@
 name: fuzz
 on:
   schedule:
-    - cron: "43 2 * * 0"
+    - cron: "43 2 * * 0,3"
   workflow_dispatch:
 
 permissions:
@@ -33,6 +33,12 @@ jobs:
       - uses: actions/checkout@v4
       - run: rustup default "$(cat .ci/toolchain)"
       - run: cargo install cargo-fuzz --locked
+      # Each run continues from the corpus of the last. A cache expires after a week without use, hence two runs a week.
+      - uses: actions/cache@v4
+        with:
+          path: fuzz/corpus/${{ matrix.target }}
+          key: corpus-${{ matrix.target }}-${{ github.run_id }}
+          restore-keys: corpus-${{ matrix.target }}-
       - run: cargo run --manifest-path fuzz/Cargo.toml --example seeds fuzz/corpus
       # fuzz/README.md explains the options.
       - run: |
