@@ -136,8 +136,8 @@ pub(crate) fn run(
     if matches!(args.kafka, Some(KafkaVariantArg::Stock)) && !args.decommission.is_empty() {
         return Err(usage_error(
             "stock Kafka cannot decommission a controller. To get an upgrade past its \
-             registration, register it again from a temporary node: run this with a target \
-             release and without --decommission for the steps",
+             registration, register it again from a temporary node. For the steps, run this with a \
+             target release and without --decommission, once it is no longer a voter",
         ));
     }
 

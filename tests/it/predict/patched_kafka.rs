@@ -137,7 +137,7 @@ fn stock_kafka_is_sent_to_a_temporary_node_instead_of_a_later_level() {
         kraftlens(["preflight", arg(&path), "4.3", "--decommission", "3000", "--kafka", "stock"]);
     assert!(ran.err.contains("temporary") && !ran.err.contains("4.4-IV2"), "{}", ran.err);
 
-    let plan = ask("still-listed", "4.3 --kafka stock");
+    let plan = ask("blocked", "4.3 --kafka stock");
     assert!(plan["steps"].to_string().contains("temporary"), "{}", plan["steps"]);
 }
 
