@@ -141,3 +141,19 @@ fn metadata_that_compresses_too_well_ends_the_command_unless_it_is_in_a_bundle()
     let archive = archive_of("credentials", credential("ann", 1, 1));
     assert_eq!(kraftlens(["list", "topics", arg(&archive)]).status, 0);
 }
+
+/// Users keep bundles for years. If reading one ever takes more memory than its padding pays for,
+/// change the reader and not this file.
+#[test]
+fn padded_bundle_of_the_first_release_can_still_be_read() {
+    let temp = tempfile::tempdir().unwrap();
+    let bundle = temp.path().join("bundle.tar.gz");
+    let saved = fs::File::open(project().join("tests/data/running/padded-by-0.1.0.tar.gz.zst"));
+    fs::write(&bundle, zstd::decode_all(saved.unwrap()).unwrap()).unwrap();
+
+    let report = command().args(["report", "--out", "-"]).arg(&bundle).output().unwrap();
+    assert!(report.status.success(), "{}", String::from_utf8_lossy(&report.stderr));
+
+    let configs = run_json(&["list", arg(&bundle), "configs", "--where", "name = retention.ms"]);
+    assert_eq!(configs["rows"][0]["value"], "86400000");
+}
