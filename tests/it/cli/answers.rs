@@ -74,8 +74,8 @@ fn other_checks_read_as_reviewed() {
     for line in [
         "verify sample-snapshots/demo",
         "verify sample-snapshots/broken",
-        "verify tests/data/cases/brokers/cluster-stopped/three-nodes-stopped",
-        "verify tests/data/cases/brokers/cluster-stopped/three-nodes-stopped -v",
+        "verify tests/data/cases/disks/identity-mismatch",
+        "verify sample-snapshots/kafka-4.4.0-dynamic -v",
         "verify tests/data/cases/disks/in-the-wrong-machines",
         "whatif sample-snapshots/demo 1,3",
         "preflight sample-snapshots/demo 4.5",

@@ -130,7 +130,7 @@ fn mistyped_command_is_an_error() {
 
 #[test]
 fn quiet_prints_no_notes() {
-    let args = ["diff", "sample-snapshots/demo", "--from", "-1h"];
+    let args = ["diff", "sample-snapshots/demo", "--from", "483999"];
     assert!(kraftlens(args).err.starts_with("note: "));
     assert_eq!(kraftlens([&args[..], &["-q"]].concat()).err, "");
 }

@@ -306,7 +306,9 @@ fn shortened_page_keeps_the_producer() {
     let mut records = cluster();
     for n in 0..15 {
         let reader = format!("User:reader-{n}");
-        records.push(acl(Uuid([100 + n; 16]), ("t", 3), (&reader, "*"), READ, 3));
+        // With the same host, they would share a row.
+        let host = format!("10.0.0.{n}");
+        records.push(acl(Uuid([100 + n; 16]), ("t", 3), (&reader, &host), READ, 3));
     }
     records.push(acl(Uuid([99; 16]), ("t", 3), ("User:writer", "*"), WRITE, 3));
     let dir = tempfile::tempdir().unwrap();
@@ -403,7 +405,7 @@ fn help_examples_print_something_on_the_demo() {
 #[test]
 fn notes_and_warnings_are_wrapped_only_for_a_terminal() {
     let widths = |is_terminal| {
-        let arguments = ["whatif", "sample-snapshots/demo"];
+        let arguments = ["diff", "sample-snapshots/demo", "--from", "483999"];
         let (_, out, err) = kraftlens::internal::cli::run_in_process(arguments, is_terminal);
         [out, err].map(|bytes| String::from_utf8(bytes).unwrap().lines().map(str::len).max())
     };

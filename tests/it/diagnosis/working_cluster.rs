@@ -189,7 +189,7 @@ fn losing_all_replicas_at_once_can_end_in_an_unclean_election() {
 
     let page = kraftlens(["whatif", arg(&node), "4,5,6"]).out;
     let warns = |name| page.lines().any(|line| line.contains(name) && line.contains("lost"));
-    assert!(warns("alerts-0") && !warns("events-0"), "{page}");
+    assert!(warns("alerts") && !warns("events"), "{page}");
 }
 
 #[test]

@@ -514,8 +514,19 @@ fn first_report_of_static_configs_is_one_row() {
 fn notes_follow_the_order_of_the_paths() {
     let drills = [crate::recover::Drill::healthy(), crate::recover::Drill::new("config-lockout")];
     let [one, other] = drills.each_ref().map(|drill| drill.root().to_str().unwrap());
+    for drill in &drills {
+        let files = crate::support::walk(drill.root());
+        let segment = files.iter().find(|file| {
+            file.extension().is_some_and(|it| it == "log")
+                && file.parent().unwrap().ends_with("__cluster_metadata-0")
+        });
+        let mut bytes = std::fs::read(segment.unwrap()).unwrap();
+        // Inside the first record.
+        bytes[70] ^= 1;
+        std::fs::write(segment.unwrap(), bytes).unwrap();
+    }
     for (first, second) in [(one, other), (other, one)] {
-        // Each path has several copies, and a note says which is read.
+        // Each path has a damaged copy, so a note says which is read.
         let notes = kraftlens(["diff", first, second]).err;
         assert!(notes.find(first).unwrap() < notes.find(second).unwrap(), "{notes}");
     }

@@ -21,6 +21,10 @@ fn headlines(path: &str, at: &str) -> BTreeMap<String, Vec<String>> {
 
 /// Whether `line` is `truth`, perhaps without its cause, or with a bound for its count or time.
 fn follows_from(line: &str, truth: &str) -> bool {
+    // The problem that an audit finds takes the place of the broker's own line.
+    if let Some((_, time)) = truth.split_once(" has been down (fenced) since ") {
+        return line == truth || follows_from(line, &format!("✗ Down since {time}"));
+    }
     if let Some((state, bound)) = line.split_once(" since at least ") {
         return truth.split_once(" since ").is_some_and(|(it, time)| it == state && time <= bound);
     }

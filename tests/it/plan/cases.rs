@@ -386,9 +386,9 @@ fn predictions_warn_of_an_error_that_audit_finds() {
             let text = kraftlens(command);
             let json = kraftlens([command, &["-o", "json"]].concat());
             let audit = format!("kraftlens audit {root}");
-            let first_line = text.out.lines().next().unwrap();
+            let mut below_answer = text.out.lines().skip(1).take_while(|line| !line.is_empty());
             assert_eq!(
-                (first_line.contains(&audit), json.err.contains(&audit)),
+                (below_answer.any(|line| line.contains(&audit)), json.err.contains(&audit)),
                 (warns, warns),
                 "{command:?}"
             );
