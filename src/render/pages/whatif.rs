@@ -11,6 +11,7 @@ use crate::predict::outage::{
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
 use std::cmp::Reverse;
+use std::collections::BTreeSet;
 
 /// How many brokers or partitions are shown; JSON has them all.
 const MAX_ROWS: usize = 12;
@@ -276,7 +277,8 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
     }
 
     let mut rows: Vec<Row> = if outage.affected_partitions.len() > MAX_ROWS {
-        outage.counts_by_impact.keys().map(|impact| impact_row(outage, *impact)).collect()
+        let by_impact = outage.counts_by_impact.keys().map(|impact| impact_row(outage, *impact));
+        by_impact.chain(start_order_row(outage)).collect()
     } else {
         outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)).collect()
     };
@@ -308,6 +310,28 @@ fn impact_row(outage: &Outage<'_>, impact: Impact) -> Row {
         Impact::UnderMinIsr => ("Under min ISR", Tone::Warning),
     };
     Row::new(label, join_and(parts)).with_tone(tone)
+}
+
+/// Warns of the offline topics that would elect whichever replica is back first.
+fn start_order_row(outage: &Outage<'_>) -> Option<Row> {
+    let mut topics = BTreeSet::new();
+    for affected in outage.affected_partitions.iter().filter(|it| it.leader_after.is_none()) {
+        let outcome = outage.predict_election(affected.topic, affected.partition);
+        let complete = outcome.candidates.electable_once_active.len();
+        let depends_on_order = outage.cluster.unclean_policy.is_enabled(affected.topic)
+            && outage.count_electable_on_return(affected, complete) < complete;
+        if depends_on_order || (complete > 0 && !outcome.unclean_on_return.is_empty()) {
+            topics.insert(affected.topic.name());
+        }
+    }
+    if topics.is_empty() {
+        return None;
+    }
+
+    let topics = join_and(topics);
+    let text =
+        format!("messages of {topics} could be lost if a replica that is behind is back first");
+    Some(Row::new("Start order", text).with_tone(Tone::Error))
 }
 
 /// What the simulation could not know, and who takes over.
