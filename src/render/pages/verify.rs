@@ -1,6 +1,7 @@
 //! The nodes of a cluster side by side: their logs, their files and their log directories.
 
 use super::node_start::{NORMAL_STARTUP, describe_shared_startup, describe_startup};
+use crate::base::problem::Severity;
 use crate::base::text::{ByteSize, HumanTime, Thousands, capitalize, counted, join_and};
 use crate::evidence::snapshots_and_epochs::log_and_snapshots_size;
 use crate::evidence::{Cluster, CommitProof, ForkKind, Node, NodeIndex, state_changing_records};
@@ -109,7 +110,11 @@ pub(crate) fn verified_rows(assessment: &Assessment, has_startup: bool) -> Vec<R
         rows = log_end_rows(cluster);
     }
     rows.push(checked_row(&cluster.nodes));
-    if has_startup && let Some(startup) = describe_shared_startup(cluster, outcome) {
+    // A node can load its records and still fail, so this must not reassure below an error.
+    if has_startup
+        && let Some(startup) = describe_shared_startup(cluster, outcome)
+        && (startup != NORMAL_STARTUP || diagnosis.worst_severity() < Some(Severity::Error))
+    {
         rows.push(Row::new("Startup", startup));
     }
     let dirs = outcome.nodes.iter().flat_map(|node| &node.dirs.classifications).flatten();
