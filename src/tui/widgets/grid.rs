@@ -300,9 +300,9 @@ impl Grid {
             }
         }
 
-        // Scrolling these out makes room for the others.
         let sort_arrow = usize::from(self.sort_column_and_descending.is_some());
-        if essential.last().is_some_and(|column| column.is_essential) {
+        // Until the user scrolls, the names need the room more than a further column does.
+        if self.scrolled_out_columns == 0 && essential.last().is_some_and(|it| it.is_essential) {
             return kept + sort_arrow;
         }
 

@@ -129,8 +129,8 @@ fn partitions_with_long_names_keep_their_main_columns() {
     let mut model = open_overview(DEMO, (80, 24));
     keys(&mut model, ":partitions<Enter>/search<Enter>");
     line_with(&model, &["topic", "partition", "leader", "replicas", "ISR"]);
-    keys(&mut model, "<Right>");
-    line_with(&model, &["‹", "topic", "partition", "replicas"]);
+    keys(&mut model, "l");
+    line_with(&model, &["‹", "topic", "partition", "replicas", "min ISR"]);
 }
 
 #[test]
