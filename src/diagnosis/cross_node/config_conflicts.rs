@@ -15,30 +15,29 @@ type NodeFile<'a> = (i32, &'a ServerProperties);
 
 /// The setting to change, with clauses that say why and how.
 pub(in crate::diagnosis) struct Conflict {
+    pub node: i32,
     pub key: &'static str,
     pub summary: String,
     pub effect: &'static str,
     pub fix: &'static str,
 }
 
-/// The first conflict of each kind.
+/// The first conflict of each kind on each node.
 pub(in crate::diagnosis) fn find_conflicts(image: &Image, files: &[NodeFile<'_>]) -> Vec<Conflict> {
-    let addresses: Vec<_> = files.iter().filter_map(|file| inter_broker_address(*file)).collect();
-    let conflicts = [
-        find_in_pairs(files, check_controller_protocol),
-        find_in_pairs(files, check_heartbeat),
-        find_in_pairs(files, check_default_log_dir),
-        check_voter_hosts(image, files),
-        check_shared_address(image, &addresses).or_else(|| check_loopback(&addresses)),
-    ];
-    conflicts.into_iter().flatten().collect()
-}
+    let mut conflicts = Vec::new();
+    for check in [check_controller_protocol, check_heartbeat, check_default_log_dir] {
+        for file in files {
+            conflicts.extend(files.iter().find_map(|other| check(*file, *other)));
+        }
+    }
+    conflicts.extend(check_voter_hosts(image, files));
 
-fn find_in_pairs(
-    files: &[NodeFile<'_>],
-    check: fn(NodeFile<'_>, NodeFile<'_>) -> Option<Conflict>,
-) -> Option<Conflict> {
-    files.iter().cartesian_product(files).find_map(|(one, other)| check(*one, *other))
+    let addresses: Vec<_> = files.iter().filter_map(|file| inter_broker_address(*file)).collect();
+    for (index, address) in addresses.iter().enumerate() {
+        let shared = check_shared_address(image, &addresses[..index], address);
+        conflicts.extend(shared.or_else(|| check_loopback(address, &addresses)));
+    }
+    conflicts
 }
 
 /// Whether a value is unknown, or must not be quoted.
@@ -64,6 +63,7 @@ fn check_controller_protocol(
     }
     let offered = offered.join(" or ");
     Some(Conflict {
+        node: id,
         key: PROTOCOL_MAP,
         summary: format!(
             "node {id} connects with {used}, but controller {controller} expects {offered}"
@@ -106,6 +106,7 @@ fn check_heartbeat(
         return None;
     }
     Some(Conflict {
+        node: broker,
         key: KEY,
         summary: format!(
             "broker {broker} sends a heartbeat every {interval} ms, but controller {controller} \
@@ -130,6 +131,7 @@ fn check_default_log_dir(
         return None;
     }
     Some(Conflict {
+        node: id,
         key: "log.dirs",
         summary: format!("node {id} does not set log.dirs, although node {other} does"),
         effect: "Kafka would look for the node's data in /tmp/kafka-logs",
@@ -140,10 +142,10 @@ fn check_default_log_dir(
 
 /// A host may have several names. One is suspect only if the voter itself and other brokers agree
 /// on another.
-fn check_voter_hosts(image: &Image, files: &[NodeFile<'_>]) -> Option<Conflict> {
+fn check_voter_hosts(image: &Image, files: &[NodeFile<'_>]) -> Vec<Conflict> {
     // A dynamic quorum has the addresses in its log.
     if image.quorum().voters().is_some() {
-        return None;
+        return Vec::new();
     }
 
     let mut brokers_by_voter: BTreeMap<i32, Vec<_>> = BTreeMap::new();
@@ -153,18 +155,24 @@ fn check_voter_hosts(image: &Image, files: &[NodeFile<'_>]) -> Option<Conflict> 
         }
     }
 
-    brokers_by_voter.into_iter().find_map(|(voter, brokers)| {
+    let mut conflicts = BTreeMap::new();
+    for (voter, brokers) in brokers_by_voter {
         let known = hosts_of_voter(image, files, voter);
         let is_known = |host: &str| known.iter().any(|it| it.eq_ignore_ascii_case(host));
-        let (_, right) = brokers.iter().find(|(_, host)| is_known(host))?;
-        let (broker, wrong) = brokers.iter().find(|(_, host)| !is_known(host))?;
-        Some(Conflict {
-            key: STATIC_VOTERS_KEY,
-            summary: format!("broker {broker} looks for voter {voter} at {wrong}, not at {right}"),
-            effect: "unless that is an alias, the broker is cut off whenever this voter leads",
-            fix: "give all brokers the voters' current hosts in controller.quorum.voters",
-        })
-    })
+        let Some((_, right)) = brokers.iter().find(|(_, host)| is_known(host)) else { continue };
+        for (broker, wrong) in brokers.iter().filter(|(_, host)| !is_known(host)) {
+            conflicts.entry(*broker).or_insert_with(|| Conflict {
+                node: *broker,
+                key: STATIC_VOTERS_KEY,
+                summary: format!(
+                    "broker {broker} looks for voter {voter} at {wrong}, not at {right}"
+                ),
+                effect: "unless that is an alias, the broker is cut off whenever this voter leads",
+                fix: "give all brokers the voters' current hosts in controller.quorum.voters",
+            });
+        }
+    }
+    conflicts.into_values().collect()
 }
 
 /// The ID and the host of each entry of controller.quorum.voters.
@@ -230,15 +238,20 @@ fn inter_broker_address((broker, file): NodeFile<'_>) -> Option<BrokerAddress> {
     Some(BrokerAddress { broker, host: host.to_lowercase(), port })
 }
 
-fn check_shared_address(image: &Image, addresses: &[BrokerAddress]) -> Option<Conflict> {
+fn check_shared_address(
+    image: &Image,
+    earlier: &[BrokerAddress],
+    other: &BrokerAddress,
+) -> Option<Conflict> {
     // Once both have registered it, shared-endpoint reports it.
-    let (one, other) = addresses.iter().tuple_combinations().find(|(one, other)| {
+    let one = earlier.iter().find(|one| {
         one.broker != other.broker
             && one.host == other.host
             && one.port == other.port
             && !(one.is_registered(image) && other.is_registered(image))
     })?;
     Some(Conflict {
+        node: other.broker,
         key: ADVERTISED,
         summary: format!(
             "brokers {} and {} both advertise {}:{}",
@@ -250,13 +263,13 @@ fn check_shared_address(image: &Image, addresses: &[BrokerAddress]) -> Option<Co
 }
 
 /// One other host name may be that of the same machine.
-fn check_loopback(addresses: &[BrokerAddress]) -> Option<Conflict> {
-    let local = addresses.iter().find(|address| address.is_loopback())?;
+fn check_loopback(local: &BrokerAddress, addresses: &[BrokerAddress]) -> Option<Conflict> {
     let remote = addresses.iter().filter(|address| !address.is_loopback());
-    if remote.map(|address| &address.host).all_equal() {
+    if !local.is_loopback() || remote.map(|address| &address.host).all_equal() {
         return None;
     }
     Some(Conflict {
+        node: local.broker,
         key: ADVERTISED,
         summary: format!(
             "broker {} advertises {} to brokers on other hosts",

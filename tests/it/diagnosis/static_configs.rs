@@ -124,6 +124,29 @@ fn files_alone_are_checked_against_each_other() {
 }
 
 #[test]
+fn a_conflict_is_reported_and_accepted_node_by_node() {
+    let files = tempfile::tempdir().unwrap();
+    let temp = tempfile::tempdir().unwrap();
+    let baseline = temp.path().join("baseline.json");
+    let add_broker = |id: i32| {
+        let changes = format!("node.id={id} | broker.heartbeat.interval.ms=20000");
+        write(files.path(), &format!("{id}.properties"), &edited("broker", &changes));
+    };
+    let audit = |option| kraftlens(["audit", arg(files.path()), option, arg(&baseline)]);
+    write(files.path(), "1.properties", &edited("controller", "node.id=1"));
+    add_broker(4);
+    add_broker(5);
+
+    let answer = run_json(&["audit", arg(files.path())]);
+    assert_eq!(answer["configFiles"]["problems"][0]["subjects"]["count"], 2);
+    audit("--write-baseline");
+    assert_eq!(audit("--baseline").status, 0);
+
+    add_broker(6);
+    assert_eq!(audit("--baseline").status, 1);
+}
+
+#[test]
 fn a_stray_line_on_one_broker_is_not_spread_to_the_controllers() {
     let audit = |ids_with_line: &[i32]| {
         let temp = tempfile::tempdir().unwrap();

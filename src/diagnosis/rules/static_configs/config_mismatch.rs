@@ -35,9 +35,17 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 
     let files: Vec<_> = context.configs_by_node().filter(|(_, file)| file.is_complete()).collect();
-    for Conflict { key, summary, effect, fix } in find_conflicts(context.image(), &files) {
-        add_key(key, format!("{summary}; {effect}"), violations);
-        violations.set_summary_if_one(summary);
+    let mut fixes = Vec::new();
+    for Conflict { node, key, summary, effect, fix } in find_conflicts(context.image(), &files) {
+        // A baseline accepts it only on this node.
+        let subject =
+            Subject::new(SubjectId::Setting(key.to_owned())).with_value(format!("node {node}"));
+        if violations.add_subject(subject, None, format!("{summary}; {effect}")) {
+            violations.set_summary_if_one(summary);
+            fixes.push(fix);
+        }
+    }
+    for fix in fixes.into_iter().unique() {
         violations.add_fix(fix);
     }
 
