@@ -207,6 +207,9 @@ fn add_fixes(
     };
     if fix.when.is_some() {
         violations.add_fix(format!("remove {key} to keep the cluster as it is"));
+    } else if !fix.config_edits.is_empty() {
+        violations
+            .add_note(format!("Once {key} is renamed, its value takes effect. Check it first."));
     }
     violations.add_fix(fix);
 }

@@ -123,7 +123,10 @@ fn check_is_enabled(
     let fault = format!("{key} is {shown}{origin}, which is not in {enabled_key}");
     let fix = match enabled.first() {
         Some(first) if !checker.is_unset(&enabled_key) => {
-            format!("set {key}={} on every node, or enable {shown}", quote(ENABLED, first))
+            format!(
+                "enable {shown}, or set {key}={} if the other nodes use that",
+                quote(ENABLED, first)
+            )
         }
         _ => format!("add {shown} to {enabled_key}"),
     };
