@@ -16,6 +16,7 @@ use crate::kafka::secrets::is_masked_or_from_provider;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::model::Id;
 use crate::model::known::Known;
+use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::PoisonError;
@@ -53,12 +54,42 @@ impl RiskAssessor<'_> {
             MECHANISMS_KEY => self.assess_mechanisms(node, &values, found),
             name if name.ends_with("sasl.jaas.config") => self.assess_jaas_entry(node, key, found),
             name if LISTENER_KEYS.contains(&name) => self.assess_configured_listeners(node, found),
-            STATIC_VOTERS_KEY | BOOTSTRAP_SERVERS_KEY => self.assess_quorum_ports(&values, found),
+            STATIC_VOTERS_KEY | BOOTSTRAP_SERVERS_KEY => {
+                self.assess_voter_hosts(&values, found)?;
+                self.assess_quorum_ports(&values, found)
+            }
             _ => Ok(()),
         }
     }
 
-    /// Another host may be an alias, so only the ports can show that a list leads to no controller.
+    /// Loopback and the host of another controller are no alias of a voter that stays where it is.
+    fn assess_voter_hosts(&self, values: &ValueChange<'_>, found: &mut RiskList) -> Known<()> {
+        let mut hosts = BTreeSet::new();
+        for controller in self.after.controller_ids()? {
+            for (_, host, ..) in self.after.endpoints(&Id::Controller(controller))? {
+                hosts.insert((controller.to_string(), host.to_string()));
+            }
+        }
+        if hosts.iter().map(|(_, host)| host).all_equal() {
+            return Ok(());
+        }
+
+        for entry in values.new_items().difference(&values.old_items()) {
+            let Some((voter, address)) = entry.split_once('@') else { continue };
+            let Some((host, _)) = address.rsplit_once(':') else { continue };
+            let is_registered_elsewhere = hosts.iter().any(|(id, _)| id == voter)
+                && !hosts.contains(&(voter.to_owned(), host.to_owned()));
+            let is_no_alias = matches!(host, "localhost" | "127.0.0.1" | "[::1]")
+                || hosts.iter().any(|(_, other)| other == host);
+            if is_registered_elsewhere && is_no_alias {
+                let reason = format!("controller {voter} is not registered at {host}");
+                found.add_with_reason(R::NodesCutOff, reason);
+            }
+        }
+        Ok(())
+    }
+
+    /// Any other host may be an alias, so only the ports show that a list leads to no controller.
     fn assess_quorum_ports(&self, values: &ValueChange<'_>, found: &mut RiskList) -> Known<()> {
         fn port_of(address: &str) -> Option<u16> {
             address.rsplit_once(':')?.1.parse().ok()

@@ -2,7 +2,7 @@
 
 use crate::cli::{arg, items, kraftlens, run_json};
 use crate::support::builder::{self, controller, feature, voters};
-use crate::support::samples;
+use crate::support::{project, samples, unpack};
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::path::{Path, PathBuf};
 
@@ -109,4 +109,23 @@ fn script_leaves_the_min_isr_that_elr_needs() {
     assert!(!script.out.contains("kafka-configs.sh"), "{}", script.out);
     assert!(!script.out.contains("kafka-features.sh"), "{}", script.out);
     assert!(!script.out.contains("remove-controller"), "{}", script.out);
+}
+
+#[test]
+fn host_of_a_voter_is_a_risk_unless_it_can_be_an_alias() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/chaos/incident-moments.tar.zst");
+    let [before, after] = ["before", "after"].map(|name| {
+        let dir = temp.path().join(name);
+        std::fs::create_dir(&dir).unwrap();
+        unpack(&archive, "busy/calm/controller-1", &dir)
+    });
+    let text = std::fs::read_to_string(before.join("server.properties")).unwrap();
+
+    for (host, status) in [("localhost", 1), ("controller-3.example", 1), ("alias.example", 0)] {
+        let edited = text.replace("2@controller-2.example", &format!("2@{host}"));
+        std::fs::write(after.join("server.properties"), edited).unwrap();
+        let ran = kraftlens(["diff", arg(&before), arg(&after), "--fail-on=high"]);
+        assert_eq!(ran.status, status, "{host}: {}", ran.out);
+    }
 }
