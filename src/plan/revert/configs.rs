@@ -218,6 +218,9 @@ impl RevertPlanner<'_> {
         self.configured.has_pending_deletion =
             self.commands.contains_key(&RevertPhase::DeleteTopics);
 
+        let mut partitions = self.after.topics().iter().flat_map(|topic| topic.partitions());
+        let is_reassigning = partitions.any(|partition| partition.is_reassigning());
+
         for (batch, edits) in batches {
             let steps = edits.steps();
             let is_linked = matches!(batch.keys, BatchKeys::Retention | BatchKeys::Listeners);
@@ -225,6 +228,17 @@ impl RevertPlanner<'_> {
             let mut guarded = ConfigEdits::default();
             let mut warnings = Vec::new();
             for together in steps.chunks(if is_linked { steps.len() } else { 1 }) {
+                // The script cancels no reassignment, so that would go on at full speed.
+                if is_reassigning
+                    && let [(key, None)] = together
+                    && key.contains(".replication.throttled.")
+                {
+                    let entity = describe_entity(&batch.entity);
+                    let advice = "cancel or finish the reassignment first";
+                    self.left_over.insert(format!("config {key} of {entity}: {advice}"));
+                    continue;
+                }
+
                 let broker_edits = to_change(&batch.entity, together).broker_edits();
                 let hazards = self.configured.find_hazards(&broker_edits);
                 if let Some(hazard) = hazards.iter().find(|hazard| !is_acceptable(hazard)) {

@@ -416,6 +416,16 @@ fn refused_thread_count_holds_up_no_other_config() {
 }
 
 #[test]
+fn throttle_stays_while_a_reassignment_is_running() {
+    let throttle = config(2, "t", "leader.replication.throttled.replicas", Some("*"));
+    let moving = crate::support::builder::partition_change(0).set("RemovingReplicas", vec![1]);
+    for (changes, call_count) in [(vec![throttle.clone(), moving], 0), (vec![throttle], 1)] {
+        let (actual_calls, report) = calls(&script(&after(Vec::new()), &after(changes), &[]), &[]);
+        assert_eq!(actual_calls.len(), call_count, "{report}");
+    }
+}
+
+#[test]
 fn report_says_how_to_unlock_a_step_without_deleting_topics() {
     let new_topic = vec![topic("new", D1), partition(D1, 0, &[1, 2, 3])];
     let unlimited = vec![config(2, "t", "retention.ms", Some("-1"))];

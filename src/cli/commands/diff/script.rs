@@ -66,7 +66,7 @@ unless_gone() {
 
 const TOPIC_DELETION_HINT: &str = r#"
 if [ "${DELETE:-}" != yes ]; then
-  remaining+=('DELETE=yes also deletes topics. To keep them, run diff with --only configs,acls.')
+  remaining+=('DELETE=yes also deletes topics. To keep them, diff --only configs,acls,quotas,scram.')
 fi"#;
 
 const FINAL_REPORT: &str = r#"
