@@ -70,9 +70,9 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
     let batch_ends = segments.iter().filter_map(|file| {
         Some(log.batch_table.entries(file.batch_indexes.clone()).next_back()?.next_offset())
     });
-    let ends =
-        bases().chain(batch_ends).chain(log.snapshot().and_then(|file| file.kind.snapshot_end()));
-    let end = ends.max().unwrap_or_default();
+    let segments_end = bases().chain(batch_ends).max();
+    let snapshot_end = log.snapshot().and_then(|file| file.kind.snapshot_end());
+    let end = segments_end.max(snapshot_end).unwrap_or_default();
     let lacks_segments = segments.is_empty() || were_segments_emptied(log, end);
     let missing = if end == Offset(0) {
         Missing::Log
@@ -93,8 +93,9 @@ pub(crate) fn check_log_end(log: &Log, paths: &[PathBuf]) -> Option<Defect> {
     let former_end = highest_offset_file(paths, &["snapshot"])
         .max(epoch)
         .filter(|(former_end, _)| *former_end > end);
+    // The missing segment may have begun before the newest snapshot, and gone on after it.
     let index = highest_offset_file(paths, &["index", "timeindex"])
-        .filter(|(base, _)| *base >= end && !bases().any(|b| b == *base));
+        .filter(|(base, _)| *base >= segments_end.unwrap_or(end) && !bases().any(|b| b == *base));
     let quorum_state = side_files.quorum_state.as_ref().map(|file| &*file.path);
     let startup_file =
         quorum_state.or(side_files.partition_metadata.as_ref().map(|file| &*file.path));

@@ -311,3 +311,18 @@ fn start_is_not_safe_if_log_dirs_may_point_elsewhere() {
     kraftlens(["bundle", arg(drill.root()), "--out", arg(&bundle)]);
     assert_eq!(start(&bundle)["verdict"], "unknown");
 }
+
+/// Its index remains, and so does a snapshot from the middle of it.
+#[test]
+fn table_warns_if_the_newest_segment_is_missing() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/chaos/incident-moments.tar.zst");
+    let node = unpack(&archive, "busy/offline/controller-1", temp.path());
+    let list = ["list", arg(&node), "brokers", "--strict"];
+    assert_eq!(status(&list), 0);
+
+    let segment = node.join("data/__cluster_metadata-0/00000000000000000197.log");
+    fs::write(segment.with_extension("index"), "").unwrap();
+    fs::remove_file(segment).unwrap();
+    assert_eq!(status(&list), 2);
+}
