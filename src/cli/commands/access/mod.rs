@@ -278,6 +278,10 @@ impl<'a> AccessReview<'a> {
         rights.retain(|right| bounds.may_overlap(right.period));
         let mut summary = summarize_rights(&history.authorizer, &rights, filter, Some(bounds));
         if !gaps.is_empty() {
+            let is_granted = rights.iter().any(|right| right.reason.is_allow());
+            if !is_granted && !history.authorizer.is_probably_disabled() {
+                summary = "Unknown: no ACL in the records that were read grants access.".to_owned();
+            }
             summary += " The files cover only part of this period.";
         }
 
