@@ -31,6 +31,8 @@ pub(crate) struct EventHistory {
     pub(crate) log_range: Option<(PointInTime, PointInTime)>,
     /// Whether its offsets only count snapshots that have lost their names.
     pub(crate) has_ordinal_offsets: bool,
+    /// Whether an unknown value before the oldest snapshot may hide an outage.
+    pub(crate) may_miss_outages: bool,
 }
 
 /// An event, one of its effects, or a fold. Texts are raw.
@@ -125,6 +127,7 @@ impl EventHistory {
             offline_counts: history.offline_counts.clone(),
             log_range: history.replayed_range,
             has_ordinal_offsets: history.coverage.has_ordinal_offsets,
+            may_miss_outages: history.coverage.may_miss_outages,
         }
     }
 

@@ -416,3 +416,14 @@ fn access_is_listed_by_principal_resource_or_time_at_any_moment() {
     assert_eq!(summary(&model), "2 rules");
     assert!(!line_with(&model, &["User:bob", "01:00:00"]).1.contains("04:00:00"));
 }
+
+/// In the rolling restart, payments refused writes, which only the whole log shows.
+#[test]
+fn outages_before_the_oldest_snapshot_are_not_denied() {
+    for (path, is_bound) in [("aged/kept", true), ("aged/whole", false)] {
+        let mut model = open_overview(&format!("sample-snapshots/{path}"), (120, 36));
+        keys(&mut model, ":outages<Enter>");
+        let (_, title) = line_with(&model, &["Outages", " hit"]);
+        assert_eq!(title.contains("at least"), is_bound, "{title}");
+    }
+}

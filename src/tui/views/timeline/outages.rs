@@ -66,12 +66,18 @@ fn load(
     }
 
     let mut summary = counted(Thousands(topics.len() as u64), "topic was hit", "topics were hit");
+    if history.may_miss_outages {
+        summary.insert_str(0, "at least ");
+    }
     if rows.len() == MAX_ROWS {
         summary.push_str(", not all rows are listed");
     }
     let empty = if history.log_range.is_none() {
         summary.clear();
         "A snapshot without a log does not show outages."
+    } else if history.may_miss_outages {
+        summary.clear();
+        "No outage is known, but some may be missing before the oldest snapshot."
     } else if offsets.is_some() {
         "No partition went offline or began to refuse writes in this event. :outages lists all."
     } else {
