@@ -55,14 +55,11 @@ pub(super) fn search_last_healthy(
                 .map_or_else(|| first.title(), ClusterEvent::title_without_duration);
             format!("just before {}: {cause}", HumanTime(first.start.time))
         }
-        ProblemOnset::BeforeLog(first) => format!(
-            "the problem is older than the first state that the files show: {}",
-            first.title()
-        ),
+        ProblemOnset::BeforeLog(first) => format!("the first known problem is: {}", first.title()),
     };
     match history.last_healthy_offset(&log) {
         Some(offset) => Ok((offset, reason)),
-        None => Err(MomentError::NoSuchMoment(format!("the log has no healthy state; {reason}"))),
+        None => Err(MomentError::NoSuchMoment(format!("the log shows no healthy state; {reason}"))),
     }
 }
 
