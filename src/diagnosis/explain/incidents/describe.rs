@@ -43,6 +43,11 @@ impl Incident {
         self.entries.iter().flat_map(|it| &it.subjects).map(String::as_str).collect()
     }
 
+    /// Whether no record shows when it began. A broker is fenced only some time after it fails.
+    pub(crate) fn has_unknown_start(&self) -> bool {
+        matches!(self.circumstance, Circumstance::LeaderDown(it) if it.phase == BrokerPhase::Down)
+    }
+
     /// What happened, and when.
     pub(crate) fn describe(&self) -> String {
         let partitions = join_and(self.subjects());

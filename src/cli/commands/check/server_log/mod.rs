@@ -261,14 +261,15 @@ impl ServerLogAnswer {
             error += &format!(" at line {}", entries.failure.line);
         }
 
+        let explains = if incident.has_unknown_start() { "may explain" } else { "explains" };
         let mut verdict = match entries.zone {
             _ if entries.wall.is_none() => {
-                format!("If {error} is from that time, this explains it.")
+                format!("If {error} is from that time, this {explains} it.")
             }
             Zone::Assumed(zone) => {
-                format!("If the log's times are in {zone}, this explains {error}.")
+                format!("If the log's times are in {zone}, this {explains} {error}.")
             }
-            Zone::Known(_) | Zone::Unknown => format!("This explains {error}."),
+            Zone::Known(_) | Zone::Unknown => format!("This {explains} {error}."),
         };
         if let Some(ending) = incident.describe_ending() {
             verdict += &format!(" It is {ending}.");
