@@ -29,6 +29,9 @@ pub struct AuthorizerSettings {
     /// Whether a broker authenticates nobody, and User:ANONYMOUS is a super user.
     #[serde(skip)]
     pub(super) is_every_client_super_user: bool,
+    /// Whether the files set `super.users`, but only to a redacted value or a variable.
+    #[serde(skip)]
+    pub(crate) has_unreadable_super_users: bool,
     /// The keys that no node shows, and whose values are assumed.
     pub assumed: Vec<&'static str>,
     /// The keys on which the nodes differ.
@@ -217,6 +220,7 @@ impl AuthorizerSettings {
             ALLOW_EVERYONE_KEY,
             nodes.iter().filter_map(|it| it.allow_everyone_if_no_acl_found),
         );
+        settings.has_unreadable_super_users = !files.is_empty() && !settings.knows_super_users();
         Self { nodes, ..settings }
     }
 

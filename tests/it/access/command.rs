@@ -294,3 +294,21 @@ fn acl_that_matches_no_topic_grants_nothing_and_is_named() {
         assert_eq!(output.out.contains(id), is_named, "{}", output.out);
     }
 }
+
+#[test]
+fn redacted_super_users_leave_a_refusal_open() {
+    let temp = tempfile::tempdir().unwrap();
+    write(temp.path(), &cluster());
+    let file = tempfile::NamedTempFile::new().unwrap();
+    let question =
+        format!("User:eve topic:t --operation alter --server-properties {}", arg(file.path()));
+
+    for (users, expected) in [("User:eve", 0), ("User:admin", 1), ("*****", 2)] {
+        let text = format!(
+            "node.id=1\nprocess.roles=broker\nauthorizer.class.name={STANDARD_AUTHORIZER}\n\
+             super.users={users}\n"
+        );
+        fs::write(&file, text).unwrap();
+        assert_eq!(status(temp.path(), &question), expected, "{users}");
+    }
+}

@@ -248,6 +248,11 @@ impl<'a> AccessReview<'a> {
             let answer = history.authorizer.answer(scope, operation);
             review.summary = describe_answer(&history.authorizer, scope, operation, answer);
             review.answer = Some(answer);
+            if answer != Answer::Yes && history.authorizer.settings.has_unreadable_super_users {
+                review.summary =
+                    "Unknown: it depends on super.users, whose value is hidden.".to_owned();
+                review.answer = None;
+            }
         }
 
         if let Some(other) = history.alternative_authorizer() {
