@@ -297,8 +297,7 @@ fn acl_that_matches_no_topic_grants_nothing_and_is_named() {
 
 #[test]
 fn redacted_super_users_leave_a_refusal_open() {
-    let temp = tempfile::tempdir().unwrap();
-    write(temp.path(), &cluster());
+    let node = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
     let file = tempfile::NamedTempFile::new().unwrap();
     let question =
         format!("User:eve topic:t --operation alter --server-properties {}", arg(file.path()));
@@ -309,6 +308,6 @@ fn redacted_super_users_leave_a_refusal_open() {
              super.users={users}\n"
         );
         fs::write(&file, text).unwrap();
-        assert_eq!(status(temp.path(), &question), expected, "{users}");
+        assert_eq!(status(node, &question), expected, "{users}");
     }
 }

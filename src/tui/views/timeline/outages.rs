@@ -75,7 +75,7 @@ fn load(
     let empty = if history.log_range.is_none() {
         summary.clear();
         "A snapshot without a log does not show outages."
-    } else if history.may_miss_outages {
+    } else if history.may_miss_outages && rows.is_empty() {
         summary.clear();
         "No outage is known, but some may be missing before the oldest snapshot."
     } else if offsets.is_some() {
