@@ -3,7 +3,7 @@
 use super::markup::{HeadingZone, MAX_ROWS, table, text_to_html, truncation_note};
 use super::timeline::{BarSeverity, LaneInterval};
 use crate::base::sort::sort_by_key;
-use crate::base::text::{Thousands, capitalize, counted};
+use crate::base::text::{Thousands, capitalize, counted, to_sentence};
 use crate::history::{
     ClusterEvent, ClusterHistory, Coverage, Elapsed, PointInTime, unwritable_periods,
 };
@@ -98,6 +98,7 @@ pub(super) fn to_html(
     html! {
         h3 { "Outages " span.intro { "by incident, worst first" } }
         @if incidents.is_empty() { p.empty { "The log shows none in this period." } }
+        @if coverage.may_miss_outages { p.intro { (to_sentence(Coverage::MAY_MISS_OUTAGES)) } }
         @for (index, incident) in worst.iter().enumerate() { (incident.to_html(index == 0, coverage, zone)) }
         @if !others.is_empty() {
             details.more {

@@ -25,9 +25,7 @@ use crate::diff::RiskCode;
 use crate::evidence::describe_lost_records;
 use crate::evidence::series::CopyReceipt;
 use crate::evidence::{IncompleteState, NodeIndex};
-use crate::history::{
-    ClusterEvent, ClusterHistory, Coverage, HistoryBounds, Importance, PointInTime,
-};
+use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, Importance, PointInTime};
 use crate::image::Image;
 use crate::image::rewind::describe_unknown_past;
 use crate::log::ServerProperties;
@@ -226,9 +224,6 @@ impl ClusterReport<'_> {
                 (self.source_nodes_note(nodes, fork))
                 @if let Some(timeline) = timeline {
                     (incidents::to_html(timeline.outages(fork), history, zone))
-                    @if history.coverage.may_miss_outages {
-                        p.intro { (to_sentence(Coverage::MAY_MISS_OUTAGES)) }
-                    }
                     (events::to_html(history, &ratings[index], fork, zone))
                 }
                 @else { p.empty { "Unknown: these files have no records of this period." } }
