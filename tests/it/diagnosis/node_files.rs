@@ -297,7 +297,11 @@ fn steps_name_each_node_and_info_leaves_none_out() {
     fixes.retain(|step| step.to_string().contains("listeners"));
     let ids: Vec<_> = fixes.iter().map(|step| &step["action"]["nodes"][0]).collect();
     assert_eq!(ids, [4, 5]);
-    let info = kraftlens(["info", arg(drill.root())]).out;
+
+    // These steps are too many for one screen, and half of them would be worse than none.
+    let short = kraftlens(["info", arg(drill.root())]).out;
+    assert!(!short.contains("  1. ") && short.contains("on node 5, "), "{short}");
+    let info = kraftlens(["info", "-v", arg(drill.root())]).out;
     assert!(
         info.contains("  1. ") && info.contains("On node 4, ") && info.contains("On node 5, "),
         "{info}"

@@ -43,8 +43,10 @@ fn single_state_commands_read_newest_copy() {
             "{command}: {}",
             from_all.err
         );
-        assert!(
-            from_all.err.contains("node 3001") && from_all.err.contains(arg(&newest)),
+        // Only positions in files differ between intact copies.
+        assert_eq!(
+            from_all.err.contains(arg(&newest)),
+            command == "records",
             "{command}: {}",
             from_all.err
         );
@@ -56,8 +58,8 @@ fn single_state_commands_read_newest_copy() {
         &["info", "--at", "100"],
         &["diff", "--from", "100"],
     ] {
-        let ran = kraftlens([args[0], arg(&all)].into_iter().chain(args[1..].iter().copied()));
-        assert!(ran.status < 2 && ran.err.contains("node 3001"), "{args:?}: {}", ran.err);
+        let ran = kraftlens([&[args[0], arg(&all), "-o", "json"], &args[1..]].concat());
+        assert!(ran.status < 2 && ran.out.contains("controller-3001"), "{args:?}: {}", ran.out);
     }
 }
 
