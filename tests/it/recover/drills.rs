@@ -168,7 +168,12 @@ fn info_points_to_recover_only_where_it_helps() {
     ] {
         let drill = Drill::new(name);
         let hint = format!("kraftlens recover {}", arg(drill.root()));
-        assert_eq!(kraftlens(["info", arg(drill.root())]).out.contains(&hint), helps, "{name}");
+        let verbose = kraftlens(["info", "-v", arg(drill.root())]).out;
+        assert_eq!(verbose.contains(&hint), helps, "{verbose}");
+
+        // The steps, and with them the command, may not fit on one screen.
+        let short = kraftlens(["info", arg(drill.root())]).out;
+        assert_eq!(short.contains("kraftlens recover"), helps, "{short}");
     }
 }
 
