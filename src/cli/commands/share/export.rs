@@ -12,7 +12,6 @@ use crate::cli::exit_status::{
 };
 use crate::cli::output::console::{Colorizer, Console};
 use crate::cli::output::progress::TerminalProgress;
-use crate::diagnosis::Cause;
 use crate::export::tables::{ExportTable, table_dir, write_parquet};
 use crate::export::{OutputFile, OutputOptions};
 use crate::history::{ClusterHistory, EventRanking, HistoryOptions};
@@ -180,7 +179,7 @@ fn export_cluster(
         Ok::<_, Error>(())
     };
 
-    let problems = assessment.diagnosis.causes.iter().flat_map(Cause::problems).cloned().collect();
+    let problems = assessment.diagnosis.causes.iter().map(|cause| cause.problem.clone()).collect();
     let state = node.state().with_defects_from(problems);
     let configs = assessment.cluster.server_properties(&all.server_properties);
     let replicas = assessment.cluster.list_replicas();
