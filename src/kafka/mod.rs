@@ -11,6 +11,7 @@ pub mod configs;
 pub mod decommission_marker;
 pub(crate) mod distribution;
 pub mod features;
+pub(crate) mod hosts;
 pub mod levels;
 pub mod releases;
 pub(crate) mod scram;

@@ -1,6 +1,7 @@
 //! Settings that Kafka accepts in each file, but with which the nodes cannot work together.
 
 use crate::image::Image;
+use crate::kafka::hosts::is_loopback;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use itertools::Itertools as _;
@@ -206,7 +207,7 @@ struct BrokerAddress {
 
 impl BrokerAddress {
     fn is_loopback(&self) -> bool {
-        matches!(&*self.host, "localhost" | "[::1]") || self.host.starts_with("127.")
+        is_loopback(&self.host)
     }
 
     fn is_registered(&self, image: &Image) -> bool {

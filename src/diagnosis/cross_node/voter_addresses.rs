@@ -9,6 +9,7 @@ use crate::diagnosis::{Cause, Scope};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Image;
 use crate::kafka::configs::BOOTSTRAP_SERVERS_KEY;
+use crate::kafka::hosts::leads_elsewhere;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use std::collections::BTreeSet;
 
@@ -46,8 +47,8 @@ pub(in crate::diagnosis) fn check_voter_addresses(
     causes
 }
 
-/// Finds the nodes outside the quorum whose `server.properties` has no known address of any voter.
-/// The files cannot tell an alias or a proxy from a typo or an unregistered controller.
+/// Finds the nodes whose `server.properties` has no known address of any voter, or has a static
+/// voter on a different machine. The files cannot tell an alias, a proxy or a move from a mistake.
 // Checked with Kafka 4.4.0: a broker that lists only a removed voter cannot find a new leader.
 pub(in crate::diagnosis) fn find_nodes_with_unknown_addresses(cluster: &Cluster) -> Vec<NodeIndex> {
     let image = cluster.best_node().state().image();
@@ -67,16 +68,46 @@ pub(in crate::diagnosis) fn find_nodes_with_unknown_addresses(cluster: &Cluster)
     for index in cluster.one_copy_per_node() {
         let node = &cluster.nodes[index];
         let Some(file) = &node.config else { continue };
-        // The leader contacts the other voters by itself.
-        if node.id().is_some_and(|id| voters.contains(&id)) {
-            continue;
-        }
         let key = quorum_key(image, file);
-        if file.get(key).is_some() && !file.addresses(key).any(is_known) {
+        let lists_no_voter = file.get(key).is_some() && !file.addresses(key).any(is_known);
+        // The leader contacts the other voters by itself.
+        let is_voter = node.id().is_some_and(|id| voters.contains(&id));
+        if (lists_no_voter && !is_voter) || misplaces_static_voter(image, &files, file) {
             nodes.push(index);
         }
     }
     nodes
+}
+
+/// Whether `file` lists a static voter on a machine that neither its registration nor its own
+/// listeners name.
+fn misplaces_static_voter(
+    image: &Image,
+    files: &[&ServerProperties],
+    file: &ServerProperties,
+) -> bool {
+    if is_dynamic(image, file) {
+        return false;
+    }
+
+    let endpoints = registered_endpoints(image).into_iter();
+    let registered: Vec<_> = endpoints.map(|(id, host, _)| (id, host)).collect();
+    for (voter, host, _) in file.addresses(STATIC_VOTERS_KEY) {
+        let Some(voter) = voter.and_then(|id| id.parse().ok()) else { continue };
+        if !leads_elsewhere(&registered, voter, host) {
+            continue;
+        }
+        let own_file = files.iter().find(|other| other.node_id() == Some(voter));
+        if !own_file.is_some_and(|own| has_listener_on(own, host)) {
+            return true;
+        }
+    }
+    false
+}
+
+fn has_listener_on(file: &ServerProperties, host: &str) -> bool {
+    let mut listeners = file.addresses("listeners").chain(file.addresses("advertised.listeners"));
+    listeners.any(|(_, name, _)| name == host)
 }
 
 /// Every address that the log or a voter's own file has for one of `voters`.

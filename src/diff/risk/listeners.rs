@@ -8,11 +8,11 @@ use super::values::ValueChange;
 use super::{RiskAssessor, RiskCode as R, RiskList};
 use crate::kafka::codes::SecurityProtocol;
 use crate::kafka::configs::{PROTOCOL_MAP_KEY, parse_protocol_map};
+use crate::kafka::hosts::is_loopback;
 use crate::kafka::secrets::is_masked_or_from_provider;
 use crate::model::Id;
 use crate::model::known::{Known, KnownImage};
 use std::collections::{BTreeSet, HashMap};
-use std::net::IpAddr;
 
 /// The configs that say which listeners a node has.
 pub(super) const LISTENER_KEYS: [&str; 5] = [
@@ -46,8 +46,7 @@ struct Listener {
 
 impl Listener {
     fn is_local(&self) -> bool {
-        let address = self.host.trim_matches(['[', ']']).parse::<IpAddr>();
-        self.host == "localhost" || address.is_ok_and(|ip| ip.is_loopback())
+        is_loopback(&self.host)
     }
 
     /// `None` if it is not advertised, or if each node fills in its own host.

@@ -11,12 +11,12 @@ use crate::kafka::configs::checks::{Certainty, Mistake, Settings};
 use crate::kafka::configs::{
     ALLOW_EVERYONE_KEY, BOOTSTRAP_SERVERS_KEY, DangerousConfig, SUPER_USERS_KEY,
 };
+use crate::kafka::hosts::leads_elsewhere;
 use crate::kafka::releases::Release;
 use crate::kafka::secrets::is_masked_or_from_provider;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::model::Id;
 use crate::model::known::Known;
-use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::PoisonError;
@@ -62,26 +62,19 @@ impl RiskAssessor<'_> {
         }
     }
 
-    /// Loopback and the host of another controller are no alias of a voter that stays where it is.
     fn assess_voter_hosts(&self, values: &ValueChange<'_>, found: &mut RiskList) -> Known<()> {
-        let mut hosts = BTreeSet::new();
+        let mut registered = Vec::new();
         for controller in self.after.controller_ids()? {
             for (_, host, ..) in self.after.endpoints(&Id::Controller(controller))? {
-                hosts.insert((controller.to_string(), host.to_string()));
+                registered.push((controller, host.to_string()));
             }
-        }
-        if hosts.iter().map(|(_, host)| host).all_equal() {
-            return Ok(());
         }
 
         for entry in values.new_items().difference(&values.old_items()) {
             let Some((voter, address)) = entry.split_once('@') else { continue };
             let Some((host, _)) = address.rsplit_once(':') else { continue };
-            let is_registered_elsewhere = hosts.iter().any(|(id, _)| id == voter)
-                && !hosts.contains(&(voter.to_owned(), host.to_owned()));
-            let is_no_alias = matches!(host, "localhost" | "127.0.0.1" | "[::1]")
-                || hosts.iter().any(|(_, other)| other == host);
-            if is_registered_elsewhere && is_no_alias {
+            let Ok(voter) = voter.parse() else { continue };
+            if leads_elsewhere(&registered, voter, host) {
                 let reason = format!("controller {voter} is not registered at {host}");
                 found.add_with_reason(R::NodesCutOff, reason);
             }
