@@ -3,6 +3,7 @@
 //!
 //! `tests/judges/live/retired_controller.py` carries them out with real Kafka.
 
+use super::cross_node::voter_addresses::only_listed_non_voters;
 use crate::base::ids::NodeId;
 use crate::base::problem::{Fix, FixAction};
 use crate::base::text::{join_all_with_noun, join_with_noun};
@@ -192,7 +193,27 @@ impl VoterChanges<'_> {
         if self.auto_join(id) == AutoJoin::Enabled {
             text += ", check that auto-join has not made it a voter again";
         }
-        text
+
+        let brokers = self.brokers_that_depend_on(id);
+        if brokers.is_empty() {
+            return text;
+        }
+        let names = join_with_noun("broker", &brokers);
+        let pace = if brokers.len() > 1 { ", one at a time," } else { "" };
+        format!("restart {names}{pace} with the voters in {BOOTSTRAP_SERVERS_KEY}. Then {text}")
+    }
+
+    /// The brokers whose files list controller `id`, and no voter.
+    fn brokers_that_depend_on(self, id: i32) -> Vec<i32> {
+        let files = Vec::from_iter(self.files);
+        let mut brokers = Vec::new();
+        for file in self.files {
+            let listed = only_listed_non_voters(self.image, &files, file).unwrap_or_default();
+            if listed.contains(&id) {
+                brokers.extend(file.node_id());
+            }
+        }
+        brokers
     }
 
     fn check_other_voters(self, id: i32, others: &[i32]) -> Fix {

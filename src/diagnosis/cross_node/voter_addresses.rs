@@ -149,14 +149,13 @@ pub(in crate::diagnosis) fn check_addresses(
     check_ports(image, files, file).or_else(|| check_lists_a_voter(image, files, file))
 }
 
-/// Finds a broker of a dynamic quorum that knows only controllers outside the quorum. The address
+/// The controllers that a broker of a dynamic quorum lists, if none of them is a voter. The address
 /// that such a controller has registered is no alias of a voter.
-// Checked with Kafka 4.4.0: the broker is fenced at the next election.
-fn check_lists_a_voter(
+pub(in crate::diagnosis) fn only_listed_non_voters(
     image: &Image,
     files: &[&ServerProperties],
     file: &ServerProperties,
-) -> Option<Problem> {
+) -> Option<Vec<i32>> {
     let voters = image.quorum().voter_ids();
     let is_voter = file.node_id().is_some_and(|id| voters.contains(&NodeId(id)));
     let is_past_state = image.log().cutoff_offset().is_some();
@@ -178,8 +177,19 @@ fn check_lists_a_voter(
     if listed.is_empty() || voters.iter().any(|voter| listed.contains(&voter.0)) {
         return None;
     }
+    Some(Vec::from_iter(listed))
+}
 
-    let listed = Vec::from_iter(listed);
+// Checked with Kafka 4.4.0: the broker is fenced at the next election.
+fn check_lists_a_voter(
+    image: &Image,
+    files: &[&ServerProperties],
+    file: &ServerProperties,
+) -> Option<Problem> {
+    let listed = only_listed_non_voters(image, files, file)?;
+    let key = quorum_key(image, file);
+    let voters = image.quorum().voter_ids();
+
     let summary =
         format!("{key} lists no voter, but only {}", join_with_noun("controller", &listed));
     let fix = format!("list the addresses of {} in {key}", join_with_noun("voter", &voters));

@@ -298,6 +298,10 @@ fn broker_must_know_more_than_a_retired_controller() {
         let line = format!("controller.quorum.bootstrap.servers={servers}");
         append_line(&path.join("node-4/server.properties"), &line);
         assert_eq!(codes(&only_cluster(&["audit", arg(&path)])), expected, "{servers}");
+
+        let steps =
+            run_json(&["preflight", arg(&path), "--decommission", "1"])["steps"].to_string();
+        assert_eq!(steps.contains("broker 4"), !expected.is_empty(), "{servers}: {steps}");
     }
 }
 
