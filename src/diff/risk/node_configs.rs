@@ -7,7 +7,7 @@ use super::{RiskAssessor, RiskCode as R, RiskList};
 use crate::diff::cross_cluster::find_counterpart;
 use crate::image::BrokerList;
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::checks::{Certainty, Mistake, Settings};
+use crate::kafka::configs::checks::{Certainty, Check, Mistake, Settings};
 use crate::kafka::configs::{
     ALLOW_EVERYONE_KEY, BOOTSTRAP_SERVERS_KEY, DangerousConfig, SUPER_USERS_KEY,
 };
@@ -51,6 +51,10 @@ impl RiskAssessor<'_> {
         match values.name {
             SUPER_USERS_KEY => self.assess_former_super_users(&values, found),
             ALLOW_EVERYONE_KEY | "authorizer.class.name" => self.assess_closed_default(found),
+            "default.replication.factor" => {
+                self.assess_default_replication(new, found);
+                Ok(())
+            }
             MECHANISMS_KEY => self.assess_mechanisms(node, &values, found),
             name if name.ends_with("sasl.jaas.config") => self.assess_jaas_entry(node, key, found),
             name if LISTENER_KEYS.contains(&name) => self.assess_configured_listeners(node, found),
@@ -59,6 +63,16 @@ impl RiskAssessor<'_> {
                 self.assess_quorum_ports(&values, found)
             }
             _ => Ok(()),
+        }
+    }
+
+    // Kafka: StripedReplicaPlacer.throwInvalidReplicationFactorIfTooFewBrokers.
+    fn assess_default_replication(&self, value: Option<&str>, found: &mut RiskList) {
+        let Some(factor) = value.and_then(|text| text.trim().parse::<usize>().ok()) else { return };
+        let brokers = self.after.possible_broker_ids();
+        if !brokers.is_empty() && factor > brokers.len() {
+            let reason = "there are too few brokers to create a topic with this default";
+            found.add_with_reason(R::ExtremeValue, reason);
         }
     }
 
@@ -133,7 +147,8 @@ impl RiskAssessor<'_> {
         Ok(true)
     }
 
-    /// Reports a changed line of a `server.properties` with which Kafka no longer starts.
+    /// Reports a changed line of a `server.properties` with which Kafka no longer starts, or
+    /// whose variable was not filled in.
     pub(super) fn assess_startup(&self, node: i32, key: &str, found: &mut RiskList) -> Known<()> {
         let Some(old) = self.configs_before.file_of(self.former_node(node)) else { return Ok(()) };
         let Some(new) = self.configs_after.file_of(node) else { return Ok(()) };
@@ -144,8 +159,13 @@ impl RiskAssessor<'_> {
 
         for mistake in mistakes.iter() {
             // If the line at fault has not changed, any other may be the cause.
-            if mistake.key == key || old.get(&mistake.key) == new.get(&mistake.key) {
+            if mistake.key != key && old.get(&mistake.key) != new.get(&mistake.key) {
+                continue;
+            }
+            if mistake.certainty == Certainty::Certain {
                 found.add_with_details(R::NodeCannotStart, mistake.fault.clone());
+            } else {
+                found.add_with_reason(R::ExtremeValue, mistake.fault.clone());
             }
         }
         Ok(())
@@ -158,11 +178,14 @@ impl RiskAssessor<'_> {
     ) -> Vec<Mistake> {
         let [old, mut new] =
             [old, new].map(|file| Settings::from_file(file).find_mistakes_since(oldest));
+        // If the node ran with a variable in its file, a start script replaces them.
+        let is_template = old.iter().any(|mistake| mistake.check == Check::Variable);
         new.retain(|mistake| {
-            mistake.certainty == Certainty::Certain
-                && old
-                    .iter()
-                    .all(|known| (known.check, &known.key) != (mistake.check, &mistake.key))
+            let is_unfilled = mistake.check == Check::Variable && !is_template;
+            mistake.certainty == Certainty::Certain || is_unfilled
+        });
+        new.retain(|mistake| {
+            old.iter().all(|known| (known.check, &known.key) != (mistake.check, &mistake.key))
         });
         new
     }

@@ -103,6 +103,11 @@ pub(super) fn edits() -> Vec<Edit> {
         // The metadata log is in the first.
         in_file(R::DataDirectoryDropped, ["/a,/b", "/b,/a", "/b,/a\nmetadata.log.dir=/a"]),
         in_file(R::NodeCannotStart, ["threads=8", "threads=16 # was 8", "threads=16"]),
+        in_file(R::ExtremeValue, ["", "broker.rack=${RACK}\n", "broker.rack=a\n"]),
+        in_file(
+            R::ExtremeValue,
+            ["", "default.replication.factor=6\n", "default.replication.factor=5\n"],
+        ),
         in_file(R::NodesCutOff, ["User:kafka;User:former", "User:former", "User:kafka"]),
         // More secure listeners are of no use to the clients of this one.
         in_file(R::ClientsCutOff, [",OLD://b1:9095", "", ",OLD://b9:9095"]),
