@@ -103,6 +103,15 @@ pub(super) fn edits() -> Vec<Edit> {
         // The metadata log is in the first.
         in_file(R::DataDirectoryDropped, ["/a,/b", "/b,/a", "/b,/a\nmetadata.log.dir=/a"]),
         in_file(R::NodeCannotStart, ["threads=8", "threads=16 # was 8", "threads=16"]),
+        // The story `tiered-storage` of follow_advice starts a broker with each.
+        in_file(
+            R::NodeCannotStart,
+            [
+                "",
+                "remote.log.storage.system.enable=true\n",
+                "remote.log.storage.system.enable=true\nremote.log.storage.manager.class.name=a.B\n",
+            ],
+        ),
         in_file(R::ExtremeValue, ["", "broker.rack=${RACK}\n", "broker.rack=a\n"]),
         in_file(
             R::ExtremeValue,

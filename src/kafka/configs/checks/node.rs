@@ -5,6 +5,7 @@ use itertools::Itertools as _;
 
 const NODE_ID: &str = "node.id";
 const BROKER_ID: &str = "broker.id";
+const TIERED: &str = "remote.log.storage.system.enable";
 const ZOOKEEPER: &str = "zookeeper.connect";
 
 pub(super) fn check(checker: &mut Checker<'_>) -> Roles {
@@ -14,6 +15,7 @@ pub(super) fn check(checker: &mut Checker<'_>) -> Roles {
         check_id(checker);
     }
     check_log_dirs(checker, roles);
+    check_storage_manager(checker, roles);
     check_classic_protocol(checker);
     if roles.are_known() && !checker.is_at_least(4, 0) {
         check_zookeeper_settings(checker);
@@ -70,7 +72,6 @@ fn check_id(checker: &mut Checker<'_>) {
 }
 
 fn check_log_dirs(checker: &mut Checker<'_>, roles: Roles) {
-    const TIERED: &str = "remote.log.storage.system.enable";
     let key = if checker.is_unset("log.dirs") { "log.dir" } else { "log.dirs" };
     let Some(dirs) = checker.list(key) else { return };
 
@@ -102,6 +103,17 @@ fn check_cordoned_dirs(checker: &mut Checker<'_>, dirs_key: &str, dirs: &[&str])
         let fault = format!("{KEY} has {}, which is not in {dirs_key}", quote(KEY, other));
         let fix = format!("set {KEY} to entries of {dirs_key}, or to * alone");
         checker.refuse(Check::CordonedDirs, KEY, fault, fix).identified_by((other, dirs_key));
+    }
+}
+
+// Kafka: KafkaConfig accepts this, but RemoteLogManager.createRemoteStorageManager then fails.
+fn check_storage_manager(checker: &mut Checker<'_>, roles: Roles) {
+    const MANAGER: &str = "remote.log.storage.manager.class.name";
+    let is_needed = roles.is_broker && checker.is_at_least(3, 6) && checker.is_enabled(TIERED);
+    if is_needed && checker.is_unset(MANAGER) {
+        let fault = format!("{TIERED} is true, but {MANAGER} is not set");
+        let fix = format!("set {MANAGER} to the class of your tiered storage plugin");
+        checker.refuse(Check::Class, MANAGER, fault, fix);
     }
 }
 
