@@ -20,7 +20,9 @@ pub(crate) use pages::change::{UNKNOWN_DELETER_NOTE, action_mark, field_rows};
 pub(crate) use pages::cluster_names::{cluster_label, describe_id_collisions};
 pub(crate) use pages::details::fields_page;
 pub(crate) use pages::details::stopped_cluster_note;
-pub(crate) use pages::info::{describe_last_record, describe_not_checked, roles};
+pub(crate) use pages::info::{
+    describe_last_record, describe_not_checked, log_identity_rows, roles,
+};
 pub(crate) use pages::node_start::{describe_shared_startup, unchecked_start_conditions};
 pub(crate) use pages::plan::{fix_rows, loss_on_start_rows, step_rows};
 pub(crate) use pages::preflight::preflight_page;

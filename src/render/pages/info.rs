@@ -390,6 +390,25 @@ pub(crate) fn cluster_summary_rows(assessment: &Assessment) -> Vec<Row> {
     ranked_cluster_rows(assessment).into_iter().map(|(_, row)| row).collect()
 }
 
+/// Whose files these are, for a state that is known too little to be assessed.
+pub(crate) fn log_identity_rows(image: &Image) -> Vec<Row> {
+    let log = image.log();
+    let side_files = log.side_files();
+    let source = match side_files.meta_properties.as_ref().and_then(|file| file.node_id) {
+        Some(id) => format!("node {id}"),
+        None => "node ID unknown".to_owned(),
+    };
+
+    let mut rows = vec![
+        Row::new("Cluster", side_files.cluster_id().unwrap_or("ID unknown")),
+        Row::new("Read from", source),
+    ];
+    if let Some(period) = describe_log_period(log, image) {
+        rows.push(Row::new("Period", period));
+    }
+    rows
+}
+
 fn ranked_cluster_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec<(Priority, Row)> {
     let best = cluster.best_node();
     let image = best.state().image();
@@ -516,23 +535,7 @@ fn describe_node(node: &Node, profile: NodeProfile) -> String {
 /// The time that the records of the best node cover. `None` if it has only a snapshot.
 fn describe_period(cluster: &Cluster) -> Option<String> {
     let node = cluster.best_node();
-    let mut ranges = node.log.contiguous_ranges();
-    ranges.retain(|range| node.log.is_within_cutoff(range.first));
-    let start = ranges.first()?.first_time?;
-    let mut end = ranges.last()?.last_time?;
-    if node.log.has_records_past_cutoff() {
-        end = node.state().image().provenance().time;
-    }
-    if start.0 <= 0 || end < start {
-        return None;
-    }
-
-    // In whole seconds, like the two times beside it.
-    let mut length = HumanDuration::in_seconds((end.0 / 1000 - start.0 / 1000) * 1000).to_string();
-    if let gaps @ 1.. = ranges.len() as u64 - 1 {
-        length += &format!(", with {}", counted(Thousands(gaps), "gap", "gaps"));
-    }
-    let mut text = format!("{} to {} ({length})", HumanTime(start), HumanTime(end));
+    let mut text = describe_log_period(&node.log, node.state().image())?;
     if cluster.is_series() {
         text += ", in the newest copy";
     }
@@ -543,6 +546,27 @@ fn describe_period(cluster: &Cluster) -> Option<String> {
         text += "; a broker's copy ends when the broker stops";
     }
     Some(text)
+}
+
+/// The time from the first record of `log` to the last one that was asked for.
+fn describe_log_period(log: &Log, image: &Image) -> Option<String> {
+    let mut ranges = log.contiguous_ranges();
+    ranges.retain(|range| log.is_within_cutoff(range.first));
+    let start = ranges.first()?.first_time?;
+    let mut end = ranges.last()?.last_time?;
+    if log.has_records_past_cutoff() {
+        end = image.provenance().time;
+    }
+    if start.0 <= 0 || end < start {
+        return None;
+    }
+
+    // In whole seconds, like the two times beside it.
+    let mut length = HumanDuration::in_seconds((end.0 / 1000 - start.0 / 1000) * 1000).to_string();
+    if let gaps @ 1.. = ranges.len() as u64 - 1 {
+        length += &format!(", with {}", counted(Thousands(gaps), "gap", "gaps"));
+    }
+    Some(format!("{} to {} ({length})", HumanTime(start), HumanTime(end)))
 }
 
 /// Whether a snapshot was given without a log, rather than a node that has lost its log.

@@ -106,6 +106,13 @@ fn info_has_the_open_outages_and_the_first_state_that_can_be_audited() {
 }
 
 #[test]
+fn info_names_the_cluster_of_a_partly_known_state() {
+    let text = kraftlens(["info", KEPT, "--at", OUTAGE]).out;
+    // As in its meta.properties.
+    assert!(text.contains("YWdlZC1jbHVzdGVyLTAwMQ"), "{text}");
+}
+
+#[test]
 fn an_older_snapshot_of_another_node_is_used() {
     let cluster = only_cluster(&["audit", KEPT, HALF, "--at", OUTAGE]);
     assert!(codes(&cluster).contains(&"broker-down"));

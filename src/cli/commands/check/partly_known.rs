@@ -12,7 +12,7 @@ use crate::cli::output::progress::TerminalProgress;
 use crate::image::State;
 use crate::render::formats::caveats::Envelope;
 use crate::render::open_outages::OpenOutages;
-use crate::render::{Page, Tone, describe_last_record};
+use crate::render::{Page, Tone, describe_last_record, log_identity_rows};
 use serde::Serialize;
 
 #[derive(Serialize)]
@@ -64,6 +64,8 @@ pub(super) fn info(
             global.omit_requested_time();
         }
         page.append(outages.page(&state));
+        page.blank_line();
+        page.append(Page::from(log_identity_rows(state.image())));
         console.show(&page)?;
     }
     Ok(Outcome::default())
