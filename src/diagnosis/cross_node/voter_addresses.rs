@@ -94,7 +94,8 @@ fn misplaces_static_voter(
     let registered: Vec<_> = endpoints.map(|(id, host, _)| (id, host)).collect();
     for (voter, host, _) in file.addresses(STATIC_VOTERS_KEY) {
         let Some(voter) = voter.and_then(|id| id.parse().ok()) else { continue };
-        if !leads_elsewhere(&registered, voter, host) {
+        // A voter never connects to itself.
+        if file.node_id() == Some(voter) || !leads_elsewhere(&registered, voter, host) {
             continue;
         }
         let own_file = files.iter().find(|other| other.node_id() == Some(voter));

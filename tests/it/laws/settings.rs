@@ -283,7 +283,7 @@ fn start_is_not_safe_if_a_static_voter_is_listed_on_another_machine() {
     for (host, expected) in
         [("localhost", &unknown), ("node-3.example", &unknown), ("alias.example", &Verdict::Safe)]
     {
-        let voters = format!("1@node-1.example:9301,2@{host}:9302,3@node-3.example:9303");
+        let voters = format!("1@localhost:9301,2@{host}:9302,3@node-3.example:9303");
         let dir = cluster_with(1, &[&format!("controller.quorum.voters={voters}")]);
         assert_eq!(&assess_path(dir.path()).diagnosis.verdict, expected, "{host}");
     }
