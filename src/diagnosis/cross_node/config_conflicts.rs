@@ -5,7 +5,7 @@ use crate::kafka::hosts::is_loopback;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 const PROTOCOL_MAP: &str = "listener.security.protocol.map";
 const CONTROLLER_NAMES: &str = "controller.listener.names";
@@ -38,6 +38,7 @@ pub(in crate::diagnosis) fn find_conflicts(image: &Image, files: &[NodeFile<'_>]
         let shared = check_shared_address(image, &addresses[..index], address);
         conflicts.extend(shared.or_else(|| check_loopback(address, &addresses)));
     }
+    conflicts.extend(check_client_listeners(files));
     conflicts
 }
 
@@ -199,6 +200,64 @@ fn hosts_of_voter(image: &Image, files: &[NodeFile<'_>], voter: i32) -> Vec<Stri
     hosts
 }
 
+/// Finds the brokers that lack a listener which most brokers advertise. One that only a few have
+/// may serve a local tool.
+// Kafka: KRaftMetadataCache reports no leader to a client whose listener the leader lacks.
+fn check_client_listeners(files: &[NodeFile<'_>]) -> Vec<Conflict> {
+    let mut brokers = Vec::new();
+    for &(broker, file) in files {
+        brokers.extend(advertised_names(file).map(|names| (broker, names)));
+    }
+    let mut counts = brokers.iter().flat_map(|(_, names)| names).counts();
+    counts.retain(|_, count| *count > brokers.len() / 2);
+    // The listeners between the nodes have their own checks.
+    counts.retain(|name, _| !files.iter().any(|(_, file)| is_between_nodes(file, name)));
+
+    let mut conflicts = Vec::new();
+    for (broker, names) in &brokers {
+        let missing = counts.keys().filter(|name| !names.contains(**name));
+        let Some(name) = missing.min() else { continue };
+        conflicts.push(Conflict {
+            node: *broker,
+            key: ADVERTISED,
+            summary: format!("broker {broker} does not advertise {name}, although most brokers do"),
+            effect: "clients of that listener could not use the partitions that it leads",
+            fix: "give all brokers the same listener names in listeners and advertised.listeners",
+        });
+    }
+    conflicts
+}
+
+/// The listeners that a broker advertises, in uppercase. `None` unless all are known.
+fn advertised_names(file: &ServerProperties) -> Option<BTreeSet<String>> {
+    let mut names = BTreeSet::new();
+    for entry in file.get_list(advertising_key(file)?)? {
+        let (name, _) = entry.split_once("://")?;
+        names.insert(name.to_uppercase());
+    }
+    Some(names)
+}
+
+/// The key with the addresses that a broker advertises. `None` if its value is hidden.
+fn advertising_key(file: &ServerProperties) -> Option<&'static str> {
+    let key = if file.get(ADVERTISED).is_some() { ADVERTISED } else { "listeners" };
+    (file.is_broker() && !is_hidden(file, key)).then_some(key)
+}
+
+fn is_between_nodes(file: &ServerProperties, listener: &str) -> bool {
+    let mut names = file.get_list(CONTROLLER_NAMES).unwrap_or_default();
+    if file.is_broker() {
+        names.push(inter_broker_listener(file));
+    }
+    names.iter().any(|name| name.eq_ignore_ascii_case(listener))
+}
+
+fn inter_broker_listener(file: &ServerProperties) -> &str {
+    let name =
+        file.get("inter.broker.listener.name").or(file.get("security.inter.broker.protocol"));
+    name.unwrap_or("PLAINTEXT").trim()
+}
+
 struct BrokerAddress {
     broker: i32,
     host: String,
@@ -221,13 +280,8 @@ impl BrokerAddress {
 
 /// Where the other brokers look for a broker. Its other listeners may well be local or shared.
 fn inter_broker_address((broker, file): NodeFile<'_>) -> Option<BrokerAddress> {
-    let key = if file.get(ADVERTISED).is_some() { ADVERTISED } else { "listeners" };
-    if !file.is_broker() || is_hidden(file, key) {
-        return None;
-    }
-    let listener =
-        file.get("inter.broker.listener.name").or(file.get("security.inter.broker.protocol"));
-    let listener = listener.unwrap_or("PLAINTEXT").trim();
+    let key = advertising_key(file)?;
+    let listener = inter_broker_listener(file);
     let (_, host, port) = file
         .addresses(key)
         .find(|(name, ..)| name.is_some_and(|name| name.eq_ignore_ascii_case(listener)))?;

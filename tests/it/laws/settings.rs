@@ -288,3 +288,14 @@ fn start_is_not_safe_if_a_static_voter_is_listed_on_another_machine() {
         assert_eq!(&assess_path(dir.path()).diagnosis.verdict, expected, "{host}");
     }
 }
+
+#[test]
+fn broker_must_advertise_the_listeners_that_most_brokers_do() {
+    let lacking = "advertised.listeners=PLAINTEXT://node-1.example:9101";
+    let answer = assess_path(cluster_with(1, &[lacking]).path());
+    assert_eq!(alarms(&answer), [(Warning, "config-mismatch")]);
+
+    let complete = format!("{lacking},sasl_plaintext://proxy.example:9201");
+    let answer = assess_path(cluster_with(1, &[&complete]).path());
+    assert_eq!(alarms(&answer), []);
+}
