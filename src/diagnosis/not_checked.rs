@@ -168,6 +168,9 @@ fn find_unseen_files(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec
     }
 
     let mut configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());
+    if configs.clone().any(has_tls_listener) {
+        phrases.push("key stores".to_owned());
+    }
     if configs.any(|file| Settings::from_file(file).needs_jaas_file()) {
         phrases.push(JAAS_FILE_NOT_CHECKED.to_owned());
     }
@@ -217,6 +220,11 @@ fn unseen_server_properties(cluster: &Cluster) -> Option<String> {
     }
     let ids = Vec::from_iter(ids);
     (!ids.is_empty()).then(|| format!("server.properties of {}", join_with_noun("node", &ids)))
+}
+
+fn has_tls_listener(file: &ServerProperties) -> bool {
+    let mut names = file.addresses("listeners").filter_map(|(name, ..)| name);
+    names.any(|name| file.listener_protocol(name).unwrap_or(name).to_uppercase().ends_with("SSL"))
 }
 
 fn describe_unknown_addresses(cluster: &Cluster) -> Option<String> {

@@ -299,3 +299,13 @@ fn broker_must_advertise_the_listeners_that_most_brokers_do() {
     let answer = assess_path(cluster_with(1, &[&complete]).path());
     assert_eq!(alarms(&answer), []);
 }
+
+#[test]
+fn key_stores_are_listed_as_not_checked_only_if_a_listener_uses_tls() {
+    let map = "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL";
+    for (protocol, is_listed) in [("SASL_SSL", true), ("SASL_PLAINTEXT", false)] {
+        let dir = cluster_with(1, &[&format!("{map},SASL_PLAINTEXT:{protocol}")]);
+        let phrases = assess_path(dir.path()).diagnosis.not_checked;
+        assert_eq!(phrases.iter().any(|it| it.contains("key store")), is_listed, "{protocol}");
+    }
+}
