@@ -311,6 +311,8 @@ fn check_broker_states(moment: &Path) -> Vec<String> {
         let since = text(&broker["since"]);
         let sentence = format!("{state} since {} {} utc.", &since[..10], &since[11..19]);
         let page = kraftlens(["cat", path, &format!("broker:{}", broker["id"])]).out;
+        // If the broker is a problem, only that problem's sentence says since when.
+        let page = page.replace("down (fenced)", "down");
         assert_has(&page.to_lowercase(), &format!(" {sentence}"));
 
         // After a shutdown of the cluster, `info` describes the state before it.

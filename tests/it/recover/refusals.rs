@@ -73,7 +73,7 @@ fn unknown_records_and_unproven_features_are_refused() {
     let drill = Drill::healthy();
     drill.append("", &[config(2, "orders", "remote.storage.enable", Some("false"))]);
     drill.edit("broker-4/server.properties", |text| {
-        text + "\nremote.log.storage.system.enable=true\n"
+        text + "\nremote.log.storage.system.enable=true\nremote.log.storage.manager.class.name=a.B\n"
     });
     drill.recover(&none());
 }

@@ -70,7 +70,15 @@ fn every_case_and_sample_keeps_its_problems_and_its_plan() {
     let without_identity = case("disks/nested-log-dirs/no-identity/__cluster_metadata-0");
     let single_files =
         single_files.chain([without_identity.join("00000000000000000000.log"), without_identity]);
-    let inputs = sweep::one_in(12, all_cases().into_iter().chain(samples).chain(single_files));
+
+    // Beside its node, this case has a text file that is named like a segment, which is refused.
+    let with_text = case("segments/empty-segment-on-new-node");
+    assert_eq!(kraftlens(["bundle", arg(&with_text), "--out", "-"]).status, 2);
+    let mut cases = all_cases();
+    cases.retain(|path| *path != with_text);
+    cases.push(with_text.join("fresh"));
+
+    let inputs = sweep::one_in(12, cases.into_iter().chain(samples).chain(single_files));
     let compared = inputs.par_iter().filter(|path| {
         let temp = tempfile::tempdir().unwrap();
         // The bundle of this metadata directory has the log directory around it, which shows that
