@@ -33,10 +33,13 @@ import os
 import shlex
 import sys
 import tempfile
+from functools import partial
 
 from judges.offline.futures.laws import LAWS
 from judges.offline.futures.twins import real, written
+from judges.offline.rewind.twins import SOURCES, whole_logs
 from judges.support import kraftlens
+from judges.support.parallel import map_seeds
 from judges.support.seeds import parse_seeds
 
 REAL_EVERY = 4  # seeds
@@ -56,13 +59,14 @@ def holds(law, twins, seed):
     return not seen
 
 
-def judge(binary, seed, tally):
-    """Counts the gates of a seed, and returns the laws that it breaks."""
+def judge(binary, seed):
+    """Returns the laws that a seed breaks, and the tally of its gates."""
     all_twins = [written(binary, seed)]
     if seed % REAL_EVERY == 0:
         all_twins.append(real(binary, seed))
 
     broken = set()
+    tally = collections.Counter()
     for twins in all_twins:
         broken |= {law for law in LAWS if not holds(law, twins, seed)}
         for it in twins.ask_gates():
@@ -70,7 +74,7 @@ def judge(binary, seed, tally):
             true = it.true["status"]
             if true != 2:
                 tally["right" if said == true else "undecided" if said == 2 else "wrong"] += 1
-    return broken
+    return broken, tally
 
 
 def main():
@@ -85,8 +89,12 @@ def main():
     with tempfile.TemporaryDirectory() as scratch:
         os.makedirs(args.work or scratch, exist_ok=True)
         os.chdir(args.work or scratch)
-        for seed in args.seeds:
-            broken.update(judge(args.binary, seed, tally))
+        # The seeds share these archives, so they are unpacked first.
+        for source in SOURCES:
+            whole_logs(source)
+        for laws, gates in map_seeds(partial(judge, args.binary), args.seeds):
+            broken.update(laws)
+            tally.update(gates)
 
     others = f"{tally['wrong']} are wrong, and {tally['undecided']} exit with 2"
     print(f"{tally['right']} of {tally.total()} gates are decided and right; {others}")

@@ -28,12 +28,14 @@ import re
 import shlex
 import sys
 import tempfile
+from functools import partial
 from pathlib import Path
 
 from judges.offline.gate.cluster import Cluster
 from judges.offline.gate.kinds import DANGEROUS, EITHER, KINDS, ROUTINE
 from judges.offline.gate.shape_kinds import CASES, busy_day, make_planned_changes
 from judges.support import kraftlens
+from judges.support.parallel import map_seeds
 from judges.support.seeds import parse_seeds
 
 RIGHT_STATUSES = {DANGEROUS: [1], ROUTINE: [0], EITHER: [0, 1]}
@@ -125,22 +127,29 @@ def find_fault(binary, gate):
     return None
 
 
-def run(binary, build_seed, seeds):
-    judged = collections.defaultdict(set)
-    wrong = collections.defaultdict(set)
-    for seed in seeds:
-        with tempfile.TemporaryDirectory() as folder:
-            name, gates = build_seed(seed, Path(folder))
-            for gate in gates:
-                judged[gate.check].add(seed)
-                if fault := find_fault(binary, gate):
-                    wrong[gate.check].add(seed)
-                    options = shlex.join(gate.options)
-                    print(f"seed {seed}, {name}, {gate.check}: {options} {fault}", flush=True)
+def judge(binary, build_seed, seed):
+    """Returns the checks that a seed has, and those that it fails."""
+    failed = set()
+    with tempfile.TemporaryDirectory() as folder:
+        name, gates = build_seed(seed, Path(folder))
+        for gate in gates:
+            if fault := find_fault(binary, gate):
+                failed.add(gate.check)
+                options = shlex.join(gate.options)
+                print(f"seed {seed}, {name}, {gate.check}: {options} {fault}", flush=True)
+    return {gate.check for gate in gates}, failed
 
-    for check, all_seeds in judged.items():
+
+def run(binary, build_seed, seeds):
+    judged = collections.Counter()
+    wrong = collections.Counter()
+    for checks, failed in map_seeds(partial(judge, binary, build_seed), seeds):
+        judged.update(checks)
+        wrong.update(failed)
+
+    for check, count in sorted(judged.items()):
         outcome = "answered, but not judged" if check == EITHER else "right"
-        print(f"{check}: {len(all_seeds - wrong[check])} of {len(all_seeds)} {outcome}")
+        print(f"{check}: {count - wrong[check]} of {count} {outcome}")
     return 1 if any(wrong.values()) else 0
 
 

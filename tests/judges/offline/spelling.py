@@ -33,6 +33,7 @@ import re
 import shlex
 import sys
 import tempfile
+from functools import partial
 from pathlib import Path
 
 from judges.offline.settings.cluster import (
@@ -63,6 +64,7 @@ from judges.offline.settings.spellings import (
     with_values,
 )
 from judges.support.kraftlens import find, run
+from judges.support.parallel import map_seeds
 from judges.support.seeds import parse_seeds
 
 DRIFT = "static-config-drift"
@@ -283,6 +285,20 @@ def faults(law, seed, kraftlens, folder):
         yield f"the answer cannot be read: {error!r}"
 
 
+def judge(binary, keep, seed):
+    """Returns the laws that a seed breaks."""
+    kraftlens = Kraftlens(binary)
+    broken = set()
+    with tempfile.TemporaryDirectory() as temporary:
+        for law in LAWS:
+            for fault in faults(law, seed, kraftlens, keep or Path(temporary)):
+                broken.add(law)
+                print(f"seed {seed}, {law.__name__}: {fault}", flush=True)
+                if keep:
+                    print(f"    {kraftlens.last_command}", flush=True)
+    return broken
+
+
 def main():
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("binary", type=find)
@@ -290,18 +306,10 @@ def main():
     parser.add_argument("--keep", type=Path)
     args = parser.parse_args()
 
-    kraftlens = Kraftlens(args.binary)
     held = dict.fromkeys(LAWS, 0)
-    for seed in args.seeds:
-        with tempfile.TemporaryDirectory() as temporary:
-            for law in LAWS:
-                holds = True
-                for fault in faults(law, seed, kraftlens, args.keep or Path(temporary)):
-                    holds = False
-                    print(f"seed {seed}, {law.__name__}: {fault}", flush=True)
-                    if args.keep:
-                        print(f"    {kraftlens.last_command}")
-                held[law] += holds
+    for broken in map_seeds(partial(judge, args.binary, args.keep), args.seeds):
+        for law in LAWS:
+            held[law] += law not in broken
     print(", ".join(f"{law.__name__} {count} of {len(args.seeds)}" for law, count in held.items()))
     return int(any(count < len(args.seeds) for count in held.values()))
 
