@@ -53,9 +53,8 @@ use findings::{
 };
 pub(crate) use headline::{Impact, count_by_severity, count_strayed_messages};
 use node_files::{liveness, metadata_files};
-pub(crate) use not_checked::{
-    SERVER_PROPERTIES_NOT_CHECKED, describe_assumptions, without_older_records,
-};
+pub use not_checked::NotChecked;
+pub(crate) use not_checked::{describe_assumptions, without_older_records};
 use rule_runner::operations::{Operation, Operations};
 use rule_runner::{Audit, AuditOptions, UnknownPriorState};
 use std::borrow::Cow;
@@ -107,7 +106,7 @@ pub struct Diagnosis {
     /// The problems that a node only seems to have when it is alone, if they were asked for.
     pub disproved: Vec<Disproved>,
     /// What the files could not show, each as a phrase.
-    pub not_checked: Vec<String>,
+    pub not_checked: Vec<NotChecked>,
     /// Two sentences about [`Cluster::unchecked_data`], which belong in the first lines.
     pub(crate) unchecked_data_lines: Option<[String; 2]>,
     /// Set if loose files are only assumed to be of one cluster. It belongs in the first lines.

@@ -1,7 +1,6 @@
 //! What the files could not show, so that "No problems found" claims no more than was checked.
 
 use super::DiagnoseOptions;
-use super::config_files::JAAS_FILE_NOT_CHECKED;
 use super::cross_node::voter_addresses::find_nodes_with_unknown_addresses;
 use super::rule_runner::{Audit, skipped_rules};
 use crate::base::problem::{Code, Defect};
@@ -17,7 +16,9 @@ use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_config};
 use crate::log::{ReadDepth, ServerProperties, file_name};
 use crate::predict::Outcome;
 use itertools::Itertools as _;
+use serde::{Serialize, Serializer};
 use std::collections::BTreeSet;
+use std::fmt;
 
 /// The codes of the checks that compare or classify values which a bundle masks.
 const CHECKS_SKIPPED_IF_MASKED: [&str; 6] = [
@@ -29,14 +30,46 @@ const CHECKS_SKIPPED_IF_MASKED: [&str; 6] = [
     "split-brain",
 ];
 
-/// The entry for a cluster that comes without any configuration file.
-pub(crate) const SERVER_PROPERTIES_NOT_CHECKED: &str = "server.properties";
+/// One entry under "Not checked". Text and JSON both have its phrase.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum NotChecked {
+    /// The cluster comes without any configuration file.
+    ServerProperties,
+    /// A node uses SASL, and has no login in its `server.properties`.
+    JaasFile,
+    /// The records before the newest snapshot were skipped.
+    OlderRecords,
+    /// A phrase about this input, on which no decision depends.
+    Other(String),
+}
 
-const OLDER_RECORDS: &str = "older records that Kafka does not load (use `verify`)";
+impl NotChecked {
+    /// A noun phrase, or a clause that begins with "whether".
+    pub fn phrase(&self) -> &str {
+        match self {
+            Self::ServerProperties => "server.properties",
+            Self::JaasFile => "the JAAS file",
+            Self::OlderRecords => "older records that Kafka does not load (use `verify`)",
+            Self::Other(phrase) => phrase,
+        }
+    }
+}
+
+impl fmt::Display for NotChecked {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.phrase())
+    }
+}
+
+impl Serialize for NotChecked {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.serialize_str(self.phrase())
+    }
+}
 
 /// Leaves out the entry that matters only to an answer that the files have no errors.
-pub(crate) fn without_older_records(phrases: &[String]) -> Vec<String> {
-    phrases.iter().filter(|phrase| *phrase != OLDER_RECORDS).cloned().collect()
+pub(crate) fn without_older_records(entries: &[NotChecked]) -> Vec<NotChecked> {
+    entries.iter().filter(|entry| **entry != NotChecked::OlderRecords).cloned().collect()
 }
 
 /// What is particular to this input comes before what most inputs lack.
@@ -45,18 +78,28 @@ pub(super) fn find_not_checked(
     audit: &Audit,
     outcome: &Outcome,
     options: &DiagnoseOptions,
-) -> Vec<String> {
+) -> Vec<NotChecked> {
     let mut phrases = find_open_questions(cluster, outcome);
     for uses in outcome.assumptions.chunk_by(|a, b| a.assumption == b.assumption) {
         if uses[0].support == Support::NotChecked {
             phrases.push(format!("whether {}", describe_uses(cluster, uses)));
         }
     }
-    phrases.extend(find_unseen_files(cluster, audit, outcome));
-    if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
-        phrases.push(OLDER_RECORDS.to_owned());
+    phrases.extend(find_unseen_values(cluster, audit));
+    let mut entries = Vec::from_iter(phrases.into_iter().map(NotChecked::Other));
+
+    let mut configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());
+    if configs.any(|file| Settings::from_file(file).needs_jaas_file()) {
+        entries.push(NotChecked::JaasFile);
     }
-    phrases
+    entries.extend(find_unseen_files(cluster, audit, outcome).into_iter().map(NotChecked::Other));
+    if cluster.best_node().log.cutoff_offset().is_none() {
+        entries.extend(unseen_server_properties(cluster));
+    }
+    if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
+        entries.push(NotChecked::OlderRecords);
+    }
+    entries
 }
 
 /// What leads the answer if Kafka would check data on startup that was not read.
@@ -151,7 +194,7 @@ fn find_open_questions(cluster: &Cluster, outcome: &Outcome) -> Vec<String> {
     phrases
 }
 
-fn find_unseen_files(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec<String> {
+fn find_unseen_values(cluster: &Cluster, audit: &Audit) -> Vec<String> {
     let mut phrases = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
         phrases.push(format!("masked values (for {})", join_all(CHECKS_SKIPPED_IF_MASKED)));
@@ -168,13 +211,14 @@ fn find_unseen_files(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec
     }
 
     let mut configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());
-    if configs.clone().any(has_tls_listener) {
+    if configs.any(has_tls_listener) {
         phrases.push("key stores".to_owned());
     }
-    if configs.any(|file| Settings::from_file(file).needs_jaas_file()) {
-        phrases.push(JAAS_FILE_NOT_CHECKED.to_owned());
-    }
+    phrases
+}
 
+fn find_unseen_files(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec<String> {
+    let mut phrases = Vec::new();
     if Gap::after_cutoff(&cluster.best_node().log).is_some() {
         phrases.push("the state at that time (it falls in a gap between two copies)".to_owned());
     }
@@ -190,15 +234,14 @@ fn find_unseen_files(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec
     {
         phrases.push("meta.properties".to_owned());
     }
-    phrases.extend(unseen_server_properties(cluster));
     phrases
 }
 
 /// Drift is found only among the nodes whose static configs are known.
-fn unseen_server_properties(cluster: &Cluster) -> Option<String> {
+fn unseen_server_properties(cluster: &Cluster) -> Option<NotChecked> {
     let has_own_file = cluster.nodes.iter().any(|node| node.config.is_some());
     if !has_own_file && cluster.other_configs.is_empty() {
-        return Some(SERVER_PROPERTIES_NOT_CHECKED.to_owned());
+        return Some(NotChecked::ServerProperties);
     }
 
     let image = cluster.best_node().state().image();
@@ -218,8 +261,11 @@ fn unseen_server_properties(cluster: &Cluster) -> Option<String> {
     for id in cluster.server_properties(&[]).iter().filter_map(ServerProperties::node_id) {
         ids.remove(&id);
     }
-    let ids = Vec::from_iter(ids);
-    (!ids.is_empty()).then(|| format!("server.properties of {}", join_with_noun("node", &ids)))
+    if ids.is_empty() {
+        return None;
+    }
+    let nodes = join_with_noun("node", &Vec::from_iter(ids));
+    Some(NotChecked::Other(format!("server.properties of {nodes}")))
 }
 
 fn has_tls_listener(file: &ServerProperties) -> bool {

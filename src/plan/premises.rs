@@ -3,7 +3,7 @@
 use super::Assessment;
 use crate::base::problem::{Code, Severity};
 use crate::base::text::to_sentence;
-use crate::diagnosis::{Diagnosis, Situation};
+use crate::diagnosis::{Diagnosis, NotChecked, Situation};
 use crate::evidence::log_dirs::registered_dirs;
 use crate::evidence::{RunState, describe_lost_records};
 use crate::history::PointInTime;
@@ -26,7 +26,7 @@ pub(crate) struct Premises {
     pub(crate) unsafe_because: Option<String>,
     /// What the files could not show.
     #[serde(rename = "notSeen")]
-    pub(crate) not_checked: Vec<String>,
+    pub(crate) not_checked: Vec<NotChecked>,
     /// How many replicas lag in these copies of a running cluster. A start on the copies could lose
     /// messages because of them, but the answer is about the cluster that runs.
     pub(crate) lagging_replicas: usize,
@@ -60,7 +60,7 @@ impl Premises {
         }
         let mut not_checked = diagnosis.not_checked.clone();
         if !server_properties.is_empty() {
-            not_checked.retain(|gap| gap != crate::diagnosis::SERVER_PROPERTIES_NOT_CHECKED);
+            not_checked.retain(|entry| *entry != NotChecked::ServerProperties);
         }
 
         let mut readiness = Readiness::new(cluster, outcome);

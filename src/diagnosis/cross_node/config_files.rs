@@ -5,6 +5,7 @@ use crate::base::error::{Location, Result};
 use crate::base::problem::{Fix, Problem, Severity};
 use crate::base::sort::sort_by_key;
 use crate::base::text::join_and;
+use crate::diagnosis::NotChecked;
 use crate::diagnosis::rule_runner::{AuditOptions, check_file_without_node, run_state_rules};
 use crate::diagnosis::rules::framework::{Rule, Violations};
 use crate::diagnosis::rules::static_configs::{
@@ -23,9 +24,6 @@ use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
-
-/// For a node that uses SASL, and has no login in its `server.properties`.
-pub(in crate::diagnosis) const JAAS_FILE_NOT_CHECKED: &str = "the JAAS file";
 
 /// The rules that compare the files of one cluster, and need no metadata.
 const COMPARING_RULES: [&Rule; 5] = [
@@ -47,7 +45,8 @@ pub(crate) struct ConfigFilesAudit {
     pub problems: Vec<Problem>,
     /// What the files could not show.
     #[serde(rename = "notSeen")]
-    pub not_checked: Vec<String>,
+    #[cfg_attr(test, schemars(with = "Vec<String>"))]
+    pub not_checked: Vec<NotChecked>,
 }
 
 impl ConfigFilesAudit {
@@ -224,16 +223,17 @@ fn check_same_voters(files: &[ServerProperties]) -> Option<Problem> {
     Some(problem.about_setting(STATIC_VOTERS_KEY).severity(Severity::Warning).fix(fix))
 }
 
-fn find_not_checked(files: &[ServerProperties]) -> Vec<String> {
-    let mut phrases = vec!["log directories, host names, key stores and plugins".to_owned()];
+fn find_not_checked(files: &[ServerProperties]) -> Vec<NotChecked> {
+    let always = "log directories, host names, key stores and plugins";
+    let mut entries = vec![NotChecked::Other(always.to_owned())];
     if files.iter().any(|file| Settings::from_file(file).needs_jaas_file()) {
-        phrases.push(JAAS_FILE_NOT_CHECKED.to_owned());
+        entries.push(NotChecked::JaasFile);
     }
     let hidden: Vec<_> = files.iter().flat_map(hidden_keys).unique().collect();
     if !hidden.is_empty() {
-        phrases.push(join_and(hidden));
+        entries.push(NotChecked::Other(join_and(hidden)));
     }
-    phrases
+    entries
 }
 
 /// The keys whose values are masked or come from a provider, except secrets.

@@ -7,6 +7,7 @@ mod parquet;
 pub(crate) use self::parquet::write_parquet;
 
 use crate::base::ids::Offset;
+use crate::diagnosis::NotChecked;
 use crate::log::Origin;
 use crate::model::{Column, DerivedState, Field, FieldType as T, Kind, Object, ValueSink};
 use crate::plan::Assessment;
@@ -117,7 +118,8 @@ impl<'a> ExportTable<'a> {
             to.put(!a.cluster.best_node().state().lost_records().is_empty());
         }),
         ("notSeen", T::Texts, |(a, unreadable_inputs), to| {
-            to.put_all(a.diagnosis.not_checked.iter().chain(*unreadable_inputs).map(String::as_str))
+            let not_checked = a.diagnosis.not_checked.iter().map(NotChecked::phrase);
+            to.put_all(not_checked.chain(unreadable_inputs.iter().map(String::as_str)))
         }),
         ("kraftlensVersion", T::Text, |_, to| to.put(env!("CARGO_PKG_VERSION"))),
     ];

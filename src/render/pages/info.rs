@@ -9,7 +9,7 @@ use crate::base::sort::sorted_by_key;
 use crate::base::text::{
     HumanDuration, HumanTime, Thousands, counted, join_and, join_with_noun, to_sentence,
 };
-use crate::diagnosis::{Diagnosis, Situation};
+use crate::diagnosis::{Diagnosis, NotChecked, Situation};
 use crate::evidence::{Cluster, IdCollision, Node, NodeProfile};
 use crate::history::BrokerPhase;
 use crate::history::shutdown::StopKind;
@@ -463,7 +463,10 @@ fn ranked_cluster_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Ve
 
     // An error stands whatever else was not checked, but an all-clear does not.
     if diagnosis.worst_severity() < Some(Severity::Error) && !diagnosis.not_checked.is_empty() {
-        rows.push((Priority::High, Row::new("Not checked", diagnosis.not_checked.join(", "))));
+        rows.push((
+            Priority::High,
+            Row::new("Not checked", diagnosis.not_checked.iter().join(", ")),
+        ));
     }
     rows
 }
@@ -487,8 +490,8 @@ fn operation_rows(diagnosis: &Diagnosis) -> Vec<Row> {
 }
 
 /// What an answer could not take into account, as a sentence.
-pub(crate) fn describe_not_checked(phrases: &[String]) -> Option<String> {
-    (!phrases.is_empty()).then(|| format!("Not checked: {}.", phrases.join(", ")))
+pub(crate) fn describe_not_checked(entries: &[NotChecked]) -> Option<String> {
+    (!entries.is_empty()).then(|| format!("Not checked: {}.", entries.iter().join(", ")))
 }
 
 /// `controller`, `broker`, both or neither.

@@ -2,18 +2,39 @@
 
 use crate::base::problem::Code;
 use crate::base::text::{Thousands, counted, to_sentence};
+use crate::diagnosis::NotChecked;
 use crate::evidence::{Cluster, NodeIndex};
 use crate::predict::{ConditionStatus, Outcome, StartCondition};
 use itertools::Itertools as _;
+use std::fmt;
 
-pub(super) const NORMAL_STARTUP: &str = "Kafka would load all records.";
+/// What Kafka would do with a node's files on startup. `Display` gives sentences.
+#[derive(PartialEq, Eq)]
+pub(crate) enum Startup {
+    LoadsAllRecords,
+    LoadsWhatIsLeft,
+    /// A clause for each thing that would go wrong.
+    Mishaps(Vec<String>),
+}
 
-/// What Kafka would do with a node's files on startup, in sentences.
+impl fmt::Display for Startup {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::LoadsAllRecords => f.write_str("Kafka would load all records."),
+            Self::LoadsWhatIsLeft => f.write_str("Kafka would load what is left of the metadata."),
+            Self::Mishaps(clauses) => {
+                f.write_str(&clauses.iter().map(|clause| to_sentence(clause)).join(" "))
+            }
+        }
+    }
+}
+
+/// `None` if the files allow no prediction.
 pub(super) fn describe_startup(
     cluster: &Cluster,
     outcome: &Outcome,
     index: NodeIndex,
-) -> Option<String> {
+) -> Option<Startup> {
     // The prediction is for Apache Kafka, which stops at the records of another distribution.
     if cluster.profile(index).distribution.is_some() {
         return None;
@@ -21,35 +42,35 @@ pub(super) fn describe_startup(
 
     let mishaps = describe_mishaps(outcome, index);
     if !mishaps.is_empty() {
-        return Some(mishaps.iter().map(|text| to_sentence(text)).join(" "));
+        return Some(Startup::Mishaps(mishaps));
     }
     let node = &cluster.nodes[index];
     if node.log.dir().is_none() || !node.has_records() {
         return None;
     }
     if node.log.find_record_loss_defect().is_some() {
-        return Some("Kafka would load what is left of the metadata.".to_owned());
+        return Some(Startup::LoadsWhatIsLeft);
     }
 
-    Some(NORMAL_STARTUP.to_owned())
+    Some(Startup::LoadsAllRecords)
 }
 
 /// The same, if it holds for every node.
-pub(crate) fn describe_shared_startup(cluster: &Cluster, outcome: &Outcome) -> Option<String> {
+pub(crate) fn describe_shared_startup(cluster: &Cluster, outcome: &Outcome) -> Option<Startup> {
     let mut all = cluster.node_indexes().map(|index| describe_startup(cluster, outcome, index));
     all.all_equal_value().ok()?
 }
 
 /// What a successful startup also depends on, but the files of some node cannot show. Leaves out
 /// the files themselves, which the diagnosis already lists if they are missing.
-pub(crate) fn unchecked_start_conditions(outcome: &Outcome) -> Vec<String> {
-    let mut labels = Vec::new();
+pub(crate) fn unchecked_start_conditions(outcome: &Outcome) -> Vec<NotChecked> {
+    let mut entries = Vec::new();
     for condition in [StartCondition::SpaceAndRights, StartCondition::Release] {
         if outcome.nodes.iter().any(|start| start.status(condition) == ConditionStatus::NotSeen) {
-            labels.push(condition.label().to_owned());
+            entries.push(NotChecked::Other(condition.label().to_owned()));
         }
     }
-    labels
+    entries
 }
 
 /// Each is a sentence.

@@ -1,6 +1,6 @@
 //! The nodes of a cluster side by side: their logs, their files and their log directories.
 
-use super::node_start::{NORMAL_STARTUP, describe_shared_startup, describe_startup};
+use super::node_start::{Startup, describe_shared_startup, describe_startup};
 use crate::base::problem::Severity;
 use crate::base::text::{ByteSize, HumanTime, Thousands, capitalize, counted, join_and};
 use crate::evidence::snapshots_and_epochs::log_and_snapshots_size;
@@ -82,9 +82,9 @@ impl Page {
             }
             if !is_startup_shared
                 && let Some(startup) = describe_startup(cluster, outcome, index)
-                && (is_verbose || startup != NORMAL_STARTUP)
+                && (is_verbose || startup != Startup::LoadsAllRecords)
             {
-                rows.push(Row::new("Startup", startup));
+                rows.push(Row::new("Startup", startup.to_string()));
             }
             let by_dir = &outcome.nodes[index].dirs.classifications;
             if is_verbose || by_dir.iter().flatten().any(|dir| dir.class != DirClass::Expected) {
@@ -113,9 +113,10 @@ pub(crate) fn verified_rows(assessment: &Assessment, has_startup: bool) -> Vec<R
     // A node can load its records and still fail, so this must not reassure below an error.
     if has_startup
         && let Some(startup) = describe_shared_startup(cluster, outcome)
-        && (startup != NORMAL_STARTUP || diagnosis.worst_severity() < Some(Severity::Error))
+        && (startup != Startup::LoadsAllRecords
+            || diagnosis.worst_severity() < Some(Severity::Error))
     {
-        rows.push(Row::new("Startup", startup));
+        rows.push(Row::new("Startup", startup.to_string()));
     }
     let dirs = outcome.nodes.iter().flat_map(|node| &node.dirs.classifications).flatten();
     if let Some(counts) = count_by_class(dirs) {

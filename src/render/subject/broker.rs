@@ -1,6 +1,6 @@
 //! The page of a broker: in what it differs from the others, and what stopping it would do.
 
-use super::marks::says_down_since;
+use super::marks::shows_downtime;
 use super::{PageBuilder, Subject};
 use crate::base::lazy::get_or_init_parallel;
 use crate::base::text::{Thousands, join_and, join_with_noun};
@@ -208,9 +208,7 @@ impl<'a> PageBuilder<'_, 'a> {
             ObjectData::Broker(broker) => Some(phase.first_record(broker)),
             _ => None,
         });
-        if phase == BrokerPhase::Down
-            && began.is_some_and(|it| says_down_since(self.marks(), it.time))
-        {
+        if phase == BrokerPhase::Down && shows_downtime(self.marks()) {
             return;
         }
 

@@ -1,9 +1,8 @@
 //! Which objects the problems of a diagnosis are about, for their rows and their pages.
 
 use super::Subject;
-use crate::base::ids::Timestamp;
 use crate::base::problem::{self, Code, Severity, SubjectId, SubjectRole};
-use crate::base::text::{HumanTime, join_and, to_sentence};
+use crate::base::text::{join_and, to_sentence};
 use crate::diagnosis::{Cause, Situation};
 use crate::evidence::Cluster;
 use crate::model::effective_configs::setting_name;
@@ -28,6 +27,8 @@ pub(crate) struct Mark {
     pub(crate) title: Arc<str>,
     /// The index of its cause in the diagnosis.
     pub(crate) cause_index: Option<usize>,
+    /// Whether the title is that of this very problem, which has no other subject.
+    is_only_subject: bool,
 }
 
 impl Mark {
@@ -97,11 +98,13 @@ impl ProblemMarks {
     fn add_cause(&mut self, index: usize, cause: &Cause, cluster: &Cluster) {
         let title: Arc<str> = to_sentence(&cause.standalone_title(cluster)).into();
         for problem in cause.problems().filter(|it| it.severity > Severity::Info) {
+            let is_root_cause = std::ptr::eq(problem, &cause.problem);
             let mark = Mark {
                 severity: problem.severity,
                 code: Some(problem.code),
                 title: title.clone(),
                 cause_index: Some(index),
+                is_only_subject: is_root_cause && problem.subjects.count == 1,
             };
             // A problem that names the nodes at fault clears those on which it was only found.
             let names_faulty_nodes = !problem.faulty_nodes.is_empty();
@@ -117,7 +120,7 @@ impl ProblemMarks {
 
             // The node on which it was found need not be its subject: it may have another's disk.
             let mut nodes = problem.faulty_nodes.clone();
-            if !names_faulty_nodes && std::ptr::eq(problem, &cause.problem) {
+            if !names_faulty_nodes && is_root_cause {
                 nodes.extend(cause.nodes.iter().filter_map(|node| cluster.nodes[*node].id()));
             }
             for node in nodes {
@@ -148,6 +151,7 @@ impl ProblemMarks {
                 code: None,
                 title: title.into(),
                 cause_index: None,
+                is_only_subject: false,
             };
             self.add(MarkedObject::Subject(Subject::Topic(topic.into())), &mark);
         }
@@ -212,11 +216,11 @@ impl Page {
     }
 }
 
-/// Whether one of the marks that a page shows says that its broker went down at this time.
-pub(super) fn says_down_since(marks: &[Mark], time: Timestamp) -> bool {
-    let time = HumanTime(time).to_string();
+/// Whether one of the marks that a page shows says since when its broker has been down. The title
+/// has that time unless it covers several brokers.
+pub(super) fn shows_downtime(marks: &[Mark]) -> bool {
     let mut shown = marks.iter().take(MAX_MARKS_ON_PAGE);
-    shown.any(|mark| mark.code == Some(Code::BROKER_DOWN) && mark.title.contains(&time))
+    shown.any(|mark| mark.code == Some(Code::BROKER_DOWN) && mark.is_only_subject)
 }
 
 /// Whether another topic has taken the name of the one that a directory belongs to.

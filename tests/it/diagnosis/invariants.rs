@@ -319,8 +319,9 @@ fn shutdown_is_not_reported_at_earlier_offset() {
 #[test]
 fn controller_without_meta_properties_is_not_ready() {
     let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
-    let lacks_meta_properties =
-        |answer: Assessment| answer.diagnosis.not_checked.contains(&"meta.properties".to_owned());
+    let lacks_meta_properties = |answer: Assessment| {
+        answer.diagnosis.not_checked.iter().any(|it| it.phrase() == "meta.properties")
+    };
     assert!(lacks_meta_properties(assess_changed(&node, |node| fs::remove_file(
         node.join("meta.properties")
     )

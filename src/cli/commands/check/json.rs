@@ -8,7 +8,7 @@ use crate::base::problem::{Command, Problem, Severity};
 use crate::cli::args::global::GlobalArgs;
 use crate::diagnosis::config_files::ConfigFilesAudit;
 use crate::diagnosis::rule_runner::operations::{Operation, OperationEntry};
-use crate::diagnosis::{BackupStatus, Cause, Disproved, Scope, Situation};
+use crate::diagnosis::{BackupStatus, Cause, Disproved, NotChecked, Scope, Situation};
 use crate::evidence::RunState;
 use crate::evidence::inventory::Presence;
 use crate::evidence::series::Receipt;
@@ -88,7 +88,8 @@ struct ClusterEntry<'a> {
     plan: PlanEntry<'a>,
     /// What the files could not show.
     #[serde(rename = "notSeen")]
-    not_checked: &'a [String],
+    #[cfg_attr(test, schemars(with = "Vec<String>"))]
+    not_checked: &'a [NotChecked],
     /// The index of the copy to keep. The state of the cluster is read from it.
     best_copy: NodeIndex,
     /// How many older copies were given too, and were not judged.

@@ -30,7 +30,7 @@ use crate::cli::exit_status::{
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::config_files::ConfigFilesAudit;
-use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, MaxAge};
+use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, MaxAge, NotChecked};
 use crate::evidence::series::{CopyReceipt, Findings, Receipt};
 use crate::evidence::{Cluster, Evidence, IdCollision, collect};
 use crate::history::{ContradictionKind, Gap};
@@ -177,7 +177,7 @@ impl<'a> CheckRequest<'a> {
     }
 
     /// The entry under "Not checked" for the server logs among the files.
-    fn describe_server_logs(&self, paths: &[PathBuf]) -> Option<String> {
+    fn describe_server_logs(&self, paths: &[PathBuf]) -> Option<NotChecked> {
         if self.reads_server_log {
             return None;
         }
@@ -188,7 +188,7 @@ impl<'a> CheckRequest<'a> {
             logs += &format!(" and {}", counted(paths.len() - 1, "other log", "other logs"));
         }
         let unpack = if Storage::Disk.is_file(first) { "" } else { "unpack it, and " };
-        Some(format!("{logs} ({unpack}use `audit --server-log`)"))
+        Some(NotChecked::Other(format!("{logs} ({unpack}use `audit --server-log`)")))
     }
 
     /// Whether `--only` and `--ignore` allow a code.

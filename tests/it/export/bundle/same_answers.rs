@@ -109,6 +109,7 @@ fn masked_copy_agrees_with_an_original_of_another_node() {
     assert_eq!(codes(&mixed), codes(&expected));
     assert_eq!(mixed.diagnosis.not_checked.len(), expected.diagnosis.not_checked.len() + 1);
     let unchecked: Vec<&str> = mixed.diagnosis.not_checked[0]
+        .phrase()
         .split([' ', ',', ')'])
         .filter(|word| word.contains('-'))
         .collect();
