@@ -9,7 +9,6 @@ pub(crate) mod silence;
 mod stalls;
 
 pub use buckets::{RecordType, TimeBucket};
-pub use registrations::NodeRole;
 pub(crate) use registrations::{Flapping, NodeProcess, NodeRegistrations};
 
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp};

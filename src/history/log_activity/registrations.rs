@@ -1,22 +1,11 @@
 //! Tracks node registrations and detects flapping.
 
 use crate::base::ids::{Offset, Timestamp, Uuid};
-use crate::base::text::named;
 use crate::image::DecodedRecord;
 use crate::log::{Batch, Record};
+use crate::model::nodes::NodeRole;
 use crate::record::{MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord};
 use std::collections::BTreeMap;
-
-named! {
-    /// What a node registered as.
-    #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-    pub enum NodeRole {
-        /// By a RegisterBrokerRecord.
-        Broker = "broker",
-        /// By a RegisterControllerRecord.
-        Controller = "controller",
-    }
-}
 
 /// The registrations of one node in the log.
 #[derive(Clone, Debug)]

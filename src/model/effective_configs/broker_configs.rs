@@ -10,7 +10,7 @@ use crate::kafka::releases::{Release, ReleaseRange};
 use crate::kafka::secrets::{self, REDACTED};
 use crate::log::ServerProperties;
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, Setting};
-use crate::model::nodes::possible_releases;
+use crate::model::nodes::{NodeRole, possible_releases};
 use itertools::Itertools;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -168,10 +168,16 @@ impl<'a> BrokerConfigs<'a> {
         self.broker_ids().merge(unregistered.map(|(id, _)| *id))
     }
 
-    /// `broker`, or `controller` for a node that is nothing else.
-    pub(crate) fn role(&self, node: i32) -> &'static str {
+    /// A combined node counts as a broker.
+    pub(crate) fn role(&self, node: i32) -> NodeRole {
         let is_controller = self.other_files.get(&node).is_some_and(|file| !file.is_broker());
-        if is_controller { "controller" } else { "broker" }
+        if is_controller { NodeRole::Controller } else { NodeRole::Broker }
+    }
+
+    /// What to call these nodes: their role, or `node` if they have different ones.
+    pub(crate) fn noun_for(&self, nodes: &[i32]) -> &'static str {
+        let role = nodes.iter().map(|id| self.role(*id)).all_equal_value();
+        role.map_or("node", NodeRole::name)
     }
 
     /// Whether a broker's static value of a key is known, be it the default. An excerpt of a file

@@ -13,6 +13,7 @@ use crate::kafka::configs::{
 };
 use crate::kafka::secrets;
 use crate::log::STATIC_VOTERS_KEY;
+use crate::model::nodes::NodeRole;
 use itertools::Itertools;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -192,7 +193,7 @@ impl BrokerConfigs<'_> {
     }
 
     fn nodes_to_compare(&self, key: &str, all_nodes: &BTreeSet<i32>) -> BTreeSet<i32> {
-        let is_broker = |id: &i32| self.role(*id) == "broker";
+        let is_broker = |id: &i32| self.role(*id) == NodeRole::Broker;
         let has_controller = all_nodes.iter().any(|id| self.is_controller(*id));
         let controllers_agree = || {
             let controllers = all_nodes.iter().filter(|id| !is_broker(id));
@@ -252,8 +253,7 @@ impl BrokerConfigs<'_> {
     pub(crate) fn describe_groups(&self, key: &str, groups: &[BrokersWithValue]) -> String {
         let mut parts = Vec::new();
         for group in groups {
-            let roles = group.brokers.iter().map(|id| self.role(*id)).all_equal_value();
-            let nodes = join_with_noun(roles.unwrap_or("node"), &group.brokers);
+            let nodes = join_with_noun(self.noun_for(&group.brokers), &group.brokers);
             let mut part = format!("{} on {nodes}", describe_value(key, &group.value, groups));
 
             let mut sources = group.brokers.iter().map(|id| self.describe_source(*id, key));

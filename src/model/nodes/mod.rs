@@ -7,6 +7,7 @@ mod controllers;
 pub(crate) mod feature_update;
 mod node_history;
 mod releases;
+mod role;
 
 pub(crate) use admin_endpoints::{
     admin_endpoints, admin_endpoints_without, only_broker_address, voter_address,
@@ -18,3 +19,4 @@ pub use node_history::EventTime;
 pub(crate) use node_history::max_metadata_version;
 pub use node_history::{ControllerEvent, NodeHistory};
 pub(crate) use releases::possible_releases;
+pub use role::NodeRole;

@@ -9,6 +9,7 @@ use crate::history::{BrokerPhase, ClusterHistory, IntervalKind};
 use crate::image::{BrokerState, ConfigResource, FieldSet, Image, Needs, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::effective_configs::{ConfigAgreement, ConfigSource, ConfigValue, KeyComparison};
+use crate::model::nodes::NodeRole;
 use crate::model::{DerivedState, Id, Object, ObjectData, Value};
 use crate::plan::Premises;
 use crate::predict::outage::{Component, FailedComponents, Outage};
@@ -294,7 +295,7 @@ impl<'a> PageBuilder<'_, 'a> {
             if is_in_log { self.since(self.last_change(id.clone())) } else { String::new() };
         let mut text = format!("{}{since} ({kind})", show(&group.value));
         let configs = self.derived.broker_configs();
-        let are_brokers = others.brokers.iter().all(|id| configs.role(*id) == "broker");
+        let are_brokers = others.brokers.iter().all(|id| configs.role(*id) == NodeRole::Broker);
         let brokers = join_with_noun(if are_brokers { "broker" } else { "node" }, &others.brokers);
         text += &format!("; {} on {brokers}", show(&others.value));
         let row = if is_effective {

@@ -3,8 +3,9 @@
 use crate::support::builder::LogBuilder;
 use crate::support::{project, samples};
 use kraftlens::internal::base::ids::{Offset, Timestamp, Uuid};
-use kraftlens::internal::history::log_activity::{LogActivity, NodeRole, RecordType};
+use kraftlens::internal::history::log_activity::{LogActivity, RecordType};
 use kraftlens::internal::log::{Log, LogOptions};
+use kraftlens::internal::model::nodes::NodeRole;
 use kraftlens::internal::record::{Fields, RecordBuilder, record};
 use std::path::Path;
 

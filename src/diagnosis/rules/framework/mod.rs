@@ -35,7 +35,7 @@ pub(crate) use crate::base::text::{
 };
 pub(crate) use crate::diagnosis::rule_runner::operations::{OperationKind, Presence};
 pub(crate) use crate::history::BrokerPhase;
-pub(crate) use crate::history::log_activity::{LeaderElection, NodeRole};
+pub(crate) use crate::history::log_activity::LeaderElection;
 pub(crate) use crate::history::shutdown::{Shutdown, stopped_voters_if_no_quorum};
 pub(crate) use crate::image::{Broker, BrokerState, Change, ConfigResource, Partition, Topic};
 pub(crate) use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
@@ -47,6 +47,7 @@ pub(crate) use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionTex
 pub(crate) use crate::model::Id;
 pub(crate) use crate::model::availability::{AvailabilityCounts, ReplicaSet};
 pub(crate) use crate::model::effective_configs::ConfigSource;
+pub(crate) use crate::model::nodes::NodeRole;
 pub(crate) use crate::record::MetadataRecord;
 pub(crate) use crate::source::RecordRef;
 pub(crate) use itertools::Itertools as _;

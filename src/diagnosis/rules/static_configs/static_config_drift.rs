@@ -67,8 +67,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // This also heads the page of each broker, so it does not count the differences of all.
     let keys = Vec::from_iter(drifts.iter().map(Drift::key).dedup());
     let verb = if keys.len() == 1 { "differs" } else { "differ" };
-    let role = drifts.iter().flat_map(Drift::nodes).map(|id| configs.role(id)).all_equal_value();
-    let role = role.unwrap_or("node");
+    let role = configs.noun_for(&Vec::from_iter(drifts.iter().flat_map(Drift::nodes)));
     violations.set_summary(format!("{} {verb} between {role}s", join_and(&keys)));
 
     for drift in &drifts {
@@ -125,10 +124,10 @@ fn find_drift<'a>(context: &Context<'_>, comparison: &'a KeyComparison) -> Vec<D
     } else if must_match(&comparison.key) {
         vec![comparison.drift_among(|_| true)]
     } else if reader_of(&comparison.key) == ConfigReader::Brokers {
-        vec![with_role("broker")]
+        vec![with_role(NodeRole::Broker)]
     } else {
         // Dedicated controllers need not have the brokers' values.
-        vec![with_role("broker"), with_role("controller")]
+        vec![with_role(NodeRole::Broker), with_role(NodeRole::Controller)]
     };
     peers.retain(|groups| groups.len() > 1);
     peers.into_iter().map(|groups| Drift { comparison, groups }).collect()
@@ -183,7 +182,7 @@ fn casts_doubt_on_start(context: &Context<'_>, comparison: &KeyComparison) -> bo
     let configs = &context.broker_configs;
     let key = &*comparison.key;
     if [ALLOW_EVERYONE_KEY, SUPER_USERS_KEY].contains(&key) {
-        return comparison.drift_among(|id| configs.role(id) == "controller").len() > 1;
+        return comparison.drift_among(|id| configs.role(id) == NodeRole::Controller).len() > 1;
     }
 
     let reader = reader_of(key);
@@ -204,8 +203,7 @@ fn add_subjects(context: &Context<'_>, drift: &Drift<'_>, violations: &mut Viola
     let key = &drift.comparison.key;
     let Some((common, others)) = drift.groups.split_first() else { return false };
     let usual = describe_value(key, &common.value, &drift.groups);
-    let role =
-        common.brokers.iter().map(|id| configs.role(*id)).all_equal_value().unwrap_or("node");
+    let role = configs.noun_for(&common.brokers);
     let elsewhere =
         counted(common.brokers.len(), &format!("other {role}"), &format!("other {role}s"));
 
@@ -220,7 +218,7 @@ fn add_subjects(context: &Context<'_>, drift: &Drift<'_>, violations: &mut Viola
             };
             let mut subject = subjects::from_object(&id, context.image())
                 .with_value(format!("{value}, elsewhere {}", common.value));
-            if configs.role(node) == "controller" {
+            if configs.role(node) == NodeRole::Controller {
                 subject = subject.named(format!("config {key} of controller {node}"));
             }
 
