@@ -4,8 +4,9 @@ use crate::image::Image;
 use crate::kafka::hosts::is_loopback;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
+use crate::model::effective_configs::configured_listeners;
 use itertools::Itertools as _;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 const PROTOCOL_MAP: &str = "listener.security.protocol.map";
 const CONTROLLER_NAMES: &str = "controller.listener.names";
@@ -38,7 +39,7 @@ pub(in crate::diagnosis) fn find_conflicts(image: &Image, files: &[NodeFile<'_>]
         let shared = check_shared_address(image, &addresses[..index], address);
         conflicts.extend(shared.or_else(|| check_loopback(address, &addresses)));
     }
-    conflicts.extend(check_client_listeners(files));
+    conflicts.extend(check_client_listeners(image, files));
     conflicts
 }
 
@@ -203,10 +204,10 @@ fn hosts_of_voter(image: &Image, files: &[NodeFile<'_>], voter: i32) -> Vec<Stri
 /// Finds the brokers that lack a listener which most brokers advertise. One that only a few have
 /// may serve a local tool.
 // Kafka: KRaftMetadataCache reports no leader to a client whose listener the leader lacks.
-fn check_client_listeners(files: &[NodeFile<'_>]) -> Vec<Conflict> {
+fn check_client_listeners(image: &Image, files: &[NodeFile<'_>]) -> Vec<Conflict> {
     let mut brokers = Vec::new();
     for &(broker, file) in files {
-        brokers.extend(advertised_names(file).map(|names| (broker, names)));
+        brokers.extend(configured_listeners(image, file).map(|names| (broker, names)));
     }
     let mut counts = brokers.iter().flat_map(|(_, names)| names).counts();
     counts.retain(|_, count| *count > brokers.len() / 2);
@@ -226,16 +227,6 @@ fn check_client_listeners(files: &[NodeFile<'_>]) -> Vec<Conflict> {
         });
     }
     conflicts
-}
-
-/// The listeners that a broker advertises, in uppercase. `None` unless all are known.
-fn advertised_names(file: &ServerProperties) -> Option<BTreeSet<String>> {
-    let mut names = BTreeSet::new();
-    for entry in file.get_list(advertising_key(file)?)? {
-        let (name, _) = entry.split_once("://")?;
-        names.insert(name.to_uppercase());
-    }
-    Some(names)
 }
 
 /// The key with the addresses that a broker advertises. `None` if its value is hidden.

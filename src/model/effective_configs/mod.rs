@@ -6,6 +6,7 @@ mod comparison;
 mod forgotten;
 mod inherited_values;
 mod invalid_topic_configs;
+mod listeners;
 mod misplaced;
 mod pending;
 mod resolution;
@@ -19,6 +20,7 @@ pub(crate) use comparison::{
 };
 pub(crate) use forgotten::{FORGETTABLE_KEYS, ForgottenSetting};
 pub(crate) use inherited_values::InheritedValues;
+pub(crate) use listeners::{PendingListener, configured_listeners};
 pub(crate) use misplaced::MisplacedConfig;
 pub(crate) use pending::{NextRestart, PendingChange};
 pub use resolution::{ConfigSource, EffectiveConfigs, Setting};

@@ -2,7 +2,7 @@
 
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json};
 use crate::support::builder::{LogBuilder, WRITE_TIME, broker, cluster};
-use crate::support::{project, samples};
+use crate::support::{has_facts, project, samples, unpack};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::Path;
@@ -308,4 +308,54 @@ fn the_voter_lists_that_a_dynamic_quorum_ignores_are_one_problem() {
 
     let cluster = audit(arg(&samples().join("decommissioned-by-fork/after")), arg(dir.path()));
     assert_eq!(codes(&cluster).iter().filter(|code| **code == "static-voters").count(), 1);
+}
+
+fn edit_file(node: &Path, from: &str, to: &str) {
+    let file = node.join("server.properties");
+    let text = fs::read_to_string(&file).unwrap();
+    assert!(text.contains(from));
+    fs::write(file, text.replace(from, to)).unwrap();
+}
+
+#[test]
+fn a_listener_is_not_in_effect_until_its_broker_restarts() {
+    let temp = tempfile::tempdir().unwrap();
+    let dir = unpack(path("not-in-effect.tar.zst").as_ref(), "missed-restart", temp.path());
+    let cluster = only_cluster(&["audit", arg(&dir)]);
+    assert_eq!(codes(&cluster), ["pending-config-change"]);
+    let problem = find(&cluster, "pending-config-change").unwrap();
+    assert_eq!(problem["subjects"]["objects"][0]["value"], "EXT on 3");
+
+    // No client can miss a listener that no broker has yet.
+    let node = dir.join("n3");
+    edit_file(&node, "EXT:", "NEW:");
+    let cluster = only_cluster(&["audit", arg(&node)]);
+    assert_eq!(find(&cluster, "pending-config-change").unwrap()["severity"], "info");
+
+    // A broker does not register a listener that it does not advertise.
+    edit_file(&node, ",NEW://l3.lab:39094", "");
+    assert!(find(&only_cluster(&["audit", arg(&node)]), "pending-config-change").is_none());
+}
+
+#[test]
+fn advice_on_drift_goes_to_the_overrides_even_if_most_brokers_have_one() {
+    let temp = tempfile::tempdir().unwrap();
+    let dir = unpack(path("not-in-effect.tar.zst").as_ref(), "two-overrides", temp.path());
+
+    // Without the overrides, one hour becomes seven days at first, and then one minute.
+    for is_dangerous in [false, true] {
+        let cluster = only_cluster(&["audit", arg(&dir)]);
+        let fixes = items(&find(&cluster, "static-config-drift").unwrap()["fixes"]);
+        assert_eq!(fixes.len(), 3, "{fixes:#?}");
+        for (fix, broker) in fixes[1..].iter().zip(["1", "2"]) {
+            let command = fix["command"].to_string();
+            let facts = ["--entity-name", broker, "--delete-config", "log.retention.ms"];
+            assert!(has_facts(&command, &facts), "{fix}");
+            assert_eq!(fix["onlyIf"]["kind"] == "dangerous", is_dangerous);
+        }
+
+        for node in ["n1", "n2", "n3"] {
+            edit_file(&dir.join(node), "node.id=", "log.retention.minutes=1\nnode.id=");
+        }
+    }
 }

@@ -1,17 +1,19 @@
 use crate::base::text::to_sentence;
 use crate::diagnosis::rules::framework::*;
 use crate::diff::is_high_risk_config_change;
-use crate::model::effective_configs::{KeyComparison, PendingChange, RACK_KEY, setting_name};
+use crate::model::effective_configs::{
+    KeyComparison, PendingChange, PendingListener, RACK_KEY, setting_name,
+};
 
 pub(crate) const RULE: Rule = rule!("pending-config-change", Severity::Info, Check::State(check), {
     title: "Static configs that will change at the next restart",
     summary: SummaryTemplate::WithCount("static config(s) will change at the next restart"),
     meaning:
         "A broker's server.properties differs from what the broker reported when it registered: \
-         its rack, or any static config (RegisterBrokerRecord version 5, a draft). This is a \
-         warning if `diff` would rate the change as a high risk, if the broker leaves its rack, \
-         or if it would differ from other brokers. Secrets are not compared, and `--override` \
-         options are unknown.",
+         its rack, a new listener, or any static config (RegisterBrokerRecord version 5, a \
+         draft). This is a warning if `diff` would rate the change as a high risk, if the broker \
+         leaves its rack, if it would differ from other brokers, or if they already have the \
+         listener. Secrets are not compared, and `--override` options are unknown.",
     advice: "Review server.properties, and undo any unintended change before the broker restarts.",
     kafka_references: "RegisterBrokerRecord, KIP-1326",
 });
@@ -41,8 +43,59 @@ impl Rating {
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let mut has_listener_subject = false;
+    for listener in context.broker_configs.pending_listeners() {
+        has_listener_subject |= report_listener(&listener, violations);
+    }
+
+    let ratings = report_changes(context, violations);
+    if ratings.is_empty() {
+        return;
+    }
+    violations.add_general_advice();
+    if ratings
+        .iter()
+        .any(|it| matches!(it, Rating::HighRisk | Rating::MovesRack | Rating::AddsDrift))
+    {
+        violations.set_severity(Severity::Warning);
+    }
+    if let [only] = ratings[..]
+        && let Some(clause) = only.describe()
+        && !has_listener_subject
+    {
+        violations.set_explanation(to_sentence(clause));
+    }
+}
+
+/// Returns false if the baseline accepts it.
+// Kafka: KRaftMetadataCache reports no leader to a client whose listener the leader lacks.
+fn report_listener(listener: &PendingListener, violations: &mut Violations<'_>) -> bool {
+    let PendingListener { name, brokers, is_in_use } = listener;
+    let names = join_with_noun("broker", brokers);
+    let verb = if brokers.len() == 1 { "needs" } else { "need" };
+    let summary = format!("{names} {verb} a restart to get the listener {name}");
+
+    let subject = Subject::new(SubjectId::Setting("listeners".to_owned()));
+    let value = format!("{name} on {}", brokers.iter().join(","));
+    if !violations.add_subject(subject.with_value(value), None, summary.clone()) {
+        return false;
+    }
+    violations.set_full_summary_if_one(summary);
+
+    if *is_in_use {
+        violations.set_severity(Severity::Warning);
+        violations.add_note(format!("Clients of {name} cannot use the partitions led by {names}."));
+
+        let pace = if brokers.len() == 1 { "" } else { ", one at a time" };
+        violations.add_fix(format!("restart {}{pace}", join_all_with_noun("broker", brokers)));
+    }
+    true
+}
+
+/// Returns the rating of each change that the baseline does not accept.
+fn report_changes(context: &Context<'_>, violations: &mut Violations<'_>) -> Vec<Rating> {
     let configs = &context.broker_configs;
-    let Some(restart) = context.next_restart() else { return };
+    let Some(restart) = context.next_restart() else { return Vec::new() };
 
     let mut comparisons = HashMap::new();
     let mut brokers_by_change: BTreeMap<_, Vec<i32>> = BTreeMap::new();
@@ -73,18 +126,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             reported.push(rating);
         }
     }
-
-    if reported
-        .iter()
-        .any(|rating| matches!(rating, Rating::HighRisk | Rating::MovesRack | Rating::AddsDrift))
-    {
-        violations.set_severity(Severity::Warning);
-    }
-    if let [only] = reported[..]
-        && let Some(clause) = only.describe()
-    {
-        violations.set_explanation(to_sentence(clause));
-    }
+    reported
 }
 
 /// `before` and `after` compare the nodes in the key of the change.

@@ -11,7 +11,7 @@ use crate::kafka::configs::{
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::effective_configs::{
-    BrokersWithValue, KeyComparison, RACK_KEY, describe_value, synonyms_of,
+    BrokersWithValue, ConfigValue, KeyComparison, RACK_KEY, describe_value, synonyms_of,
 };
 use crate::model::nodes::NodeHistory;
 use std::cell::OnceCell;
@@ -48,9 +48,19 @@ impl Drift<'_> {
         self.groups.iter().flat_map(|group| &group.brokers).copied()
     }
 
-    /// The nodes that do not have the most common value.
-    fn odd_nodes(&self) -> impl Iterator<Item = i32> {
-        self.groups.iter().skip(1).flat_map(|group| &group.brokers).copied()
+    /// The groups that have a node without a dynamic config of its own. Only such a node follows
+    /// its file.
+    fn groups_without_override(&self) -> impl Iterator<Item = &BrokersWithValue> {
+        let groups = self.groups.iter();
+        groups.filter(|group| group.brokers.iter().any(|id| !self.comparison.has_override(*id)))
+    }
+
+    /// The brokers whose own dynamic config sets them apart, however many they are.
+    fn odd_overrides(&self) -> Vec<i32> {
+        let usual = self.groups_without_override().next().or(self.groups.first());
+        let others = self.groups.iter().filter(|group| Some(*group) != usual);
+        let nodes = others.flat_map(|group| &group.brokers).copied();
+        nodes.filter(|id| self.comparison.has_override(*id)).collect()
     }
 }
 
@@ -254,13 +264,12 @@ fn add_fixes(context: &Context<'_>, drifts: &[Drift<'_>], violations: &mut Viola
     for drift in &undecided {
         let key = drift.key();
         let warning = broker_config_warning(key);
-        for node in drift.odd_nodes() {
-            if drift.comparison.has_override(node) {
-                overrides.push((node, key));
-            } else if key != AUTHORIZER_KEY && (warning.is_some() || must_match(key)) {
-                keys_by_warning.entry(warning).or_default().insert(key);
-            }
+        let differs_in_files = drift.groups_without_override().count() > 1;
+        if differs_in_files && key != AUTHORIZER_KEY && (warning.is_some() || must_match(key)) {
+            keys_by_warning.entry(warning).or_default().insert(key);
         }
+        overrides.extend(drift.odd_overrides().into_iter().map(|broker| (broker, key)));
+        note_overrides(drift, violations);
     }
 
     for (warning, keys) in keys_by_warning {
@@ -275,6 +284,18 @@ fn add_fixes(context: &Context<'_>, drifts: &[Drift<'_>], violations: &mut Viola
     }
     for (broker, key) in overrides.into_iter().take(Violations::MAX_NAMED_OBJECTS) {
         add_override_fixes(context, broker, key, violations);
+    }
+}
+
+fn note_overrides(drift: &Drift<'_>, violations: &mut Violations<'_>) {
+    let mut brokers = Vec::from_iter(drift.nodes().sorted());
+    brokers.retain(|id| drift.comparison.has_override(*id));
+    if !brokers.is_empty() {
+        violations.add_note(format!(
+            "The dynamic {} of {} overrides server.properties until you change or delete it.",
+            drift.key(),
+            join_with_noun("broker", &brokers)
+        ));
     }
 }
 
@@ -294,15 +315,33 @@ fn add_override_fixes(
         ));
     }
 
+    let current = configs.winning_value(broker, &configs.chain(broker, key));
+    let warning = warning_for_change(key, &current, &next);
     let next = describe_value(key, &next, &[]);
     let action =
         format!("delete the dynamic {key} of broker {broker}, which would then use {next}");
     let change = ConfigChange::delete("brokers", Some(&broker.to_string()), key);
-    let warning =
-        broker_config_warning(key).unwrap_or("if no message is larger than the new limit");
     for fix in config_change_fixes(context.image(), action, change) {
-        violations.add_dangerous_fix(warning, fix);
+        violations.add_fix(fix.dangerous(warning));
     }
+}
+
+/// `None` if the change only raises a limit on retention or on the size of messages.
+fn warning_for_change(key: &str, old: &ConfigValue, new: &ConfigValue) -> Option<&'static str> {
+    if key != MIN_ISR_KEY
+        && let Some(old) = parse_limit(old)
+        && let Some(new) = parse_limit(new)
+        && new >= old
+    {
+        return None;
+    }
+    broker_config_warning(key).or(Some("if no message is larger than the new limit"))
+}
+
+/// A negative value means no limit.
+fn parse_limit(value: &ConfigValue) -> Option<u64> {
+    let limit: i64 = value.to_string().parse().ok()?;
+    Some(u64::try_from(limit).unwrap_or(u64::MAX))
 }
 
 /// Says which broker was the last to register with a new value, if the log shows that.
