@@ -10,6 +10,9 @@ pub(crate) const KRAFT_VERSION: &str = "kraft.version";
 /// The feature that turns eligible leader replicas on.
 pub(crate) const ELR_VERSION: &str = "eligible.leader.replicas.version";
 
+/// The feature that enables share groups (KIP-932).
+pub(crate) const SHARE_VERSION: &str = "share.version";
+
 /// A feature of Kafka, without the test features of its own builds.
 // Kafka: Feature.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -74,7 +77,7 @@ pub const FEATURES: &[Feature] = &[
         }],
     },
     Feature {
-        name: "share.version",
+        name: SHARE_VERSION,
         levels: &[
             feature_level(1, 28, Release::new(4, 1)),
             feature_level(2, 31, Release::new(4, 4)),

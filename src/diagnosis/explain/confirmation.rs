@@ -294,7 +294,7 @@ fn is_about_other_config(problem: &Problem, message: &KnownMessage, subjects: &S
     if problem.code == no_offsets_topic::RULE.code() {
         return match &subjects.topic {
             Some(topic) => !ids.any(|id| id.topic() == Some(topic)),
-            None => message.kind == MessageKind::Refusal,
+            None => message.kind == MessageKind::Refusal || problem.severity == Severity::Info,
         };
     }
 

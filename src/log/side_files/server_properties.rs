@@ -149,6 +149,11 @@ impl ServerProperties {
         Some(dirs)
     }
 
+    pub(crate) fn is_broker_with_tiered_storage(&self) -> bool {
+        let value = self.get("remote.log.storage.system.enable").unwrap_or_default();
+        self.is_broker() && value.trim().eq_ignore_ascii_case("true")
+    }
+
     pub(crate) fn is_broker_with_several_log_dirs(&self) -> bool {
         self.is_broker() && self.log_dirs().is_some_and(|dirs| dirs.len() > 1)
     }

@@ -415,6 +415,26 @@ fn no_consumer_group_can_form_with_too_few_brokers() {
 }
 
 #[test]
+fn too_few_brokers_for_share_groups_are_a_note_that_a_server_log_confirms() {
+    const CASE: &str = "share-groups-on-one-broker";
+    assert!(codes_with_file(CASE, "defaults").is_empty());
+
+    let answer = audit_with_log(CASE, "defaults");
+    assert_eq!(answer["serverLog"]["answers"][0], "confirmed");
+    let problems = items(&answer["clusters"][0]["problems"]);
+    let problem = problems.iter().find(|it| it["code"] == "no-offsets-topic").unwrap();
+    assert_eq!(problem["subjects"]["count"], 1);
+    assert_eq!(problem["subjects"]["objects"][0]["name"], "__share_group_state");
+
+    assert_ne!(audit_with_log(CASE, "for-one")["serverLog"]["answers"][0], "confirmed");
+
+    let log = fs::read_to_string(path(&format!("{CASE}/server.log"))).unwrap();
+    let text = kraftlens(["explain", log.lines().next().unwrap()]).out;
+    assert!(text.contains("share.coordinator.state.topic.replication.factor"), "{text}");
+    assert!(!text.contains("offsets.topic.replication.factor"), "{text}");
+}
+
+#[test]
 fn a_quorum_of_two_is_noted() {
     for (name, expected) in [("two", true), ("three", false)] {
         let cluster = only_cluster(&["audit", &path(&format!("quorum-size/{name}"))]);
