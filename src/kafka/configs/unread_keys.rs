@@ -157,6 +157,7 @@ pub(crate) fn find_wrong_key(key: &str) -> Option<WrongKey> {
         .or_else(|| find_with_typos(&key))
         .or_else(|| find_with_added_word(&key))
         .or_else(|| find_with_missing_word(&key))
+        .or_else(|| find_with_replaced_word(&key))
 }
 
 /// `logRetentionHours` and `LOG_RETENTION_HOURS` become `log.retention.hours`.
@@ -278,6 +279,26 @@ fn find_with_missing_word(key: &str) -> Option<WrongKey> {
         }
     }
     if is_likely_of_broker { from_candidates(&found) } else { None }
+}
+
+/// `metadata.log.retention.ms` for `metadata.max.retention.ms`. The wrong word must put the key into
+/// one of Kafka's own families, here `metadata.log.`. Any other could be a plugin's or a client's.
+fn find_with_replaced_word(key: &str) -> Option<WrongKey> {
+    let mut names = Vec::new();
+    for ((start, _), (end, _)) in key.match_indices('.').tuple_windows() {
+        let family = &key[..=end];
+        if !known_keys().any(|name| name.starts_with(family)) {
+            break;
+        }
+
+        for name in known_keys() {
+            let Some(rest) = name.strip_prefix(&key[..=start]) else { continue };
+            if rest.strip_suffix(&key[end..]).is_some_and(|word| !word.contains('.')) {
+                names.push(name);
+            }
+        }
+    }
+    if names.is_empty() { None } else { Some(WrongKey::Similar(names)) }
 }
 
 /// Each known key comes with whether the word in which it differs leaves the meaning as it is.

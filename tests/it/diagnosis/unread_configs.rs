@@ -88,7 +88,11 @@ fn a_proposal_means_what_the_wrong_line_meant() {
         ("offsets.retention.seconds=90", Some("")),
         ("num.max.partitions=100", Some("")),
         ("group.min.size=2", Some("")),
+        ("metadata.log.retention.ms=2592000000", Some("")),
+        ("metadata.max.retention.ms=2592000000", None),
         // A client or a plugin may read these.
+        ("metadata.max.age.ms=300000", None),
+        ("metadata.archiver.retention.ms=1", None),
         ("heartbeat.interval.ms=3000", None),
         ("reporter.ssl.protocol=TLS", None),
         // This is a secret that has lost its `=`.

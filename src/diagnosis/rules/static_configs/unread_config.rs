@@ -61,6 +61,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if violations.add_subject(subject, None, detail) {
             violations
                 .set_summary_if_one(format!("Kafka does not read {key} in server.properties"));
+            note_similar_key(key, &wrong, violations);
+
             let mut files_by_remedy: BTreeMap<_, Vec<_>> = BTreeMap::new();
             for file in files {
                 files_by_remedy
@@ -79,6 +81,19 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if !lacks_right_key {
         violations.set_severity(Severity::Info);
     }
+}
+
+/// Names the key that may have been meant. No fix proposes it, since it may mean something else.
+fn note_similar_key(key: &str, wrong: &WrongKey, violations: &mut Violations<'_>) {
+    let WrongKey::Similar(names) = wrong else { return };
+    let [name] = names[..] else { return };
+    let mut note = format!("Kafka's closest key to {key} is {name}.");
+
+    // Its default of 100 MiB usually applies first.
+    if name == "metadata.max.retention.ms" {
+        note += " metadata.max.retention.bytes limits the log too.";
+    }
+    violations.add_note(note);
 }
 
 fn describe_place(file: &ServerProperties, key: &str) -> String {
