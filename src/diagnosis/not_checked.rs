@@ -211,8 +211,11 @@ fn find_unseen_values(cluster: &Cluster, audit: &Audit) -> Vec<String> {
     }
 
     let mut configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());
-    if configs.any(has_tls_listener) {
+    if configs.clone().any(has_tls_listener) {
         phrases.push("key stores".to_owned());
+    }
+    if configs.any(ServerProperties::is_broker_with_tiered_storage) {
+        phrases.push("tiered storage".to_owned());
     }
     phrases
 }

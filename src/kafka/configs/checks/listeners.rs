@@ -386,7 +386,7 @@ fn check_unroutable(
                 "{name} is on {ANY_ADDRESS} in listeners, which Kafka 3.9.0 advertises and then \
                  rejects"
             );
-            let fix = format!("write {name}://:{port} in listeners, or use Kafka 3.9.1 or later");
+            let fix = format!("for Kafka 3.9.0, write {name}://:{port} in listeners");
             let certainty = Certainty::SomeReleases;
             checker
                 .report(certainty, Check::UnroutableListener, LISTENERS, fault, fix)

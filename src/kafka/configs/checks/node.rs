@@ -112,7 +112,10 @@ fn check_storage_manager(checker: &mut Checker<'_>, roles: Roles) {
     let is_needed = roles.is_broker && checker.is_at_least(3, 6) && checker.is_enabled(TIERED);
     if is_needed && checker.is_unset(MANAGER) {
         let fault = format!("{TIERED} is true, but {MANAGER} is not set");
-        let fix = format!("set {MANAGER} to the class of your tiered storage plugin");
+        let fix = format!(
+            "set {MANAGER} to the class of your tiered storage plugin. The default metadata \
+             manager also needs remote.log.metadata.manager.listener.name"
+        );
         checker.refuse(Check::Class, MANAGER, fault, fix);
     }
 }
