@@ -1,7 +1,7 @@
 //! Checks `server.properties` files by themselves, before any node has a log directory.
 
 use super::voter_addresses::check_addresses;
-use crate::base::error::{Location, Result};
+use crate::base::error::{Error, Location, Result};
 use crate::base::problem::{Fix, Problem, Severity};
 use crate::base::sort::sort_by_key;
 use crate::base::text::join_and;
@@ -69,6 +69,43 @@ impl ConfigFilesAudit {
         sort_by_key(&mut problems, |problem| Reverse(problem.severity));
         Ok(Self { release, problems, not_checked: find_not_checked(files) })
     }
+}
+
+/// Whether the rule with this code compares the files of several nodes.
+pub(crate) fn compares_files(code: &str) -> bool {
+    COMPARING_RULES.iter().any(|rule| rule.code().as_str() == code)
+}
+
+/// Checks that each file takes part in the comparisons. `is_broker` says whether the metadata has a
+/// broker with an ID.
+///
+/// # Errors
+/// When one of several files does not say whose it is, or two have the same node ID.
+pub(crate) fn require_comparable(
+    files: &[ServerProperties],
+    is_broker: impl Fn(i32) -> bool,
+) -> Result<()> {
+    if files.len() < 2 {
+        return Ok(());
+    }
+
+    let mut ids = BTreeSet::new();
+    for file in files {
+        let has_role = file.is_broker() || file.is_controller();
+        let reason = match file.node_id() {
+            None => "it has no valid node.id",
+            Some(id) if ids.contains(&id) => "another file has the same node.id",
+            Some(id) if !has_role && !is_broker(id) => "it has no valid process.roles",
+            Some(id) => {
+                ids.insert(id);
+                continue;
+            }
+        };
+        let problem = format!("this file was not compared with the others, because {reason}");
+        let next_step = "correct the file, or leave it out";
+        return Err(Error::unusable(&problem, next_step, Location::file(&*file.path)));
+    }
+    Ok(())
 }
 
 /// The mistakes in files whose nodes' directories were not passed: one problem for each mistake

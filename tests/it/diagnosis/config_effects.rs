@@ -359,3 +359,19 @@ fn advice_on_drift_goes_to_the_overrides_even_if_most_brokers_have_one() {
         }
     }
 }
+
+#[test]
+fn a_gate_on_drift_does_not_pass_a_file_that_was_not_compared() {
+    let dir = files("", &["", ""]);
+    let status = || kraftlens(["audit", arg(dir.path()), "--only", "static-config-drift"]).status;
+    assert_eq!(status(), 0);
+
+    let third = dir.path().join("server.properties");
+    fs::copy(dir.path().join("12.properties"), &third).unwrap();
+    assert_eq!(status(), 2);
+    fs::write(&third, "").unwrap();
+    assert_eq!(status(), 2);
+
+    write_file(dir.path(), "broker", 12, "num.io.threads=3");
+    assert_eq!(status(), 1);
+}

@@ -29,7 +29,7 @@ use crate::cli::exit_status::{
 };
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
-use crate::diagnosis::config_files::ConfigFilesAudit;
+use crate::diagnosis::config_files::{ConfigFilesAudit, compares_files, require_comparable};
 use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, MaxAge, NotChecked};
 use crate::evidence::series::{CopyReceipt, Findings, Receipt};
 use crate::evidence::{Cluster, Evidence, IdCollision, collect};
@@ -402,6 +402,24 @@ impl CheckReport<'_> {
             if skipped_rules(state).iter().any(|id| self.request.filter.only_codes.contains(*id)) {
                 require_known(&assessment.cluster.best_node().log, Needs::Everything)?;
             }
+        }
+
+        // A difference between the other files is still worth reporting, and is no pass.
+        let fail_on = self.request.fail_on;
+        let causes = self.all_selected_causes().map(|(_, cause)| &cause.problem);
+        let has_failed =
+            causes.chain(self.config_file_problems()).any(|it| fail_on.includes(it.severity));
+        if !has_failed && self.request.filter.only_codes.iter().any(|code| compares_files(code)) {
+            self.require_comparable_files()?;
+        }
+        Ok(())
+    }
+
+    fn require_comparable_files(&self) -> Result<(), Error> {
+        require_comparable(&self.lone_files, |_| false)?;
+        for Assessment { cluster, diagnosis, .. } in &self.clusters {
+            let brokers = diagnosis.audited_state.image().cluster().brokers();
+            require_comparable(&cluster.server_properties(&[]), |id| brokers.contains_key(&id))?;
         }
         Ok(())
     }
