@@ -1,7 +1,7 @@
 //! What static configs really do: who reads them, which value applies, and what a restart changes.
 
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json};
-use crate::support::builder::{LogBuilder, WRITE_TIME, broker, cluster};
+use crate::support::builder::{LogBuilder, WRITE_TIME, broker, cluster, config};
 use crate::support::{has_facts, project, samples, unpack};
 use serde_json::{Value, json};
 use std::fs;
@@ -374,4 +374,24 @@ fn a_gate_on_drift_does_not_pass_a_file_that_was_not_compared() {
 
     write_file(dir.path(), "broker", 12, "num.io.threads=3");
     assert_eq!(status(), 1);
+}
+
+#[test]
+fn a_listener_that_was_added_dynamically_is_not_missing_from_a_file() {
+    const LISTENERS: &str = "PLAINTEXT://:9092,SSL://:9094";
+    let dir = tempfile::tempdir().unwrap();
+    write_file(dir.path(), "broker", 1, &format!("listeners={LISTENERS}"));
+    write_file(dir.path(), "broker", 2, &format!("listeners={LISTENERS}"));
+    write_file(dir.path(), "broker", 3, "");
+
+    for dynamic in [None, Some(LISTENERS)] {
+        let mut records = cluster();
+        records.push(config(4, "3", "listeners", dynamic));
+        let data = tempfile::tempdir().unwrap();
+        LogBuilder::from_timed(records.iter().map(|it| (WRITE_TIME, it))).write(data.path());
+
+        let cluster = audit(arg(data.path()), arg(dir.path()));
+        let keys = find(&cluster, "config-mismatch").map(subject_names).unwrap_or_default();
+        assert_eq!(keys.contains(&"advertised.listeners"), dynamic.is_none());
+    }
 }
