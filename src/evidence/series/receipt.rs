@@ -3,12 +3,15 @@
 use super::reader::enclosing_file;
 use super::{Catalog, Findings, LogCopy, Series};
 use crate::base::ids::{Offset, Timestamp};
+use crate::base::offset_set::OffsetSet;
 use crate::base::problem::{Defects, Severity};
 use crate::evidence::{Cluster, Manifest, sha256_hex};
 use crate::history::{Coverage, Gap, HistoryBounds, Stretch};
 use crate::image::State;
+use crate::image::rewind::rewind;
 use crate::log::Log;
 use crate::source::{SourceBuffers, Storage};
+use itertools::Itertools as _;
 use serde::Serialize;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
@@ -39,7 +42,7 @@ pub(crate) struct Receipt {
 pub(crate) struct CopyReceipt {
     pub path: String,
     pub node_id: Option<i32>,
-    /// The time of its earliest state.
+    /// The time of its earliest record or snapshot.
     pub from: Timestamp,
     /// The time of its last record.
     pub to: Timestamp,
@@ -86,13 +89,22 @@ impl CopyReceipt {
 
 impl Series {
     fn needs_receipt(&self) -> bool {
-        if self.repeats_a_node() || (self.copies.len() == 1 && self.adds_history()) {
+        if self.repeats_a_node() || (self.adds_history() && !self.is_plain_quorum()) {
             return true;
         }
         self.copies.iter().any(|copy| {
             let storage = self.reader.storage(&copy.path);
             Manifest::find_above(&storage, &copy.path).is_some()
         })
+    }
+
+    /// Whether it has one copy each of several nodes, and no offsets are missing between them.
+    fn is_plain_quorum(&self) -> bool {
+        let ranges = self.copies.iter().flat_map(|copy| copy.period.ranges());
+        let offsets: OffsetSet = ranges.map(|it| it.first.offset..it.last.offset.plus(1)).collect();
+        self.copies.len() > 1
+            && self.copies.iter().filter_map(|copy| copy.period.node_id).all_unique()
+            && offsets.ranges().len() == 1
     }
 
     fn receipt(&self, reveals_secrets: bool) -> Receipt {
@@ -103,8 +115,9 @@ impl Series {
             inspected.insert(copy.path.clone(), receipt);
         });
         let problem = history.as_ref().err().map(ToString::to_string);
-        let coverage =
-            history.map(|history| Coverage::with_former_logs(&history.log)).unwrap_or_default();
+        // As in `history`, the records before the oldest snapshot count.
+        let log = history.map(|history| rewind(history.log.clone()));
+        let coverage = log.map(|log| Coverage::with_former_logs(&log)).unwrap_or_default();
         let mut gaps = coverage.gaps(HistoryBounds::default());
         gaps.retain(|gap| gap.from.is_some());
 
@@ -153,6 +166,14 @@ impl Series {
         hashes: &mut HashMap<PathBuf, Option<String>>,
     ) -> CopyReceipt {
         let mut receipt = self.describe(copy);
+        let first_batch = log.applicable_batches().next().map(|batch| batch.header);
+        if let Some(first) = first_batch
+            && Some(first.base_offset) < receipt.first_offset
+        {
+            receipt.from = first.max_timestamp;
+            receipt.first_offset = Some(first.base_offset);
+        }
+
         receipt.problem = if receipt.is_superseded {
             describe_damage(State::read(Arc::clone(log)).defects())
         } else {
