@@ -14,13 +14,6 @@ impl MessageQueue {
         }
     }
 
-    /// Drops the messages that begin with `prefix`, unless they have been taken.
-    pub(crate) fn withdraw(&self, prefix: &str) {
-        let (messages, taken) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let waiting = messages.split_off(*taken);
-        messages.extend(waiting.into_iter().filter(|message| !message.starts_with(prefix)));
-    }
-
     /// Takes the messages that are new since the last call.
     pub(crate) fn take_new(&self) -> Vec<String> {
         let (messages, taken) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);

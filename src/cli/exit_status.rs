@@ -9,6 +9,7 @@ use crate::image::State;
 use crate::log::{BACKUP_DIR_PREFIX, file_name};
 use crate::model::OLDER_SNAPSHOT_HELP;
 use crate::recover::Refusal;
+use crate::render::formats::caveats::Caveat;
 use crate::source::Storage;
 use itertools::Itertools as _;
 use std::io::{self, Write};
@@ -48,6 +49,20 @@ impl Outcome {
     pub(crate) fn from_verdict(defects: &Defects, is_negative_verdict: bool) -> Self {
         let has_failed = defects.has_damage_errors() && !is_negative_verdict;
         Self { is_negative_verdict, has_failed, ..Self::new(defects) }
+    }
+
+    /// For an answer that lists things: a doubt gives status 1.
+    #[must_use]
+    pub(crate) fn with_caveats(mut self, caveats: &[Caveat]) -> Self {
+        self.is_negative_verdict |= caveats.iter().any(|caveat| caveat.is_doubt);
+        self
+    }
+
+    /// For an answer whose status 1 means no: a doubt gives status 2.
+    #[must_use]
+    pub(crate) fn with_caveats_of_verdict(mut self, caveats: &[Caveat]) -> Self {
+        self.has_failed |= caveats.iter().any(|caveat| caveat.is_doubt);
+        self
     }
 
     pub(crate) fn failed_if(has_failed: bool) -> Self {

@@ -40,6 +40,7 @@ pub use object::Object;
 pub(crate) use object::ObjectData;
 pub(crate) use object::changes::{ObjectChange, for_each_changed_object};
 pub use object::configs::{ConfigValue, DynamicConfig};
+pub(crate) use object::possible::PossibleValues;
 pub(crate) use object::replica::{Replica, ReplicaState};
 pub use object::side_file::SideFile;
 pub(crate) use object::unknown::{Doubt, OLDER_SNAPSHOT_HELP, diff_partly_known};

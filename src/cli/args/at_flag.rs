@@ -51,6 +51,11 @@ pub(crate) struct FromToArgs {
 }
 
 impl FromToArgs {
+    /// Whether a period was asked for. Its bounds do not show that, since `--from start` is none.
+    pub(crate) fn is_given(self) -> bool {
+        self.from.is_some() || self.to.is_some()
+    }
+
     /// Resolves them against the log at a path.
     pub(crate) fn resolve(
         self,

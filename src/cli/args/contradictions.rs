@@ -24,6 +24,7 @@ impl StateCaveats {
             gaps: self.gap.as_slice(),
             contradictions: &self.contradictions,
             damage: &self.damage,
+            others: &[],
         }
     }
 }

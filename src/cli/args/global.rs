@@ -16,6 +16,7 @@ use crate::log::{
 };
 use crate::query::tree::Secrets;
 use crate::record::schema::{Schemas, SuppliedSchemas};
+use crate::render::formats::caveats::Caveat;
 use crate::source::ArchiveCache;
 use clap::Args;
 use std::path::{Path, PathBuf};
@@ -185,9 +186,11 @@ pub(crate) struct GlobalArgs {
     /// Notes for stderr.
     #[arg(skip)]
     pub(super) notes: MessageQueue,
-}
 
-const REQUESTED_TIME_NOTE: &str = "relative to the last record, the requested time is";
+    /// What a relative `--at` came to. It is apart from the other notes so that it can be dropped.
+    #[arg(skip)]
+    requested_time_note: MessageQueue,
+}
 
 impl GlobalArgs {
     pub(crate) fn log_options(&self) -> LogOptions {
@@ -252,17 +255,26 @@ impl GlobalArgs {
 
     /// What a relative `--at` came to, since `-2h` does not count from now.
     pub(crate) fn note_requested_time(&self, time: Timestamp) {
-        self.queue_note(format!("{REQUESTED_TIME_NOTE} {}", HumanTime(time)));
+        let note =
+            format!("relative to the last record, the requested time is {}", HumanTime(time));
+        self.requested_time_note.push_unique(note);
     }
 
     /// Drops that note, for a page that shows the time itself.
     pub(crate) fn omit_requested_time(&self) {
-        self.notes.withdraw(REQUESTED_TIME_NOTE);
+        self.requested_time_note.take_new();
     }
 
     /// Queues a note for stderr, unless it is a duplicate.
     pub(crate) fn queue_note(&self, message: String) {
         self.notes.push_unique(message);
+    }
+
+    /// Queues the caveats of an answer as notes for stderr.
+    pub(crate) fn note_caveats(&self, caveats: &[Caveat]) {
+        for caveat in caveats {
+            self.queue_note(caveat.summary.clone());
+        }
     }
 
     /// For another thread, so that the order of the messages does not depend on which thread is
@@ -289,7 +301,8 @@ impl GlobalArgs {
 
     /// For a command that has failed, since the notes may say why.
     pub(crate) fn print_queued_messages_even_if_quiet(&self, console: &mut Console<'_>) {
-        for note in self.notes.take_new().into_iter().chain(self.warnings.take_new()) {
+        let queues = [&self.requested_time_note, &self.notes, &self.warnings];
+        for note in queues.into_iter().flat_map(MessageQueue::take_new) {
             let _ = console.note(&note);
         }
     }

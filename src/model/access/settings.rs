@@ -259,7 +259,7 @@ impl AuthorizerSettings {
     }
 
     /// A class whose rules are unknown.
-    pub(super) fn custom_authorizer(&self) -> Option<&str> {
+    pub(crate) fn custom_authorizer(&self) -> Option<&str> {
         let mut classes = self.roles(Deciders::Both).map(|role| role.authorizer.as_str());
         classes.find(|class| !class.is_empty() && *class != STANDARD_AUTHORIZER)
     }

@@ -7,8 +7,9 @@ use super::{DynamicEdits, NO_NODE};
 use crate::image::{Image, Topic};
 use crate::kafka::configs::{Scope, exact_definition};
 use crate::log::ServerProperties;
-use crate::model::Value;
+use crate::model::availability::MIN_ISR_KEY;
 use crate::model::known::KnownImage;
+use crate::model::{PossibleValues, Value};
 use crate::source::RecordRef;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
@@ -49,6 +50,17 @@ impl Parsed {
         Some(Self::Policy { compacts, deletes })
     }
 
+    fn to_value(self) -> Value {
+        let policy = match self {
+            Self::Limit(limit) => return Value::Int(limit),
+            Self::Policy { compacts: true, deletes: true } => "compact,delete",
+            Self::Policy { compacts: true, .. } => "compact",
+            Self::Policy { deletes: true, .. } => "delete",
+            Self::Policy { .. } => "",
+        };
+        Value::Text(policy.to_owned())
+    }
+
     fn least_safe(self, other: Self) -> Self {
         match (self, other) {
             (Self::Limit(UNLIMITED), limit) | (limit, Self::Limit(UNLIMITED)) => limit,
@@ -84,15 +96,25 @@ impl TopicValue {
 
     /// Null if no broker's value is known.
     pub(crate) fn to_value(self) -> Value {
-        let policy = match self.least_safe {
-            None => return Value::Null,
-            Some(Parsed::Limit(limit)) => return Value::Int(limit),
-            Some(Parsed::Policy { compacts: true, deletes: true }) => "compact,delete",
-            Some(Parsed::Policy { compacts: true, .. }) => "compact",
-            Some(Parsed::Policy { deletes: true, .. }) => "delete",
-            Some(Parsed::Policy { .. }) => "",
-        };
-        Value::Text(policy.to_owned())
+        self.least_safe.map_or(Value::Null, Parsed::to_value)
+    }
+
+    /// `None` if the value is exact. An unknown broker can only make it less safe.
+    pub(crate) fn possible_values(self, key: &str) -> Option<PossibleValues> {
+        match self.least_safe {
+            Some(_) if !self.has_unknown_broker => None,
+            None | Some(Parsed::Limit(UNLIMITED)) => Some(PossibleValues::Any),
+            Some(Parsed::Limit(limit)) => {
+                let lowest = if key == MIN_ISR_KEY { limit.min(1) } else { 0 };
+                Some(PossibleValues::Between(Value::Int(lowest), Value::Int(limit)))
+            }
+            Some(Parsed::Policy { compacts, deletes }) => {
+                let policies = [compacts, true].into_iter().cartesian_product([deletes, true]);
+                let policies =
+                    policies.map(|(compacts, deletes)| Parsed::Policy { compacts, deletes });
+                Some(PossibleValues::OneOf(policies.dedup().map(Parsed::to_value).collect()))
+            }
+        }
     }
 }
 

@@ -12,7 +12,9 @@ use crate::model::effective_configs::{
     setting_name, synonyms_of,
 };
 use crate::model::nodes::EventTime;
-use crate::model::{DerivedState, Id, Object, ObjectData, ValueSink, quota_entity_name};
+use crate::model::{
+    DerivedState, Id, Object, ObjectData, PossibleValues, Value, ValueSink, quota_entity_name,
+};
 use crate::record::MetadataRecord;
 use std::borrow::Cow;
 use std::cmp::Ordering;
@@ -54,6 +56,7 @@ const OVERRIDDEN_SOURCE: &str = "overridden";
 
 const NON_DEFAULT: Field =
     Field::flag("nonDefault", "the value is not the default; null if that is unknown")
+        .estimated_by(estimate_non_default)
         .derive_from_state(|o, d, to| {
             let Some((known, release)) = definition_and_release(o, d) else { return to.null() };
             to.put(match value_and_is_secret(o) {
@@ -69,6 +72,7 @@ const DIFFERS: Field = Field::flag(
     "differs",
     "the nodes run with different values of this key; null if that is unknown",
 )
+.estimated_by(unknown_if_null)
 .derive_from_state(|o, d, to| match comparison(o, d) {
     Some(key) if key.agreement == ConfigAgreement::Unknown => to.null(),
     key => to.put(key.is_some_and(KeyComparison::differs)),
@@ -152,6 +156,7 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
     BROKER,
     NAME,
     Field::text("value", "the effective value")
+        .estimated_by(estimate_effective_value)
         .default_column()
         .in_unit_of_key()
         .derive_from_state(|o, d, to| write_setting(effective_value(o, d).0, d, to)),
@@ -173,6 +178,7 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
         .in_unit_of_key()
         .derive_from_state(|o, d, to| write_dynamic(o, ConfigSource::ClusterDefault, d, to)),
     Field::text("static", "the value that the broker reported, or the one in its file")
+        .estimated_by(estimate_static_value)
         .default_column()
         .in_unit_of_key()
         .derive_from_state(|o, d, to| write_setting(static_setting(o, d), d, to)),
@@ -344,6 +350,49 @@ fn effective_value(
         // log.retention.minutes is not set, so the hours apply.
         Ordering::Greater => (None, Some(ConfigSource::Default.name())),
     }
+}
+
+fn estimate_effective_value(
+    _: &Field,
+    object: &Object<'_>,
+    derived: &DerivedState<'_>,
+) -> Option<PossibleValues> {
+    let Id::EffectiveConfig(broker, key) = object.id() else { return None };
+    let configs = derived.broker_configs();
+    let is_known = match configs.effective_link(*broker, key) {
+        Some(link) => link.is_known(),
+        None => !configs.is_read(*broker, key) || configs.knows_static_value(*broker, key),
+    };
+    (!is_known).then_some(PossibleValues::Any)
+}
+
+fn estimate_static_value(
+    _: &Field,
+    object: &Object<'_>,
+    derived: &DerivedState<'_>,
+) -> Option<PossibleValues> {
+    let Id::EffectiveConfig(broker, key) = object.id() else { return None };
+    (!derived.broker_configs().knows_static_value(*broker, key)).then_some(PossibleValues::Any)
+}
+
+/// A key that the brokers do not define has no default that could be unknown.
+fn estimate_non_default<'a>(
+    field: &Field,
+    object: &Object<'a>,
+    derived: &DerivedState<'a>,
+) -> Option<PossibleValues> {
+    if !definition(object)?.exists_in_any(derived.broker_configs().broker_releases) {
+        return None;
+    }
+    unknown_if_null(field, object, derived)
+}
+
+fn unknown_if_null<'a>(
+    field: &Field,
+    object: &Object<'a>,
+    derived: &DerivedState<'a>,
+) -> Option<PossibleValues> {
+    (field.value(object, Some(derived)) == Value::Null).then_some(PossibleValues::Any)
 }
 
 /// The dynamic configs that have exactly the key of an effective config.

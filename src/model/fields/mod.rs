@@ -25,6 +25,7 @@ mod topics;
 mod users;
 
 use super::effective_configs::MAIN_TOPIC_KEYS;
+use super::object::possible::Estimator;
 use super::value::DirectoryId;
 use super::{DerivedState, Fields, Kind, Object, ObjectData, Value, ValueSink};
 use crate::base::ids::Uuid;
@@ -112,6 +113,7 @@ pub struct Field {
     pub(crate) has_unit_of_key: bool,
     allowed_values: fn() -> Vec<&'static str>,
     getter: Getter,
+    pub(super) estimator: Option<Estimator>,
 }
 
 /// The name and the type of a column.
@@ -167,6 +169,7 @@ impl Field {
             has_unit_of_key: false,
             allowed_values: Vec::new,
             getter: Getter::FromObject(|_, sink| sink.null()),
+            estimator: None,
         }
     }
 
@@ -215,6 +218,11 @@ impl Field {
 
     const fn in_unit_of_key(self) -> Self {
         Self { has_unit_of_key: true, ..self }
+    }
+
+    /// Declares that its value is not always exact.
+    const fn estimated_by(self, estimator: Estimator) -> Self {
+        Self { estimator: Some(estimator), ..self }
     }
 
     /// Lists all values that a text field can have.

@@ -5,7 +5,7 @@ use crate::image::{BrokerList, Partition};
 use crate::kafka::codes::MirrorState;
 use crate::model::availability::{MIN_ISR_KEY, OfflineCause, is_at_min_isr, is_under_min_isr};
 use crate::model::effective_configs::{ConfigSource, MAIN_TOPIC_KEYS, TopicValues};
-use crate::model::{DerivedState, Object, ObjectData, ValueSink};
+use crate::model::{DerivedState, Object, ObjectData, PossibleValues, ValueSink};
 use std::borrow::Cow;
 
 pub(super) static TOPIC: &[Field] = &[
@@ -73,6 +73,7 @@ pub(super) static TOPIC: &[Field] = &[
     ),
     Field::number("retention.ms", "ms", "the effective value; -1 for no limit, null if unknown")
         .in_unit_of_key()
+        .estimated_by(estimate_config)
         .derive_from_state(|o, d, to| to.put(&topic_values(o, d).get("retention.ms").to_value())),
     Field::number(
         "retention.bytes",
@@ -80,10 +81,13 @@ pub(super) static TOPIC: &[Field] = &[
         "the effective value; -1 for no limit, null if unknown",
     )
     .in_unit_of_key()
+    .estimated_by(estimate_config)
     .derive_from_state(|o, d, to| to.put(&topic_values(o, d).get("retention.bytes").to_value())),
     Field::text("cleanup.policy", "the effective policies, sorted; null if unknown")
+        .estimated_by(estimate_config)
         .derive_from_state(|o, d, to| to.put(&topic_values(o, d).get("cleanup.policy").to_value())),
     Field::number(MIN_ISR_KEY, "replicas", "the effective value; null if unknown")
+        .estimated_by(estimate_config)
         .derive_from_state(|o, d, to| to.put(&topic_values(o, d).get(MIN_ISR_KEY).to_value())),
     Field::new(
         "configsDiffer",
@@ -91,6 +95,7 @@ pub(super) static TOPIC: &[Field] = &[
         "",
         "those of these four in which its brokers differ; the column has the least safe value",
     )
+    .estimated_by(estimate_differing_configs)
     .derive_from_state(|o, d, to| {
         let values = topic_values(o, d);
         to.put_all(MAIN_TOPIC_KEYS.into_iter().filter(|key| values.get(key).differs));
@@ -166,6 +171,7 @@ pub(super) static PARTITION: &[Field] = &[
     Field::number("isrCount", "replicas", "how many replicas are in sync")
         .count_from_partition(Partition::isr_count),
     Field::number("minIsr", "replicas", "the effective min.insync.replicas")
+        .estimated_by(estimate_min_isr)
         .default_column()
         .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(min, _, _)| min))),
     Field::text(
@@ -224,6 +230,40 @@ fn topic_values<'o>(object: &'o Object<'_>, derived: &DerivedState<'_>) -> &'o T
     })
 }
 
+fn estimate_config(
+    field: &Field,
+    object: &Object<'_>,
+    derived: &DerivedState<'_>,
+) -> Option<PossibleValues> {
+    topic_values(object, derived).get(field.name).possible_values(field.name)
+}
+
+fn estimate_differing_configs(
+    _: &Field,
+    object: &Object<'_>,
+    derived: &DerivedState<'_>,
+) -> Option<PossibleValues> {
+    let values = MAIN_TOPIC_KEYS.map(|key| topic_values(object, derived).get(key));
+    values.iter().any(|it| it.has_unknown_broker && !it.differs).then_some(PossibleValues::Any)
+}
+
+fn estimate_min_isr<'a>(
+    _: &Field,
+    object: &Object<'a>,
+    derived: &DerivedState<'a>,
+) -> Option<PossibleValues> {
+    let (_, source, partition) = min_isr(object, derived)?;
+    is_min_isr_assumed(source, partition, derived).then_some(PossibleValues::Any)
+}
+
+fn is_min_isr_assumed(
+    source: ConfigSource,
+    partition: &Partition,
+    derived: &DerivedState<'_>,
+) -> bool {
+    source >= ConfigSource::BrokerStatic && derived.min_isr().is_assumed(partition.leader().0)
+}
+
 fn write_partition_count(
     object: &Object<'_>,
     to: &mut dyn ValueSink,
@@ -247,7 +287,7 @@ fn min_isr<'a>(
 
 fn min_isr_source<'a>(object: &Object<'a>, derived: &DerivedState<'a>) -> Option<&'static str> {
     let (_, source, partition) = min_isr(object, derived)?;
-    if source >= ConfigSource::BrokerStatic && derived.min_isr().is_assumed(partition.leader().0) {
+    if is_min_isr_assumed(source, partition, derived) {
         return Some(source.assumed_name());
     }
     Some(source.name())

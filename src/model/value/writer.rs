@@ -149,7 +149,7 @@ impl ValueSink for ValueWriter<'_> {
                 out.add("before ").add(&HumanTime(*time).to_string())
             }
             Value::SetAt(time) if time.0 >= 0 && !is_machine_readable => {
-                out.add("set at ").add(&HumanTime(*time).to_string())
+                out.add("set by ").add(&HumanTime(*time).to_string())
             }
             Value::Null | Value::TimeAtOrBefore(..) | Value::SetAt(_) => write_null(format, out),
             _ if format == ValueFormat::Json => {

@@ -160,16 +160,16 @@ impl<'a> Table<'a> {
         value
     }
 
-    /// Whether a time that reads "set at" has been compared as null.
+    /// Whether a time that reads "set by" has been compared as null.
     pub(crate) fn has_compared_first_record(&self) -> bool {
         self.has_compared_first_record.load(Ordering::Relaxed)
     }
 
-    pub(super) fn note_undecided_row(&self) {
-        self.undecided_row_count.fetch_add(1, Ordering::Relaxed);
+    pub(super) fn note_undecided_rows(&self, count: usize) {
+        self.undecided_row_count.fetch_add(count, Ordering::Relaxed);
     }
 
-    /// How often a filter has left out a row because it needs a value that is unknown.
+    /// How often a filter was undecided for a row, because it needs a value that is unknown.
     pub(crate) fn undecided_row_count(&self) -> usize {
         self.undecided_row_count.load(Ordering::Relaxed)
     }

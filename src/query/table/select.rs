@@ -38,19 +38,15 @@ fn filter_rows(table: &Table<'_>, mut rows: Range<RowIndex>, filters: &[Filter])
     if filters.is_empty() {
         return rows.collect();
     }
-    let mut selected = Vec::new();
-    let mut cursor = table.cursor();
-    if table.state().image().unknowns().is_some() {
-        for row in rows {
-            match cursor.seek(row).and_then(|it| Filter::eval_all_if_known(filters, table, it)) {
-                Some(true) => selected.push(row),
-                Some(false) => {}
-                None => table.note_undecided_row(),
-            }
-        }
-        return selected;
+    let mut inexact_fields = table.kind.fields().filter(|field| field.may_be_inexact());
+    if table.state().image().unknowns().is_some()
+        || inexact_fields.any(|field| filters.iter().any(|filter| filter.uses(field)))
+    {
+        return filter_uncertain_rows(table, rows, filters);
     }
 
+    let mut selected = Vec::new();
+    let mut cursor = table.cursor();
     while !rows.is_empty() {
         let run = cursor.leading_rows_of_same_topic(&rows);
         rows.start = run.end;
@@ -69,6 +65,30 @@ fn filter_rows(table: &Table<'_>, mut rows: Range<RowIndex>, filters: &[Filter])
             })),
         }
     }
+    selected
+}
+
+/// A row for which the filters are undecided is counted, and goes by the values that it shows.
+fn filter_uncertain_rows(
+    table: &Table<'_>,
+    rows: Range<RowIndex>,
+    filters: &[Filter],
+) -> Vec<RowIndex> {
+    let mut selected = Vec::new();
+    let mut undecided_count = 0;
+    let mut cursor = table.cursor();
+    for row in rows {
+        let Some(object) = cursor.seek(row) else { continue };
+        let mut result = Filter::decide_all(filters, table, object);
+        if result.is_none() {
+            undecided_count += 1;
+            result = Filter::eval_all_as_shown(filters, table, object);
+        }
+        if result == Some(true) {
+            selected.push(row);
+        }
+    }
+    table.note_undecided_rows(undecided_count);
     selected
 }
 

@@ -33,7 +33,7 @@ impl StatusMark {
     }
 
     fn with_text(self, text: impl ToString) -> Annotation {
-        Annotation { status: Some(self), text: text.to_string() }
+        Annotation { status: Some(self), text: text.to_string(), is_unknown: false }
     }
 }
 
@@ -42,14 +42,17 @@ impl StatusMark {
 pub(crate) struct Annotation {
     pub status: Option<StatusMark>,
     pub text: String,
+    /// Whether it only says that the state of its object is unknown.
+    pub is_unknown: bool,
 }
 
 impl Annotation {
-    /// The text for an object whose state is unknown.
-    pub(crate) const UNKNOWN: &str = "?";
+    fn unknown() -> Self {
+        Self { is_unknown: true, ..Self::plain("?") }
+    }
 
     fn plain(text: impl ToString) -> Self {
-        Self { status: None, text: text.to_string() }
+        Self { status: None, text: text.to_string(), is_unknown: false }
     }
 
     /// A total, and how many of those need attention.
@@ -135,6 +138,7 @@ impl Tree<'_> {
                     (all, Some(worst)) => Annotation {
                         status: StatusMark::from_severity(worst),
                         text: format!("{} in these files", Thousands(all)),
+                        is_unknown: false,
                     },
                 }
             }
@@ -187,9 +191,7 @@ impl Tree<'_> {
         let is = |field| object.get(field).is_some_and(|value| value.is_true_or_positive());
         let lacks = |field| object.get(field).is_some_and(|value| value.is_unknown());
         Some(match object.id().kind() {
-            _ if matches!(object.data(), ObjectData::Unknown) => {
-                Annotation::plain(Annotation::UNKNOWN)
-            }
+            _ if matches!(object.data(), ObjectData::Unknown) => Annotation::unknown(),
             _ if Needs::Health.are_met_by(image) => return None,
             Kind::Broker | Kind::Partition if !unknowns.affects(object.id(), image) => return None,
             Kind::Topic | Kind::Partition if is("offline") => {
@@ -200,9 +202,9 @@ impl Tree<'_> {
             }
             Kind::Broker if is("fenced") => StatusMark::Warning.with_text("fenced"),
             Kind::Topic | Kind::Partition if lacks("offline") || lacks("underReplicated") => {
-                Annotation::plain(Annotation::UNKNOWN)
+                Annotation::unknown()
             }
-            Kind::Broker if lacks("fenced") => Annotation::plain(Annotation::UNKNOWN),
+            Kind::Broker if lacks("fenced") => Annotation::unknown(),
             Kind::Topic | Kind::Partition | Kind::Broker => Annotation::default(),
             _ => return None,
         })
@@ -243,6 +245,7 @@ impl Tree<'_> {
             ObjectData::Problem(problem, _) => Annotation {
                 status: StatusMark::from_severity(problem.severity),
                 text: format!("{}: {}", problem.code.as_str(), problem.summary),
+                is_unknown: false,
             },
             ObjectData::Transaction(transaction) => {
                 let name = transaction.name.as_deref().unwrap_or("without a name");

@@ -1,12 +1,14 @@
-//! Gaps, contradictions and damage, in the same form in the output of every command.
+//! What could make an answer wrong or incomplete, in the same form in the output of every command.
 
 use super::csv::CsvWriter;
 use super::rows::RowWriter;
 use crate::base::ids::{Offset, Position};
 use crate::base::problem::Defect;
+use crate::base::text::to_sentence;
 use crate::evidence::CopyIdentity;
 use crate::history::{Contradiction, Gap};
 use crate::image::State;
+use crate::model::Doubt;
 use serde::Serialize;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -48,6 +50,73 @@ pub(crate) struct Caveats<'a> {
     /// Why records are missing from the answer. With any, the exit status is 1 (2 for `diff`), or 0
     /// with `--include-damaged`.
     pub damage: &'a [Damage],
+    /// What else is unknown, was assumed or was left out.
+    #[serde(rename = "caveats")]
+    pub others: &'a [Caveat],
+}
+
+/// Something that the reader of an answer must know about its limits.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Caveat {
+    /// What it is about, such as `unknown-past` or `not-compared`.
+    #[cfg_attr(test, schemars(with = "String"))]
+    pub code: CaveatCode,
+    /// For people; the wording may change.
+    pub summary: String,
+    /// Whether it is an unknown that could change the rows or the verdict of this answer.
+    pub is_doubt: bool,
+}
+
+/// What a caveat is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum CaveatCode {
+    /// Values or objects from before the oldest snapshot are unknown.
+    UnknownPast,
+    /// The files lack records of the time that was asked about.
+    MissingRecords,
+    /// A condition depends on a value that is not known well enough.
+    UndecidedCondition,
+    /// The static configs of a node are unknown.
+    UnknownConfigs,
+    /// A default, or the value of another node, stands in for an unknown config.
+    AssumedConfigs,
+    /// The static configs of one time stand in for those of another.
+    AssumedUnchanged,
+    /// A time is only an upper bound.
+    InexactTimes,
+    /// A file or a node was not passed, or could not be used.
+    NotRead,
+    /// Something was left out of a comparison.
+    NotCompared,
+    /// Kafka does not apply a record, a config or an ACL.
+    NoEffect,
+    /// The cluster may not decide as StandardAuthorizer would with these ACLs.
+    UnusualAuthorizer,
+    /// The state has nothing of a name in the question.
+    UnknownName,
+    /// The cluster was shut down, so everything looks offline.
+    ClusterStopped,
+}
+
+impl Caveat {
+    /// An unknown that could change the rows or the verdict. `summary` is unescaped.
+    pub(crate) fn doubt(code: CaveatCode, summary: impl Into<String>) -> Self {
+        Self { code, summary: summary.into(), is_doubt: true }
+    }
+
+    /// A limit or an assumption that never changes the exit status. `summary` is unescaped.
+    pub(crate) fn remark(code: CaveatCode, summary: impl Into<String>) -> Self {
+        Self { code, summary: summary.into(), is_doubt: false }
+    }
+}
+
+impl From<Doubt> for Caveat {
+    fn from(doubt: Doubt) -> Self {
+        Self::doubt(CaveatCode::UnknownPast, doubt.to_string())
+    }
 }
 
 /// Damaged data, or records that are missing or not understood.
@@ -97,7 +166,15 @@ pub(crate) struct CaveatColumns {
 }
 
 impl Caveats<'_> {
+    /// All but the damage, for a document that is handed on without stderr.
     pub(crate) fn sentences(self) -> Vec<String> {
+        let mut sentences = self.describe_periods();
+        sentences.extend(self.others.iter().map(|caveat| to_sentence(&caveat.summary)));
+        sentences
+    }
+
+    /// The contradictions and then the gaps. Only these have rows in CSV and JSON lines.
+    fn describe_periods(self) -> Vec<String> {
         let contradictions = self.contradictions.iter().map(ToString::to_string);
         contradictions.chain(self.gaps.iter().map(ToString::to_string)).collect()
     }
@@ -111,7 +188,7 @@ impl Caveats<'_> {
         let contradictions = self.contradictions.iter();
         let contradictions = contradictions.map(|it| ("contradiction", Some(it.from), it.to));
         let gaps = self.gaps.iter().map(|gap| ("gap", gap.from, gap.to));
-        for ((mark, from, to), summary) in contradictions.chain(gaps).zip(self.sentences()) {
+        for ((mark, from, to), summary) in contradictions.chain(gaps).zip(self.describe_periods()) {
             let mut row = json!({ (columns.mark): mark, (columns.summary): summary });
             if let Some([start, end]) = columns.period {
                 row[start] = json!(from);
@@ -124,7 +201,7 @@ impl Caveats<'_> {
 }
 
 impl RowWriter {
-    /// Writes a row for each caveat, except in a JSON document, which has them in its head.
+    /// Writes a row for each gap and contradiction. A JSON document has them in its head instead.
     pub(crate) fn write_caveats(
         &mut self,
         caveats: Caveats<'_>,
@@ -135,10 +212,10 @@ impl RowWriter {
             Self::Json(_) => Ok(()),
             Self::Csv(csv) => caveats.write_csv(csv, columns, out),
             Self::Jsonl => {
-                let contradictions = caveats.contradictions.iter().map(Caveat::Contradiction);
-                let all = contradictions.chain(caveats.gaps.iter().map(Caveat::Gap));
-                for (caveat, summary) in all.zip(caveats.sentences()) {
-                    self.write(&CaveatLine { caveat, summary }, out)?;
+                let contradictions = caveats.contradictions.iter().map(Period::Contradiction);
+                let all = contradictions.chain(caveats.gaps.iter().map(Period::Gap));
+                for (period, summary) in all.zip(caveats.describe_periods()) {
+                    self.write(&CaveatLine { period, summary }, out)?;
                 }
                 Ok(())
             }
@@ -150,13 +227,13 @@ impl RowWriter {
 #[derive(Serialize)]
 struct CaveatLine<'a> {
     #[serde(flatten)]
-    caveat: Caveat<'a>,
+    period: Period<'a>,
     summary: String,
 }
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase")]
-enum Caveat<'a> {
+enum Period<'a> {
     Gap(&'a Gap),
     Contradiction(&'a Contradiction),
 }

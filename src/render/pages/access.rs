@@ -11,6 +11,7 @@ use crate::model::access::{
     Reason, Resources, Right, Scope, find_users,
 };
 use crate::model::{Kind, Selector, suggest_names};
+use crate::render::formats::caveats::{Caveat, CaveatCode};
 use crate::render::time_axis::format_event_time;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
@@ -307,41 +308,60 @@ fn describe_moment(moment: Moment) -> String {
 
 /// What a reader must know beside the rights, in sentences: likely typos, ACLs without effect, and
 /// the settings that had to be assumed.
-pub(crate) fn access_notes(
+pub(crate) fn access_caveats(
     history: &AccessHistory,
     image: &Image,
     filter: &AccessFilter,
-) -> Vec<String> {
+) -> Vec<Caveat> {
     let authorizer = &history.authorizer;
     let scope = &filter.scope;
-    let mut notes = authorizer.describe_doubts();
+    let mut caveats = Vec::new();
     if image.is_incomplete() {
-        notes.insert(0, INCOMPLETE_ACLS_NOTE.to_owned());
+        caveats.push(Caveat::remark(CaveatCode::MissingRecords, INCOMPLETE_ACLS_NOTE));
     }
-    notes.extend(missing_topic_note(image, &scope.resources));
+
+    // Each of these could change a verdict, but only another authorizer could add a row.
+    let is_doubt = filter.operation.is_some() || authorizer.settings.custom_authorizer().is_some();
+    for summary in authorizer.describe_doubts() {
+        caveats.push(Caveat { code: CaveatCode::UnusualAuthorizer, summary, is_doubt });
+    }
+
+    if let Some(summary) = missing_topic_note(image, &scope.resources) {
+        caveats.push(Caveat::remark(CaveatCode::UnknownName, summary));
+    }
     if let Principal::Named(name) = &scope.principal
         && !image.is_incomplete()
         && !history.has_acl_for(&scope.principal)
         && !history.was_super_user(name)
         && !find_users(image, authorizer).contains_key(name)
     {
-        notes.push(format!("{name} has no credential, ACL or quota. Check its spelling and case."));
+        let summary =
+            format!("{name} has no credential, ACL or quota. Check its spelling and case.");
+        caveats.push(Caveat::remark(CaveatCode::UnknownName, summary));
     }
-    notes.extend(unmatched_host_note(authorizer, scope));
-    notes.extend(unmatched_topic_note(authorizer, scope));
+    let unmatched =
+        [unmatched_host_note(authorizer, scope), unmatched_topic_note(authorizer, scope)];
+    for summary in unmatched.into_iter().flatten() {
+        caveats.push(Caveat::remark(CaveatCode::NoEffect, summary));
+    }
+
     if let Some(time) = history.settings_assumed_since {
-        notes.push(format!(
+        let summary = format!(
             "Assumed: the authorizer's settings have not changed since {}, the time of the last \
              copy with a server.properties.",
             HumanTime(time)
-        ));
+        );
+        caveats.push(Caveat::remark(CaveatCode::AssumedUnchanged, summary));
     }
     if authorizer.is_probably_disabled() {
-        notes.push("To confirm, pass the nodes' files with --server-properties.".to_owned());
+        let summary = "To confirm, pass the nodes' files with --server-properties.";
+        caveats.push(Caveat::remark(CaveatCode::UnknownConfigs, summary));
     } else {
-        notes.extend(authorizer.settings.describe_assumptions(filter.deciders()));
+        for summary in authorizer.settings.describe_assumptions(filter.deciders()) {
+            caveats.push(Caveat::remark(CaveatCode::AssumedConfigs, summary));
+        }
     }
-    notes
+    caveats
 }
 
 fn missing_topic_note(image: &Image, resources: &Resources) -> Option<String> {

@@ -37,7 +37,7 @@ pub(crate) fn fields_page<'a>(
     if let Some(Lifetime { created, changed }) = derived.lifetime(&object) {
         let row = |label, time| {
             if derived.is_first_kept_record(object.id(), time) {
-                return Row::new("set at", describe_time(EventTime { is_exact: true, ..time }));
+                return Row::new("set by", describe_time(EventTime { is_exact: true, ..time }));
             }
             Row::new(label, describe_time(time))
         };

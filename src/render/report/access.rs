@@ -12,7 +12,7 @@ use crate::log::ServerProperties;
 use crate::model::Id;
 use crate::model::access::{AccessFilter, AccessHistory, Period, Reason, Right};
 use crate::render::formats::fit::is_name_column;
-use crate::render::pages::access::{access_notes, rights_table, summarize_rights};
+use crate::render::pages::access::{access_caveats, rights_table, summarize_rights};
 use maud::{Markup, html};
 
 /// The rights at the end of the log, and those that were held within `bounds` but have ended.
@@ -34,8 +34,8 @@ pub(super) fn to_html(
     html! {
         h3 { "Permissions as of the last record" }
         p { (text_to_html(&summarize_rights(&history.authorizer, &current, &filter, None))) }
-        @for note in access_notes(&history, image, &filter) {
-            p.intro { (prose_to_html(&note)) }
+        @for caveat in access_caveats(&history, image, &filter) {
+            p.intro { (prose_to_html(&caveat.summary)) }
         }
         (rights_to_html(&current, "kraftlens access", ratings, zone))
         @if !ended.is_empty() || !unknown_ends.is_empty() {

@@ -336,7 +336,7 @@ fn value_cell(column: &str, value: &Value, zone: HeadingZone) -> Markup {
         Value::TimeAtOrBefore(time, None) if time.0 >= 0 => td.time {
             "before " (zone.format(*time))
         },
-        Value::SetAt(time) if time.0 >= 0 => td.time { "set at " (zone.format(*time)) },
+        Value::SetAt(time) if time.0 >= 0 => td.time { "set by " (zone.format(*time)) },
         _ if value.is_empty() => td { "–" },
         Value::Text(text) if column == "rack" || is_name_column(column) => td {
             (name_to_html(text))

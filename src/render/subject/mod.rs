@@ -323,12 +323,12 @@ impl<'a> PageBuilder<'_, 'a> {
         Some(self.derived.lifetime(&self.derived.object(id)?)?.changed)
     }
 
-    /// `at T`, if an object has not changed since its first kept record.
+    /// `by T`, if an object has not changed since its first kept record.
     fn first_set_at(&self, id: &Id) -> Option<String> {
         let time = self.last_change(id.clone())?;
         self.derived
             .is_first_kept_record(id, time)
-            .then(|| format!("at {}", self.timestamp(time.time)))
+            .then(|| format!("by {}", self.timestamp(time.time)))
     }
 
     /// Links a row to something that exists only as long as the subject does.

@@ -11,9 +11,10 @@ use crate::model::access::{
     Hosts, MAX_NAMED_READERS, Period, Principal, Reason, Resources, Right, User,
 };
 use crate::model::{Id, Value};
+use crate::render::formats::caveats::CaveatCode;
 use crate::render::lanes::Lane;
 use crate::render::pages::access::{
-    access_notes, describe_resources, describe_rule, summarize_rights,
+    access_caveats, describe_resources, describe_rule, summarize_rights,
 };
 use crate::render::{Link, Page, Row, Tone};
 use itertools::Itertools as _;
@@ -120,10 +121,9 @@ impl PageBuilder<'_, '_> {
         }
         // What is assumed of the whole cluster is said once, where all rights are listed.
         let history = self.derived.access_history();
-        let assumptions = history.authorizer.settings.describe_assumptions(filter.deciders());
-        for note in access_notes(history, self.image(), &filter) {
-            if current.is_empty() || !assumptions.contains(&note) {
-                body.note(note);
+        for caveat in access_caveats(history, self.image(), &filter) {
+            if current.is_empty() || caveat.code != CaveatCode::AssumedConfigs {
+                body.note(caveat.summary);
             }
         }
         body

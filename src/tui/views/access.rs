@@ -17,7 +17,7 @@ use crate::model::access::{AccessHistory, Reason, Right};
 use crate::model::nodes::EventTime;
 use crate::query::tree::Node;
 use crate::render::pages::access::{
-    access_notes, describe_resources, describe_rule, summarize_rights,
+    access_caveats, describe_resources, describe_rule, summarize_rights,
 };
 use crate::render::subject::Subject;
 use crate::render::time_axis::short_event_time;
@@ -56,7 +56,8 @@ fn load(
 ) -> Option<Listing> {
     let filter = subject.map(Subject::access_filter).unwrap_or_default();
     let mut rights = history.rights(&filter);
-    let notes = access_notes(history, ctx.state.image(), &filter);
+    let caveats = access_caveats(history, ctx.state.image(), &filter);
+    let notes = Vec::from_iter(caveats.into_iter().map(|caveat| caveat.summary));
 
     let summary = count_rights(&rights);
     let total = rights.len();

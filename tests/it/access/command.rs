@@ -154,7 +154,7 @@ fn report_has_the_rights_that_ended() {
 #[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn mistyped_names_are_pointed_out() {
-    let notes = |question| answer(DEMO, question)["notes"].to_string();
+    let notes = |question| answer(DEMO, question)["caveats"].to_string();
     assert!(notes("topic:ordres").contains("topic:orders"));
     assert!(notes("User:Billing").contains("User:Billing"));
     assert_eq!(notes("User:billing topic:orders"), notes(""));

@@ -141,7 +141,7 @@ fn settings_of_other_nodes_are_assumed_and_reported() {
     assert_eq!(create["settings"]["brokers"]["assumedOn"], json!([]));
 
     let read = nodes.run("access", "User:eve topic:t --operation read");
-    assert_eq!(items(&create["notes"]).len(), items(&read["notes"]).len() + 1);
+    assert_eq!(items(&create["caveats"]).len(), items(&read["caveats"]).len() + 1);
 }
 
 /// Everyone may describe groups, and the only DENY is about writing to topics.

@@ -123,11 +123,12 @@ fn table_schema_is_current() {
   "source": {{"$ref": "history.json#/$defs/CopyIdentity"}},
   "gaps": {{"type": "array", "items": {{"$ref": "history.json#/$defs/Gap"}}}},
   "contradictions": {{"type": "array", "items": {{"$ref": "history.json#/$defs/Contradiction"}}}},
+  "caveats": {{"type": "array", "items": {{"$ref": "history.json#/$defs/Caveat"}}}},
   "damage": {{"type": "array", "items": {{"$ref": "history.json#/$defs/Damage"}}}},
   "rows": {{"type": "array"}},
   "counts": {counts}
 }},
-"required": ["version", "kind", "source", "gaps", "contradictions", "damage"],
+"required": ["version", "kind", "source", "gaps", "contradictions", "damage", "caveats"],
 "anyOf": [
   {{"properties": {{"kind": {{"const": "kinds"}}}}, "required": ["counts"]}},
 "#

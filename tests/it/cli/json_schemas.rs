@@ -372,7 +372,7 @@ fn every_answer_from_a_state_has_the_envelope() {
         let mut args: Vec<&str> = command.split(' ').collect();
         args.insert(1, path);
         let answer = super::run_json(&args);
-        for key in ["source", "damage", "gaps", "contradictions"] {
+        for key in ["source", "damage", "gaps", "contradictions", "caveats"] {
             assert_eq!(answer[key], expected[key], "{command}: {key}");
         }
     }
@@ -552,8 +552,9 @@ fn schema_violations_are_detected() {
             "required",
         ),
     ] {
-        let answer =
-            format!(r#"{{"source":{source},"gaps":[],"contradictions":[],"damage":[],{answer}}}"#);
+        let answer = format!(
+            r#"{{"source":{source},"gaps":[],"contradictions":[],"damage":[],"caveats":[],{answer}}}"#
+        );
         let checked = schema.check(&serde_json::from_str(&answer).unwrap());
         assert_eq!(checked, Err((location.to_owned(), keyword)), "{answer}");
     }

@@ -4,6 +4,7 @@ mod answers;
 mod arguments;
 pub(crate) mod commands;
 mod disasters;
+mod doubts;
 mod everyday_use;
 mod exit_status;
 mod follow;

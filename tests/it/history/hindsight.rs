@@ -104,9 +104,9 @@ fn a_first_kept_record_has_its_time_but_is_no_change() {
     let list = ["list", AGED, "scram", "--columns", "user,changed"];
     insta::assert_snapshot!(kraftlens(list).out, @r"
     user   changed
-    alice  set at 2027-01-01 03:33:52 UTC
+    alice  set by 2027-01-01 03:33:52 UTC
     bob    before 2027-01-01 03:31:48 UTC
-    dave   set at 2027-01-01 03:31:56 UTC
+    dave   set by 2027-01-01 03:31:56 UTC
     ");
     assert!(items(&run_json(&list)["rows"]).iter().all(|row| row["changed"].is_null()));
 
@@ -117,7 +117,7 @@ fn a_first_kept_record_has_its_time_but_is_no_change() {
 
     let page = kraftlens(["cat", AGED, "metrics"]).out;
     let config = page.lines().find(|line| line.trim_start().starts_with("retention.bytes"));
-    assert!(config.unwrap().ends_with("at 2027-01-01 03:33:49 UTC"), "{page}");
+    assert!(config.unwrap().ends_with("by 2027-01-01 03:33:49 UTC"), "{page}");
 }
 
 /// invoices exists at that time, and is deleted later by its ID. No record mentions the other name.

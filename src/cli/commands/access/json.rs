@@ -22,8 +22,7 @@ pub(super) struct DocumentHeader<'a> {
     /// `yes`, `no`, or `partly` if it depends on the address or the resource. Null without
     /// `--operation`, and if it is unknown.
     answer: Option<&'static str>,
-    /// How many ACLs existed of which only the ID is known. With any, the exit status is not 0,
-    /// unless `answer` is `yes`.
+    /// How many ACLs existed of which only the ID is known.
     #[serde(rename = "unknownAcls")]
     unknown_acls: usize,
     settings: &'a AuthorizerSettings,
@@ -31,13 +30,6 @@ pub(super) struct DocumentHeader<'a> {
     /// and `probably-not` if there are neither.
     #[cfg_attr(test, schemars(extend("enum" = ["yes", "no", "assumed", "probably-not"])))]
     enforced: &'static str,
-}
-
-#[derive(Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-struct DocumentFooter<'a> {
-    /// Doubts, likely typos and assumptions, in sentences.
-    notes: &'a [String],
 }
 
 impl<'a> DocumentHeader<'a> {
@@ -169,15 +161,13 @@ pub(super) fn write(
     for right in &review.rights {
         writer.write(&RightRow::new(right), out)?;
     }
-    writer.end(&DocumentFooter { notes: &review.notes }, out)
+    writer.end(&(), out)
 }
 
 #[cfg(test)]
 #[test]
 fn the_schema_matches_the_types() {
-    crate::cli::json_schemas::check_streamed_schema::<
-        DocumentHeader<'static>,
-        RightRow<'static>,
-        DocumentFooter<'static>,
-    >("access", "rights");
+    crate::cli::json_schemas::check_streamed_schema::<DocumentHeader<'static>, RightRow<'static>, ()>(
+        "access", "rights",
+    );
 }

@@ -13,13 +13,13 @@ use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
 use crate::image::State;
 use crate::kafka::codes::AclOperation;
 use crate::log::{BaseSnapshot, Log, Moment, ServerProperties};
-use crate::model::access::{AccessFilter, AccessHistory, Answer, Period, Principal, Right};
+use crate::model::access::{AccessFilter, AccessHistory, Answer, Period, Principal, Reason, Right};
 use crate::model::{Kind, OLDER_SNAPSHOT_HELP};
-use crate::render::formats::caveats::{Caveats, Damage};
+use crate::render::formats::caveats::{Caveat, CaveatCode, Caveats, Damage};
 use crate::render::formats::markdown;
 use crate::render::formats::rows::RowFormat;
 use crate::render::pages::access::{
-    access_notes, describe_answer, optional_rights_columns, rights_table, summarize_rights,
+    access_caveats, describe_answer, optional_rights_columns, rights_table, summarize_rights,
 };
 use crate::render::{Page, TextTable, Tone, describe_last_record};
 use clap::{Args, ValueEnum};
@@ -34,7 +34,7 @@ use std::sync::Arc;
 /// period.
 ///
 /// With --operation, exits with 0 if the operation is allowed, 1 if it is denied, and 2 if
-/// kraftlens cannot tell.
+/// kraftlens cannot tell or rows may be missing.
 #[derive(Debug, Args)]
 #[command(
     mut_arg("at", |arg| arg.conflicts_with_all(["from", "to"])),
@@ -99,7 +99,7 @@ struct AccessReview<'a> {
     damage: Vec<Damage>,
     /// How many ACLs existed of which only the ID is known.
     unknown_acl_count: usize,
-    notes: Vec<String>,
+    caveats: Vec<Caveat>,
 }
 
 pub(crate) fn run(
@@ -119,7 +119,7 @@ pub(crate) fn run(
     let coverage = Coverage::with_former_logs(&log);
     let history = global.leak_if_exiting(replay(&log, &state, &files));
 
-    let is_period = bounds.from.is_some() || bounds.to.is_some();
+    let is_period = args.bounds.is_given();
     let mut review = if is_period {
         AccessReview::for_period(&history, &filter, &coverage, bounds)
     } else {
@@ -141,8 +141,15 @@ pub(crate) fn run(
     }
     let last_offset = state.image().provenance().offset;
     let of_state = HistoryBounds::of_state(Some(Moment::Offset(last_offset.plus(1))));
-    review.note_unknown_acls(&history, if is_period { bounds } else { of_state });
-    review.notes.extend(access_notes(&history, state.image(), &filter));
+    let is_denied = !is_period && is_surely_denied(&history, &filter);
+    review.note_unknown_acls(
+        &history,
+        &filter,
+        if is_period { bounds } else { of_state },
+        is_denied,
+    );
+    review.note_hidden_super_users(&history, &filter);
+    review.caveats.extend(access_caveats(&history, state.image(), &filter));
 
     let period = if is_period { bounds } else { HistoryBounds::of_state(global.at) };
     let selects = |kind| matches!(kind, Kind::Acl | Kind::StaticConfig);
@@ -182,16 +189,22 @@ pub(crate) fn run(
     }
 
     let mut outcome = Outcome::from_state(&state);
-    outcome.is_negative_verdict |= review.unknown_acl_count > 0;
     outcome.has_failed = !coverage.covers_any(bounds) || gap_at_moment.is_some();
-    outcome.has_failed |= filter.operation.is_some() && review.answer.is_none();
-    if let Some(answer) = review.answer {
-        let has_doubts = !history.authorizer.describe_doubts().is_empty();
-        let may_be_in_gap = is_period && answer == Answer::No && !review.gaps.is_empty();
-        outcome.has_failed |= has_doubts || may_be_in_gap || answer == Answer::Partly;
-        outcome.is_negative_verdict = answer == Answer::No && !outcome.has_failed;
+    if filter.operation.is_none() {
+        return Ok(outcome.with_caveats(&review.caveats));
     }
-    Ok(outcome)
+    outcome.has_failed |= matches!(review.answer, None | Some(Answer::Partly));
+    outcome.is_negative_verdict = review.answer == Some(Answer::No);
+    Ok(outcome.with_caveats_of_verdict(&review.caveats))
+}
+
+/// Whether a DENY in the state rejects the request, whatever other ACLs there are.
+fn is_surely_denied(history: &AccessHistory, filter: &AccessFilter) -> bool {
+    let Some(operation) = filter.operation else { return false };
+    let reason = history.authorizer.decide(&filter.scope, operation).reason;
+    question::is_single_request(filter)
+        && matches!(reason, Reason::Acl(acl) if !acl.is_allow())
+        && filter.scope.on_cluster_for(operation).is_none()
 }
 
 /// The history up to `state` or, if `log` leaves out the newest copies, up to the end of `log`.
@@ -248,21 +261,16 @@ impl<'a> AccessReview<'a> {
             let answer = history.authorizer.answer(scope, operation);
             review.summary = describe_answer(&history.authorizer, scope, operation, answer);
             review.answer = Some(answer);
-            if answer != Answer::Yes && history.authorizer.settings.has_unreadable_super_users {
-                review.summary =
-                    "Unknown: it depends on super.users, whose value is hidden.".to_owned();
-                review.answer = None;
-            }
         }
 
         if let Some(other) = history.alternative_authorizer() {
             let note = "The authorizer's settings differ between the copies before and after this \
                 time. This answer uses the later ones.";
-            review.notes.push(note.to_owned());
             if filter.operation.is_some_and(|it| Some(other.answer(scope, it)) != review.answer) {
                 review.summary = format!("Unknown. With the later settings: {}", review.summary);
                 review.answer = None;
             }
+            review.add_unknown(CaveatCode::AssumedUnchanged, note, filter);
         }
         review
     }
@@ -292,44 +300,91 @@ impl<'a> AccessReview<'a> {
 
         let mut review = Self { gaps, ..Self::new(summary, rights, filter) };
         if review.rights.is_empty() && history.authorizer.is_probably_disabled() {
-            return Self { answer: None, ..review };
-        }
-        if !history.knows_past_settings() {
+            review.answer = None;
+        } else if !history.knows_past_settings() {
             let note = "Assumed: super.users and allow.everyone.if.no.acl.found did not change.";
-            review.notes.push(note.to_owned());
+            review.caveats.push(Caveat::remark(CaveatCode::AssumedUnchanged, note));
         }
 
         // A right that began or ended between two copies may have missed the period.
         let mut granted = review.rights.iter().filter(|right| right.reason.is_allow());
         let is_sure = granted.any(|right| bounds.surely_overlaps(right.period));
-        if review.answer == Some(Answer::Yes) && !is_sure {
+        let has_gaps = !review.gaps.is_empty();
+        if !is_sure && (has_gaps || review.answer == Some(Answer::Yes)) {
             review.answer = None;
+        }
+        if has_gaps {
+            let note = "Access that existed only while history is missing is not listed.";
+            review.add_unknown(CaveatCode::MissingRecords, note, filter);
         }
         review
     }
 
     /// An ACL that is older than the files leaves only its ID when it is removed.
-    fn note_unknown_acls(&mut self, history: &AccessHistory, bounds: HistoryBounds) {
+    fn note_unknown_acls(
+        &mut self,
+        history: &AccessHistory,
+        filter: &AccessFilter,
+        bounds: HistoryBounds,
+        is_surely_denied: bool,
+    ) {
         let mut removals = history.unknown_acl_removals.clone();
         removals.retain(|end| bounds.may_overlap(Period { since: None, until: Some(*end) }));
         let Some(last) = removals.last() else { return };
         self.unknown_acl_count = removals.len();
 
-        let acls = counted(removals.len(), "unknown ACL", "unknown ACLs");
-        let until = HumanTime(last.time);
-        self.notes
-            .push(format!("{acls} existed until {until}, and could have been any ALLOW or DENY."));
-        self.notes.push(to_sentence(OLDER_SNAPSHOT_HELP));
-
-        // A right that outlasted them within the period was held in any case.
+        // A right was held in any case if no DENY can take it away, or if it outlasted them.
         let afterwards = HistoryBounds { from: Some(Moment::Offset(last.offset)), ..bounds };
-        let mut granted = self.rights.iter().filter(|right| right.reason.is_allow());
-        let is_sure = bounds.contains(last.offset.plus(1), Some(last.time))
-            && granted.any(|right| afterwards.surely_overlaps(right.period));
-        if !is_sure {
+        let outlasts_them = bounds.contains(last.offset.plus(1), Some(last.time));
+        let is_surely_allowed = self.rights.iter().any(|right| match right.reason {
+            Reason::SuperUser | Reason::NoAuthorizer => bounds.surely_overlaps(right.period),
+            reason => {
+                reason.is_allow() && outlasts_them && afterwards.surely_overlaps(right.period)
+            }
+        });
+
+        let acls = counted(removals.len(), "unknown ACL", "unknown ACLs");
+        if !is_surely_allowed && !is_surely_denied {
             self.summary =
                 format!("Unknown, because of {acls}. By the known ACLs: {}", self.summary);
             self.answer = None;
+        } else if !question::is_single_request(filter) {
+            self.summary += " This list may be incomplete.";
+        }
+
+        let note = format!(
+            "{acls} existed until {}, and could have been any ALLOW or DENY. {}",
+            HumanTime(last.time),
+            to_sentence(OLDER_SNAPSHOT_HELP)
+        );
+        self.add_unknown(CaveatCode::UnknownPast, &note, filter);
+    }
+
+    /// Anybody may be among them, and no DENY applies to a super user.
+    fn note_hidden_super_users(&mut self, history: &AccessHistory, filter: &AccessFilter) {
+        let settings = &history.authorizer.settings;
+        let is_allowed = self.answer == Some(Answer::Yes);
+        if !settings.has_unreadable_super_users
+            || !settings.has_any_authorizer()
+            || (is_allowed && filter.scope.principal != Principal::Everyone)
+        {
+            return;
+        }
+
+        if !is_allowed && self.answer.take().is_some() {
+            "Unknown: it depends on super.users, whose value is hidden."
+                .clone_into(&mut self.summary);
+        }
+        let note = "The files do not show super.users, so super users are not listed.";
+        self.add_unknown(CaveatCode::UnknownConfigs, note, filter);
+    }
+
+    /// Adds an unknown that could add a row. That is no doubt if one request is decided despite it.
+    fn add_unknown(&mut self, code: CaveatCode, summary: &str, filter: &AccessFilter) {
+        if question::is_single_request(filter) && self.answer.is_some() {
+            self.caveats.push(Caveat::remark(code, summary));
+        } else {
+            self.caveats.push(Caveat::doubt(code, summary));
         }
     }
 
@@ -348,16 +403,21 @@ impl<'a> AccessReview<'a> {
             contradictions: Vec::new(),
             damage: Vec::new(),
             unknown_acl_count: 0,
-            notes: Vec::new(),
+            caveats: Vec::new(),
         }
     }
 
     fn caveats(&self) -> Caveats<'_> {
-        Caveats { gaps: &self.gaps, contradictions: &self.contradictions, damage: &self.damage }
+        Caveats {
+            gaps: &self.gaps,
+            contradictions: &self.contradictions,
+            damage: &self.damage,
+            others: &self.caveats,
+        }
     }
 
     fn remarks(&self) -> impl Iterator<Item = String> {
-        self.gaps.iter().map(Gap::to_string).chain(self.notes.iter().cloned())
+        self.gaps.iter().map(Gap::to_string).chain(self.caveats.iter().map(|it| it.summary.clone()))
     }
 
     fn to_page(&self, state: &State, filter: &AccessFilter) -> Page {

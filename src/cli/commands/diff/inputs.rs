@@ -334,6 +334,7 @@ impl<'a> DiffInputs<'a> {
             gaps: &self.coverage_gaps,
             contradictions: &self.contradictions,
             damage: &self.damage,
+            others: &[],
         }
     }
 

@@ -58,7 +58,7 @@ The exit statuses are:
 
   0  success
   1  found something: a difference, a refusal, a problem that --fail-on counts,
-     or damage that leaves the answer incomplete
+     or damage or an unknown value that leaves the answer incomplete
   2  failed to run: wrong usage, unreadable input, no such object
 
 --fail-on is the lowest severity that counts: error, warning, info or never.
@@ -73,7 +73,8 @@ A question whose answer may be in those records gives 2: diff, whatif, preflight
 and access --operation. So does a check that finds nothing to fail on: audit,
 verify and info --fail-on. To let a check pass, use --include-damaged, --fail-on
 never, or a baseline that accepts the damage. verify accepts a segment without
-the files before it. Nodes that you did not pass never change the status.
+the files before it. Nodes that you did not pass change the status only if
+list --where or a gate of diff depends on their configs.
 
 records, growth, bundle and report exit with 0 even if the files are damaged.
 --strict gives 2 if any data is damaged or unknown.

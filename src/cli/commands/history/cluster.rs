@@ -2,7 +2,7 @@
 
 use super::rows::{DocumentFooter, EventRow, IntervalRow, begin_rows, event_rows};
 use super::{DayHeadings, HistoryArgs, HistoryFormat, gaps_page, markdown};
-use crate::base::ids::Timestamp;
+use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{
     DAY_MS, HumanTime, Thousands, counted, shell_quote, to_sentence, wall_clock,
 };
@@ -20,7 +20,7 @@ use crate::history::{
 use crate::image::{Image, LiveUpdate, ReplayPass, State, TransactionEnd};
 use crate::log::{BaseSnapshot, Log, Moment};
 use crate::model::{Kind, Selector};
-use crate::render::formats::caveats::{Caveats, Damage};
+use crate::render::formats::caveats::{Caveat, CaveatCode, Caveats, Damage};
 use crate::render::formats::rows::RowFormat;
 use crate::render::records::formats::formatter::describe_divergence;
 use crate::render::time_axis::format_since;
@@ -67,18 +67,18 @@ pub(super) fn run(
     let may_exist =
         |selector: &Selector| state.has_unaccepted_damage() || is_mentioned_in_log(selector, &log);
     args.selection.check_names_exist(&[state.image()], may_exist)?;
-    let mut doubts = Vec::new();
-    if let Some(object) = &args.object {
-        doubts.extend(check_object(object, &state, bounds, global)?);
-    }
-
     let history = recorder.finish();
-    if history.coverage.may_miss_outages && options.selection.can_select(Kind::Partition) {
-        doubts.push(Coverage::MAY_MISS_OUTAGES.to_owned());
+
+    let mut others = Vec::from_iter(explain_lack_of_records(&history, bounds));
+    let has_records = others.is_empty();
+    if let Some(object) = &args.object {
+        others.extend(check_object(object, &state, bounds, global)?);
     }
+    others.extend(missed_outages(args, &history, &options, &log));
     let gaps = history.coverage.gaps(bounds);
     let damage = Damage::of_state(&state);
-    let caveats = Caveats { gaps: &gaps, contradictions: &contradictions, damage: &damage };
+    let caveats =
+        Caveats { gaps: &gaps, contradictions: &contradictions, damage: &damage, others: &others };
     if args.format == HistoryFormat::Text {
         let mut page = gaps_page(&gaps);
         if !state_at_start.is_empty() && is_state_known_at_start(&log, bounds, &gaps) {
@@ -113,44 +113,74 @@ pub(super) fn run(
         for defect in state.lost_records().iter() {
             sentences.push(to_sentence(&format!("events may be missing: {}", defect.summary)));
         }
-        sentences.extend(explain_lack_of_records(&history, bounds).map(to_sentence));
-        sentences.extend(doubts.iter().map(|doubt| to_sentence(doubt)));
         print_markdown(args, &history, bounds, sentences, console)?;
     }
 
-    if let Some(reason) = explain_lack_of_records(&history, bounds) {
-        console.note(reason)?;
-    } else if history.events.is_empty() && !args.intervals && damage.is_empty() {
-        let note = if history.problems_at_start(bounds).is_empty() {
-            "no events; `kraftlens records` lists every record"
-        } else {
-            "the problems of this period began before it; --intervals lists them with their causes"
-        };
+    if has_records
+        && damage.is_empty()
+        && let Some(note) = explain_empty_answer(args, &history, bounds)
+    {
         global.queue_note(note.to_owned());
-    } else if history.intervals.is_empty() && args.intervals && damage.is_empty() {
-        global.queue_note("no outages match; without --intervals, events are listed".to_owned());
     }
-    for doubt in doubts {
-        global.queue_note(doubt);
-    }
+    global.note_caveats(&others);
 
+    // A doubt does not change the status, since nearly every log begins before its oldest snapshot.
     let mut outcome = Outcome::new(&global.defects_with_newest_snapshot(&log, &state)?);
     outcome.is_negative_verdict = state.has_unaccepted_damage();
     outcome.has_failed = !history.coverage.covers_any(bounds);
     Ok(outcome)
 }
 
-fn explain_lack_of_records(
+fn explain_lack_of_records(history: &ClusterHistory, bounds: HistoryBounds) -> Option<Caveat> {
+    let summary = if !history.coverage.covers_any(bounds) {
+        Coverage::NOT_COVERED
+    } else if history.replayed_range.is_none() {
+        "a snapshot has no history; open the whole metadata directory to read the log"
+    } else {
+        return None;
+    };
+    Some(Caveat::doubt(CaveatCode::MissingRecords, summary))
+}
+
+fn explain_empty_answer(
+    args: &HistoryArgs,
     history: &ClusterHistory,
     bounds: HistoryBounds,
 ) -> Option<&'static str> {
-    if !history.coverage.covers_any(bounds) {
-        Some(Coverage::NOT_COVERED)
-    } else if history.replayed_range.is_none() {
-        Some("a snapshot has no history; open the whole metadata directory to read the log")
-    } else {
+    if args.intervals {
+        let note = "no outages match; without --intervals, events are listed";
+        history.intervals.is_empty().then_some(note)
+    } else if !history.events.is_empty() {
         None
+    } else if history.problems_at_start(bounds).is_empty() {
+        Some("no events; `kraftlens records` lists every record")
+    } else {
+        Some(
+            "the problems of this period began before it; --intervals lists them with their causes",
+        )
     }
+}
+
+/// The caveat of a period that begins before the oldest snapshot.
+fn missed_outages(
+    args: &HistoryArgs,
+    history: &ClusterHistory,
+    options: &HistoryOptions,
+    log: &Log,
+) -> Option<Caveat> {
+    let end_of_snapshot = log.rewind()?.snapshot_end.plus(-1);
+    if !history.coverage.may_miss_outages
+        || last_offset_before(log, options.bounds) >= end_of_snapshot
+    {
+        return None;
+    }
+
+    // The events of a broker name the outages that it caused.
+    if options.selection.can_select(Kind::Partition) || options.selection.can_select(Kind::Broker) {
+        return Some(Caveat::doubt(CaveatCode::UnknownPast, Coverage::MAY_MISS_OUTAGES));
+    }
+    let is_document = matches!(args.format, HistoryFormat::Json | HistoryFormat::Markdown);
+    is_document.then(|| Caveat::remark(CaveatCode::UnknownPast, Coverage::MAY_MISS_OUTAGES))
 }
 
 /// Applies `--only important`. The history keeps all events, as they are the causes of intervals.
@@ -173,7 +203,7 @@ fn check_object(
     state: &State,
     bounds: HistoryBounds,
     global: &GlobalArgs,
-) -> Result<Option<String>, Failure> {
+) -> Result<Option<Caveat>, Failure> {
     let log = state.image().log();
     if object.selector.names_specific_objects() {
         let resolved = object.resolve(state.image());
@@ -202,7 +232,8 @@ fn check_object(
     }
     let records = counted(Thousands(count), "record was", "records were");
     let command = format!("kraftlens records PATH {} --changes", shell_quote(&object.text));
-    Ok(Some(format!("{records} not applied normally; see `{command}`")))
+    let summary = format!("{records} not applied normally; see `{command}`");
+    Ok(Some(Caveat::remark(CaveatCode::NoEffect, summary)))
 }
 
 fn print_markdown(
@@ -427,6 +458,10 @@ fn is_state_known_at_start(log: &Log, bounds: HistoryBounds, gaps: &[Gap]) -> bo
 
 /// The index of the first batch that has a record of the period. A snapshot is before any period.
 fn first_batch_of_period(log: &Log, bounds: HistoryBounds) -> usize {
+    log.split_batches_at_offset(last_offset_before(log, bounds)).0
+}
+
+fn last_offset_before(log: &Log, bounds: HistoryBounds) -> Offset {
     let before_history = log.first_applied_offset().plus(-1);
     let before_period = match bounds.from {
         Some(Moment::Offset(from)) => Some(from.plus(-1)),
@@ -435,8 +470,7 @@ fn first_batch_of_period(log: &Log, bounds: HistoryBounds) -> usize {
         }
         None => None,
     };
-    let last_before = before_period.map_or(before_history, |offset| offset.max(before_history));
-    log.split_batches_at_offset(last_before).0
+    before_period.map_or(before_history, |offset| offset.max(before_history))
 }
 
 fn describe_state_at_start(

@@ -12,7 +12,7 @@ use crate::history::HistoryIndex;
 use crate::log::ServerProperties;
 use crate::model::{DerivedState, Doubt};
 use crate::plan::Premises;
-use crate::query::tree::{Annotation, Node, Secrets, Tree};
+use crate::query::tree::{Node, Secrets, Tree};
 use crate::render::formats::rows::RowFormat;
 use crate::render::subject::{
     PageOptions, ProblemMarks, StopPredictions, Subject, SubjectPage, build_history_index_for,
@@ -97,8 +97,12 @@ pub(super) fn show(
     }
 
     let (nodes, mut shortfall) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
+    for node in nodes.iter().filter(|node| !is_directory_without_fields(node)) {
+        shortfall.add_doubt(doubt_about_fields(tree, node, &derived));
+    }
+
     let format = if args.format == CatFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
-    let mut rows = begin_tree_entry_rows(format, &cwd, console.out)?;
+    let mut rows = begin_tree_entry_rows(format, &cwd, shortfall, console.out)?;
 
     for node in &nodes {
         let path = tree.path(node);
@@ -118,7 +122,6 @@ pub(super) fn show(
         } else {
             let fields = tree.fields(node, &derived);
             let entry = TreeEntryJson::new(tree, node, &path).with_fields(fields);
-            shortfall.add_doubt(doubt_about_fields(tree, node, &derived));
             rows.write(&entry, console.out)?;
         }
     }
@@ -339,9 +342,9 @@ impl TextPrinter<'_, '_> {
         self.shortfall.add_doubt(doubt_about_fields(&tree, node, self.derived));
         self.print_title(&tree.path(node), console)?;
         if let Some((tone, note)) = listing_note(&tree, node)
-            && note != Annotation::UNKNOWN
+            && !note.is_unknown
         {
-            writeln!(console.out, "  {}", console.paint.colorize(tone, escape(&note)))?;
+            writeln!(console.out, "  {}", console.paint.colorize(tone, escape(&note.text)))?;
         }
         console.show(&fields_page(&tree, node, self.derived, self.options.lists_all_rows))
     }

@@ -7,7 +7,7 @@ use crate::cli::output::console::{Console, Tone};
 use crate::history::{ObjectName, Presence, ResolvedName};
 use crate::model::{Doubt, Fields, Id, Kind, RecordSubject, Selector};
 use crate::query::tree::{Annotation, Node, StatusMark, Tree, push_component};
-use crate::render::formats::caveats::{Caveats, Envelope};
+use crate::render::formats::caveats::{Caveat, Caveats, Envelope};
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use serde::Serialize;
 use std::borrow::Cow;
@@ -55,6 +55,10 @@ pub(crate) struct Shortfall {
 pub(crate) type TreeResult = Result<Shortfall, Failure>;
 
 impl Shortfall {
+    pub(super) fn caveats(self) -> Vec<Caveat> {
+        Vec::from_iter(self.doubt.map(Caveat::from))
+    }
+
     pub(super) fn add_doubt(&mut self, doubt: impl Into<Option<Doubt>>) {
         self.doubt = self.doubt.max(doubt.into());
     }
@@ -91,7 +95,7 @@ impl<'a> TreeEntryJson<'a> {
             path,
             kind: node.object_id().map(|id| id.kind().name()),
             directory: node.is_directory(),
-            note: listing_note(tree, node).map(|(_, note)| note),
+            note: listing_note(tree, node).map(|(_, note)| note.text),
             fields: None,
             unknown_fields: None,
             children: None,
@@ -110,9 +114,11 @@ impl<'a> TreeEntryJson<'a> {
 pub(super) fn begin_tree_entry_rows(
     format: RowFormat,
     cwd: &WorkingDir<'_>,
+    shortfall: Shortfall,
     out: &mut dyn Write,
 ) -> io::Result<RowWriter> {
-    let envelope = Envelope::new(cwd.tree.state(), cwd.caveats);
+    let others = &shortfall.caveats();
+    let envelope = Envelope::new(cwd.tree.state(), Caveats { others, ..cwd.caveats });
     RowWriter::begin(format, (&envelope, "entries"), "path,kind,directory,note", out)
 }
 
@@ -279,7 +285,7 @@ pub(super) struct Lookup {
 
 /// The note next to a name in a listing: anything that needs attention, or a description of an
 /// ignored file or a problem.
-pub(crate) fn listing_note(tree: &Tree<'_>, node: &Node) -> Option<(Tone, String)> {
+pub(crate) fn listing_note(tree: &Tree<'_>, node: &Node) -> Option<(Tone, Annotation)> {
     // Skip plain directories, whose notes only count their contents.
     node.object_id()?;
     let note = tree.annotation(node);
@@ -287,12 +293,10 @@ pub(crate) fn listing_note(tree: &Tree<'_>, node: &Node) -> Option<(Tone, String
         Some(StatusMark::Error) => Tone::Error,
         Some(StatusMark::Warning | StatusMark::Decommissioned) => Tone::Warning,
         None if matches!(node, Node::Object(Id::IgnoredFile(_) | Id::Problem(_))) => Tone::Dim,
-        None if note.text == Annotation::UNKNOWN && tree.state().image().unknowns().is_some() => {
-            Tone::Dim
-        }
+        None if note.is_unknown => Tone::Dim,
         Some(StatusMark::Good) | None => return None,
     };
-    Some((tone, note.text))
+    Some((tone, note))
 }
 
 #[cfg(test)]

@@ -13,9 +13,12 @@ pub(super) fn show(
 ) -> TreeResult {
     let tree = &cwd.tree;
     let (nodes, mut shortfall) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
-    let mut rows = begin_tree_entry_rows(args.format, &cwd, console.out)?;
     for node in &nodes {
         shortfall.add_doubt(tree.doubt_about_paths_below(node));
+    }
+
+    let mut rows = begin_tree_entry_rows(args.format, &cwd, shortfall, console.out)?;
+    for node in &nodes {
         walk(tree, node, &mut tree.path(node), &mut |node, path| match args.format {
             RowFormat::Text => writeln!(console.out, "{path}"),
             _ => rows.write(&TreeEntryJson::new(tree, node, path), console.out),

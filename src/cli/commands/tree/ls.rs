@@ -24,7 +24,7 @@ pub(super) fn show(
         let has_notes = console.is_terminal || console.paint.is_enabled();
         let entry = |name, node: &Node| {
             let note = if has_notes { listing_note(tree, node) } else { None };
-            ListingEntry { name, note }
+            ListingEntry { name, note: note.map(|(tone, note)| (tone, note.text)) }
         };
         let (dirs, leaves): (Vec<_>, Vec<_>) = nodes.iter().partition(|node| node.is_directory());
         let leaves: Vec<_> =
@@ -47,7 +47,7 @@ pub(super) fn show(
         )?;
         return Ok(shortfall);
     }
-    let mut rows = begin_tree_entry_rows(args.format, &cwd, console.out)?;
+    let mut rows = begin_tree_entry_rows(args.format, &cwd, shortfall, console.out)?;
     for node in &nodes {
         let path = tree.path(node);
         if !node.is_directory() {

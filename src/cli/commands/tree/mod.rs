@@ -97,8 +97,7 @@ impl TreeCommand {
 
         let mut outcome = Outcome::from_state(&state);
         outcome.has_failed = shortfall.has_failed;
-        outcome.is_negative_verdict |= shortfall.doubt.is_some();
-        Ok(outcome)
+        Ok(outcome.with_caveats(&shortfall.caveats()))
     }
 
     pub(super) fn show(
@@ -114,10 +113,8 @@ impl TreeCommand {
             Self::Find(args) => find::show(args, cwd, console),
             Self::Tree(args) => print::show(args, cwd, console),
         }?;
-        if let Some(doubt) = shortfall.doubt
-            && shortfall.doubt > shortfall.shown_doubt
-        {
-            global.queue_note(doubt.to_string());
+        if shortfall.doubt > shortfall.shown_doubt {
+            global.note_caveats(&shortfall.caveats());
         }
         Ok(shortfall)
     }

@@ -11,7 +11,7 @@ use crate::model::{
     DerivedState, Doubt, Field, Id, Kind, Object, ObjectData, ValueFormat, ValueWriter,
 };
 use crate::query::tree::{
-    Annotation, Child, Node, TopicsBy, Tree, partitions_in_text_order, quote, topic_field_names,
+    Child, Node, TopicsBy, Tree, partitions_in_text_order, quote, topic_field_names,
 };
 use crate::render::formats::parallel::{CHUNK_BYTES, format_chunks_in_parallel};
 use crate::render::formats::rows::RowFormat;
@@ -201,9 +201,9 @@ impl<'a> TextWriter<'a> {
             child.node,
             Node::Partition(..) | Node::TopicField(..) | Node::DecommissionedController(_)
         ) && let Some((tone, note)) = entries::listing_note(&self.tree, &child.node)
-            && note != Annotation::UNKNOWN
+            && !note.is_unknown
         {
-            out.push_str(&format!("  ({})", self.paint.colorize(tone, Escaped(&note))));
+            out.push_str(&format!("  ({})", self.paint.colorize(tone, Escaped(&note.text))));
         }
     }
 
@@ -347,19 +347,32 @@ fn write_rows(
     out: &mut dyn Write,
 ) -> io::Result<()> {
     let tree = &cwd.tree;
-    let mut rows = entries::begin_tree_entry_rows(format, &cwd, out)?;
     let derived = DerivedState::new(tree.state()).with_full_replay();
+
+    // Unlike the text, rows have derived fields. The head of the document must have their caveat.
+    if shortfall.doubt.is_none()
+        && tree.state().image().unknowns().is_some()
+        && nodes.iter().any(|node| has_unknown_field(tree, node, &derived))
+    {
+        shortfall.add_doubt(Doubt::Values);
+    }
+
+    let mut rows = entries::begin_tree_entry_rows(format, &cwd, *shortfall, out)?;
     for node in nodes {
         entries::walk(tree, node, &mut tree.path(node), &mut |node, path| {
             let mut entry = TreeEntryJson::new(tree, node, path);
             if !node.is_directory() {
                 entry = entry.with_fields(tree.fields(node, &derived));
             }
-            if entry.unknown_fields.is_some() {
-                shortfall.add_doubt(Doubt::Values);
-            }
             rows.write(&entry, out)
         })?;
     }
     rows.end(&(), out)
+}
+
+fn has_unknown_field<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>) -> bool {
+    if node.is_directory() {
+        return tree.children(node).iter().any(|it| has_unknown_field(tree, &it.node, derived));
+    }
+    tree.fields(node, derived).iter().any(|field| field.value.is_unknown())
 }

@@ -90,6 +90,7 @@ pub enum Refusal {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
+#[cfg_attr(test, schemars(rename = "UpdateCondition"))]
 pub enum Caveat {
     /// In the current epoch, every static voter must have sent the leader its directory id and its
     /// support for kraft.version 1.

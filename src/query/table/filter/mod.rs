@@ -12,9 +12,9 @@
 //! operand    = FIELD | "len" "(" LIST ")" | value
 //! ```
 //!
-//! Null equals only null and the empty list, and is neither less nor greater than any value, so a
-//! test is always true or false. Null can also be written as it is displayed: `none`, `-`, or
-//! Kafka's -1 for broker ids.
+//! Null equals only null and the empty list, and is neither less nor greater than any value. It can
+//! also be written as it is displayed: `none`, `-`, or Kafka's -1 for broker ids. A test on a value
+//! that is not exactly known may be `undecided`.
 //!
 //! Values compare as they sort (`value_order`), except that a number is neither less nor greater
 //! than a text. The value of a config or quota can be compared with an amount such as `7d` or `1G`.
@@ -27,6 +27,7 @@ mod literal;
 mod parser;
 #[cfg(test)]
 mod tests;
+mod undecided;
 
 pub(crate) use {error::FilterError, lexer::quote_value};
 
@@ -93,15 +94,15 @@ impl Filter {
         three_valued_and(filters.iter().map(|filter| filter.0.eval_three_valued(&test)))
     }
 
-    /// The result of the filters, or `None` if it depends on an unknown value.
-    pub(super) fn eval_all_if_known<'a>(
+    /// The result of the filters for the values as they are shown. `None` if it depends on a `?`.
+    pub(super) fn eval_all_as_shown<'a>(
         filters: &[Self],
         table: &Table<'a>,
         object: &Object<'a>,
     ) -> Option<bool> {
-        let is_known = |field: &Field| field.unknown_value(object, Some(table.derived())).is_none();
-        let test =
-            |it: &Predicate| it.fields().into_iter().all(is_known).then(|| it.eval(table, object));
+        let test = |it: &Predicate| {
+            (!it.reads_unknown_past(table, object)).then(|| it.eval(table, object))
+        };
         three_valued_and(filters.iter().map(|filter| filter.0.eval_three_valued(&test)))
     }
 
@@ -272,7 +273,7 @@ impl Expression {
         match self {
             Self::All(parts) | Self::Any(parts) => parts.iter().any(|part| part.uses(field)),
             Self::Not(part) => part.uses(field),
-            Self::Predicate(predicate) => predicate.fields().contains(&field),
+            Self::Predicate(predicate) => predicate.fields().any(|used| used == field),
         }
     }
 
@@ -302,18 +303,21 @@ impl Expression {
 }
 
 impl Predicate {
-    fn fields(&self) -> Vec<&'static Field> {
-        match self {
+    fn fields(&self) -> impl Iterator<Item = &'static Field> {
+        let mut searched: &[&'static Field] = &[];
+        let operands = match self {
             Self::IsTrue(field) | Self::Matches(field, _) | Self::CompareAmount(field, ..) => {
-                vec![*field]
+                [Some(*field), None]
             }
-            Self::Compare(left, _, right) => {
-                left.field().into_iter().chain(right.field()).collect()
+            Self::Compare(left, _, right) => [left.field(), right.field()],
+            Self::OneOf(operand, _) => [operand.field(), None],
+            Self::Contains(field, operand) => [Some(*field), operand.field()],
+            Self::Search(fields, _) => {
+                searched = fields;
+                [None, None]
             }
-            Self::OneOf(operand, _) => Vec::from_iter(operand.field()),
-            Self::Contains(field, operand) => [*field].into_iter().chain(operand.field()).collect(),
-            Self::Search(fields, _) => fields.clone(),
-        }
+        };
+        operands.into_iter().flatten().chain(searched.iter().copied())
     }
 
     fn is_same_per_topic(&self) -> bool {

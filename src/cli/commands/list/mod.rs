@@ -1,22 +1,21 @@
 //! `list`: tables for people and scripts.
 
-use crate::base::problem::Code;
-use crate::base::text::{Escaped, counted, join_and, join_with_noun, similar_names};
+mod caveats;
+
+use crate::base::text::{Escaped, counted, join_with_noun, similar_names};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::list_operands::{KINDS_HINT, ListOperands};
 use crate::cli::args::object_name::absence_error;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::{Console, Tone};
-use crate::diagnosis::rule_runner::{AuditOptions, audit, skipped_rules};
 use crate::history::{ObjectName, Presence};
 use crate::image::State;
 use crate::kafka::codes::AclResourceType;
 use crate::log::{Log, LogOptions, Origin, ReadDepth, ServerProperties};
-use crate::model::effective_configs::MAIN_TOPIC_KEYS;
 use crate::model::known::KnownImage;
 use crate::model::{
-    Column, DerivedState, Doubt, Field, FieldType, Kind, Replica, Selector, UnknownField, Value,
+    Column, DerivedState, Field, FieldType, Kind, Object, Replica, Selector, UnknownField, Value,
     state_with_elections, suggest_names,
 };
 use crate::query::table::{Filter, FilterError, RowIndex, Table, count_by_field, select, sort};
@@ -24,10 +23,9 @@ use crate::render::formats::caveats::{Caveats, Envelope};
 use crate::render::formats::fit::is_name_column;
 use crate::render::formats::rows::RowFormat;
 use crate::render::formats::table::{RowBuffer, TableWriter};
-use crate::render::{stopped_cluster_note, wrap_text};
+use crate::render::wrap_text;
 use clap::Args;
 use itertools::Itertools as _;
-use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -98,11 +96,6 @@ fn after_help() -> String {
     )
 }
 
-const INEXACT_TIME_NOTE: &str = "some times are only known to be before a snapshot. They were \
-    compared as the time of that snapshot, but may be much earlier";
-const FIRST_RECORD_NOTE: &str = "a time that reads \"set at\" counts as null, because that record may \
-    repeat an older value. To include such rows, also test for null";
-
 pub(crate) fn run(
     args: &ListArgs,
     global: &GlobalArgs,
@@ -154,7 +147,7 @@ fn list_table(
     let (state, replicas) = read_state(kind, path, global)?;
     let state = global.leak_if_exiting(state);
     global.warnings.warn_if_damaged(&state);
-    let caveats = global.check_state(&[path.to_owned()], &state, &|it| kind.depends_on(it));
+    let of_state = global.check_state(&[path.to_owned()], &state, &|it| kind.depends_on(it));
 
     let files = global.find_server_properties(path);
     let with_elections = state_with_elections(&state, kind);
@@ -167,112 +160,39 @@ fn list_table(
     let rows = select_rows(&table, &name.selector, &request.filters);
     let row_count = rows.len();
 
-    let doubt = find_doubt(&table, &rows, name, request);
-    if let Some(doubt) = doubt {
-        global.queue_note(doubt.to_string());
+    let mut caveats = caveats::find_doubts(&table, &rows, name, request, of_state.as_caveats());
+    let mut hints = Vec::new();
+    if rows.is_empty() && caveats.is_empty() {
+        hints.extend(explain_empty_table(&table, name, request, global)?);
     }
-    let empty_note = if rows.is_empty() && doubt.is_none() {
-        explain_empty_table(&table, name, request, global)?
-    } else {
-        None
-    };
 
-    let envelope = Envelope::new(&state, caveats.as_caveats());
-    print(&table, rows, request, &envelope, args, console)?;
+    // Sorting may compare inexact times, which the head of a JSON document has to say.
+    let listing = Listing::new(&table, rows, request, args.limit);
+    caveats.extend(caveats::find_remarks(&table, row_count, request, args));
+    if kind == Kind::Replica {
+        caveats.extend(caveats::of_replicas(&state, &replicas, global));
+    }
+
+    let envelope = Envelope::new(&state, Caveats { others: &caveats, ..of_state.as_caveats() });
+    print(&table, listing, request, &envelope, args, console)?;
     console.out.flush()?;
-    if table.has_compared_first_record() {
-        global.queue_note(FIRST_RECORD_NOTE.to_owned());
-    }
-    if table.has_compared_inexact_time() {
-        global.queue_note(INEXACT_TIME_NOTE.to_owned());
-    }
 
-    if !global.quiet {
-        let shows_table = row_count > 0 && args.format == RowFormat::Text;
-        let mut notes = Vec::from_iter(empty_note);
-        notes.extend(match kind {
-            Kind::Replica => replica_note(&replicas, global),
-            Kind::Topic | Kind::Partition | Kind::Broker => shutdown_note(&state, args),
-            Kind::EffectiveConfig | Kind::ConfigDifference => {
-                broker_config_note(table.derived(), &files)
-            }
-            Kind::StaticConfig => static_config_source_note(table.derived(), &files),
-            _ => acl_note(&table, name, row_count, args),
-        });
-        if shows_table && kind == Kind::Broker {
-            notes.extend(cordon_note(&state));
+    match kind {
+        Kind::Acl => hints.extend(acl_hint(&table, name, row_count, args)),
+        Kind::Broker if row_count > 0 && args.format == RowFormat::Text => {
+            hints.extend(cordon_note(&state))
         }
-        notes.extend(unknown_config_note(&table, request, shows_table));
-        for note in notes {
-            console.note(&note)?;
+        _ => {}
+    }
+    if !global.quiet {
+        for hint in hints {
+            console.note(&hint)?;
         }
     }
+    global.note_caveats(&caveats);
 
     let has_failed = replicas.iter().any(|replica| replica.is_unreadable);
-    let mut outcome = Outcome { has_failed, ..Outcome::from_state(&state) };
-    outcome.is_negative_verdict |= doubt.is_some();
-    Ok(outcome)
-}
-
-/// Why the table of replicas is incomplete or empty.
-fn replica_note(replicas: &[Replica], global: &GlobalArgs) -> Option<String> {
-    if let count @ 1.. = replicas.iter().filter(|replica| replica.is_unreadable).count() {
-        Some(format!(
-            "{count} of the partition directories could not be read; `kraftlens audit` says why"
-        ))
-    } else if global.at.is_some() {
-        Some("partition directories have no history; remove --at".into())
-    } else if replicas.is_empty() {
-        Some("there are no partition directories here; pass a broker's log directory".into())
-    } else {
-        None
-    }
-}
-
-/// After a shutdown, everything looks offline.
-fn shutdown_note(state: &State, args: &ListArgs) -> Option<String> {
-    let asks_for_offline = args.filters.iter().any(|filter| filter.contains("offline"));
-    if args.format != RowFormat::Text && !asks_for_offline {
-        return None;
-    }
-    let note = stopped_cluster_note(state.image())?;
-    Some(format!("{note}; --at last-healthy shows the state before"))
-}
-
-/// Set if an unknown value is in the table, or could add a row to it or change its order.
-fn find_doubt(
-    table: &Table<'_>,
-    rows: &[RowIndex],
-    name: &ObjectName,
-    request: &ListRequest,
-) -> Option<Doubt> {
-    let image = table.state().image();
-    let unknowns = image.unknowns()?;
-    if table.kind == Kind::Problem && !skipped_rules(table.state()).is_empty() {
-        return Some(Doubt::Entries);
-    }
-
-    // A topic or an ACL of which only the ID is known may match any name that nothing else has.
-    let has_nameless =
-        matches!(table.kind, Kind::Topic | Kind::Acl) && unknowns.ids(table.kind).next().is_some();
-    let selector = &name.selector;
-    let is_one_object = selector.names_topic_or_node() && selector.exists_in(image);
-    if table.undecided_row_count() > 0
-        || ((has_nameless || unknowns.may_hide(table.kind)) && !is_one_object)
-    {
-        return Some(Doubt::Entries);
-    }
-
-    let mut fields = request.count_by.map_or_else(|| request.columns.clone(), |field| vec![field]);
-    fields.extend(request.sort.iter().map(|(field, _)| *field));
-    let mut cursor = table.cursor();
-    let has_unknown_value = rows.iter().any(|row| {
-        cursor.seek(*row).is_some_and(|object| {
-            unknowns.object(object.id()).is_some()
-                || !object.unknown_fields(fields.iter().copied(), table.derived()).is_empty()
-        })
-    });
-    has_unknown_value.then_some(Doubt::Values)
+    Ok(Outcome { has_failed, ..Outcome::from_state(&state) }.with_caveats(&caveats))
 }
 
 /// In JSON, an unknown value is null, so each row also names its unknown fields.
@@ -306,28 +226,26 @@ fn print_partly_known(
     TableWriter { columns: &columns, ..writer }.print(rows.len(), &write, out)
 }
 
-fn acl_note(
+fn acl_hint(
     table: &Table<'_>,
     name: &ObjectName,
     row_count: usize,
     args: &ListArgs,
 ) -> Option<String> {
     let shows_table = row_count > 0 && args.format == RowFormat::Text;
-    match table.kind {
-        Kind::Acl | Kind::User
-            if row_count > 0 && !table.derived().authorizer().settings.has_any_authorizer() =>
-        {
-            Some("no authorizer is enabled, so ACLs are not enforced".into())
-        }
-        Kind::Acl if shows_table && matches!(name.selector, Selector::AclsForResource(..)) => {
-            Some("`kraftlens access` shows the effective permissions".into())
-        }
-        Kind::Acl if row_count == 0 && !args.filters.is_empty() => Some(
+    if shows_table
+        && matches!(name.selector, Selector::AclsForResource(..))
+        && table.derived().authorizer().settings.has_any_authorizer()
+    {
+        Some("`kraftlens access` shows the effective permissions".into())
+    } else if row_count == 0 && !args.filters.is_empty() {
+        Some(
             "prefixed and wildcard ACLs may apply too: `kraftlens list PATH acl:topic:NAME` shows \
              all ACLs for a topic"
                 .into(),
-        ),
-        _ => None,
+        )
+    } else {
+        None
     }
 }
 
@@ -340,14 +258,6 @@ fn cordon_note(state: &State) -> Option<String> {
     }
     let brokers = join_with_noun("broker", &ids);
     Some(format!("log directories are cordoned on {brokers}, and get no new replicas"))
-}
-
-fn broker_config_note(derived: &DerivedState<'_>, files: &[ServerProperties]) -> Option<String> {
-    let notes = [
-        refused_thread_count_note(derived.state(), files),
-        static_config_source_note(derived, files),
-    ];
-    notes.into_iter().flatten().reduce(|one, other| format!("{one}; {other}"))
 }
 
 /// Lists the configs of `server.properties` files that come without any metadata.
@@ -373,84 +283,26 @@ fn list_config_files(
     if rows.is_empty() && request.filters.is_empty() {
         global.queue_note(format!("no {} in these files", kind.plural()));
     }
-    if let Some(note) = static_config_source_note(table.derived(), files) {
-        global.queue_note(note);
-    }
 
-    print(&table, rows, request, &Envelope::new(&state, Caveats::default()), args, console)?;
-    Ok(Outcome::default())
+    let mut caveats = caveats::find_doubts(&table, &rows, name, request, Caveats::default());
+    caveats.extend(caveats::find_remarks(&table, rows.len(), request, args));
+    global.note_caveats(&caveats);
+
+    let envelope = Envelope::new(&state, Caveats { others: &caveats, ..Caveats::default() });
+    let listing = Listing::new(&table, rows, request, args.limit);
+    print(&table, listing, request, &envelope, args, console)?;
+    Ok(Outcome::default().with_caveats(&caveats))
 }
 
-/// Names the brokers whose unknown static configs a column depends on.
-fn unknown_config_note(
-    table: &Table<'_>,
-    request: &ListRequest,
-    shows_table: bool,
-) -> Option<String> {
-    if table.kind != Kind::Topic {
-        return if shows_table { assumed_min_isr_note(table, request) } else { None };
-    }
-
-    let image = table.state().image();
-    let mut keys = Vec::new();
-    let mut brokers = BTreeSet::new();
-    for key in MAIN_TOPIC_KEYS {
-        if !request.named_columns.iter().any(|name| [key, "configsDiffer"].contains(name)) {
-            continue;
-        }
-        let defaults = table.derived().topic_defaults();
-        let unknown = Vec::from_iter(defaults.unknown_brokers(key));
-        // A topic that a filter has left out may be the very one that it was meant to find.
-        let mut values =
-            image.topics().iter().map(|topic| defaults.of_topic(image, topic).get(key));
-        if !unknown.is_empty()
-            && !defaults.keys_with_unknown_past.contains(key)
-            && values.any(|value| value.has_unknown_broker)
-        {
-            keys.push(key);
-            brokers.extend(unknown);
-        }
-    }
-    if keys.is_empty() {
-        return None;
-    }
-    Some(format!(
-        "it is unknown which {} topics inherit from {}; use --server-properties to pass the \
-         complete files",
-        join_and(keys),
-        join_with_noun("broker", &Vec::from_iter(brokers))
-    ))
-}
-
-/// Names the leaders whose min.insync.replicas is unknown, unless every topic has its own.
-fn assumed_min_isr_note(table: &Table<'_>, request: &ListRequest) -> Option<String> {
-    let has_column = |name: &str| request.columns.iter().any(|field| field.name == name);
-    if request.count_by.is_some() || !has_column("minIsr") || has_column("minIsrFrom") {
-        return None;
-    }
-
-    let image = table.state().image();
-    let min_isr = table.derived().min_isr();
-    let mut brokers = Vec::from_iter(image.cluster().brokers().keys().copied());
-    brokers.retain(|id| min_isr.is_assumed(*id));
-    if brokers.is_empty() || image.topics().iter().all(|it| min_isr.topic_override(it).is_some()) {
-        return None;
-    }
-    Some(format!(
-        "minIsr is assumed on {}, unless a topic sets it; to confirm, use --server-properties",
-        join_with_noun("broker", &brokers)
-    ))
+fn is_named(object: &Object<'_>, selector: &Selector) -> bool {
+    selector.names(&object.subject_with_id(object.id().clone()))
 }
 
 fn select_rows(table: &Table<'_>, selector: &Selector, filters: &[Filter]) -> Vec<RowIndex> {
     let mut rows = select(table, table.rows(), filters, &|_| true).unwrap_or_default();
     if !matches!(selector, Selector::Kind(_)) {
         let mut cursor = table.cursor();
-        rows.retain(|row| {
-            cursor
-                .seek(*row)
-                .is_some_and(|object| selector.names(&object.subject_with_id(object.id().clone())))
-        });
+        rows.retain(|row| cursor.seek(*row).is_some_and(|object| is_named(object, selector)));
     }
     rows
 }
@@ -588,44 +440,6 @@ fn count_replicas(path: &Path, global: &GlobalArgs) -> u64 {
     disks.map(|disk| disk.partitions.len() as u64).sum()
 }
 
-/// Says which dynamic configs are no longer in force after a restart. Only thread counts depend on
-/// earlier values.
-fn refused_thread_count_note(state: &State, files: &[ServerProperties]) -> Option<String> {
-    let mut keys =
-        state.image().configs().iter().flat_map(|(_, configs)| configs.iter()).map(|(key, _)| key);
-    keys.find(|key| key.contains("threads") || key.ends_with("fetchers"))?;
-    let options = AuditOptions { node_configs: files.to_vec(), ..AuditOptions::default() };
-    let problems = audit(&Arc::new(Log::clone(state.image().log())), &options).rule_problems;
-    let refused =
-        problems.into_iter().find(|problem| problem.code == Code::REFUSED_THREAD_COUNT)?;
-    Some(format!("{}, and ignores the other dynamic configs of the same scope", refused.summary))
-}
-
-/// Says which brokers' static configs are unknown, and which files belong to no node.
-fn static_config_source_note(
-    derived: &DerivedState<'_>,
-    files: &[ServerProperties],
-) -> Option<String> {
-    let configs = derived.broker_configs();
-    let mut notes = Vec::new();
-    let unknown: Vec<_> =
-        configs.broker_ids().filter(|id| !configs.knows_static_configs(*id)).collect();
-    if !unknown.is_empty() {
-        notes.push(format!(
-            "the static configs of {} are unknown; add --server-properties FILE for each",
-            join_with_noun("broker", &unknown)
-        ));
-    }
-
-    let mut ignored = Vec::from_iter(files);
-    ignored.retain(|file| file.node_id().and_then(|id| configs.file(id)).is_none());
-    if !ignored.is_empty() {
-        let paths = join_and(ignored.iter().map(|file| file.path.display()));
-        notes.push(format!("ignored {paths}: node.id or process.roles is missing"));
-    }
-    (!notes.is_empty()).then(|| notes.join("; "))
-}
-
 /// The validated request.
 struct ListRequest {
     filters: Vec<Filter>,
@@ -695,16 +509,42 @@ fn unknown_column_failure(flag: &str, missing: &UnknownField) -> Failure {
     }
 }
 
+/// What is printed, in its order and within `--limit`.
+enum Listing {
+    Rows(Vec<RowIndex>),
+    Counts(&'static Field, Vec<(Value, u64)>),
+}
+
+impl Listing {
+    fn new(
+        table: &Table<'_>,
+        mut rows: Vec<RowIndex>,
+        request: &ListRequest,
+        limit: Option<usize>,
+    ) -> Self {
+        let limit = limit.unwrap_or(usize::MAX);
+        if let Some(field) = request.count_by {
+            let mut counts = count_by_field(table, &rows, field);
+            counts.truncate(limit);
+            return Self::Counts(field, counts);
+        }
+
+        if !request.sort.is_empty() {
+            rows = sort(table, rows, &request.sort, &|_| true).unwrap_or_default();
+        }
+        rows.truncate(limit);
+        Self::Rows(rows)
+    }
+}
+
 fn print(
     table: &Table<'_>,
-    mut rows: Vec<RowIndex>,
+    listing: Listing,
     request: &ListRequest,
     envelope: &Envelope<'_>,
     args: &ListArgs,
     console: &mut Console<'_>,
 ) -> io::Result<()> {
-    let keep_going = |_| true;
-    let limit = args.limit.unwrap_or(usize::MAX);
     let screen_width = console.terminal_width();
     let paint = console.paint;
     let writer = |list, columns| TableWriter {
@@ -717,25 +557,23 @@ fn print(
         optional_columns: request.optional_columns.as_deref().map(|names| (table.kind, names)),
         reveal: table.reveal_secrets,
     };
-    if let Some(field) = request.count_by {
-        let mut counts = count_by_field(table, &rows, field);
-        counts.truncate(limit);
-        let columns = [
-            Column(field.name, field.value_type.element_type().unwrap_or(field.value_type)),
-            Column("count", FieldType::Number),
-        ];
-        let write = |buffer: &mut RowBuffer<'_>| {
-            while let Some((value, count)) = buffer.next_row(&counts) {
-                buffer.push_cell(|sink| sink.put(value));
-                buffer.push_cell(|sink| sink.scalar(&Value::Count(*count)));
-            }
-        };
-        return writer("counts", &columns).print(counts.len(), &write, console.out);
-    }
-    if !request.sort.is_empty() {
-        rows = sort(table, rows, &request.sort, &keep_going).unwrap_or_default();
-    }
-    rows.truncate(limit);
+    let rows = match listing {
+        Listing::Rows(rows) => rows,
+        Listing::Counts(field, counts) => {
+            let columns = [
+                Column(field.name, field.value_type.element_type().unwrap_or(field.value_type)),
+                Column("count", FieldType::Number),
+            ];
+            let write = |buffer: &mut RowBuffer<'_>| {
+                while let Some((value, count)) = buffer.next_row(&counts) {
+                    buffer.push_cell(|sink| sink.put(value));
+                    buffer.push_cell(|sink| sink.scalar(&Value::Count(*count)));
+                }
+            };
+            return writer("counts", &columns).print(counts.len(), &write, console.out);
+        }
+    };
+
     let columns: Vec<Column> = request.columns.iter().map(|field| Column::from(*field)).collect();
     if table.state().image().unknowns().is_some() {
         return print_partly_known(

@@ -1,0 +1,98 @@
+//! Decides a condition on values that are not exactly known. It is decided if every possible value
+//! gives the same result.
+
+use super::{Comparison, Filter, Operand, Predicate, three_valued_and};
+use crate::model::{Field, Id, Object, PossibleValues, Value};
+use crate::query::table::rows::Table;
+use crate::query::table::value_order::{is_number, value_order};
+use itertools::Itertools as _;
+use std::cmp::Ordering;
+
+impl Filter {
+    /// The result of the filters, or `None` if it depends on a value that is not known well enough.
+    pub(crate) fn decide_all<'a>(
+        filters: &[Self],
+        table: &Table<'a>,
+        object: &Object<'a>,
+    ) -> Option<bool> {
+        let test = |predicate: &Predicate| predicate.decide(table, object);
+        three_valued_and(filters.iter().map(|filter| filter.0.eval_three_valued(&test)))
+    }
+}
+
+impl Predicate {
+    fn decide<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
+        if self.reads_unknown_past(table, object) {
+            return None;
+        }
+
+        // A test for null asks about the cell, and is how one finds the unknown values.
+        if !matches!(self, Self::Compare(_, _, Operand::Literal(Value::Null))) {
+            for field in self.fields() {
+                if let Some(possible) = field.possible_values(object, table.derived()) {
+                    return self.decide_for(object.id(), &possible);
+                }
+            }
+        }
+        Some(self.eval(table, object))
+    }
+
+    pub(super) fn reads_unknown_past<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> bool {
+        let is_unknown =
+            |field: &Field| field.unknown_value(object, Some(table.derived())).is_some();
+        table.state().image().unknowns().is_some() && self.fields().any(is_unknown)
+    }
+
+    fn decide_for(&self, id: &Id, possible: &PossibleValues) -> Option<bool> {
+        match possible {
+            PossibleValues::Any => None,
+            PossibleValues::Between(low, high) => self.decide_between(id, low, high),
+            PossibleValues::OneOf(values) => {
+                let mut results = values.iter().map(|value| self.decide_between(id, value, value));
+                results.all_equal_value().ok()?
+            }
+        }
+    }
+
+    /// The result if its only field is at least `low` and at most `high`.
+    fn decide_between(&self, id: &Id, low: &Value, high: &Value) -> Option<bool> {
+        match self {
+            Self::Compare(Operand::Field(_), comparison, Operand::Literal(literal)) => {
+                comparison.decide_range(low, high, literal)
+            }
+            Self::Compare(Operand::Literal(literal), comparison, Operand::Field(_)) => {
+                comparison.mirrored().decide_range(low, high, literal)
+            }
+            Self::CompareAmount(field, comparison, amount) => comparison.decide_orders(
+                amount.compare(field, id, low.clone())?,
+                amount.compare(field, id, high.clone())?,
+            ),
+            Self::OneOf(Operand::Field(_), listed) => {
+                let differs =
+                    listed.iter().map(|it| Comparison::NotEqual.decide_range(low, high, it));
+                three_valued_and(differs).map(|is_unlisted| !is_unlisted)
+            }
+            Self::Contains(_, Operand::Literal(part)) if low == high => {
+                Some(low.as_text()?.contains(part.as_text()?))
+            }
+            Self::Matches(_, matcher) if low == high => Some(matcher.matches(low)),
+            _ => None,
+        }
+    }
+}
+
+impl Comparison {
+    fn decide_range(self, low: &Value, high: &Value, literal: &Value) -> Option<bool> {
+        if *literal == Value::Null || is_number(literal) != is_number(high) {
+            return Some(self == Self::NotEqual);
+        }
+        self.decide_orders(value_order(low, literal), value_order(high, literal))
+    }
+
+    /// The result if the left side compares with the right one in any way from `low` to `high`.
+    fn decide_orders(self, low: Ordering, high: Ordering) -> Option<bool> {
+        let orders = [Ordering::Less, Ordering::Equal, Ordering::Greater].into_iter();
+        let possible = orders.filter(|order| (low..=high).contains(order));
+        possible.map(|order| self.accepts(order)).all_equal_value().ok()
+    }
+}

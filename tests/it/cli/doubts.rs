@@ -1,0 +1,178 @@
+//! An unknown changes the exit status exactly where it could change the answer, and a saved answer
+//! has its caveats. The README of `sample-snapshots/aged` says what happened in that cluster.
+
+use super::{arg, items, kraftlens, run_json, shows};
+use serde_json::{Value, json};
+
+const WHOLE: &str = "sample-snapshots/aged/whole";
+const KEPT: &str = "sample-snapshots/aged/kept";
+const KEPT_HALF: &str = "sample-snapshots/aged/kept-half";
+const AFTER_ROLL: &str = "sample-snapshots/aged/after-roll";
+const NO_MIN_ISR: &str = "sample-snapshots/decommissioned-by-fork/blocked";
+
+fn doubts(answer: &Value) -> Vec<&str> {
+    let doubts = items(&answer["caveats"]).iter().filter(|it| it["isDoubt"] == true);
+    doubts.map(|it| it["code"].as_str().unwrap()).collect()
+}
+
+fn has_caveat(answer: &Value, code: &str) -> bool {
+    items(&answer["caveats"]).iter().any(|it| it["code"] == code)
+}
+
+/// Checks that the document and the status of `list` agree.
+#[track_caller]
+fn is_decided(args: &[&str], condition: &str) -> bool {
+    let args = [&["list"], args, &["--where", condition]].concat();
+    let has_doubt = !doubts(&run_json(&args)).is_empty();
+    assert_eq!(kraftlens([&args[..], &["-ocsv"]].concat()).status, i32::from(has_doubt));
+    !has_doubt
+}
+
+#[test]
+fn a_condition_on_an_unknown_config_is_undecided() {
+    for (path, table, condition, expected) in [
+        (KEPT, "topics", "cleanup.policy = delete", false),
+        (KEPT, "topics", "cleanup.policy != delete", false),
+        (KEPT, "topics", "cleanup.policy is null", true),
+        (KEPT, "topics", "cleanup.policy = delete and name = customers", true),
+        (KEPT, "topics", "cleanup.policy = delete or partitions > 0", true),
+        (KEPT, "topic:customers", "cleanup.policy = delete", true),
+        (KEPT, "topic:orders", "cleanup.policy = delete", false),
+        (KEPT, "effective-configs", "name = num.io.threads and value < 9", false),
+        (KEPT, "effective-configs", "name = message.max.bytes and value < 9", true),
+        (NO_MIN_ISR, "topics", "min.insync.replicas < 2", false),
+        (NO_MIN_ISR, "partitions", "minIsr > 1", false),
+        (NO_MIN_ISR, "partitions", "underMinIsr", true),
+    ] {
+        assert_eq!(is_decided(&[path, table], condition), expected, "{table}: {condition}");
+    }
+}
+
+/// metrics inherits its retention time and policy, and has replicas on other brokers too.
+#[test]
+fn one_broker_decides_that_a_topic_is_unsafe_but_not_that_it_is_safe() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("server.properties");
+    let lines = "node.id=6\nprocess.roles=broker,controller\nlog.retention.ms=3600000\n\
+        log.cleanup.policy=delete\n";
+    std::fs::write(&file, lines).unwrap();
+
+    for (condition, expected) in [
+        ("retention.ms < 1d", true),
+        ("retention.ms > 1h", true),
+        ("retention.ms = -1", true),
+        ("retention.ms < 1h", false),
+        ("retention.ms = 3600000", false),
+        ("retention.ms in (5, 7200000)", false),
+        ("cleanup.policy contains delete", true),
+        ("cleanup.policy = compact", true),
+        ("cleanup.policy ~ compact*", false),
+    ] {
+        let args = [KEPT, "topic:metrics", "--server-properties", arg(&file)];
+        assert_eq!(is_decided(&args, condition), expected, "{condition}");
+    }
+}
+
+/// The password of bob is older than the records, and the last other one was set at 03:33:52.
+#[test]
+fn an_upper_bound_decides_only_a_comparison_with_a_later_time() {
+    let table = [KEPT, "scram"];
+    assert!(!is_decided(&table, "changed < 2027-01-01T03:30:00"));
+    assert!(!is_decided(&table, "changed > 2027-01-01T03:33:00"));
+    assert!(is_decided(&table, "changed > 2027-01-01T03:34:00"));
+    assert!(is_decided(&[WHOLE, "scram"], "changed < 2027-01-01T03:30:00"));
+
+    let old = run_json(&["list", KEPT, "scram", "--where", "changed < 2027-01-01T03:34:00"]);
+    assert_eq!(items(&old["rows"]).len(), 3);
+}
+
+#[test]
+fn a_remark_is_in_the_document_and_keeps_the_status() {
+    let one_broker = "sample-snapshots/kafka-3.9.2-static/broker-1";
+    for (args, code) in [
+        (&["list", KEPT, "topics", "--columns=name,retention.ms"][..], "unknown-configs"),
+        (&["list", KEPT, "scram", "--sort=changed"], "inexact-times"),
+        (&["list", KEPT, "config-differences"], "not-compared"),
+        (&["list", NO_MIN_ISR, "partitions", "--where=underMinIsr"], "assumed-configs"),
+        (&["list", one_broker, "replicas", "--where=broker = 2"], "not-read"),
+        (&["access", KEPT, "topic:orders"], "assumed-configs"),
+    ] {
+        assert!(has_caveat(&run_json(args), code), "{args:?}");
+        assert_eq!(kraftlens(args).status, 0, "{args:?}");
+    }
+}
+
+#[test]
+fn a_table_for_a_time_that_the_files_lack_is_in_doubt() {
+    assert_eq!(kraftlens(["list", WHOLE, "topics", "--at=2027-01-02"]).status, 1);
+    assert_eq!(kraftlens(["list", WHOLE, "topics", "--at=03:33:00"]).status, 0);
+}
+
+/// An older ACL, which let bob write to ledger, is removed at 03:32:03.
+#[test]
+fn a_list_of_rights_is_in_doubt_where_one_request_is_decided() {
+    for (question, on_kept, on_whole) in [
+        ("topic:ledger --operation=write --from=03:32:00", 2, 0),
+        ("topic:ledger --from=03:32:00", 1, 0),
+        ("topic:ledger --operation=write --from=03:32:10", 0, 0),
+        ("User:contractor topic:ledger --operation=write --from=03:32:00", 0, 0),
+        ("User:bob topic:ledger --operation=write --from=03:32:00", 2, 0),
+        ("User:mallory topic:ledger --operation=write --at=03:32:00", 1, 1),
+        // DELETE on the cluster would allow it, despite the DENY on all topics.
+        ("User:mallory topic:ledger --operation=delete --at=03:32:00", 2, 1),
+    ] {
+        let statuses = [KEPT, WHOLE]
+            .map(|path| kraftlens(["access", path].into_iter().chain(question.split(' '))).status);
+        assert_eq!(statuses, [on_kept, on_whole], "{question}");
+    }
+
+    let before_the_files = ["access", AFTER_ROLL, "topic:ledger", "--from=0"];
+    assert_eq!(doubts(&run_json(&before_the_files)), ["missing-records"]);
+    assert_eq!(kraftlens(before_the_files).status, 1);
+}
+
+#[test]
+fn a_period_is_the_same_however_it_is_spelled() {
+    let question = ["access", WHOLE, "User:dave", "topic:refunds", "--operation=write"];
+    assert_eq!(run_json(&question)["answer"], "no");
+    for period in ["--from=start", "--from=0", "--from=2027-01-01", "--to=end"] {
+        assert_eq!(run_json(&[&question[..], &[period]].concat())["answer"], "yes", "{period}");
+    }
+}
+
+#[test]
+fn a_saved_history_has_its_caveat_with_any_filter() {
+    for filter in [&["broker:6"][..], &["payments", "--intervals"], &["--only=configs"]] {
+        let args = [&["history", KEPT], filter].concat();
+        let caveat = &run_json(&args)["caveats"][0];
+        assert_eq!(caveat["code"], "unknown-past", "{filter:?}");
+
+        let markdown = kraftlens([&args[..], &["-omarkdown"]].concat());
+        assert!(shows(&markdown.out, &caveat["summary"]), "{filter:?}");
+        assert_eq!(markdown.status, 0);
+    }
+    assert_eq!(run_json(&["history", WHOLE])["caveats"], json!([]));
+    assert_eq!(run_json(&["history", KEPT_HALF, "--from=1000"])["caveats"], json!([]));
+}
+
+#[test]
+fn the_tree_has_its_doubt_in_the_document() {
+    for command in ["ls", "find", "tree", "cat"] {
+        let ask = |path| run_json(&[command, path, "/image/topics/byName/*", "--at=03:32:00"]);
+        assert_eq!(doubts(&ask(KEPT)), ["unknown-past"], "{command}");
+        assert!(doubts(&ask(WHOLE)).is_empty(), "{command}");
+    }
+}
+
+#[test]
+fn directories_get_a_receipt_with_the_period_and_the_gaps_of_their_history() {
+    // The first two are of one node, and kept-half is of another.
+    for earlier in [KEPT, KEPT_HALF] {
+        let receipt = &run_json(&["verify", earlier, AFTER_ROLL])["receipts"][0];
+        let [gap] = items(&receipt["gaps"]) else { panic!("{receipt}") };
+        assert_eq!([&gap["firstOffset"], &gap["lastOffset"]], [1481, 1512]);
+        assert_eq!(receipt["covered"][0]["start"]["offset"], 678);
+        assert_eq!(receipt["copies"][0]["firstOffset"], 679);
+    }
+    assert!(run_json(&["verify", WHOLE, KEPT])["receipts"][0].is_null());
+}
