@@ -41,8 +41,7 @@ impl Diagnosis {
                 return lines.to_vec();
             }
             if cluster.has_unreadable_input {
-                let line = "No problems found in the files that could be read.";
-                return vec![line.to_owned(), self.describe_situation()];
+                return self.partly_read_lines();
             }
             return self.no_problem_lines();
         };
@@ -70,6 +69,12 @@ impl Diagnosis {
             lines.splice(0..0, unknown);
         }
         lines
+    }
+
+    /// What takes the place of an all-clear if some files could not be read.
+    pub(crate) fn partly_read_lines(&self) -> Vec<String> {
+        let line = "No problems found in the files that could be read.";
+        vec![line.to_owned(), self.describe_situation()]
     }
 
     /// That the files cannot show the cluster's health, and then what to do about it.

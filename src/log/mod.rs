@@ -36,9 +36,10 @@ pub use batch::scan_cache::ScanCache;
 pub(crate) use batch::table::secret_changes::{SecretChange, may_hide_change};
 pub(crate) use batch::table::transactions::AtomicWrite;
 pub(crate) use batch::torn_tail::Tail;
+pub(crate) use checks::file_names::mark_if_apple_double;
 pub(crate) use checks::fit::Fit;
 pub use checks::stretch::Break;
-pub(crate) use discovery::fate::is_named_like_archive;
+pub(crate) use discovery::fate::{is_named_like_archive, is_unrelated_archive};
 pub(crate) use discovery::file_type::{FileContent, may_be_log_file};
 pub use discovery::listing::IgnoredFile;
 pub(crate) use discovery::listing::{DirListing, has_kafka_name, is_log_file};
@@ -236,6 +237,7 @@ impl LogOptions {
             initial_memory_budget: self.base_decompression_budget,
             max_unpacked_bytes: self.max_unpacked_bytes,
             keep_member_policy: discovery::file_type::decide_member_retention,
+            inner_member_test: discovery::fate::is_kafka_member,
             segment_outliner: batch::outline::add_to_outline,
         }
     }

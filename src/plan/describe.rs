@@ -211,6 +211,9 @@ impl FileEdit {
             Self::WriteMetaProperties { path, lines } => {
                 format!("write {} with one line each for {}", quote(path), join_all(lines))
             }
+            Self::DeleteAppleDoubles { path } => {
+                format!("delete all ._* files in and below {}", quote(path))
+            }
             Self::ChangeOwner { path, uid } => {
                 format!("make the Kafka user the owner again with `chown -R {uid} {}`", quote(path))
             }

@@ -214,6 +214,7 @@ enum EditSummary<'a> {
     ReplaceWithBestCopy(Cow<'a, str>),
     RestoreLogDir,
     Write(Cow<'a, str>),
+    DeleteAppleDoubles,
     ChangeOwner,
 }
 
@@ -231,6 +232,7 @@ impl FileEdit {
             Self::CopyLog { to, .. } => EditSummary::ReplaceWithBestCopy(file_name(to)),
             Self::RestoreLogDir { .. } => EditSummary::RestoreLogDir,
             Self::WriteMetaProperties { path, .. } => EditSummary::Write(file_name(path)),
+            Self::DeleteAppleDoubles { .. } => EditSummary::DeleteAppleDoubles,
             Self::ChangeOwner { .. } => EditSummary::ChangeOwner,
         }
     }
@@ -246,6 +248,7 @@ impl EditSummary<'_> {
             Self::ReplaceWithBestCopy(name) => format!("replace {name} with the best copy"),
             Self::RestoreLogDir => "restore the newer copy of the log directory".to_owned(),
             Self::Write(name) => format!("write {name}"),
+            Self::DeleteAppleDoubles => "delete the ._* files".to_owned(),
             Self::ChangeOwner => "make the Kafka user the owner of the files again".to_owned(),
         }
     }

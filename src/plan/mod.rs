@@ -38,6 +38,7 @@ use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, Situation, diagnose};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Progress;
 use crate::predict::{Loss, MissingInput, choose_worst_copies};
+use crate::source::is_apple_double;
 use serde::Serialize;
 use std::path::PathBuf;
 
@@ -266,6 +267,12 @@ pub enum FileEdit {
         /// Each with a key and a value.
         lines: Vec<String>,
     },
+    /// Delete the `._*` files that macOS has left in and below a directory.
+    DeleteAppleDoubles {
+        /// The directory.
+        #[serde(serialize_with = "serialize_path")]
+        path: PathBuf,
+    },
     /// Give a directory and all in it to this user.
     ChangeOwner {
         /// The directory.
@@ -284,7 +291,15 @@ impl FileEdit {
             Self::Rename { to, .. } | Self::CopyLog { to, .. } => to.starts_with(dir),
             Self::RestoreLogDir { .. }
             | Self::WriteMetaProperties { .. }
+            | Self::DeleteAppleDoubles { .. }
             | Self::ChangeOwner { .. } => false,
+        }
+    }
+
+    fn removes(&self, file: &std::path::Path) -> bool {
+        match self {
+            Self::DeleteAppleDoubles { path } => file.starts_with(path) && is_apple_double(file),
+            _ => self.moved_away_paths().iter().any(|path| path == file),
         }
     }
 

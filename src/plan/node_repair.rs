@@ -3,7 +3,7 @@
 
 use super::{FileEdit, Simulation};
 use crate::base::ids::Uuid;
-use crate::base::problem::{Code, Problem, Severity, StartupEffect};
+use crate::base::problem::{Code, DefectSpecialCase, Problem, Severity, StartupEffect};
 use crate::base::sort::sort_by_key;
 use crate::diagnosis::Cause;
 use crate::evidence::log_dirs::{PartitionDir, TopicIdFile};
@@ -138,6 +138,9 @@ fn propose_edit(problem: &Problem, node: &Node) -> Option<FileEdit> {
 
     if let Some((from, to)) = problem.suggested_rename.clone() {
         return Some(FileEdit::Rename { from, to });
+    }
+    if problem.special_case == Some(DefectSpecialCase::AppleDouble) {
+        return Some(FileEdit::DeleteAppleDoubles { path: disk.or(node.log.dir())?.into() });
     }
     if problem.code == Code::WrongOwner {
         let path = disk.unwrap_or(node.path()).into();

@@ -1,4 +1,4 @@
-//! The steps that change files, as lines for a POSIX shell. None of them deletes a file.
+//! The steps that change files, as lines for a POSIX shell. None deletes a file of Kafka's.
 
 use super::{Action, FileEdit, Preparation};
 use crate::base::text::shell_quote;
@@ -71,9 +71,10 @@ impl FileEdit {
         match self {
             Self::MoveAway { paths } => !is_only_lost_and_found(paths),
             Self::CopyLog { .. } | Self::RestoreLogDir { .. } => true,
-            Self::Rename { .. } | Self::WriteMetaProperties { .. } | Self::ChangeOwner { .. } => {
-                false
-            }
+            Self::Rename { .. }
+            | Self::WriteMetaProperties { .. }
+            | Self::DeleteAppleDoubles { .. }
+            | Self::ChangeOwner { .. } => false,
         }
     }
 
@@ -95,6 +96,9 @@ impl FileEdit {
             Self::WriteMetaProperties { path, lines } => {
                 let lines = lines.iter().map(|line| shell_quote(line)).join(" ");
                 format!("printf '%s\\n' {lines} > {}", quote(path))
+            }
+            Self::DeleteAppleDoubles { path } => {
+                format!("find {}/. -type f -name '._*' -delete", quote(path))
             }
             Self::ChangeOwner { path, uid } => format!("chown -R {uid} {}", quote(path)),
         }

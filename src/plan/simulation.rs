@@ -4,7 +4,7 @@ use super::FileEdit;
 use crate::evidence::log_dirs::{LogDir, PartitionDir};
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::log::{LogOptions, file_name};
-use crate::source::Overlay;
+use crate::source::{Overlay, is_apple_double};
 use itertools::Itertools as _;
 use std::path::Path;
 use std::sync::Arc;
@@ -52,10 +52,28 @@ impl Simulation {
             FileEdit::WriteMetaProperties { path, lines } => {
                 next.overlay.write(path, (lines.join("\n") + "\n").into_bytes());
             }
+            FileEdit::DeleteAppleDoubles { .. } => {
+                let log = &self.nodes[node].log;
+                let files = log.dir().and_then(|dir| log.storage().list(dir).ok());
+                for file in files.unwrap_or_default() {
+                    if edit.removes(&file) {
+                        next.overlay.remove(&file);
+                    }
+                }
+            }
             // Owners affect only Kafka, not what is read here.
             FileEdit::ChangeOwner { .. } => {}
         }
-        next.nodes[node] = Arc::new(self.nodes[node].reload(&next.log_options(node)).ok()?);
+
+        let mut edited = self.nodes[node].reload(&next.log_options(node)).ok()?;
+        if let FileEdit::DeleteAppleDoubles { path } = &edit {
+            // Partitions are not read again.
+            let disks = edited.log_dirs.iter_mut().filter(|disk| *disk.path == **path);
+            for dir in disks.flat_map(|disk| &mut disk.partitions) {
+                dir.misnamed_file.take_if(|name| is_apple_double(Path::new(&**name)));
+            }
+        }
+        next.nodes[node] = Arc::new(edited);
         next.edits.push((node, edit));
         Some(next)
     }

@@ -573,7 +573,13 @@ impl Overlay {
     }
 
     fn set(&mut self, path: &Path, change: OverlayEntry) {
-        self.0.retain(|other, _| !other.starts_with(path));
+        // Paths sort by component, so descendants follow their parent.
+        while let Some((other, _)) = self.0.range(path.to_owned()..).next()
+            && other.starts_with(path)
+        {
+            let covered = other.clone();
+            self.0.remove(&covered);
+        }
         self.0.insert(path.into(), change);
     }
 

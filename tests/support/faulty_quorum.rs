@@ -273,6 +273,7 @@ pub(crate) fn apply(edit: &FileEdit) {
         FileEdit::WriteMetaProperties { path, lines } => {
             fs::write(path, lines.join("\n") + "\n").unwrap()
         }
+        FileEdit::DeleteAppleDoubles { .. } => panic!("no fault here adds ._* files"),
         FileEdit::ChangeOwner { .. } => panic!("no fault here changes file owners"),
     }
 }

@@ -215,7 +215,8 @@ impl Code {
             .multi_controller_advice(FIND_INTACT_COPY),
             Self::SnapshotAhead => help(
                 "A follower that is far behind fetches a snapshot from the leader. A sole voter \
-                 cannot do that, so its log was truncated or replaced with an older one.",
+                 cannot do that, so its log was truncated, replaced with an older one, or not \
+                 copied completely.",
                 "On startup, Kafka deletes the old segments and continues from the snapshot.",
                 "No action is needed for a follower. Otherwise, look for a newer copy of the log \
                  first.",
@@ -252,7 +253,8 @@ impl Code {
                 "Recreate the archive, or copy it again.",
             ),
             Self::MisnamedFile => help(
-                "A file was renamed, or added to the directory manually.",
+                "A file was renamed, or added to the directory manually. Files named ._* come \
+                 from a copy that was made on macOS.",
                 "Kafka refuses to start, or ignores the file.",
                 "Move the file out of the directory, or restore its original name.",
             )

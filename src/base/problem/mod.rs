@@ -148,6 +148,8 @@ pub enum DefectSpecialCase {
     RenamedSnapshot,
     /// The last segment ends inside a batch, and before the snapshot.
     CutBeforeSnapshot,
+    /// The file is one of the `._*` files in which macOS keeps attributes.
+    AppleDouble,
     /// The defect only affects the earlier state that was asked for.
     AffectsOnlyPastState,
     /// The missing state may be in this `*.deleted` snapshot.

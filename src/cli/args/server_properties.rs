@@ -2,16 +2,18 @@
 
 use super::global::GlobalArgs;
 use crate::base::error::{Error, Result};
+use crate::base::text::join_and;
 use crate::diagnosis::explain::ServerLog;
 use crate::evidence::{collect, has_node_configs};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::definition;
 use crate::log::{
     LogOptions, METADATA_DIR, ReadDepth, discover, examine, file_name, has_kafka_name,
-    may_be_config,
+    is_unrelated_archive, may_be_config,
 };
 use crate::log::{ServerProperties, parse_voter_ids};
 use crate::source::{STDIN, Storage, default_to_current_dir, is_archive};
+use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 
 #[derive(Clone, Debug)]
@@ -81,18 +83,14 @@ fn is_server_log(path: &Path) -> bool {
 
 /// Segments, snapshots and archives have zero bytes. Parsing one as text would only waste time.
 fn is_text(path: &Path) -> bool {
-    ServerProperties::read_bytes(&Storage::Disk, path).is_ok_and(|bytes| !bytes.contains(&0))
+    let Ok(bytes) = ServerProperties::read_bytes(&Storage::Disk, path) else { return false };
+    !bytes.contains(&0) || ServerProperties::decode_utf16(&bytes).is_some()
 }
 
-/// Like [`read_if_config`] for a file among others. The configs of clients share keys with those of
-/// a broker, but have neither an ID nor roles.
+/// Like [`read_if_config`] for a file among others.
 fn read_if_node_config(path: &Path) -> Result<Option<ServerProperties>> {
     let file = read_if_config(path)?;
-    Ok(file.filter(names_a_node))
-}
-
-fn names_a_node(file: &ServerProperties) -> bool {
-    file.node_id().is_some() || file.get("process.roles").is_some()
+    Ok(file.filter(ServerProperties::names_a_node))
 }
 
 /// Whether a search of `dir` finds the file `config` anyway.
@@ -170,12 +168,11 @@ impl GlobalArgs {
             return Ok(Vec::new());
         }
         let Ok(found) = discover(&Storage::Disk, dir) else { return Ok(Vec::new()) };
-        let has_more = !found.archives.is_empty()
-            || !found.unread.is_empty()
-            || !found.unreadable_dirs.is_empty();
         if found.has_kafka_data()
-            || has_more
+            || !found.unread.is_empty()
+            || !found.unreadable_dirs.is_empty()
             || found.properties_files.is_empty()
+            || !found.archives.iter().all(|path| is_unrelated_archive(path))
             || !collect(&[dir.to_owned()], &[], &self.log_options()).clusters.is_empty()
         {
             return Ok(Vec::new());
@@ -205,15 +202,33 @@ impl GlobalArgs {
         for path in &found.properties_files {
             let is_named = path.ends_with("server.properties");
             match ServerProperties::load(&storage, path) {
-                Ok(file) if file.has_roles() || (is_named && !names_a_node(&file)) => {
-                    files.push(file)
-                }
+                Ok(file) if file.has_roles() || is_named => files.push(file),
                 // The search for nodes reports it.
                 Err(_) if is_named => return Vec::new(),
                 _ => {}
             }
         }
+        self.note_unused_configs(&storage, &found.properties_files, &files);
         files
+    }
+
+    /// Names those of `found` that a node may run with, although they are not among the `used`.
+    fn note_unused_configs(&self, storage: &Storage, found: &[PathBuf], used: &[ServerProperties]) {
+        let mut seen: HashSet<_> = used.iter().map(|file| storage.canonical(&file.path)).collect();
+        let mut unused = Vec::new();
+        for path in found {
+            if seen.insert(storage.canonical(path))
+                && ServerProperties::load(storage, path).ok().is_none_or(|it| it.may_be_of_node())
+            {
+                unused.push(path.display());
+            }
+        }
+        if !unused.is_empty() && !used.is_empty() {
+            let names = join_and(unused);
+            self.queue_note(format!(
+                "ignored {names}; if a node uses such a file, pass it by name"
+            ));
+        }
     }
 
     fn read_configs_in(&self, dir: &Path) -> Result<Vec<ServerProperties>> {
@@ -229,6 +244,9 @@ impl GlobalArgs {
                 self.queue_note(format!("ignored {path}: it has no node.id or process.roles"));
             }
         }
+
+        let found = discover(&Storage::Disk, dir).unwrap_or_default();
+        self.note_unused_configs(&Storage::Disk, &found.properties_files, &files);
         Ok(files)
     }
 
@@ -270,20 +288,22 @@ impl GlobalArgs {
         }
 
         let mut files = Vec::new();
-        let mut has_other_input = false;
+        let mut others = Vec::new();
         for path in paths {
             let in_folder = self.read_config_folder(path)?;
             if !in_folder.is_empty() {
                 files.extend(in_folder.into_iter().map(|file| (path.as_path(), file)));
             } else if has_kafka_name(path) {
-                has_other_input = true;
+                others.push(path);
             } else if let Some(file) = read_if_node_config(path)? {
                 files.push((path.as_path(), file));
-            } else if read_if_config(path)?.is_none() {
-                has_other_input |= !Storage::Disk.is_missing(path) || path.starts_with(STDIN);
+            } else if read_if_config(path)?.is_none()
+                && (!Storage::Disk.is_missing(path) || path.starts_with(STDIN))
+            {
+                others.push(path);
             }
         }
-        if !has_other_input {
+        if files.is_empty() || others.iter().all(|path| is_unrelated_archive(path)) {
             return Ok(Vec::new());
         }
 
@@ -307,7 +327,7 @@ impl GlobalArgs {
 
     /// Adds a file that was not named by itself. It would apply to every node unless it names one.
     fn add_found_properties(&mut self, file: ServerProperties) -> Result<()> {
-        if !names_a_node(&file) {
+        if !file.names_a_node() {
             let message = "it has no node.id or process.roles";
             return Err(Error::io(std::io::Error::other(message), &file.path));
         }

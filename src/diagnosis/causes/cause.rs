@@ -191,6 +191,10 @@ impl Cause {
 
     /// Whether the summary leaves open which nodes it is about.
     fn needs_nodes(&self, cluster: &Cluster) -> bool {
+        // A damaged archive is not the problem of any node.
+        if self.nodes.is_empty() {
+            return false;
+        }
         if cluster.nodes.len() == 1 || !matches!(self.scope, Scope::Files | Scope::Node) {
             return false;
         }

@@ -4,7 +4,7 @@ use crate::base::problem::{Code, Severity};
 use crate::diagnosis::findings::TooNewRecord;
 use crate::diagnosis::rules::Property;
 use crate::diagnosis::{Cause, DiagnoseOptions};
-use crate::evidence::Cluster;
+use crate::evidence::{Cluster, Node};
 use crate::predict::{StartChecks, StartCondition};
 
 pub(in crate::diagnosis) fn collect(
@@ -21,7 +21,10 @@ pub(in crate::diagnosis) fn collect(
         let problem = &cause.problem;
         if problem.code == Code::SERVER_PROPERTIES {
             for &node in &cause.nodes {
-                refusals.push((node, StartCondition::Configuration, problem.defect.clone()));
+                // Beside a mistake that Kafka refuses, the encoding makes no difference.
+                if problem.kafka_behavior.is_some() || !may_be_converted(&cluster.nodes[node]) {
+                    refusals.push((node, StartCondition::Configuration, problem.defect.clone()));
+                }
             }
         } else if is_release_checked && problem.code.has(Property::RefusedByRelease) {
             for node in cluster.node_indexes() {
@@ -43,4 +46,9 @@ pub(in crate::diagnosis) fn collect(
         refusals,
         release_caveats,
     }
+}
+
+/// Whether only this copy of a node's `server.properties` may be in UTF-16.
+fn may_be_converted(node: &Node) -> bool {
+    node.config.as_ref().is_some_and(|file| file.is_utf16) && !node.is_in_place()
 }

@@ -30,10 +30,10 @@ fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> Option<Fix> 
         DefectSpecialCase::RenamedSnapshot => Fix::edit_files(format!(
             "{MOVE_AWAY}. It was renamed, unless the controllers' clocks differ by that much"
         )),
-        DefectSpecialCase::CutBeforeSnapshot => {
-            Fix::new("copy the segment again, to get the records after the snapshot")
-                .when("if these files are a copy")
-        }
+        DefectSpecialCase::CutBeforeSnapshot => Fix::new(
+            "compare its size with the segment on the node. If that one is larger, copy it again. Otherwise, \
+             audit the node together with the others before you start it",
+        ),
         DefectSpecialCase::AffectsOnlyPastState => Fix::new(
             "choose a later time or offset. The files do not contain the full state at this point",
         ),
@@ -51,7 +51,7 @@ fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> Option<Fix> 
         DefectSpecialCase::SnapshotLacksController => {
             Fix::new("before the next upgrade, restart any of these controllers that still exist")
         }
-        DefectSpecialCase::SnapshotLacksUser(_) => return None,
+        DefectSpecialCase::SnapshotLacksUser(_) | DefectSpecialCase::AppleDouble => return None,
     })
 }
 

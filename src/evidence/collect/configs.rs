@@ -3,7 +3,7 @@
 use super::Collector;
 use crate::base::error::Error;
 use crate::base::ids::NodeId;
-use crate::base::text::counted;
+use crate::base::text::join_and;
 use crate::evidence::NodeProfile;
 use crate::evidence::log_dirs::LogDir;
 use crate::evidence::{Cluster, Node};
@@ -135,47 +135,92 @@ impl Collector<'_> {
         matching.exactly_one().ok()
     }
 
-    /// The `given` files, and those of `found` that belong to loose segments and snapshots as they
-    /// would among the arguments. Beside a real node, a file that it does not claim could be an
-    /// example or an old version, and only gets a note.
+    /// The `given` files, and those of `found` that belong to loose files or to an archive beside
+    /// them, as they would among the arguments. Beside a log directory, a file that it does not
+    /// claim could be an example or an old version, and only gets a note.
     pub(super) fn add_unclaimed_configs(
         &mut self,
         given: &[ServerProperties],
         found: &[PathBuf],
         nodes: &[Node],
     ) -> Vec<ServerProperties> {
-        let claimed = nodes.iter().flat_map(|node| &node.config).chain(given);
-        let claimed_ids: HashSet<i32> = claimed.filter_map(ServerProperties::node_id).collect();
-        let mut unclaimed = Vec::new();
-        for path in self.deduplicate(found.to_vec()) {
-            if let Ok(file) = ServerProperties::load(&self.storage_for(&path), &path)
-                && file.node_id().is_some_and(|id| !claimed_ids.contains(&id))
-            {
-                unclaimed.push(file);
-            }
-        }
-
         let mut configs = given.to_vec();
         if nodes.is_empty() {
             return configs;
         }
+
+        let claimed: Vec<_> = nodes.iter().flat_map(|node| &node.config).chain(given).collect();
+        let claimed_ids: HashSet<i32> = claimed.iter().filter_map(|it| it.node_id()).collect();
         let are_all_loose = nodes.iter().all(Node::is_loose);
-        if are_all_loose && unclaimed.iter().map(ServerProperties::node_id).all_unique() {
-            configs.append(&mut unclaimed);
+        let mut usable = Vec::new();
+        let mut unused = Vec::new();
+        for file in self.load_other_configs(found, &claimed) {
+            let is_for_free_node = match file.node_id() {
+                Some(id) => !claimed_ids.contains(&id),
+                // It would apply to every node.
+                None => file.has_roles() && nodes.len() == 1 && claimed.is_empty(),
+            };
+            let is_for_archive =
+                given.is_empty() && nodes.iter().any(|node| is_beside_archive(&file, node));
+            if is_for_free_node && (are_all_loose || is_for_archive) {
+                usable.push(file);
+            } else {
+                unused.push(file);
+            }
         }
-        if let Some((first, others)) = unclaimed.split_first() {
+
+        if usable.iter().map(ServerProperties::node_id).all_unique() {
+            configs.append(&mut usable);
+        }
+        self.note_unused_configs(&[usable, unused].concat());
+        configs
+    }
+
+    /// The files among `found` that a node may run with, except for the `claimed` ones.
+    fn load_other_configs(
+        &self,
+        found: &[PathBuf],
+        claimed: &[&ServerProperties],
+    ) -> Vec<ServerProperties> {
+        let mut paths = found.to_vec();
+        paths.retain(|path| claimed.iter().all(|file| *file.path != **path));
+        if paths.is_empty() {
+            return Vec::new();
+        }
+
+        // A given file may be a pipe, which must not be opened again.
+        let places: HashSet<_> =
+            claimed.iter().map(|it| Storage::Disk.canonical(&it.path)).collect();
+        let mut files = Vec::new();
+        for path in self.deduplicate(paths) {
+            let Ok(file) = ServerProperties::load(&self.storage_for(&path), &path) else {
+                continue;
+            };
+            let is_unread = path.ends_with("server.properties") && !has_node_configs(&file);
+            if file.may_be_of_node()
+                && !is_unread
+                && !places.contains(&Storage::Disk.canonical(&path))
+            {
+                files.push(file);
+            }
+        }
+        files
+    }
+
+    fn note_unused_configs(&mut self, files: &[ServerProperties]) {
+        if let Some((first, others)) = files.split_first() {
             let is_packed = self.storage_for(&first.path).archive().is_some();
             let advice = if is_packed { "unpack it and pass it" } else { "pass it" };
             let mut reason = format!(
                 "no log directory here is known to use it; {advice} with --server-properties"
             );
             if !others.is_empty() {
-                reason += &format!(" (likewise {})", counted(others.len(), "other", "others"));
+                let paths = others.iter().map(|file| file.path.display());
+                reason += &format!(" (likewise {})", join_and(paths));
             }
             let error = Error::io(io::Error::other(reason), &first.path);
             self.evidence.non_kafka_path_errors.push(error);
         }
-        configs
     }
 
     /// Reports each `server.properties` among `found` that gave nothing. If a node has claimed the
@@ -328,6 +373,12 @@ impl Collector<'_> {
         }
         load_blank_node(self.storage_for(dir), dir, config.clone(), self.options)
     }
+}
+
+/// Whether a file is in the same folder as the archive of a node that came without its config.
+fn is_beside_archive(file: &ServerProperties, node: &Node) -> bool {
+    let archive = node.log.storage().archive();
+    node.config.is_none() && archive.is_some_and(|it| it.path().parent() == file.path.parent())
 }
 
 /// Whether a file sets anything that a Kafka node reads.

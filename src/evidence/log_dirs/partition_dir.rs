@@ -11,7 +11,7 @@ use crate::log::{
     BUNDLED_PARTITIONS_FILE, LeaderEpochs, PartitionMetadata, ReadDepth, SideFileError, file_name,
     parse_log_file_offset,
 };
-use crate::source::{DirEntry, EntryKind, FilePermissions, Links, Storage};
+use crate::source::{DirEntry, EntryKind, FilePermissions, Links, Storage, is_apple_double};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -325,6 +325,8 @@ impl PartitionDir {
                 self.leftover_bytes = Some(self.leftover_bytes.unwrap_or(0).saturating_add(size));
             }
             match parse_log_file_offset(&name) {
+                // One step removes all of these, so they must not hide another misnamed file.
+                Some(Err(())) if self.misnamed_file.is_some() && is_apple_double(&file.path) => {}
                 // Kafka: LogLoader and ProducerStateManager throw NumberFormatException, which
                 // terminates the broker.
                 Some(Err(())) if file.kind == EntryKind::File => {

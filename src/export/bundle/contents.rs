@@ -206,8 +206,10 @@ impl BundleContents {
         // A bundle may lack the upper directories by which such a file was matched to its node.
         let is_far = config.names_copied_dir(node.path())
             && !node.path().parent().is_some_and(|dir| config.path.starts_with(dir));
+        let is_outside_archive =
+            log.storage().archive().is_some_and(|it| !config.path.starts_with(it.path()));
         let bundled_path = match config_dir {
-            Some(dir) if is_far || given_configs.contains(config) => {
+            Some(dir) if is_far || is_outside_archive || given_configs.contains(config) => {
                 self.place_given_config(node, config, &dir)
             }
             _ => config.path.to_path_buf(),

@@ -74,8 +74,10 @@ fn sanitize_known_file(path: &Path, bytes: &[u8]) -> Option<String> {
 pub(super) fn mask_server_properties<'a>(
     properties: impl Iterator<Item = (&'a str, &'a str)>,
 ) -> Vec<u8> {
-    let lines =
-        properties.filter_map(|(key, value)| Some(property_line(key, &mask_property(key, value)?)));
+    let lines = properties.filter_map(|(key, value)| {
+        let masked = mask_property(key.trim_start_matches('\u{feff}'), value)?;
+        Some(property_line(key, &masked))
+    });
     format!("{MASKED_PROPERTIES_HEADER}\n{}", lines.format("")).into_bytes()
 }
 

@@ -155,7 +155,22 @@ pub fn write_bundle(
 /// A file that has been read, so that it no longer matters if it vanishes.
 enum LoadedFile {
     Log(FileContent, Box<ScannedFile>),
-    Other(Vec<u8>),
+    /// Without the zeros at its end, which an archive can supply in any number.
+    Other {
+        start: Vec<u8>,
+        size: usize,
+    },
+}
+
+impl LoadedFile {
+    fn other(bytes: &[u8]) -> Self {
+        const ZEROS: [u8; 4096] = [0; _];
+        let mut start = bytes;
+        while let Some(shorter) = start.strip_suffix(&ZEROS) {
+            start = shorter;
+        }
+        Self::Other { start: start.to_vec(), size: bytes.len() }
+    }
 }
 
 struct Packer<'a> {
@@ -339,15 +354,11 @@ impl Packer<'_> {
         } else if !is_known {
             // It could hold anything, even messages.
             let is_empty = self.storage.size(path) == Some(0);
-            return Ok(LoadedFile::Other(if is_empty {
-                Vec::new()
-            } else {
-                LEFT_OUT_PLACEHOLDER.into()
-            }));
+            return Ok(LoadedFile::other(if is_empty { &[] } else { LEFT_OUT_PLACEHOLDER }));
         }
         // Never mapped: Kafka shrinks an index when it rolls the segment.
         let read = self.storage.read(path, MAX_OTHER_FILE_BYTES, Links::Refuse);
-        Ok(LoadedFile::Other(read.map_err(|error| Error::io(error, path))?))
+        Ok(LoadedFile::other(&read.map_err(|error| Error::io(error, path))?))
     }
 
     fn load_log(&self, path: &Path) -> Result<LoadedFile> {
@@ -366,8 +377,11 @@ impl Packer<'_> {
                 self.summary.lacks_metadata |= !path.ends_with(".lock");
                 return Ok(self.archive.add_unreadable(name)?);
             }
-            Ok(LoadedFile::Other(bytes)) if reveal => bytes,
-            Ok(LoadedFile::Other(bytes)) => mask_side_files::mask_side_file(path, &bytes),
+            Ok(LoadedFile::Other { start, size }) => {
+                let mut bytes = vec![0; size];
+                bytes[..start.len()].copy_from_slice(&start);
+                if reveal { bytes } else { mask_side_files::mask_side_file(path, &bytes) }
+            }
             Ok(LoadedFile::Log(FileContent::DataTopicLog, _)) => return Ok(()),
             Ok(LoadedFile::Log(content, file)) => {
                 self.advance_progress(file.size as usize)?;
@@ -436,6 +450,10 @@ impl Packer<'_> {
             self.options.reveal && (config.node_id().is_some() || !self.storage.is_link(path));
         if !is_exact {
             bytes = mask_server_properties(config.entries());
+            // The encoding is a mistake that whoever reads the bundle has to see too.
+            if config.is_utf16 {
+                bytes = bytes.into_iter().flat_map(|ascii| [ascii, 0]).collect();
+            }
         }
         Ok(self.archive.add_file(name, self.storage.permissions(path), &bytes)?)
     }

@@ -3,7 +3,7 @@
 use crate::base::bytes::Cursor;
 use crate::base::error::Location;
 use crate::base::ids::Offset;
-use crate::base::problem::{Code, Defect, Defects, Severity, StartupEffect};
+use crate::base::problem::{Code, Defect, DefectSpecialCase, Defects, Severity, StartupEffect};
 use crate::log::discovery::file_type::{FileContent, sniff_content};
 use crate::log::discovery::search::{BUNDLED_PARTITIONS_DIR, contains_metadata};
 use crate::log::file::{
@@ -11,7 +11,7 @@ use crate::log::file::{
     segment_name, snapshot_name,
 };
 use crate::log::kafka_recovery::log_loader::read_segment_end;
-use crate::source::Storage;
+use crate::source::{Storage, is_apple_double};
 use std::path::{Path, PathBuf};
 
 /// Checks the name of a metadata directory, and those of its files.
@@ -47,7 +47,7 @@ fn check_file_name(storage: &Storage, path: &Path) -> Option<Defect> {
             .kafka_behavior("Kafka would refuse to start.");
         return Some(match segment {
             Some((_, correct_name)) => defect.suggest_rename(path, &correct_name),
-            None => defect,
+            None => mark_if_apple_double(defect, path),
         });
     };
     let is_live_file = name.ends_with(".log") || name.ends_with(".checkpoint");
@@ -64,12 +64,26 @@ fn check_file_name(storage: &Storage, path: &Path) -> Option<Defect> {
         })
 }
 
+/// Rewords the defect of a misnamed file if macOS has created that file.
+pub(crate) fn mark_if_apple_double(mut defect: Defect, path: &Path) -> Defect {
+    if is_apple_double(path) {
+        defect.summary =
+            format!("{} was added by macOS, and Kafka cannot parse its name", file_name(path));
+        defect.special_case = Some(DefectSpecialCase::AppleDouble);
+    }
+    defect
+}
+
 /// Returns the base offset and correct name of a misnamed segment; `None` if that name is taken.
 fn read_base_and_correct_name(storage: &Storage, path: &Path) -> Option<(Offset, String)> {
     if !storage.is_file(path) || !matches!(sniff_content(storage, path), Ok(FileContent::Segment)) {
         return None;
     }
     let (head, _) = storage.head_and_size(path, 8).ok()?;
+    // Its name alone makes it pass for a segment, but no real offset fills these bytes.
+    if is_apple_double(path) && !head.starts_with(&[0; 3]) {
+        return None;
+    }
     let base = Offset(Cursor::new(&head).i64().ok()?);
     let correct_name = segment_name(base);
     (!storage.is_file(&path.with_file_name(&correct_name))).then_some((base, correct_name))

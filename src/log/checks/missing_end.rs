@@ -149,12 +149,14 @@ pub(crate) fn mark_cut_segment(log: &mut Log) {
     let Some(snapshot_end) = kinds.filter_map(FileKind::snapshot_end).max() else { return };
 
     log.defects.update_each(|defect| {
+        // A batch begins with zeros, so a cut within its first bytes leaves only those.
+        let is_cut = matches!(defect.code, Code::TruncatedBatch | Code::ZeroTail);
         // Anywhere but at the end of the log, it is an error.
-        let is_at_end = defect.code == Code::TruncatedBatch && defect.severity == Severity::Warning;
+        let is_at_end = is_cut && defect.severity == Severity::Warning;
         if is_at_end && defect.location.offset.is_some_and(|offset| offset < snapshot_end) {
             defect.summary = format!(
-                "the segment was cut short: a snapshot shows that the log reached at least \
-                 offset {}",
+                "the segment was cut short, either in copying or on the node: a snapshot shows \
+                 that the log reached at least offset {}",
                 snapshot_end.plus(-1)
             );
             defect.special_case = Some(DefectSpecialCase::CutBeforeSnapshot);

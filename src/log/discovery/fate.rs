@@ -3,15 +3,21 @@
 //!
 //! A file that was not read may contradict all others, so no check passes beside one. Jars,
 //! documentation and rotated logs cannot, and installations and tickets are full of those.
+//!
+//! Its first bytes decide whether a file is an archive, and its members whether it is ours. The
+//! name decides only if the members cannot all be listed.
 
 use super::file_type::{FileContent, sniff_content, sniff_renamed_file};
-use super::search::{BUNDLE_TOP_FILES, may_be_config};
+use super::search::{BUNDLE_TOP_FILES, DiscoveredPaths, LOG_DIR_ONLY_FILES, may_be_config};
 use crate::base::problem::Severity;
 use crate::base::text::without_errno;
 use crate::log::batch::header::BatchHeader;
-use crate::log::file::{FileKind, describe_leftover, file_name};
+use crate::log::file::{FileKind, describe_leftover, file_name, has_metadata_dir_name};
 use crate::log::side_files::MetaProperties;
-use crate::source::{Storage, UnreadReason, decompress_head, decompressed_name, is_tar};
+use crate::source::{
+    Storage, Survey, UnreadReason, decompress_head, decompressed_name, is_apple_double,
+    is_compressed_stream, is_tar,
+};
 use std::path::Path;
 
 const SUPPORTED_SUFFIXES: [&str; 6] = [".tar", ".tgz", ".tar.gz", ".tzst", ".tar.zst", ".zip"];
@@ -20,6 +26,9 @@ const UNSUPPORTED_SUFFIXES: [&str; 5] = [".txz", ".tbz", ".tbz2", ".7z", ".rar"]
 const COMPRESSION_SUFFIXES: [&str; 6] = [".gz", ".zst", ".xz", ".bz2", ".lz4", ".lzma"];
 /// What encryption or an unfinished download appends to the name of an archive.
 const WRAPPER_SUFFIXES: [&str; 6] = [".gpg", ".pgp", ".age", ".enc", ".part", ".crdownload"];
+
+/// An archive that is left beside its unpacked files would fail the checks again.
+const UNPACK_ADVICE: &str = "unpack it, then remove it or pass only the log directories";
 
 /// Enough for one block of zstd.
 const HEAD_BYTES: u64 = 129 << 10;
@@ -50,8 +59,8 @@ impl Fate {
             Self::Config
         } else if path.ends_with("meta.properties") {
             Self::of_meta_properties(storage, path)
-        } else if storage.is_non_regular(path) {
-            // Opening a pipe could block forever.
+        } else if storage.is_non_regular(path) || path.ends_with(".lock") {
+            // Opening a pipe could block forever, and opening `.lock` drops the lock of `apply`.
             Self::NotOurs
         } else if let Some(fate) = Self::of_archive(storage, path) {
             fate
@@ -71,42 +80,43 @@ impl Fate {
         Self::NotRead("no cluster.id or node.id can be read from it; copy it again".to_owned())
     }
 
-    /// `None` for any other file. A zip counts only if it is named so, since jars and office
-    /// documents are zips too.
+    /// `None` for any other file, and for an archive that is not ours.
     fn of_archive(storage: &Storage, path: &Path) -> Option<Self> {
         let is_nested = storage.archive().is_some();
-        let is_wrapped =
-            has_suffix(path, &WRAPPER_SUFFIXES) && is_named_like_archive(&path.with_extension(""));
-
-        let is_supported = if is_named_like_archive(path) || is_bare_tar(storage, path) {
-            true
-        } else if is_wrapped || has_suffix(path, &UNSUPPORTED_SUFFIXES) {
-            false
-        } else if has_suffix(path, &COMPRESSION_SUFFIXES) {
-            let (head, _) = storage.head_and_size(path, HEAD_BYTES).unwrap_or_default();
-            let content = decompress_head(&head, TAR_HEADER_BYTES);
-            // On disk, a compressed segment or snapshot is read as a loose file.
-            let has_batch = BatchHeader::parse(&content).is_ok_and(|header| header.magic == 2);
-            if !(content.is_empty() || is_tar(&content) || (has_batch && is_nested)) {
-                return None;
-            }
-            is_tar(&content)
-        } else {
-            return None;
-        };
-
-        if is_supported && !is_nested {
+        if !is_nested && is_named_like_archive(path) {
+            // It is likely to be needed, so it is unpacked at once.
             return Some(Self::Archive);
         }
-        if is_named_like_text(path) {
-            return Some(Self::NotOurs);
+        if LOG_DIR_ONLY_FILES.contains(&&*file_name(path)) {
+            return None;
         }
-        let reason = if is_nested {
-            "an archive inside an archive cannot be opened; unpack the outer one"
-        } else {
-            "this archive is damaged or in an unsupported format; unpack it"
+
+        let survey = storage.survey(path, is_kafka_member);
+        let is_ours = match survey {
+            Survey::Relevant => true,
+            Survey::Unrelated => false,
+            Survey::Incomplete => is_named_like_our_archive(path) || has_no_extension(path),
+            Survey::NotOpened => is_named_like_our_archive(path),
         };
-        Some(Self::NotRead(reason.to_owned()))
+        if !is_ours {
+            return None;
+        }
+
+        if is_nested {
+            let reason = "an archive inside an archive cannot be opened; unpack the outer one, and \
+                          pass only the unpacked files";
+            return Some(Self::NotRead(reason.to_owned()));
+        }
+        if survey != Survey::NotOpened && !is_compressed_file(storage, path) {
+            return Some(Self::Archive);
+        }
+        if survey == Survey::Relevant {
+            // On disk, a compressed segment or snapshot is read as a loose file.
+            return None;
+        }
+        let reason =
+            format!("this archive is damaged or in an unsupported format; {UNPACK_ADVICE}");
+        Some(Self::NotRead(reason))
     }
 
     fn of_unused_log_file(storage: &Storage, path: &Path) -> Self {
@@ -129,9 +139,13 @@ impl Fate {
 }
 
 /// Why the archive at `path` could not be fully examined. `storage` is what it was opened as.
-/// `has_logs` says whether it has any metadata, with which other damage to it is reported.
-pub(super) fn find_archive_fault(storage: &Storage, path: &Path, has_logs: bool) -> Option<String> {
-    if !has_logs && is_named_like_text(path) {
+/// If `found` has any metadata, other damage to the archive is reported with that.
+pub(super) fn find_archive_fault(
+    storage: &Storage,
+    path: &Path,
+    found: &DiscoveredPaths,
+) -> Option<String> {
+    if !found.has_kafka_data() && is_named_like_other_data(path) {
         return None;
     }
     let Some(archive) = storage.archive() else {
@@ -143,9 +157,9 @@ pub(super) fn find_archive_fault(storage: &Storage, path: &Path, has_logs: bool)
         return Some(format!("{fault}; copy it again"));
     };
     if let Some(reason) = &archive.sealed_member_reason {
-        return Some(format!("{reason}; unpack it"));
+        return Some(format!("{reason}; {UNPACK_ADVICE}"));
     }
-    if has_logs {
+    if !found.metadata_dirs.is_empty() || !found.loose_files.is_empty() {
         return None;
     }
 
@@ -171,14 +185,60 @@ pub(crate) fn is_named_like_archive(path: &Path) -> bool {
     has_suffix(path, &SUPPORTED_SUFFIXES)
 }
 
-/// Whether a file without an extension is a tar, as after `kubectl exec ... tar c > node1`.
-fn is_bare_tar(storage: &Storage, path: &Path) -> bool {
-    // This also excludes `.lock`, since opening it would drop the lock of `apply`.
-    if file_name(path).contains('.') {
+/// Whether a file on disk is an intact archive with nothing of Kafka's in it.
+pub(crate) fn is_unrelated_archive(path: &Path) -> bool {
+    Storage::Disk.is_file(path)
+        && !path.ends_with(".lock")
+        && Storage::Disk.survey(path, is_kafka_member) == Survey::Unrelated
+}
+
+/// Whether a member makes its archive ours, given its path and its first bytes.
+pub(in crate::log) fn is_kafka_member(path: &Path, head: &[u8]) -> bool {
+    if is_apple_double(path) {
         return false;
     }
-    let (head, _) = storage.head_and_size(path, TAR_HEADER_BYTES).unwrap_or_default();
-    is_tar(&head)
+    let name = file_name(path);
+    if has_metadata_dir_name(path)
+        || path.parent().is_some_and(has_metadata_dir_name)
+        || LOG_DIR_ONLY_FILES.contains(&&*name)
+        || BUNDLE_TOP_FILES.contains(&&*name)
+        || is_named_like_log_file(path)
+        || name.ends_with("server.properties")
+    {
+        return true;
+    }
+    if may_be_config(path) {
+        let keys = ["node.id", "broker.id", "process.roles"];
+        return keys.iter().any(|key| memchr::memmem::find(head, key.as_bytes()).is_some());
+    }
+
+    // A batch begins with its offset, which is never so large that it fills these bytes.
+    let is_batch =
+        head.starts_with(&[0; 3]) && BatchHeader::parse(head).is_ok_and(|it| it.magic == 2);
+    // An archive at this depth is not opened.
+    is_batch || is_named_like_our_archive(path) || (is_tar(head) && has_no_extension(path))
+}
+
+/// Whether a name says that a file is packed, and not that it holds something else.
+fn is_named_like_our_archive(path: &Path) -> bool {
+    let is_wrapped =
+        has_suffix(path, &WRAPPER_SUFFIXES) && is_named_like_archive(&path.with_extension(""));
+    let is_packed = is_wrapped
+        || is_named_like_archive(path)
+        || has_suffix(path, &UNSUPPORTED_SUFFIXES)
+        || has_suffix(path, &COMPRESSION_SUFFIXES);
+    is_packed && !is_named_like_other_data(path)
+}
+
+/// As after `kubectl exec ... tar c > node1`.
+fn has_no_extension(path: &Path) -> bool {
+    !file_name(path).contains('.')
+}
+
+/// Whether gzip or zstd holds a single file, and not a tar.
+fn is_compressed_file(storage: &Storage, path: &Path) -> bool {
+    let (head, _) = storage.head_and_size(path, HEAD_BYTES).unwrap_or_default();
+    is_compressed_stream(&head) && !is_tar(&decompress_head(&head, TAR_HEADER_BYTES))
 }
 
 fn has_suffix(path: &Path, suffixes: &[&str]) -> bool {
@@ -200,9 +260,31 @@ fn is_named_like_log_file(path: &Path) -> bool {
     is_named && describe_leftover(&name).is_none()
 }
 
-/// `server.log.2026-03-01-14.gz`, but not `kafka-logs.tgz`, which may be a log directory.
-fn is_named_like_text(path: &Path) -> bool {
-    const PARTS: [&str; 6] = [".log.", ".log-", ".out.", ".txt.", ".json.", "-site-docs."];
+/// `server.log.2026-03-01-14.gz` or `heap.hprof.xz`, but not `kafka-logs.tgz`, which may be a log
+/// directory.
+fn is_named_like_other_data(path: &Path) -> bool {
+    const PARTS: &[&str] = &[
+        ".log.",
+        ".log-",
+        ".out.",
+        ".txt.",
+        ".json.",
+        "-site-docs.",
+        ".hprof.",
+        ".jfr.",
+        ".pcap.",
+        ".pcapng.",
+        ".csv.",
+        ".tsv.",
+        ".jsonl.",
+        ".xml.",
+        ".yaml.",
+        ".yml.",
+        ".html.",
+        ".pdf.",
+        ".sql.",
+        ".jar.",
+    ];
     let name = file_name(path);
     let stem = name.split('.').next().unwrap_or_default();
     let undated = stem.trim_end_matches(|c: char| c.is_ascii_digit() || c == '-');

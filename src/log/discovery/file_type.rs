@@ -1,5 +1,6 @@
 //! Classifies files by content first and name second.
 
+use super::listing::has_exact_name;
 use super::search::{
     BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLED_PARTITIONS_FILE, LOG_DIR_ONLY_FILES,
 };
@@ -180,6 +181,10 @@ pub(crate) fn decide_member_retention(path: &Path, head: &[u8]) -> RetainDecisio
     {
         return RetainDecision::Retain;
     }
+    if is_compressed_stream(head) && !has_exact_name(path) {
+        return RetainDecision::Unrelated;
+    }
+
     let file = ScannedFile::probe(path, head.to_vec(), MAX_BATCH_BYTES);
     match has_metadata_records(&file) {
         Some(true) => RetainDecision::Retain,

@@ -13,7 +13,7 @@ use crate::base::sort::{sort_by, sort_by_key};
 use crate::base::text::without_errno;
 use crate::log::file::{FileKind, describe_leftover, file_name, parse_log_file_offset};
 use crate::log::side_files::METADATA_DIR_SIDE_FILES;
-use crate::source::{Storage, UnreadReason};
+use crate::source::{Storage, UnreadReason, is_apple_double};
 use itertools::Itertools as _;
 use std::cmp::Reverse;
 use std::collections::HashSet;
@@ -224,6 +224,9 @@ impl DirListing {
             if may_be_log_file(path) { FileKind::find_in_name(&file_name(path)) } else { None };
         let file = match (sniff_renamed_file(storage, path), named) {
             (Ok(file), _) => file,
+            (Err(error), _) if UnreadReason::of_io(&error) == Some(&UnreadReason::TopicData) => {
+                return self.ignore_if_log_file(path, &error.to_string());
+            }
             // Reading it reports the error.
             (Err(_), Some(kind)) => return self.add(kind, path),
             (Err(error), None) => return self.ignore_if_log_file(path, &without_errno(&error)),
@@ -240,6 +243,8 @@ impl DirListing {
             FileContent::Empty if named.is_some() => self.add(file.kind, path),
             // Such as a server log, a checksum, or the output of kafka-dump-log.
             FileContent::OtherKnownType(_) => return,
+            // The search decides what becomes of it.
+            FileContent::Archive(_) if named.is_none() => return,
             other => {
                 return self.ignore_if_log_file(path, &format!("it is {}", other.description()));
             }
@@ -311,11 +316,6 @@ impl DirListing {
             || self.snapshots.iter().any(|(.., path)| is_metadata(path, true))
             || ends.any(|(_, path)| is_metadata(path, false))
     }
-}
-
-/// Whether macOS has put the attributes of another file there.
-pub(super) fn is_apple_double(path: &Path) -> bool {
-    file_name(path).starts_with("._")
 }
 
 /// Whether a file is a segment or snapshot, by its name or else by its content.

@@ -1,9 +1,9 @@
 //! Finds metadata directories, log directories and what belongs to them, on disk and in archives
 //! alike.
 
-use super::fate::{Fate, find_archive_fault};
+use super::fate::{Fate, find_archive_fault, is_named_like_archive};
 use super::file_type::may_be_log_file;
-use super::listing::{DirListing, has_exact_name, has_kafka_name, is_apple_double};
+use super::listing::{DirListing, has_exact_name, has_kafka_name};
 use crate::base::error::{Error, Result};
 use crate::base::sort::sort_by;
 use crate::base::text::without_errno;
@@ -11,7 +11,7 @@ use crate::log::file::{
     METADATA_DIR, describe_leftover, file_name, has_metadata_dir_name, has_partition_dir_name,
 };
 use crate::log::side_files::{has_metadata_topic_id, is_data_partition};
-use crate::source::{DirEntry, EntryKind, Storage};
+use crate::source::{DirEntry, EntryKind, Storage, is_apple_double};
 use std::collections::{BTreeMap, HashSet, VecDeque};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -131,7 +131,7 @@ pub(crate) struct DiscoveredPaths {
     pub loose_files: Vec<PathBuf>,
     /// Segments and snapshots that lie directly in a log directory. They are not read.
     pub stray_files: Vec<PathBuf>,
-    /// Files that are named like archives. They were not searched.
+    /// Archives that may have files of Kafka's. They were not searched.
     pub archives: Vec<PathBuf>,
     /// What may be Kafka's and could not be read, outside the log directories, with the reason.
     pub unread: BTreeMap<PathBuf, String>,
@@ -237,7 +237,12 @@ impl DiscoveredPaths {
         }
 
         if is_metadata_dir(storage, dir, &files) && !has_metadata_dir_name(dir) {
-            self.properties_files.extend(files.into_iter().filter(|it| may_be_config(it)));
+            // Somebody has made this folder, and may have put other nodes into it.
+            files.retain(|path| !has_kafka_name(path) && !is_discovery_marker(&file_name(path)));
+            for path in files {
+                let fate = Fate::of(storage, &path);
+                self.add_file(path, fate);
+            }
             self.metadata_dirs.push(dir.into());
             return dirs;
         }
@@ -377,7 +382,9 @@ pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredPaths
     }
     found.remove_log_dirs_above_loose_files(storage);
     let log_dirs: HashSet<&Path> = found.log_dirs.iter().map(PathBuf::as_path).collect();
-    found.unread.retain(|path, _| !path.ancestors().any(|dir| log_dirs.contains(dir)));
+    let is_in_log_dir = |path: &Path| path.ancestors().any(|dir| log_dirs.contains(dir));
+    found.unread.retain(|path, _| !is_in_log_dir(path));
+    found.archives.retain(|path| is_named_like_archive(path) || !is_in_log_dir(path));
     found.lists_mut().into_iter().for_each(|list| list.sort());
     Ok(found)
 }
@@ -400,8 +407,7 @@ pub(crate) fn examine(storage: &Storage, path: &Path) -> Result<DiscoveredPaths>
         }
     }
 
-    let has_logs = !found.metadata_dirs.is_empty() || !found.loose_files.is_empty();
-    if is_archive && let Some(reason) = find_archive_fault(storage, path, has_logs) {
+    if is_archive && let Some(reason) = find_archive_fault(storage, path, &found) {
         // Whatever seems wrong with its contents follows from that.
         found = DiscoveredPaths::default();
         found.unread.insert(path.to_owned(), reason);

@@ -28,6 +28,8 @@ pub struct ServerProperties {
     pub path: Arc<Path>,
     /// The line and the value of each key.
     properties: BTreeMap<String, (usize, String)>,
+    /// Kafka cannot read such a file, but a shell on Windows may have converted only the copy.
+    pub(crate) is_utf16: bool,
     has_original_lines: bool,
     is_known_complete: bool,
 }
@@ -108,6 +110,9 @@ impl ServerProperties {
     /// When an escape is invalid.
     pub fn parse(path: &Path, bytes: &[u8]) -> Result<Self> {
         let io = |error| Error::new(ErrorKind::Io(error), Location::file(path));
+        let converted = Self::decode_utf16(bytes);
+        let bytes = converted.as_ref().map_or(bytes, |text| text.as_bytes());
+
         // Java: Properties.load reads one character per byte, but comments are often UTF-8.
         let parsed = match std::str::from_utf8(bytes) {
             Ok(text) => parse_numbered_properties(text),
@@ -120,9 +125,21 @@ impl ServerProperties {
         Ok(Self {
             path: path.into(),
             properties: parsed.map_err(invalid_data)?,
+            is_utf16: converted.is_some(),
             has_original_lines: !bytes.starts_with(MASKED_PROPERTIES_HEADER.as_bytes()),
             is_known_complete: false,
         })
+    }
+
+    /// `None` unless the bytes are in UTF-16, with or without a byte order mark.
+    pub(crate) fn decode_utf16(bytes: &[u8]) -> Option<String> {
+        let to_unit = match bytes {
+            [0xff, 0xfe, ..] | [b'\t'..=b'~', 0, b'\t'..=b'~', 0, ..] => u16::from_le_bytes,
+            [0xfe, 0xff, ..] | [0, b'\t'..=b'~', 0, b'\t'..=b'~', ..] => u16::from_be_bytes,
+            _ => return None,
+        };
+        let units: Vec<u16> = bytes.iter().tuples().map(|(a, b)| to_unit([*a, *b])).collect();
+        Some(String::from_utf16_lossy(&units).trim_start_matches('\u{feff}').to_owned())
     }
 
     /// Sets a key in memory, or with `None` removes it.
@@ -286,7 +303,19 @@ impl ServerProperties {
 
     /// `node.id`, or its older name `broker.id`.
     pub(crate) fn node_id(&self) -> Option<i32> {
-        self.get("node.id").or_else(|| self.get("broker.id"))?.trim().parse().ok()
+        // Kafka ignores a key after a byte order mark, but it still shows whose file this is.
+        let keys = ["node.id", "broker.id", "\u{feff}node.id", "\u{feff}broker.id"];
+        keys.iter().find_map(|key| self.get(key))?.trim().parse().ok()
+    }
+
+    /// Whether it has an ID or roles. The configs of clients share other keys with those of a node.
+    pub(crate) fn names_a_node(&self) -> bool {
+        self.node_id().is_some() || self.has_roles()
+    }
+
+    /// Whether it names a node, or is empty, as after a template has failed.
+    pub(crate) fn may_be_of_node(&self) -> bool {
+        self.names_a_node() || self.properties.is_empty()
     }
 
     /// The ids in `controller.quorum.voters`; empty if it is not set. Kafka allows repeated ones.

@@ -292,8 +292,8 @@ impl Planner<'_> {
             Scope::Node => {
                 let mut alike = cause.problems().filter(|it| it.code == cause.problem.code);
                 alike.all(|problem| {
-                    let mut moved = self.planned_edits().flat_map(|(_, it)| it.moved_away_paths());
-                    moved.any(|path| Some(&**path) == problem.location.file.as_deref())
+                    let Some(file) = &problem.location.file else { return false };
+                    self.planned_edits().any(|(_, edit)| edit.removes(file))
                 })
             }
             Scope::State => false,

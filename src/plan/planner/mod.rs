@@ -17,7 +17,7 @@ use super::node_repair::{
 };
 use super::replica_repair::{simulate_replica_repair, simulate_restore};
 use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
-use crate::base::problem::{Code, FixAction};
+use crate::base::problem::{Code, DefectSpecialCase, FixAction};
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, ForkKind, NodeIndex, Voters, state_changing_records};
 use crate::predict::{
@@ -140,6 +140,9 @@ impl Planner<'_> {
             Scope::Files => cause.nodes.iter().any(|&node| !self.cluster.nodes[node].is_loose()),
             Scope::Node if code == Code::REPLACED_VOTER_DIRECTORY => {
                 cause.nodes.iter().any(|&node| !self.cluster.nodes[node].has_records())
+            }
+            Scope::Node if cause.problem.special_case == Some(DefectSpecialCase::AppleDouble) => {
+                true
             }
             Scope::Node => {
                 matches!(

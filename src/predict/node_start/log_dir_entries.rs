@@ -8,7 +8,7 @@ use crate::evidence::log_dirs::{
 };
 use crate::evidence::{Node, NodeProfile};
 use crate::image::Image;
-use crate::log::file_name;
+use crate::log::{file_name, mark_if_apple_double};
 use crate::predict::partition_dirs::{
     DirClass, DirClassification, DirClassifications, DirStartupAction,
 };
@@ -46,7 +46,8 @@ fn check_files(disk: &LogDir, defects: &mut Vec<Defect>) {
     for path in disk.misnamed_files() {
         let name = file_name(&path);
         let summary = format!("{name} is not named after its offset, as Kafka requires");
-        defects.push(refusal(Code::MisnamedFile, path.clone(), summary).identified_by(name));
+        let defect = refusal(Code::MisnamedFile, path.clone(), summary).identified_by(name);
+        defects.push(mark_if_apple_double(defect, &path));
     }
 
     // Checked with Kafka 4.4.0: a missing or empty file does no harm.

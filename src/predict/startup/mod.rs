@@ -167,6 +167,11 @@ fn startup_events(log: &Log, defects: &Defects, drops_log: bool) -> Vec<StartupE
     if defects.is_empty() || defects.counts().any(|(code, ..)| code == Code::PartialLog) {
         return Vec::new();
     }
+    // Nor can a damaged archive: the node may have whatever is missing from it.
+    if log.archive_damage().is_some() {
+        return Vec::new();
+    }
+
     let refusals = defects.stored().iter().filter(|defect| prevents_start(log, defect));
     let mut events: Vec<_> = refusals
         .map(|defect| {

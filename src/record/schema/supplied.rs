@@ -55,6 +55,7 @@ impl SuppliedSchemas {
             initial_memory_budget: JAR_DECOMPRESSION_BUDGET,
             max_unpacked_bytes: JAR_DECOMPRESSION_BUDGET,
             keep_member_policy: retain_if_json,
+            inner_member_test: |_, _| false,
             segment_outliner: |_, _| Outlined::Refused,
         };
         let files = Storage::for_path(path, &ArchiveCache::default(), options)?;

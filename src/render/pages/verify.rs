@@ -273,7 +273,7 @@ fn log_end_row(cluster: &Cluster, index: NodeIndex) -> Row {
     let notes = [
         (
             is_damaged && node.has_records() && !cluster.damaged_headers.contains_key(&index),
-            "damaged",
+            if node.log.archive_damage().is_some() { "damaged archive" } else { "damaged" },
         ),
         (is_other_history, "diverged"),
         (is_unused, "taken for a backup"),

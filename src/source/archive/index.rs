@@ -3,15 +3,17 @@
 use super::excerpt::{Excerpt, ExcerptBuilder};
 use super::member::DeferredMember;
 use super::retain::{Chunk, RetainDecision};
+use super::survey::Surveyor;
 use super::tar::{self, TarEntry, TarEntryKind, TarInput, TarReader};
 use super::{
-    Archive, ArchiveDamage, FilePermissions, Member, MemberData, UnreadReason, resolve_member_path,
-    zip,
+    Archive, ArchiveDamage, FilePermissions, Member, MemberData, UnreadReason, is_apple_double,
+    resolve_member_path, zip,
 };
 use crate::source::{Bytes, MemoryBudget, fill_until_error};
+use std::io::Read as _;
 use std::ops::Bound;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 /// The memory cost of a member: in the index, and as a potential file of each log that a command
 /// has open at the same time.
@@ -41,9 +43,17 @@ impl Archive {
             self.is_over_budget = true;
             return false;
         }
+
+        // macOS adds these while it packs, so they were not on the node. Those in a bundle were.
+        if !self.is_bundle && is_apple_double(&name) && data.has_apple_double_magic() {
+            self.apple_double_dirs.extend(name.parent().map(Path::to_owned));
+            return true;
+        }
+
         let duplicate_count =
             self.members.get(&name).map_or(0, |earlier| earlier.duplicate_count.saturating_add(1));
-        self.members.insert(name, Member { size, data, permissions, duplicate_count });
+        let survey = OnceLock::new();
+        self.members.insert(name, Member { size, data, permissions, duplicate_count, survey });
         true
     }
 
@@ -68,6 +78,7 @@ impl Archive {
         while let Some(entry) = tar.next() {
             self.grow_budgets_capped(tar.archive_position());
             let dir = entry.name.parent().unwrap_or(Path::new(""));
+            let is_in_partition = data_partition.as_deref() == Some(dir);
             let data = match entry.kind {
                 TarEntryKind::Ignored => continue,
                 TarEntryKind::Directory => {
@@ -93,12 +104,15 @@ impl Archive {
                     Some(contents) if entry.sparse_regions.is_none() => {
                         borrow_member(contents, &entry)
                     }
-                    _ if data_partition.as_deref() == Some(dir) => {
+                    _ if is_in_partition && is_partition_file(&entry.name) => {
                         self.read_topic_file(&mut tar, &entry)
                     }
                     _ => {
                         let (data, decision) = self.read_unknown_file(&mut tar, &entry);
-                        if decision == RetainDecision::TopicData && contents.is_none() {
+                        if decision == RetainDecision::TopicData
+                            && contents.is_none()
+                            && !is_in_partition
+                        {
                             self.shrink_topic_files(dir);
                             data_partition = Some(dir.to_owned());
                         }
@@ -168,12 +182,16 @@ impl Archive {
         if decision == RetainDecision::TopicData {
             return (self.keep_excerpt(builder, entry.size), decision);
         }
-        (
-            MemberData::Unreadable(UnreadReason::other(
-                "it is ignored inside an archive; unpack it",
-            )),
-            decision,
-        )
+
+        // It may be an archive, and there is no second chance to look inside.
+        let rest = tar.take(if entry.sparse_regions.is_none() { u64::MAX } else { 0 });
+        let head: &[u8] = &buffered.bytes;
+        let surveyor = Surveyor {
+            name: &entry.name,
+            test: self.inner_member_test,
+            budget: &self.survey_budget,
+        };
+        (MemberData::Discarded(surveyor.survey_stream(&mut head.chain(rest))), decision)
     }
 
     /// Reads a file in a directory that is known to be a topic's.
@@ -226,7 +244,7 @@ impl Archive {
     fn shrink_topic_files(&mut self, dir: &Path) {
         let budget = self.topic_data_budget.clone();
         for (name, member) in self.members_in(dir) {
-            if member.size > MAX_ALWAYS_RETAINED_SIZE {
+            if member.size > MAX_ALWAYS_RETAINED_SIZE && is_partition_file(name) {
                 member.data = shrink(name, member.size, &member.data, &budget);
             }
         }
@@ -367,6 +385,15 @@ impl Archive {
 
 fn has_extension(name: &Path, extension: &str) -> bool {
     name.extension().is_some_and(|found| found == extension)
+}
+
+/// Whether a partition has files of this name. Somebody may have put one of its segments beside
+/// other files, such as `server.properties`.
+fn is_partition_file(path: &Path) -> bool {
+    match path.file_name().unwrap_or_default().as_encoded_bytes() {
+        b"leader-epoch-checkpoint" | b"partition.metadata" => true,
+        name => name.starts_with(b"0") && !name.ends_with(b".checkpoint"),
+    }
 }
 
 /// Whether a topic's file matters. With an outline, no offset index is needed.

@@ -35,6 +35,11 @@ impl DeferredMember {
         Self { tail: tail.into(), ..Self::new(container, raw) }
     }
 
+    /// Its bytes as they are in the zip.
+    pub(super) fn stored(&self) -> &[u8] {
+        self.stored_bytes.get(self.data_location.range.clone()).unwrap_or_default()
+    }
+
     fn decompress_all(&self, size: u64, budget: &MemoryBudget) -> MemberContent {
         let decompressed = self.decompressed.get_or_init(|| {
             if !budget.try_take(size) {
@@ -47,6 +52,19 @@ impl DeferredMember {
         let (bytes, damage) = decompressed.as_ref().map_err(UnreadReason::clone)?;
         let all = 0..bytes.len();
         Ok((Bytes::Slice(Arc::clone(bytes), all), damage.clone()))
+    }
+}
+
+impl MemberData {
+    pub(super) fn has_apple_double_magic(&self) -> bool {
+        const MAGIC: [u8; 4] = [0x00, 0x05, 0x16, 0x07];
+        match self {
+            Self::Plain { buffer, range, .. } => {
+                buffer.get(range.clone()).is_some_and(|bytes| bytes.starts_with(&MAGIC))
+            }
+            Self::Deferred(it) => it.data_location.head(&it.stored_bytes, MAGIC.len()) == MAGIC,
+            _ => false,
+        }
     }
 }
 
@@ -87,14 +105,30 @@ impl Archive {
                     );
                     Ok((Bytes::Owned(bytes.into()), None))
                 }
+                None if path.extension().is_some_and(|it| it == "index" || it == "timeindex") => {
+                    self.inflate_index(deferred, member.size)
+                }
                 None => deferred.decompress_all(member.size, &self.budget),
             },
             MemberData::Excerpt(_) => Err(UnreadReason::TopicData),
             MemberData::Released(released) => Ok((released.read(&self.path, path)?, None)),
+            MemberData::Discarded(_) => {
+                Err(UnreadReason::other("it is ignored inside an archive; unpack it"))
+            }
             MemberData::Unreadable(reason) => Err(reason.clone()),
             MemberData::Link { reason, .. } => Err(UnreadReason::Other(Arc::clone(reason))),
         };
         content.map_err(io::Error::other)
+    }
+
+    /// A running node preallocates 10 MiB for each active index. If those were kept, a few would
+    /// use up the budget.
+    fn inflate_index(&self, index: &DeferredMember, size: u64) -> MemberContent {
+        if size > self.budget.remaining() || !self.index_budget.try_take(size) {
+            return Err(UnreadReason::OverLimit);
+        }
+        let (bytes, damage) = index.data_location.decompress(&index.stored_bytes, size, size);
+        Ok((Bytes::Owned(bytes.into()), damage.map(Into::into)))
     }
 
     /// `None` unless an excerpt is all that was kept of a member.

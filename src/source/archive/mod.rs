@@ -13,6 +13,7 @@ mod index;
 mod member;
 mod released;
 mod retain;
+mod survey;
 mod tar;
 mod zip;
 
@@ -30,12 +31,13 @@ pub(crate) use index::member_cost;
 use member::DeferredMember;
 pub(crate) use released::Digests;
 pub(crate) use retain::RetainDecision;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, Read as _};
 use std::ops::{Bound, Range};
 use std::path::{Component, Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
+pub(crate) use survey::{MemberTest, Survey};
 use tar::{TarReader, count_bytes};
 
 /// The comment in the gzip header of a bundle.
@@ -68,12 +70,19 @@ pub(crate) struct Archive {
     members: BTreeMap<PathBuf, Member>,
     /// The directories that have entries of their own. Others exist only as parents.
     explicit_dirs: BTreeMap<PathBuf, Option<FilePermissions>>,
+    /// The directories to which macOS has added `._*` files. Those are not among the members.
+    apple_double_dirs: BTreeSet<PathBuf>,
     defects: Defects,
     /// The memory budget for everything derived from its contents.
     pub(super) budget: MemoryBudget,
     input_bytes_in_budget: u64,
     /// The remaining budget for probing deflated members.
     member_probe_budget: MemoryBudget,
+    /// The remaining budget for looking through inner archives.
+    survey_budget: MemoryBudget,
+    /// The remaining budget for inflating indexes, which are not kept.
+    index_budget: MemoryBudget,
+    inner_member_test: MemberTest,
     max_unpacked_bytes: u64,
     /// Whether reading was given up because of `max_unpacked_bytes`.
     is_over_unpack_limit: bool,
@@ -97,6 +106,8 @@ pub(crate) struct ArchiveOptions {
     pub(crate) max_unpacked_bytes: u64,
     /// Decides from its path and first bytes whether to keep a streamed member.
     pub(crate) keep_member_policy: fn(&Path, &[u8]) -> RetainDecision,
+    /// Is applied to the members of an inner archive as it streams by.
+    pub(crate) inner_member_test: MemberTest,
     /// Shortens the streamed segments of topics.
     pub(crate) segment_outliner: Outliner,
 }
@@ -125,6 +136,7 @@ struct Member {
     permissions: Option<FilePermissions>,
     /// The number of earlier members with the same name.
     duplicate_count: u64,
+    survey: OnceLock<Survey>,
 }
 
 #[derive(Clone, Debug)]
@@ -137,6 +149,8 @@ enum MemberData {
     Excerpt(Arc<Excerpt>),
     /// Read from the archive again on demand.
     Released(Arc<released::ReleasedMember>),
+    /// Not kept from a stream. If it was an archive, only this is known of its members.
+    Discarded(Survey),
     /// Why it cannot be read.
     Unreadable(UnreadReason),
     /// A symbolic link that leads to no file in the archive, and so cannot be read.
@@ -156,7 +170,7 @@ enum ArchiveFormat {
 impl ArchiveFormat {
     /// Detects the format from the first bytes.
     fn detect(bytes: &[u8]) -> Option<Self> {
-        if bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"PK\x05\x06") {
+        if Self::is_zip(bytes) {
             return Some(Self::Zip);
         }
         if let Some(compression) = Compression::detect(bytes) {
@@ -173,6 +187,15 @@ impl ArchiveFormat {
         }
         is_tar(bytes).then_some(Self::Tar)
     }
+
+    fn is_zip(bytes: &[u8]) -> bool {
+        bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"PK\x05\x06")
+    }
+}
+
+/// Whether a file is named like those in which macOS keeps the attributes of another file.
+pub(crate) fn is_apple_double(path: &Path) -> bool {
+    path.file_name().is_some_and(|name| name.as_encoded_bytes().starts_with(b"._"))
 }
 
 /// Detects a tar header by its magic or, for older formats, its checksum.
@@ -224,10 +247,14 @@ impl Archive {
             sealed_member_reason: None,
             members: BTreeMap::new(),
             explicit_dirs: BTreeMap::new(),
+            apple_double_dirs: BTreeSet::new(),
             defects: Defects::default(),
             budget: MemoryBudget::new(options.initial_memory_budget),
             input_bytes_in_budget: INPUT_BYTES_IN_INITIAL_BUDGET,
             member_probe_budget: MemoryBudget::new(INITIAL_PROBE_BUDGET),
+            survey_budget: MemoryBudget::new(INITIAL_PROBE_BUDGET.min(options.max_unpacked_bytes)),
+            index_budget: MemoryBudget::new(options.max_unpacked_bytes),
+            inner_member_test: options.inner_member_test,
             max_unpacked_bytes: options.max_unpacked_bytes,
             is_over_unpack_limit: false,
             is_over_budget: false,
@@ -338,6 +365,7 @@ impl Archive {
         self.topic_data_budget.add(for_topics.saturating_mul(TOPIC_DATA_PER_INPUT_BYTE));
         self.input_bytes_in_budget = self.input_bytes_in_budget.saturating_add(more);
         self.budget.add(more.saturating_mul(BUDGET_PER_INPUT_BYTE));
+        self.survey_budget.add(more.saturating_mul(BUDGET_PER_INPUT_BYTE));
         self.member_probe_budget.add(more.saturating_mul(BUDGET_PER_INPUT_BYTE));
     }
 
@@ -380,6 +408,14 @@ impl Archive {
 
     pub(crate) fn member_count(&self) -> usize {
         self.members.len()
+    }
+
+    /// Whether unpacking it on Linux would leave `._*` files in or below a directory.
+    pub(crate) fn has_apple_doubles_in(&self, dir: &Path) -> bool {
+        let Ok(relative) = dir.strip_prefix(&self.path) else { return false };
+        let from_dir = (Bound::Included(relative), Bound::Unbounded);
+        let first = self.apple_double_dirs.range::<Path, _>(from_dir).next();
+        first.is_some_and(|found| found.starts_with(relative))
     }
 
     fn report_damage(&mut self, damage: ArchiveDamage) {
@@ -426,7 +462,10 @@ impl Archive {
                 )
             }
             MemberData::Deferred(deferred) => deferred.data_location.is_deflated,
-            MemberData::Excerpt(_) | MemberData::Unreadable(_) | MemberData::Link { .. } => false,
+            MemberData::Excerpt(_)
+            | MemberData::Discarded(_)
+            | MemberData::Unreadable(_)
+            | MemberData::Link { .. } => false,
         })
     }
 

@@ -124,6 +124,11 @@ impl<S: TarInput> TarReader<S> {
     }
 
     pub(super) fn report_damage(&mut self, message: impl Into<String>) {
+        /// A small stream can unpack to millions of bad headers.
+        const MAX_DAMAGES: usize = 1000;
+        if self.damages.len() == MAX_DAMAGES {
+            return;
+        }
         self.damages.push(ArchiveDamage {
             position: self.stream.archive_position(),
             message: message.into(),

@@ -103,6 +103,15 @@ impl DataLocation {
         (packed, Self { range, is_deflated: true, expected_crc: crc.sum() })
     }
 
+    /// At most `limit` bytes from the start of the member.
+    pub(super) fn head(&self, bytes: &[u8], limit: usize) -> Vec<u8> {
+        if self.is_deflated {
+            return self.decompress(bytes, u64::MAX, limit as u64).0;
+        }
+        let stored = bytes.get(self.range.clone()).unwrap_or_default();
+        stored.get(..limit).unwrap_or(stored).to_vec()
+    }
+
     /// Decompresses at most `limit` bytes, and describes any damage.
     pub(super) fn decompress(
         &self,

@@ -6,7 +6,7 @@ use crate::base::text::{counted, join_and};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::read_if_config;
 use crate::diagnosis::config_files::ConfigFilesAudit;
-use crate::log::ServerProperties;
+use crate::log::{ServerProperties, is_unrelated_archive};
 use crate::render::{Page, Tone, describe_not_checked};
 use crate::source::Storage;
 use std::path::PathBuf;
@@ -38,11 +38,15 @@ pub(crate) fn read_all(
         if found.is_empty() {
             found = global.read_config_archive(path);
         }
-        if found.is_empty() {
+        if found.is_empty() && (paths.len() == 1 || !is_unrelated_archive(path)) {
             return Ok(None);
         }
         files.extend(found.into_iter().map(ServerProperties::into_complete));
     }
+    if files.is_empty() && !paths.is_empty() {
+        return Ok(None);
+    }
+
     // The others are what they should be, so the error must be about this path alone.
     for path in missing {
         files.push(ServerProperties::read_from_disk(path)?);

@@ -67,9 +67,17 @@ fn command_for_paths(report: &CheckReport<'_>, name: &[&str], global: &GlobalArg
     global.suggested_command(&[name, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>()].concat())
 }
 
+/// Only the paths, since standard error has the reasons and the advice.
 fn unreadable_rows(report: &CheckReport<'_>) -> Vec<Row> {
-    let errors = report.read_errors.iter().take(super::MAX_LISTED_UNREADABLE);
-    errors.map(|error| Row::new("Not read", error.to_string()).with_tone(Tone::Error)).collect()
+    let mut rows = Vec::new();
+    for error in report.read_errors.iter().take(super::MAX_LISTED_UNREADABLE) {
+        let text = match &error.location().file {
+            Some(path) => path.display().to_string(),
+            None => error.to_string(),
+        };
+        rows.push(Row::new("Not read", text).with_tone(Tone::Error));
+    }
+    rows
 }
 
 fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page) {
@@ -147,7 +155,7 @@ fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> Str
         // An all-clear would contradict the error that the user is looking at.
         situation
     } else if !report.read_errors.is_empty() {
-        "No problems found in the files that could be read.".to_owned()
+        assessment.diagnosis.partly_read_lines().join(" ")
     } else if finds_no_damage(report, assessment) {
         no_damage_headline(assessment)
     } else if !filter.only_codes.is_empty() {

@@ -234,13 +234,14 @@ impl Misconfiguration {
 }
 
 impl From<Mistake> for Misconfiguration {
-    fn from(Mistake { key, certainty, fault, fix, fingerprint, .. }: Mistake) -> Self {
+    fn from(Mistake { check, key, certainty, fault, fix, fingerprint, .. }: Mistake) -> Self {
         let is_refused = certainty == Certainty::Certain;
         Self {
             key,
             detail: fault,
             fix: fix.into(),
-            is_refused,
+            // The node's own file may be in another encoding than this one.
+            is_refused: is_refused && check != checks::Check::Encoding,
             severity: if is_refused { Severity::Error } else { Severity::Warning },
             fingerprint,
         }

@@ -44,6 +44,7 @@ named! {
         Variable = "variable",
         Class = "class",
         ByteOrderMark = "byte-order-mark",
+        Encoding = "encoding",
         Limit = "limit",
         Retention = "retention",
         CleanerBuffer = "cleaner-buffer",

@@ -15,6 +15,7 @@ const ACL_STORE: &str = "authorizer.zookeeper.url";
 const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
 
 pub(super) fn check(checker: &mut Checker<'_>) {
+    check_encoding(checker);
     for (key, value) in checker.settings.values.clone() {
         check_byte_order_mark(checker, key);
         if let Some(known) = definition(ConfigResourceType::BROKER, key)
@@ -101,6 +102,17 @@ fn may_have_provider(checker: &Checker<'_>, provider: &str) -> bool {
     has_class && listed.split(',').any(|name| name.trim() == provider)
 }
 
+// Java: Properties.load reads one character per byte, so it finds none of the keys.
+fn check_encoding(checker: &mut Checker<'_>) {
+    if checker.settings.file.is_some_and(|file| file.is_utf16) {
+        let fault = "server.properties is in UTF-16: either it was converted in copying, or Kafka \
+                     would refuse it";
+        let fix = "check the file on the node. If it is in UTF-16 there too, save it as UTF-8 \
+                   without a byte order mark. Otherwise, copy it again";
+        checker.refuse(Check::Encoding, "encoding", fault, fix);
+    }
+}
+
 // Java: Properties.load takes the mark as a part of the first key. Before a comment it does no
 // harm.
 fn check_byte_order_mark(checker: &mut Checker<'_>, marked_key: &str) {
@@ -112,7 +124,8 @@ fn check_byte_order_mark(checker: &mut Checker<'_>, marked_key: &str) {
     let is_needed = key == ROLES || (key == "node.id" && !checker.is_set("broker.id"));
     let certainty = if is_needed { Certainty::Certain } else { Certainty::Doubtful };
     let fault = format!("Kafka ignores {key}, because a byte order mark precedes it");
-    let fix = "save the file without a byte order mark";
+    let fix = "check the file on the node, since copying may have added the mark. If it is there \
+               too, save the file without it";
     checker.report(certainty, Check::ByteOrderMark, key, fault, fix);
     checker.unusable_keys.insert(key.to_owned());
 }

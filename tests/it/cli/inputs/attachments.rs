@@ -12,34 +12,34 @@ use std::fs::{self, File};
 use std::io::Write as _;
 use std::path::Path;
 
-const XZ: &[u8] = b"\xfd7zXZ\0 and more";
+pub(super) const XZ: &[u8] = b"\xfd7zXZ\0 and more";
 const CUT_ZIP: &[u8] = b"PK\x03\x04 and no more";
 
-fn gzip(bytes: &[u8]) -> Vec<u8> {
+pub(super) fn gzip(bytes: &[u8]) -> Vec<u8> {
     let mut encoder = GzEncoder::new(Vec::new(), Compression::fast());
     encoder.write_all(bytes).unwrap();
     encoder.finish().unwrap()
 }
 
-fn tar_gz(dir: &Path) -> Vec<u8> {
+pub(super) fn tar_gz(dir: &Path) -> Vec<u8> {
     let mut tar = Vec::new();
     write_tar(dir, &mut tar);
     gzip(&tar)
 }
 
-fn write_file(path: &Path, content: impl AsRef<[u8]>) {
+pub(super) fn write_file(path: &Path, content: impl AsRef<[u8]>) {
     fs::create_dir_all(path.parent().unwrap()).unwrap();
     fs::write(path, content).unwrap();
 }
 
-fn write_log_dir(dir: &Path) {
+pub(super) fn write_log_dir(dir: &Path) {
     write(&dir.join("__cluster_metadata-0"), &cluster());
     write_file(&dir.join("meta.properties"), "version=1\nnode.id=1\ncluster.id=c\n");
 }
 
 /// Checks that exactly the `expected` file is named, and that only then the checks fail.
 #[track_caller]
-fn assert_unread(ticket: &Path, expected: Option<&str>) {
+pub(super) fn assert_unread(ticket: &Path, expected: Option<&str>) {
     let answer = run_json(&["audit", arg(ticket)]);
     let unread = items(&answer["unreadable"]);
     assert_eq!(unread.len(), usize::from(expected.is_some()), "{expected:?}: {unread:?}");
@@ -91,14 +91,6 @@ fn file_that_is_not_read_is_named_unless_it_is_not_ours() {
             assert_eq!(kraftlens(["info", arg(&paths[0]), arg(&paths[1])]).status, 2, "{name}");
         }
     }
-}
-
-#[test]
-fn tar_without_an_extension_is_searched() {
-    let temp = tempfile::tempdir().unwrap();
-    write_log_dir(&temp.path().join("data"));
-    write_tar(&samples().join("broken"), File::create(temp.path().join("node2")).unwrap());
-    assert_eq!(items(&run_json(&["audit", arg(temp.path())])["clusters"]).len(), 2);
 }
 
 #[test]

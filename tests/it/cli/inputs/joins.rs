@@ -83,7 +83,7 @@ fn segment_that_is_cut_before_its_snapshot_is_asked_for_again() {
         let answer = only_cluster(&["verify", arg(temp.path())]);
         assert_eq!(codes(&answer), ["cut-batch"]);
         let problem = problems(&answer)[0];
-        assert_eq!(problem["fixes"].to_string().contains("copy the segment"), is_asked_for);
+        assert_eq!(problem["fixes"].to_string().contains("copy it again"), is_asked_for);
         assert_eq!(problem["summary"].to_string().contains("running node"), !is_asked_for);
     }
 }

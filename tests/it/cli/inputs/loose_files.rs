@@ -259,7 +259,7 @@ fn lagging_node_does_not_get_the_later_files_of_another() {
 
             let answer = kraftlens(["verify", arg(folder.path())]);
             assert_eq!(answer.status, 2, "{}", answer.out);
-            assert!(answer.out.contains(&format!("{short_name}: ")), "{}", answer.out);
+            assert!(answer.out.contains(&format!("{short_name}\n")), "{}", answer.out);
             assert!(answer.err.contains("a folder of its own"), "{}", answer.err);
             let topics = run_json(&["list", arg(folder.path()), "topics"]);
             assert_eq!(topics["source"]["offset"], 484_208);

@@ -4,6 +4,7 @@ pub(crate) mod archives;
 mod attachments;
 pub(crate) mod blind_gates;
 mod copies;
+mod in_transit;
 mod joins;
 mod loose_files;
 mod parts;
