@@ -239,6 +239,7 @@ impl Seeds {
                 "# c\n! c\r\n a = b\nc:d\ne f\\\n   g\n\\u00e9\\=x=\\t\\n\nempty\n",
                 "controller.quorum.voters=1@a:9093,2@[::1]:9093, 3@c:1",
                 "1,2,3",
+                "a\0=\0b\0",
                 "process.roles=broker,controller\nnode.id=1\ncontroller.listener.names=C\n\
                  controller.quorum.voters=1@a:9093\nlisteners=B://0.0.0.0:9092,C://[::1]:9093\n\
                  advertised.listeners=B://a:9092\ninter.broker.listener.name=B\n\
@@ -278,7 +279,7 @@ impl Seeds {
     }
 
     /// Small directories of the samples as archives: tars whose checksums the target fixes (and
-    /// optionally gzips), and gzip, zstd and zip files that it uses unchanged.
+    /// optionally gzips), and gzip, zstd and zip files that it uses unchanged or nests.
     fn archives(&self) -> Vec<Vec<u8>> {
         let dirs = self.small_dirs().into_iter();
         let forms = dirs.flat_map(|(dir, files)| {
@@ -291,6 +292,9 @@ impl Seeds {
                 chosen(0, &make_gzip(&tar)),
                 chosen(0, &zstd),
                 chosen(0, &make_zip(dir, &files)),
+                chosen(64 | 8, &tar),
+                chosen(128 | 24, &tar),
+                chosen(192, &make_zip(dir, &files)),
             ]
         });
         forms.collect()
@@ -313,6 +317,7 @@ fn make_tar(dir: &str, files: &[(&str, &[u8])]) -> Vec<u8> {
     for (name, bytes) in files.iter().take(2) {
         add(&format!("{dir}/{name}"), tar::EntryType::Regular, bytes);
     }
+    add(&format!("{dir}/._quorum-state"), tar::EntryType::Regular, &[0, 5, 0x16, 7]);
     let long = format!("{}/quorum-state", "a".repeat(120));
     add(&long, tar::EntryType::Regular, b"{}");
     if let Some((name, _)) = files.first() {

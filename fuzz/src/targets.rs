@@ -798,8 +798,8 @@ fn update_tar_checksums(bytes: &mut [u8]) {
     }
 }
 
-/// An archive of arbitrary bytes. The first byte chooses whether tar checksums are fixed and
-/// whether it is then gzipped.
+/// An archive of arbitrary bytes. The first byte chooses whether tar checksums are fixed, whether
+/// it is then gzipped, and whether it is put inside a zip or a tar.zst.
 pub fn archive(data: &[u8]) {
     let Some((choice, rest)) = choice(data) else {
         return;
@@ -815,7 +815,16 @@ pub fn archive(data: &[u8]) {
         gzip.write_all(&bytes).expect("writing to memory");
         bytes = gzip.finish().expect("writing to memory");
     }
+    if choice & 64 != 0 {
+        bytes = crate::zip::zip([("inner".to_owned(), bytes)], choice & 128 != 0);
+    } else if choice & 128 != 0 {
+        bytes = wrap_in_tar_zst(bytes);
+    }
+
     with_files(&[("archive".into(), bytes)], |dir| {
+        // A search of the folder has only the content to go by.
+        black_box(collect(&[dir.to_owned()], &[], &options(choice)));
+
         let path = dir.join("archive");
         read_as_series(&path, &options(choice));
         let evidence = collect(std::slice::from_ref(&path), &[], &options(choice));
@@ -823,6 +832,17 @@ pub fn archive(data: &[u8]) {
             assert!(node.path().starts_with(&path), "{} is inside", node.path().display());
         }
     });
+}
+
+/// Pads the member, since only a large one is examined as it streams by.
+fn wrap_in_tar_zst(mut member: Vec<u8>) -> Vec<u8> {
+    member.resize(member.len().max(65 << 10), 0);
+    let mut header = tar::Header::new_gnu();
+    header.set_size(member.len() as u64);
+    let mut tar = tar::Builder::new(Vec::new());
+    tar.append_data(&mut header, "inner", &*member).expect("writing to memory");
+    let tar = tar.into_inner().expect("writing to memory");
+    zstd::encode_all(&*tar, 1).expect("writing to memory")
 }
 
 /// Reads the periods of a bundle, and joins the copies if there are several.
