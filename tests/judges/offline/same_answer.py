@@ -33,14 +33,19 @@ spoiled   If an archive that makes a check fail is encrypted, emptied, cut or pr
           the check still fails, or names that file.
 strangers Loose files of two clusters, in different folders, never give one diagnosis, unless its
           first lines say that the join is assumed.
+blameless A healthy node, cut in an archive or packed with unrelated files, never gets
+          `cannot-start`, `do-not-start` or a repair. The cut one fails the checks, and no startup
+          is predicted from it. The unrelated files change neither the status nor the problems.
 
-The laws read statuses and JSON. They compare some sentences, and look for only one word.
+Intact archives get random names, since only their content may count.
+The laws read statuses and JSON. They compare some sentences, and look for only two words.
 """
 
 import collections
 import functools
 import gzip
 import json
+import lzma
 import os
 import random
 import re
@@ -196,6 +201,32 @@ def pack(folder, form):
     return Path(shutil.make_archive(folder, kind, folder.parent, folder.name))
 
 
+ARCHIVE_NAMES = [
+    "{name}",
+    "node2",
+    "kafka2.example.com",
+    "{name}.txt",
+    "node2.log.tgz",
+    "a (1).bin",
+]
+
+
+def disguise(rng, path):
+    """Renames an intact archive at random. A folder keeps its name."""
+    if path.is_dir():
+        return path
+    return path.rename(path.with_name(rng.choice(ARCHIVE_NAMES).format(name=path.name)))
+
+
+def send(rng, path):
+    """Disguises an archive, and returns it or a folder in which it has to be found."""
+    if path.is_dir():
+        return path
+    inbox = path.with_name("inbox")
+    inbox.mkdir()
+    return rng.choice([inbox, disguise(rng, path.rename(inbox / path.name))])
+
+
 def flip(rng, data):
     """Damages the last byte of the first batch, which its CRC covers."""
     at = 11 + struct.unpack_from(">i", data, 8)[0]
@@ -268,6 +299,8 @@ def packing(rng, work):
             for name, data in files.items():
                 archive.writestr(name, data)
 
+    if form != "arguments":
+        paths = [send(rng, paths[0])]
     said, errors = answers(paths)
     wrong = []
     for (command, answer), error in zip(said.items(), errors):
@@ -519,7 +552,7 @@ def ticket(rng, work, files, side_files=()):
         return [folder / it for it in rng.sample(list(files), len(files))], f"{layout}, {form}"
     for path in files:
         write(folder, CLUTTER[clutter](path))
-    return [pack(folder, form)], f"{layout}, with {clutter}, {form}"
+    return [send(rng, pack(folder, form))], f"{layout}, with {clutter}, {form}"
 
 
 def describe(files):
@@ -564,7 +597,7 @@ def twice(rng, work):
     good, flawed = rng.sample([name, name.replace(".", " (1).")], 2)
     folder = write(work / "ticket", {**files, good: files[name], flawed: other})
     form = rng.choice(["folder", "zip", "arguments"])
-    paths = sorted(folder.iterdir()) if form == "arguments" else [pack(folder, form)]
+    paths = sorted(folder.iterdir()) if form == "arguments" else [send(rng, pack(folder, form))]
 
     wrong = []
     if answer("list", paths, None, None)[1] != answer("list", whole, None, None)[1]:
@@ -646,7 +679,7 @@ def nothing(rng, work):
         path = write(work / "disk", small)
     else:
         path = write(work / "disk", {**small, f"{METADATA}/{0:020}.log": b""})
-    other = pack(path, "tar.gz")
+    other = disguise(rng, pack(path, "tar.gz"))
     if rng.random() < 0.5:
         run_plain("bundle", path, "--out", other, "--reveal", "--force")
 
@@ -836,9 +869,14 @@ def spoiled(rng, work):
     kind = rng.choice(["tar", "gztar", "zip", "zip"])
     archive = Path(shutil.make_archive(folder / "outage", kind, work / "outage"))
 
+    renamed = disguise(rng, archive)
+    for paths in [folder], rng.sample([renamed, node], 2):
+        if run_plain(*check, *paths).returncode == 0:
+            return f"{check[0]} passes although {renamed.name} has a damaged segment"
+
+    # Once it is spoiled, only its name may show what it was.
+    renamed.rename(archive)
     paths = rng.choice([[folder], [archive, node], [node, archive]])
-    if run_plain(*check, *paths).returncode == 0:
-        return f"{check[0]} passes although {archive.name} has a damaged segment"
     how = spoil(rng, archive)
     after = run_plain(*check, *paths)
     if after.returncode == 0 and archive.name not in after.stdout + after.stderr:
@@ -868,7 +906,7 @@ def strangers(rng, work):
     if form == "arguments":
         paths = sorted(work.glob("ticket/*/*"))
     else:
-        paths = [pack(work / "ticket", form)]
+        paths = [send(rng, pack(work / "ticket", form))]
 
     command = rng.choice(["info", "audit", "verify"])
     _, document, errors = run(command, *paths)
@@ -878,6 +916,77 @@ def strangers(rng, work):
         first_lines = run_plain(command, *paths).stdout.split("\n\n")[0]
         if "assumes" not in first_lines or "assumes" not in document["clusters"][0]["headline"]:
             return f"{describe(names)}, {form}: {command} takes them for one cluster"
+
+
+def add_unrelated_files(rng, node, work):
+    """Adds what people and their tools pack along with a node, and returns what that is."""
+    kinds = rng.sample(["._ files", "logs", "certs", "heap dump"], rng.randint(1, 3))
+    # A reader of a stream may treat small and large members differently.
+    noise = rng.randbytes(rng.choice([100, 200_000]))
+    contents = {
+        "logs": {"server.log": SERVER_LOG, "server.log.1.gz": gzip.compress(noise.hex().encode())},
+        "certs": {"kafka.keystore.jks": noise, "client.properties": b"security.protocol=SSL\n"},
+    }
+    for name, files in contents.items():
+        if name in kinds:
+            kind = rng.choice(["tar", "gztar", "zip"])
+            shutil.make_archive(node / name, kind, write(work / name, files))
+    if "heap dump" in kinds:
+        write(node, {"heap.hprof.xz": lzma.compress(noise)})
+    if "._ files" in kinds:
+        for path in list(node.rglob("*")):
+            path.with_name("._" + path.name).write_bytes(MAC_STUB)
+    return "with " + " and ".join(kinds)
+
+
+def blame(paths):
+    """The verdicts and the steps that hold something against a node."""
+    verdicts = {verdict for _, _, verdict, _ in judged("audit", paths)[1] or []}
+    return sorted(verdicts & {"cannot-start", "do-not-start"}) + orders(paths)
+
+
+def pack_in_any_order(rng, node):
+    """The order of a tar depends on the file system, and decides what a cut leaves."""
+    archive = node.with_suffix(rng.choice([".tar", ".tgz"]))
+
+    def add(tar, path):
+        tar.add(path, path.relative_to(node.parent), recursive=False)
+        children = sorted(path.iterdir()) if path.is_dir() else []
+        for child in rng.sample(children, len(children)):
+            add(tar, child)
+
+    with tarfile.open(archive, "w" if archive.suffix == ".tar" else "w:gz") as tar:
+        add(tar, node)
+    return archive
+
+
+def blameless(rng, work):
+    done = [it for it in clusters("operation") if it.name.endswith(("-done", "-stopped"))]
+    while True:
+        healthy = rng.choice(nodes(rng.choice(done)))
+        others = rng.choice([[], [it for it in nodes(healthy.parent) if it != healthy]])
+        expected = judged("audit", [healthy, *others])
+        if expected[0] == 0 and not blame([healthy, *others]):
+            break
+
+    node = copy_tree(healthy, work / "node")
+    is_cut = rng.random() < 0.5
+    how = "cut" if is_cut else add_unrelated_files(rng, node, work)
+    archive = pack(node, "zip") if rng.random() < 0.25 else pack_in_any_order(rng, node)
+    if is_cut:
+        # A tar is complete without the zeros that pad it.
+        os.truncate(archive, rng.randrange(1, len(archive.read_bytes().rstrip(b"\0"))))
+    paths = [archive if is_cut else send(rng, archive), *others]
+
+    wrong = blame(paths)
+    if is_cut:
+        wrong += [f"{it} passes" for it in ("audit", "verify") if run(it, *paths)[0] == 0]
+        if "Startup" in run_plain("verify", archive).stdout:
+            wrong.append("a startup is predicted")
+    elif judged("audit", paths) != expected:
+        wrong.append("another answer from audit")
+    if wrong:
+        return f"{archive.name}, {how}, beside {len(others)} nodes: {', '.join(wrong)}"
 
 
 LAWS = [
@@ -895,6 +1004,7 @@ LAWS = [
     bundles,
     spoiled,
     strangers,
+    blameless,
 ]
 
 if __name__ == "__main__":
