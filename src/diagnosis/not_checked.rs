@@ -39,6 +39,8 @@ pub enum NotChecked {
     JaasFile,
     /// The records before the newest snapshot were skipped.
     OlderRecords,
+    /// A phrase that names the server logs among the files.
+    ServerLogs(String),
     /// A phrase about this input, on which no decision depends.
     Other(String),
 }
@@ -50,7 +52,7 @@ impl NotChecked {
             Self::ServerProperties => "server.properties",
             Self::JaasFile => "the JAAS file",
             Self::OlderRecords => "older records that Kafka does not load (use `verify`)",
-            Self::Other(phrase) => phrase,
+            Self::ServerLogs(phrase) | Self::Other(phrase) => phrase,
         }
     }
 }

@@ -467,6 +467,13 @@ fn ranked_cluster_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Ve
             Priority::High,
             Row::new("Not checked", diagnosis.not_checked.iter().join(", ")),
         ));
+    } else {
+        // A server log may show what led to the error.
+        for entry in &diagnosis.not_checked {
+            if let NotChecked::ServerLogs(logs) = entry {
+                rows.push((Priority::Essential, Row::new("Not checked", logs.clone())));
+            }
+        }
     }
     rows
 }

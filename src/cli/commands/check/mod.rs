@@ -188,7 +188,7 @@ impl<'a> CheckRequest<'a> {
             logs += &format!(" and {}", counted(paths.len() - 1, "other log", "other logs"));
         }
         let unpack = if Storage::Disk.is_file(first) { "" } else { "unpack it, and " };
-        Some(NotChecked::Other(format!("{logs} ({unpack}use `audit --server-log`)")))
+        Some(NotChecked::ServerLogs(format!("{logs} ({unpack}use `audit --server-log`)")))
     }
 
     /// Whether `--only` and `--ignore` allow a code.
