@@ -149,7 +149,7 @@ pub(crate) fn compare_secrets(
         }
         return new_log.secret_change_since(old.offset, new_record);
     }
-    if old_log.side_files().cluster_id()? != new_log.side_files().cluster_id()? {
+    if !are_of_one_cluster(old_log, new_log)? {
         return None;
     }
 
@@ -157,7 +157,7 @@ pub(crate) fn compare_secrets(
     let old_end = last_offset(old_log)?;
     let new_end = last_offset(new_log)?;
     let are_exact = [&old, &new].iter().all(|it| !it.in_snapshot && it.after.is_none());
-    if have_different_batches(old_log, new_log, old_end.min(new.offset)) {
+    if have_same_batch(old_log, new_log, old_end.min(new.offset)) == Some(false) {
         return are_exact.then_some(SecretChange::SET_AGAIN);
     }
     let change = if new.offset > old_end {
@@ -179,13 +179,22 @@ fn last_offset(log: &Log) -> Option<Offset> {
     Some(log.cutoff_offset().map_or(last, |cutoff| cutoff.min(last)))
 }
 
-/// Whether two logs have gone separate ways by this offset, as after a restore.
-fn have_different_batches(one: &Log, other: &Log, offset: Offset) -> bool {
+/// `None` if neither their `meta.properties` nor their records tell.
+fn are_of_one_cluster(one: &Log, other: &Log) -> Option<bool> {
+    if let [Some(id), Some(other_id)] = [one, other].map(|log| log.side_files().cluster_id()) {
+        return Some(id == other_id);
+    }
+    have_same_batch(one, other, last_offset(one)?.min(last_offset(other)?))
+}
+
+/// False if two logs have gone separate ways by this offset, as after a restore. `None` if one of
+/// them lacks it.
+fn have_same_batch(one: &Log, other: &Log, offset: Offset) -> Option<bool> {
     let [one, other] = [one, other].map(|log| {
         let batch = log.trusted_batch_at(offset).filter(|batch| !batch.is_inferred())?;
         Some((batch.header.epoch, batch.header.max_timestamp))
     });
-    one.zip(other).is_some_and(|(one, other)| one != other)
+    Some(one? == other?)
 }
 
 /// Splits a field into named subfields. If a record repeats a name, the second becomes `NAME#2`.

@@ -8,7 +8,10 @@
 use crate::base::ids::Offset;
 use crate::log::batch::torn_tail::uncompressed_records;
 use crate::log::{BaseSnapshot, Batch, Log, LogOptions, Moment, MomentRange, Record};
-use crate::record::{self, ConfigRecord, Frame, MetadataRecord, UserScramCredentialRecord};
+use crate::record::{
+    self, AbortTransactionRecord, BeginTransactionRecord, ConfigRecord, EndTransactionRecord,
+    Frame, MetadataRecord, UserScramCredentialRecord,
+};
 use crate::source::RecordRef;
 use foldhash::HashMap;
 use std::borrow::Cow;
@@ -93,6 +96,9 @@ enum Effect<'a> {
     Sets(Key<'a>, Secret<'a>),
     /// This includes removals: what is set again afterwards is compared with its last value.
     SetsNothing,
+    BeginsTransaction,
+    EndsTransaction,
+    AbortsTransaction,
     Unknown,
 }
 
@@ -100,6 +106,9 @@ impl<'a> Effect<'a> {
     fn of(record: &Record<'a>) -> Self {
         match record.api_key() {
             Some(ConfigRecord::API_KEY | UserScramCredentialRecord::API_KEY) => {}
+            Some(BeginTransactionRecord::API_KEY) => return Self::BeginsTransaction,
+            Some(EndTransactionRecord::API_KEY) => return Self::EndsTransaction,
+            Some(AbortTransactionRecord::API_KEY) => return Self::AbortsTransaction,
             Some(_) => return Self::SetsNothing,
             None => return Self::Unknown,
         }
@@ -151,12 +160,21 @@ impl SecretChanges {
     }
 }
 
+/// What a record of an open transaction has replaced.
+struct Overwritten<'a> {
+    offset: Offset,
+    key: Key<'a>,
+    previous: Option<Secret<'a>>,
+}
+
 /// One pass over the segments.
 struct Scanner<'a> {
     log: &'a Log,
     changes: SecretChanges,
     stretch: Range<Offset>,
     last_values: HashMap<Key<'a>, Secret<'a>>,
+    /// `None` unless a transaction that began in this stretch is open.
+    transaction: Option<Vec<Overwritten<'a>>>,
     /// The end of the base snapshot, until its values are needed.
     unread_snapshot_end: Option<Offset>,
 }
@@ -168,6 +186,7 @@ impl<'a> Scanner<'a> {
             changes: SecretChanges::default(),
             stretch: Offset(0)..Offset(0),
             last_values: HashMap::default(),
+            transaction: None,
             unread_snapshot_end: log.snapshot().and_then(|file| file.kind.snapshot_end()),
         };
         for batch in log.folded_applicable_batches() {
@@ -183,6 +202,24 @@ impl<'a> Scanner<'a> {
     fn begin_stretch(&mut self, start: Offset) {
         self.changes.stretches.push(std::mem::replace(&mut self.stretch, start..start));
         self.last_values = HashMap::default();
+        self.transaction = None;
+    }
+
+    /// Its records never took effect, so they are neither a change nor the previous value of one.
+    fn abort_transaction(&mut self) {
+        let Some(records) = self.transaction.take() else {
+            self.last_values = HashMap::default();
+            return;
+        };
+        for Overwritten { offset, key, previous } in records.into_iter().rev() {
+            if let Some(offsets) = self.changes.offsets_by_key.get_mut(&key.clone().into_owned()) {
+                offsets.pop_if(|last| *last == offset);
+            }
+            match previous {
+                Some(secret) => self.last_values.insert(key, secret),
+                None => self.last_values.remove(&key),
+            };
+        }
     }
 
     fn add_batch(&mut self, batch: &Batch<'a>) {
@@ -197,6 +234,9 @@ impl<'a> Scanner<'a> {
                 match Effect::of(&record) {
                     Effect::Sets(key, secret) => self.add_record(&record, key, secret),
                     Effect::SetsNothing => {}
+                    Effect::BeginsTransaction => self.transaction = Some(Vec::new()),
+                    Effect::EndsTransaction => self.transaction = None,
+                    Effect::AbortsTransaction => self.abort_transaction(),
                     Effect::Unknown => return self.begin_stretch(end),
                 }
             }
@@ -211,7 +251,12 @@ impl<'a> Scanner<'a> {
             self.read_snapshot();
         }
 
-        let change = match self.last_values.insert(key.clone(), secret) {
+        let previous = self.last_values.insert(key.clone(), secret);
+        if let Some(records) = &mut self.transaction {
+            records.push(Overwritten { offset: record.offset, key: key.clone(), previous });
+        }
+
+        let change = match previous {
             _ if secret.is_masked => SecretChange::from_mark(record),
             Some(previous) if !previous.is_masked => Some(SecretChange {
                 salt: previous.salt != secret.salt,
