@@ -26,8 +26,11 @@ pub(crate) use describe::{
     describe_setting_change, describe_state, format_ids, format_setting_value,
 };
 pub(crate) use replica_change::ReplicaChange;
+pub(crate) use risk::{
+    Aspect, RiskSource, StepRater, decides_what_is_kept, is_high_risk_config_change, rate_lone_acl,
+    rate_lone_config, rate_lone_quota, sources_of,
+};
 pub use risk::{AssessedDifference, Risk, RiskCode, RiskLevel};
-pub(crate) use risk::{StepRater, decides_what_is_kept, is_high_risk_config_change, rate_lone_acl};
 pub use selection::{Selection, SelectionTerm};
 pub(crate) use server_properties::server_properties_differences;
 pub use state_lines::write_state_lines;

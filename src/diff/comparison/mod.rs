@@ -45,10 +45,11 @@ pub struct Totals {
     pub unselected: u64,
     /// Selected differences that were left out because unreadable records may have caused them.
     pub hidden_by_damage: u64,
-    /// Only before the oldest snapshot. These are not among the `changes`.
+    /// Only before the oldest snapshot, or if just one of two clusters shows its brokers' static
+    /// configs. These are not among the `changes`.
     pub unrated: Vec<UnratedChange>,
     /// The `changes` that have a high risk, and may have others that depend on unknown values.
-    pub partly_rated: u64,
+    pub partly_rated: Vec<AssessedDifference>,
 }
 
 impl Totals {
@@ -72,7 +73,9 @@ impl Totals {
             DifferenceOutcome::HiddenByDamage => self.hidden_by_damage += 1,
             DifferenceOutcome::Change(change) => {
                 self.changes += 1;
-                self.partly_rated += u64::from(!change.is_fully_rated);
+                if !change.is_fully_rated {
+                    self.partly_rated.push(change.clone());
+                }
                 *self
                     .by_kind
                     .entry((change.difference.kind(), change.difference.action))
@@ -113,6 +116,10 @@ pub(crate) struct RiskFilter {
 }
 
 impl RiskFilter {
+    fn keeps(&self, risk: RiskCode) -> bool {
+        !self.ignore.contains(&risk) && (self.only.is_empty() || self.asks_for(risk))
+    }
+
     fn asks_for(&self, risk: RiskCode) -> bool {
         self.only.iter().any(|code| code.includes(risk))
     }
@@ -140,7 +147,8 @@ impl<'a> Comparison<'a> {
     /// Prepares a comparison. Differences that damage in either state could explain are withheld.
     pub fn new(before: &'a State, after: &'a State, selection: &'a Selection) -> Self {
         let losses = Some(RecordLosses::assess(before, after, !selection.is_cross_cluster));
-        let assessor = new_assessor([before, after], [&[], &[]], selection);
+        let assessor =
+            new_assessor([before, after], [&[], &[]], selection, selection.is_cross_cluster);
         Self {
             states: [before, after],
             images: ImagePair { before: before.image(), after: after.image() },
@@ -166,7 +174,12 @@ impl<'a> Comparison<'a> {
         before: &'a [ServerProperties],
         after: &'a [ServerProperties],
     ) -> Self {
-        self.assessor = new_assessor(self.states, [before, after], self.selection);
+        self.assessor = new_assessor(
+            self.states,
+            [before, after],
+            self.selection,
+            self.compares_topic_defaults,
+        );
         Self { server_properties: [before, after], ..self }
     }
 
@@ -222,12 +235,22 @@ impl<'a> Comparison<'a> {
         if !self.compares_topic_defaults {
             return Vec::new();
         }
-        let differences = self.assessor.topic_default_differences().into_iter();
-        let outcomes = differences.map(|difference| match self.losses {
-            Some(losses) if losses.may_explain(&difference) => DifferenceOutcome::HiddenByDamage,
-            _ => self.judge_config_without_record(difference),
-        });
-        outcomes.collect()
+        let mut outcomes = Vec::new();
+        for difference in self.assessor.topic_default_differences() {
+            let is_certain = difference.action != Action::Set;
+            if is_certain && self.losses.is_some_and(|losses| losses.may_explain(&difference)) {
+                outcomes.push(DifferenceOutcome::HiddenByDamage);
+                continue;
+            }
+            match self.judge_config_without_record(difference) {
+                DifferenceOutcome::Unselected if !is_certain => {}
+                DifferenceOutcome::Change(change) if !is_certain => {
+                    outcomes.push(unrated::unrated(change.difference, false));
+                }
+                outcome => outcomes.push(outcome),
+            }
+        }
+        outcomes
     }
 
     /// For each of two clusters, the nodes whose defaults for topics could not be compared.
@@ -240,7 +263,8 @@ impl<'a> Comparison<'a> {
 
     /// Compares the broker configs of two clusters as they were written, as a revert needs them.
     pub(crate) fn with_keys_as_written(self) -> Self {
-        Self { compares_topic_defaults: false, ..self }
+        let assessor = new_assessor(self.states, self.server_properties, self.selection, false);
+        Self { assessor, compares_topic_defaults: false, ..self }
     }
 
     /// Whether a term selects this object, which must not be an ACL, a topic or a partition.
@@ -303,7 +327,7 @@ impl<'a> Comparison<'a> {
 
     /// The risks that a masked input could hide: both states have a selected secret that cannot
     /// be compared, and the logs do not show whether it has changed.
-    pub(crate) fn risks_hidden_by_masking(&self) -> Vec<RiskCode> {
+    pub(crate) fn risks_hidden_in_masked_logs(&self) -> Vec<RiskCode> {
         let ImagePair { before, after } = self.images;
         let mut risks = Vec::new();
         if !before.log().is_masked() && !after.log().is_masked() {
@@ -321,7 +345,8 @@ impl<'a> Comparison<'a> {
             is_unknown(before.scram().get(key), record)
                 && self.selects(Id::Scram(*mechanism, user.clone()))
         });
-        if has_credential {
+        // The passwords of two clusters are never compared.
+        if has_credential && !self.selection.is_cross_cluster {
             risks.push(RiskCode::ScramPasswordChanged);
         }
 
@@ -333,13 +358,19 @@ impl<'a> Comparison<'a> {
                     && self.selects(Id::Config(resource.clone(), key.clone()))
             })
         });
-        if has_secret_config || self.has_masked_static_secret() {
+        if has_secret_config {
             risks.push(RiskCode::SecretChanged);
         }
-        let filter = &self.risk_filter;
-        risks.retain(|risk| !filter.ignore.contains(risk));
-        risks.retain(|risk| filter.only.is_empty() || filter.asks_for(*risk));
+        risks.retain(|risk| self.risk_filter.keeps(*risk));
         risks
+    }
+
+    /// The same for the `server.properties` of a masked input.
+    pub(crate) fn risk_hidden_in_masked_files(&self) -> Option<RiskCode> {
+        let is_hidden = self.views().into_iter().any(KnownImage::is_masked)
+            && self.risk_filter.keeps(RiskCode::SecretChanged)
+            && self.has_masked_static_secret();
+        is_hidden.then_some(RiskCode::SecretChanged)
     }
 
     /// Whether both files of a node have a selected secret, and one of them lacks its value.
@@ -379,6 +410,10 @@ impl<'a> Comparison<'a> {
     /// Selects changes by their risks.
     pub(crate) fn with_risk_filter(self, risk_filter: RiskFilter) -> Self {
         Self { risk_filter, ..self }
+    }
+
+    pub(crate) fn ignores_risk(&self, code: RiskCode) -> bool {
+        self.risk_filter.ignore.contains(&code)
     }
 
     /// Makes each partition and config of a created or deleted topic a change of its own.
@@ -470,6 +505,9 @@ impl<'a> Comparison<'a> {
                 return Ok(());
             }
             let outcome = self.unrated_unless_level_is_known(outcome);
+            if self.cannot_have_wanted_risk(&outcome) {
+                return Ok(());
+            }
             totals.add(&outcome);
             if let DifferenceOutcome::Change(change) = outcome { emit(change) } else { Ok(()) }
         };
@@ -611,13 +649,15 @@ fn new_assessor<'a>(
     states: [&'a State; 2],
     [old_files, new_files]: [&'a [ServerProperties]; 2],
     selection: &'a Selection,
+    compares_topic_defaults: bool,
 ) -> RiskAssessor<'a> {
     let [before, after] = states;
     let before = KnownState::new(before, old_files);
     let after = KnownState::new(after, new_files);
     let may_select_nameless_topic = selection.may_select_nameless_topic(states.map(State::image));
-    RiskAssessor::new(before, after, selection.is_cross_cluster)
-        .with_selection(selection, may_select_nameless_topic)
+    let assessor = RiskAssessor::new(before, after, selection.is_cross_cluster)
+        .with_selection(selection, may_select_nameless_topic);
+    if compares_topic_defaults { assessor.without_one_sided_guesses() } else { assessor }
 }
 
 /// Whether a static config is in its broker's registration.

@@ -6,7 +6,7 @@ use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, counted};
 use crate::diff::describe::kind_nouns;
 use crate::diff::matching::ImagePair;
-use crate::diff::risk::Reach;
+use crate::diff::risk::{Reach, RiskCode, RiskSource, sources_of};
 use crate::diff::summary::SummaryBuilder;
 use crate::diff::{Action, AssessedDifference, Difference, RiskLevel, SelectionTerm, SummaryRow};
 use crate::image::rewind::Key;
@@ -122,6 +122,35 @@ impl<'a> Comparison<'a> {
             }
             outcome => outcome,
         }
+    }
+
+    /// Whether an unknown value may give a change one of these risks.
+    pub(crate) fn may_hide_risk(&self, change: &AssessedDifference, codes: &[RiskCode]) -> bool {
+        if change.is_fully_rated {
+            return false;
+        }
+        if change.difference.can_have_any_risk(codes)
+            || change.configs.iter().any(|config| self.may_hide_risk(config, codes))
+        {
+            return true;
+        }
+
+        // An unknown registration also stands for the static configs that it reported.
+        let Id::Broker(broker) = change.difference.id else { return false };
+        codes.iter().any(|code| sources_of(*code).contains(&RiskSource::StaticConfig))
+            && self.views().into_iter().any(|view| {
+                view.reports_static_configs(broker).is_err()
+                    && view.require_static_configs().is_err()
+            })
+    }
+
+    /// Whether it is an unrated change that cannot have any of the codes in `--only`.
+    pub(super) fn cannot_have_wanted_risk(&self, outcome: &DifferenceOutcome) -> bool {
+        let DifferenceOutcome::Unrated(UnratedChange { change, .. }) = outcome else {
+            return false;
+        };
+        let wanted = &self.risk_filter.only;
+        !wanted.is_empty() && change.risks.is_empty() && !self.may_hide_risk(change, wanted)
     }
 
     /// What becomes of each selected object that is wholly or partly unknown in a state.
@@ -319,10 +348,10 @@ impl<'a> Comparison<'a> {
             let difference = &change.difference;
             let kind = difference.kind();
             let is_routine = difference.action == Action::Set
-                && matches!(
+                && (matches!(
                     kind,
                     Kind::Broker | Kind::Controller | Kind::Scram | Kind::Token | Kind::Partition
-                );
+                ) || self.assessor.is_kafkas_topic_default(difference));
 
             if !self.describer(reveal).has_unknown_side(difference) {
                 known_changes.add(change);
@@ -343,11 +372,12 @@ impl<'a> Comparison<'a> {
             if group.count > 1 {
                 let (singular, plural) = kind_nouns(kind);
                 group.subject = counted(Thousands(group.count), singular, plural);
-                let verb = match kind {
-                    Kind::Scram => "credentials were set",
-                    _ => "updated",
+                let message = match kind {
+                    Kind::Scram => "credentials were set; the earlier values are unknown",
+                    Kind::Config => "Kafka's default in one cluster, and unknown in the other",
+                    _ => "updated; the earlier values are unknown",
                 };
-                group.message = format!("{verb}; the earlier values are unknown");
+                group.message = message.to_owned();
             }
             rows.push(group);
         }

@@ -3,7 +3,7 @@
 use super::topic_defaults::DefaultGroup;
 use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::{self, ConfigKey, Scope};
+use crate::kafka::configs::{self, ConfigKey, ConfigReader, Scope};
 use crate::log::ServerProperties;
 use crate::model::effective_configs::{ConfigLink, ConfigSource, DynamicEdits};
 use crate::model::known::{Known, KnownImage, KnownTopic};
@@ -120,6 +120,11 @@ impl<'a> ConfigView<'a> {
         if let Some(value) = self.topic_override(topic, key)? {
             return Ok(Some(value));
         }
+        self.default_of_topics(node, key)
+    }
+
+    /// The same for a topic that does not set it.
+    pub(super) fn default_of_topics(&self, node: i32, key: &str) -> Known<Option<String>> {
         let Some(config) = configs::exact_definition(Scope::Topic, key) else { return Ok(None) };
         Ok(self.inherited(config, node)?.value.clone())
     }
@@ -141,6 +146,16 @@ impl<'a> ConfigView<'a> {
     pub(super) fn knows(&self, node: i32, key: &str) -> Known<bool> {
         Ok(self.of_node(node, key)?.source != ConfigSource::Default
             || self.image.knows_static_config(self.files, node, key))
+    }
+
+    /// Whether a node's file shows that it lacks the role which reads a broker config.
+    pub(super) fn is_for_other_role(&self, node: i32, key: &str) -> bool {
+        let Some(file) = self.file_of(node) else { return false };
+        match configs::reader_of(key) {
+            ConfigReader::Brokers => !file.may_be_of_broker(),
+            ConfigReader::Controllers => file.is_only_broker(),
+            _ => false,
+        }
     }
 
     /// The `server.properties` that was given for a node.

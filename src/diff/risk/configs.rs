@@ -11,7 +11,7 @@ use crate::kafka::secrets::is_secret_config;
 use crate::model::Id;
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::effective_configs::{ConfigSource, NO_NODE};
-use crate::model::known::{Known, KnownTopic, is_any_true};
+use crate::model::known::{Known, KnownTopic, Unknown, is_any_true};
 use std::collections::BTreeSet;
 
 pub(super) const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
@@ -69,7 +69,7 @@ pub(super) struct Transition {
     pub(super) is_old_assumed: bool,
     pub(super) is_new_assumed: bool,
     pub(super) nodes: Vec<i32>,
-    /// Whether these are the least safe values of some topics in two clusters.
+    /// Whether these are the values of some topics in two clusters.
     pub(super) is_by_name: bool,
 }
 
@@ -209,8 +209,12 @@ impl RiskAssessor<'_> {
 
         let nodes = self.nodes_with(place);
         let is_endangered = |topic: KnownTopic<'_>| {
-            let is_compacted = nodes.iter().map(|node| self.has_policy(topic, *node, "compact"));
-            Ok(is_of_authorizer || (topic.has_replica_on(&nodes)? && is_any_true(is_compacted)?))
+            if is_of_authorizer {
+                return Ok(true);
+            }
+            is_any_true(nodes.iter().map(|&node| {
+                Ok(topic.has_replica_on(&[node])? && self.has_policy(topic, node, "compact")?)
+            }))
         };
         is_any_true(self.topics_within(Reach::SelectedTopics).map(|topic| is_endangered(topic?)))
     }
@@ -273,8 +277,11 @@ impl RiskAssessor<'_> {
             return topic.map_or(Ok(Vec::new()), |topic| self.topic_transitions(topic, key));
         }
         let Some(config) = place.inheriting_config() else { return Ok(Vec::new()) };
+        if self.side_without_default(config).is_some() {
+            return Err(Unknown);
+        }
         if let ConfigPlace::TopicDefault(_) = place {
-            return self.transitions_by_name(config);
+            return self.inherited_transitions_by_name(config);
         }
 
         // The same edit in the files of all brokers then has the same effect, and is one row.
@@ -306,13 +313,19 @@ impl RiskAssessor<'_> {
         };
         let is_new = self.is_new(topic)?;
         if self.is_cross_cluster && !is_new {
-            return Ok(vec![self.transition_by_name(config, Some(topic))?]);
+            return self.transitions_by_name(config, Some(topic));
         }
 
         let old_override =
             if is_new { None } else { self.configs_before.topic_override(topic, key)? };
         let old_override = old_override.map(Resolved::of_topic);
         let new_override = self.configs_after.topic_override(topic, key)?.map(Resolved::of_topic);
+
+        // There may be millions of topics, and their own values are the same on every broker.
+        if let (Some(old), Some(new)) = (&old_override, &new_override) {
+            let nodes = self.broker_ids();
+            return Ok(vec![Transition { nodes, ..Transition::between(config, old, new) }]);
+        }
 
         let mut transitions = Vec::new();
         for node in self.broker_ids() {
@@ -326,11 +339,6 @@ impl RiskAssessor<'_> {
                 None => self.configs_after.inherited(config, node)?,
             };
             Transition::between(config, &old, &new).add_to(&mut transitions, node);
-
-            // There may be millions of topics, and their own values are the same on every broker.
-            if old_override.is_some() && new_override.is_some() {
-                break;
-            }
         }
         if transitions.len() <= 1 {
             return Ok(transitions);

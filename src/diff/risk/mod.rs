@@ -16,6 +16,7 @@ mod listeners;
 mod node_configs;
 mod partitions;
 mod quotas;
+mod sources;
 mod steps;
 mod topic_configs;
 mod topic_defaults;
@@ -24,8 +25,10 @@ mod values;
 pub(crate) use access::rate_lone_acl;
 pub use code::{RiskCode, RiskLevel};
 pub(crate) use configs::decides_what_is_kept;
+pub(crate) use quotas::rate_lone_quota;
+pub(crate) use sources::{Aspect, RiskSource, sources_of};
 pub(crate) use steps::StepRater;
-pub(crate) use values::{is_high_risk_config_change, restates_values};
+pub(crate) use values::{is_high_risk_config_change, rate_lone_config, restates_values};
 
 use super::{Action, Difference, Selection};
 use crate::base::sort::sort_by_key;
@@ -42,7 +45,6 @@ use listeners::BrokersByAddress;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock};
 use topic_configs::InheritedEffect;
-use values::ValueChange;
 
 /// With fewer replicas or voters, one failure during a restart is an outage.
 const MIN_SAFE_COPIES: usize = 3;
@@ -70,7 +72,7 @@ pub struct AssessedDifference {
     /// The changes to the configs of a topic that was created or deleted. The topic's fields and
     /// risks include theirs.
     pub configs: Vec<AssessedDifference>,
-    /// False if it may have more risks, which depend on a value from before the oldest snapshot.
+    /// False if it may have more risks, which depend on a value that the files do not have.
     pub is_fully_rated: bool,
 }
 
@@ -97,6 +99,13 @@ pub(super) enum Reach {
     SelectedTopics,
 }
 
+/// One of the two states.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+enum Side {
+    Before,
+    After,
+}
+
 /// Assesses the differences between two states.
 #[derive(Debug)]
 pub(super) struct RiskAssessor<'a> {
@@ -111,10 +120,13 @@ pub(super) struct RiskAssessor<'a> {
     selection: Option<&'a Selection>,
     /// Whether that may include a topic of unknown name.
     may_select_nameless_topic: bool,
+    /// Set if only one of two clusters shows any static config of its brokers.
+    side_without_statics: Option<Side>,
 
     // What many differences have in common is computed once. None of it runs in parallel, so the
     // threads that wait for it cannot deadlock.
     inherited_effects: Mutex<HashMap<(Transition, Reach), InheritedEffect>>,
+    cleanup_groups: OnceLock<Vec<Vec<i32>>>,
     /// By node.
     new_mistakes: Mutex<HashMap<i32, Vec<Mistake>>>,
     access_facts: AccessFacts,
@@ -145,7 +157,9 @@ impl<'a> RiskAssessor<'a> {
             derived_after: after,
             selection: None,
             may_select_nameless_topic: false,
+            side_without_statics: None,
             inherited_effects: Mutex::default(),
+            cleanup_groups: OnceLock::new(),
             new_mistakes: Mutex::default(),
             access_facts: AccessFacts::default(),
             checked_passwords: CheckedPasswords::default(),
@@ -322,17 +336,10 @@ impl RiskList {
 }
 
 impl Difference {
-    /// The risk of a config's change or of a new ACL, without the rest of the state. `image` is any
-    /// image of the same log.
-    pub(crate) fn isolated_risk(&self, image: &Image) -> Option<RiskCode> {
-        match &self.id {
-            Id::Config(resource, key) => {
-                let [old, new] = self.old_and_new("value").map(|value| value?.as_text());
-                ValueChange::new(ConfigResourceType(resource.kind), key, old, new).rate()
-            }
-            Id::Acl(_) => rate_lone_acl(&Acl::read(image.records(), self.after_record?, true)?),
-            _ => None,
-        }
+    /// The risk of a new ACL, without the rest of the state. `image` is any image of the same log.
+    pub(crate) fn lone_acl_risk(&self, image: &Image) -> Option<RiskCode> {
+        let Id::Acl(_) = self.id else { return None };
+        rate_lone_acl(&Acl::read(image.records(), self.after_record?, true)?)
     }
 
     /// Whether a numeric field is lower than it was.

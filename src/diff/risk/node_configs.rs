@@ -3,7 +3,7 @@
 use super::config_view::{ConfigView, Resolved};
 use super::listeners::{LISTENER_KEYS, MECHANISMS_KEY};
 use super::values::ValueChange;
-use super::{RiskAssessor, RiskCode as R, RiskList};
+use super::{RiskAssessor, RiskCode as R, RiskList, Side};
 use crate::diff::cross_cluster::find_counterpart;
 use crate::image::BrokerList;
 use crate::kafka::codes::ConfigResourceType;
@@ -16,7 +16,7 @@ use crate::kafka::releases::Release;
 use crate::kafka::secrets::is_masked_or_from_provider;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::model::Id;
-use crate::model::known::Known;
+use crate::model::known::{Known, Unknown};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::PoisonError;
@@ -32,6 +32,16 @@ impl RiskAssessor<'_> {
         let [old, new] = [old, new].map(|resolved| resolved.value.as_deref());
         let values = ValueChange::new(ConfigResourceType::BROKER, key, old, new);
         let Some(mut code) = values.rate() else { return Ok(()) };
+        if self.configs_after.is_for_other_role(node, key) {
+            found.add(R::ConfigChanged);
+            return Ok(());
+        }
+        // A controller's file does not show what the brokers of the first cluster have.
+        if self.side_without_statics == Some(Side::Before)
+            && self.configs_before.is_for_other_role(self.former_node(node), key)
+        {
+            return Err(Unknown);
+        }
 
         if values.danger == Some(DangerousConfig::LogDirs) {
             code = if self.drops_directory(node)? {

@@ -5,7 +5,7 @@ use crate::base::ids::Uuid;
 use crate::image::BrokerList;
 use crate::model::Id;
 use crate::model::availability::{ElectionLoss, MIN_ISR_KEY};
-use crate::model::known::{Known, KnownPartition, KnownState, Unknown};
+use crate::model::known::{Known, KnownPartition, KnownState, Unknown, is_any_true};
 use itertools::Itertools as _;
 
 impl RiskAssessor<'_> {
@@ -71,7 +71,8 @@ impl RiskAssessor<'_> {
             || (self.is_cross_cluster && !self.is_new(topic)?)
         {
             // The coordinators' topics are compacted too.
-            let is_keyed = self.has_policy(topic, new.leader()?, "compact")?;
+            let replicas = new.list(BrokerList::Replicas)?.iter();
+            let is_keyed = is_any_true(replicas.map(|id| self.has_policy(topic, id, "compact")))?;
             found.add(if is_keyed { R::KeyedPartitionsAdded } else { R::PartitionsAdded });
         }
         Ok(())

@@ -4,6 +4,7 @@ use super::limits::MIN_BYTE_RATE;
 use super::{RiskAssessor, RiskCode as R, RiskList};
 use crate::base::text::ByteSize;
 use crate::image::QuotaEntity;
+use crate::model::Value;
 use crate::model::known::{Known, KnownImage};
 
 /// Clients that used even a small part of their quota cannot keep up after such a fall.
@@ -18,20 +19,9 @@ impl RiskAssessor<'_> {
     ) -> Known<()> {
         let old = effective_quota(self.before, entity, key)?;
         let new = effective_quota(self.after, entity, key)?;
-        if new >= old {
-            found.add_if(new > old, R::QuotaLoosened);
-            return Ok(());
-        }
-
-        let is_byte_rate = key.ends_with("byte_rate");
-        let floor = match key {
-            _ if is_byte_rate => MIN_BYTE_RATE,
-            "request_percentage" | "connection_creation_rate" => 2.0,
-            // One partition in ten seconds.
-            _ => 0.1,
-        };
-        if new >= floor && (old.is_infinite() || new * DRASTIC_FACTOR > old) {
-            found.add(R::QuotaTightened);
+        let Some(code) = rate_limits(key, old, new) else { return Ok(()) };
+        if code != R::QuotaTooLow {
+            found.add(code);
             return Ok(());
         }
 
@@ -42,13 +32,44 @@ impl RiskAssessor<'_> {
         }
         let describe = |limit: f64| match limit {
             f64::INFINITY => "unlimited".to_owned(),
-            _ if is_byte_rate => format!("{}/s", ByteSize(limit as u64)),
+            _ if is_byte_rate(key) => format!("{}/s", ByteSize(limit as u64)),
             _ => limit.to_string(),
         };
         let effect = format!("the limit falls from {} to {}", describe(old), describe(new));
         found.add_with_effect(R::QuotaTooLow, Some(effect));
         Ok(())
     }
+}
+
+/// The worst risk that a quota's new value may have, if no other quota applies. A value is `None`
+/// if the quota is not set.
+pub(crate) fn rate_lone_quota(key: &str, values: [Option<&Value>; 2]) -> Option<R> {
+    let [old, new] = values.map(|value| match value {
+        Some(Value::Real(limit)) => *limit,
+        Some(Value::Unknown) => f64::MAX,
+        _ => f64::INFINITY,
+    });
+    rate_limits(key, old, new)
+}
+
+/// `None` if they are equal.
+fn rate_limits(key: &str, old: f64, new: f64) -> Option<R> {
+    if new >= old {
+        return (new > old).then_some(R::QuotaLoosened);
+    }
+
+    let floor = match key {
+        _ if is_byte_rate(key) => MIN_BYTE_RATE,
+        "request_percentage" | "connection_creation_rate" => 2.0,
+        // One partition in ten seconds.
+        _ => 0.1,
+    };
+    let is_bearable = new >= floor && (old.is_infinite() || new * DRASTIC_FACTOR > old);
+    Some(if is_bearable { R::QuotaTightened } else { R::QuotaTooLow })
+}
+
+fn is_byte_rate(key: &str) -> bool {
+    key.ends_with("byte_rate")
 }
 
 /// The limit for the clients of an entity, which is infinite if no quota applies.

@@ -68,6 +68,7 @@ impl<'a> StepRater<'a> {
             self.running.configs_after.edit(resource, key, *value);
         }
         self.running.inherited_effects = Default::default();
+        self.running.cleanup_groups.take();
         let is_safe =
             steps.iter().all(|(key, _)| self.is_safe_config_step(resource, key) == Ok(true));
 

@@ -6,7 +6,9 @@ use super::{Reach, Risk, RiskAssessor, RiskCode, RiskCode as R, RiskList};
 use crate::base::text::{Thousands, counted};
 use crate::kafka::configs::{DangerousConfig, Scope, exact_definition};
 use crate::model::availability::MIN_ISR_KEY;
-use crate::model::known::{Known, KnownPartition, KnownTopic, is_any_true};
+use crate::model::effective_configs::NO_NODE;
+use crate::model::known::{Known, KnownPartition, KnownTopic, Unknown, is_any_true};
+use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::PoisonError;
 
@@ -52,7 +54,7 @@ impl RiskAssessor<'_> {
             if transition.is_by_name
                 && let Some(config) = exact_definition(Scope::Topic, transition.config)
             {
-                return Ok(self.transition_by_name(config, Some(topic))? == *transition);
+                return Ok(self.transitions_by_name(config, Some(topic))?.contains(transition));
             }
             if is_everywhere { Ok(true) } else { topic.has_replica_on(nodes) }
         };
@@ -116,23 +118,85 @@ impl RiskAssessor<'_> {
         if change.values.name == MIN_ISR_KEY {
             return self.rate_min_isr(change, code, codes);
         }
-        if code == R::ConfigChanged || !self.takes_effect(change)? {
-            codes.insert(R::ConfigChanged);
+        if code == R::ConfigChanged || change.values.danger.is_none() {
+            codes.insert(code);
             return Ok(());
+        }
+
+        // Each replica has the other configs from its own broker.
+        let groups = self.cleanup_groups();
+        let mut rated = Ok(());
+        let mut is_on_replica = false;
+        if groups.len() > 1 {
+            for (outcome, nodes) in self.differing_outcomes(change, code, groups) {
+                match (change.topic.has_replica_on(&nodes), outcome) {
+                    (Ok(false), _) => continue,
+                    (Ok(true), Ok(code)) => _ = codes.insert(code),
+                    _ => rated = Err(Unknown),
+                }
+                is_on_replica = true;
+            }
+        }
+        if !is_on_replica {
+            let node = change.nodes.first().copied().unwrap_or(NO_NODE);
+            codes.insert(self.rate_on_node(change, code, node)?);
+        }
+        rated
+    }
+
+    /// The brokers, grouped by the defaults that [`Self::rate_on_node`] reads.
+    fn cleanup_groups(&self) -> &[Vec<i32>] {
+        self.cleanup_groups.get_or_init(|| {
+            let mut groups = BTreeMap::<_, Vec<i32>>::new();
+            for broker in self.broker_ids() {
+                let mut defaults = Vec::new();
+                for key in ["cleanup.policy", "retention.ms", "retention.bytes"] {
+                    defaults.push(self.configs_before.default_of_topics(broker, key).ok());
+                    defaults.push(self.configs_after.default_of_topics(broker, key).ok());
+                }
+                groups.entry(defaults).or_default().push(broker);
+            }
+            groups.into_values().collect()
+        })
+    }
+
+    /// The risk on each group of the changed nodes. Empty if it is the same on all, so that the
+    /// topic's replicas need not be visited.
+    fn differing_outcomes(
+        &self,
+        change: &TopicChange<'_>,
+        code: RiskCode,
+        groups: &[Vec<i32>],
+    ) -> Vec<(Known<RiskCode>, Vec<i32>)> {
+        let mut outcomes = Vec::new();
+        for group in groups {
+            let mut nodes = group.clone();
+            nodes.retain(|node| change.nodes.contains(node));
+            if let Some(&node) = nodes.first() {
+                outcomes.push((self.rate_on_node(change, code, node), nodes));
+            }
+        }
+        if outcomes.iter().map(|(outcome, _)| outcome).all_equal() {
+            outcomes.clear();
+        }
+        outcomes
+    }
+
+    fn rate_on_node(&self, change: &TopicChange<'_>, code: RiskCode, node: i32) -> Known<RiskCode> {
+        if !self.takes_effect(change, node)? {
+            return Ok(R::ConfigChanged);
         }
 
         let ends_unlimited_retention = change.values.name == "retention.bytes"
             && change.values.numbers()[0].is_some_and(|old| old < 0.0)
-            && self.limit_of(change, "retention.ms")?.is_none();
-        codes.insert(if ends_unlimited_retention { R::RetentionCut } else { code });
-        Ok(())
+            && self.limit_of(change.topic, node, "retention.ms")?.is_none();
+        Ok(if ends_unlimited_retention { R::RetentionCut } else { code })
     }
 
     /// False if the topic's other configs make the change harmless.
     // Kafka: UnifiedLog.deleteOldSegments, LogCleanerManager.grabFilthiestCompactedLog.
-    fn takes_effect(&self, change: &TopicChange<'_>) -> Known<bool> {
-        let TopicChange { topic, values, nodes } = *change;
-        let node = nodes.first().copied().unwrap_or_default();
+    fn takes_effect(&self, change: &TopicChange<'_>, node: i32) -> Known<bool> {
+        let TopicChange { topic, values, .. } = *change;
 
         if let Some(total_key) = values.name.strip_prefix("local.") {
             // A local retention is at most the total one, which is also its default.
@@ -147,7 +211,7 @@ impl RiskAssessor<'_> {
             Some(DangerousConfig::Compaction) => self.has_policy(topic, node, "compact"),
             Some(DangerousConfig::CleanupPolicy) if values.old_items().contains("compact") => {
                 let limits = ["retention.ms", "retention.bytes"].into_iter();
-                is_any_true(limits.map(|key| Ok(self.limit_of(change, key)?.is_some())))
+                is_any_true(limits.map(|key| Ok(self.limit_of(topic, node, key)?.is_some())))
             }
             _ => Ok(true),
         }
@@ -160,9 +224,8 @@ impl RiskAssessor<'_> {
     }
 
     /// A retention of the topic in the second state. `None` if it is unlimited.
-    fn limit_of(&self, change: &TopicChange<'_>, key: &str) -> Known<Option<f64>> {
-        let node = change.nodes.first().copied().unwrap_or_default();
-        self.configs_after.of_topic(change.topic, node, key).map(parse_limit)
+    fn limit_of(&self, topic: KnownTopic<'_>, node: i32, key: &str) -> Known<Option<f64>> {
+        self.configs_after.of_topic(topic, node, key).map(parse_limit)
     }
 
     fn rate_min_isr(

@@ -1,27 +1,30 @@
 //! What topics inherit in two different clusters. Their nodes do not correspond, so each side's
-//! brokers are grouped by value, and a topic counts with the least safe value of its replicas.
+//! brokers are grouped by value, and a topic is rated by each value that one of its replicas has.
 
 use super::config_view::{ConfigView, Resolved};
 use super::configs::{ConfigPlace, Transition, UNCLEAN_ELECTION_KEY};
-use super::values::ValueChange;
-use super::{Action, Difference, RiskAssessor, RiskCode};
+use super::{Action, Difference, RiskAssessor, Side};
 use crate::diff::cross_cluster::topic_default_id;
-use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ConfigKey};
 use crate::kafka::secrets::is_secret_property;
-use crate::model::effective_configs::{NO_NODE, POLICY_KEY};
+use crate::model::effective_configs::{MAIN_TOPIC_KEYS, NO_NODE, POLICY_KEY};
 use crate::model::known::{Known, KnownTopic, Unknown};
 use crate::model::{FieldChange, Value};
-use itertools::Itertools as _;
+use itertools::{Itertools as _, iproduct};
 use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError};
 
 /// The nodes that give topics the same default, with the same certainty.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct DefaultGroup {
     default: Resolved,
-    /// Not empty.
     nodes: Vec<i32>,
+}
+
+impl DefaultGroup {
+    fn is_among(&self, others: &[Self]) -> bool {
+        others.iter().any(|other| other.default.value == self.default.value)
+    }
 }
 
 impl ConfigView<'_> {
@@ -71,12 +74,30 @@ impl ConfigView<'_> {
         known.filter_map(|group| group.default.value.clone()).collect()
     }
 
-    /// The least safe value of a topic, or of any future one, and a node on which it applies.
-    fn least_safe(
+    /// Whether a file or a registration shows the static configs of any broker.
+    fn has_broker_statics(&self) -> bool {
+        let mut brokers = self.image.possible_broker_ids().into_iter();
+        self.files.iter().any(|file| file.may_be_of_broker())
+            || brokers.any(|broker| self.image.reports_static_configs(broker) == Ok(true))
+    }
+
+    /// The values of a topic on the brokers of its replicas, or those of any future topic.
+    fn values_of(
         &self,
         config: &'static ConfigKey,
         topic: Option<KnownTopic<'_>>,
-    ) -> Known<(Resolved, i32)> {
+        is_default_unknown: bool,
+    ) -> Known<Vec<DefaultGroup>> {
+        if let Some(topic) = topic
+            && let Some(value) = self.topic_override(topic, config.name)?
+        {
+            let default = Arc::unwrap_or_clone(Resolved::of_topic(canonical(config, &value)));
+            return Ok(vec![DefaultGroup { default, nodes: self.image.possible_broker_ids() }]);
+        }
+        if is_default_unknown {
+            return Err(Unknown);
+        }
+
         let all = self.groups(config)?;
         let mut groups = Vec::new();
         if let Some(topic) = topic
@@ -95,21 +116,7 @@ impl ConfigView<'_> {
         if groups.iter().any(|group| !group.default.is_guessed) {
             groups.retain(|group| !group.default.is_guessed);
         }
-
-        let worst = groups.iter().reduce(|worst, group| {
-            if is_less_safe(config, &group.default, &worst.default) { group } else { worst }
-        });
-        let DefaultGroup { default, nodes } = worst.ok_or(Unknown)?;
-        let mut resolved = default.clone();
-        if let Some(topic) = topic
-            && let Some(value) = self.topic_override(topic, config.name)?
-        {
-            resolved = Arc::unwrap_or_clone(Resolved::of_topic(value));
-        } else if config.name == POLICY_KEY {
-            let policies = groups.iter().filter_map(|it| it.default.value.as_ref()).join(",");
-            resolved.value = Some(canonical(config, &policies));
-        }
-        Ok((resolved, nodes.first().copied().unwrap_or(NO_NODE)))
+        Ok(groups.into_iter().cloned().collect())
     }
 }
 
@@ -118,10 +125,34 @@ fn canonical(config: &ConfigKey, value: &str) -> String {
     if config.name == POLICY_KEY { value.split(',').sorted().dedup().join(",") } else { value }
 }
 
-fn is_less_safe(config: &ConfigKey, one: &Resolved, other: &Resolved) -> bool {
-    let [old, new] = [other, one].map(|resolved| resolved.value.as_deref());
-    let change = ValueChange::new(ConfigResourceType::TOPIC, config.name, old, new);
-    change.rate().is_some_and(|code| code != RiskCode::ConfigChanged)
+/// The groups whose value is not among `others`, or all if there is no such group.
+fn distinct_or_all<'g>(
+    groups: &'g [DefaultGroup],
+    others: &[DefaultGroup],
+) -> Vec<&'g DefaultGroup> {
+    let mut distinct = Vec::from_iter(groups);
+    distinct.retain(|group| !group.is_among(others));
+    if distinct.is_empty() { Vec::from_iter(groups) } else { distinct }
+}
+
+/// A default of topics as it is shown: `1 or 2`.
+fn default_value<'v>(key: &str, values: impl IntoIterator<Item = &'v String> + Copy) -> Value {
+    let text = values.into_iter().join(" or ");
+    let is_secret = values.into_iter().any(|value| is_secret_property(key, value));
+    if is_secret { Value::Secret(text) } else { Value::Text(text) }
+}
+
+fn default_difference(key: &str, action: Action, values: [Value; 2]) -> Difference {
+    let [before, after] = values.map(Some);
+    Difference {
+        id: topic_default_id(key),
+        former_id: None,
+        topic_name: None,
+        action,
+        before_record: None,
+        after_record: None,
+        fields: vec![FieldChange { name: "value".into(), before, after, is_volatile: false }],
+    }
 }
 
 fn inheritable_configs() -> impl Iterator<Item = &'static ConfigKey> {
@@ -129,8 +160,36 @@ fn inheritable_configs() -> impl Iterator<Item = &'static ConfigKey> {
 }
 
 impl RiskAssessor<'_> {
+    /// If only one of two clusters shows its brokers' static configs, what the topics of the other
+    /// inherit is unknown. If neither does, both are still assumed to have Kafka's defaults.
+    pub(in crate::diff) fn without_one_sided_guesses(self) -> Self {
+        let sides = [&self.configs_before, &self.configs_after];
+        let side_without_statics = match sides.map(ConfigView::has_broker_statics) {
+            [false, true] => Some(Side::Before),
+            [true, false] => Some(Side::After),
+            _ => None,
+        };
+        Self { side_without_statics, ..self }
+    }
+
+    /// The cluster without static configs, unless it shows this default in another way.
+    pub(super) fn side_without_default(&self, config: &'static ConfigKey) -> Option<Side> {
+        let side = self.side_without_statics?;
+        let configs = if side == Side::Before { &self.configs_before } else { &self.configs_after };
+        let groups = configs.groups(config).ok()?;
+
+        // A controller's file does show whether elections may be unclean.
+        let mut nodes = groups.iter().flat_map(|group| &group.nodes);
+        let is_unknown = groups.iter().any(|group| group.default.is_guessed)
+            && nodes.all(|node| configs.file_of(*node).is_none());
+        is_unknown.then_some(side)
+    }
+
     /// The defaults of each side. `None` unless both have a known one.
     fn known_defaults(&self, config: &'static ConfigKey) -> Option<[BTreeSet<String>; 2]> {
+        if self.side_without_default(config).is_some() {
+            return None;
+        }
         let sides = [&self.configs_before, &self.configs_after].map(|it| it.known_defaults(config));
         sides.iter().all(|values| !values.is_empty()).then_some(sides)
     }
@@ -148,6 +207,18 @@ impl RiskAssessor<'_> {
             return false;
         }
         self.known_defaults(config).is_some()
+            || (matches!(place, ConfigPlace::Static(..))
+                && self.side_without_default(config).is_some())
+    }
+
+    /// Whether it is one of [`Self::topic_default_differences`], with Kafka's default on a side.
+    pub(in crate::diff) fn is_kafkas_topic_default(&self, difference: &Difference) -> bool {
+        let Some(place @ ConfigPlace::TopicDefault(_)) = self.place_of(difference) else {
+            return false;
+        };
+        let Some(config) = place.inheriting_config() else { return false };
+        let values = difference.old_and_new("value").into_iter().flatten();
+        values.filter_map(Value::as_text).any(|value| config.is_default(value))
     }
 
     /// One difference for each default of topics, as if it were set for the whole cluster.
@@ -155,40 +226,39 @@ impl RiskAssessor<'_> {
         let mut differences = Vec::new();
         for config in inheritable_configs() {
             let Some(&key) = config.broker_synonyms.first() else { continue };
-            let Some(sides) = self.known_defaults(config).filter(|[old, new]| old != new) else {
-                continue;
-            };
+            if let Some(sides) = self.known_defaults(config).filter(|[old, new]| old != new) {
+                let values = sides.map(|values| default_value(key, &values));
+                differences.push(default_difference(key, Action::Changed, values));
+            }
 
-            let [before, after] = sides.map(|values| {
-                let text = values.iter().join(" or ");
-                let is_secret = values.iter().any(|value| is_secret_property(key, value));
-                Some(if is_secret { Value::Secret(text) } else { Value::Text(text) })
-            });
-            differences.push(Difference {
-                id: topic_default_id(key),
-                former_id: None,
-                topic_name: None,
-                action: Action::Changed,
-                before_record: None,
-                after_record: None,
-                fields: vec![FieldChange {
-                    name: "value".into(),
-                    before,
-                    after,
-                    is_volatile: false,
-                }],
-            });
+            let Some(side) = self.side_without_default(config) else { continue };
+            let other =
+                if side == Side::Before { &self.configs_after } else { &self.configs_before };
+            for value in other.known_defaults(config) {
+                let known = default_value(key, [&value]);
+                let values = match side {
+                    Side::Before => [Value::Unknown, known],
+                    Side::After => [known, Value::Unknown],
+                };
+                differences.push(default_difference(key, Action::Set, values));
+            }
         }
         differences
     }
 
-    /// For each side, the nodes that do not show a default of topics which the other side shows.
+    /// For each side, the nodes that do not show a default of topics, if it is one of the main ones
+    /// or the other side shows it.
     pub(in crate::diff) fn nodes_with_unknown_defaults(&self) -> [BTreeSet<i32>; 2] {
         let before = &self.configs_before;
         let after = &self.configs_after;
         [(before, after), (after, before)].map(|(side, other)| {
             let mut nodes = BTreeSet::new();
-            for config in inheritable_configs().filter(|it| !other.known_defaults(it).is_empty()) {
+            for config in inheritable_configs() {
+                if !MAIN_TOPIC_KEYS.contains(&config.name)
+                    && other.known_defaults(config).is_empty()
+                {
+                    continue;
+                }
                 let Ok(groups) = side.groups(config) else { continue };
                 let unknown = groups.iter().filter(|group| group.default.is_guessed);
                 nodes.extend(unknown.flat_map(|group| &group.nodes));
@@ -199,35 +269,57 @@ impl RiskAssessor<'_> {
     }
 
     /// The distinct transitions of the topics that inherit a config on both sides.
-    pub(super) fn transitions_by_name(&self, config: &'static ConfigKey) -> Known<Vec<Transition>> {
+    pub(super) fn inherited_transitions_by_name(
+        &self,
+        config: &'static ConfigKey,
+    ) -> Known<Vec<Transition>> {
         let mut transitions = Vec::new();
         for topic in self.after.topics() {
-            if self.inherits(topic?, config.name)? {
-                let transition = self.transition_by_name(config, Some(topic?))?;
+            if !self.inherits(topic?, config.name)? {
+                continue;
+            }
+            for transition in self.transitions_by_name(config, Some(topic?))? {
                 if !transitions.contains(&transition) {
                     transitions.push(transition);
                 }
             }
         }
         if transitions.is_empty() {
-            transitions.push(self.transition_by_name(config, None)?);
+            return self.transitions_by_name(config, None);
         }
         Ok(transitions)
     }
 
-    /// From the topic with the same name to `topic`, which is of the second state.
-    pub(super) fn transition_by_name(
+    /// From the topic with the same name to `topic`, which is of the second state. Replicas do not
+    /// correspond, so each value that went may have become each one that came.
+    pub(super) fn transitions_by_name(
         &self,
         config: &'static ConfigKey,
         topic: Option<KnownTopic<'_>>,
-    ) -> Known<Transition> {
+    ) -> Known<Vec<Transition>> {
         let former = topic.map_or(Ok(None), |topic| self.before.topic_named(topic.name()))?;
-        let (old, _) = self.configs_before.least_safe(config, former)?;
-        let (new, node) = self.configs_after.least_safe(config, topic)?;
-        Ok(Transition {
-            nodes: vec![node],
-            is_by_name: true,
-            ..Transition::between(config, &old, &new)
-        })
+        let unknown = self.side_without_default(config);
+        let before =
+            self.configs_before.values_of(config, former, unknown == Some(Side::Before))?;
+        let after = self.configs_after.values_of(config, topic, unknown == Some(Side::After))?;
+
+        let mut transitions = Vec::new();
+        for (old, new) in
+            iproduct!(distinct_or_all(&before, &after), distinct_or_all(&after, &before))
+        {
+            // Two values that both sides have did not replace each other.
+            if old.is_among(&after)
+                && new.is_among(&before)
+                && old.default.value != new.default.value
+            {
+                continue;
+            }
+            transitions.push(Transition {
+                nodes: new.nodes.clone(),
+                is_by_name: true,
+                ..Transition::between(config, &old.default, &new.default)
+            });
+        }
+        Ok(transitions)
     }
 }

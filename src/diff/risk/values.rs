@@ -9,8 +9,9 @@ use crate::kafka::configs::{
     self, ConfigKey, DangerousConfig, SUPER_USERS_KEY, Type, parse_java_double,
 };
 use crate::kafka::secrets::is_masked_or_from_provider;
-use crate::model::effective_configs::unit_factor;
+use crate::model::effective_configs::{MAIN_TOPIC_KEYS, unit_factor};
 use crate::model::{Id, Value};
+use itertools::iproduct;
 use std::collections::BTreeSet;
 
 /// A retention that falls by this factor loses nearly all that it kept.
@@ -26,6 +27,53 @@ const GENEROUS_RETENTION_BYTES: f64 = (10u64 << 30) as f64;
 pub(crate) fn is_high_risk_config_change(key: &str, old: Option<&str>, new: Option<&str>) -> bool {
     let change = ValueChange::new(ConfigResourceType::BROKER, key, old, new);
     change.rate().is_some_and(RiskCode::is_high)
+}
+
+/// The risks that a config's values can have on some topic or node. Here, `None` stands for an
+/// unknown value.
+pub(super) fn possible_config_risks(
+    resource: ConfigResourceType,
+    key: &str,
+    old: Option<&str>,
+    new: Option<&str>,
+) -> BTreeSet<RiskCode> {
+    /// A change is rated by its direction and size, so the extremes of each type are enough.
+    const OLD_VALUES: &[&str] = &["", "true", "-1", "1", "9223372036854775807"];
+    /// The last one is within every working range, where the milder risks are.
+    const NEW_VALUES: &[&str] = &["true", "false", "0", "1", "1000000000"];
+
+    let old_values = if old.is_some() { old.as_slice() } else { OLD_VALUES };
+    let new_values = if new.is_some() { new.as_slice() } else { NEW_VALUES };
+    let mut risks = BTreeSet::new();
+    for (old, new) in iproduct!(old_values, new_values) {
+        let change = ValueChange::new(resource, key, Some(old), Some(new));
+        risks.extend(change.rate());
+
+        // Only the replicas of each partition would tell.
+        if change.danger == Some(DangerousConfig::MinIsr)
+            && matches!(change.numbers(), [Some(old @ 1.0..), Some(new)] if old < new)
+        {
+            risks.extend([R::UnderMinIsr, R::MinIsrAboveReplicas]);
+        }
+    }
+    risks
+}
+
+/// The worst risk that the change of a dynamic config may have, without the rest of the state. A
+/// value is `None` if the config is not set.
+pub(crate) fn rate_lone_config(
+    resource: ConfigResourceType,
+    key: &str,
+    values: [Option<&Value>; 2],
+) -> Option<RiskCode> {
+    let [old, new] = values.map(|value| value?.as_text());
+    let change = ValueChange::new(resource, key, old, new);
+
+    // Few clusters leave these at Kafka's default, so whatever is inherited is unknown too.
+    if values.contains(&Some(&Value::Unknown)) || MAIN_TOPIC_KEYS.contains(&change.name) {
+        return possible_config_risks(resource, key, old, new).first().copied();
+    }
+    change.rate()
 }
 
 /// Whether the effect of a risk says no more than the old and new value of its config do.

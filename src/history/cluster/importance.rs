@@ -2,7 +2,7 @@
 
 use crate::base::problem::Severity;
 use crate::base::text::{DAY_MS, Thousands, counted};
-use crate::diff::{Action, RiskCode, rate_lone_acl};
+use crate::diff::{Action, RiskCode, rate_lone_acl, rate_lone_config, rate_lone_quota};
 use crate::history::{ClusterEvent, ClusterEventKind, ClusterHistory, PointInTime, TopicChange};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::Id;
@@ -171,12 +171,24 @@ pub(crate) fn changed_object(event: &ClusterEvent) -> Option<(Id, Action)> {
     }
 }
 
+/// The worst risk that an event may have, as far as it shows that by itself.
 fn isolated_risk(event: &ClusterEvent) -> Option<RiskCode> {
     match &event.kind {
         ClusterEventKind::Topic { change: TopicChange::Deleted, .. } => {
             Some(RiskCode::TopicRemoved)
         }
-        ClusterEventKind::OtherObject(update) => update.isolated_risk,
+        ClusterEventKind::OtherObject(update) => {
+            let values = [update.before.as_ref(), update.after.as_ref()];
+            match &update.id {
+                // A copy of what ZooKeeper had changes no value.
+                Id::Config(..) | Id::Quota(..) if update.is_migrated => None,
+                Id::Config(resource, key) => {
+                    rate_lone_config(ConfigResourceType(resource.kind), key, values)
+                }
+                Id::Quota(_, key) => rate_lone_quota(key, values),
+                _ => update.acl_risk,
+            }
+        }
         _ => None,
     }
 }

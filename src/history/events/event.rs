@@ -213,8 +213,8 @@ pub(crate) struct ObjectUpdate {
     pub id: Id,
     pub subject: EventSubject,
     pub action: Action,
-    /// What the change may do, judged without the rest of the state.
-    pub isolated_risk: Option<RiskCode>,
+    /// The risk of a new ACL, if no other one decides about the same requests.
+    pub acl_risk: Option<RiskCode>,
     /// Whether it was copied from ZooKeeper, and is older.
     pub is_migrated: bool,
     /// What happened, unescaped.

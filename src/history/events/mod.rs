@@ -490,7 +490,7 @@ impl HistoryRecorder {
         let record = record.and_then(|record| self.empty_image.records().read(record));
         let subject = EventSubject::new(ObjectKey::new(&difference.id, None), record.as_ref());
         ObjectUpdate {
-            isolated_risk: difference.isolated_risk(&self.empty_image),
+            acl_risk: difference.lone_acl_risk(&self.empty_image),
             id: difference.id,
             subject,
             action: difference.action,

@@ -19,6 +19,7 @@ pub(crate) struct KnownState<'a, D = DerivedState<'a>> {
     image: KnownImage<'a>,
     derived: D,
     racks: OnceLock<foldhash::HashMap<i32, String>>,
+    all_acls: OnceLock<Known<()>>,
     authorizer_inputs: OnceLock<Known<()>>,
 }
 
@@ -33,7 +34,13 @@ impl<'a, D: Borrow<DerivedState<'a>>> KnownState<'a, D> {
     /// With a reference, it shares the caches of `derived`.
     pub(crate) fn of(derived: D) -> Self {
         let image = KnownImage::new(derived.borrow().state().image());
-        Self { image, derived, racks: OnceLock::new(), authorizer_inputs: OnceLock::new() }
+        Self {
+            image,
+            derived,
+            racks: OnceLock::new(),
+            all_acls: OnceLock::new(),
+            authorizer_inputs: OnceLock::new(),
+        }
     }
 
     fn derived(&self) -> &DerivedState<'a> {
@@ -108,13 +115,18 @@ impl<'a, D: Borrow<DerivedState<'a>>> KnownState<'a, D> {
 
     /// Any ACL can change any decision, so this needs all of them.
     pub(crate) fn authorizer(&self) -> Known<&Authorizer> {
+        (*self.all_acls.get_or_init(|| self.image().require_all(Kind::Acl)))?;
+        self.authorizer_of_known_acls()
+    }
+
+    /// It lacks the ACLs of which only the ID is known, so any of its decisions may be wrong.
+    pub(crate) fn authorizer_of_known_acls(&self) -> Known<&Authorizer> {
         let inputs = self.authorizer_inputs.get_or_init(|| self.require_authorizer_inputs());
         inputs.map(|()| self.derived().authorizer())
     }
 
     fn require_authorizer_inputs(&self) -> Known<()> {
         let view = self.image();
-        view.require_all(Kind::Acl)?;
         view.require_static_configs()?;
 
         // The level decides whether a host can be a range of addresses.
@@ -126,7 +138,7 @@ impl<'a, D: Borrow<DerivedState<'a>>> KnownState<'a, D> {
 
     /// The ACL that a record of this state has created.
     pub(crate) fn acl(&self, record: RecordRef) -> Known<Option<Acl>> {
-        let supports_ranges = self.authorizer()?.acls.supports_ranges;
+        let supports_ranges = self.authorizer_of_known_acls()?.acls.supports_ranges;
         Ok(Acl::read(self.derived().state().image().records(), record, supports_ranges))
     }
 }

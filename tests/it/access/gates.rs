@@ -2,7 +2,11 @@
 
 use super::{id, log_with, rule};
 use crate::cli::{RunOutput, arg, items, kraftlens};
-use crate::support::builder::{T, cluster, config, partition, remove_acl, topic};
+use crate::support::builder::{
+    T, WRITE_TIME, acl, broker, cluster, config, feature, partition, remove_acl, scram, snapshot,
+    topic,
+};
+use kraftlens::internal::base::ids::Epoch;
 use kraftlens::internal::record::{RecordBuilder, record};
 use serde_json::Value;
 
@@ -132,9 +136,50 @@ fn recreated_topic_was_also_removed() {
 }
 
 #[test]
+fn nodes_without_authentication_are_not_the_administrator() {
+    let [plaintext, sasl_ssl] = [0, 3];
+    for (protocol, user, expected) in [
+        (plaintext, "User:admin", 0),
+        (plaintext, "User:ANONYMOUS", 1),
+        (sasl_ssl, "User:admin", 1),
+    ] {
+        let all = acl(id(1), ("kafka-cluster", 3), (user, "*"), 2, 3).set("ResourceType", 4i8);
+        let base = [feature("metadata.version", 29), broker(1, protocol, 33, "a", &[]), all];
+        let output = diff(&base, &[remove_acl(id(1))], "--fail-on nodes-cut-off");
+        assert_eq!(output.status, expected, "{user}: {}{}", output.out, output.err);
+    }
+}
+
+/// The logs have no meta.properties.
+#[test]
+fn masked_password_is_not_compared_with_an_aborted_one() {
+    let password = |key| scram("bob", 2, key, 8192);
+    for (end, last_key, expected) in [
+        ("AbortTransactionRecord", 2, 1),
+        ("AbortTransactionRecord", 1, 0),
+        ("EndTransactionRecord", 2, 0),
+    ] {
+        let begin = record("BeginTransactionRecord", 0);
+        let records = [password(1), begin, password(2), record(end, 0), password(last_key)];
+        let out = tempfile::tempdir().unwrap();
+        let [old, new] = [4, 5].map(|count| {
+            let log = log_with(&records[..count]);
+            let bundle = out.path().join(format!("{count}.tgz"));
+            assert_eq!(kraftlens(["bundle", arg(log.path()), "--out", arg(&bundle)]).status, 0);
+            bundle
+        });
+        let output = kraftlens(["diff", arg(&old), arg(&new), "--fail-on=any"]);
+        assert_eq!(output.status, expected, "{end} {last_key}: {}{}", output.out, output.err);
+    }
+}
+
+/// Without meta.properties or a segment, nothing shows that two inputs are of one cluster.
+#[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn gate_on_masked_secrets_cannot_pass() {
-    let log = log_with(&cluster());
+    let log = tempfile::tempdir().unwrap();
+    let bytes = snapshot(Epoch(1), WRITE_TIME, WRITE_TIME, &cluster()).finish();
+    std::fs::write(log.path().join("00000000000000000100-0000000001.checkpoint"), bytes).unwrap();
     let out = tempfile::tempdir().unwrap();
     let bundle = out.path().join("masked.tgz");
     assert_eq!(kraftlens(["bundle", arg(log.path()), "--out", arg(&bundle)]).status, 0);
@@ -144,6 +189,7 @@ fn gate_on_masked_secrets_cannot_pass() {
         (&*bundle, "--fail-on secret-changed", 2),
         (&*bundle, "--fail-on medium --only topics", 0),
         (&*bundle, "--fail-on high", 0),
+        (&*bundle, "--fail-on any", 2),
         (&*bundle, "--only scram-changed", 2),
         (&*bundle, "--only topic-removed", 0),
         (log.path(), "--fail-on scram-changed", 0),

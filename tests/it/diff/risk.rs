@@ -345,6 +345,24 @@ fn each_change_has_exactly_its_risks() {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
+/// Otherwise a gate would pass the same change if it were unrated.
+#[test]
+fn each_risk_declares_the_changes_that_have_it() {
+    let before = state(&cluster());
+    for (records, _) in changes() {
+        let after = state(&[cluster(), records].concat());
+        for change in compare(&before, &after, &Selection::default()) {
+            for risk in &change.risks {
+                let mut parts = change.configs.iter().chain([&change]);
+                assert!(
+                    parts.any(|it| it.difference.can_have_any_risk(&[risk.code])),
+                    "{change:?}"
+                );
+            }
+        }
+    }
+}
+
 #[test]
 fn every_risk_code_is_tested() {
     let mut tested: BTreeSet<R> = changes().iter().flat_map(|(_, codes)| *codes).copied().collect();

@@ -28,7 +28,6 @@ fn a_change_is_unrated_if_its_risk_depends_on_what_was_overwritten() {
         ("gone-heir", Some("retention-cut")),
         ("gone-offline", Some("partition-offline")),
         ("deny", Some("locked-out")),
-        ("acl", None),
         ("quota", Some("quota-too-low")),
     ] {
         let files = unpack(name);
@@ -58,6 +57,50 @@ fn a_gate_is_decided_if_nothing_unknown_affects_its_selection() {
         let kept = files.path("kept");
         let gate = ["diff", &kept, "--fail-on=high", "--only", only];
         assert_eq!(kraftlens([&gate[..], &PERIOD].concat()).status, status, "{name}");
+    }
+}
+
+#[test]
+fn a_gate_refuses_only_for_an_unknown_that_could_fail_it() {
+    for (name, possible, impossible) in [
+        ("min-isr", "min-isr-above-replicas", "retention-cut"),
+        ("keyed", "keyed-partitions-added", "partition-removed"),
+        ("unregistered", "broker-removed", "topic-removed"),
+        ("rack", "single-rack", "keyed-partitions-added"),
+        ("gone-config", "retention-cut", "min-isr-lowered"),
+        ("gone-heir", "retention-shortened", "cleanup-changed"),
+        ("gone-offline", "partition-offline", "topic-removed"),
+        ("deny", "locked-out", "quota-too-low"),
+        ("quota", "quota-too-low", "locked-out"),
+    ] {
+        let files = unpack(name);
+        let kept = files.path("kept");
+        for option in ["--fail-on", "--only"] {
+            let statuses = [possible, impossible].map(|code| {
+                kraftlens([&["diff", &kept, option, code][..], &PERIOD].concat()).status
+            });
+            assert_eq!(statuses, [2, 0], "{name} {option}");
+        }
+    }
+}
+
+/// bob is granted what he may already do, by an ACL that is removed later.
+#[test]
+fn a_new_acl_is_rated_by_what_it_allows() {
+    let files = unpack("acl");
+    let diff = run_json(&[&["diff", &files.path("kept")][..], &PERIOD].concat());
+    assert!(diff["unrated"].is_null());
+    insta::assert_snapshot!(diff["changes"][0]["risks"]);
+}
+
+#[test]
+fn a_change_that_may_be_a_high_risk_is_important() {
+    for side in ["kept", "whole"] {
+        let path = format!("sample-snapshots/aged/{side}");
+        let history = kraftlens(["history", &path, "--only=important", "-ojsonl"]).out;
+        assert!(history.contains("payments/min.insync.replicas"), "{side}: {history}");
+        assert!(history.contains("orders/retention.ms"), "{side}: {history}");
+        assert!(!history.contains("message.max.bytes"), "{side}: {history}");
     }
 }
 

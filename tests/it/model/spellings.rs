@@ -204,17 +204,79 @@ fn two_clusters_are_compared_by_what_their_topics_inherit() {
 }
 
 #[test]
-fn an_unknown_default_differs_from_nothing_and_is_named() {
-    let known = one_broker(4, "broker", "log.retention.hours=87600", &[]);
-    let unknown = one_broker(1, "broker", "", &[]);
-    std::fs::remove_file(unknown.path().join("server.properties")).unwrap();
-    let ran = kraftlens(["diff", arg(known.path()), arg(unknown.path()), "--by-name"]);
-    assert!(
-        !ran.out.contains("retention") && ran.err.contains("node 1 "),
-        "{}{}",
-        ran.out,
-        ran.err
-    );
+fn a_controllers_file_does_not_show_what_topics_inherit() {
+    let combined = one_broker(1, "broker,controller", ONE_DAY, &[]);
+    let controller = one_broker(4, "broker", "", &[]);
+    let identity = format!("version=1\nnode.id=9\ncluster.id={T}");
+    std::fs::write(controller.path().join("meta.properties"), identity).unwrap();
+    let file = "node.id=9\nprocess.roles=controller\nlisteners=CONTROLLER://:9093";
+    std::fs::write(controller.path().join("server.properties"), file).unwrap();
+
+    for (old, new, risk, status) in [
+        (&controller, &combined, "high", 2),
+        (&combined, &controller, "high", 2),
+        (&controller, &combined, "retention-shortened", 2),
+        (&controller, &combined, "topic-removed", 0),
+        (&controller, &combined, "unclean-election-enabled", 0),
+        (&controller, &controller, "high", 0),
+    ] {
+        let [old, new] = [old, new].map(|dir| arg(dir.path()));
+        let ran = kraftlens(["diff", old, new, "--by-name", "--only=topics", "--fail-on", risk]);
+        assert_eq!(ran.status, status, "{risk}: {}{}", ran.out, ran.err);
+    }
+}
+
+/// The status of `diff --fail-on high` on four brokers, of which 2, 3 and 4 have `orders`.
+fn high_gate(before: &[RecordBuilder], change: RecordBuilder, options: &[&str]) -> i32 {
+    let records = [&orders(&[2, 3, 4]), before].concat();
+    let old = Cluster::new(KAFKA_4_4, &[""; 4], &records);
+    let new = Cluster::new(KAFKA_4_4, &[""; 4], &[records, vec![change]].concat());
+    kraftlens([&["diff", arg(&old.log()), arg(&new.log()), "--fail-on=high"], options].concat())
+        .status
+}
+
+#[test]
+fn a_retention_is_rated_by_the_policy_on_each_replica() {
+    let retention = |value| config(2, "orders", "retention.ms", Some(value));
+    for (compacting, status) in [(&["1"][..], 1), (&["1", "2", "3"], 1), (&["2", "3", "4"], 0)] {
+        for (old, new) in [
+            (retention("604800000"), retention("60000")),
+            (
+                cluster_default("log.retention.ms", "604800000"),
+                cluster_default("log.retention.ms", "60000"),
+            ),
+        ] {
+            let mut before = vec![old];
+            for broker in compacting {
+                before.push(config(4, broker, "log.cleanup.policy", Some("compact")));
+            }
+            assert_eq!(high_gate(&before, new.clone(), &[]), status, "{compacting:?}");
+            assert_eq!(high_gate(&before, new, &["--by-name"]), status, "{compacting:?}");
+        }
+    }
+}
+
+#[test]
+fn one_replica_with_a_higher_or_lower_min_isr_is_a_risk_in_another_cluster() {
+    let min_isr = |broker, value| config(4, broker, "min.insync.replicas", Some(value));
+    for (broker, value, status) in [("3", "3", 1), ("3", "1", 1), ("1", "3", 0), ("1", "1", 0)] {
+        let found = high_gate(&[min_isr("", "2")], min_isr(broker, value), &["--by-name"]);
+        assert_eq!(found, status, "{value} on broker {broker}");
+    }
+
+    // The replicas of `orders` disagree in the same way in both clusters.
+    let mixed = [min_isr("", "2"), min_isr("3", "1")];
+    assert_eq!(high_gate(&mixed, min_isr("1", "3"), &["--by-name"]), 0);
+}
+
+#[test]
+fn a_config_is_no_risk_on_a_node_that_does_not_read_it() {
+    for (roles, status) in [("controller", 0), ("broker,controller", 1)] {
+        let old = one_broker(1, roles, "offsets.retention.minutes=525600", &[]);
+        let new = one_broker(1, roles, "", &[]);
+        let ran = kraftlens(["diff", arg(old.path()), arg(new.path()), "--fail-on=high"]);
+        assert_eq!(ran.status, status, "{roles}: {}{}", ran.out, ran.err);
+    }
 }
 
 #[test]

@@ -1,7 +1,7 @@
 //! The `--ignore` with which a failed gate passes. No program can tell a planned change from a
 //! mistake, so a person has to approve it, and should not have to approve anything else.
 
-use super::gate::{FailOn, check_gate};
+use super::gate::{Doubts, FailOn, check_gate};
 use super::{DiffArgs, DiffInputs};
 use crate::base::text::tree_path::{self, Component};
 use crate::base::text::{escape, shell_quote};
@@ -22,8 +22,9 @@ pub(super) fn describe_approval(
     comparison: &Comparison<'_>,
     totals: &Totals,
 ) -> Option<String> {
-    // With unrated changes, the approved run would still not pass.
-    if args.fail_on.contains(&FailOn::Any) || !totals.unrated.is_empty() {
+    // With such an unrated change, the approved run would still not pass.
+    let doubts = Doubts::find(args, comparison, totals);
+    if args.fail_on.contains(&FailOn::Any) || doubts.first_unrated.is_some() {
         return None;
     }
     let mut codes = BTreeSet::from_iter(totals.by_risk_code.keys().copied());
@@ -31,7 +32,7 @@ pub(super) fn describe_approval(
 
     // An object cannot be ignored if `--only` names it, nor a code if `--fail-on` does.
     // Nor do codes cover the risks that are unknown.
-    let by_code = (totals.partly_rated == 0).then(|| codes.iter().join(","));
+    let by_code = (doubts.partly_rated == 0).then(|| codes.iter().join(","));
     let candidates = [list_objects(comparison, &codes), by_code.clone()];
     let terms = candidates.into_iter().flatten().find(|terms| {
         let mut approved = args.clone();

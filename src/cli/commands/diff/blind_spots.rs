@@ -1,7 +1,9 @@
 //! Finds the codes in `--fail-on` whose evidence is not selected. Such a gate would always pass.
 
 use crate::base::ids::Uuid;
-use crate::diff::{Action, RiskCode, RiskFilter, Selection, SelectionTerm};
+use crate::diff::{
+    Action, Aspect, RiskCode, RiskFilter, RiskSource, Selection, SelectionTerm, sources_of,
+};
 use crate::image::{ConfigResource, QuotaEntity};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Id, Kind, RecordSubject};
@@ -26,7 +28,7 @@ pub(super) fn is_never_selected(
     let mut sources = sources_of(code).to_vec();
     // If nothing else can show the risk, the inputs are at fault, and not the selection.
     if !has_static_configs && sources.len() > 1 {
-        sources.retain(|source| !matches!(source, Source::StaticConfig));
+        sources.retain(|source| !matches!(source, RiskSource::StaticConfig));
     }
     for terms in [&selection.objects, &selection.only] {
         if !terms.is_empty() {
@@ -43,30 +45,7 @@ pub(super) fn is_never_selected(
     !sources.iter().any(|source| source.is_selected_by(&remainder))
 }
 
-/// A field that changes. `None` stands for an object that comes or goes.
-type Field = Option<&'static str>;
-
-/// A kind of change that can have a risk.
-#[derive(Clone, Copy)]
-enum Source {
-    Topic,
-    Partition(Field),
-    Broker(Field),
-    Controller(Field),
-    Voter(Field),
-    TopicConfig,
-    BrokerConfig,
-    StaticConfig,
-    Quota,
-    Acl,
-    Scram(Field),
-    Token(Field),
-    Feature,
-    ProducerIds,
-    Migration,
-}
-
-impl Source {
+impl RiskSource {
     fn kind(self) -> Kind {
         self.example().0.kind()
     }
@@ -84,8 +63,8 @@ impl Source {
             _ if term.can_match(self.kind()) => true,
             // Partitions share the risk of their topic, and a topic that of a removed broker.
             _ => match self {
-                Self::Topic => term.can_match(Kind::Partition),
-                Self::Broker(None) => alone.asks_for_topics(),
+                Self::Topic(_) => term.can_match(Kind::Partition),
+                Self::Broker(Aspect::Removed) => alone.asks_for_topics(),
                 _ => false,
             },
         }
@@ -95,7 +74,7 @@ impl Source {
         let (id, field) = self.example();
         let mut subject = RecordSubject::of(id);
         match self {
-            Self::Topic | Self::Partition(_) => {
+            Self::Topic(_) | Self::Partition(_) => {
                 subject.topic = Some(Text::new(ANY_NAME.as_bytes()))
             }
             Self::Acl | Self::Token(_) => {
@@ -111,17 +90,17 @@ impl Source {
     }
 
     /// An object that is ignored only if all of its kind are, and the field that shows the risk.
-    fn example(self) -> (Id, Field) {
+    fn example(self) -> (Id, Option<&'static str>) {
         let uuid = Uuid([0xff; 16]);
         let config = |kind: ConfigResourceType| {
             Id::Config(ConfigResource { kind: kind.0, name: ANY_NAME.into() }, ANY_NAME.into())
         };
         match self {
-            Self::Topic => (Id::Topic(uuid), None),
-            Self::Partition(field) => (Id::Partition(uuid, ANY_NUMBER), field),
-            Self::Broker(field) => (Id::Broker(ANY_NUMBER), field),
-            Self::Controller(field) => (Id::Controller(ANY_NUMBER), field),
-            Self::Voter(field) => (Id::Voter(ANY_NUMBER), field),
+            Self::Topic(_) => (Id::Topic(uuid), None),
+            Self::Partition(aspect) => (Id::Partition(uuid, ANY_NUMBER), aspect.field()),
+            Self::Broker(aspect) => (Id::Broker(ANY_NUMBER), aspect.field()),
+            Self::Controller(aspect) => (Id::Controller(ANY_NUMBER), aspect.field()),
+            Self::Voter(aspect) => (Id::Voter(ANY_NUMBER), aspect.field()),
             Self::TopicConfig => (config(ConfigResourceType::TOPIC), Some("value")),
             Self::BrokerConfig => (config(ConfigResourceType::BROKER), Some("value")),
             Self::StaticConfig => (Id::StaticConfig(ANY_NUMBER, ANY_NAME.into()), Some("value")),
@@ -130,78 +109,11 @@ impl Source {
                 (Id::Quota(entity, ANY_NAME.into()), Some("value"))
             }
             Self::Acl => (Id::Acl(uuid), None),
-            Self::Scram(field) => (Id::Scram(i8::MIN, ANY_NAME.into()), field),
-            Self::Token(field) => (Id::Token(ANY_NAME.into()), field),
+            Self::Scram(aspect) => (Id::Scram(i8::MIN, ANY_NAME.into()), aspect.field()),
+            Self::Token(aspect) => (Id::Token(ANY_NAME.into()), aspect.field()),
             Self::Feature => (Id::Feature(ANY_NAME.into()), Some("level")),
             Self::ProducerIds => (Id::ProducerIds, Some("nextProducerId")),
             Self::Migration => (Id::ZkMigration, Some("state")),
         }
-    }
-}
-
-/// The changes for which `crate::diff::risk` reports a code, or a worse one that it includes.
-#[rustfmt::skip]
-fn sources_of(code: RiskCode) -> &'static [Source] {
-    use RiskCode as R;
-    use Source::*;
-    const ENDPOINTS: Field = Some("endpoints");
-    // `removingReplicas` shows the same risks, but only while a reassignment is in progress.
-    const REPLICAS: Source = Partition(Some("replicas"));
-
-    match code {
-        R::TopicRecreated | R::TopicRemoved => &[Topic],
-        R::SingleReplica => &[Topic, StaticConfig],
-        R::PartitionRemoved | R::KeyedPartitionsAdded | R::PartitionsAdded => &[Partition(None)],
-        R::UncleanElection => &[Partition(Some("leaderRecoveryState"))],
-        R::PartitionOffline => &[Partition(Some("leader"))],
-        R::IsrShrunk => &[Partition(Some("isr"))],
-        R::ReplicaDirectoryLost => &[Partition(Some("directories"))],
-        R::ReplicasReduced | R::ReplicationLowered | R::AllReplicasReplaced => &[REPLICAS],
-        R::SingleRack | R::RackToleranceLost => &[REPLICAS, Broker(Some("rack"))],
-        R::UnderMinIsr => &[Partition(Some("isr")), Topic, TopicConfig, BrokerConfig, StaticConfig],
-        R::MinIsrAboveReplicas => &[REPLICAS, TopicConfig, BrokerConfig, StaticConfig],
-
-        R::RetentionCut | R::RetentionShortened | R::CleanupPolicyAdded | R::RemoteStorageDisabled
-        | R::MinIsrLowered | R::MinIsrRelaxed | R::UncleanElectionEnabled | R::ExtremeValue
-        | R::MessageSizeLowered | R::SecretChanged | R::ConfigChanged
-            => &[TopicConfig, BrokerConfig, StaticConfig],
-        R::DefaultWeakened | R::AuthorizationChanged | R::SecurityConfigChanged
-            => &[BrokerConfig, StaticConfig],
-        R::DataDirectoryDropped | R::NodeCannotStart | R::CleanerDisabled
-        | R::DefaultReplicationLowered => &[StaticConfig],
-        R::QuotaTooLow | R::QuotaTightened | R::QuotaLoosened => &[Quota],
-
-        R::NodesCutOff => &[Acl, Scram(None), BrokerConfig, StaticConfig],
-        R::ClientsCutOff
-            => &[Broker(ENDPOINTS), Controller(ENDPOINTS), Scram(None), BrokerConfig, StaticConfig],
-        R::ListenerWeakened
-            => &[Broker(ENDPOINTS), Controller(ENDPOINTS), BrokerConfig, StaticConfig],
-        R::LockedOut => &[Acl, Scram(None), StaticConfig],
-        R::DenyRemoved | R::AclOpenedWidely | R::AclWidened | R::AclClosedWidely | R::AclNarrowed
-            => &[Acl],
-        R::ScramWeakened | R::ScramAdded | R::ScramRemoved => &[Scram(None)],
-        R::ScramPasswordChanged
-            => &[Scram(Some("salt")), Scram(Some("storedKey")), Scram(Some("serverKey"))],
-        R::TokenAdded => &[Token(Some("owner"))],
-        R::TokenRemoved => &[Token(None)],
-
-        R::BrokerRemoved => &[Broker(None)],
-        R::BrokerFenced => &[Broker(Some("fenced")), Broker(Some("inControlledShutdown"))],
-        R::LogDirectoryLost => &[Broker(Some("logDirs"))],
-        R::RackChanged => &[Broker(Some("rack"))],
-        R::SoftwareOlder => &[
-            Broker(Some("features.metadata.version")),
-            Controller(Some("features.metadata.version")),
-        ],
-        R::ControllerRemoved => &[Controller(None)],
-        R::Decommissioned | R::Recommissioned => &[Controller(Some("decommissioned"))],
-        R::QuorumTooSmall => &[Voter(None), StaticConfig],
-        R::VoterRemoved | R::VoterAdded => &[Voter(None)],
-        R::VoterReplaced => &[Voter(Some("directoryId"))],
-        R::VoterEndpointChanged => &[Voter(ENDPOINTS)],
-
-        R::FeatureLowered | R::FeatureRaised | R::UpgradeIrreversible => &[Feature],
-        R::ProducerIdsWentBack => &[ProducerIds],
-        R::MigrationChanged => &[Migration],
     }
 }

@@ -5,7 +5,7 @@ use super::{DiffArgs, DiffInputs};
 use crate::base::text::distance_if_similar;
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::exit_status::{Failure, usage_error};
-use crate::diff::{RiskCode, RiskLevel, Selection, SelectionTerm, Totals};
+use crate::diff::{Comparison, Difference, RiskCode, RiskLevel, Selection, SelectionTerm, Totals};
 use crate::model::{Kind, Selector};
 use std::str::FromStr;
 
@@ -56,12 +56,36 @@ pub(super) fn describe_unmatched_patterns(
             continue;
         }
 
-        let may_lack_objects =
-            inputs.is_damaged() || sides.iter().any(|side| side.state.image().unknowns().is_some());
+        let may_lack_objects = inputs.is_damaged() || inputs.has_unknown_past();
         let nothing = if may_lack_objects { "nothing that is known" } else { "nothing" };
         notes.push(format!("'{text}' matches {nothing} in either state; check its spelling"));
     }
     notes
+}
+
+/// The changes with an unknown value that could fail the gate.
+pub(super) struct Doubts<'t> {
+    pub(super) first_unrated: Option<&'t Difference>,
+    /// How many of them are known to have a high risk.
+    pub(super) partly_rated: u64,
+}
+
+impl<'t> Doubts<'t> {
+    pub(super) fn find(args: &DiffArgs, comparison: &Comparison<'_>, totals: &'t Totals) -> Self {
+        let mut codes = RiskCode::ALL.to_vec();
+        codes.retain(|code| args.fail_on.iter().any(|gate| gate.is_about(*code)));
+        codes.retain(|code| !comparison.ignores_risk(*code));
+        let fails_on_any = args.fail_on.contains(&FailOn::Any);
+
+        let mut unrated = totals.unrated.iter().map(|unrated| &unrated.change);
+        let first = unrated.find(|change| fails_on_any || comparison.may_hide_risk(change, &codes));
+        let partly_rated =
+            totals.partly_rated.iter().filter(|it| comparison.may_hide_risk(it, &codes));
+        Self {
+            first_unrated: first.map(|change| &change.difference),
+            partly_rated: partly_rated.count() as u64,
+        }
+    }
 }
 
 /// One value of `--fail-on`.

@@ -342,6 +342,11 @@ impl<'a> DiffInputs<'a> {
         !self.damage.is_empty()
     }
 
+    /// Whether a state is from before the oldest snapshot, and only partly known.
+    pub(super) fn has_unknown_past(&self) -> bool {
+        [&self.before, &self.after].iter().any(|input| input.state.image().unknowns().is_some())
+    }
+
     pub(super) fn is_masked(&self) -> bool {
         [&self.before, &self.after].iter().any(|input| input.state.image().log().is_masked())
     }

@@ -195,7 +195,7 @@ pub(crate) fn run(
         && depends_on_files(&selection)
         && inputs.describe_file_without_node().is_some();
     let may_miss_changes = is_gate_blind
-        || (!outcome.is_negative_verdict && check_unknowns(args, &totals, global))
+        || (!outcome.is_negative_verdict && check_unknowns(args, &comparison, &totals, global))
         || misses_file
         || !inputs.is_complete();
     outcome.has_failed =
@@ -221,7 +221,7 @@ pub(crate) fn run(
         note_unknown_defaults(&inputs, &comparison, global);
     }
     note_what_is_missing(&inputs, &totals, global);
-    note_unrated(args, &totals, &outcome, global);
+    note_unrated(args, &inputs, &totals, &outcome, global);
     if outcome.is_negative_verdict
         && !outcome.has_failed
         && !global.quiet
@@ -264,29 +264,46 @@ fn note_what_is_missing(inputs: &DiffInputs<'_>, totals: &Totals, global: &Globa
     }
 }
 
-fn note_unrated(args: &DiffArgs, totals: &Totals, outcome: &Outcome, global: &GlobalArgs) {
+fn note_unrated(
+    args: &DiffArgs,
+    inputs: &DiffInputs<'_>,
+    totals: &Totals,
+    outcome: &Outcome,
+    global: &GlobalArgs,
+) {
     let has_footer = matches!(args.format, DiffFormat::Text | DiffFormat::Markdown);
     if !totals.unrated.is_empty() && (outcome.has_failed || !has_footer) {
         let count = counted(Thousands(totals.unrated_object_count()), "change is", "changes are");
-        global.queue_note(format!(
-            "{count} unrated; compare with a bundle or snapshot from that time instead"
-        ));
+        let cure = if inputs.has_unknown_past() {
+            "compare with a bundle or snapshot from that time instead"
+        } else {
+            "include a broker's server.properties for both clusters"
+        };
+        global.queue_note(format!("{count} unrated; {cure}"));
     }
 }
 
-/// Whether a value from before the oldest snapshot could make the gate fail.
-fn check_unknowns(args: &DiffArgs, totals: &Totals, global: &GlobalArgs) -> bool {
-    if args.fail_on.iter().all(|gate| *gate == FailOn::Never) {
-        return false;
-    }
-    if totals.partly_rated > 0 {
-        let changes = counted(Thousands(totals.partly_rated), "change", "changes");
+/// Whether an unknown value could make the gate fail.
+fn check_unknowns(
+    args: &DiffArgs,
+    comparison: &Comparison<'_>,
+    totals: &Totals,
+    global: &GlobalArgs,
+) -> bool {
+    let doubts = gate::Doubts::find(args, comparison, totals);
+    if doubts.partly_rated > 0 {
+        let changes = counted(Thousands(doubts.partly_rated), "change", "changes");
         global.queue_note(format!(
-            "{changes} of high risk may have other risks too, which depend on unknown values \
-             before the oldest snapshot"
+            "{changes} of high risk may have other risks too, which depend on unknown values"
         ));
     }
-    totals.partly_rated > 0 || !totals.unrated.is_empty()
+    if let Some(difference) = doubts.first_unrated
+        && !args.fail_on.contains(&FailOn::Any)
+    {
+        let object = difference.object_description();
+        global.queue_note(format!("{object} is unrated, and could have a risk in --fail-on"));
+    }
+    doubts.partly_rated > 0 || doubts.first_unrated.is_some()
 }
 
 /// Returns whether the gate is about secrets that could not be compared. A note mentions any.
@@ -296,13 +313,17 @@ fn check_masked_secrets(
     risks: &RiskFilter,
     global: &GlobalArgs,
 ) -> bool {
-    let hidden = comparison.risks_hidden_by_masking();
+    let mut hidden = comparison.risks_hidden_in_masked_logs();
+    let is_in_logs = !hidden.is_empty();
+    hidden.extend(comparison.risk_hidden_in_masked_files());
+    hidden.dedup();
     if hidden.is_empty() {
         return false;
     }
 
+    // A password in a masked file can never be compared, so it counts only if its risk is asked for.
     let is_selected_by_code = !risks.only.is_empty();
-    let is_blind = (is_selected_by_code && args.fail_on.contains(&FailOn::Any))
+    let is_blind = ((is_in_logs || is_selected_by_code) && args.fail_on.contains(&FailOn::Any))
         || args.fail_on.iter().any(|gate| hidden.iter().any(|risk| gate.is_about(*risk)));
     if is_blind {
         let mut note =

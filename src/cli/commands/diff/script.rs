@@ -104,7 +104,9 @@ pub(super) fn write_script(
     if !inputs.is_complete() || totals.hidden_by_damage > 0 {
         revert.left_over.insert("the comparison is incomplete, so more may differ".to_owned());
     }
-    if !comparison.risks_hidden_by_masking().is_empty() {
+    if !comparison.risks_hidden_in_masked_logs().is_empty()
+        || comparison.risk_hidden_in_masked_files().is_some()
+    {
         revert.left_over.insert("an input is masked, so secrets may differ".to_owned());
     }
     if totals.changes == 0 && revert.left_over.is_empty() {

@@ -187,11 +187,13 @@ pub(super) fn footer(inputs: &DiffInputs<'_>, totals: &Totals, has_groups: bool)
     }
     if !totals.unrated.is_empty() {
         let objects = counted(Thousands(totals.unrated_object_count()), "object", "objects");
-        let text = format!(
-            "Unrated: {objects} whose risk depends on unknown values before the oldest snapshot. \
-             Compare with a bundle or snapshot from that time instead."
-        );
-        page.line(text, Tone::Dim);
+        let cause = if inputs.has_unknown_past() {
+            "unknown values before the oldest snapshot. Compare with a bundle or snapshot from \
+             that time instead"
+        } else {
+            "the brokers' static configs. Include a broker's server.properties for both clusters"
+        };
+        page.line(format!("Unrated: {objects} whose risk depends on {cause}."), Tone::Dim);
     }
     if totals.unselected > 0 {
         let objects = counted(Thousands(totals.unselected), "object", "objects");

@@ -7,7 +7,7 @@ use crate::kafka::codes::{AclOperation, AclResourceType};
 use crate::model::access::{
     Acl, Authorization, Authorizer, Deciders, Hosts, Principal, Scope, is_harmless_operation,
 };
-use crate::model::known::{Known, KnownState};
+use crate::model::known::{Known, KnownState, Unknown};
 use crate::source::RecordRef;
 use itertools::Itertools as _;
 
@@ -21,7 +21,9 @@ impl RiskAssessor<'_> {
         if difference.action == Action::IdChanged {
             return Ok(());
         }
-        let before = self.derived_before.authorizer()?;
+        let Ok(before) = self.derived_before.authorizer() else {
+            return self.assess_beside_unknown_acls(difference, found);
+        };
         let after = self.derived_after.authorizer()?;
 
         if let Some(removed) = read_acl(&self.derived_before, difference.before_record)? {
@@ -51,6 +53,33 @@ impl RiskAssessor<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Rates a new ALLOW by what it adds to the known ACLs. That a forgotten one may have allowed
+    /// the same is no reason to hide it.
+    fn assess_beside_unknown_acls(
+        &self,
+        difference: &Difference,
+        found: &mut RiskList,
+    ) -> Known<()> {
+        let added = read_acl(&self.derived_after, difference.after_record)?.ok_or(Unknown)?;
+        if difference.action != Action::Added || !added.is_allow() {
+            return Err(Unknown);
+        }
+
+        let before = self.derived_before.authorizer_of_known_acls()?;
+        let after = self.derived_after.authorizer_of_known_acls()?;
+        let effect = Effect::new(&added, after, before);
+        if let Some(access) = effect.granted {
+            access.report_opened(found);
+            for risk in &mut found.0 {
+                risk.reason +=
+                    ", though an ACL that is not in these files may have allowed it already";
+            }
+        }
+
+        // If it is the first ACL on its resources, it locks everyone else out.
+        if effect.ended_default.is_some() { Err(Unknown) } else { Ok(()) }
     }
 
     fn assess_denied(&self, access: Access, found: &mut RiskList) -> Known<()> {

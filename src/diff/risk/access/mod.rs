@@ -10,7 +10,8 @@ pub(super) use passwords::CheckedPasswords;
 
 use super::values::ValueChange;
 use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList};
-use crate::kafka::codes::{AclOperation, ScramMechanism};
+use crate::kafka::codes::{AclOperation, ScramMechanism, SecurityProtocol};
+use crate::model::Id;
 use crate::model::access::{
     Authorizer, Credential, Login, Principal, Resources, Scope, find_logins,
 };
@@ -20,12 +21,11 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, OnceLock};
 
 const MECHANISMS: [ScramMechanism; 2] = [ScramMechanism::SHA_256, ScramMechanism::SHA_512];
-const NODES_CANNOT_LOG_IN: &str = "the nodes log in as this user";
 
 /// Facts about access that many differences ask for.
 #[derive(Debug, Default)]
 pub(super) struct AccessFacts {
-    /// The principals as which nodes are known to connect to each other in the first state.
+    /// The principals as which nodes seem to connect to each other in the first state.
     nodes: OnceLock<Known<BTreeSet<Principal>>>,
     /// The nodes that log in with each credential in the second state.
     logins: OnceLock<HashMap<Credential, Vec<(i32, Login)>>>,
@@ -62,7 +62,7 @@ impl RiskAssessor<'_> {
                     found.add(R::ScramRemoved);
                 }
                 if !self.logins_with(&credential).is_empty() {
-                    found.add_with_reason(R::NodesCutOff, NODES_CANNOT_LOG_IN);
+                    found.add_with_reason(R::NodesCutOff, "the nodes log in as this user");
                 }
                 self.assess_deleted_user(user, found)?;
             }
@@ -92,7 +92,8 @@ impl RiskAssessor<'_> {
         }
         let user = user_principal(name);
         if self.node_principals()?.contains(&user) {
-            found.add_with_reason(R::NodesCutOff, NODES_CANNOT_LOG_IN);
+            let reason = "nodes that connect as this user can no longer log in";
+            found.add_with_reason(R::NodesCutOff, reason);
         }
         let rated = self.assess_lost_credential(&user, found);
 
@@ -154,7 +155,9 @@ impl RiskAssessor<'_> {
                 authorizers.map(|it| it.decide(&scope, AclOperation::CLUSTER_ACTION));
             let is_meant = [&Principal::Everyone, node].contains(&principals);
             if is_meant && was_allowed.is_allowed && !is_allowed.is_allowed {
-                found.add_with_reason(R::NodesCutOff, "the nodes' own user loses CLUSTER_ACTION");
+                let reason =
+                    format!("nodes that connect as {} lose CLUSTER_ACTION", node.describe());
+                found.add_with_reason(R::NodesCutOff, reason);
             }
         }
         Ok(())
@@ -229,9 +232,28 @@ impl RiskAssessor<'_> {
         }
         // Administrators have all rights too.
         if with_that_right.is_empty() && with_all_rights.len() == 1 {
+            if self.had_only_plaintext_listeners()? {
+                // Kafka: DefaultKafkaPrincipalBuilder.build.
+                return Ok(BTreeSet::from([user_principal("ANONYMOUS")]));
+            }
             return Ok(with_all_rights);
         }
         Ok(with_that_right)
+    }
+
+    /// Whether nodes are registered in the first state, and none with a listener that authenticates.
+    fn had_only_plaintext_listeners(&self) -> Known<bool> {
+        let brokers = self.before.possible_broker_ids().into_iter().map(Id::Broker);
+        let mut has_listener = false;
+        for node in brokers.chain(self.before.controller_ids()?.map(Id::Controller)) {
+            for (.., protocol) in self.before.endpoints(&node)? {
+                if SecurityProtocol(protocol) != SecurityProtocol::PLAINTEXT {
+                    return Ok(false);
+                }
+                has_listener = true;
+            }
+        }
+        Ok(has_listener)
     }
 }
 

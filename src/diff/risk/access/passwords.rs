@@ -4,7 +4,7 @@
 //! the password itself can tell, and a node's is in its `server.properties`.
 
 use crate::diff::Difference;
-use crate::diff::risk::{RiskAssessor, RiskCode as R, RiskList};
+use crate::diff::risk::{RiskAssessor, RiskCode as R, RiskList, Side};
 use crate::kafka::scram::accepts_password;
 use crate::model::access::{Credential, Login, find_logins};
 use crate::model::known::Known;
@@ -13,12 +13,6 @@ use std::fmt;
 use std::sync::{Mutex, PoisonError};
 
 const WRONG_PASSWORD: &str = "a node's password no longer matches the credential of its user";
-
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
-enum Side {
-    Before,
-    After,
-}
 
 #[derive(PartialEq, Eq, Hash)]
 struct Attempt {

@@ -334,7 +334,7 @@ impl HistoryRecorder {
             id,
             subject,
             action,
-            isolated_risk: None,
+            acl_risk: None,
             is_migrated: false,
             description,
             before: None,
