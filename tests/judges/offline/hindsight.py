@@ -14,9 +14,11 @@ future  `kept` and `other/kept` give the same stdout, stderr and status about an
         differs, it must agree only on the changes of values, and on the intervals that had ended.
 gate    `diff --fail-on` of `kept` exits as that of `whole`, or with 2, for any period, selection
         and risk. Each risk that it names for an object, the whole names for that object too.
+        The exception is a new ALLOW which says that an unknown ACL may have allowed the same.
 useful  Such a gate does not exit with 2 if nothing is unknown at either end. Nor does one with
         `--only topic:X`, if X, its partitions, its brokers, the defaults and the ACLs are known,
-        X exists at both ends, and no ACL changed.
+        X exists at both ends, and no ACL changed. Nor does a gate on one risk code, if no record
+        of the period touches a kind of object that can have that risk.
 
 The exit status is 1 if any law is broken, or if less than a third of the gates are decided.
 

@@ -6,13 +6,16 @@ import re
 import sys
 
 from judges.offline.futures.cluster import BROKERS, NAMES, USERS
-from judges.offline.futures.twins import options, risks, unknowns
+from judges.offline.futures.twins import RISK_TABLES, options, risks, unknowns
 from judges.offline.rewind.laws import recreated
+from judges.offline.rewind.past import effect
 from judges.offline.rewind.twins import run
 from judges.support import kraftlens
 
 TABLES = ["replicas", "configs", "effective-configs", "config-differences", "quotas", "acls"]
 TABLES += ["users", "scram", "features", "problems"]
+# The risks of an ALLOW, and the gates that each of them fails.
+GRANT_GATES = {"acl-opened": ["acl-opened"], "acl-opened-widely": ["acl-opened-widely", "high"]}
 POSITION = re.compile(r'(Position"?:? *|\bbyte |\bposition )[\d,]*\d')
 
 
@@ -96,10 +99,24 @@ def future(twins):
         yield command, command[0], f"{lines[0]!r}, but with the other future {lines[1]!r}"
 
 
+def doubtful_grants(twins, gate):
+    """The risks of the new ACLs which say that an unknown one may have allowed the same."""
+    grants = {
+        (it["object"], risk["code"])
+        for it in gate.said.get("changes", [])
+        if (it["kind"], it["action"]) == ("acl", "added")
+        for risk in it["risks"]
+        if risk["code"] in GRANT_GATES and "may have allowed" in risk["reason"]
+    }
+    if grants and any(table == "acls" for table, _, _ in unknowns(twins, gate.period[0])):
+        return grants
+    return set()
+
+
 def invented_risks(twins, gate):
     true = risks(gate.true)
     twice = recreated(gate.true)
-    for object, code in sorted(risks(gate.said)):
+    for object, code in sorted(risks(gate.said) - doubtful_grants(twins, gate)):
         object = re.sub(r"[\w-]{22}", lambda it: twins.truth.names.get(it[0], it[0]), object)
         # A topic that was recreated looks like a deletion and an unrelated creation.
         is_excused = object.removeprefix("topic:") in twice
@@ -113,7 +130,10 @@ def gate(twins):
         true = it.true["status"]
         if true == 2:
             continue
-        if said not in (true, 2):
+        is_stopped_by_grant = said == 1 and any(
+            it.risk in GRANT_GATES[code] for _, code in doubtful_grants(twins, it)
+        )
+        if said not in (true, 2) and not is_stopped_by_grant:
             found = risks(it.true) - risks(it.said) if true else risks(it.said) - risks(it.true)
             codes = ", ".join(sorted({code for _, code in found}))
             name = f"passes {codes}" if true else f"fails for {codes}"
@@ -142,6 +162,16 @@ def is_topic_known(twins, name, period, unknown):
     )
 
 
+def is_risk_out_of_reach(twins, risk, period):
+    """Whether no record of the period touches the kinds of objects that can have a risk."""
+    if risk not in RISK_TABLES:
+        return False
+    records = [it for it in twins.past.records if period[0] < it.offset <= period[1]]
+    touched = {found[1][0] for it in records if (found := effect(it))}
+    reports_configs = any(it.data.get("StaticConfigs") for it in records)
+    return not reports_configs and not touched & RISK_TABLES[risk]
+
+
 def useful(twins):
     for it in twins.ask_gates():
         if it.said["status"] != 2 or it.true["status"] == 2:
@@ -153,6 +183,8 @@ def useful(twins):
             yield it.command, "all is known", "status 2"
         elif kind == "topic" and is_topic_known(twins, name, period, unknown):
             yield it.command, "the topic is known", "status 2"
+        elif is_risk_out_of_reach(twins, it.risk, period):
+            yield it.command, f"nothing can be {it.risk}", "status 2"
 
 
 LAWS = [future, gate, useful]

@@ -131,7 +131,8 @@ def begin_segment(cluster):
 def tell_plot(seed, plot):
     """The first snapshot, the moments up to T, and the cluster at the end of each future."""
     cluster = Cluster(seed, KAFKA_4_3)
-    cluster.create_topic("u")
+    # If `u` went offline with a broker of the plot, only one future might give it a leader again.
+    cluster.create_topic("u", cluster.rng.sample(BROKERS, 3))
     cluster = wander(cluster, ACCESS + QUOTAS, 8)
     acts = plot(cluster)
     moments = []

@@ -10,7 +10,20 @@ from judges.offline.rewind.past import effect, mistakes
 from judges.offline.rewind.twins import cut, past, run
 
 PLOT_EVERY = 5  # seeds
-Gate = collections.namedtuple("Gate", "command period selection said true")
+Gate = collections.namedtuple("Gate", "command period selection risk said true")
+# Some risks, and the tables of `Past` in which something must change for them.
+RISK_TABLES = {
+    "topic-removed": {"topics"},
+    "retention-cut": {"topics", "configs"},
+    "min-isr-lowered": {"topics", "configs"},
+    "replicas-lost": {"topics", "partitions"},
+    "partition-offline": {"topics", "partitions"},
+    "broker-removed": {"brokers"},
+    "quota-too-low": {"quotas"},
+    "acl-opened": {"acls"},
+    "locked-out": {"acls", "scram"},
+    "scram-weakened": {"scram"},
+}
 
 
 class Twins:
@@ -36,14 +49,15 @@ class Twins:
             only = [f"--only={selection}"] if selection else []
             command = "diff", *options(period), *only, f"--fail-on={risk}"
             answers = [run(self.binary, self.folder / it, *command) for it in ("kept", "whole")]
-            return Gate(command, period, selection, *answers)
+            return Gate(command, period, selection, risk, *answers)
 
         everything = ask(None, "high")
         changed = {it["topic"] for it in everything.true.get("changes", []) if it.get("topic")}
         topic = self.rng.choice(sorted(changed or self.truth.names.values()) or ["t"])
         gates = [everything, ask("settings", "high"), ask(f"topic:{topic}", "high")]
         hits = sorted({(it.selection or "", code) for it in gates for _, code in risks(it.true)})
-        return gates + [ask(*it) for it in self.rng.sample(hits, min(2, len(hits)))]
+        hits = self.rng.sample(hits, min(4, len(hits)))
+        return gates + [ask(*it) for it in hits] + [ask(None, self.rng.choice(list(RISK_TABLES)))]
 
 
 def options(period):
