@@ -224,6 +224,12 @@ fn a_controllers_file_does_not_show_what_topics_inherit() {
         let ran = kraftlens(["diff", old, new, "--by-name", "--only=topics", "--fail-on", risk]);
         assert_eq!(ran.status, status, "{risk}: {}{}", ran.out, ran.err);
     }
+
+    let path = arg(controller.path());
+    assert_eq!(
+        run_json(&["diff", path, path, "--by-name"])["caveats"][0]["code"],
+        "unknown-configs"
+    );
 }
 
 /// The status of `diff --fail-on high` on four brokers, of which 2, 3 and 4 have `orders`.

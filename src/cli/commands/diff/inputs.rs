@@ -10,7 +10,7 @@ use crate::diff::{Selection, are_different_clusters, is_reversed};
 use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
 use crate::image::{State, available_ranges};
 use crate::log::{Moment, ServerProperties};
-use crate::render::formats::caveats::{Caveats, Damage};
+use crate::render::formats::caveats::{Caveat, CaveatCode, Caveats, Damage};
 use std::fmt;
 use std::path::Path;
 
@@ -281,7 +281,7 @@ impl<'a> DiffInputs<'a> {
 
     /// A note if the second state has the file of a node under another `node.id`, or none. Files
     /// are paired by that ID, so nothing in this one was compared.
-    pub(super) fn describe_file_without_node(&self) -> Option<String> {
+    fn describe_file_without_node(&self) -> Option<String> {
         if self.compares_by_name {
             return None;
         }
@@ -303,13 +303,13 @@ impl<'a> DiffInputs<'a> {
         ))
     }
 
-    /// A note for each state that has `server.properties` files which the other lacks.
-    pub(super) fn describe_unpaired_files(&self) -> Vec<String> {
+    /// A caveat for each state that has `server.properties` files which the other lacks.
+    pub(super) fn unpaired_files(&self) -> Vec<Caveat> {
         if let Some(note) = self.describe_file_without_node() {
-            return vec![note];
+            return vec![Caveat::doubt(CaveatCode::NotCompared, note)];
         }
 
-        let mut notes = Vec::new();
+        let mut caveats = Vec::new();
         for (input, other) in [(&self.before, &self.after), (&self.after, &self.before)] {
             // Two clusters need not have the same node IDs.
             if self.compares_by_name && !other.server_properties.is_empty() {
@@ -319,22 +319,23 @@ impl<'a> DiffInputs<'a> {
             let mut ids: Vec<i32> = ids.collect();
             ids.retain(|id| other.server_properties.iter().all(|it| it.node_id() != Some(*id)));
             if !ids.is_empty() {
-                notes.push(format!(
+                let summary = format!(
                     "not compared: the server.properties of {} (no match was found in {})",
                     join_with_noun("node", &ids),
                     other.path.display()
-                ));
+                );
+                caveats.push(Caveat::remark(CaveatCode::NotCompared, summary));
             }
         }
-        notes
+        caveats
     }
 
-    pub(super) fn caveats(&self) -> Caveats<'_> {
+    pub(super) fn caveats<'c>(&'c self, others: &'c [Caveat]) -> Caveats<'c> {
         Caveats {
             gaps: &self.coverage_gaps,
             contradictions: &self.contradictions,
             damage: &self.damage,
-            others: &[],
+            others,
         }
     }
 

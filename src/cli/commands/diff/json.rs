@@ -30,16 +30,10 @@ pub(super) struct DocumentHeader<'a> {
 }
 
 impl<'a> DocumentHeader<'a> {
-    pub(super) fn new(inputs: &'a DiffInputs<'_>) -> Self {
+    pub(super) fn new(inputs: &DiffInputs<'_>, caveats: Caveats<'a>) -> Self {
         let DiffInputs { before, after, compares_by_name, .. } = inputs;
         let [before, after] = [before, after].map(|input| CopyIdentity::new(&input.state));
-        Self {
-            before,
-            after,
-            by_name: *compares_by_name,
-            masked: inputs.is_masked(),
-            caveats: inputs.caveats(),
-        }
+        Self { before, after, by_name: *compares_by_name, masked: inputs.is_masked(), caveats }
     }
 }
 

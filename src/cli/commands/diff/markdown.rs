@@ -2,6 +2,7 @@
 
 use super::{DiffArgs, DiffInputs, text};
 use crate::diff::{Comparison, RiskCode, SummaryRow, Totals};
+use crate::render::formats::caveats::Caveats;
 use crate::render::formats::markdown::{write_header, write_page, write_row};
 use crate::render::{Page, Row};
 use std::io::{self, Write};
@@ -10,10 +11,11 @@ pub(super) fn write(
     args: &DiffArgs,
     inputs: &DiffInputs<'_>,
     comparison: &Comparison<'_>,
+    caveats: Caveats<'_>,
     reveal: bool,
     out: &mut dyn Write,
 ) -> io::Result<Totals> {
-    write_page(&introduction(inputs), out)?;
+    write_page(&introduction(inputs, caveats), out)?;
 
     let mut has_header = false;
     let mut has_groups = false;
@@ -39,7 +41,7 @@ pub(super) fn write(
 }
 
 /// The document is handed on without stderr, so it has to name its inputs and its limits.
-fn introduction(inputs: &DiffInputs<'_>) -> Page {
+fn introduction(inputs: &DiffInputs<'_>, caveats: Caveats<'_>) -> Page {
     let mut page = Page::default();
     page.rows(vec![
         Row::new("Before", inputs.before.to_string()),
@@ -48,7 +50,7 @@ fn introduction(inputs: &DiffInputs<'_>) -> Page {
     if let Some(caveat) = inputs.comparison_caveat() {
         page.line(caveat, None);
     }
-    for sentence in inputs.caveats().sentences() {
+    for sentence in caveats.sentences() {
         page.line(sentence, None);
     }
     if inputs.is_damaged() {

@@ -22,6 +22,7 @@ use crate::diff::{
 };
 use crate::evidence::describe_lost_records;
 use crate::model::Kind;
+use crate::render::formats::caveats::{Caveat, CaveatCode, Caveats};
 use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::source::Storage;
@@ -150,11 +151,11 @@ pub(crate) fn run(
         is_cross_cluster: inputs.compares_by_name,
         ..selection
     };
+    let mut caveats = Vec::new();
     if depends_on_files(&selection) {
-        for note in inputs.describe_unpaired_files() {
-            global.queue_note(note);
-        }
+        caveats.extend(inputs.unpaired_files());
     }
+    global.note_caveats(&caveats);
     global.print_queued_messages(console);
     global.warn_of_contradictions(&inputs.contradictions);
     gate::check_gate(args, &inputs)?;
@@ -175,7 +176,11 @@ pub(crate) fn run(
     if args.format == DiffFormat::Commands {
         comparison = comparison.with_separate_topic_parts().with_keys_as_written();
     }
-    let totals = print(args, &inputs, &comparison, global, console)?;
+    caveats.extend(masked_secrets(args, &comparison, &risks, global));
+    if depends_on_files(&selection) {
+        caveats.extend(unknown_defaults(&inputs, &comparison));
+    }
+    let totals = print(args, &inputs, &comparison, inputs.caveats(&caveats), global, console)?;
     console.out.flush()?;
 
     let mut outcome = outcome_of_reading(&inputs, global);
@@ -190,13 +195,9 @@ pub(crate) fn run(
                 && totals.changes > 0
                 && args.fail_on.iter().any(|gate| gate.is_about_risks())
         };
-    let is_gate_blind = check_masked_secrets(args, &comparison, &risks, global);
-    let misses_file = args.fail_on != [FailOn::Never]
-        && depends_on_files(&selection)
-        && inputs.describe_file_without_node().is_some();
-    let may_miss_changes = is_gate_blind
+    let has_gate = args.fail_on != [FailOn::Never];
+    let may_miss_changes = (has_gate && caveats.iter().any(|caveat| caveat.is_doubt))
         || (!outcome.is_negative_verdict && check_unknowns(args, &comparison, &totals, global))
-        || misses_file
         || !inputs.is_complete();
     outcome.has_failed =
         inputs.is_damaged() || is_doubtful || (may_miss_changes && !outcome.is_negative_verdict);
@@ -217,9 +218,7 @@ pub(crate) fn run(
                 .to_owned(),
         );
     }
-    if depends_on_files(&selection) {
-        note_unknown_defaults(&inputs, &comparison, global);
-    }
+    global.note_caveats(&caveats);
     note_what_is_missing(&inputs, &totals, global);
     note_unrated(args, &inputs, &totals, &outcome, global);
     if outcome.is_negative_verdict
@@ -232,21 +231,21 @@ pub(crate) fn run(
     Ok(outcome)
 }
 
-fn note_unknown_defaults(
-    inputs: &DiffInputs<'_>,
-    comparison: &Comparison<'_>,
-    global: &GlobalArgs,
-) {
+/// These set no status. If only one side has its brokers' configs, the unrated changes do.
+fn unknown_defaults(inputs: &DiffInputs<'_>, comparison: &Comparison<'_>) -> Vec<Caveat> {
     let sides = [&inputs.before, &inputs.after];
+    let mut caveats = Vec::new();
     for (input, nodes) in sides.into_iter().zip(comparison.nodes_with_unknown_defaults()) {
         if !nodes.is_empty() {
-            global.queue_note(format!(
+            let summary = format!(
                 "without server.properties, it is unknown what topics inherit from {} in {}",
                 join_with_noun("node", &Vec::from_iter(nodes)),
                 input.path.display()
-            ));
+            );
+            caveats.push(Caveat::remark(CaveatCode::UnknownConfigs, summary));
         }
     }
+    caveats
 }
 
 fn note_what_is_missing(inputs: &DiffInputs<'_>, totals: &Totals, global: &GlobalArgs) {
@@ -306,22 +305,22 @@ fn check_unknowns(
     doubts.partly_rated > 0 || doubts.first_unrated.is_some()
 }
 
-/// Returns whether the gate is about secrets that could not be compared. A note mentions any.
-fn check_masked_secrets(
+/// Set if secrets could not be compared. It is a doubt if the gate is about them.
+fn masked_secrets(
     args: &DiffArgs,
     comparison: &Comparison<'_>,
     risks: &RiskFilter,
     global: &GlobalArgs,
-) -> bool {
+) -> Option<Caveat> {
     let mut hidden = comparison.risks_hidden_in_masked_logs();
     let is_in_logs = !hidden.is_empty();
     hidden.extend(comparison.risk_hidden_in_masked_files());
     hidden.dedup();
     if hidden.is_empty() {
-        return false;
+        return None;
     }
 
-    // A password in a masked file can never be compared, so it counts only if its risk is asked for.
+    // A password in a masked file can never be compared, so only a gate on its risk refuses.
     let is_selected_by_code = !risks.only.is_empty();
     let is_blind = ((is_in_logs || is_selected_by_code) && args.fail_on.contains(&FailOn::Any))
         || args.fail_on.iter().any(|gate| hidden.iter().any(|risk| gate.is_about(*risk)));
@@ -336,11 +335,13 @@ fn check_masked_secrets(
             let codes: Vec<&str> = hidden.iter().map(|risk| risk.name()).collect();
             note += &format!(", or add --ignore {}", codes.join(","));
         }
-        global.queue_note(note);
-    } else if !global.quiet {
-        global.queue_note("some secrets were not compared: an input is masked".to_owned());
+        return Some(Caveat::doubt(CaveatCode::NotCompared, note));
     }
-    is_blind
+    if global.quiet {
+        return None;
+    }
+    let summary = "some secrets were not compared: an input is masked";
+    Some(Caveat::remark(CaveatCode::NotCompared, summary))
 }
 
 /// An outcome with the defects of both states.
@@ -406,6 +407,7 @@ fn print(
     args: &DiffArgs,
     inputs: &DiffInputs<'_>,
     comparison: &Comparison<'_>,
+    caveats: Caveats<'_>,
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> io::Result<Totals> {
@@ -446,11 +448,10 @@ fn print(
                 if args.format == DiffFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
             let mut rows = RowWriter::begin(
                 format,
-                (&json::DocumentHeader::new(inputs), "changes"),
+                (&json::DocumentHeader::new(inputs, caveats), "changes"),
                 "",
                 console.out,
             )?;
-            let caveats = inputs.caveats();
             rows.write_caveats(caveats, json::CAVEAT_COLUMNS, console.out)?;
             let totals = for_each_change(&mut |change| {
                 rows.write(&json::Change::new(inputs, &change, reveal), console.out)
@@ -463,7 +464,7 @@ fn print(
         }
         DiffFormat::Csv => {
             let csv = CsvWriter::new(json::CSV_HEADER, console.out)?;
-            inputs.caveats().write_csv(&csv, json::CAVEAT_COLUMNS, console.out)?;
+            caveats.write_csv(&csv, json::CAVEAT_COLUMNS, console.out)?;
             let totals = for_each_change(&mut |change| {
                 let level = change.worst_risk_level().map(RiskLevel::name);
                 json::write_csv(&change, level, reveal, &csv, console.out)
@@ -473,7 +474,9 @@ fn print(
             }
             Ok(totals)
         }
-        DiffFormat::Markdown => markdown::write(args, inputs, comparison, reveal, console.out),
+        DiffFormat::Markdown => {
+            markdown::write(args, inputs, comparison, caveats, reveal, console.out)
+        }
         DiffFormat::Commands => script::write_script(inputs, comparison, global, console.out),
     }
 }

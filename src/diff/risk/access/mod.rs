@@ -241,7 +241,7 @@ impl RiskAssessor<'_> {
         Ok(with_that_right)
     }
 
-    /// Whether nodes are registered in the first state, and none with a listener that authenticates.
+    /// Whether the first state has registered listeners, and none of them authenticates.
     fn had_only_plaintext_listeners(&self) -> Known<bool> {
         let brokers = self.before.possible_broker_ids().into_iter().map(Id::Broker);
         let mut has_listener = false;
