@@ -16,17 +16,16 @@ mod listeners;
 mod node_configs;
 mod partitions;
 mod quotas;
-mod sources;
 mod steps;
 mod topic_configs;
 mod topic_defaults;
 mod values;
 
 pub(crate) use access::rate_lone_acl;
+pub(crate) use code::{Aspect, RiskSource, sources_of};
 pub use code::{RiskCode, RiskLevel};
 pub(crate) use configs::decides_what_is_kept;
 pub(crate) use quotas::rate_lone_quota;
-pub(crate) use sources::{Aspect, RiskSource, sources_of};
 pub(crate) use steps::StepRater;
 pub(crate) use values::{is_high_risk_config_change, rate_lone_config, restates_values};
 

@@ -1,8 +1,9 @@
 //! Which changes can have which risk. A gate needs this where no rule could decide: for a change
 //! that is not selected, and for one that depends on an unknown value.
 
-use super::values::possible_config_risks;
-use super::{Action, Difference, RiskCode, RiskCode as R};
+use super::{RiskCode, RiskCode as R};
+use crate::diff::risk::values::possible_config_risks;
+use crate::diff::{Action, Difference};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::inheriting_topic_configs;
 use crate::model::{Id, Kind, Value};

@@ -1,5 +1,9 @@
 //! Risk codes, worst first.
 
+mod sources;
+
+pub(crate) use sources::{Aspect, RiskSource, sources_of};
+
 use crate::base::text::named;
 
 named! {
