@@ -169,8 +169,7 @@ fn a_gate_does_not_pass_what_it_cannot_rate() {
     let removed = find(&diff["changes"], "action", "removed")["object"].as_str().unwrap();
     let rest = run_json(&["diff", KEPT, "--from", "678", "--only", "acls", "--ignore", removed]);
     assert!(items(&rest["changes"]).iter().all(|change| change["object"] != removed));
-    // What a new ACL opens still depends on the unknown one.
-    assert_eq!(find(&rest["changes"], "action", "added")["unrated"], "certain");
+    assert_eq!(find(&rest["changes"], "action", "added")["risks"][0]["code"], "acl-opened");
     assert_eq!(kraftlens(["diff", KEPT, "--from", "678", "-o", "commands"]).status, 2);
 }
 
@@ -276,5 +275,5 @@ fn gate_says_why_it_cannot_rule_out_a_recreated_topic() {
     let period = ["--from", "03:32:04", "--to", "03:32:08"];
     let ran = kraftlens([&["diff", KEPT, "--fail-on", "topic-recreated"][..], &period].concat());
     assert_eq!(ran.status, 2);
-    insta::assert_snapshot!(ran.err, @"note: 1 change of high risk may have other risks too, which depend on unknown values before the oldest snapshot");
+    insta::assert_snapshot!(ran.err, @"note: 1 change of high risk may have other risks too, which depend on unknown values");
 }

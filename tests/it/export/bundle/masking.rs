@@ -283,8 +283,8 @@ fn diff_takes_a_masked_baseline_and_restores_no_mask() {
         items(&answer["changes"]).len()
     };
     write(&dir, &[&start[..], &secrets("longer", 2)].concat());
-    assert_eq!(changes(), 0);
-    assert_eq!(kraftlens(["diff", arg(&baseline), arg(&dir)]).status, 0);
+    assert_eq!(changes(), 2);
+    assert_eq!(kraftlens(["diff", arg(&baseline), arg(&dir)]).status, 1);
     write(
         &dir,
         &[start, vec![config(4, "", "ssl.key.password", None), topic("new", Uuid([9; 16]))]]

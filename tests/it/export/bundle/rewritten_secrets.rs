@@ -84,7 +84,9 @@ fn secret_is_unknown_across_a_gap() {
         fs::remove_file(metadata.join(format!("{end:020}-0000000057.checkpoint"))).unwrap();
     }
     assert_eq!(gate(), 2);
-    assert_eq!(kraftlens(["diff", arg(&start), arg(&masked(&quiet))]).status, 0);
+    for (gate, status) in [("--fail-on=any", 2), ("--fail-on=topic-removed", 0)] {
+        assert_eq!(kraftlens(["diff", arg(&start), arg(&masked(&quiet)), gate]).status, status);
+    }
 }
 
 #[test]
