@@ -6,12 +6,15 @@ tests/judge hindsight KRAFTLENS [SEEDS]    prints each kind of fault of each see
 It needs GNU tar and zstd, but no Kafka. A seed writes the story of a small cluster as `whole`,
 with a snapshot at each end, and as `kept`, with only the last. `other/kept` has the same log up to
 an offset T, and then overwrites the same fields with other values. Every fourth seed also puts
-`gate` and `useful` to a real log that the judge `kept` cuts.
+all but `future` to a real log that the judge `kept` cuts.
 
 future  `kept` and `other/kept` give the same stdout, stderr and status about any moment or period
         up to T, in `diff`, `list`, `cat`, `info`, `access` and `history`. Only byte positions may
         differ. But `history --to` rightly tells how an outage that is open at T went on. Where that
         differs, it must agree only on the changes of values, and on the intervals that had ended.
+rows    If `list --where` or `access --from` of `kept` exits with 0, it has every row of `whole`.
+        For one principal, resource and operation, only the verdict must agree. It does exit with 0
+        if `whole` does, and nothing is unknown.
 gate    `diff --fail-on` of `kept` exits as that of `whole`, or with 2, for any period, selection
         and risk. Each risk that it names for an object, the whole names for that object too.
         The exception is a new ALLOW which says that an unknown ACL may have allowed the same.

@@ -16,6 +16,9 @@ drift    `audit` names one of the settings below exactly if brokers are known to
 topics   `list topics` has each of COLUMNS, also in --where. If the brokers of a topic's replicas
          disagree, it is the least safe of their values, and `configsDiffer` names the key. If no
          broker's value is known, it is null.
+doubt    With some or all of the brokers' files taken away, a condition on one of COLUMNS exits with
+         0 only if it lists the same rows as with all files, and otherwise with 1 and a doubt. It
+         does exit with 0 if every value that it reads is known.
 diff     `--fail-on high` depends only on the topics' effective values before and after, and not on
          units, layers, node IDs or roles, also with --by-name. A new topic whose min ISR equals
          its two or three replicas is high, whether it sets that or inherits it.
@@ -28,6 +31,8 @@ import argparse
 import collections
 import copy
 import json
+import math
+import operator
 import random
 import re
 import shlex
@@ -87,8 +92,9 @@ class Kraftlens:
             raise NoAnswer(f"status {result.returncode}: {reason}")
         return result
 
-    def rows(self, *arguments):
-        return json.loads(self.run("list", *arguments, "-o", "json", statuses=[0]).stdout)["rows"]
+    def rows(self, *arguments, status=0):
+        result = self.run("list", *arguments, "-o", "json", statuses=[status])
+        return json.loads(result.stdout)["rows"]
 
 
 def values_in(text, key):
@@ -103,6 +109,10 @@ def keys_named(audit, code):
     alarms = [it for it in problems if it["code"] == code and it["severity"] != "info"]
     names = [subject["key"] for it in alarms for subject in it["subjects"]["objects"]]
     return {SETTING_OF.get(name, name) for name in names}
+
+
+def replica_values(cluster, key, topic):
+    return {cluster.value(key, id, topic) for id in cluster.topics[topic]}
 
 
 # The laws. Each yields what is wrong with the last answer.
@@ -192,10 +202,57 @@ def topics(rng, kraftlens, folder):
                 yield f"configsDiffer of {topic} is wrong about {key}: {sorted(known)}"
 
     for key, text, limit in [(MIN_ISR, "2", 2), (RETENTION, "7d", 7 * DAY)]:
-        rows = kraftlens.rows(folder, "topics", "--where", f"{key} < {text}")
         expected = [topic for topic, it in truth[key].items() if it is not None and 0 <= it < limit]
+        # An unknown broker could add a topic, but not take one away.
+        others = cluster.topics.keys() - set(expected)
+        is_open = any(None in replica_values(cluster, key, topic) for topic in others)
+        rows = kraftlens.rows(folder, "topics", "--where", f"{key} < {text}", status=int(is_open))
         if sorted(row["name"] for row in rows) != expected:
             yield f"--where '{key} < {text}' does not list exactly {expected}"
+
+
+ORDERS = {"<": operator.lt, "<=": operator.le, ">": operator.gt, ">=": operator.ge}
+
+
+def draw_condition(rng, key):
+    """The text that follows the column, and the same as a function of the true value."""
+    value = rng.choice(SETTINGS[key].values)
+    sign = rng.choice(["=", "!="] if key == POLICY or value == UNLIMITED else ["=", "!=", *ORDERS])
+    if sign in ORDERS:
+        return f"{sign} {value}", lambda it: ORDERS[sign](math.inf if it < 0 else it, value)
+    text = f"'{value}'" if key == POLICY else value
+    return f"{sign} {text}", lambda it: (it == value) == (sign == "=")
+
+
+def doubt(rng, kraftlens, folder):
+    def check(table, condition, column, expected, is_known):
+        result = kraftlens.run("list", folder, table, "--where", condition, "-o", "json")
+        answer = json.loads(result.stdout)
+        if result.returncode != any(it["isDoubt"] for it in answer["caveats"]):
+            yield f"{condition}: status {result.returncode} with the caveats {answer['caveats']}"
+        elif result.returncode == 0 and {row[column] for row in answer["rows"]} != expected:
+            yield f"{condition}: status 0, but the rows are not {sorted(expected)}"
+        elif result.returncode == 1 and is_known:
+            yield f"{condition}: status 1, although all is known"
+
+    whole = draw_cluster(rng)
+    whole.unknown = set()
+    part = copy.deepcopy(whole)
+    part.unknown = set(rng.sample(whole.brokers, rng.choice([1, 2, len(whole.brokers)])))
+    part.save(folder)
+    for key in COLUMNS:
+        text, holds = draw_condition(rng, key)
+        names = rng.sample(sorted(whole.topics), rng.choice([1, 3]))
+        expected = {it for it in names if holds(least_safe(key, replica_values(whole, key, it)))}
+        is_known = all(None not in replica_values(part, key, it) for it in names)
+        condition = f"name in ({', '.join(names)}) and {key} {text}"
+        yield from check("topics", condition, "name", expected, is_known)
+
+    text, holds = draw_condition(rng, MIN_ISR)
+    expected = {id for id in whole.brokers if holds(whole.value(MIN_ISR, id))}
+    is_known = all(part.value(MIN_ISR, id) is not None for id in whole.brokers)
+    condition = f"name = {MIN_ISR} and value {text}"
+    yield from check("effective-configs", condition, "broker", expected, is_known)
 
 
 # A key, its old and new value, and whether that is a high risk on three replicas.
@@ -273,7 +330,7 @@ def diff(rng, kraftlens, folder):
     yield from gate("new-topic", before, after, replicas == min_isr, story, *high)
 
 
-LAWS = [without, drift, topics, diff]
+LAWS = [without, drift, topics, doubt, diff]
 
 
 def faults(law, seed, kraftlens, folder):

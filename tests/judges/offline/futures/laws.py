@@ -6,6 +6,7 @@ import re
 import sys
 
 from judges.offline.futures.cluster import BROKERS, NAMES, USERS
+from judges.offline.futures.queries import rows
 from judges.offline.futures.twins import RISK_TABLES, options, risks, unknowns
 from judges.offline.rewind.laws import recreated
 from judges.offline.rewind.past import effect
@@ -187,4 +188,4 @@ def useful(twins):
             yield it.command, f"nothing can be {it.risk}", "status 2"
 
 
-LAWS = [future, gate, useful]
+LAWS = [future, gate, useful, rows]
