@@ -5,7 +5,7 @@ use crate::history::{Contradiction, Gap, HistoryBounds};
 use crate::image::State;
 use crate::log::{Log, Moment};
 use crate::model::Kind;
-use crate::render::formats::caveats::{Caveats, Damage};
+use crate::render::formats::caveats::{Caveat, CaveatCode, Caveats, Damage};
 use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 
@@ -16,6 +16,7 @@ pub(crate) struct StateCaveats {
     gap: Option<Gap>,
     pub(crate) contradictions: Vec<Contradiction>,
     damage: Vec<Damage>,
+    unused_files: Vec<Caveat>,
 }
 
 impl StateCaveats {
@@ -24,7 +25,7 @@ impl StateCaveats {
             gaps: self.gap.as_slice(),
             contradictions: &self.contradictions,
             damage: &self.damage,
-            others: &[],
+            others: &self.unused_files,
         }
     }
 }
@@ -59,6 +60,7 @@ impl GlobalArgs {
             gap: Gap::at_moment(log, self.at),
             contradictions: self.find_contradictions(paths, log, period, selects),
             damage: Damage::of_state(state),
+            unused_files: self.find_unused_files(paths),
         }
     }
 
@@ -93,11 +95,34 @@ impl GlobalArgs {
         found
     }
 
+    /// The files in `paths` that may hold metadata, and are not part of the answer. The log must
+    /// have been opened.
+    pub(crate) fn find_unused_files(&self, paths: &[PathBuf]) -> Vec<Caveat> {
+        let mut caveats = self.find_unread_files(paths);
+        for summary in self.catalog(paths).describe_left_out() {
+            caveats.push(Caveat::remark(CaveatCode::NotRead, summary));
+        }
+        caveats
+    }
+
     /// A file that was not read could contradict anything, so no check passes beside one.
-    fn note_unread_files(&self, paths: &[PathBuf]) {
+    fn find_unread_files(&self, paths: &[PathBuf]) -> Vec<Caveat> {
+        let mut caveats = Vec::new();
         for archive in self.catalog(paths).describe_unread_files() {
-            self.queue_note(format!("not read: {archive}"));
-            self.is_answer_in_doubt.fetch_or(self.exits_with_verdict, Ordering::Relaxed);
+            let summary = format!("not read: {archive}");
+            caveats.push(Caveat {
+                code: CaveatCode::NotRead,
+                summary,
+                is_doubt: self.exits_with_verdict,
+            });
+        }
+        caveats
+    }
+
+    fn note_unread_files(&self, paths: &[PathBuf]) {
+        for caveat in self.find_unread_files(paths) {
+            self.is_answer_in_doubt.fetch_or(caveat.is_doubt, Ordering::Relaxed);
+            self.queue_note(caveat.summary);
         }
     }
 

@@ -156,6 +156,23 @@ fn a_saved_history_has_its_caveat_with_any_filter() {
 }
 
 #[test]
+fn a_saved_answer_names_an_archive_that_was_not_read() {
+    let dir = tempfile::tempdir().unwrap();
+    crate::support::copy_dir(AFTER_ROLL.as_ref(), &dir.path().join("node-6"));
+    std::fs::write(dir.path().join("node-5.tar.xz"), b"\xfd7zXZ\0 and more").unwrap();
+
+    for (command, operand) in
+        [("list", "topics"), ("history", "orders"), ("access", "topic:orders"), ("ls", "/")]
+    {
+        assert!(
+            has_caveat(&run_json(&[command, arg(dir.path()), operand]), "not-read"),
+            "{command}"
+        );
+        assert!(!has_caveat(&run_json(&[command, AFTER_ROLL, operand]), "not-read"), "{command}");
+    }
+}
+
+#[test]
 fn the_tree_has_its_doubt_in_the_document() {
     for command in ["ls", "find", "tree", "cat"] {
         let ask = |path| run_json(&[command, path, "/image/topics/byName/*", "--at=03:32:00"]);

@@ -372,7 +372,8 @@ fn every_answer_from_a_state_has_the_envelope() {
         let mut args: Vec<&str> = command.split(' ').collect();
         args.insert(1, path);
         let answer = super::run_json(&args);
-        for key in ["source", "damage", "gaps", "contradictions", "caveats"] {
+        assert!(answer["caveats"].is_array(), "{command}");
+        for key in ["source", "damage", "gaps", "contradictions"] {
             assert_eq!(answer[key], expected[key], "{command}: {key}");
         }
     }

@@ -164,6 +164,8 @@ pub(crate) fn run(
 
     if args.format != AccessFormat::Text {
         global.print_queued_messages(console);
+        // A saved answer is read without these notes.
+        review.caveats.extend(global.find_unused_files(std::slice::from_ref(&args.path)));
     }
     let header = json::DocumentHeader::new(&review, &history, &state);
     match args.format {

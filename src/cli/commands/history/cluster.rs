@@ -74,6 +74,7 @@ pub(super) fn run(
     if let Some(object) = &args.object {
         others.extend(check_object(object, &state, bounds, global)?);
     }
+    others.extend(global.find_unused_files(std::slice::from_ref(&args.path)));
     others.extend(missed_outages(args, &history, &options, &log));
     let gaps = history.coverage.gaps(bounds);
     let damage = Damage::of_state(&state);

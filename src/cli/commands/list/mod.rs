@@ -169,6 +169,7 @@ fn list_table(
     // Sorting may compare inexact times, which the head of a JSON document has to say.
     let listing = Listing::new(&table, rows, request, args.limit);
     caveats.extend(caveats::find_remarks(&table, row_count, request, args));
+    caveats.extend_from_slice(of_state.as_caveats().others);
     if kind == Kind::Replica {
         caveats.extend(caveats::of_replicas(&state, &replicas, global));
     }

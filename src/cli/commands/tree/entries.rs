@@ -117,7 +117,7 @@ pub(super) fn begin_tree_entry_rows(
     shortfall: Shortfall,
     out: &mut dyn Write,
 ) -> io::Result<RowWriter> {
-    let others = &shortfall.caveats();
+    let others = &[cwd.caveats.others.to_vec(), shortfall.caveats()].concat();
     let envelope = Envelope::new(cwd.tree.state(), Caveats { others, ..cwd.caveats });
     RowWriter::begin(format, (&envelope, "entries"), "path,kind,directory,note", out)
 }
