@@ -88,7 +88,7 @@ fn an_upper_bound_decides_only_a_comparison_with_a_later_time() {
 
 #[test]
 fn a_remark_is_in_the_document_and_keeps_the_status() {
-    let one_broker = "sample-snapshots/kafka-3.9.2-static/broker-1";
+    let one_broker = "sample-snapshots/kafka-4.4.0-dynamic/broker-1";
     for (args, code) in [
         (&["list", KEPT, "topics", "--columns=name,retention.ms"][..], "unknown-configs"),
         (&["list", KEPT, "scram", "--sort=changed"], "inexact-times"),
@@ -170,6 +170,18 @@ fn a_saved_answer_names_an_archive_that_was_not_read() {
         );
         assert!(!has_caveat(&run_json(&[command, AFTER_ROLL, operand]), "not-read"), "{command}");
     }
+}
+
+#[test]
+fn a_saved_diff_names_a_file_that_was_not_compared() {
+    let dir = tempfile::tempdir().unwrap();
+    crate::support::copy_dir(AFTER_ROLL.as_ref(), &dir.path().join("data"));
+    let diff = ["diff", KEPT, arg(dir.path())];
+    assert!(!has_caveat(&run_json(&diff), "not-compared"));
+
+    let lines = "node.id=6\nprocess.roles=broker,controller\n";
+    std::fs::write(dir.path().join("server.properties"), lines).unwrap();
+    assert!(has_caveat(&run_json(&diff), "not-compared"));
 }
 
 #[test]
