@@ -62,7 +62,7 @@ pub struct PartitionSummary {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub damage: Vec<SegmentDamage>,
     /// The segments that reach into later ones, oldest first. The other fields treat each of them
-    /// and those that it covers as one segment.
+    /// and those that it covers as one segment, unless it fills a gap.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overlaps: Vec<SegmentOverlap>,
     /// The offsets that the last batch skips. Unless the log is compacted, its header is damaged.
@@ -238,6 +238,10 @@ impl PartitionSummary {
         let start_offset = first_swap.map_or(first_segment, |base| base.min(first_segment));
         let mut summary = Self { start_offset, depth, checked_from, ..Self::default() };
 
+        let depth_before = |next_base: Option<Offset>| match checked_from {
+            Some(point) if is_unflushed(next_base, point) => ReadDepth::EveryBatch,
+            _ => depth,
+        };
         let mut epoch_runs = Vec::new();
         let mut remaining = files.segments.as_slice();
         while let [(base, path), later @ ..] = remaining {
@@ -248,12 +252,13 @@ impl PartitionSummary {
             }
 
             let mut segment = Segment { path, base: *base, next_base };
-            let is_checked = checked_from.is_some_and(|point| is_unflushed(next_base, point));
-            let depth = if is_checked { ReadDepth::EveryBatch } else { depth };
-            let mut scan = segment.scan(storage, depth)?;
-            if let Some(found) = SegmentOverlap::find(storage, &segment, later, depth, &mut scan)? {
-                remaining = &later[found.covered.len()..];
-                segment.next_base = remaining.first().map(|(base, _)| *base);
+            let mut scan = segment.scan(storage, depth_before(next_base))?;
+            let overlap = SegmentOverlap::find(storage, &segment, later, depth_before, &mut scan)?;
+            if let Some(found) = overlap {
+                if !found.fills_gap {
+                    remaining = &later[found.covered.len()..];
+                    segment.next_base = remaining.first().map(|(base, _)| *base);
+                }
                 summary.overlaps.push(found);
             }
 

@@ -28,16 +28,21 @@ pub struct SegmentOverlap {
     pub skipped: Range<Offset>,
     /// Whether it is intact, and a second batch or its time index confirms where it ends.
     pub is_confirmed: bool,
+    /// Whether its last batch would exactly fill the gap before the next segment. It then counts as
+    /// a batch with a damaged offset, although compaction can leave the same files.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub fills_gap: bool,
 }
 
 impl SegmentOverlap {
-    /// Checks `segment` against the `later` ones. If it overlaps them, `scan` is replaced by one
-    /// that stands for the covered segments too.
+    /// Checks `segment` against the `later` ones. If it overlaps them and fills no gap, `scan` is
+    /// replaced by one that stands for the covered segments too. `depth_before` says how much to
+    /// read of a segment that ends before an offset.
     pub(super) fn find(
         storage: &Storage,
         segment: &Segment<'_>,
         later: &[(Offset, PathBuf)],
-        depth: ReadDepth,
+        depth_before: impl Fn(Option<Offset>) -> ReadDepth,
         scan: &mut SegmentScan,
     ) -> io::Result<Option<Self>> {
         let Some(next_base) = segment.next_base else { return Ok(None) };
@@ -45,22 +50,26 @@ impl SegmentOverlap {
             return Ok(None);
         }
 
+        let depth = depth_before(segment.next_base);
         let mut whole = Segment { next_base: None, ..*segment }.scan(storage, depth)?;
         let (covered, rest) = later.split_at(later.partition_point(|(base, _)| *base < whole.end));
-        let Some((last_base, last_path)) = covered.last() else { return Ok(None) };
+        if covered.is_empty() {
+            return Ok(None);
+        }
         // The cleaner never touches the newest segment.
         let Some((following, _)) = rest.first() else { return Ok(None) };
 
         // If only the last batch is out of place, one damaged header is enough to explain it.
         let mut is_confirmed = whole.damage.is_empty();
+        let mut fills_gap = false;
         let indexed = last_time_index_entry(storage, segment);
         if let Some(jump) = &whole.offset_jump
             && jump.start <= next_base
             && indexed.is_none_or(|(_, offset)| offset < next_base)
         {
-            let fills_gap = whole.end.0.abs_diff(jump.end.0) == next_base.0.abs_diff(jump.start.0);
+            fills_gap = whole.end.0.abs_diff(jump.end.0) == next_base.0.abs_diff(jump.start.0);
             let is_indexed_in_gap = indexed.is_some_and(|(_, offset)| jump.contains(&offset));
-            if fills_gap || is_indexed_in_gap {
+            if is_indexed_in_gap {
                 return Ok(None);
             }
             is_confirmed = false;
@@ -72,11 +81,29 @@ impl SegmentOverlap {
             covered: covered.iter().map(|(base, _)| *base).collect(),
             skipped: scan.end.min(next_base)..next_base,
             is_confirmed,
+            fills_gap,
         };
-        let last = Segment { path: last_path, base: *last_base, next_base: Some(*following) };
-        whole.end = whole.end.max(last.scan(storage, depth)?.end);
+        if fills_gap {
+            return Ok(Some(overlap));
+        }
+
+        // Kafka recovers a covered segment like any other, and deletes all that follow its damage.
+        // Each may itself be left from an earlier merge, and so reach into the next.
+        let next_base = Some(*following);
+        for (base, path) in covered {
+            let segment = Segment { path, base: *base, next_base };
+            let inner = segment.scan(storage, depth_before(next_base))?;
+            whole.end = whole.end.max(inner.end);
+            whole.max_producer_id = whole.max_producer_id.max(inner.max_producer_id);
+            whole.damage.extend(inner.damage);
+        }
         *scan = whole;
         Ok(Some(overlap))
+    }
+
+    /// Whether it has to be taken for an overlap. Only compaction leaves gaps in a segment.
+    pub(crate) fn is_plausible(&self, may_be_compacted: bool) -> bool {
+        !self.fills_gap || may_be_compacted
     }
 
     /// Whether a cleaner that got up to `cleaned` can have merged these segments.

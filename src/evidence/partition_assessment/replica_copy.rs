@@ -55,6 +55,8 @@ pub struct ReplicaCopy<'a> {
     /// Whether its segments begin after `start`, and none of its files shows that they ever began
     /// where they do.
     pub(crate) has_unexplained_start: bool,
+    /// Whether some of its segments overlap, or may.
+    pub(crate) has_overlap: bool,
     /// The harmless explanations on which `holds`, `start` and `is_outdated` rest.
     pub assumptions: Vec<Assumed>,
     /// Whether the lists of epochs of its partition differ, and compaction may explain that.
@@ -168,6 +170,7 @@ impl<'a> ReplicaCopy<'a> {
             is_outdated: broker.is_outdated(disk),
             has_wrong_log_start: false,
             has_unexplained_start: false,
+            has_overlap: false,
             assumptions: Vec::new(),
             epochs_may_begin_late: false,
             is_preallocated: false,
@@ -268,7 +271,12 @@ impl<'a> ReplicaCopy<'a> {
     /// Unless this replica's own cleaner explains an overlap, its batches may be misnumbered.
     fn check_overlaps(&mut self, configs: &TopicConfigs<'_>, cleaned: Option<Offset>) {
         for overlap in &self.summary.overlaps {
-            if !(configs.may_be_compacted() && overlap.is_explained_by_cleaner(cleaned)) {
+            self.has_overlap |=
+                overlap.is_plausible(configs.may_be_compacted() || cleaned.is_some());
+            if configs.may_be_compacted() && overlap.is_explained_by_cleaner(cleaned) {
+                // The merged segment is intact, whatever has happened to those that it covers.
+                self.holds = self.holds.union(&OffsetSet::from(overlap.segment..overlap.end));
+            } else if !overlap.fills_gap {
                 let skipped = OffsetSet::from(overlap.skipped.clone());
                 self.holds = self.holds.without(&skipped);
                 self.corrupt = self.corrupt.union(&skipped);

@@ -266,6 +266,9 @@ note_codes! {
         "Consumers with read_committed would get no further messages from those partitions. \
          Check each broker 15 minutes after the startup, and end what you find with \
          `kafka-transactions.sh abort`.";
+    Remaining OverlappingSegments
+        "These directories have overlapping segments, which the plan leaves as they are."
+        "Consumers could skip messages there. For the next steps, run `kraftlens audit`.";
     Remaining UnprovenLevel
         "Recovery has not been tested with this metadata.version."
         "It was tested on Kafka 3.9.2, 4.0.2 and 4.4.0. Try the plan on a copy first.";

@@ -1,7 +1,7 @@
 //! The cleaner has merged offsets 0-11 of orders-0 into segment 0, which keeps offsets 8 and 11. An
 //! old segment 4 lies beside it.
 
-use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems};
+use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json};
 use crate::support::{case, copy_dir, walk};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -97,4 +97,54 @@ fn time_index_decides_about_a_single_batch() {
 
         assert_eq!(codes(&only_cluster(&["audit", arg(&node)])), [code]);
     }
+}
+
+// Checked with Kafka 4.4.0: it truncates segment 4, and deletes segment 12.
+#[test]
+fn damage_in_a_covered_segment_endangers_the_later_ones() {
+    let damages: [fn(&mut Vec<u8>); 2] =
+        [|bytes| bytes.truncate(bytes.len() - 20), |bytes| bytes[70] ^= 1];
+    for damage in damages {
+        let temp = tempfile::tempdir().unwrap();
+        let node = copy_node(temp.path());
+        let covered = node.join("orders-0").join(OLD_NAME);
+        let mut bytes = fs::read(&covered).unwrap();
+        damage(&mut bytes);
+        fs::write(&covered, bytes).unwrap();
+        fs::remove_file(node.join(".kafka_cleanshutdown")).unwrap();
+        fs::remove_file(node.join("recovery-point-offset-checkpoint")).unwrap();
+
+        let answer = only_cluster(&["audit", "--deep", arg(&node)]);
+        assert_eq!(answer["start"]["verdict"], "do-not-start");
+        let loss = &answer["start"]["loss"]["messages"][0];
+        assert_eq!(loss["atRisk"][0]["lastOffset"], 13, "{loss}");
+        assert!(items(&loss["gone"]).is_empty());
+        assert_eq!(kraftlens(["recover", "--deep", arg(&node)]).status, 2);
+
+        fs::remove_file(&covered).unwrap();
+        assert_eq!(kraftlens(["audit", "--deep", arg(&node)]).status, 0);
+    }
+}
+
+#[test]
+fn recovery_names_the_overlap_that_it_leaves() {
+    for (name, is_named) in [("left-over", true), ("compacted", false)] {
+        let node = case("partitions/old-segment-beside-compacted").join(name);
+        let answer = run_json(&["recover", arg(&node)]).to_string();
+        assert_eq!(answer.contains("\"overlapping-segments\""), is_named, "{answer}");
+    }
+}
+
+/// Offset 11 may be right, or a damaged 3.
+#[test]
+fn recovery_refuses_to_cut_a_batch_that_compaction_may_explain() {
+    let temp = tempfile::tempdir().unwrap();
+    let node = copy_node(temp.path());
+    let mut bytes = fs::read(node.join(MERGED)).unwrap();
+    bytes[..8].copy_from_slice(&2i64.to_be_bytes());
+    fs::write(node.join(MERGED), bytes).unwrap();
+    fs::write(node.join(MERGED).with_extension("timeindex"), []).unwrap();
+
+    assert!(codes(&only_cluster(&["audit", arg(&node)])).contains(&"overlapping-segments"));
+    assert_eq!(kraftlens(["recover", arg(&node)]).status, 2);
 }

@@ -37,11 +37,18 @@ impl OverlappingSegments {
 
             let configs = EffectiveConfigs::new(image, facts.node.config.as_ref());
             let cleaned = disk.checkpoints.get(dir.topic(), dir.partition).cleaned;
+            let is_compacted = is_compacted(&configs, dir.topic(), broker);
+            let mut overlaps = summary.overlaps.clone();
+            overlaps.retain(|overlap| overlap.is_plausible(is_compacted || cleaned.is_some()));
+            if overlaps.is_empty() {
+                continue;
+            }
+
             all.push(Self {
                 node: facts.index,
                 path: disk.path.join(&*dir.name),
-                overlaps: summary.overlaps.clone(),
-                is_left_from_compaction: is_compacted(&configs, dir.topic(), broker)
+                overlaps,
+                is_left_from_compaction: is_compacted
                     && summary.overlaps.iter().all(|it| it.is_explained_by_cleaner(cleaned)),
             });
         }
@@ -87,8 +94,7 @@ impl Report for OverlappingSegments {
         }
 
         let behavior = format!(
-            "A compaction has probably replaced {}, in which case nothing is lost. \
-             {KAFKA_BEHAVIOR}",
+            "A compaction has probably replaced {}. {KAFKA_BEHAVIOR}",
             join_with_noun("segment", &Vec::from_iter(covered.clone()))
         );
         let move_aside = format!(

@@ -72,6 +72,9 @@ impl PartitionPlanner<'_, '_> {
             None => Vec::new(),
         };
         self.note_unknown_epochs(&ranking);
+        for copy in used.iter().filter(|copy| copy.has_overlap) {
+            self.notes.add(NoteCode::OverlappingSegments, copy.path().display(), "");
+        }
 
         let mut assignment = self.assign(&assessment, &used);
         let announced = self.note_losses(&assessment, &ranking, leader.as_ref());
@@ -216,7 +219,7 @@ impl PartitionPlanner<'_, '_> {
 /// as it is, but no batches can be copied into it, or out of it.
 fn check_overlaps(ranking: &Ranking<'_>) -> Result<(), Refusal> {
     let mut copies = ranking.agreeing.iter();
-    let Some(copy) = copies.find(|copy| !copy.summary.overlaps.is_empty()) else { return Ok(()) };
+    let Some(copy) = copies.find(|copy| copy.has_overlap) else { return Ok(()) };
     let leader = ranking.agreeing[0];
     if ranking.required.without(&leader.holds).is_empty() && !files::has_lasting_damage(leader) {
         return Ok(());
