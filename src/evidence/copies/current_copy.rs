@@ -1,7 +1,7 @@
 //! Which copy of each node a start would run on. The order of their names decides nothing.
 
 use crate::base::ids::{NodeId, Offset};
-use crate::evidence::log_dirs::LogDir;
+use crate::evidence::log_dirs::{LogDir, registered_dirs};
 use crate::evidence::{Cluster, LogEnd, Node, NodeIndex};
 use std::cmp::{Ordering, Reverse};
 use std::collections::BTreeMap;
@@ -32,6 +32,11 @@ fn partitions_and_bytes(node: &Node) -> (usize, u64) {
         }
     }
     (dirs, bytes)
+}
+
+fn configured_listeners(node: &Node) -> Option<&str> {
+    let config = node.config.as_ref()?;
+    config.get("advertised.listeners").or_else(|| config.get("listeners"))
 }
 
 impl Cluster {
@@ -107,7 +112,7 @@ impl Cluster {
             && node.log_end() == self.best_node().log_end()
             && !self.is_damaged(index);
         Claim {
-            may_be_used: !self.unused_copies.contains(&index),
+            may_be_used: !self.unused_copies.contains(&index) && !self.has_taken_id(index),
             has_best_metadata: index == self.best_node_index || equals_best,
             agrees_with_best,
             log_end: node.log_end(),
@@ -115,6 +120,30 @@ impl Cluster {
             disk_count: node.log_dirs.len(),
             has_messages: node.partition_dirs().any(|(_, dir)| dir.may_have_messages()),
         }
+    }
+
+    /// Whether a node is a second broker with the ID of a registered one that is also here. It has
+    /// other listeners and another disk, and was still fetching the log after that registration.
+    pub(crate) fn has_taken_id(&self, index: NodeIndex) -> bool {
+        let node = &self.nodes[index];
+        let Some(id) = node.id() else { return false };
+        let Some(listeners) = configured_listeners(node) else { return false };
+        let mut namesakes = self.nodes.iter().filter(|other| {
+            other.id() == Some(id) && configured_listeners(other).is_some_and(|it| it != listeners)
+        });
+
+        namesakes.any(|other| {
+            let image = self.best_node().state().image();
+            let Some(broker) = image.cluster().brokers().get(&id.0) else { return false };
+            let registered = registered_dirs(image, id.0);
+            let is_registered = |node: &Node| {
+                let mut ids = node.log_dirs.iter().filter_map(LogDir::directory_id);
+                ids.any(|directory| registered.contains(&directory))
+            };
+            // A broker epoch is the offset of the registration.
+            let (_, end) = node.log_end();
+            is_registered(other) && !is_registered(node) && end > Offset(broker.epoch)
+        })
     }
 
     /// Whether a copy is from an earlier time than its node is known to have reached. Only its own

@@ -263,6 +263,7 @@ fn log_end_row(cluster: &Cluster, index: NodeIndex) -> Row {
     let is_other_history = !cluster.agrees_with_best(index) && cluster.damaged_headers.is_empty();
     let is_unused = cluster.unused_copies.contains(&index);
     let is_older_copy = !is_unused
+        && !cluster.has_taken_id(index)
         && node.id().is_some()
         && node.metadata_dir().is_some()
         && !cluster.one_copy_per_node().contains(&index);

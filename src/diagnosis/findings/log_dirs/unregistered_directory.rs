@@ -40,6 +40,10 @@ impl UnregisteredDirectory {
             return None;
         }
 
+        if facts.cluster.has_taken_id(facts.index) {
+            return None;
+        }
+
         let mut presences = facts.start.disks.iter().map(|(_, presence)| *presence);
         let is_beside_all = presences.clone().all(|it| it == Presence::Seen);
         Some(Self {

@@ -12,6 +12,8 @@ pub struct DuplicateNodeId {
     pub missing_voter: Option<NodeId>,
     /// Whether one of them has another node's server.properties, which no backup has.
     pub is_clone: bool,
+    /// Whether the first is a broker on another host, which ran while the second was registered.
+    pub is_second_broker: bool,
 }
 
 impl QuorumCheck for DuplicateNodeId {
@@ -22,19 +24,26 @@ impl QuorumCheck for DuplicateNodeId {
         let mut all = Vec::new();
         for (id, copies) in pairs_with_one_id(cluster) {
             let [older, newer] = copies.map(|node| &cluster.nodes[node]);
-            if !older.has_records() || older.log_end() != newer.log_end() {
+            let is_second_broker = cluster.has_taken_id(copies[0]);
+            if !older.has_records() || (older.log_end() != newer.log_end() && !is_second_broker) {
                 continue;
             }
 
             let is_clone = older.has_foreign_config() || newer.has_foreign_config();
             if older.directory_id() != newer.directory_id() {
                 if !are_disks_of_one_node(cluster, id, copies) {
-                    all.push(Self { id, copies, missing_voter: None, is_clone });
+                    all.push(Self { id, copies, missing_voter: None, is_clone, is_second_broker });
                 }
             } else if let [voter] = absent[..]
                 && voting == voters.ids.len()
             {
-                all.push(Self { id, copies, missing_voter: Some(voter), is_clone });
+                all.push(Self {
+                    id,
+                    copies,
+                    missing_voter: Some(voter),
+                    is_clone,
+                    is_second_broker,
+                });
             }
         }
         all
@@ -80,6 +89,21 @@ impl Report for DuplicateNodeId {
         let problem =
             |summary| problem_of_nodes(Code::DuplicateNodeId, cluster, &self.copies, summary);
 
+        if self.is_second_broker {
+            let [second, registered] = self.copies.map(|node| cluster.path_label(node));
+            let behavior = format!(
+                "The registered broker uses {registered}. Kafka rejects the other, which can still \
+                 push broker {id} out of the ISR while it runs."
+            );
+            let fix = format!(
+                "stop the broker that uses {second}, and give it an unused node.id and a new, empty \
+                 log directory"
+            );
+            return problem(format!("two brokers have the node ID {id}: {labels}"))
+                .kafka_behavior(behavior)
+                .fix(Fix::new(fix));
+        }
+
         let Some(voter) = self.missing_voter else {
             let summary =
                 format!("{labels} are different log directories, but both claim to be node {id}");
@@ -99,6 +123,9 @@ impl Report for DuplicateNodeId {
     }
 
     fn explains(&self, symptom: &Symptom<'_>) -> bool {
+        let is_contested_replica = symptom.code == Code::REMOVED_DIRECTORY
+            && symptom.cause.problem.faulty_nodes == [self.id];
         symptom.is_local(&[Code::SERVER_PROPERTIES])
+            || (self.is_second_broker && is_contested_replica)
     }
 }

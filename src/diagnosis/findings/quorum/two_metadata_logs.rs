@@ -25,7 +25,7 @@ impl QuorumCheck for TwoMetadataLogs {
 /// Whether two copies with one node ID are different log directories of that node.
 pub(super) fn are_disks_of_one_node(cluster: &Cluster, id: NodeId, copies: [NodeIndex; 2]) -> bool {
     let [older, newer] = copies.map(|node| &cluster.nodes[node]);
-    if older.directory_id() == newer.directory_id() {
+    if older.directory_id() == newer.directory_id() || cluster.has_taken_id(copies[0]) {
         return false;
     }
 
