@@ -367,7 +367,6 @@ impl Loss {
 /// What following the steps of a plan preserves.
 #[derive(Clone, Copy)]
 enum Preserved {
-    Everything,
     WhatIsOnDisk,
     /// Other nodes may lose more.
     WhatIsInTheseFiles,
@@ -413,7 +412,6 @@ impl Plan {
             (Safety::DoNotStart, _) => "To recover:",
             (Safety::Unknown, _) if Self::lacks_only_deep_check(cluster) => "Next steps:",
             (Safety::Unknown, _) => "To find out what is safe:",
-            (Safety::Safe, Preserved::Everything) => "To recover without loss, in this order:",
             (Safety::Safe, Preserved::WhatIsOnDisk) => {
                 "To keep everything that is still on disk, in this order:"
             }
@@ -461,9 +459,6 @@ impl Plan {
                 "Follow the steps in order."
             }
             (Safety::Unknown, _) => "Audit these files together with the other nodes first.",
-            (Safety::Safe, Preserved::Everything) => {
-                "Nothing will be lost if you follow the steps in order."
-            }
             (Safety::Safe, Preserved::WhatIsOnDisk) => {
                 "Follow the steps in order to keep everything that is still on disk."
             }
@@ -492,8 +487,6 @@ impl Plan {
             Preserved::Metadata
         } else if self.missing_input.is_some() {
             Preserved::WhatIsInTheseFiles
-        } else if self.loss == Loss::default() {
-            Preserved::Everything
         } else {
             Preserved::WhatIsOnDisk
         }

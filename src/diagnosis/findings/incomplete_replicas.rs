@@ -341,7 +341,7 @@ impl IncompleteReplicas {
             Harm::Loss => return self.describe_loss().join(" "),
             Harm::None => "Kafka would fetch the missing data from the leader",
             Harm::PossibleLoss(Assumption::CopiedWhileRunning) => {
-                "If the files were copied while Kafka was running, the cluster has lost nothing"
+                "If the files were copied while Kafka was running, the originals may be complete"
             }
             Harm::PossibleLoss(Assumption::LeftOutOfCopy) => {
                 "All partitions may have been left out when the files were copied"
@@ -531,9 +531,7 @@ impl IncompleteReplicas {
 
         let fix = match self.harm {
             Harm::None if self.are_being_refilled => return Vec::new(),
-            Harm::None => {
-                Fix::new("find out how the files were lost. Kafka will recover on its own")
-            }
+            Harm::None => Fix::new("find out how the files were lost"),
             Harm::PossibleLoss(Assumption::OthersMayRun) => Fix::new(
                 "run `kraftlens audit` on all brokers together before starting any of them",
             )

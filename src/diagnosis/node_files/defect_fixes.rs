@@ -41,9 +41,7 @@ fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> Option<Fix> 
             "copy the directory and remove .deleted from the name of {name}, which may contain \
              the missing state"
         )),
-        DefectSpecialCase::InUnusedSnapshot => {
-            Fix::new("check the disk for errors. The state is not affected")
-        }
+        DefectSpecialCase::InUnusedSnapshot => Fix::new("check the disk for errors"),
         DefectSpecialCase::ForeignLogDir => Fix::new(
             "correct log.dirs in server.properties. If that disk is meant for Kafka, use a new, \
              empty subdirectory",

@@ -373,7 +373,7 @@ fn describe_what_happens_next(assessment: &Assessment) -> Option<String> {
                 2 => "both partitions will get their leaders".to_owned(),
                 all => format!("all {} partitions will get their leaders", Thousands(all as u64)),
             };
-            Some(format!("When the brokers start, {partitions_text} back without loss."))
+            Some(format!("When the brokers start, {partitions_text} back."))
         }
         _ => None,
     }

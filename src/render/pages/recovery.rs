@@ -212,8 +212,7 @@ pub(crate) fn recovery_page(
             "No recovery seems necessary: `{audit_command}` finds nothing that prevents startup."
         ),
         SimplerRepair::ByHand => format!(
-            "Consider a smaller manual repair first, which would lose nothing. For the manual \
-             steps, run `{audit_command}`."
+            "Consider a smaller manual repair first. For the manual steps, run `{audit_command}`."
         ),
         SimplerRepair::NoEffect => format!(
             "This plan fixes none of the problems that `{audit_command}` reports. Follow its \

@@ -178,8 +178,8 @@ fn describe_election(leader: i32, loss: ElectionLoss, partitions: &str, period: 
         ElectionLoss::Nothing => format!(
             "Broker {leader}, the last known leader of {partitions}, was elected again{when}, \
              because no replica was left in the ISR or the ELR. Kafka does that regardless of \
-             unclean.leader.election.enable, and only messages that the broker had not flushed can \
-             be lost."
+             unclean.leader.election.enable. If the broker kept its log directory, only messages \
+             that it had not flushed can be lost."
         ),
         ElectionLoss::Unknown => format!(
             "Broker {leader} became the leader of {partitions}{when}, possibly in an unclean \

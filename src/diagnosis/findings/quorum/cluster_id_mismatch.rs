@@ -75,8 +75,8 @@ impl Report for ClusterIdMismatch {
             )
         } else if self.is_cluster_new {
             Fix::edit_files(format!(
-                "write cluster.id={expected} into every meta.properties. There are no records \
-                 yet, so nothing will be lost"
+                "write cluster.id={expected} into every meta.properties. None of these nodes \
+                 has any records yet"
             ))
         } else {
             Fix::edit_files(

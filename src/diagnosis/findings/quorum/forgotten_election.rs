@@ -41,7 +41,7 @@ impl Report for ForgottenElection {
         Code::ForgottenElection,
         help(
             "The last leader's quorum-state file was removed, or restored from a backup.",
-            "The node stops if another voter names it as the leader. No records are lost.",
+            "The node stops if another voter names it as the leader.",
             "Do not start it until the other voters have a leader.",
         ),
     )];

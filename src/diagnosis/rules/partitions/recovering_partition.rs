@@ -47,6 +47,8 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
             "partition",
             "{is|are} recovering from an election that may have been unclean",
         ));
+    } else {
+        violations.set_summary_ending(", so messages may be lost".to_owned());
     }
 
     let back_up = "back up these partitions on the stopped brokers before you start them, because \

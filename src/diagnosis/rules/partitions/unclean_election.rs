@@ -80,6 +80,8 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
         violations.set_summary_template(SummaryTemplate::WithNames("partition", phrase));
     }
 
+    violations.set_summary_ending(", so messages may be lost".to_owned());
+
     let fix = elections.iter().find_map(|election| backup_advice(context, election));
     if let Some(fix) = fix {
         violations.add_fix(fix);

@@ -8,8 +8,7 @@ pub(crate) const RULE: Rule = rule!("no-registrations", Severity::Warning, Check
     meaning:
         "A majority of the controllers are fetching from the leader, but no controller or broker \
          has ever registered. This means that none of them can reach the address that the leader \
-         advertises, often because a hostname did not resolve when they started. The data on disk \
-         is intact.",
+         advertises, often because a hostname did not resolve when they started.",
     advice:
         "Restart the controllers one at a time, then the brokers. If that does not help, search \
          the controllers' server logs for ControllerRegistrationManager, and check that their \

@@ -17,7 +17,7 @@ pub(crate) const RULE: Rule = rule!("server-properties", Severity::Error, Check:
     summary: SummaryTemplate::WithCount("setting(s) in server.properties {is|are} wrong"),
     meaning:
         "With this server.properties the node would not start, or would not join the other voters. \
-         Nothing is lost or damaged. The file is checked as Kafka checks it, with Kafka's defaults \
+         The file is checked as Kafka checks it, with Kafka's defaults \
          and without `--override` options, and is compared with the metadata. This is a warning if \
          only a setting is lost, or if the outcome depends on something else, such as a JAAS file, \
          a plugin or the exact release.",

@@ -6,7 +6,7 @@ pub(crate) const RULE: Rule = rule!("reserved-topic", Severity::Warning, Check::
     meaning:
         "A client created a topic named __cluster_metadata, which Kafka 3.3 and earlier allowed. \
          Its partition would need the same directory as the metadata log, so it can never hold \
-         data. The metadata is intact.",
+         data.",
     advice:
         "Find out which client creates the topic. Once it no longer does, \
          delete the topic with kafka-topics.sh. This does \
