@@ -144,8 +144,7 @@ pub fn diagnose(
     progress: &dyn Progress,
 ) -> Option<Diagnosis> {
     // The rules come first, because a refused configuration is a condition of a start.
-    let audit_options = rule_causes::options_for_cluster(cluster, options);
-    let (audit, replayed) = audit_longest_replay(cluster.best_node(), &audit_options, progress)?;
+    let (audit, replayed) = audit_best_node(cluster, options, progress)?;
     let of_rules = rule_causes::check_rules(cluster, &audit, options);
     let too_new = TooNewRecord::find(cluster, &options.audit_options.overrides);
     let release = options.audit_options.overrides.active_controller_release;
@@ -291,6 +290,25 @@ fn check_nodes(
 fn lacks_log_end(of_nodes: &[Cause], node: NodeIndex) -> bool {
     let causes = of_nodes.iter().filter(|cause| cause.nodes == [node]);
     causes.flat_map(Cause::problems).any(|problem| problem.code == Code::MissingLogEnd)
+}
+
+/// Calls [`audit_longest_replay`] for the copy to keep, with what the other files add.
+fn audit_best_node(
+    cluster: &Cluster,
+    options: &DiagnoseOptions,
+    progress: &dyn Progress,
+) -> Option<(Audit, Option<State>)> {
+    let mut options = rule_causes::options_for_cluster(cluster, options);
+    let (audit, replayed) = audit_longest_replay(cluster.best_node(), &options, progress)?;
+    if audit.replaced_replicas.is_empty() {
+        return Some((audit, replayed));
+    }
+
+    // Only the replay shows which partition directories the rules need to know about.
+    options.replica_contents =
+        cluster.replica_contents(&audit.replaced_replicas, audit.state.image());
+    drop((audit, replayed));
+    audit_longest_replay(cluster.best_node(), &options, progress)
 }
 
 /// Runs the rules on a node's state. They see as much of its history as is there, unless the newest

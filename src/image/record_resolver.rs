@@ -1,5 +1,6 @@
 //! Resolves the image's handles to records.
 
+use crate::base::ids::Offset;
 use crate::kafka::codes::MirrorState;
 use crate::kafka::levels::{self, Level};
 use crate::log::{Log, TrustMode};
@@ -107,6 +108,11 @@ impl<'a> RecordResolver<'a> {
             return None;
         }
         levels::first_level_writing(Frame::parse(self.value(handle)?).ok()?.api_key, 0)
+    }
+
+    /// The offset of the record at a handle.
+    pub(crate) fn offset(self, handle: RecordRef) -> Option<Offset> {
+        Some(self.0.origin(handle)?.offset)
     }
 
     /// Whether no leader wrote the record, and it only shows what changed in a gap between copies.

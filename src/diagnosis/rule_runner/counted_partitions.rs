@@ -3,6 +3,7 @@
 
 use super::{AuditOptions, find_rule};
 use crate::base::problem::{Code, Problem};
+use crate::diagnosis::rules::directory_assignment::replaced_directory::awaits_empty_leader;
 use crate::diagnosis::rules::framework::*;
 use crate::diagnosis::rules::partitions::offline_partition::predicted_consequence;
 
@@ -34,7 +35,10 @@ fn is_counted(rule: &Rule, kind: ConsequenceKind, partition: &PartitionContext<'
     let is_offline = partition.state.is_offline();
     let is_unexplained = partition.degradation_cause() == DegradationCause::Unexplained;
     if rule.code() == Code::OFFLINE_PARTITION {
-        return is_offline && is_unexplained && predicted_consequence(partition) == kind;
+        return is_offline
+            && is_unexplained
+            && !awaits_empty_leader(partition)
+            && predicted_consequence(partition) == kind;
     }
 
     if kind == ConsequenceKind::LeaderDown {

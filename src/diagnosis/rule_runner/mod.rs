@@ -27,6 +27,7 @@ use super::rules::{Property, static_configs};
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::problem::{Code, ConsequenceKind, Defect, Problem, Severity};
 use crate::base::sort::sort_by_key;
+use crate::evidence::ReplicaContents;
 use crate::evidence::snapshots_and_epochs::check_epochs;
 use crate::history::shutdown::Shutdown;
 use crate::image::{
@@ -35,9 +36,12 @@ use crate::image::{
 };
 use crate::log::{BaseSnapshot, Log, ServerProperties, may_be_log_file};
 use crate::model::access::AclSet;
-use crate::model::availability::AvailabilityCounts;
+use crate::model::availability::{
+    AvailabilityCounts, DirectoryHistory, ReplacedReplica, ReplicaKey,
+};
 use crate::source::RecordRef;
 use operations::{EarlierRegistrations, Operation, Operations};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// A state and its problems. Those of the rules are filtered by the baseline.
@@ -54,6 +58,8 @@ pub struct Audit {
     unaudited_shutdown: Option<Shutdown>,
     /// The partitions of the audited state. `None` if the files do not show them.
     pub(crate) partition_counts: Option<AvailabilityCounts>,
+    /// The replicas whose right to lead is older than their log directory.
+    pub(crate) replaced_replicas: BTreeMap<ReplicaKey, ReplacedReplica>,
     /// Problems found by rules, at most one per rule.
     pub rule_problems: Vec<Problem>,
     /// The changes that have begun and not ended.
@@ -231,6 +237,7 @@ fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> 
             audit.rule_problems = earlier.rule_problems;
             audit.partition_counts = earlier.partition_counts;
             audit.operations = earlier.operations;
+            audit.replaced_replicas = earlier.replaced_replicas;
             audit.baselined_count = earlier.baselined_count;
             audit.shutdown_and_prior_state = earlier.shutdown_and_prior_state;
         }
@@ -335,7 +342,10 @@ fn replay_and_run_rules(
     if !pass.read_unless_canceled(batch_index..log.batch_count(), progress) {
         return None;
     }
-    let (mut state, watchers) = pass.finish_with_observer();
+    let (mut state, mut watchers) = pass.finish_with_observer();
+    if watchers.has_dropped_directory {
+        watchers.replaced_replicas = DirectoryHistory::replay(log).replaced_replicas();
+    }
     state.add_defects(check_epochs(&state));
     let mut results = match &shutdown {
         Some((shutdown, before)) => judge(before, Some(shutdown), &watchers, options),
@@ -350,6 +360,7 @@ fn replay_and_run_rules(
         unaudited_shutdown,
         unknown_prior_state: None,
         partition_counts: results.partition_counts,
+        replaced_replicas: watchers.replaced_replicas,
         rule_problems: results.problems,
         operations: results.operations,
         baselined_count: results.baselined_count,
@@ -423,6 +434,10 @@ fn run_rules_once(
     context.unexplained_offline = scan.unexplained_offline;
     context.decommissions = observer.decommissions.clone();
     context.early_elections.clone_from(&observer.early_elections);
+    for (&key, &replica) in &observer.replaced_replicas {
+        let contents = options.replica_contents.get(&key).unwrap_or(&ReplicaContents::Unknown);
+        context.replaced_replicas.insert(key, (replica, *contents));
+    }
     context.acls = AclSet::from_image(state.image());
     context.operations = Operations::find(&context, &observer.earlier_registrations);
     let mut all = scan.violations;
@@ -472,6 +487,9 @@ struct LogRuleObserver {
     log: Option<Arc<Log>>,
     early_elections: Vec<Election>,
     earlier_registrations: EarlierRegistrations,
+    /// Whether it is worth a second replay to find `replaced_replicas`. This one skips most changes.
+    has_dropped_directory: bool,
+    replaced_replicas: BTreeMap<ReplicaKey, ReplacedReplica>,
 }
 
 impl LogRuleObserver {
@@ -484,6 +502,8 @@ impl LogRuleObserver {
             log: None,
             early_elections: Vec::new(),
             earlier_registrations: EarlierRegistrations::default(),
+            has_dropped_directory: false,
+            replaced_replicas: BTreeMap::new(),
         }
     }
 }
@@ -512,6 +532,10 @@ impl Observer for LogRuleObserver {
     fn on_change(&mut self, record: RecordRef, change: &Change) {
         self.decommissions.on_change(record, change);
         self.earlier_registrations.on_change(change);
+        if let Some(log) = &self.log {
+            let records = RecordResolver::from_log(log);
+            self.has_dropped_directory |= DirectoryHistory::drops_directory(change, records);
+        }
         for (rule, kept) in &mut self.by_rule {
             match rule.check {
                 Check::Log { should_keep, .. } if !should_keep(change) => {}

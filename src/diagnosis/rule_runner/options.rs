@@ -4,8 +4,10 @@ use crate::base::ids::{NodeId, Timestamp};
 use crate::diagnosis::rule_runner::Baseline;
 use crate::diagnosis::rule_runner::operations::Presence;
 use crate::diagnosis::rules::framework::{Context, Rule, Violations};
+use crate::evidence::ReplicaContents;
 use crate::image::{Image, State, UnbrokenState};
 use crate::log::{QuorumState, ServerProperties};
+use crate::model::availability::ReplicaKey;
 use crate::predict::upgrade::{ClusterOverrides, VoterSource};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -32,6 +34,8 @@ pub struct AuditOptions {
     pub node_states: Vec<(Option<NodeId>, State)>,
     /// The nodes whose process has run on since their broker was shut down.
     pub nodes_without_broker: Vec<NodeId>,
+    /// What the replicas have whose log directory was replaced, by topic ID, partition and broker.
+    pub replica_contents: BTreeMap<ReplicaKey, ReplicaContents>,
     /// The current time; `None` uses the time of the last record.
     pub now: Option<Timestamp>,
     /// Previously accepted problems.
@@ -58,6 +62,7 @@ impl Default for AuditOptions {
             node_presence: BTreeMap::new(),
             node_states: Vec::new(),
             nodes_without_broker: Vec::new(),
+            replica_contents: BTreeMap::new(),
             now: None,
             baseline: Baseline::default(),
             max_listed_objects: 100,

@@ -71,6 +71,7 @@ pub const RULES: &[&Rule] = &[
     &metadata_log::replaced_log::RULE,
     &brokers::shared_endpoint::RULE,
     &security::missing_inter_broker_user::RULE,
+    &directory_assignment::replaced_directory::RULE,
     &partitions::recovering_partition::RULE,
     &partitions::unclean_election::RULE,
     &brokers::broker_down::RULE,

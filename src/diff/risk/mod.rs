@@ -35,6 +35,7 @@ use crate::image::Image;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::Mistake;
 use crate::model::access::Acl;
+use crate::model::availability::DirectoryHistory;
 use crate::model::known::{Known, KnownImage, KnownState, KnownTopic, Unknown, is_any_true};
 use crate::model::{Id, Value};
 use access::{AccessFacts, CheckedPasswords};
@@ -136,6 +137,9 @@ pub(super) struct RiskAssessor<'a> {
     registered_addresses: OnceLock<Known<BrokersByAddress>>,
     /// The same after a restart with their files.
     configured_addresses: OnceLock<Known<BrokersByAddress>>,
+
+    /// Up to the second state. Unlike the values above, its replay does run in parallel.
+    directory_history: OnceLock<DirectoryHistory>,
 }
 
 impl<'a> RiskAssessor<'a> {
@@ -165,6 +169,7 @@ impl<'a> RiskAssessor<'a> {
             remaining_topics: OnceLock::new(),
             registered_addresses: OnceLock::new(),
             configured_addresses: OnceLock::new(),
+            directory_history: OnceLock::new(),
         }
     }
 

@@ -2,11 +2,13 @@
 
 use super::{Action, Difference, MIN_SAFE_COPIES, RiskAssessor, RiskCode as R, RiskList, Value};
 use crate::base::ids::Uuid;
+use crate::base::lazy::get_or_init_parallel;
 use crate::image::BrokerList;
 use crate::model::Id;
-use crate::model::availability::{ElectionLoss, MIN_ISR_KEY};
+use crate::model::availability::{DirectoryChange, ElectionLoss, MIN_ISR_KEY};
 use crate::model::known::{Known, KnownPartition, KnownState, Unknown, is_any_true};
 use itertools::Itertools as _;
+use std::collections::BTreeMap;
 
 impl RiskAssessor<'_> {
     pub(super) fn assess_partition(
@@ -43,6 +45,12 @@ impl RiskAssessor<'_> {
         if differs("isr") {
             rated = rated.and(self.assess_isr(same_topic, new, found));
         }
+        if let Some(old) = same_topic
+            && differs("directories")
+            && !self.is_cross_cluster
+        {
+            rated = rated.and(self.assess_directories(old, new, found));
+        }
         if let Some(old) = old
             && (differs("replicas") || differs("removingReplicas"))
         {
@@ -74,6 +82,43 @@ impl RiskAssessor<'_> {
             let replicas = new.list(BrokerList::Replicas)?.iter();
             let is_keyed = is_any_true(replicas.map(|id| self.has_policy(topic, id, "compact")))?;
             found.add(if is_keyed { R::KeyedPartitionsAdded } else { R::PartitionsAdded });
+        }
+        Ok(())
+    }
+
+    fn assess_directories(
+        &self,
+        old: KnownPartition<'_>,
+        new: KnownPartition<'_>,
+        found: &mut RiskList,
+    ) -> Known<()> {
+        let former: BTreeMap<i32, Uuid> =
+            old.list(BrokerList::Replicas)?.iter().zip(old.directories()?.iter()).collect();
+        let replicas = new.list(BrokerList::Replicas)?;
+        let is_only_replica = former.len() == 1 && replicas.len() == 1;
+
+        for (broker, directory) in replicas.iter().zip(new.directories()?.iter()) {
+            let Some(&former_directory) = former.get(&broker) else { continue };
+            let change = DirectoryChange { old: former_directory, new: directory };
+            if change.old == change.new
+                || change.old.is_reserved()
+                || !change.is_replacement(&self.after.log_dirs(broker)?.unwrap_or_default())
+            {
+                continue;
+            }
+
+            // Two states look the same if the replica was moved before its old disk was removed,
+            // or has caught up with another leader. Only the records in between tell those apart.
+            let history =
+                get_or_init_parallel(&self.directory_history, || self.after.directory_history());
+            let replaced = history.replaced_replica((new.topic().id(), new.id(), broker));
+            if replaced.is_some_and(|it| it.offset > Some(self.before.offset())) {
+                found.add(R::DirectoryReplaced);
+            } else if is_only_replica && !history.is_complete_after(self.before.offset()) {
+                let reason = "the only replica is in a new log directory, so its records are lost \
+                              unless it was moved or copied there";
+                found.add_with_reason(R::DirectoryReplaced, reason);
+            }
         }
         Ok(())
     }

@@ -8,6 +8,7 @@ mod divergence;
 mod log_start;
 mod misplaced;
 mod old_disks;
+pub(super) mod replaced_replicas;
 mod replica_copy;
 pub(crate) mod topic_configs;
 

@@ -3,7 +3,7 @@
 use crate::base::text::{HumanTime, Thousands, counted, join_and};
 use crate::diff::{Action, describe_setting_change, format_ids};
 use crate::history::durations::Durations;
-use crate::history::events::effects::{Effect, MAX_KEPT_NAMES};
+use crate::history::events::effects::Effect;
 use crate::history::events::fold::node_id;
 use crate::history::events::unseen::describe_topic_deletion;
 use crate::history::{
@@ -295,7 +295,7 @@ impl ClusterEvent {
                 details.extend(self.describe_overlap());
                 details.extend(self.effects.describe_outages());
                 details.extend(self.describe_shared_outages());
-                details.extend(self.effects.describe_unclean_elections());
+                details.extend(self.effects.describe_losses());
                 return details;
             }
             Kind::OtherPartitionChanges => return details,
@@ -377,7 +377,7 @@ impl PartitionEffects {
         ] {
             phrases.extend(self.describe_effect(effect, verbs, Some(cause)));
         }
-        phrases.extend(self.describe_unclean_elections());
+        phrases.extend(self.describe_losses());
         phrases.extend(self.describe_isr_departures());
 
         for effect in self.kinds() {
@@ -453,7 +453,7 @@ impl PartitionEffects {
     fn describe_partitions(&self, effect: Effect) -> (String, bool) {
         let names = self.names(effect);
         // The parts of an event may count the same partition, which only the names show.
-        let are_all_named = self.count(effect) <= MAX_KEPT_NAMES as u64;
+        let are_all_named = self.names_all(effect);
         let count = if are_all_named { names.len() as u64 } else { self.count(effect) };
         let may_be_repeats = effect == Effect::LeaderChange && self.may_repeat_leaders;
         if may_be_repeats || (!are_all_named && self.is_summed(effect)) {
@@ -479,7 +479,7 @@ impl PartitionEffects {
         (text, count == 1)
     }
 
-    fn describe_unclean_elections(&self) -> Vec<String> {
+    fn describe_losses(&self) -> Vec<String> {
         let mut phrases = Vec::new();
         if self.unclean_elections > 0 {
             let (partitions, _) = self.describe_partitions(Effect::UncleanElection);
@@ -490,6 +490,11 @@ impl PartitionEffects {
             ["may have had an unclean election"; 2],
             None,
         ));
+        let verbs = [
+            "likely lost its messages: the log directory of its only in-sync replica was replaced",
+            "likely lost their messages: the log directory of their only in-sync replica was replaced",
+        ];
+        phrases.extend(self.describe_effect(Effect::ReplacedReplica, verbs, None));
         phrases
     }
 }

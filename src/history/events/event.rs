@@ -381,6 +381,7 @@ impl ClusterEvent {
         } || self.effects.count(Effect::DoubtfulElection) > 0;
         let without_children = if self.effects.went_offline > 0
             || self.effects.unclean_elections > 0
+            || self.effects.count(Effect::ReplacedReplica) > 0
             || self.effects.count(Effect::RefusedWrites) > 0
             || !self.shared_outages.is_empty()
             || matches!(self.kind, K::MissingOffsets { .. })

@@ -35,6 +35,7 @@ use crate::image::{
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::codes::ZkMigrationState;
 use crate::log::{Batch, BridgedGap, Log};
+use crate::model::availability::DirectoryHistory;
 use crate::model::{Id, Kind, ObjectKey, Value};
 use crate::source::RecordRef;
 use index::IndexEntries;
@@ -114,6 +115,7 @@ pub(crate) struct HistoryRecorder {
     reassignments: ReassignmentTracker,
     refusals: RefusalTracker,
     isr_absences: IsrAbsences,
+    directories: DirectoryHistory,
     /// Whether records may be about objects that the image does not have.
     lacks_earlier_records: bool,
     /// Whether the state so far is only partly known.
@@ -155,6 +157,7 @@ impl HistoryRecorder {
             reassignments: ReassignmentTracker::default(),
             refusals,
             isr_absences: IsrAbsences::default(),
+            directories: DirectoryHistory::default(),
             lacks_earlier_records: unseen::lacks_earlier_records(log),
             has_unknowns: false,
             first_record_of_object: None,
@@ -582,6 +585,7 @@ impl Observer for HistoryRecorder {
             Change::Topic { after, .. } => self.topic_created(record_ref, after),
             Change::TopicRemoved { before, .. } => self.topic_deleted(record_ref, before, change),
             Change::Broker { id, before, after } => {
+                self.directories.broker_changed(change, self.empty_image.records());
                 self.broker_changed(record_ref, *id, before.as_deref(), after.as_deref(), change);
                 if let (Some(before), Some(after)) = (before, after) {
                     self.static_configs_changed(before, after, change);

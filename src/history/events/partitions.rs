@@ -65,6 +65,8 @@ pub(super) struct PartitionTransition {
     /// The ISR has changed, and the files do not have the earlier one.
     pub(super) has_unknown_isr_change: bool,
     pub(super) has_changed_directory: bool,
+    /// Its last in-sync replica has come back in a new log directory.
+    pub(super) has_replaced_replica: bool,
     pub(super) replica_change: Option<ReplicaChange>,
 }
 
@@ -91,6 +93,7 @@ impl PartitionTransition {
     /// Whether people look for it under the name of its topic.
     fn needs_event_for_topic(&self) -> bool {
         self.election.is_some_and(|loss| loss != ElectionLoss::Nothing)
+            || self.has_replaced_replica
             || self.replica_change.is_some()
     }
 
@@ -98,6 +101,7 @@ impl PartitionTransition {
     fn does_more_than_shrink_isr(&self) -> bool {
         self.old_leader != self.new_leader
             || self.has_changed_directory
+            || self.has_replaced_replica
             || self.replica_change.is_some()
     }
 }
@@ -351,6 +355,8 @@ impl HistoryRecorder {
         let is_unclean = selected.leader
             && !before.is_recovering()
             && ElectionLoss::cannot_be_ruled_out(after, self.empty_image.records());
+        let is_replaced =
+            self.directories.partition_changed(topic, before, after, self.empty_image.records());
 
         let change = PartitionTransition {
             old_leader: if selected.leader { before.leader() } else { after.leader() },
@@ -361,7 +367,10 @@ impl HistoryRecorder {
                 && keeps_replicas
                 && after.isr_count() < before.isr_count(),
             has_unknown_isr_change: false,
-            has_changed_directory: selected.replicas && self.has_changed_directory(before, after),
+            has_changed_directory: selected.replicas
+                && !is_replaced
+                && self.has_changed_directory(before, after),
+            has_replaced_replica: is_replaced && (selected.replicas || selected.leader),
             replica_change: if selected.replicas {
                 self.track_reassignment(topic, before, after)
             } else {
@@ -572,6 +581,7 @@ impl HistoryRecorder {
                     is_online && was_online && change.old_leader != change.new_leader,
                 ),
                 (Effect::DirectoryMove, change.has_changed_directory),
+                (Effect::ReplacedReplica, change.has_replaced_replica),
                 (Effect::UncleanElection, change.election == Some(ElectionLoss::Possible)),
                 (Effect::DoubtfulElection, change.election == Some(ElectionLoss::Unknown)),
                 (Effect::UnknownIsrChange, change.has_unknown_isr_change),

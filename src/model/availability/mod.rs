@@ -6,6 +6,7 @@ mod election_loss;
 mod min_isr;
 mod offline_cause;
 mod reassignment;
+mod replaced_replica;
 mod replica_set;
 mod unclean_election;
 
@@ -19,5 +20,6 @@ pub(crate) use min_isr::{
 };
 pub(crate) use offline_cause::{OfflineCause, describe_absence};
 pub(crate) use reassignment::brokers_awaited_by_reassignment;
+pub(crate) use replaced_replica::{DirectoryChange, DirectoryHistory, ReplacedReplica, ReplicaKey};
 pub(crate) use replica_set::{ReplicaSet, has_duplicates};
 pub(crate) use unclean_election::{UNCLEAN_ELECTION_KEY, UncleanElectionPolicy};

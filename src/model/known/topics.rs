@@ -1,12 +1,13 @@
 //! What is known of topics and partitions.
 
 use super::{Known, KnownImage, Unknown, is_any_true};
-use crate::base::ids::Uuid;
+use crate::base::ids::{Offset, Uuid};
 use crate::image::rewind::Key;
 use crate::image::{BrokerList, Directories, FieldSet, Partition, Topic, Unknowns};
 use crate::kafka::features::ELR_VERSION;
 use crate::model::availability::{
-    ElectionLoss, OfflineCause, brokers_awaited_by_reassignment, required_isr_count,
+    DirectoryHistory, ElectionLoss, OfflineCause, brokers_awaited_by_reassignment,
+    required_isr_count,
 };
 use crate::model::effective_configs::NO_NODE;
 use crate::record::Array;
@@ -53,6 +54,16 @@ impl<'a> KnownImage<'a> {
         let nameless = self.require_topic_names().err();
         let named = self.image.topics().iter().map(move |topic| KnownTopic { view: self, topic });
         named.map(Ok).chain(nameless.map(Err))
+    }
+
+    /// The offset of the last record in the state.
+    pub(crate) fn offset(self) -> Offset {
+        self.image.provenance().offset
+    }
+
+    /// Replays all records that lead to the state.
+    pub(crate) fn directory_history(self) -> DirectoryHistory {
+        DirectoryHistory::replay(&self.image.longest_log())
     }
 
     pub(crate) fn partition(self, topic: Uuid, number: i32) -> Known<Option<KnownPartition<'a>>> {

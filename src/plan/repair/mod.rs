@@ -33,8 +33,9 @@ pub use source::SourceCopy;
 pub(crate) use topics::TopicDefinition;
 
 use crate::base::ids::{Epoch, Offset, Uuid};
-use crate::evidence::Cluster;
+use crate::evidence::{Cluster, ReplicaContents};
 use crate::image::Image;
+use crate::model::availability::DirectoryHistory;
 use disks::Disks;
 use features::FeatureLevels;
 use nodes::Members;
@@ -166,6 +167,9 @@ fn choose_repair_after_preparations<'a>(
     };
     let topics = planner.plan(&dirs)?;
     disks.set_malformed_files_aside(&mut notes);
+    for cluster in clusters {
+        note_replaced_replicas(cluster, &mut notes);
+    }
 
     Ok(Repair {
         source: copies.source_summary(),
@@ -181,6 +185,27 @@ fn choose_repair_after_preparations<'a>(
         notes,
         preparations,
     })
+}
+
+/// A replica on a new disk has kept its place in the ISR, but cannot show where its log ended.
+fn note_replaced_replicas(cluster: &Cluster, notes: &mut Notes) {
+    let image = cluster.best_node().state().image();
+    if image.topics().partition_counts().offline == 0 {
+        return;
+    }
+
+    let replaced = DirectoryHistory::replay(&image.longest_log()).replaced_replicas();
+    for (key, contents) in cluster.replica_contents(&replaced, image) {
+        let (topic, partition, broker) = key;
+        if contents == ReplicaContents::Empty
+            && replaced.get(&key).is_some_and(|replica| !replica.has_led)
+            && let Some(topic) = image.topics().by_id(topic)
+        {
+            let subject = format!("partition:{}-{partition}", topic.name());
+            let detail = format!("broker {broker} came back with an empty replica");
+            notes.add(NoteCode::LastReplica, subject, detail);
+        }
+    }
 }
 
 // Checked with Kafka 4.4.0: brokers acknowledge the messages of a reused producer id, and drop

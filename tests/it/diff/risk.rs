@@ -275,6 +275,13 @@ pub(super) fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
             ],
             &[R::LogDirectoryLost, R::BrokerFenced],
         ),
+        (
+            vec![
+                broker(1, 3, 33, "a", &STATIC_CONFIGS).set("LogDirs", vec![D2]),
+                partition_change(0).set("Directories", vec![D2, D1, D1]),
+            ],
+            &[R::LogDirectoryLost, R::DirectoryReplaced],
+        ),
         (vec![voters(&[(3000, 1, "c0"), (3001, 2, "c1")])], &[R::QuorumTooSmall, R::VoterRemoved]),
         (
             vec![voters(&[

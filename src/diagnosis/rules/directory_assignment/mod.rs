@@ -5,3 +5,4 @@ pub(crate) mod foreign_directory;
 pub(crate) mod foreign_log_directory;
 pub(crate) mod ineffective_cordon;
 pub(crate) mod removed_directory;
+pub(crate) mod replaced_directory;

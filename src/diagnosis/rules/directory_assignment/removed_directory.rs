@@ -1,4 +1,5 @@
 use crate::diagnosis::rules::framework::*;
+use crate::model::availability::DirectoryHistory;
 
 pub(crate) const RULE: Rule = rule!("removed-directory", Severity::Error, CHECK, {
     title: "Replicas in a log directory that their broker no longer has",
@@ -7,9 +8,9 @@ pub(crate) const RULE: Rule = rule!("removed-directory", Severity::Error, CHECK,
         "{has a replica in a missing log directory|have replicas in missing log directories}",
     ),
     meaning:
-        "The broker registered without the directory that the replica is assigned to. Either it \
-         was unusable at startup, or it was removed from log.dirs. Brokers treat the replica as \
-         offline.",
+        "The broker registered without the directory that the replica is assigned to. It was \
+         unusable at startup, was removed from log.dirs, or belongs to a second process with the \
+         same node.id. Brokers treat the replica as offline.",
     advice:
         "Run `kraftlens verify` to compare the broker's registration with its log.dirs and \
          meta.properties files. Then restore the directory, or let the broker report the replica's \
@@ -23,8 +24,8 @@ const CHECK: Check = Check::Partitions {
         let ids: Vec<i32> = partition.replicas_with_dir_status(DirectoryStatus::Removed).collect();
         let on = partition.context.brokers.describe_ids(ids.iter().copied());
         let detail = match ids.len() {
-            1 => format!("on broker {on}, in a log directory that it no longer uses"),
-            _ => format!("on brokers {on}, in log directories that they no longer use"),
+            1 => format!("on broker {on}, in a log directory that it has not registered"),
+            _ => format!("on brokers {on}, in log directories that they have not registered"),
         };
         (partition.state.last_record(), detail)
     },
@@ -48,9 +49,49 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
                     || context.was_just_unfenced_after(id, partition.topic.record()))
         })
     };
-    if explain_by_refill(context, violations, awaits_refill) {
+    if explain_by_refill(context, violations, awaits_refill)
+        || explain_by_second_process(context, violations)
+    {
         return;
     }
 
     violations.add_fix_for_consequence(ConsequenceKind::Offline, IF_OFFLINE, RESTORE_DISK_FIX);
+}
+
+/// Returns whether all of these directories belong to processes that use another broker's ID.
+fn explain_by_second_process(context: &Context<'_>, violations: &mut Violations<'_>) -> bool {
+    if violations.first_ids().is_empty() {
+        return false;
+    }
+
+    let mut ids = BTreeSet::new();
+    for partition in PartitionContext::of_each(context, &context.degraded_partitions) {
+        for id in partition.replicas_with_dir_status(DirectoryStatus::Removed) {
+            // The usual case needs no replay: the directory is older than the registration.
+            if Some(partition.state.directories_record()) < context.broker_registration(id) {
+                return false;
+            }
+            ids.insert(id);
+        }
+    }
+    if ids.is_empty() {
+        return false;
+    }
+    let history = DirectoryHistory::replay(context.image().log());
+    if !ids.iter().all(|id| history.is_contested(*id)) {
+        return false;
+    }
+
+    let ids = Vec::from_iter(ids);
+    let brokers = join_with_noun("broker", &ids);
+    violations.set_faulty_nodes(&ids);
+    violations.set_summary(format!(
+        "the replicas of {brokers} alternate between log directories, as if two processes had the \
+         same node.id"
+    ));
+    violations.add_fix(
+        "stop the broker whose server log has DUPLICATE_BROKER_REGISTRATION, and give it an unused \
+         node.id and a new, empty log directory",
+    );
+    true
 }

@@ -12,7 +12,7 @@ use crate::base::text::HumanTime;
 use crate::diagnosis::rule_runner::operations::{Operations, Presence};
 use crate::diagnosis::rules::partitions::unclean_election::Election;
 use crate::diagnosis::voter_changes::VoterChanges;
-use crate::evidence::NodeProfile;
+use crate::evidence::{NodeProfile, ReplicaContents};
 use crate::history::log_activity::LogActivity;
 use crate::history::shutdown::has_broker_files;
 use crate::image::{Broker, Image, Partition, State, Topic};
@@ -24,7 +24,9 @@ use crate::kafka::secrets::{REDACTED, is_secret_config};
 use crate::log::{Log, QuorumState, ServerProperties};
 use crate::model::Id;
 use crate::model::access::AclSet;
-use crate::model::availability::{MinIsrResolver, UncleanElectionPolicy};
+use crate::model::availability::{
+    MinIsrResolver, ReplacedReplica, ReplicaKey, UncleanElectionPolicy,
+};
 use crate::model::effective_configs::{BrokerConfigs, EffectiveConfigs, NextRestart, Setting};
 use crate::model::nodes::{BrokerPhase, EventTime, admin_endpoints};
 use crate::predict::upgrade::{ClusterFeatures, ClusterOverrides};
@@ -93,6 +95,9 @@ pub struct Context<'a> {
     pub decommissions: DecommissionHistory,
     /// The unclean elections of partly known partitions. Empty during the partition pass.
     pub(crate) early_elections: Vec<Election>,
+    /// The replicas whose right to lead is older than their log directory. Empty during the
+    /// partition pass.
+    pub(crate) replaced_replicas: BTreeMap<ReplicaKey, (ReplacedReplica, ReplicaContents)>,
     /// Each broker's static configs, from its registration or its file, beside its dynamic ones.
     pub(crate) broker_configs: BrokerConfigs<'a>,
     /// Sorted by resource pattern. Empty during the partition pass.
@@ -155,6 +160,7 @@ impl<'a> Context<'a> {
             unexplained_offline: Vec::new(),
             decommissions: DecommissionHistory::default(),
             early_elections: Vec::new(),
+            replaced_replicas: BTreeMap::new(),
             broker_configs: BrokerConfigs::new(state.image(), current_files)
                 .assuming_release(overrides.active_controller_release),
             acls: AclSet::default(),

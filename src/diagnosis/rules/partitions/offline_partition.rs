@@ -1,4 +1,5 @@
 use crate::base::text::named;
+use crate::diagnosis::rules::directory_assignment::replaced_directory::awaits_empty_leader;
 use crate::diagnosis::rules::framework::*;
 use crate::model::availability::LeaderCandidates;
 
@@ -24,9 +25,9 @@ named! {
     #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
     enum ElectionPrediction {
         /// An active controller elects a complete replica.
-        CleanElection = "that would get a leader without loss",
+        CleanElection = "that would get a leader from the ISR or ELR",
         /// A complete replica is up, but Kafka does not consider it.
-        ManualElectionFromElr = "that can be given a leader without loss",
+        ManualElectionFromElr = "that can be given a leader from the ELR",
         /// An active controller elects one that lacks records.
         UncleanElection = "that would get a leader but lose messages",
         /// No replica is known to be complete.
@@ -58,6 +59,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for &(topic, state) in &context.unexplained_offline {
         let partition =
             PartitionContext::new(context, topic, state, context.min_isr.topic_override(topic));
+        if awaits_empty_leader(&partition) {
+            continue;
+        }
+
         let object = || {
             (
                 Id::Partition(topic.id(), state.id()),
@@ -106,11 +111,12 @@ fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>, cou
     let leader = leader.map_or_else(|| "another broker".to_owned(), |id| format!("broker {id}"));
     match prediction {
         ElectionPrediction::CleanElection => Fix::new(format!(
-            "check that there is an active controller. It would elect {leader} for {name} without \
-             data loss"
+            "wait for the controller to elect {leader} for {name}. If it has not after the next \
+             leader balancing, check that there is an active controller"
         )),
         ElectionPrediction::ManualElectionFromElr => Fix::new(format!(
-            "elect {leader} as leader of {name}. No committed messages would be lost"
+            "elect {leader} as leader of {name}. If its log directory is intact, it has all \
+             committed messages"
         ))
         .command(election),
         ElectionPrediction::UncleanElection => Fix::new(format!(
@@ -142,17 +148,13 @@ fn describe_prediction(partition: &PartitionContext<'_>) -> String {
     let unless_none = |text: String| if awaited.is_empty() { String::new() } else { text };
     if let Some(first) = electable.first() {
         let list = membership(*first);
-        let others = unless_none(format!("; broker {complete} also has all messages"));
+        let others = unless_none(format!("; broker {complete} is eligible too"));
         return format!(
-            "broker {first} is up and {list}, so an active controller would elect it without data \
-             loss{others}"
+            "broker {first} is up and {list}, so an active controller would elect it{others}"
         );
     }
     if let Some(first) = partition.lossless_unclean_candidate() {
-        return format!(
-            "broker {first} is up and in the ELR, so it has all committed messages; broker \
-             {complete} is in the ISR"
-        );
+        return format!("broker {first} is up and in the ELR; broker {complete} is in the ISR");
     }
     if partition.will_elect_unclean(&out_of_sync_active) {
         let first = out_of_sync_active[0];

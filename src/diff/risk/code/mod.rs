@@ -57,6 +57,8 @@ codes! {
         "Kafka never removes partitions from a topic, so metadata was lost or replaced";
     UncleanElection = "unclean-election" High,
         "the new leader was not in the ISR, so any records it lacked are lost";
+    DirectoryReplaced = "directory-replaced" High,
+        "the only in-sync replica came back in a new log directory, so its records are likely lost";
     PartitionOffline = "partition-offline" High, "without a leader, nothing can be read or written";
     RetentionCut = "retention-cut" High,
         "most of the retained data will be deleted";

@@ -56,7 +56,7 @@ pub(crate) fn sources_of(code: RiskCode) -> &'static [RiskSource] {
         R::UncleanElection => &[Partition(Field("leaderRecoveryState"))],
         R::PartitionOffline => &[Partition(Field("leader"))],
         R::IsrShrunk => &[Partition(Field("isr"))],
-        R::ReplicaDirectoryLost => &[Partition(Field("directories"))],
+        R::ReplicaDirectoryLost | R::DirectoryReplaced => &[Partition(Field("directories"))],
         R::ReplicasReduced | R::ReplicationLowered | R::AllReplicasReplaced => &[REPLICAS],
         R::SingleRack | R::RackToleranceLost => &[REPLICAS, Broker(Field("rack"))],
         R::UnderMinIsr

@@ -35,6 +35,9 @@ pub struct PartitionEffects {
     summed: BTreeSet<Effect>,
     /// The first partitions of each effect, in log order.
     pub(super) named: Vec<(Effect, NamedPartition)>,
+    /// The counts above [`MAX_KEPT_NAMES`] at which every partition was still named, because the
+    /// same ones came up again and again.
+    fully_named_counts: BTreeMap<Effect, u64>,
     /// Whether a partition that is counted belongs to another topic than the first one.
     pub(super) spans_topics: bool,
     /// Whether a new leader that is counted may be the old one, which no record names.
@@ -58,6 +61,8 @@ pub(super) enum Effect {
     LeftIsr(i32),
     Replicas(ReplicaChange),
     DirectoryMove,
+    /// Their last in-sync replica came back in a new log directory.
+    ReplacedReplica,
 }
 
 /// A partition, with the name that its topic had at the time.
@@ -192,10 +197,40 @@ impl PartitionEffects {
             if self.count(effect) > 0 {
                 self.summed.insert(effect);
             }
-            let room = (MAX_KEPT_NAMES as u64).saturating_sub(self.count(effect));
-            let named = other.named.iter().filter(|(its, _)| *its == effect);
-            self.named.extend(named.take(room as usize).cloned());
+            self.add_names(other, effect);
             *self.count_mut(effect) += other.count(effect);
+        }
+    }
+
+    /// Whether every partition with this effect is named.
+    pub(super) fn names_all(&self, effect: Effect) -> bool {
+        let count = self.count(effect);
+        count <= MAX_KEPT_NAMES as u64 || self.fully_named_counts.get(&effect) == Some(&count)
+    }
+
+    /// Call this before the count of `other` is added.
+    fn add_names(&mut self, other: &Self, effect: Effect) {
+        let total = self.count(effect) + other.count(effect);
+        let added = other.named.iter().filter(|(its, _)| *its == effect);
+        if total <= MAX_KEPT_NAMES as u64 {
+            return self.named.extend(added.cloned());
+        }
+        if !self.names_all(effect) {
+            return;
+        }
+
+        let named = self.named.iter().filter(|(its, _)| *its == effect);
+        let mut seen: BTreeSet<_> = named.map(|(_, it)| (it.topic, it.index)).collect();
+        for (_, partition) in added {
+            if seen.insert((partition.topic, partition.index)) {
+                if seen.len() > MAX_KEPT_NAMES {
+                    return;
+                }
+                self.named.push((effect, partition.clone()));
+            }
+        }
+        if other.names_all(effect) {
+            self.fully_named_counts.insert(effect, total);
         }
     }
 

@@ -435,6 +435,7 @@ impl HistoryRecorder {
             has_changed_directory: selected.replicas
                 && keeps_replicas
                 && has_moved_directory(before, after),
+            has_replaced_replica: false,
             replica_change: None,
         }
     }

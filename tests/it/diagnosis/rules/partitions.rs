@@ -103,6 +103,11 @@ fn directories() -> Vec<Example> {
     let with = |directory: Uuid| {
         vec![registration(4, 1).set("LogDirs", vec![D4]), moved([1, 2, 4], [D1, D2, directory])]
     };
+    let on_new_disk = |departure: RecordBuilder| {
+        let new = Uuid([0x99; 16]);
+        let start = registration(4, 2).set("LogDirs", vec![new]);
+        [with(D4), vec![departure, start, moved([1, 2, 4], [D1, D2, new])]].concat()
+    };
     vec![
         Example {
             rule: "failed-directory",
@@ -122,6 +127,12 @@ fn directories() -> Vec<Example> {
             violating: with(Uuid([0x99; 16])),
             expected: &["t-0: 4"],
             near_miss: with(D4),
+        },
+        Example {
+            rule: "replaced-directory",
+            violating: on_new_disk(partition_change(0).set("Leader", -1).set("Isr", vec![4])),
+            expected: &["t-0: 4 2023-11-14 22:13:49"],
+            near_miss: on_new_disk(partition_change(0).set("Isr", vec![1, 2])),
         },
         Example {
             rule: "foreign-directory",

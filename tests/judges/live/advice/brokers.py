@@ -301,3 +301,54 @@ def unclean_election(c):
     )
     c.check("the partition now waits", leader_while_only_stale_replica_runs(4, 5) == -1)
     c.check("it keeps its message", c.read("orders") == 1)
+
+
+@story
+def replaced_directory(c):
+    """The broker with the only replica comes back on an empty disk. The old one still exists."""
+    disk = Path("live/node-5/data")
+    original = Path("work/original-disk")
+
+    def restart_on_empty_disk():
+        c.stop(5)
+        disk.rename(original)
+        c.given("it starts on a new disk", c.format(5, "") and c.start(5))
+        time.sleep(3)
+
+    def restart_on_original_disk():
+        c.stop(5)
+        shutil.rmtree(disk)
+        original.rename(disk)
+        c.audit("mounted")
+        c.check("the broker starts", c.start(5))
+        time.sleep(3)
+        c.audit("started")
+        c.check("events gets its leader", balance_leaders() and c.settle())
+        c.check("every message is back", c.read("events") == 9 and c.read("orders") == 9)
+        c.check_silence("replaced-directory")
+
+    def balance_leaders():
+        # The controller would do this by itself, at a moment that the story cannot choose.
+        c.tool("kafka-leader-election --election-type preferred --all-topic-partitions")
+        return within(20, lambda: c.partitions()["events", 0].leader == 5)
+
+    c.create([4, 5], brokers=SMALL_CLUSTER, every={"auto.leader.rebalance.enable": "false"})
+    c.topic("events", "5")
+    c.topic("orders", "5:4")
+    c.given("there are messages", c.can_write("events", count=9) and c.can_write("orders", count=9))
+    restart_on_empty_disk()
+    # It is a race: a broker that reports its replicas before it is unfenced is elected at once.
+    is_offline = c.partitions()["events", 0].leader < 0
+    c.note(f"events is offline: {is_offline}")
+
+    before_election = "stop broker 5 now, and restart on that disk"
+    after_election = "restart broker 5 on the original disk"
+    c.audit("before").advises(
+        "replaced-directory", before_election if is_offline else after_election
+    )
+    restart_on_original_disk()
+
+    restart_on_empty_disk()
+    c.given("without the cure, the messages go", balance_leaders() and c.read("events") == 0)
+    c.audit("elected").advises("replaced-directory", after_election)
+    restart_on_original_disk()

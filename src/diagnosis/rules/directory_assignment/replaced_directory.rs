@@ -1,0 +1,153 @@
+use crate::diagnosis::rules::framework::*;
+use crate::evidence::ReplicaContents;
+use crate::model::availability::ReplacedReplica;
+
+pub(crate) const RULE: Rule = rule!("replaced-directory", Severity::Error, Check::State(check), {
+    title: "Partitions whose last in-sync replica came back in a new log directory",
+    summary: SummaryTemplate::WithNames(
+        "partition", "lost {its|their} only in-sync replica(s) when a log directory was replaced",
+    ),
+    meaning:
+        "The broker started with a new log directory in place of the one that had the replica. \
+         Kafka still counts on that replica, and elects it even if it is empty. Any other replicas \
+         then truncate their logs to match. After that election, this is a warning. It is not \
+         reported if the broker's partition data shows that the messages were copied.",
+    advice:
+        "If the partition has no leader yet and the original disk still exists, stop the broker \
+         and mount that disk.\n\
+         Otherwise, keep the original disk as a backup, and notify the topic owners.",
+    kafka_references: "ReplicationControlManager.handleAssignReplicasToDirs, KIP-858",
+});
+
+const IF_DISK_EXISTS: &str = "if the original disk still exists";
+
+struct Affected<'a> {
+    topic: Uuid,
+    partition: &'a Partition,
+    broker: i32,
+    replica: ReplacedReplica,
+    contents: ReplicaContents,
+}
+
+/// Whether a partition is offline, and about to get a leader that is probably empty.
+pub(crate) fn awaits_empty_leader(partition: &PartitionContext<'_>) -> bool {
+    let replaced = &partition.context.replaced_replicas;
+    partition.view.replicas.iter().any(|broker| {
+        let found = replaced.get(&(partition.topic.id(), partition.state.id(), broker));
+        found.is_some_and(|(replica, contents)| !replica.has_led && contents.suggests_loss())
+    })
+}
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let mut all = find_affected(context);
+    let is_loss = all.iter().any(|it| it.contents.suggests_loss());
+    if is_loss {
+        all.retain(|it| it.contents.suggests_loss());
+    }
+    // With the directory as its value, a baseline does not hide the next replacement.
+    all.retain(|it| {
+        let id = Id::Partition(it.topic, it.partition.id());
+        let directory = it.replica.directories.old.to_string();
+        violations.add_with_value(id, directory, Some(it.replica.record), describe(context, it))
+    });
+    if all.is_empty() {
+        return;
+    }
+
+    if !is_loss {
+        let phrase = "{has|have} no messages from before a log directory was replaced";
+        violations.set_severity(Severity::Info);
+        violations.set_summary_template(SummaryTemplate::WithNames("partition", phrase));
+        violations.add_fix("check that you copied every partition that had messages");
+        return;
+    }
+
+    if all.iter().any(|it| it.contents != ReplicaContents::Empty) {
+        let phrase =
+            "likely lost {its|their} only in-sync replica(s) when a log directory was replaced";
+        violations.set_summary_template(SummaryTemplate::WithNames("partition", phrase));
+    }
+    if all.iter().any(|it| it.contents == ReplicaContents::Unknown) {
+        violations.add_note("these files do not show whether someone copied the messages over");
+    }
+
+    let (elected, waiting): (Vec<_>, Vec<_>) = all.iter().partition(|it| it.replica.has_led);
+    if waiting.is_empty() {
+        violations.set_severity(Severity::Warning);
+    } else {
+        violations.count_partitions(context, awaits_empty_leader);
+        violations.set_casts_doubt_on_start();
+    }
+
+    if elected.is_empty() {
+        advise_before_election(&waiting, violations);
+    } else {
+        advise_after_election(&all, violations);
+    }
+}
+
+/// In the order of the topics' names, and without the replicas that were copied.
+fn find_affected<'a>(context: &Context<'a>) -> Vec<Affected<'a>> {
+    let topics = context.image().topics();
+    let mut all = Vec::new();
+    for (&(topic, number, broker), &(replica, contents)) in &context.replaced_replicas {
+        if contents != ReplicaContents::Copied
+            && let Some(partition) = topics.by_id(topic).and_then(|it| it.partition(number))
+        {
+            all.push(Affected { topic, partition, broker, replica, contents });
+        }
+    }
+    all.sort_by_key(|it| topics.by_id(it.topic).map(|topic| topic.name()));
+    all
+}
+
+fn describe(context: &Context<'_>, affected: &Affected<'_>) -> String {
+    let Affected { broker, replica, contents, .. } = affected;
+    let what = match contents {
+        ReplicaContents::Empty => "an empty replica",
+        _ => "a new log directory",
+    };
+    let time = context.format_at(replica.record);
+    let election = if replica.has_led { ", and was elected" } else { "" };
+    format!("broker {broker} came back with {what} {time}{election}")
+}
+
+fn advise_before_election(waiting: &[&Affected<'_>], violations: &mut Violations<'_>) {
+    let ids: Vec<i32> = waiting.iter().map(|it| it.broker).sorted().dedup().collect();
+    let brokers = join_with_noun("broker", &ids);
+    violations.set_faulty_nodes(&ids);
+    // Kafka: leader.imbalance.check.interval.seconds.
+    violations.add_note(
+        "Kafka would elect the new replica at its next leader balancing, by default within 5 minutes",
+    );
+
+    violations.add_fix_when(
+        IF_DISK_EXISTS,
+        format!("stop {brokers} now, and restart on that disk. Set the new one aside"),
+    );
+    if waiting.iter().any(|it| it.partition.replica_count() > 1) {
+        violations.add_fix_when(
+            "if the original disk is gone",
+            format!(
+                "stop {brokers} now, and back up these partitions on the other brokers, which \
+                 would truncate their logs to match"
+            ),
+        );
+    }
+}
+
+fn advise_after_election(all: &[Affected<'_>], violations: &mut Violations<'_>) {
+    violations.add_fix_when(IF_DISK_EXISTS, "back it up before any broker starts on it");
+
+    // If another replica can lead, the broker would truncate the old messages to match it.
+    if all.iter().all(|it| it.partition.replica_count() == 1) {
+        let ids: Vec<i32> = all.iter().map(|it| it.broker).sorted().dedup().collect();
+        let brokers = join_with_noun("broker", &ids);
+        violations.add_dangerous_fix(
+            "if you accept losing the messages that are only on the new disk",
+            format!("restart {brokers} on the original disk to get the old messages back"),
+        );
+    }
+    violations
+        .add_fix("notify the topic owners, because an empty replica starts again at offset 0");
+}
