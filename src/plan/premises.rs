@@ -26,6 +26,7 @@ pub(crate) struct Premises {
     pub(crate) unsafe_because: Option<String>,
     /// What the files could not show.
     #[serde(rename = "notSeen")]
+    #[cfg_attr(test, schemars(with = "Vec<String>"))]
     pub(crate) not_checked: Vec<NotChecked>,
     /// How many replicas lag in these copies of a running cluster. A start on the copies could lose
     /// messages because of them, but the answer is about the cluster that runs.
