@@ -5,10 +5,11 @@ use super::{HistoryBounds, PointInTime};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sort_by_key;
 use crate::base::text::HumanTime;
-use crate::image::rewind::begins_with_unknowns;
+use crate::image::rewind::{Unknowns, begins_with_unknowns, initial_unknowns};
 use crate::kafka::timing::MAX_LAG_MS;
 use crate::log::{Log, Moment, Reset};
 use serde::Serialize;
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// The parts of a cluster's life that are on record.
@@ -22,6 +23,11 @@ pub struct Coverage {
     pub(crate) has_ordinal_offsets: bool,
     /// Whether it begins before the oldest snapshot, where an unknown value may hide an outage.
     pub(crate) may_miss_outages: bool,
+    /// Until when it is unknown of some partition whether it is online and in sync. Only a replay
+    /// sets this.
+    pub(crate) unknown_health_until: Option<PointInTime>,
+    /// The brokers that may be up or down where it begins.
+    pub(super) brokers_of_unknown_phase: BTreeSet<i32>,
     /// What is on record from before a reset.
     former: Option<Box<(Reset, Self)>>,
 }
@@ -71,6 +77,10 @@ impl Coverage {
             last_lost_offset,
             has_ordinal_offsets: log.has_ordinal_offsets(),
             may_miss_outages: begins_with_unknowns(log),
+            unknown_health_until: None,
+            brokers_of_unknown_phase: initial_unknowns(log)
+                .map(Unknowns::brokers_of_unknown_phase)
+                .unwrap_or_default(),
             former: None,
         };
 

@@ -21,6 +21,8 @@ const RIGHT_MARGIN: usize = 7;
 pub(crate) enum LaneState {
     Absent,
     Up,
+    /// The records do not show that it was up, though they may show that it was not.
+    Unproven,
     Degraded,
     Unknown,
     Down,
@@ -32,7 +34,7 @@ impl LaneState {
             Self::Absent => (" ", None),
             Self::Up => ("━", Some(Tone::Added)),
             Self::Degraded => ("·", Some(Tone::Warning)),
-            Self::Unknown => ("?", Some(Tone::Dim)),
+            Self::Unproven | Self::Unknown => ("?", Some(Tone::Dim)),
             Self::Down => ("×", Some(Tone::Error)),
         }
     }

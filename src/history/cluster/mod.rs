@@ -14,7 +14,7 @@ use crate::log::ServerProperties;
 use crate::model::access::Period;
 use crate::model::nodes::{BrokerPhase, EventTime};
 use std::cmp::Reverse;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// What happened to a cluster, as far as its log shows. Nothing in a snapshot is an event, since
@@ -341,5 +341,20 @@ impl ClusterHistory {
         let mut logs = self.events.chunk_by(|_, next| !next.is_reset());
         let events = logs.rfind(|it| !it[0].is_reset() || it[0].start.time <= interval.start.time);
         containing(events?, interval.start.offset)
+    }
+
+    /// For each broker that may be up or down where the history begins, until when that is so.
+    pub(crate) fn ends_of_unknown_phases(&self) -> BTreeMap<i32, PointInTime> {
+        let Some((_, last)) = self.replayed_range else { return BTreeMap::new() };
+        let ids = self.coverage.brokers_of_unknown_phase.iter();
+        let mut ends: BTreeMap<_, _> = ids.map(|id| (*id, last)).collect();
+        for interval in &self.intervals {
+            if let IntervalKind::Broker { id, .. } = interval.kind
+                && let Some(end) = ends.get_mut(&id)
+            {
+                *end = interval.start.min(*end);
+            }
+        }
+        ends
     }
 }

@@ -6,15 +6,18 @@
 use super::HistoryRecorder;
 use super::effects::shared_outages::AbsentReplica;
 use super::partitions::PartitionTransition;
-use crate::base::ids::Uuid;
+use crate::base::ids::{Offset, Uuid};
 use crate::diff::{Selection, SelectionTerm};
 use crate::history::{
     ClusterEvent, ClusterEventKind, ClusterHistory, Coverage, HistoryOptions, Interval,
-    IntervalKind, PartitionEffects, TopicChange,
+    IntervalKind, PartitionEffects, PointInTime, TopicChange,
 };
+use crate::image::rewind::{Key, initial_unknowns};
 use crate::image::{Progress, ReplayPass, State, Topic};
+use crate::kafka::codes::ConfigResourceType;
 use crate::log::Log;
-use crate::model::Selector;
+use crate::model::availability::MIN_ISR_KEY;
+use crate::model::{Kind, Selector};
 use crate::source::RecordRef;
 use foldhash::HashMap;
 use std::collections::BTreeMap;
@@ -64,6 +67,9 @@ pub(super) enum StepKind {
     },
     UnderReplicated(bool),
     RefusesWrites(bool),
+    /// Where the history begins, it may or may not be online and in sync.
+    HealthUnknown,
+    HealthRevealed,
     /// It has just gone offline, and an earlier event had taken one of its replicas away.
     OfflineWithoutReplica {
         event: u32,
@@ -105,6 +111,8 @@ impl Step {
             StepKind::DeletedOffline
             | StepKind::UnderReplicated(_)
             | StepKind::RefusesWrites(_)
+            | StepKind::HealthUnknown
+            | StepKind::HealthRevealed
             | StepKind::RejoinedIsr { .. }
             | StepKind::ReassignmentBegun
             | StepKind::ReassignmentEnded { .. } => None,
@@ -173,16 +181,65 @@ impl HistoryIndex {
         partition: Option<i32>,
         selector: Selector,
     ) -> ClusterHistory {
-        let steps = self.steps_of(topic.id(), partition);
-        let first_records = first_records_by_event(&steps);
-
         let mut recorder = self.recorder(selector);
         recorder.name_topic(topic);
+        // The image has this topic, so the records that the files lack are about others.
+        recorder.lacks_earlier_records = false;
+        self.narrow_to_partitions(topic.id(), partition, recorder)
+    }
+
+    /// The history of a topic of which the files have only the ID.
+    pub(crate) fn of_nameless_topic(&self, id: Uuid) -> ClusterHistory {
+        let selector = Selector::Named(Kind::Topic, id.to_string().as_str().into());
+        let mut history = self.narrow_to_partitions(id, None, self.recorder(selector));
+
+        // Later changes to defaults and wildcard ACLs no longer affect it.
+        if let Some(deletion) = self.deletion_of_nameless_topic(id) {
+            history.events.retain(|event| event.start.offset <= deletion.offset);
+        }
+        history
+    }
+
+    /// When such a topic was deleted. `None` if it was not, or if its name is known.
+    pub(crate) fn deletion_of_nameless_topic(&self, topic: Uuid) -> Option<PointInTime> {
+        let mut unseen = self.events.iter().filter(|event| event.is_object_unseen);
+        unseen.find_map(|event| match event.kind {
+            ClusterEventKind::Topic { change: TopicChange::Deleted, id, .. } if id == topic => {
+                Some(event.start)
+            }
+            _ => None,
+        })
+    }
+
+    /// The offset from which all configs are known that could set the min.insync.replicas of a
+    /// topic. `None` if they always are.
+    pub(crate) fn unknown_min_isr_until(&self, topic: &str) -> Option<Offset> {
+        let mut until = None;
+        for (key, object) in initial_unknowns(&self.log)?.objects() {
+            if let Key::Config(resource, name) = key
+                && **name == *MIN_ISR_KEY
+                && (resource.kind == ConfigResourceType::BROKER.0 || *resource.name == *topic)
+            {
+                until = until.max(self.log.origin(object.next_record).map(|it| it.offset));
+            }
+        }
+        until
+    }
+
+    fn narrow_to_partitions(
+        &self,
+        topic: Uuid,
+        partition: Option<i32>,
+        mut recorder: HistoryRecorder,
+    ) -> ClusterHistory {
+        let steps = self.steps_of(topic, partition);
+        let first_records = first_records_by_event(&steps);
+
         let mut positions = HashMap::default();
         for (old_position, event) in (0..).zip(&self.events) {
             let first_record = first_records.get(&old_position);
             let is_selected = match event.kind {
-                ClusterEventKind::Topic { id, .. } if id != topic.id() => continue,
+                ClusterEventKind::Topic { id, .. } if id != topic => continue,
                 ClusterEventKind::Topic { change: TopicChange::PartitionsAdded, .. } => {
                     first_record.is_some()
                 }
@@ -204,7 +261,7 @@ impl HistoryIndex {
             recorder.events.push(event);
         }
 
-        recorder.replay_steps(topic.id(), &steps, &positions);
+        recorder.replay_steps(topic, &steps, &positions);
         let offline_counts = recorder.end_what_is_ongoing();
         recorder.into_history(offline_counts, self.cluster.coverage.clone())
     }
@@ -347,6 +404,8 @@ impl HistoryRecorder {
                 (StepKind::UnderReplicated(is_now), _) => {
                     self.track_under_replicated(!is_now, is_now, record);
                 }
+                (StepKind::HealthUnknown, _) => self.begin_unknown_health(topic, partition, record),
+                (StepKind::HealthRevealed, _) => self.end_unknown_health(topic, partition, record),
                 (StepKind::ReassignmentBegun, _) => {
                     self.begin_reassignment(topic, partition, record)
                 }
@@ -374,7 +433,6 @@ impl HistoryRecorder {
 mod tests {
     use super::*;
     use crate::log::LogOptions;
-    use crate::model::Kind;
     use crate::model::access::Period;
 
     /// An event may begin with the record of another partition, so offsets are left out.

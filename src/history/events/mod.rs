@@ -223,8 +223,9 @@ impl HistoryRecorder {
     fn into_history(
         mut self,
         offline_counts: Vec<(PointInTime, u64)>,
-        coverage: Coverage,
+        mut coverage: Coverage,
     ) -> ClusterHistory {
+        coverage.unknown_health_until = self.unknown_health_until();
         self.mark_late_starts();
         let events = std::mem::take(&mut self.events);
         let events = self.select_and_fold(events);

@@ -47,13 +47,18 @@ impl Base {
 
 /// Whether anything is unknown where the replay of `log` begins.
 pub(crate) fn begins_with_unknowns(log: &Log) -> bool {
-    Base::of(log).is_some_and(|base| base.image.unknowns().is_some())
+    initial_unknowns(log).is_some()
+}
+
+/// What is unknown where the replay of `log` begins.
+pub(crate) fn initial_unknowns(log: &Log) -> Option<&Unknowns> {
+    Base::of(log)?.image.unknowns()
 }
 
 /// The ends of the objects that are older than a rewound log, and that it removes by their IDs:
 /// topics whose names, and ACLs whose rules, are unknown. They are in log order.
 pub(crate) fn removals_of_unknown(log: &Log, is_wanted: fn(&Key) -> bool) -> Vec<Origin> {
-    let Some(unknowns) = Base::of(log).and_then(|base| base.image.unknowns()) else {
+    let Some(unknowns) = initial_unknowns(log) else {
         return Vec::new();
     };
     let removed = unknowns.objects().iter().filter(|(key, it)| it.exists && is_wanted(key));

@@ -65,6 +65,18 @@ impl PartlyKnown<'_, Partition> {
         self.object.id()
     }
 
+    /// Whether it has no leader. That can be known even if the leader is not.
+    pub(crate) fn is_offline(self, records: RecordResolver<'_>) -> Option<bool> {
+        if let Some(partition) = self.get(FieldSet::LEADER) {
+            return Some(partition.is_offline());
+        }
+
+        // Only a partition with a leader gets a new ISR, and no record has set the leader since.
+        let partition = self.get(FieldSet::ISR)?;
+        let is_isr_new = !records.is_in_snapshot(partition.isr_record());
+        if is_isr_new && partition.isr_count() > 0 { Some(false) } else { None }
+    }
+
     /// The brokers that are known to be in its ISR, its ELR or its last known ELR.
     pub(crate) fn complete_replicas(self, records: RecordResolver<'_>) -> Vec<i32> {
         let known =

@@ -8,7 +8,7 @@ use crate::kafka::codes::{
 };
 use crate::record::{MetadataRecord, PartitionChangeRecord};
 use crate::source::RecordRef;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{BitOr, BitOrAssign};
 use std::sync::Arc;
 
@@ -299,6 +299,17 @@ impl Unknowns {
     /// The brokers in the image that have unknown fields, in order.
     pub(crate) fn brokers(&self) -> impl Iterator<Item = (i32, FieldSet)> {
         self.brokers.iter().map(|(id, fields)| (*id, *fields))
+    }
+
+    /// The brokers of which it is unknown whether they are up, or even registered.
+    pub(crate) fn brokers_of_unknown_phase(&self) -> BTreeSet<i32> {
+        let masked = self.brokers().filter(|(_, fields)| fields.has_any(FieldSet::PHASE));
+        let mut ids: BTreeSet<i32> = masked.map(|(id, _)| id).collect();
+        for (key, _) in self.objects.range(Key::Broker(i32::MIN)..) {
+            let Key::Broker(id) = key else { break };
+            ids.insert(*id);
+        }
+        ids
     }
 
     /// The keys of a resource's configs that are unknown.

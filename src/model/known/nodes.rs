@@ -40,6 +40,27 @@ impl<'a> KnownImage<'a> {
         Ok(self.broker(broker, FieldSet::FENCED)?.is_some_and(|broker| !broker.fenced))
     }
 
+    /// False if it is not registered.
+    pub(crate) fn is_fenced(self, broker: i32) -> Known<bool> {
+        Ok(self.broker(broker, FieldSet::FENCED)?.is_some_and(|broker| broker.fenced))
+    }
+
+    /// Whether a voter is down if the broker with its ID is fenced.
+    ///
+    /// A combined node is one process. But a quorum that has outlived most of its brokers shows
+    /// that these nodes are only controllers now.
+    pub(crate) fn are_voters_combined(self) -> Known<bool> {
+        self.require_object(|| Key::Voters)?;
+        let voters = self.image.quorum().voter_ids();
+        let fenced = voters.iter().filter(|id| self.is_fenced(id.0) == Ok(true)).count();
+        if fenced * 2 >= voters.len() {
+            return Ok(false);
+        }
+
+        let unknown = voters.iter().filter(|id| self.is_fenced(id.0).is_err()).count();
+        if (fenced + unknown) * 2 < voters.len() { Ok(true) } else { Err(Unknown) }
+    }
+
     /// `None` if it is not registered. A fenced broker is down, unless more is known.
     pub(crate) fn phase(self, broker: i32) -> Known<Option<BrokerPhase>> {
         let Some(broker) = self.broker(broker, FieldSet::NONE)? else { return Ok(None) };

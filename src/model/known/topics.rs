@@ -127,10 +127,9 @@ impl<'a> KnownPartition<'a> {
             return Ok(partition.is_offline());
         }
 
-        // Only a partition with a leader gets a new ISR, and no record has set the leader since.
-        let partition = self.get(FieldSet::ISR)?;
-        let is_isr_new = !self.topic.view.image.records().is_in_snapshot(partition.isr_record());
-        if is_isr_new && partition.isr_count() > 0 { Ok(false) } else { Err(Unknown) }
+        let image = self.topic.view.image;
+        let partition = image.known_of_partition(self.topic.id(), self.partition);
+        partition.is_offline(image.records()).ok_or(Unknown)
     }
 
     pub(crate) fn list(self, list: BrokerList) -> Known<Array<'a, i32>> {

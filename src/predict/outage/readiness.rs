@@ -4,6 +4,7 @@ use super::component::voter_ids;
 use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::evidence::{Assumption, Cluster, Node};
 use crate::image::Image;
+use crate::model::known::KnownImage;
 use crate::predict::{IncompleteReplica, NodeStart, Outcome, ReplicaRecovery};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -84,11 +85,10 @@ impl Readiness {
 
     /// The voters that nobody can count on. The metadata does not record that a controller stops.
     pub(crate) fn down_voters(&self, image: &Image) -> Vec<i32> {
-        // A combined node is one process, so its controller is down with its broker. But a quorum
-        // that has outlived most of its brokers shows that these nodes are only controllers now.
+        let view = KnownImage::new(image);
+        let is_fenced = |id: &i32| view.is_fenced(*id) == Ok(true);
+        let are_combined = view.are_voters_combined() == Ok(true);
         let mut voters = voter_ids(image);
-        let is_fenced = |id: &i32| image.cluster().brokers().get(id).is_some_and(|it| it.fenced);
-        let are_combined = voters.iter().filter(|id| is_fenced(id)).count() * 2 < voters.len();
         voters.retain(|id| {
             self.is_down(*id) || (are_combined && is_fenced(id) && !self.running.contains(id))
         });

@@ -1,5 +1,6 @@
 //! The page of a broker: in what it differs from the others, and what stopping it would do.
 
+use super::history::add_unproven_start;
 use super::marks::shows_downtime;
 use super::{PageBuilder, Subject};
 use crate::base::lazy::get_or_init_parallel;
@@ -191,7 +192,7 @@ impl<'a> PageBuilder<'_, 'a> {
         page.section("Dynamic configs", self.broker_config_rows(id).into());
 
         if let Some(history) = history {
-            self.add_history(&history, vec![uptime_lane(&history)], &mut page);
+            self.add_history(&history, vec![uptime_lane(id, &history)], &mut page);
         }
         Some(page)
     }
@@ -388,8 +389,9 @@ fn describe_share(count: u64, median: u64, max: u64) -> String {
     format!("{bar} {}; the median is {}", Thousands(count), Thousands(median))
 }
 
-fn uptime_lane(history: &ClusterHistory) -> Lane {
+fn uptime_lane(broker: i32, history: &ClusterHistory) -> Lane {
     let mut lane = Lane::new("up");
+    add_unproven_start(&mut lane, history.ends_of_unknown_phases().remove(&broker), history);
     for interval in &history.intervals {
         let state = match interval.kind {
             IntervalKind::Broker { state: BrokerPhase::Up, .. } => LaneState::Up,

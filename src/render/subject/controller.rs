@@ -1,10 +1,11 @@
 //! The page of a present or former controller: its role, and the upgrades that it blocks.
 
 use super::history::add_period;
-use super::{PageBuilder, Subject};
+use super::{PageBuilder, ProblemMarks, Subject};
 use crate::history::{ClusterHistory, IntervalKind};
 use crate::image::Needs;
 use crate::model::Id;
+use crate::model::known::{Known, KnownImage};
 use crate::model::nodes::{ControllerEvent, ControllerLifecycle, ControllerState};
 use crate::render::lanes::{Lane, LaneState};
 use crate::render::{Page, Row, Tone};
@@ -40,10 +41,20 @@ impl PageBuilder<'_, '_> {
         };
         let state = format!("{}{}", controller.state.name(), self.since(controller.state_since));
         let mut page = Page::default();
-        if self.options.marks.is_some_and(|marks| marks.down_voters.contains(&controller.id)) {
-            self.add_state("✗", &format!("{state}, but its node is down"), Tone::Error, &mut page);
-        } else {
-            self.add_state(symbol, &state, tone, &mut page);
+        match self.known(is_controller_down(controller, self.view(), self.options.marks)) {
+            Some(true) => self.add_state(
+                "✗",
+                &format!("{state}, but its node is down"),
+                Tone::Error,
+                &mut page,
+            ),
+            None if tone == Tone::Added => self.add_state(
+                "?",
+                &format!("{state}, but its node may be down"),
+                Tone::Dim,
+                &mut page,
+            ),
+            _ => self.add_state(symbol, &state, tone, &mut page),
         }
         self.add_caveat(&mut page);
 
@@ -79,6 +90,25 @@ impl PageBuilder<'_, '_> {
         }
         rows
     }
+}
+
+/// Whether it is a voter whose node is down. Without a diagnosis, only its broker can show that.
+pub(crate) fn is_controller_down(
+    controller: &ControllerLifecycle,
+    view: KnownImage<'_>,
+    marks: Option<&ProblemMarks>,
+) -> Known<bool> {
+    if let Some(marks) = marks
+        && view.require(Needs::Health).is_ok()
+    {
+        return Ok(marks.down_voters.contains(&controller.id));
+    }
+
+    // The leader has written the last record.
+    if controller.state == ControllerState::Leader || !view.may_be_voter(controller.id) {
+        return Ok(false);
+    }
+    Ok(view.is_fenced(controller.id)? && view.are_voters_combined()?)
 }
 
 fn voter_lane(controller: &ControllerLifecycle, history: &ClusterHistory) -> Lane {

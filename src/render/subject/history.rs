@@ -8,6 +8,7 @@ use crate::history::{
 };
 use crate::image::{Image, Progress, State};
 use crate::log::ServerProperties;
+use crate::model::known::KnownImage;
 use crate::model::nodes::EventTime;
 use crate::model::{DerivedState, Kind, Object, Selector, find_topic};
 use crate::query::tree::Secrets;
@@ -64,11 +65,17 @@ impl Subject {
         Some(format!("{acls} removed by {time}, and may have applied to it."))
     }
 
-    /// Its events and intervals. `None` if it is a topic that `image` lacks.
+    /// Its events and intervals. `None` if it is a topic that `image` lacks, unless the files have
+    /// only its ID.
     pub(crate) fn history(&self, image: &Image, index: &HistoryIndex) -> Option<ClusterHistory> {
         Some(match self {
             Self::Topic(name) => {
-                let topic = find_topic(image, name)?;
+                let Some(topic) = find_topic(image, name) else {
+                    let id = name.parse().ok()?;
+                    let is_nameless = KnownImage::new(image).topic(id).is_err()
+                        || index.deletion_of_nameless_topic(id).is_some();
+                    return is_nameless.then(|| index.of_nameless_topic(id));
+                };
                 index.of_partitions(
                     topic,
                     None,
@@ -186,8 +193,11 @@ impl<'a> PageBuilder<'_, 'a> {
         // An unbroken lane would promise that no write was ever refused.
         if !writable.is_empty() || !history.coverage.may_miss_outages {
             add_period(&mut writable, created, None, &history);
+            add_unproven_start(&mut writable, history.coverage.unknown_health_until, &history);
+            self.add_possible_refusals(&mut writable, object, &history);
         }
         add_period(&mut in_sync, created, None, &history);
+        add_unproven_start(&mut in_sync, history.coverage.unknown_health_until, &history);
         for interval in &history.intervals {
             match interval.kind {
                 IntervalKind::PartitionsOffline(_) => {
@@ -201,6 +211,35 @@ impl<'a> PageBuilder<'_, 'a> {
             }
         }
         self.add_history(&history, vec![writable, in_sync], page);
+    }
+
+    /// While min.insync.replicas is unknown, any missing replica may be one too many.
+    fn add_possible_refusals(
+        &self,
+        lane: &mut Lane,
+        object: &Object<'a>,
+        history: &ClusterHistory,
+    ) {
+        let Some((index, topic)) = self.options.history.zip(object.topic()) else { return };
+        let Some(until) = index.unknown_min_isr_until(topic.name()) else { return };
+        for interval in &history.intervals {
+            if matches!(interval.kind, IntervalKind::UnderReplicated { .. })
+                && interval.start.offset < until
+            {
+                lane.add(LaneState::Unproven, interval.start, interval.end);
+            }
+        }
+    }
+}
+
+/// Marks the time before the first record that shows the state of a lane's subject.
+pub(super) fn add_unproven_start(
+    lane: &mut Lane,
+    until: Option<PointInTime>,
+    history: &ClusterHistory,
+) {
+    if let Some(((first, _), until)) = history.replayed_range.zip(until) {
+        lane.add(LaneState::Unproven, first, until);
     }
 }
 

@@ -16,6 +16,7 @@ mod topic;
 mod user;
 
 pub(crate) use broker::{LeaderBalance, StopPredictions, simulate_stop};
+pub(crate) use controller::is_controller_down;
 pub(crate) use history::{build_history_index, build_history_index_for, event_row};
 pub(crate) use marks::{Mark, ProblemMarks};
 pub(crate) use name::Subject;
@@ -92,7 +93,10 @@ pub(crate) fn subject_page(
         is_removed: false,
         is_partial: &is_partial,
     };
-    let mut body = builder.build().or_else(|| builder.build_as_it_last_was())?;
+    let mut body = builder
+        .build()
+        .or_else(|| builder.nameless_topic_page())
+        .or_else(|| builder.build_as_it_last_was())?;
 
     let marks = builder.marks();
     if options.is_state_outdated || marks.iter().any(|mark| mark.severity == Severity::Error) {

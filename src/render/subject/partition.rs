@@ -184,6 +184,8 @@ impl<'a> PageBuilder<'_, 'a> {
         if let Some(leader) = self.known(partition.leader()) {
             let is = if since.is_empty() { "is" } else { "has been" };
             page.line(format!("Broker {leader} {is} the leader{since}."), None);
+        } else if health != Health::Unknown {
+            page.line("? Its leader is unknown.", Tone::Dim);
         }
     }
 

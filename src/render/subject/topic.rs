@@ -3,7 +3,7 @@
 use super::partition::{Health, ReplicaState};
 use super::{PageBuilder, Subject};
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{Thousands, counted};
+use crate::base::text::{HumanTime, Thousands, counted};
 use crate::diff::format_setting_value;
 use crate::image::{BrokerList, ConfigResource};
 use crate::kafka::codes::{ConfigResourceType, NO_LEADER};
@@ -40,6 +40,33 @@ impl<'a> PageBuilder<'_, 'a> {
         page.section("Replicas", self.replica_map(topic));
         self.add_availability_history(&object, &mut page);
         page.section("Access", self.current_rights(&Subject::Topic(topic.name().clone())));
+        Some(page)
+    }
+
+    /// The page of a topic that is older than the records, which delete it by its ID. `None` for
+    /// any other subject.
+    // Kafka: only TopicRecord has both the name and the ID.
+    pub(super) fn nameless_topic_page(&self) -> Option<Page> {
+        let Subject::Topic(name) = self.subject else { return None };
+        let id = name.parse().ok()?;
+
+        let mut page = Page::default();
+        if self.known(self.view().topic(id)).is_none() {
+            page.line("? It still exists at this time, but its state is unknown.", Tone::Dim);
+        } else {
+            let deletion = self.options.history?.deletion_of_nameless_topic(id)?;
+            page.line(
+                format!("This topic was deleted at {}.", HumanTime(deletion.time)),
+                Tone::Warning,
+            );
+        }
+        self.add_caveat(&mut page);
+
+        let name = Row::new("Name", "? (only a snapshot from before the deletion has it)");
+        page.section("Topic", vec![Row::new("ID", id.to_string()), name].into());
+        if let Some(history) = self.read_history() {
+            self.add_history(&history, Vec::new(), &mut page);
+        }
         Some(page)
     }
 
@@ -237,6 +264,7 @@ impl<'a> PageBuilder<'_, 'a> {
             Health::UnderMinIsr => (Some(Tone::Error), "under min ISR"),
             _ if partition.replica_count().is_err() => (Some(Tone::Dim), "replicas unknown"),
             _ if partition.is_reassigning() == Ok(true) => (None, "reassigning"),
+            _ if partition.leader().is_err() => (Some(Tone::Dim), "leader unknown"),
             _ => return None,
         };
         Some((tone, text.to_owned()))

@@ -5,6 +5,7 @@ mod partly_known;
 
 use super::HistoryRecorder;
 use super::event::{ClusterEventKind, ObjectUpdate, TopicChange};
+use super::index::StepKind;
 use super::node_changes::BrokerLife;
 use super::partitions::PartitionTransition;
 use crate::base::ids::{NodeId, Offset, Uuid};
@@ -28,13 +29,17 @@ use std::sync::Arc;
 /// Stands for a leader that no record has named.
 const UNKNOWN_LEADER: NodeId = NodeId(i32::MAX);
 
-/// What the records so far have shown of the partitions that are not in the image.
+/// What the records so far have shown of the partitions that the image lacks, wholly or in part.
 #[derive(Debug, Default)]
 pub(super) struct UnseenPartitions {
     fields: HashMap<(Uuid, i32), KnownFields>,
     /// The broker records of the batch with this index.
     batch_index: Option<usize>,
     broker_records: Vec<(RecordRef, i32, BrokerRecord)>,
+    /// How many partitions of the image may or may not be online and in sync.
+    unknown_health_count: usize,
+    /// The last record that ended such a doubt.
+    last_revealing_record: Option<RecordRef>,
 }
 
 /// `None` until a record sets the field.
@@ -309,11 +314,14 @@ impl HistoryRecorder {
         let mut partitions: Vec<i32> = deleted.map(|((_, partition), _)| partition).collect();
         partitions.sort_unstable();
         for partition in partitions {
+            self.index_step(id, partition, record_ref, StepKind::DeletedOffline);
             self.mark_online(id, partition, point);
             self.end_isr_absences((id, partition), record_ref);
             self.end_reassignment(id, partition, record_ref, false);
         }
         self.record_offline_count(point);
+        // Until now, it may have had partitions that no record mentions.
+        self.unseen_partitions.last_revealing_record = Some(record_ref);
 
         let kind = self.topic_event_kind(TopicChange::Deleted, id, 0);
         let event = self.push_event(kind, record_ref);

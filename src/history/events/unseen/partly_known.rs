@@ -2,9 +2,9 @@
 
 use super::KnownFields;
 use crate::base::ids::Uuid;
-use crate::history::BrokerPhase;
 use crate::history::events::HistoryRecorder;
 use crate::history::events::index::StepKind;
+use crate::history::{BrokerPhase, PointInTime};
 use crate::image::{
     Broker, Change, FieldSet, Observer as _, PartialChange, Partition, PartlyKnown, RecordResolver,
 };
@@ -30,6 +30,35 @@ impl HistoryRecorder {
             PartialChange::Broker(broker) => self.partly_known_broker_changed(record, broker),
             PartialChange::Unseen => self.unseen_object_changed(record),
         }
+    }
+
+    pub(in crate::history::events) fn begin_unknown_health(
+        &mut self,
+        topic: Uuid,
+        number: i32,
+        record: RecordRef,
+    ) {
+        self.index_step(topic, number, record, StepKind::HealthUnknown);
+        self.unseen_partitions.unknown_health_count += 1;
+    }
+
+    pub(in crate::history::events) fn end_unknown_health(
+        &mut self,
+        topic: Uuid,
+        number: i32,
+        record: RecordRef,
+    ) {
+        self.index_step(topic, number, record, StepKind::HealthRevealed);
+        let unseen = &mut self.unseen_partitions;
+        unseen.unknown_health_count = unseen.unknown_health_count.saturating_sub(1);
+        unseen.last_revealing_record = Some(record);
+    }
+
+    pub(in crate::history::events) fn unknown_health_until(&self) -> Option<PointInTime> {
+        if self.lacks_earlier_records || self.unseen_partitions.unknown_health_count > 0 {
+            return self.current_batch_end;
+        }
+        Some(self.log_point_of(self.unseen_partitions.last_revealing_record?))
     }
 
     fn object_set(&mut self, record: RecordRef, change: &Change) {
@@ -66,6 +95,9 @@ impl HistoryRecorder {
         }
 
         let number = partition.id();
+        if !is_health_known(partition, self.empty_image.records()) {
+            self.begin_unknown_health(topic, number, record);
+        }
         if is_known_under_replicated(partition) && self.selected_fields(topic, number).isr {
             self.index_step(topic, number, record, StepKind::UnderReplicated(true));
             self.track_under_replicated(false, true, record);
@@ -103,6 +135,10 @@ impl HistoryRecorder {
         let mut transition = self.infer_transition(record, &change, &old, &new);
 
         let number = after.id();
+        if !is_health_known(before, records) && is_health_known(after, records) {
+            self.end_unknown_health(topic, number, record);
+        }
+
         let selected = self.selected_fields(topic, number);
         if selected.leader {
             transition.election = ElectionLoss::of_partial_change(before, after, records);
@@ -132,6 +168,10 @@ impl HistoryRecorder {
         }
         self.queue_transition(transition, (topic, number), record, old.isr_record);
     }
+}
+
+fn is_health_known(partition: PartlyKnown<'_, Partition>, records: RecordResolver<'_>) -> bool {
+    partition.get(FieldSet::REPLICATION).is_some() && partition.is_offline(records).is_some()
 }
 
 fn is_known_under_replicated(partition: PartlyKnown<'_, Partition>) -> bool {
