@@ -44,9 +44,19 @@ impl OpenOutages {
     }
 
     /// A sentence that says from when on there is a diagnosis.
-    pub(crate) fn describe_first_diagnosis(&self) -> Option<String> {
-        let checks = if self.first_diagnosed == self.first_known { "All" } else { "Most" };
-        Some(format!("{checks} checks are available from {} on.", self.first_diagnosed?))
+    fn describe_first_diagnosis(&self) -> Option<String> {
+        Some(format!("{} are available from {} on.", self.later_checks(), self.first_diagnosed?))
+    }
+
+    /// That and the headline, in one line of a narrow terminal.
+    pub(crate) fn describe_briefly(&self) -> String {
+        let Some(first) = self.first_diagnosed else { return Self::HEADLINE.to_owned() };
+        let time = HumanTime(first.time);
+        format!("Partly known (?). {} are available after {time}.", self.later_checks())
+    }
+
+    fn later_checks(&self) -> &'static str {
+        if self.first_diagnosed == self.first_known { "All checks" } else { "Most checks" }
     }
 
     /// A row for each outage, which leads to its first event.

@@ -94,7 +94,7 @@ pub(crate) enum Status {
     /// Former, stopped or left at its default.
     Inactive,
     Decommissioned,
-    /// Fine as of the last record, but nothing shows that it still is.
+    /// Fine as of the last record, but nothing shows that it still is. Also for an unknown state.
     LastSeen,
     #[default]
     Plain,

@@ -366,7 +366,7 @@ impl Browser {
     }
 
     /// The titles of the views that led to the active one, and its own.
-    pub(crate) fn breadcrumbs(&self) -> String {
+    pub(crate) fn breadcrumbs(&self) -> Vec<String> {
         let mut titles: Vec<_> = self
             .stack()
             .screens
@@ -376,7 +376,7 @@ impl Browser {
         if self.main_screen_id() == ScreenId::Overview {
             "Overview".clone_into(&mut titles[0]);
         }
-        titles.join(" › ")
+        titles
     }
 
     /// Whether the main screen of `id` is shown.
@@ -544,6 +544,9 @@ impl Browser {
         }
         match self.find_node(text) {
             Some(node) => self.go(Target::Node(self.ctx.prefer_by_name_node(node))),
+            None if self.ctx.is_partly_known() || self.ctx.state.image().is_incomplete() => {
+                Some("it is not known to exist at this point in time".to_owned())
+            }
             None => Some("it does not exist at this point in time".to_owned()),
         }
     }
@@ -676,15 +679,7 @@ impl Browser {
                 return self.apply_response(response);
             }
             _ if self.detail.is_none() => return Some("nothing is selected".to_owned()),
-            Command::GoToRecord => {
-                let detail = self.detail.as_ref()?;
-                let offset = detail.exact_origin_offset.or(self.active_view().origin_offset());
-                let exact = offset.map(Target::RecordAtOffset);
-                return match exact.or(detail.origin_record.map(Target::Record)) {
-                    Some(target) => self.go(target),
-                    None => Some("it has no record: select something inside it".to_owned()),
-                };
-            }
+            Command::GoToRecord => return self.go_to_record(),
             Command::Bytes => Section::Bytes,
             Command::History => Section::History,
             Command::ToggleShowAll => Section::AllFields,
@@ -701,6 +696,29 @@ impl Browser {
             }
         }
         None
+    }
+
+    /// Shows the record that last changed the selection. Returns a status message.
+    fn go_to_record(&mut self) -> Option<String> {
+        let detail = self.detail.as_ref()?;
+        if let Some(offset) = detail.exact_origin_offset.or(self.active_view().origin_offset()) {
+            return self.go(Target::RecordAtOffset(offset));
+        }
+        let Some(record) = detail.origin_record else {
+            return Some("it has no record: select something inside it".to_owned());
+        };
+
+        // The history may yet show a better record than the one that the state has.
+        let is_stand_in = matches!(detail.selection, Selection::Node(_))
+            && self.ctx.state.image().records().is_in_snapshot(record);
+        let is_topic = matches!(detail.selection, Selection::Node(Node::Topic(..)));
+        let is_loading = detail.is_busy() || self.active_view().progress_percent().is_some();
+        if is_loading && (is_stand_in || is_topic) {
+            return Some("still reading its history; try again in a moment".to_owned());
+        }
+
+        self.go(Target::Record(record));
+        is_stand_in.then(|| "this is its record in the snapshot, not its last change".to_owned())
     }
 
     /// The commands available now, most useful first, except movement.

@@ -5,7 +5,6 @@ pub(crate) mod copy;
 mod following;
 pub(crate) mod prompt_commands;
 mod save;
-mod search;
 pub(crate) mod text_input;
 pub(crate) mod tree_paths;
 
@@ -19,12 +18,12 @@ use super::widgets::cursor::ListCursor;
 use crate::base::ids::Timestamp;
 use crate::base::text::escape;
 use crate::query::tree::Secrets;
+use crate::tui::views::subject::search::PromptSearch;
 use crate::tui::widgets::layout::{Layout, content_area};
 use browser::{Browser, content_size};
 use copy::CopyMenu;
 use ratatui::layout::{Position, Rect};
 use save::{Saving, is_save_command};
-use search::PromptSearch;
 use std::path::PathBuf;
 use tui_input::Input;
 

@@ -3,7 +3,6 @@
 
 use super::browser::Browser;
 use super::save::SaveRequest;
-use super::search::LineMeaning;
 use super::tree_paths::{self, Completion};
 use crate::base::text::{capitalize, escape};
 use crate::history::parse_moment;
@@ -12,6 +11,7 @@ use crate::query::tree::Tree;
 use crate::render::subject::Subject;
 use crate::tui::data::time_travel::Destination;
 use crate::tui::keymap::Command;
+use crate::tui::views::subject::search::LineMeaning;
 use crate::tui::views::table::TableView;
 use crate::tui::views::{ScreenId, Target, View, diff, find_results};
 use std::path::PathBuf;

@@ -5,12 +5,14 @@ use super::event_history::EventHistory;
 use super::inputs::{Inputs, ReadOptions};
 use super::liveness::Liveness;
 use super::log_position::{LogPosition, MarkedState};
+use super::troubles::Troubles;
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
 use crate::base::text::{DAY_MS, wall_clock};
 use crate::export::OutputGuard;
 use crate::history::HistoryIndex;
-use crate::image::{Needs, State, TimelinePoint};
+use crate::image::{Needs, Partition, State, TimelinePoint, Topic};
+use crate::model::known::KnownImage;
 use crate::model::nodes::NodeHistory;
 use crate::model::{DerivedState, Id, Kind};
 use crate::query::table::Table;
@@ -294,10 +296,35 @@ impl Context {
 
     /// The state of a node, given its annotation.
     pub(crate) fn node_status(&self, node: &Node, annotation: &Annotation) -> Status {
+        // An annotation does not know min.insync.replicas.
+        if let Node::Topic(_, id) | Node::Partition(_, id, _) = node
+            && let Some(topic) = self.state.image().topics().by_id(*id)
+        {
+            let mut partitions = topic.partitions();
+            if let Node::Partition(_, _, number) = node {
+                partitions = topic.partition(*number).map(std::slice::from_ref).unwrap_or_default();
+            }
+            return self.troubles(topic, partitions).status().with_mark(self.node_mark(node));
+        }
+        if node
+            .object_id()
+            .is_some_and(|id| KnownImage::new(self.state.image()).has_only_id_of(&id))
+        {
+            return Status::LastSeen;
+        }
+
         let mark = annotation
             .status
             .filter(|mark| !self.is_cluster_stopped() || *mark == StatusMark::Decommissioned);
         mark.map_or(Status::Plain, Status::from).with_mark(self.node_mark(node))
+    }
+
+    /// What is wrong with some partitions of a topic.
+    pub(crate) fn troubles(&self, topic: &Topic, partitions: &[Partition]) -> Troubles {
+        if self.is_cluster_stopped() {
+            return Troubles::none(partitions);
+        }
+        self.with_state_alone(|derived| Troubles::count(Some(topic), partitions, derived))
     }
 
     /// The position of the open copy in [`Inputs::copies_if_several`].
@@ -367,7 +394,7 @@ impl Context {
 
     /// Builds and caches the table of a kind. Slow, so call it from a task.
     pub(crate) fn table(&self, kind: Kind) -> Arc<OwnedTable> {
-        let build = || Arc::new(OwnedTable::build(self.state.clone(), self.secrets, kind));
+        let build = || Arc::new(OwnedTable::build(self, kind));
         self.tables[kind as usize].get_or_init(build).clone()
     }
 }
@@ -402,7 +429,7 @@ impl DerivedCache {
 self_cell::self_cell!(
     /// A table that owns its state.
     pub(crate) struct OwnedTable {
-        owner: Arc<State>,
+        owner: (Arc<State>, Arc<Inputs>),
         #[not_covariant]
         dependent: Table,
     }
@@ -414,13 +441,13 @@ impl OwnedTable {
         matches!(kind, Kind::Acl | Kind::Scram)
     }
 
-    fn build(state: Arc<State>, secrets: Secrets, kind: Kind) -> Self {
-        let owned = Self::new(state, |state| {
-            let mut derived = DerivedState::new(state);
+    fn build(ctx: &Context, kind: Kind) -> Self {
+        let owned = Self::new((ctx.state.clone(), ctx.input.clone()), |(state, input)| {
+            let mut derived = DerivedState::with_server_properties(state, &input.server_properties);
             if Self::needs_replay(kind) {
                 derived = derived.with_full_replay();
             }
-            Table::from_derived(derived, kind, secrets == Secrets::Revealed)
+            Table::from_derived(derived, kind, ctx.secrets == Secrets::Revealed)
         });
         // Warm the shared caches here, off the UI thread.
         owned.with_dependent(|_, table| {

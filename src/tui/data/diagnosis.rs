@@ -71,10 +71,7 @@ impl DiagnosisSummary {
     pub(crate) fn diagnose(ctx: &Context, progress: &TaskProgress) -> Option<Self> {
         if !ctx.knows(Needs::Health) {
             let outages = OpenOutages::find(&ctx.state, &ctx.input.server_properties, progress)?;
-            let mut verdict = OpenOutages::HEADLINE.to_owned();
-            if let Some(sentence) = outages.describe_first_diagnosis() {
-                verdict += &format!(" {sentence}");
-            }
+            let verdict = outages.describe_briefly();
             return Some(Self { verdict, open_outages: Some(outages), ..Self::default() });
         }
 

@@ -33,6 +33,10 @@ pub(crate) struct EventHistory {
     pub(crate) has_ordinal_offsets: bool,
     /// Whether an unknown value before the oldest snapshot may hide an outage.
     pub(crate) may_miss_outages: bool,
+    /// Until when more partitions may have been offline or out of sync than the intervals show.
+    pub(crate) unknown_health_until: Option<PointInTime>,
+    /// By broker, until when it is unknown whether it was up.
+    pub(crate) ends_of_unknown_phases: BTreeMap<i32, PointInTime>,
 }
 
 /// An event, one of its effects, or a fold. Texts are raw.
@@ -128,7 +132,25 @@ impl EventHistory {
             log_range: history.replayed_range,
             has_ordinal_offsets: history.coverage.has_ordinal_offsets,
             may_miss_outages: history.coverage.may_miss_outages,
+            unknown_health_until: history.coverage.unknown_health_until,
+            ends_of_unknown_phases: history.ends_of_unknown_phases(),
         }
+    }
+
+    /// The moment that shows what an event did: its end, unless its first outage is over by then.
+    pub(crate) fn telling_offset(&self, event: &EventRow) -> Offset {
+        let offsets = event.start.offset..=event.end.offset;
+        let mut outages = self.intervals.iter().filter(|it| it.affected_partitions().is_some());
+        let first = outages.find(|it| !it.began_before_log && offsets.contains(&it.start.offset));
+        let Some(outage) = first else { return event.end.offset };
+        if outage.is_ongoing || outage.end.offset > event.end.offset {
+            return event.end.offset;
+        }
+
+        // Its cause may take several batches to reach all partitions.
+        let during = outage.start.offset..outage.end.offset;
+        let mut step_ends = self.steps.iter().map(|step| step.last_offset);
+        step_ends.find(|end| during.contains(end)).unwrap_or(outage.start.offset)
     }
 
     /// Whether an index means the same row in both.

@@ -9,3 +9,4 @@ pub(crate) mod liveness;
 pub(crate) mod log_position;
 pub(crate) mod table_file;
 pub(crate) mod time_travel;
+pub(crate) mod troubles;

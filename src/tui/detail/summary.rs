@@ -72,7 +72,10 @@ fn describe_node(
                 .collect(),
         );
         match found.total - found.first_matches.len() {
-            0 if found.total == 0 => page.line("It is empty.", Tone::Dim),
+            0 if found.total == 0 && tree.doubt_about_children(node).is_some() => {
+                page.line("No entry is known.", Tone::Dim)
+            }
+            0 if found.total == 0 => page.line(ctx.empty_message("It is empty."), Tone::Dim),
             0 => {}
             more => page.line(format!("and {} more", Thousands(more as u64)), Tone::Dim),
         }

@@ -2,6 +2,7 @@
 
 use crate::base::text::{PadRight, capitalize, escape, to_sentence};
 use crate::diff::format_ids;
+use crate::image::Needs;
 use crate::model::Doubt;
 use crate::tui::data::context::Context;
 use crate::tui::data::liveness::{Liveness, describe_staleness};
@@ -53,7 +54,11 @@ pub(crate) fn lines(
         ScreenId::Topics | ScreenId::Partitions => banner.add_brokers_down(ctx),
         _ => {}
     }
+
+    // Without a diagnosis, the caveat has taken the place of the verdict.
+    let has_caveat = is_overview && !ctx.knows(Needs::Health);
     if let Some(unknowns) = ctx.state.image().unknowns()
+        && !has_caveat
         && !matches!(screen, ScreenId::Timeline | ScreenId::Outages | ScreenId::Records)
     {
         let caveat = if is_overview { unknowns.describe() } else { Doubt::Entries.to_string() };

@@ -34,9 +34,9 @@ pub(super) fn draw(
         writer.write(" kraftlens ", theme::ACCENT);
     }
     // Drop a part rather than truncate it.
-    for (index, (part, style)) in title_parts(browser, now).iter().enumerate() {
-        let is_liveness = part.starts_with(['●', '!', '✗']);
-        if index > 0 && !is_liveness && display_width(part) + 3 > writer.remaining_width() {
+    let (parts, essential_count) = title_parts(browser, now);
+    for (index, (part, style)) in parts.iter().enumerate() {
+        if index >= essential_count && display_width(part) + 3 > writer.remaining_width() {
             break;
         }
         writer.write(if index == 0 { " " } else { " · " }, theme::DIM);
@@ -91,8 +91,8 @@ fn status_badges(browser: &Browser, liveness: Option<Liveness>) -> Vec<(String, 
     parts
 }
 
-/// What is shown, most important first, escaped.
-fn title_parts(browser: &Browser, now: Option<Timestamp>) -> Vec<(String, Style)> {
+/// What is shown, most important first, escaped. Also returns how many parts are never dropped.
+fn title_parts(browser: &Browser, now: Option<Timestamp>) -> (Vec<(String, Style)>, usize) {
     let ctx = &browser.ctx;
     let liveness = browser.liveness(now);
     let log = ctx.state.image().log();
@@ -111,10 +111,12 @@ fn title_parts(browser: &Browser, now: Option<Timestamp>) -> Vec<(String, Style)
         path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned(),
         theme::TITLE,
     ));
+    let mut essential_count = 1;
     if let Some(time) = ctx.log_position.time.filter(|time| time.0 > 0) {
         if let (Some(liveness), Some(now)) = (liveness, now) {
             let (status, text) = liveness.describe(browser.last_record_time().unwrap_or(time), now);
             parts.push((format!("{} {text}", status.symbol()), status.symbol_style()));
+            essential_count = parts.len();
         }
         parts.push((
             HumanTime(time).to_string(),
@@ -141,7 +143,8 @@ fn title_parts(browser: &Browser, now: Option<Timestamp>) -> Vec<(String, Style)
             parts.push((format!("{} ago", round_duration(age)), theme::DIM));
         }
     }
-    parts.into_iter().map(|(part, style)| (escape(&part).into_owned(), style)).collect()
+    let escaped = parts.into_iter().map(|(part, style)| (escape(&part).into_owned(), style));
+    (escaped.collect(), essential_count)
 }
 
 /// The tabs with their padding: as spacious as fits. On a narrow screen only the current one has a

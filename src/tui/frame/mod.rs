@@ -92,7 +92,7 @@ pub(super) fn draw_contents(browser: &Browser, layout: &Layout, buffer: &mut Buf
         let mut border = Border::new(view.title());
         border.summary = describe_rows(view.as_ref(), is_overview, &browser.ctx);
         if !is_overview {
-            border.name = browser.breadcrumbs();
+            border.breadcrumbs = browser.breadcrumbs();
             border.other_lists = browser.other_list_titles();
             // The path of the selection is below its details, if those are shown.
             if let Some(detail) = &browser.detail
@@ -237,7 +237,8 @@ pub(super) fn border_block(focused: bool) -> Block<'static> {
 /// The texts in the border of a panel, escaped.
 #[derive(Default)]
 struct Border<'a> {
-    name: String,
+    /// The last is the name of the panel.
+    breadcrumbs: Vec<String>,
     summary: String,
     /// The other lists of the tab: those before this one, and those after it.
     other_lists: [Vec<String>; 2],
@@ -248,7 +249,7 @@ struct Border<'a> {
 
 impl Border<'_> {
     fn new(name: String) -> Self {
-        Self { name, ..Self::default() }
+        Self { breadcrumbs: vec![name], ..Self::default() }
     }
 
     fn draw(&self, focused: bool, area: Rect, buffer: &mut Buffer) {
@@ -265,7 +266,7 @@ impl Border<'_> {
 
         // A long name gives way to the summary.
         let name_width = room.saturating_sub(display_width(&self.summary)).max(room / 2);
-        let name = fit_breadcrumbs(&self.name, name_width);
+        let name = fit_breadcrumbs(&self.breadcrumbs, name_width);
         let summary = truncate_end(&self.summary, room - display_width(&name));
         let title = [
             Span::styled(before, theme::DIM.remove_modifier(Modifier::BOLD)),
@@ -286,17 +287,15 @@ impl Border<'_> {
 }
 
 /// Drops the oldest breadcrumbs, and shortens the current name only if that is not enough.
-fn fit_breadcrumbs(breadcrumbs: &str, width: usize) -> String {
-    let mut shown = breadcrumbs.to_owned();
-    let mut rest = breadcrumbs;
-    while display_width(&shown) > width {
-        let Some((_, newer)) = rest.split_once(" › ") else {
-            return truncate_middle(rest, width);
-        };
-        shown = format!("… › {newer}");
-        rest = newer;
+fn fit_breadcrumbs(breadcrumbs: &[String], width: usize) -> String {
+    for first in 0..breadcrumbs.len() {
+        let dropped = if first > 0 { "… › " } else { "" };
+        let shown = format!("{dropped}{}", breadcrumbs[first..].join(" › "));
+        if display_width(&shown) <= width {
+            return shown;
+        }
     }
-    shown
+    breadcrumbs.last().map(|name| truncate_middle(name, width)).unwrap_or_default()
 }
 
 /// Draws the thumb on a panel's right border, when not all lines fit.

@@ -122,7 +122,7 @@ fn selection(model: &Model) -> (&str, usize, usize) {
 }
 
 fn breadcrumbs(model: &Model) -> String {
-    browser(model).breadcrumbs().to_lowercase()
+    browser(model).breadcrumbs().join(" › ").to_lowercase()
 }
 
 /// What follows the title of the active view.

@@ -141,7 +141,7 @@ fn timeline_is_searched_by_time() {
 fn page_of_a_mistyped_topic_suggests_the_right_one() {
     let mut model = open_overview(DEMO, (160, 50));
     keys(&mut model, ":topic:invoics<Enter>");
-    line_with(&model, &["did you mean", "invoices"]);
+    line_with(&model, &["topic invoices", "deleted", "›"]);
 }
 
 fn type_ahead(model: &mut Model, text: &str) {
@@ -184,7 +184,7 @@ fn a_time_does_not_wait_for_the_search_and_a_name_can_follow_at_once() {
 fn near_match_does_not_pass_for_a_topic_whose_name_is_unknown() {
     let mut model = open_overview("sample-snapshots/aged/kept", (120, 40));
     for name in ["drafts", "invoices", "ledger2"] {
-        assert_eq!(matches(&mut model, name)[0], format!("topic {name} may be a deleted topic"));
+        assert!(matches(&mut model, name)[0].starts_with(&format!("topic {name} not found")));
     }
     for text in ["ledger", "ledg"] {
         assert!(matches(&mut model, text)[0].starts_with("topic ledger "), "{text}");

@@ -59,7 +59,14 @@ fn load(
     let caveats = access_caveats(history, ctx.state.image(), &filter);
     let notes = Vec::from_iter(caveats.into_iter().map(|caveat| caveat.summary));
 
-    let summary = count_rights(&rights);
+    let image = ctx.state.image();
+    let may_lack_rules =
+        image.is_incomplete() || image.unknowns().is_some_and(|it| it.has_any_acl());
+    let mut summary = count_rights(&rights);
+    if may_lack_rules {
+        summary.insert_str(0, "at least ");
+    }
+
     let total = rights.len();
     if !shows_all && subject.is_none() && total > MAX_UNFOLDED_RIGHTS {
         rights.retain(|right| !matches!(right.reason, Reason::Acl(acl) if is_short_lived_acl(acl)));
@@ -77,6 +84,10 @@ fn load(
         notes.join(" ")
     );
     let mut listing = Listing::new(rows, empty).with_summary(summary).with_command_line("access");
+    if may_lack_rules {
+        "No rule is known, but unknown rules may allow or deny access."
+            .clone_into(&mut listing.empty_message);
+    }
     listing.command_line.extend(subject.map(Subject::to_string));
     listing.sort_orders = sort_orders(&rights);
     if rights.len() < total {

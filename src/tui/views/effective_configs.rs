@@ -84,14 +84,13 @@ fn setting_row(
     is_default: bool,
     is_assumed: bool,
 ) -> ListRow {
-    let source = match setting.source {
-        ConfigSource::Topic => "this topic",
-        ConfigSource::Broker => "dynamic, per broker",
-        ConfigSource::ClusterDefault => "dynamic, all brokers",
-        ConfigSource::BrokerStatic | ConfigSource::File if !is_default => "static",
-        _ => "default",
+    let (status, source) = match setting.source {
+        ConfigSource::Topic => (Status::Plain, "this topic"),
+        ConfigSource::Broker => (Status::Plain, "dynamic, per broker"),
+        ConfigSource::ClusterDefault => (Status::Plain, "dynamic, all brokers"),
+        ConfigSource::BrokerStatic | ConfigSource::File if !is_default => (Status::Plain, "static"),
+        _ => (Status::Inactive, "default"),
     };
-    let status = if source == "default" { Status::Inactive } else { Status::Plain };
     let source = if is_assumed { format!("assumed {source}") } else { source.to_owned() };
     ListRow::new(status, [key, value, &source])
 }

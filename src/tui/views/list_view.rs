@@ -152,6 +152,8 @@ pub(super) struct Listing {
     pub(super) command_line: Vec<String>,
     /// Whether the last row is selected at first, as in a list of events.
     pub(super) starts_at_end: bool,
+    /// Whether a low panel scrolls to the rows in trouble, until the user moves the cursor.
+    pub(super) keeps_worst_in_view: bool,
     /// The orders that the user can choose from, the default first. May be empty.
     pub(super) sort_orders: Vec<SortOrder>,
     /// The columns, if they depend on the rows.
@@ -232,6 +234,7 @@ pub(super) struct ListView {
     grid: Grid,
     width: usize,
     list: ListCursor,
+    was_moved_by_user: bool,
     /// The problem whose row is to be selected once it is there.
     problem_to_select: Option<usize>,
     /// Whether it would have no rows, if that can be told without loading them.
@@ -307,6 +310,7 @@ impl ListView {
             list: ListCursor::with_header(grid.header_height()),
             grid,
             width: usize::MAX,
+            was_moved_by_user: false,
             problem_to_select: None,
             is_empty: |_| false,
             waits_for_verdict: false,
@@ -332,7 +336,23 @@ impl ListView {
         (self.list.top()..).map_while(|line| Some(&self.row_at_line(line)?.grid_row))
     }
 
+    /// The line to begin with, so that the worst rows are in view.
+    fn first_line_to_show(&self, height: usize) -> usize {
+        let rows = self.matching_rows.iter().map(|index| &self.listing.rows[*index]);
+        let mut statuses = rows.map(|row| row.grid_row.status);
+        let worst = statuses.clone().max().unwrap_or_default();
+        let is_hidden = statuses.clone().skip(self.list.page_height(height)).any(|it| it == worst);
+        if worst < Status::Warning || !is_hidden {
+            return 0;
+        }
+        statuses.position(|status| status == worst).unwrap_or(0)
+    }
+
     fn fit_to_height(&mut self, height: usize) {
+        if self.listing.keeps_worst_in_view && !self.was_moved_by_user {
+            self.list.select_at_top(self.first_line_to_show(height));
+        }
+
         // The columns decide how rows wrap, so they first fit every row that may become visible.
         let first = self.list.cursor().saturating_sub(height);
         let nearby = self.matching_rows.iter().skip(first).take(2 * height);
@@ -487,7 +507,7 @@ impl View for ListView {
                 self.grid.scroll_columns(command == Command::Right, self.width)
             }
             _ => {
-                self.list.try_handle_movement(command, height);
+                self.was_moved_by_user |= self.list.try_handle_movement(command, height);
             }
         }
         Response::Handled
@@ -535,6 +555,7 @@ impl View for ListView {
 
     fn click(&mut self, (_, line): (usize, usize), double: bool, ctx: &Context) -> Response {
         let line = self.grid.unwrapped_line(line, self.rows_from_top(), &self.list, self.width);
+        self.was_moved_by_user = true;
         if self.list.try_select_screen_line(line) && double {
             self.handle(Command::Open, ctx, 1)
         } else {
@@ -578,6 +599,7 @@ impl View for ListView {
     }
 
     fn list_cursor_mut(&mut self) -> &mut ListCursor {
+        self.was_moved_by_user = true;
         &mut self.list
     }
 
@@ -594,6 +616,7 @@ impl View for ListView {
     }
 
     fn set_filter(&mut self, text: &str) {
+        self.was_moved_by_user |= !text.is_empty();
         let was_empty = std::mem::replace(&mut self.matcher, Matcher::new(text)).is_empty();
         if was_empty != self.matcher.is_empty()
             && !self.show_all

@@ -8,12 +8,13 @@ use super::{
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, counted};
 use crate::history::{BrokerPhase, IntervalKind};
-use crate::image::{Broker, FieldSet, Image, Needs, Partition, Topic};
+use crate::image::{Broker, FieldSet, Image, Needs, Topic};
 use crate::model::{DerivedState, Id, Kind, Value};
 use crate::query::tree::{Node, TopicsBy, metadata_version_name};
 use crate::render::subject::{LeaderBalance, Subject};
 use crate::tui::data::context::Context;
 use crate::tui::data::copy_items::CopyItem;
+use crate::tui::data::troubles::Troubles;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::grid::Column;
@@ -139,7 +140,7 @@ fn broker_listing(derived: &DerivedState<'_>, ctx: &Context) -> Listing {
     } else {
         listing.with_count(brokers.len())
     };
-    Listing { counts_with_clock: up < brokers.len(), ..listing }
+    Listing { counts_with_clock: up < brokers.len(), keeps_worst_in_view: true, ..listing }
 }
 
 /// `?` if it is unknown.
@@ -166,6 +167,7 @@ pub(crate) fn count_known_brokers(image: &Image) -> String {
     match total - phases.len() {
         0 => format!("{up} of {total} up"),
         unknown if unknown == total => format!("{total}, state unknown"),
+        unknown if up == 0 => format!("{unknown} of {total} unknown"),
         unknown => format!("{up} of {total} up, {unknown} unknown"),
     }
 }
@@ -214,44 +216,21 @@ fn describe_time_in_phase(broker: &Broker, phase: BrokerPhase, ctx: &Context) ->
 #[derive(Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord)]
 struct TopicRank {
     status: Status,
-    offline: usize,
-    under_replicated: usize,
-    partitions: usize,
+    troubles: Troubles,
 }
 
 impl TopicRank {
     fn new(topic: &Topic, ctx: &Context) -> Self {
-        let mut rank = Self { partitions: topic.partitions().len(), ..Self::default() };
-        if !ctx.is_cluster_stopped() {
-            for partition in topic.partitions() {
-                let known = ctx.state.image().known_of_partition(topic.id(), partition);
-                rank.offline +=
-                    usize::from(known.get(FieldSet::LEADER).is_some_and(Partition::is_offline));
-                rank.under_replicated += usize::from(
-                    known.get(FieldSet::REPLICATION).is_some_and(Partition::is_under_replicated),
-                );
-            }
-        }
+        let troubles = ctx.troubles(topic, topic.partitions());
         let mark = ctx.subject_mark(Subject::Topic(topic.name().clone()));
-        rank.status = rank.describe_partitions().0.with_mark(mark);
-        rank
-    }
-
-    fn describe_partitions(self) -> (Status, String) {
-        let count = |n: usize| Thousands(n as u64);
-        let all = count(self.partitions);
-        match (self.offline, self.under_replicated) {
-            (0, 0) => (Status::Plain, counted(all, "partition", "partitions")),
-            (0, some) => (Status::Warning, format!("{} of {all} under-replicated", count(some))),
-            (some, _) => (Status::Error, format!("{} of {all} offline", count(some))),
-        }
+        Self { status: troubles.status().with_mark(mark), troubles }
     }
 }
 
 fn topic_row(topic: &Topic, rank: TopicRank, ctx: &Context) -> ListRow {
-    let (status, mut note) = rank.describe_partitions();
+    let mut note = rank.troubles.describe();
     if let Some(mark) = ctx.subject_mark(Subject::Topic(topic.name().clone()))
-        && rank.status > status
+        && rank.status > rank.troubles.status()
     {
         note = mark.label().to_owned();
     }

@@ -12,6 +12,8 @@ use ratatui::layout::Rect;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
 use ratatui::widgets::Widget as _;
+use std::ops::RangeInclusive;
+use std::sync::Arc;
 
 /// One column on the left, and two for the sign of a link.
 const MARGINS: usize = 3;
@@ -27,6 +29,8 @@ struct ScreenCell {
     /// Where it begins, and its width with the margins.
     x: usize,
     width: usize,
+    /// If it is part of a row with a link, the index of that row's first line in `page_lines`.
+    linked_row: Option<usize>,
     /// Whether it is the last line of a row with a link.
     ends_link: bool,
     /// Whether it is a heading, a rule or empty, which the cursor skips.
@@ -119,10 +123,9 @@ impl PageView {
         (x, mut y): (usize, usize),
         width: usize,
     ) {
+        let mut row_start = self.page_lines.len();
         for (index, line) in lines.iter().enumerate() {
-            let is_continued = lines
-                .get(index + 1)
-                .is_some_and(|next| next.link == line.link && is_continuation(next));
+            let is_continued = lines.get(index + 1).is_some_and(|next| are_of_one_row(line, next));
             let mut parts = wrap_line(line, width).into_iter().peekable();
             while let Some(text) = parts.next() {
                 if y == self.screen_lines.len() {
@@ -133,10 +136,14 @@ impl PageView {
                     text,
                     x,
                     width: width + MARGINS,
+                    linked_row: line.link.is_some().then_some(row_start),
                     ends_link: line.link.is_some() && !is_continued && parts.peek().is_none(),
                     is_heading: is_heading(line),
                 });
                 y += 1;
+            }
+            if !is_continued {
+                row_start = self.page_lines.len() + index + 1;
             }
         }
         self.page_lines.extend(lines);
@@ -146,6 +153,19 @@ impl PageView {
         let cells = self.screen_lines.get(self.list.cursor())?;
         let mut cells = cells.iter().filter(|cell| !cell.is_heading);
         if self.prefers_right_column { cells.next_back() } else { cells.next() }
+    }
+
+    /// The lines on the screen that the cursor covers: all of a link, if they fit into the pane.
+    fn selected_lines(&self, height: usize) -> RangeInclusive<usize> {
+        let cursor = self.list.cursor();
+        let Some(row) = self.selected_cell().and_then(|cell| cell.linked_row) else {
+            return cursor..=cursor;
+        };
+
+        let has_row = |y: &usize| self.screen_lines[*y].iter().any(|it| it.linked_row == Some(row));
+        let above = (0..cursor).rev().take_while(has_row).count();
+        let below = (cursor + 1..self.screen_lines.len()).take_while(has_row).count();
+        if above + below < height { cursor - above..=cursor + below } else { cursor..=cursor }
     }
 
     pub(crate) fn selected_line(&self) -> Option<&render::StyledLine> {
@@ -220,6 +240,15 @@ impl PageView {
     pub(crate) fn try_move(&mut self, command: Command, height: usize) -> bool {
         let has_columns = self.screen_lines.get(self.list.cursor()).is_some_and(|it| it.len() > 1);
         let before = self.list.cursor();
+
+        // One step leaves a link, however many lines it has.
+        let selected = self.selected_lines(height);
+        match command {
+            Command::Up => self.list.select(*selected.start()),
+            Command::Down => self.list.select(*selected.end()),
+            _ => {}
+        }
+
         match command {
             Command::NextMatch => self.select_adjacent(true),
             Command::PreviousMatch => self.select_adjacent(false),
@@ -234,6 +263,10 @@ impl PageView {
             }
             _ => return false,
         }
+
+        let selected = self.selected_lines(height);
+        self.list.reveal_lines_below(selected.end() - self.list.cursor(), height);
+        self.list.reveal_lines_above(self.list.top().saturating_sub(*selected.start()));
         self.was_moved_by_user = true;
         true
     }
@@ -248,9 +281,10 @@ impl PageView {
     }
 
     pub(crate) fn draw(&self, canvas: &mut Canvas<'_>) {
-        let selected = self.selected_cell();
-        let shown = self.screen_lines.iter().skip(self.list.top());
-        for (cells, row) in shown.zip(canvas.area.rows()) {
+        let selected_x = self.selected_cell().map(|cell| cell.x);
+        let selected_lines = self.selected_lines(canvas.height());
+        let shown = self.screen_lines.iter().enumerate().skip(self.list.top());
+        for ((y, cells), row) in shown.zip(canvas.area.rows()) {
             for cell in cells {
                 let mut line = cell.text.clone();
                 line.spans.insert(0, Span::raw(" "));
@@ -262,7 +296,7 @@ impl PageView {
                 let x = row.x.saturating_add(cell.x as u16);
                 let area = Rect::new(x, row.y, cell.width as u16, 1).intersection(row);
                 line.render(area, canvas.buffer);
-                if selected.is_some_and(|selected| std::ptr::eq(selected, cell)) {
+                if selected_lines.contains(&y) && selected_x == Some(cell.x) {
                     canvas.buffer.set_style(area, theme::selection_style(canvas.focus));
                 }
             }
@@ -275,9 +309,8 @@ fn is_heading(line: &render::StyledLine) -> bool {
     line.link.is_none() && (has_heading_tone || line.text().trim().is_empty())
 }
 
-/// Whether a line has the rest of the row above it.
-fn is_continuation(line: &render::StyledLine) -> bool {
-    matches!(&*line.spans, [(_, label), _] if label.trim().is_empty())
+fn are_of_one_row(line: &render::StyledLine, next: &render::StyledLine) -> bool {
+    line.row.as_ref().zip(next.row.as_ref()).is_some_and(|(one, other)| Arc::ptr_eq(one, other))
 }
 
 pub(crate) fn tone_style(tone: Option<Tone>) -> Style {
@@ -316,4 +349,26 @@ fn wrap_line(line: &render::StyledLine, width: usize) -> Vec<Line<'static>> {
     }
     lines.push(current);
     lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::render::Row;
+
+    #[test]
+    fn the_cursor_covers_a_wrapped_link_and_leaves_it_in_one_step() {
+        let row = |link| Row::new("topic", "word ".repeat(20).trim_end()).with_link(link);
+        let mut view = PageView::new(vec![row("/a"), row("/b")].into());
+        view.resize((60, 4));
+        assert_eq!(view.selected_lines(4), 0..=2);
+
+        view.try_move(Command::Down, 4);
+        assert_eq!(view.selected_lines(4), 3..=5);
+        assert_eq!(view.list.top(), 2);
+
+        // A link that is taller than the pane is read line by line.
+        view.try_move(Command::Down, 2);
+        assert_eq!(view.selected_lines(2), 4..=4);
+    }
 }

@@ -7,3 +7,4 @@ mod pager;
 mod session;
 mod terminal;
 mod tour;
+mod unknowns;

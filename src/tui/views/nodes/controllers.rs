@@ -4,9 +4,10 @@
 use super::{error_cell, error_column};
 use crate::base::text::Thousands;
 use crate::image::QuorumKind;
+use crate::model::known::KnownImage;
 use crate::model::nodes::{ControllerLifecycle, ControllerState};
 use crate::model::{Kind, Value};
-use crate::render::subject::Subject;
+use crate::render::subject::{Subject, is_controller_down};
 use crate::render::time_axis::{short_event_time, short_time};
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
@@ -62,7 +63,8 @@ fn load(is_overview_panel: bool, ctx: &Context, progress: &TaskProgress) -> Opti
     rows.extend(unregistered_rows(&lifecycles, ctx));
     rows.sort_by_key(|row| row.grid_row.status != Status::Error);
 
-    let listing = Listing::new(rows, "These files name no controller.");
+    let mut listing = Listing::new(rows, "These files name no controller.");
+    listing.keeps_worst_in_view = is_overview_panel;
     Some(listing.with_summary(describe_quorum(ctx)).with_command_line("list controllers"))
 }
 
@@ -116,9 +118,12 @@ fn row(lifecycle: &ControllerLifecycle, is_overview_panel: bool, ctx: &Context) 
         ControllerState::Unregistered => Status::Inactive,
     };
     let mut state = lifecycle.state.name().to_owned();
-    if ctx.marks().is_some_and(|marks| marks.down_voters.contains(&lifecycle.id)) {
+    let is_down = is_controller_down(lifecycle, KnownImage::new(ctx.state.image()), ctx.marks());
+    if is_down == Ok(true) {
         state += ", down";
         status = Status::Error;
+    } else if is_down.is_err() && status == Status::Good {
+        status = Status::LastSeen;
     } else if matches!(status, Status::Leader | Status::Good) && ctx.is_state_outdated() {
         // The time beside it is when it took that role, not when it was last seen.
         if status == Status::Leader {

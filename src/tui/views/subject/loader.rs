@@ -1,11 +1,11 @@
 //! Builds a page in the background, in two steps.
 
+use super::search::not_found_page;
 use crate::base::ids::Offset;
-use crate::history::ObjectName;
-use crate::model::DerivedState;
+use crate::model::{DerivedState, Kind, Lifetime};
 use crate::query::tree::Node;
+use crate::render::Page;
 use crate::render::subject::{PageOptions, Subject, subject_page};
-use crate::render::{Page, Tone};
 use crate::tui::data::context::Context;
 use crate::tui::data::diagnosis::DiagnosisSummary;
 use crate::tui::task::{Task, TaskProgress, take_if_finished};
@@ -82,13 +82,13 @@ impl PageLoader {
             };
             let page = subject_page(&subject, derived, options).map(|it| it.page);
             if page.is_none() && is_final {
-                return mistaken_name_page(&subject, ctx);
+                return not_found_page(&subject, ctx, progress);
             }
             page
         })
     }
 
-    /// `build` runs once for each step, and returns None if it does not find the object.
+    /// `build` runs once for each step, and returns None to skip the first, or if canceled.
     pub(crate) fn for_object<F>(node: Option<Node>, ctx: &Context, build: F) -> Self
     where
         F: Fn(&DerivedState<'_>, &Context, &TaskProgress) -> Option<Page>
@@ -102,10 +102,11 @@ impl PageLoader {
             Some(ctx.with_state_alone(|derived| build_preview(derived, ctx, progress)))
         });
         let build_final = Arc::new(move |ctx: &Context, progress: &TaskProgress| {
-            ctx.with_derived_state(progress, |derived| LoadedPage {
-                page: build(derived, ctx, progress).unwrap_or_else(|| missing_page(ctx)),
-                origin_offset: node.as_ref().and_then(|node| origin_offset(node, derived)),
-            })
+            ctx.with_derived_state(progress, |derived| {
+                let page = build(derived, ctx, progress)?;
+                let origin_offset = node.as_ref().and_then(|node| origin_offset(node, derived));
+                Some(LoadedPage { page, origin_offset })
+            })?
         });
         let mut loader = Self { preview_task, rebuild: Some(build_final), ..Self::default() };
         loader.start_final_task(ctx);
@@ -147,31 +148,16 @@ impl PageLoader {
 
 fn origin_offset(node: &Node, derived: &DerivedState<'_>) -> Option<Offset> {
     let object = derived.object(node.object_id()?)?;
-    let time = derived.time_of_record(&object, |object| object.origin_record())?;
-    time.is_exact.then_some(time.offset)
-}
 
-/// What the commands say, if no record ever mentions the subject, or none has its name.
-fn mistaken_name_page(subject: &Subject, ctx: &Context) -> Option<Page> {
-    let image = ctx.state.image();
-    let name: ObjectName = subject.to_string().parse().ok()?;
-    let resolved = name.resolve(image);
-    if !resolved.is_mistake() && !resolved.may_be_deleted_topic(image.log()) {
-        return None;
+    // Kafka writes a TopicRecord only once. A topic changes with its configs and new partitions.
+    if object.id().kind() == Kind::Topic
+        && let Some(Lifetime { created, changed }) = derived.lifetime(&object)
+        && (changed.is_exact || derived.is_first_kept_record(object.id(), changed))
+        && !(created.is_exact && created.time == changed.time)
+    {
+        return Some(changed.offset);
     }
 
-    let mut page = Page::default();
-    page.line(resolved.describe_with_help(image.log()), Tone::Dim);
-    Some(page)
-}
-
-fn missing_page(ctx: &Context) -> Page {
-    let mut page = Page::default();
-    let text = if ctx.is_partly_known() {
-        "It is not known to exist at this moment."
-    } else {
-        "It does not exist at this moment, and these files show no deletion."
-    };
-    page.line(ctx.empty_message(text), Tone::Dim);
-    page
+    let time = derived.time_of_record(&object, |object| object.origin_record())?;
+    time.is_exact.then_some(time.offset)
 }

@@ -11,6 +11,7 @@
 mod loader;
 pub(crate) mod missing;
 pub(crate) mod outage;
+pub(crate) mod search;
 
 pub(crate) use loader::PageLoader;
 

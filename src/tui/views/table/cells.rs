@@ -4,11 +4,12 @@ use super::is_quantity;
 use crate::base::problem::Severity;
 use crate::base::text::humanize_config_value;
 use crate::image::{BrokerState, Image, Partition};
-use crate::model::availability::refuses_writes;
+use crate::model::nodes::BrokerPhase;
 use crate::model::{Field, Id, Object, ObjectData, Value, ValueFormat, ValueWriter};
 use crate::query::table::Table;
 use crate::render::subject::{LeaderBalance, Subject};
 use crate::tui::data::context::Context;
+use crate::tui::data::troubles::Troubles;
 use crate::tui::theme;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};
@@ -44,55 +45,25 @@ pub(super) fn health_with_problems<'a>(
 }
 
 fn health<'a>(object: &Object<'a>, table: &Table<'a>) -> Health {
-    if object.partial_image().is_some() {
-        return known_health(object, table);
-    }
-
     let partitions: &[Partition] = match object.data() {
         ObjectData::Topic(topic) => topic.partitions(),
         ObjectData::Partition(_, partition) => std::slice::from_ref(partition),
         ObjectData::Broker(broker) => {
-            return match broker.state() {
-                BrokerState::Active => Health::Fine,
-                BrokerState::ShuttingDown => Health::Degraded,
-                BrokerState::Fenced | BrokerState::Unregistered => Health::Down,
+            return match BrokerPhase::if_known(broker, table.derived().state().image()) {
+                Some(BrokerPhase::Up) | None => Health::Fine,
+                Some(BrokerPhase::ShuttingDown) => Health::Degraded,
+                Some(_) => Health::Down,
             };
         }
         _ => return Health::Fine,
     };
 
-    let min_isr = table.derived().min_isr();
-    let topic_override = object.topic().and_then(|topic| min_isr.topic_override(topic));
-    let mut worst = Health::Fine;
-    for partition in partitions {
-        if partition.is_offline() {
-            return Health::Down;
-        }
-        let (required, _) = min_isr.resolve(topic_override, partition.leader().0);
-        if refuses_writes(partition, required, table.derived().state().image()) {
-            worst = Health::UnderMinIsr;
-        } else if partition.is_under_replicated() {
-            worst = worst.min(Health::Degraded);
-        }
+    match Troubles::count(object.topic(), partitions, table.derived()) {
+        Troubles { offline: 1.., .. } => Health::Down,
+        Troubles { under_min_isr: 1.., .. } => Health::UnderMinIsr,
+        Troubles { under_replicated: 1.., .. } => Health::Degraded,
+        _ => Health::Fine,
     }
-    worst
-}
-
-/// The worst that is certain in a state that is only partly known.
-fn known_health<'a>(object: &Object<'a>, table: &Table<'a>) -> Health {
-    let mut worst = Health::Fine;
-    for field in table.kind.fields() {
-        let health = match field.name {
-            "offline" | "fenced" => Health::Down,
-            "underMinIsr" => Health::UnderMinIsr,
-            "underReplicated" | "inControlledShutdown" => Health::Degraded,
-            _ => continue,
-        };
-        if field.value(object, Some(table.derived())).is_true_or_positive() {
-            worst = worst.min(health);
-        }
-    }
-    worst
 }
 
 pub(super) fn cell<'a>(

@@ -191,7 +191,7 @@ impl TableView {
                 let status = match &node {
                     Node::Object(Id::Broker(id)) => brokers
                         .get(id)
-                        .map_or(Status::Plain, |broker| describe_broker_state(broker, ctx).0)
+                        .map_or(Status::LastSeen, |broker| describe_broker_state(broker, ctx).0)
                         .with_mark(ctx.node_mark(&node)),
                     _ => ctx.node_status(&node, &tree.annotation(&node)),
                 };

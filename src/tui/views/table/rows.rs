@@ -203,7 +203,8 @@ impl TableView {
         if pending.is_some() || self.result.is_none() {
             return self.saved_selection.clone();
         }
-        let tree = Tree::new(self.result.as_ref()?.owned_table.borrow_owner(), ctx.secrets);
+        let (state, _) = self.result.as_ref()?.owned_table.borrow_owner();
+        let tree = Tree::new(state, ctx.secrets);
         let path = tree.path(&tree.node_for_object(self.object_id_at_line(fallback_line)?));
         Some(SavedSelection { path, fallback_line })
     }

@@ -13,7 +13,7 @@
 
 use crate::base::ids::Timestamp;
 use crate::base::text::BareTime;
-use crate::history::{BrokerPhase, Interval, IntervalKind};
+use crate::history::{BrokerPhase, Interval, IntervalKind, PointInTime};
 pub(super) use crate::render::time_axis::{LABEL_WIDTH, TimeWindow};
 use crate::tui::data::event_history::EventHistory;
 use crate::tui::theme;
@@ -33,6 +33,8 @@ pub(super) const NON_BROKER_LINES: usize = 6;
 enum LaneCell {
     Absent,
     Up,
+    /// The records do not show that all brokers of the lane were up.
+    Unproven,
     PlannedDowntime,
     Unknown,
     Down,
@@ -44,7 +46,7 @@ impl LaneCell {
             Self::Absent => (" ", theme::TEXT),
             Self::Up => ("━", theme::GOOD),
             Self::PlannedDowntime => ("·", theme::WARNING),
-            Self::Unknown => ("?", theme::DIM),
+            Self::Unproven | Self::Unknown => ("?", theme::DIM),
             Self::Down => ("×", theme::ERROR),
         }
     }
@@ -80,6 +82,11 @@ pub(super) fn draw(
     {
         raise_cells_to_at_least(&mut unknown, columns, LaneCell::Unknown);
     }
+    let mut unknown_health = unknown.clone();
+    if let Some(columns) = columns_until(events.unknown_health_until, events, window) {
+        raise_cells_to_at_least(&mut unknown_health, &columns, LaneCell::Unknown);
+    }
+
     // Each with the height from which it is shown.
     let extra = usize::from(cursor_ms.is_some());
     let upper = [(Lane::Axis, 1), (Lane::Leader, 5 + extra)];
@@ -95,8 +102,8 @@ pub(super) fn draw(
     };
     let upper = shown(&upper);
     let lower = shown(&lower);
-    let brokers =
-        broker_lanes(events, &visible, height.saturating_sub(upper.len() + lower.len()), &unknown);
+    let max_lanes = height.saturating_sub(upper.len() + lower.len());
+    let brokers = broker_lanes(events, window, &visible, max_lanes, &unknown);
     let lanes = upper.into_iter().chain((0..brokers.len()).map(Lane::Brokers)).chain(lower);
     for (line, lane) in lanes.enumerate() {
         match lane {
@@ -110,7 +117,7 @@ pub(super) fn draw(
                         raise_cells_to_at_least(&mut peaks, columns, peak_partition_count);
                     }
                 }
-                draw_counts("under-repl.", &peaks, theme::WARNING, &unknown, line, canvas);
+                draw_counts("under-repl.", &peaks, theme::WARNING, &unknown_health, line, canvas);
             }
             Lane::Offline => {
                 let mut counts = vec![0; window.column_count];
@@ -121,7 +128,7 @@ pub(super) fn draw(
                         raise_cells_to_at_least(&mut counts, &columns, *count);
                     }
                 }
-                draw_counts("offline", &counts, theme::ERROR, &unknown, line, canvas);
+                draw_counts("offline", &counts, theme::ERROR, &unknown_health, line, canvas);
             }
             Lane::Changes => {
                 let until = |column: isize| {
@@ -154,6 +161,16 @@ pub(super) fn draw(
     }
 }
 
+/// The visible columns from the start of the log up to `end`.
+fn columns_until(
+    end: Option<PointInTime>,
+    events: &EventHistory,
+    window: TimeWindow,
+) -> Option<RangeInclusive<usize>> {
+    let (first, _) = events.log_range?;
+    window.column_range(first, end?)
+}
+
 /// Raises some columns to at least `value`.
 fn raise_cells_to_at_least<T: Copy + Ord>(
     cells: &mut [T],
@@ -167,6 +184,7 @@ fn raise_cells_to_at_least<T: Copy + Ord>(
 /// as far as possible.
 fn broker_lanes(
     events: &EventHistory,
+    window: TimeWindow,
     visible: &[(&Interval, RangeInclusive<usize>)],
     max_lanes: usize,
     unknown: &[LaneCell],
@@ -204,6 +222,13 @@ fn broker_lanes(
         [] => String::new(),
     };
     let mut lanes: Vec<_> = groups.iter().map(|ids| (name(ids), unknown.to_vec())).collect();
+    for (id, end) in &events.ends_of_unknown_phases {
+        if let Some((_, cells)) = lane_of.get(id).and_then(|lane| lanes.get_mut(*lane))
+            && let Some(columns) = columns_until(Some(*end), events, window)
+        {
+            raise_cells_to_at_least(cells, &columns, LaneCell::Unproven);
+        }
+    }
     for (interval, columns) in visible {
         if let IntervalKind::Broker { id, state } = interval.kind
             && let Some((_, cells)) = lane_of.get(&id).and_then(|lane| lanes.get_mut(*lane))

@@ -386,8 +386,13 @@ impl View for TimelineView {
                     Rfc3339(Timestamp(time)).to_string(),
                 )));
             }
-            (Command::Open, _, Some((_, last))) => {
-                return Response::Go(Target::OverviewAt(Destination::Offset(last)));
+            (Command::Open, ..) => {
+                if let Some(history) = &self.history
+                    && let Some(row) = self.row_at_line(self.list.cursor())
+                {
+                    let moment = Destination::Offset(history.telling_offset(row));
+                    return Response::Go(Target::OverviewAt(moment));
+                }
             }
             (Command::Diff, ..) if ctx.mark.is_some() => {
                 return Response::Go(Target::Screen(super::ScreenId::Changes));

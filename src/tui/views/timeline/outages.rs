@@ -29,7 +29,8 @@ pub(crate) fn open(offsets: Option<RangeInclusive<Offset>>) -> Box<dyn View> {
         Column::text("how long"),
         Column::text("cause"),
     ];
-    ListView::open("Outages", columns, &[], move |ctx, _, progress| {
+    let title = if offsets.is_some() { "Outages in this event" } else { "Outages" };
+    ListView::open(title, columns, &[], move |ctx, _, progress| {
         // The list is loaded again when the history arrives.
         let history = ctx.event_history.as_ref()?;
         let listing = load(history, offsets.as_ref(), ctx, progress)?;
@@ -72,16 +73,21 @@ fn load(
     if rows.len() == MAX_ROWS {
         summary.push_str(", not all rows are listed");
     }
-    let empty = if history.log_range.is_none() {
+    if rows.is_empty() && (history.may_miss_outages || history.log_range.is_none()) {
         summary.clear();
-        "A snapshot without a log does not show outages."
-    } else if history.may_miss_outages && rows.is_empty() {
-        summary.clear();
-        "No outage is known, but some may be missing before the oldest snapshot."
-    } else if offsets.is_some() {
-        "No partition went offline or began to refuse writes in this event. :outages lists all."
-    } else {
-        "No partition was offline or refused writes in the time that these files cover."
+    }
+    let empty = match offsets {
+        _ if history.log_range.is_none() => "A snapshot without a log does not show outages.",
+        Some(_) if history.may_miss_outages => {
+            "No outage is known to have begun in this event. :outages lists all."
+        }
+        Some(_) => {
+            "No partition went offline or began to refuse writes in this event. :outages lists all."
+        }
+        None if history.may_miss_outages => {
+            "No outage is known, but some may be missing before the oldest snapshot."
+        }
+        None => "No partition was offline or refused writes in the time that these files cover.",
     };
     Some(Listing::new(rows, empty).with_summary(summary))
 }

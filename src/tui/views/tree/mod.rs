@@ -107,7 +107,8 @@ impl TreeView {
         let annotation = ctx.tree().annotation(&row.node);
         let status = ctx.node_status(&row.node, &annotation);
         writer.skip(2);
-        if status != Status::Plain {
+        // The annotation of an unknown object is a question mark already.
+        if !matches!(status, Status::Plain | Status::LastSeen) {
             writer.write(&format!("{} ", status.symbol()), status.symbol_style());
         }
         if annotation.status.is_none()

@@ -1,8 +1,8 @@
 //! The names that the prompt searches: those of a state, and those that came or went in the log.
 //! One function names an object for both, so that a deleted object is found as it was before.
 
-use crate::base::ids::Offset;
-use crate::image::rewind::{Key, longest_log, removals_of_unknown};
+use crate::base::ids::{Offset, Uuid};
+use crate::image::rewind::longest_log;
 use crate::image::{Change, EventFilter, Observer, PartialChange, RecordResolver, ReplayPass};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::Log;
@@ -11,6 +11,7 @@ use crate::model::effective_configs::BrokerConfigs;
 use crate::model::nodes::EventTime;
 use crate::model::{FieldType, Id, Kind, Object, ObjectData, Value, for_each_changed_object, ids};
 use crate::query::tree::Node;
+use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
@@ -223,8 +224,8 @@ pub(super) struct LoggedNames {
     pub(super) changes: HashMap<Name, NameChanges>,
     /// The end of the log that was read, since a log that is followed grows.
     pub(super) end_offset: Option<Offset>,
-    /// Whether the log deletes a topic whose name it does not have.
-    pub(super) lacks_topic_name: bool,
+    /// The deletions of topics whose names the log does not have, in order.
+    pub(super) nameless_deletions: Vec<(Uuid, EventTime)>,
 }
 
 impl LoggedNames {
@@ -236,20 +237,19 @@ impl LoggedNames {
         }
         let log = longest_log(state_log, None);
 
-        let mut pass = ReplayPass::new(&log, Recorder { log: &log, changes: HashMap::default() });
+        let mut pass = ReplayPass::new(&log, Recorder { log: &log, names: Self::default() });
         if !pass.read_unless_canceled(0..log.batch_count(), progress) {
             return None;
         }
         let (_, recorder) = pass.finish_with_observer();
         let end_offset = log.end_offset().max(state_log.end_offset());
-        let lacks_topic_name = !removals_of_unknown(&log, Key::is_topic).is_empty();
-        Some(Self { changes: recorder.changes, end_offset, lacks_topic_name })
+        Some(Self { end_offset, ..recorder.names })
     }
 }
 
 struct Recorder<'a> {
     log: &'a Log,
-    changes: HashMap<Name, NameChanges>,
+    names: LoggedNames,
 }
 
 impl Recorder<'_> {
@@ -264,9 +264,47 @@ impl Recorder<'_> {
     }
 }
 
+/// The name that a removal itself has, for an object of which nothing else is known.
+fn name_removed_by(record: &MetadataRecord<'_>) -> Option<Name> {
+    use MetadataRecord as R;
+    let (meaning, text) = match record {
+        R::RemoveTopic(r) => {
+            (Meaning::Uuid { object: Id::Topic(r.topic_id), topic: None }, r.topic_id.to_string())
+        }
+        R::RemoveAccessControlEntry(r) => {
+            (Meaning::Uuid { object: Id::Acl(r.id), topic: None }, r.id.to_string())
+        }
+        R::RemoveUserScramCredential(r) => {
+            (Meaning::Principal, format!("User:{}", r.name.to_str()))
+        }
+        R::UnregisterBroker(r) => {
+            (Meaning::Object(Id::Broker(r.broker_id)), r.broker_id.to_string())
+        }
+        R::UnregisterController(r) => {
+            (Meaning::Object(Id::Controller(r.controller_id)), r.controller_id.to_string())
+        }
+        _ => return None,
+    };
+    Some(Name { meaning, text })
+}
+
 impl Observer for Recorder<'_> {
-    /// Such a record does not show that a name came or went.
-    fn on_partial_change(&mut self, _: RecordRef, _: PartialChange<'_>) {}
+    /// Such a record cannot show that a name is new, but it can show that one went.
+    fn on_partial_change(&mut self, record: RecordRef, change: PartialChange<'_>) {
+        if !matches!(change, PartialChange::Unseen) {
+            return;
+        }
+        let Some(origin) = self.log.origin(record) else { return };
+        let Some(record) = RecordResolver::from_log(self.log).read(record) else { return };
+        let point = EventTime::from(&origin);
+
+        if let MetadataRecord::RemoveTopic(removal) = &record {
+            self.names.nameless_deletions.push((removal.topic_id, point));
+        }
+        if let Some(name) = name_removed_by(&record) {
+            self.names.changes.entry(name).or_default().removals.push(point);
+        }
+    }
 
     fn event_filter(&self) -> EventFilter {
         EventFilter::NoPartitions
@@ -282,10 +320,10 @@ impl Observer for Recorder<'_> {
             let before = self.names(&change.id, change.before);
             let after = self.names(&change.id, change.after);
             for name in before.difference(&after) {
-                self.changes.entry(name.clone()).or_default().removals.push(point);
+                self.names.changes.entry(name.clone()).or_default().removals.push(point);
             }
             for name in after.difference(&before) {
-                self.changes.entry(name.clone()).or_default().additions.push(point);
+                self.names.changes.entry(name.clone()).or_default().additions.push(point);
             }
         });
     }

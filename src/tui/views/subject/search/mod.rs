@@ -6,7 +6,10 @@
 
 mod matching;
 mod names;
+mod not_found;
 mod suggestion;
+
+pub(crate) use not_found::not_found_page;
 
 use crate::base::ids::Offset;
 use crate::base::text::{PadRight, display_width, escape, truncate_distinctly};
@@ -36,7 +39,7 @@ pub(crate) struct LineMeaning {
 }
 
 impl LineMeaning {
-    pub(super) fn new(noun: &'static str, about: &'static str, is_reserved: bool) -> Self {
+    pub(crate) fn new(noun: &'static str, about: &'static str, is_reserved: bool) -> Self {
         Self { noun, about, is_reserved }
     }
 }
@@ -294,12 +297,12 @@ fn suggest(
 
     // A near match must not pass for a topic whose name is not in these files.
     let may_be_topic = is_only_name && results.len() == matches.len() && is_legal_topic_name(text);
-    if logged.lacks_topic_name
+    if !logged.nameless_deletions.is_empty()
         && may_be_topic
         && matches.first().is_none_or(|best| best.may_hide_topic_named(text, ctx))
     {
         let target = Target::Page(Subject::Topic(text.into()));
-        results.insert(0, Suggestion::new("topic", text, "may be a deleted topic", target));
+        results.insert(0, Suggestion::new("topic", text, "not found; list the candidates", target));
     }
     Some(results)
 }

@@ -86,6 +86,7 @@ fn describe(name: &Name, ctx: &Context) -> String {
         Meaning::Uuid { object, topic: Some(topic) } => {
             format!("the ID of {}", object.describe(Some(topic)))
         }
+        Meaning::Uuid { object: Id::Topic(_), topic: None } => "name unknown".to_owned(),
         Meaning::Uuid { object, topic: None } => {
             format!("the ID of a process or directory of {}", object.describe(None))
         }
