@@ -95,6 +95,10 @@ fn find_certainty(problem: &Problem, failure: &LoggedFailure, timing: TimeMatch)
     if timing == TimeMatch::Same {
         return Certainty::Certain;
     }
+    // No record dates this problem, but the topic that the message names still cannot be created.
+    if problem.code == no_offsets_topic::RULE.code() && failure.subjects.topic.is_some() {
+        return Certainty::Certain;
+    }
 
     // If the history could have explained this message, it would have.
     if failure.last_time.is_none() && failure.conditions().is_empty() {

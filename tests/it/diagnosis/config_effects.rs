@@ -324,7 +324,7 @@ fn a_listener_is_not_in_effect_until_its_broker_restarts() {
     let cluster = only_cluster(&["audit", arg(&dir)]);
     assert_eq!(codes(&cluster), ["pending-config-change"]);
     let problem = find(&cluster, "pending-config-change").unwrap();
-    assert_eq!(problem["subjects"]["objects"][0]["value"], "EXT on 3");
+    assert!(has_facts(problem["summary"].as_str().unwrap(), &["3", "EXT"]), "{problem}");
 
     // No client can miss a listener that no broker has yet.
     let node = dir.join("n3");

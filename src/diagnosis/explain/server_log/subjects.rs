@@ -75,7 +75,8 @@ static PATTERNS: LazyLock<Patterns> = LazyLock::new(|| {
         r"topic creation failed for ([\w.-]+)",
         r"topics:? \[([\w.-]+)",
         r"[Tt]opic ([\w.-]+) (?:currently|not present)",
-        r"\{([\w.-]+)=[A-Z_]{12}",
+        // Not the `KafkaError{code=...}` of the Python client.
+        r"\B\{([\w.-]+)=[A-Z_]{12}",
         r"(?i:topic (?:with )?id) ([\w-]{22})",
     ];
     let before_partition =
