@@ -12,8 +12,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub enum ReplicaContents {
     /// Messages from before the replacement, so it was copied.
     Copied,
-    /// No such messages, but other partitions were copied from the same directory. It was probably
-    /// empty already.
+    /// No such messages, but other partitions were copied from the same directory. Either it was
+    /// empty already, or the copy is incomplete.
     BesideCopies,
     /// Its log began again at offset 0.
     Empty,
@@ -25,7 +25,7 @@ pub enum ReplicaContents {
 
 impl ReplicaContents {
     pub(crate) fn suggests_loss(self) -> bool {
-        !matches!(self, Self::Copied | Self::BesideCopies)
+        self != Self::Copied
     }
 }
 
@@ -52,7 +52,9 @@ impl Cluster {
         }
 
         for (contents, replica) in all.values_mut().zip(replaced.values()) {
-            if contents.suggests_loss() && copied_directories.contains(&replica.directories.old) {
+            if *contents == ReplicaContents::Empty
+                && copied_directories.contains(&replica.directories.old)
+            {
                 *contents = ReplicaContents::BesideCopies;
             }
         }

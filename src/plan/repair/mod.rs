@@ -197,7 +197,7 @@ fn note_replaced_replicas(cluster: &Cluster, notes: &mut Notes) {
     let replaced = DirectoryHistory::replay(&image.longest_log()).replaced_replicas();
     for (key, contents) in cluster.replica_contents(&replaced, image) {
         let (topic, partition, broker) = key;
-        if contents == ReplicaContents::Empty
+        if matches!(contents, ReplicaContents::Empty | ReplicaContents::BesideCopies)
             && replaced.get(&key).is_some_and(|replica| !replica.has_led)
             && let Some(topic) = image.topics().by_id(topic)
         {

@@ -148,6 +148,41 @@ fn first_id_planned_move_and_return_of_the_disk_are_no_replacement() {
     assert!(!is_loss(OLD, &back));
 }
 
+/// Writes the metadata of broker 1, which is back on a new disk with t-0 and t-1 still offline.
+fn write_node_on_new_disk(node: &Path, later: &[RecordBuilder]) {
+    let records = [
+        feature("metadata.version", 29),
+        register(&[OLD]),
+        topic("t", T),
+        partition(T, 0, &[1]).set("Directories", vec![OLD]),
+        partition(T, 1, &[1]).set("Directories", vec![OLD]),
+        partition_change(0).set("Leader", -1),
+        partition_change(1).set("Leader", -1),
+        register(&[NEW]),
+        partition_change(0).set("Directories", vec![NEW]),
+        partition_change(1).set("Directories", vec![NEW]),
+    ];
+    builder::write(&node.join("__cluster_metadata-0"), &[&records, later].concat());
+}
+
+#[test]
+fn copy_of_one_partition_proves_nothing_about_another() {
+    for (source, expected) in [("offline-4.3", Some("warning")), ("near-miss", None)] {
+        let temp = tempfile::tempdir().unwrap();
+        let node = temp.path();
+        write_node_on_new_disk(node, &[elect(1), partition_change(1).set("Leader", 1)]);
+        let meta = format!("version=1\nnode.id=1\ncluster.id={OTHER}\ndirectory.id={NEW}\n");
+        fs::write(node.join("meta.properties"), meta).unwrap();
+        for (name, source) in [("t-0", "near-miss"), ("t-1", source)] {
+            let dir = node.join(name);
+            copy_dir(&moment(source).join("data/events-1"), &dir);
+            fs::write(dir.join("partition.metadata"), format!("version: 0\ntopic_id: {T}"))
+                .unwrap();
+        }
+        assert_eq!(severity(node).as_deref(), expected, "{source}");
+    }
+}
+
 #[test]
 fn two_snapshots_suggest_a_loss_only_for_a_single_replica_whose_disk_is_gone() {
     let temp = tempfile::tempdir().unwrap();

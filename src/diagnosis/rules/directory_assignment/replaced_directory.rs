@@ -40,10 +40,6 @@ pub(crate) fn awaits_empty_leader(partition: &PartitionContext<'_>) -> bool {
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut all = find_affected(context);
-    let is_loss = all.iter().any(|it| it.contents.suggests_loss());
-    if is_loss {
-        all.retain(|it| it.contents.suggests_loss());
-    }
     // With the directory as its value, a baseline does not hide the next replacement.
     all.retain(|it| {
         let id = Id::Partition(it.topic, it.partition.id());
@@ -54,15 +50,14 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
 
-    if !is_loss {
+    if all.iter().all(|it| it.contents == ReplicaContents::BesideCopies) {
         let phrase = "{has|have} no messages from before a log directory was replaced";
-        violations.set_severity(Severity::Info);
         violations.set_summary_template(SummaryTemplate::WithNames("partition", phrase));
-        violations.add_fix("check that you copied every partition that had messages");
-        return;
-    }
-
-    if all.iter().any(|it| it.contents != ReplicaContents::Empty) {
+        violations.add_note(
+            "other partitions were copied to the new disk, so first check whether these ever had \
+             messages",
+        );
+    } else if all.iter().any(|it| it.contents != ReplicaContents::Empty) {
         let phrase =
             "likely lost {its|their} only in-sync replica(s) when a log directory was replaced";
         violations.set_summary_template(SummaryTemplate::WithNames("partition", phrase));
@@ -91,7 +86,7 @@ fn find_affected<'a>(context: &Context<'a>) -> Vec<Affected<'a>> {
     let topics = context.image().topics();
     let mut all = Vec::new();
     for (&(topic, number, broker), &(replica, contents)) in &context.replaced_replicas {
-        if contents != ReplicaContents::Copied
+        if contents.suggests_loss()
             && let Some(partition) = topics.by_id(topic).and_then(|it| it.partition(number))
         {
             all.push(Affected { topic, partition, broker, replica, contents });
@@ -104,7 +99,7 @@ fn find_affected<'a>(context: &Context<'a>) -> Vec<Affected<'a>> {
 fn describe(context: &Context<'_>, affected: &Affected<'_>) -> String {
     let Affected { broker, replica, contents, .. } = affected;
     let what = match contents {
-        ReplicaContents::Empty => "an empty replica",
+        ReplicaContents::Empty | ReplicaContents::BesideCopies => "an empty replica",
         _ => "a new log directory",
     };
     let time = context.format_at(replica.record);
