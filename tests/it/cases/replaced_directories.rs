@@ -183,6 +183,22 @@ fn copy_of_one_partition_proves_nothing_about_another() {
     }
 }
 
+/// The fixes of the problem with this code, as JSON, after these records on the new disk.
+fn fixes_after(later: &[RecordBuilder], code: &str) -> String {
+    let temp = tempfile::tempdir().unwrap();
+    write_node_on_new_disk(temp.path(), later);
+    let answer = only_cluster(&["audit", arg(temp.path()), "-v"]);
+    let problem = items(&answer["problems"]).iter().find(|it| it["code"] == code).unwrap();
+    problem["fixes"].to_string()
+}
+
+#[test]
+fn broker_is_to_be_stopped_while_any_election_is_still_to_come() {
+    assert!(fixes_after(&[elect(1)], CODE).contains("stop broker 1"));
+    let both = [elect(1), partition_change(1).set("Leader", 1)];
+    assert!(!fixes_after(&both, CODE).contains("stop broker 1"));
+}
+
 #[test]
 fn two_snapshots_suggest_a_loss_only_for_a_single_replica_whose_disk_is_gone() {
     let temp = tempfile::tempdir().unwrap();

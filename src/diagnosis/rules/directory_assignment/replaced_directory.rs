@@ -74,9 +74,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.set_casts_doubt_on_start();
     }
 
-    if elected.is_empty() {
-        advise_before_election(&waiting, violations);
-    } else {
+    if !waiting.is_empty() {
+        advise_before_election(&waiting, !elected.is_empty(), violations);
+    }
+    if !elected.is_empty() {
         advise_after_election(&all, violations);
     }
 }
@@ -107,7 +108,11 @@ fn describe(context: &Context<'_>, affected: &Affected<'_>) -> String {
     format!("broker {broker} came back with {what} {time}{election}")
 }
 
-fn advise_before_election(waiting: &[&Affected<'_>], violations: &mut Violations<'_>) {
+fn advise_before_election(
+    waiting: &[&Affected<'_>],
+    are_others_elected: bool,
+    violations: &mut Violations<'_>,
+) {
     let ids: Vec<i32> = waiting.iter().map(|it| it.broker).sorted().dedup().collect();
     let brokers = join_with_noun("broker", &ids);
     violations.set_faulty_nodes(&ids);
@@ -116,10 +121,13 @@ fn advise_before_election(waiting: &[&Affected<'_>], violations: &mut Violations
         "Kafka would elect the new replica at its next leader balancing, by default within 5 minutes",
     );
 
-    violations.add_fix_when(
-        IF_DISK_EXISTS,
-        format!("stop {brokers} now, and restart on that disk. Set the new one aside"),
-    );
+    // An elected replica may have new messages, so going back to the old disk has a price.
+    let action = if are_others_elected {
+        format!("stop {brokers} now, before the remaining replicas are elected")
+    } else {
+        format!("stop {brokers} now, and restart on that disk. Set the new one aside")
+    };
+    violations.add_fix_when(IF_DISK_EXISTS, action);
     if waiting.iter().any(|it| it.partition.replica_count() > 1) {
         violations.add_fix_when(
             "if the original disk is gone",
