@@ -5,7 +5,7 @@ use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json}
 use crate::support::builder::{self, T, broker, feature, partition, partition_change, topic};
 use crate::support::{case, copy_dir};
 use kraftlens::internal::base::ids::{Epoch, Uuid};
-use kraftlens::internal::record::RecordBuilder;
+use kraftlens::internal::record::{RecordBuilder, record};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -197,6 +197,13 @@ fn broker_is_to_be_stopped_while_any_election_is_still_to_come() {
     assert!(fixes_after(&[elect(1)], CODE).contains("stop broker 1"));
     let both = [elect(1), partition_change(1).set("Leader", 1)];
     assert!(!fixes_after(&both, CODE).contains("stop broker 1"));
+}
+
+#[test]
+fn stopped_broker_is_not_sent_back_to_its_new_disk() {
+    let fence = record("FenceBrokerRecord", 0).set("Id", 1).set("Epoch", 10i64);
+    let fixes = fixes_after(&[broker(2, 3, 33, "b", &[]), fence], "broker-down");
+    assert!(fixes.contains("original disk") && !fixes.contains("existing data"), "{fixes}");
 }
 
 #[test]

@@ -2,6 +2,7 @@ use super::stale_broker::is_stale_broker;
 use super::stalled_reassignments::{add_stalled_reassignments, find_stalled};
 use super::start_order::{StartOrder, describe_start};
 use super::stopping_broker::{MIN_OUTAGE_MS, is_shutdown_an_outage, severity_of_routine};
+use crate::diagnosis::rules::directory_assignment::replaced_directory::would_lead_from_new_disk;
 use crate::diagnosis::rules::framework::*;
 use crate::history::silence::Silence;
 use crate::kafka::timing::MAX_RESTART_MS;
@@ -244,6 +245,10 @@ fn add_fixes(
             converted.push(id);
         } else if matches!(context.presence(id), Some(Presence::Running { .. })) {
             running.push(id);
+        } else if would_lead_from_new_disk(context, id) {
+            let action =
+                format!("start broker {id} on its original disk, unless that disk is gone");
+            violations.add_fix(Fix::start([NodeId(id)], action));
         } else {
             stopped.push(id);
         }

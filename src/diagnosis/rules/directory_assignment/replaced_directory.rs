@@ -38,6 +38,16 @@ pub(crate) fn awaits_empty_leader(partition: &PartitionContext<'_>) -> bool {
     })
 }
 
+/// Whether a broker's next startup would give some partition a leader that is probably empty.
+pub(crate) fn would_lead_from_new_disk(context: &Context<'_>, id: i32) -> bool {
+    context.replaced_replicas.iter().any(|(&(_, _, broker), &(replica, contents))| {
+        broker == id
+            && !replica.has_led
+            && contents.suggests_loss()
+            && contents != ReplicaContents::OnOriginalDisk
+    })
+}
+
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut all = find_affected(context);
     // With the directory as its value, a baseline does not hide the next replacement.
