@@ -106,6 +106,7 @@ pub fn recover(
 ) -> Result<Recovery, Refusal> {
     check_exact(evidence)?;
     check_exact(backups)?;
+    check_archives(evidence)?;
     let mut repair = choose_repair(&evidence.clusters, &backups.clusters, options)?;
     let (plan, messages) = write_plan(&mut repair, options)?;
     let remaining_problems = proof::prove(&plan, &mut repair)?;
@@ -151,6 +152,16 @@ fn write_plan(
         snapshot: snapshot::write_snapshot(repair, options)?,
     };
     Ok((plan, messages))
+}
+
+/// Refuses a damaged archive, whose node would otherwise seem to be missing or to lack a disk.
+fn check_archives(evidence: &Evidence) -> Result<(), Refusal> {
+    let mut nodes = evidence.clusters.iter().flat_map(|cluster| &cluster.nodes);
+    let Some(damage) = nodes.find_map(|node| node.log.archive_damage()) else { return Ok(()) };
+
+    let message = format!("{}: {}", damage.location, damage.summary);
+    let hint = "copy the files again. If the originals are gone, pass this archive with --backup";
+    Err(Reason::Unreadable.refuse(message, hint))
 }
 
 /// Refuses unless every file was read as it is on its node.

@@ -124,6 +124,25 @@ fn no_startup_is_predicted_from_a_truncated_archive() {
     }
 }
 
+/// Writes a tar beside a node that has all of its metadata, and ends there.
+fn pack_truncated(node: &Path) -> PathBuf {
+    let mut tar = tar::Builder::new(Vec::new());
+    tar.append_dir_all("meta", node.join("meta")).unwrap();
+    let path = node.with_extension("tar");
+    write_file(&path, tar.get_ref());
+    path
+}
+
+#[test]
+fn node_in_a_truncated_archive_is_not_taken_for_lost() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = pack_truncated(&healthy_node(temp.path()));
+    let output = kraftlens(["recover", arg(&archive)]);
+    assert_eq!(output.status, 2);
+    assert!(output.err.contains("node.tar"), "{}", output.err);
+    assert!(!output.err.contains("--lost-node"), "{}", output.err);
+}
+
 #[test]
 fn segment_cut_within_the_zeros_of_an_offset_is_like_any_other_short_one() {
     let temp = tempfile::tempdir().unwrap();
