@@ -256,7 +256,8 @@ fn check_nodes(
 
         // Whatever else seems wrong with the contents of such an archive may be fine on the node.
         if let Some(damage) = node.log.archive_damage() {
-            let cause = Cause::new(damage.clone().into(), Scope::Files, []).with_subjects(cluster);
+            let problem = metadata_files::describe_damaged_archive(damage, cluster);
+            let cause = Cause::new(problem, Scope::Files, []).with_subjects(cluster);
             if !causes.contains(&cause) {
                 causes.push(cause);
             }

@@ -9,7 +9,7 @@ use crate::base::sort::sort_by_key;
 use crate::base::text::to_sentence;
 use crate::diagnosis::DiagnoseOptions;
 use crate::evidence::snapshots_and_epochs::{check_every_record, check_snapshot_content};
-use crate::evidence::{Node, NodeIndex};
+use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::image::State;
 use crate::log::{Log, file_name};
 use crate::predict::{NodeStart, QuorumElection, StartupEvent, admin_changes_since};
@@ -62,6 +62,23 @@ pub(crate) fn check_files(
         problems.push(note);
     }
     problems
+}
+
+/// The problem of a damaged archive. It names the first wrong CRC in any node inside, which a cut
+/// does not explain.
+pub(crate) fn describe_damaged_archive(damage: &Defect, cluster: &Cluster) -> Problem {
+    let problem = Problem::from(damage.clone());
+    for node in &cluster.nodes {
+        let is_inside = node.log.archive_damage().is_some_and(|it| it.location == damage.location);
+        let mut defects = node.log.defects().stored().iter();
+        if is_inside && let Some(defect) = defects.find(|it| it.code == Code::CrcMismatch) {
+            return problem.note(format!(
+                "The node's own files may be damaged too: a batch failed its CRC check in {}.",
+                defect.location
+            ));
+        }
+    }
+    problem
 }
 
 /// A note for whoever restores an archive that was made on macOS.

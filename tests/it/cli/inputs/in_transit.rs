@@ -144,6 +144,22 @@ fn node_in_a_truncated_archive_is_not_taken_for_lost() {
 }
 
 #[test]
+fn truncated_archive_does_not_hide_a_wrong_crc() {
+    let temp = tempfile::tempdir().unwrap();
+    let node = healthy_node(temp.path());
+    let name = "00000000000000000417-0000000001.checkpoint";
+    assert!(!audit(&pack_truncated(&node))["problems"].to_string().contains(name));
+
+    let snapshot = node.join(METADATA).join(name);
+    let mut bytes = fs::read(&snapshot).unwrap();
+    bytes[900] ^= 1;
+    write_file(&snapshot, bytes);
+    let answer = audit(&pack_truncated(&node));
+    assert_eq!(codes(&answer), ["bad-archive"]);
+    assert!(answer["problems"].to_string().contains(name), "{answer}");
+}
+
+#[test]
 fn segment_cut_within_the_zeros_of_an_offset_is_like_any_other_short_one() {
     let temp = tempfile::tempdir().unwrap();
     let dir = healthy_node(temp.path()).join(METADATA);
