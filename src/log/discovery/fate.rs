@@ -110,7 +110,7 @@ impl Fate {
         if survey != Survey::NotOpened && !is_compressed_file(storage, path) {
             return Some(Self::Archive);
         }
-        if survey == Survey::Relevant {
+        if survey == Survey::Relevant && !is_named_like_our_archive(&decompressed_name(path)) {
             // On disk, a compressed segment or snapshot is read as a loose file.
             return None;
         }

@@ -57,6 +57,7 @@ pub(super) fn assert_unread(ticket: &Path, expected: Option<&str>) {
 fn file_that_is_not_read_is_named_unless_it_is_not_ours() {
     let text = &b"Error from server (NotFound): pods not found\n"[..];
     let gzipped_text = gzip(text);
+    let gzipped_zip = gzip(CUT_ZIP);
     let files = [
         ("node-2.tar.xz", XZ, true),
         ("kafka-logs.7z", XZ, true),
@@ -67,6 +68,8 @@ fn file_that_is_not_read_is_named_unless_it_is_not_ours() {
         ("node-2.tar", text, true),
         ("node-2.tar.gz", &gzipped_text, true),
         ("node-2.tar.gz.gpg", XZ, true),
+        ("node-2.zip.gz", &gzipped_zip, true),
+        ("server.log.zip.gz", &gzipped_zip, false),
         ("node-2/00000000000000000000.log", text, true),
         ("node-2/snapshot.checkpoint", b"", true),
         ("node-2/00000000000000000000.log", b"", false),
