@@ -372,6 +372,11 @@ fn a_gate_on_drift_does_not_pass_a_file_that_was_not_compared() {
     fs::write(&third, "").unwrap();
     assert_eq!(status(), 2);
 
+    let renamed = dir.path().join("13.properties");
+    fs::rename(&third, &renamed).unwrap();
+    assert_eq!(status(), 2);
+    assert_eq!(kraftlens(["audit", arg(&renamed)]).status, 1);
+
     write_file(dir.path(), "broker", 12, "num.io.threads=3");
     assert_eq!(status(), 1);
 }

@@ -6,10 +6,10 @@ use crate::base::text::{counted, join_and};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::read_if_config;
 use crate::diagnosis::config_files::ConfigFilesAudit;
-use crate::log::{ServerProperties, is_unrelated_archive};
+use crate::log::{ServerProperties, is_unrelated_archive, may_be_config};
 use crate::render::{Page, Tone, describe_not_checked};
 use crate::source::Storage;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Reads the paths if all of them are the configuration of a node, or a folder or an archive of
 /// such files.
@@ -32,6 +32,8 @@ pub(crate) fn read_all(
         // A template that failed leaves an empty file, and no check may pass that.
         if path.ends_with("server.properties") && Storage::Disk.is_file(path) {
             found.push(ServerProperties::read_from_disk(path)?);
+        } else if let Some(file) = read_if_empty(path) {
+            found.push(file);
         } else {
             found.extend(read_if_config(path)?);
         }
@@ -52,6 +54,22 @@ pub(crate) fn read_all(
         files.push(ServerProperties::read_from_disk(path)?);
     }
     Ok(Some(files))
+}
+
+/// Reads a `.properties` file on disk if it sets nothing.
+fn read_if_empty(path: &Path) -> Option<ServerProperties> {
+    if !may_be_config(path) || !Storage::Disk.is_file(path) {
+        return None;
+    }
+    let file = ServerProperties::read_from_disk(path).ok()?;
+    let is_empty = file.entries().count() == 0;
+    is_empty.then_some(file)
+}
+
+/// The `.properties` files that set nothing, directly in the folders among `paths`.
+pub(super) fn find_empty(paths: &[PathBuf]) -> Vec<ServerProperties> {
+    let entries = paths.iter().flat_map(|path| Storage::Disk.list(path).unwrap_or_default());
+    entries.filter_map(|path| read_if_empty(&path)).collect()
 }
 
 pub(super) fn add_to_page(audit: &ConfigFilesAudit, is_verbose: bool, page: &mut Page) {

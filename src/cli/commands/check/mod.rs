@@ -416,7 +416,12 @@ impl CheckReport<'_> {
     }
 
     fn require_comparable_files(&self) -> Result<(), Error> {
-        require_comparable(&self.lone_files, |_| false)?;
+        if !self.lone_files.is_empty() {
+            // An empty file among those of nodes may be from a template that failed.
+            let mut files = config_files::find_empty(&self.request.check_args.paths);
+            files.extend(self.lone_files.iter().cloned());
+            require_comparable(&files, |_| false)?;
+        }
         for Assessment { cluster, diagnosis, .. } in &self.clusters {
             let brokers = diagnosis.audited_state.image().cluster().brokers();
             require_comparable(&cluster.server_properties(&[]), |id| brokers.contains_key(&id))?;
