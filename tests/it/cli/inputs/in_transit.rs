@@ -148,15 +148,16 @@ fn truncated_archive_does_not_hide_a_wrong_crc() {
     let temp = tempfile::tempdir().unwrap();
     let node = healthy_node(temp.path());
     let name = "00000000000000000417-0000000001.checkpoint";
-    assert!(!audit(&pack_truncated(&node))["problems"].to_string().contains(name));
+    assert!(!kraftlens(["verify", arg(&pack_truncated(&node))]).out.contains(name));
 
     let snapshot = node.join(METADATA).join(name);
     let mut bytes = fs::read(&snapshot).unwrap();
     bytes[900] ^= 1;
     write_file(&snapshot, bytes);
-    let answer = audit(&pack_truncated(&node));
-    assert_eq!(codes(&answer), ["bad-archive"]);
-    assert!(answer["problems"].to_string().contains(name), "{answer}");
+    let archive = pack_truncated(&node);
+    assert_eq!(codes(&audit(&archive)), ["bad-archive"]);
+    let text = kraftlens(["verify", arg(&archive)]).out;
+    assert!(text.contains(name), "{text}");
 }
 
 #[test]
