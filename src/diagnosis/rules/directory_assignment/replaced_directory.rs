@@ -135,7 +135,7 @@ fn advise_before_election(
     let action = if are_others_elected {
         format!("stop {brokers} now, before the remaining replicas are elected")
     } else {
-        format!("stop {brokers} now, and restart on that disk. Set the new one aside")
+        format!("stop {brokers} now, and restart on that disk. Set the new replicas aside first")
     };
     violations.add_fix_when(IF_DISK_EXISTS, action);
     if waiting.iter().any(|it| it.partition.replica_count() > 1) {
