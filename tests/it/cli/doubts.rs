@@ -161,9 +161,13 @@ fn a_saved_answer_names_an_archive_that_was_not_read() {
     crate::support::copy_dir(AFTER_ROLL.as_ref(), &dir.path().join("node-6"));
     std::fs::write(dir.path().join("node-5.tar.xz"), b"\xfd7zXZ\0 and more").unwrap();
 
-    for (command, operand) in
-        [("list", "topics"), ("history", "orders"), ("access", "topic:orders"), ("ls", "/")]
-    {
+    for (command, operand) in [
+        ("list", "topics"),
+        ("history", "orders"),
+        ("access", "topic:orders"),
+        ("ls", "/"),
+        ("diff", KEPT),
+    ] {
         assert!(
             has_caveat(&run_json(&[command, arg(dir.path()), operand]), "not-read"),
             "{command}"

@@ -330,6 +330,16 @@ impl<'a> DiffInputs<'a> {
         caveats
     }
 
+    /// The files of either input that may hold metadata, and are not part of its state.
+    pub(super) fn unused_files(&self) -> Vec<Caveat> {
+        let DiffInputs { before, after, .. } = self;
+        let mut caveats = before.global.find_unused_files(&[before.path.to_path_buf()]);
+        if after.path != before.path {
+            caveats.extend(after.global.find_unused_files(&[after.path.to_path_buf()]));
+        }
+        caveats
+    }
+
     pub(super) fn caveats<'c>(&'c self, others: &'c [Caveat]) -> Caveats<'c> {
         Caveats {
             gaps: &self.coverage_gaps,

@@ -180,7 +180,13 @@ pub(crate) fn run(
     if depends_on_files(&selection) {
         caveats.extend(unknown_defaults(&inputs, &comparison));
     }
-    let totals = print(args, &inputs, &comparison, inputs.caveats(&caveats), global, console)?;
+
+    // A saved answer is read without the notes on stderr.
+    let mut saved = caveats.clone();
+    if matches!(args.format, DiffFormat::Json | DiffFormat::Markdown) {
+        saved.extend(inputs.unused_files());
+    }
+    let totals = print(args, &inputs, &comparison, inputs.caveats(&saved), global, console)?;
     console.out.flush()?;
 
     let mut outcome = outcome_of_reading(&inputs, global);
