@@ -188,6 +188,18 @@ fn a_saved_diff_names_a_file_that_was_not_compared() {
     assert!(has_caveat(&run_json(&diff), "not-compared"));
 }
 
+/// sessions is deleted and created again in this period, and KEPT lacks the old topic's name.
+#[test]
+fn a_saved_diff_has_the_doubt_that_stops_its_gate() {
+    let ask = |path, gate| run_json(&["diff", path, "--from=03:32:04", "--to=03:32:08", gate]);
+    assert_eq!(doubts(&ask(KEPT, "--fail-on=topic-recreated")), ["unknown-past"]);
+    assert!(!has_caveat(&ask(WHOLE, "--fail-on=topic-recreated"), "unknown-past"));
+
+    let unaffected = ask(KEPT, "--fail-on=quota-too-low");
+    assert!(has_caveat(&unaffected, "unknown-past"));
+    assert!(doubts(&unaffected).is_empty());
+}
+
 #[test]
 fn the_tree_has_its_doubt_in_the_document() {
     for command in ["ls", "find", "tree", "cat"] {

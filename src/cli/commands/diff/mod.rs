@@ -185,6 +185,7 @@ pub(crate) fn run(
     let mut saved = caveats.clone();
     if matches!(args.format, DiffFormat::Json | DiffFormat::Markdown) {
         saved.extend(inputs.unused_files());
+        saved.extend(unknown_risks(args, &inputs, &comparison)?);
     }
     let totals = print(args, &inputs, &comparison, inputs.caveats(&saved), global, console)?;
     console.out.flush()?;
@@ -286,6 +287,28 @@ fn note_unrated(
         };
         global.queue_note(format!("{count} unrated; {cure}"));
     }
+}
+
+/// Set if a risk depends on a value from before the oldest snapshot. The caveats of a document
+/// precede its changes, so this takes a pass of its own.
+fn unknown_risks(
+    args: &DiffArgs,
+    inputs: &DiffInputs<'_>,
+    comparison: &Comparison<'_>,
+) -> io::Result<Option<Caveat>> {
+    if !inputs.has_unknown_past() {
+        return Ok(None);
+    }
+    let totals = comparison.run::<io::Error>(&mut |_| Ok(()))?;
+    if totals.unrated.is_empty() && totals.partly_rated.is_empty() {
+        return Ok(None);
+    }
+
+    let doubts = gate::Doubts::find(args, comparison, &totals);
+    let is_doubt = doubts.partly_rated > 0 || doubts.first_unrated.is_some();
+    let summary = "some risks may be missing, because they depend on unknown values before the \
+        oldest snapshot";
+    Ok(Some(Caveat { code: CaveatCode::UnknownPast, summary: summary.to_owned(), is_doubt }))
 }
 
 /// Whether an unknown value could make the gate fail.
