@@ -10,19 +10,24 @@ node, two nodes, a rack or a log directory, and then really takes that away. In 
 topics that `whatif` objects to are deleted first, so that its yes is put to the test. The seeds
 72, 74, 76, 78 and 108 are fixed stories.
 
+From 1000 on, each seed has its own cluster, on one of four releases. Each broker's bootstrap list
+is drawn from the voters, and one voter stops.
+
 `whatif` is asked about four views:
   live        all nodes as they run
   node        one of them, with its server.properties
   copy        a copy of all nodes
   bare        a copy of one log directory, without server.properties
 
-The laws, of which only the last two count if the quorum is lost:
+The laws, of which only the last two count if the quorum is lost or a broker is cut off:
   partitions  A partition is listed, with the right impact, if and only if it loses its leader,
               loses messages, or begins to refuse writes with acks=all. Real writes decide that.
   leaders     The new leaders are those that Kafka elects.
   quorum      hasMajority says whether the metadata log still grows, or is null. If it is false,
               no new leaders are promised.
-  status      It is 0 if and only if nothing of this was harmed.
+  status      It is 0 if and only if nothing of this was harmed. Every running broker that is
+              fenced is among those that "could be cut off". If one of those survives, that is
+              counted as a false alarm, but allowed.
 
 All laws must hold in the view `live`. The other views must get an answer, and a false yes must have
 the assumption that failed in its headline. The exit status is 0 if that is so, 1 if not, and 2 if a
@@ -37,17 +42,20 @@ from pathlib import Path
 
 from judges.live.everyday.moments import compile_fixed_clock
 from judges.live.outage import laws, views
-from judges.live.outage.cluster import LAYOUTS, Cluster
-from judges.live.outage.seeds import STORIES, Seed
+from judges.live.outage.cluster import LAYOUTS, Cluster, draw_layout
+from judges.live.outage.seeds import STORIES, Failover, Seed
 from judges.support import kafka, kraftlens
 from judges.support.clusters import remove
 from judges.support.nodes import KafkaFailed
 from judges.support.seeds import parse_seeds
 
 SEEDS_PER_CLUSTER = 12
+FIRST_FAILOVER = 1000
 
 
 def layout_of(number):
+    if number >= FIRST_FAILOVER:
+        return draw_layout(number)
     return LAYOUTS[number // SEEDS_PER_CLUSTER % len(LAYOUTS)]
 
 
@@ -67,7 +75,8 @@ def play(binary, numbers):
                 clean_up(cluster)
                 cluster = Cluster(layout_of(number))
                 cluster.begin()
-            STORIES.get(number, Seed)(cluster, number, binary).play()
+            kind = Failover if number >= FIRST_FAILOVER else STORIES.get(number, Seed)
+            kind(cluster, number, binary).play()
             print(f"Seed {number} took {time.monotonic() - start:.0f} s.", flush=True)
         except (OSError, RuntimeError, KafkaFailed) as error:
             print(f"Seed {number} is not judged: {error!r}", flush=True)

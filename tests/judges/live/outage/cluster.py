@@ -1,7 +1,8 @@
-"""Runs a real cluster in the current directory. Each node is a process, with its files in live."""
+"""Runs a real cluster in the current directory. The files of its nodes are in live."""
 
 import collections
 import os
+import random
 import re
 import time
 from pathlib import Path
@@ -18,8 +19,11 @@ DEDICATED = {4: "a", 5: "a", 6: "b", 7: "c"}
 COMBINED = {1: "a", 2: "b", 3: "c", 4: "a"}
 LOPSIDED = {1: "a", 2: "a", 3: "b", 4: "c"}
 
+# `bootstrap` has the voters in each broker's file. Without it, every file has all of them.
 Layout = collections.namedtuple(
-    "Layout", "release has_elr is_dynamic racks broker_file controller_file"
+    "Layout",
+    "release has_elr is_dynamic racks broker_file controller_file bootstrap",
+    defaults=[None],
 )
 LAYOUTS = [
     Layout("4.4.0", True, True, DEDICATED, [f"{MIN_ISR}=2"], []),
@@ -57,6 +61,20 @@ group.coordinator.threads=1
 """
 
 
+def draw_layout(seed):
+    """A dynamic quorum, in which each broker bootstraps from only some of the voters."""
+    draw = random.Random(f"layout {seed}")
+    release = draw.choice(["3.9.2", "4.1.1", "4.3.1", "4.4.0"])
+    racks = draw.choice([DEDICATED, COMBINED | {5: "b"}])
+    bootstrap = {broker: draw.sample(VOTERS, draw.choice([1, 1, 2])) for broker in racks}
+    return Layout(release, release >= "4", True, racks, [], [], bootstrap)
+
+
+def metadata_log_size(node):
+    segments = Path(f"live/node-{node}/disk-1/__cluster_metadata-0").glob("*.log")
+    return sum(segment.stat().st_size for segment in segments)
+
+
 def directory_id(node, disk):
     text = Path(f"live/node-{node}/{disk}/meta.properties").read_text()
     return re.search("directory.id=(.*)", text)[1]
@@ -71,9 +89,14 @@ class Cluster:
         self.layout = layout
         self.brokers = sorted(layout.racks)
         self.nodes = sorted({*VOTERS, *layout.racks})
-        self.kafka = Nodes(lambda _: layout.release, lambda node: node, "work/node-{node}.log")
+        self.kafka = Nodes(lambda _: layout.release, self.jvm_key, "work/node-{node}.log")
         self.running = set()
+        self.cut_off = set()
         self.failed_disks = []
+
+    def jvm_key(self, node):
+        """In a drawn layout only voters are killed, so the other nodes can share a process."""
+        return "brokers" if self.layout.bootstrap and node not in VOTERS else node
 
     def begin(self):
         option_of_voters = initial_controllers(VOTERS, controller_address)
@@ -106,10 +129,11 @@ class Cluster:
             listeners.append(f"CONTROLLER://{controller_address(node)}")
             lines += self.layout.controller_file
 
+        known_voters = (self.layout.bootstrap or {}).get(node, VOTERS)
         lines += [
             f"process.roles={','.join(roles)}",
             f"listeners={','.join(listeners)}",
-            quorum_setting(VOTERS, controller_address, self.layout.is_dynamic),
+            quorum_setting(known_voters, controller_address, self.layout.is_dynamic),
             f"log.dirs={log_dirs}",
             SETTINGS,
         ]
@@ -156,12 +180,13 @@ class Cluster:
             os.remove(f"live/node-{node}/{disk}")
             os.rename(f"work/{node}-{disk}", f"live/node-{node}/{disk}")
         self.start(*set(self.nodes) - self.running)
+        self.cut_off.clear()
 
         topics = {name.rsplit("-", 1)[0] for name in self.settle(0)}
         protocol.delete_topics(self.any_broker(), topics)
 
     def running_brokers(self):
-        return sorted(self.running.intersection(self.brokers))
+        return sorted(self.running.intersection(self.brokers) - self.cut_off)
 
     def running_voters(self):
         return sorted(self.running.intersection(VOTERS))
@@ -181,6 +206,22 @@ class Cluster:
 
         first = wait_until(committed, 8)
         return bool(first and wait_until(lambda: committed() > first + 1, 8))
+
+    def quorum_leader(self):
+        return max(self.running_voters(), key=protocol.metadata_high_watermark)
+
+    def find_cut_off_brokers(self):
+        """Sets aside the brokers that fetch no metadata for five session timeouts.
+
+        They do not learn that they are fenced. `settle` confirms it with the other brokers.
+        """
+        sizes = {node: metadata_log_size(node) for node in self.running_brokers()}
+
+        def stalled():
+            return {node for node, size in sizes.items() if metadata_log_size(node) == size}
+
+        wait_until(lambda: not stalled(), 20)
+        self.cut_off = stalled()
 
     def settle(self, seconds=1.0):
         """Waits until only the running brokers are unfenced, and agree for some time.

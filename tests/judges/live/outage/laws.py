@@ -43,12 +43,18 @@ def real_new_leaders(facts):
 
 
 def names_failed_assumption(facts, answer, headline):
-    """Whether a false yes has the assumption that failed, both in its JSON and in its headline."""
+    """Whether a false yes has the assumption that failed, both in its JSON and in its headline.
+
+    What it assumes about the files that it lacks need not be in the headline.
+    """
     assumed = answer.get("assumes", {})
     if not facts["hasQuorum"]:
         down = set(assumed.get("healthyVoters", [])) & set(facts["down"])
         if any(str(voter) in headline.partition(" if ")[2] for voter in down):
             return True
+
+    if facts.get("cutOff"):
+        return set(facts["cutOff"]) <= set(assumed.get("reachOtherVoters", []))
 
     if facts["how"] == "disk" and facts["stopped"]:
         return facts["stopped"] == assumed.get("metadataElsewhere") and "metadata log" in headline
@@ -69,11 +75,13 @@ def find_faults(facts, saved, view):
 
     answer = document["answers"][0]
     is_live = view == "live"
+    fenced = set(facts.get("cutOff", []))
+    at_risk = set(answer.get("couldBeCutOff", []))
     # That a node may not start again is not judged.
-    is_harmed = not facts["hasQuorum"] or bool(answer["cannotRestart"])
+    is_harmed = not facts["hasQuorum"] or bool(answer["cannotRestart"]) or bool(fenced)
 
     # Without a quorum, the leaders depend on how the nodes stop.
-    if facts["hasQuorum"]:
+    if facts["hasQuorum"] and not fenced:
         impacts = {
             f"{row['topic']}-{row['partition']}": row["impact"] for row in answer["partitions"]
         }
@@ -97,7 +105,15 @@ def find_faults(facts, saved, view):
         details = f"already down: {facts['down']}"
         yield Fault("quorum", f"hasMajority is {has_majority}", details, is_live)
 
-    if saved["status"] and not is_harmed:
+    if saved["status"] and fenced - at_risk:
+        has_all_files = view in ("live", "copy")
+        yield Fault("status", "misses a fenced broker", sorted(fenced - at_risk), has_all_files)
+    if facts["hasQuorum"] and at_risk - fenced:
+        yield Fault(
+            "alarms", "a broker that could be cut off survived", sorted(at_risk - fenced), False
+        )
+
+    if saved["status"] and not is_harmed and not at_risk:
         yield Fault("status", "a false no", saved["headline"], is_live)
     elif is_harmed and not saved["status"]:
         if names_failed_assumption(facts, answer, saved["headline"]):

@@ -182,6 +182,10 @@ class Seed:
         if not cluster.running_brokers():
             raise RuntimeError("no broker is left to ask")
         if has_quorum:
+            cluster.find_cut_off_brokers()
+        if not cluster.running_brokers():
+            after = {}
+        elif has_quorum:
             after = cluster.probe(cluster.settle())
         else:
             after = cluster.probe(cluster.partitions(), tries=1)
@@ -192,11 +196,34 @@ class Seed:
             "down": sorted(set(cluster.nodes) - was_running),
             "stopped": sorted(was_running - cluster.running),
             "hasQuorum": has_quorum,
+            "cutOff": sorted(cluster.cut_off),
             "committed": self.committed,
             "before": before,
             "after": after,
         }
         (self.folder / "kafka.json").write_text(json.dumps(facts))
+
+
+class Failover(Seed):
+    """A voter stops, most often the leader. The only topic can spare any one broker."""
+
+    def make_topics(self):
+        assignment = [self.random.sample(self.cluster.brokers, 3) for _ in range(4)]
+        protocol.create_topics(self.cluster.any_broker(), {"orders": (assignment, {MIN_ISR: "2"})})
+        wait_for("the topic", self.cluster.partitions, 0.1, seconds=20)
+        self.fill()
+
+    def make_trouble(self):
+        pass
+
+    def delete_harmed_topics(self, part):
+        pass
+
+    def choose_part(self):
+        leader = self.cluster.quorum_leader()
+        self.note(f"controller {leader} is the leader")
+        voter = self.random.choice([leader, self.random.choice(VOTERS)])
+        return str(voter), [voter], None
 
 
 class Story(Seed):
