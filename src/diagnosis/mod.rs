@@ -129,6 +129,8 @@ pub struct Diagnosis {
     pub shutdown: Option<PointInTime>,
     /// Whether the newest `quorum-state` is that of a node that was still looking for a leader.
     pub ends_without_leader: bool,
+    /// Whether the files are those of more than one node.
+    has_several_nodes: bool,
     /// How many objects the baseline of the rules accepted.
     pub baselined_count: u64,
     /// The worst cause, and what a start would cost besides.
@@ -205,6 +207,7 @@ pub fn diagnose(
         offset_before_shutdown: shutdown.map(|found| found.start_offset.plus(-1)),
         shutdown: shutdown.map(|found| found.last_event),
         ends_without_leader: liveness::ends_without_leader(cluster),
+        has_several_nodes: cluster.one_copy_per_node().len() > 1,
         baselined_count: audit.baselined_count,
         impact,
     };

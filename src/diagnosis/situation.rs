@@ -196,6 +196,20 @@ impl Situation {
         }
     }
 
+    /// Like [`Self::describe`], if it is derived from the newest of several nodes.
+    pub(super) fn describe_for_several_nodes(&self) -> String {
+        match self {
+            Self::NeverStarted => "These nodes have no metadata yet.".to_owned(),
+            Self::AwaitingLeader | Self::NoLeader { last: None } => {
+                "These nodes have not found a leader yet, so they have no metadata.".to_owned()
+            }
+            Self::NoLeader { last: Some(last) } => {
+                format!("These nodes have had no active controller since {}.", HumanTime(last.time))
+            }
+            _ => self.describe(),
+        }
+    }
+
     /// Describes the situation in a sentence.
     pub fn describe(&self) -> String {
         match self {
@@ -257,12 +271,10 @@ impl Situation {
             Self::Running { last, brokers_up: 0, has_later_records: true, .. } => {
                 format!("No broker was up {}.", at(last))
             }
-            Self::Running { last, brokers_up, stopped_cleanly, has_later_records } => {
+            Self::Running { last, brokers_up, has_later_records, .. } => {
                 let were = counted(brokers_up, "broker was", "brokers were");
                 if *has_later_records || last.time.0 < 0 {
                     format!("{were} up {}.", at(last))
-                } else if *stopped_cleanly {
-                    format!("{were} up when this node was shut down {}.", at(last))
                 } else {
                     format!("{were} up as of the last record, {}.", HumanTime(last.time))
                 }

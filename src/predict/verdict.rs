@@ -123,6 +123,8 @@ pub enum Unknown {
     SingleFiles,
     /// These nodes lose nothing by themselves, but they are only a part of the cluster.
     PartOfCluster(MissingInput),
+    /// The nodes are new, and neither their formatting nor their files name any voter.
+    UnnamedVoters,
     /// The simulation lost nothing more, but the files have problems whose effects it leaves out.
     Problems,
     /// Nothing would be lost, but a node looks for the quorum only at addresses that no voter is
@@ -189,6 +191,7 @@ impl Verdict {
             self,
             Self::Unknown(
                 Unknown::PartOfCluster(_)
+                    | Unknown::UnnamedVoters
                     | Unknown::Problems
                     | Unknown::ControllerAddress
                     | Unknown::LogDirs
@@ -244,6 +247,7 @@ impl Unknown {
             Self::PartOfCluster(MissingInput::PartitionData) => {
                 ("absent-partition-data", "that depends on partition data that you did not pass")
             }
+            Self::UnnamedVoters => ("unnamed-voters", "none of these files names the voters"),
             Self::Problems => ("problems", "the files have problems"),
             Self::ControllerAddress => ("controller-address", "a node may not reach the quorum"),
             Self::LogDirs => ("log-dirs", "log.dirs may not point to these files"),

@@ -47,6 +47,9 @@ pub(in crate::diagnosis) fn confirm(
     if verdict != Verdict::Safe {
         return verdict;
     }
+    if !cluster.best_node().has_records() && cluster.voters().ids.is_empty() {
+        return Verdict::Unknown(Unknown::UnnamedVoters);
+    }
     if let Some(missing) = outcome.missing_input {
         return Verdict::Unknown(Unknown::PartOfCluster(missing));
     }

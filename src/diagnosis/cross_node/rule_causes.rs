@@ -7,6 +7,7 @@ use super::undeleted_topic::explain_failed_starts;
 use super::voter_addresses::check_voter_addresses;
 use crate::base::problem::{Code, Note, Problem, Severity};
 use crate::base::text::join_and;
+use crate::diagnosis::node_files::liveness::find_leaderless_nodes;
 use crate::diagnosis::rule_runner::operations::Presence;
 use crate::diagnosis::rule_runner::{self, Audit, AuditOptions};
 use crate::diagnosis::rules::Property;
@@ -101,6 +102,7 @@ pub(in crate::diagnosis) fn options_for_cluster(
     let files = cluster.nodes.iter().flat_map(|node| &node.log.side_files().quorum_state);
     let newest = files.max_by_key(|file| (file.leader_epoch, file.leader_id));
     audit_options.newest_quorum_state = newest.cloned();
+    audit_options.leaderless_nodes = find_leaderless_nodes(cluster);
     audit_options.node_presence = Presence::of_nodes(cluster);
 
     for index in cluster.one_copy_per_node() {

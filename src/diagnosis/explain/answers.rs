@@ -5,10 +5,14 @@
 
 use super::catalog::MessageKind;
 use super::confirmation::{is_about_setting, may_be_node};
-use super::server_log::LoggedFailure;
+use super::incidents::LogHistory;
+use super::server_log::{LoggedFailure, Timing};
 use crate::base::error::Location;
-use crate::base::problem::{Code, Command, Fix, Problem};
+use crate::base::problem::{Code, Command, Fix, Problem, Severity};
+use crate::base::text::join_all_with_noun;
 use crate::diagnosis::config_files::hidden_keys;
+use crate::diagnosis::node_files::liveness::find_leaderless_nodes;
+use crate::diagnosis::rules::quorum::failed_elections::{check_connections_fix, run_together_fix};
 use crate::diagnosis::rules::static_configs::server_properties::oldest_release;
 use crate::diagnosis::rules::{Property, find_rule};
 use crate::evidence::log_dirs::{METADATA_TOPIC, WrongOwner};
@@ -141,6 +145,37 @@ impl<'a> LogWitness<'a> {
             let problem = Problem::new(Code::WrongOwner, Location::file(&*dir.path), summary);
             Some(problem.fix(fix.command(Command::needing_no_cluster(argv))))
         })
+    }
+
+    /// A voter that waited for a leader after the last record of all voters, while their files end
+    /// without one. From 4.0 on, pre-votes leave no other trace of the failed elections.
+    pub(crate) fn find_missing_leader(&self, history: &LogHistory) -> Option<Problem> {
+        let failure = self.failure;
+        let is_waiting = failure.message?.codes().any(|code| code == Code::FAILED_ELECTIONS);
+        if !is_waiting || failure.timing != Timing::Latest {
+            return None;
+        }
+
+        let id = failure.logged_by?;
+        let (cluster, _) = self.nodes.first()?;
+        let voters = cluster.voters().ids;
+        if voters.len() < 2 || !voters.contains(&id) || cluster.may_have_absent_voters() {
+            return None;
+        }
+
+        let best = cluster.best_node();
+        let logged = history.last_time_of(failure).unwrap_or(failure.last_time?.wall);
+        let is_after_end =
+            best.log.cutoff_offset().is_none() && logged > best.last_record_time()?;
+        if !is_after_end || find_leaderless_nodes(cluster).is_empty() {
+            return None;
+        }
+
+        let names = join_all_with_noun("voter", &voters);
+        let summary = format!("{names} have not elected a leader since the last record");
+        let problem = Problem::without_location(Code::FAILED_ELECTIONS, summary);
+        let problem = problem.severity(Severity::Warning).fix(run_together_fix(&voters));
+        Some(problem.fix(check_connections_fix()))
     }
 
     /// The answer for each possible cause of the message. `shown` is the problem that explains it.

@@ -1,9 +1,10 @@
 //! Which nodes run, and whether the files end with a leader.
 
-use crate::base::ids::Timestamp;
+use crate::base::ids::{Epoch, NodeId, Timestamp};
 use crate::base::text::{HumanDuration, HumanTime, capitalize};
 use crate::diagnosis::{Diagnosis, Situation};
 use crate::evidence::{Cluster, RunState};
+use crate::predict::{Unknown, Verdict};
 
 /// How old the last record of a node may be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -14,11 +15,35 @@ pub struct MaxAge {
     pub now: Timestamp,
 }
 
-/// Whether the node that knows the latest epoch was looking for a leader, and was not shut down.
+/// The nodes whose `quorum-state` is in a later epoch than any that had a leader, with that epoch.
+pub(in crate::diagnosis) fn find_leaderless_nodes(cluster: &Cluster) -> Vec<(NodeId, Epoch)> {
+    let (mut last_led, _) = cluster.best_node().log_end();
+    let mut nodes = Vec::new();
+    for index in cluster.one_copy_per_node() {
+        let node = &cluster.nodes[index];
+        let Some(file) = &node.log.side_files().quorum_state else { continue };
+        if file.leader_id.0 >= 0 {
+            last_led = last_led.max(file.leader_epoch);
+        } else if let Some(id) = node.id() {
+            nodes.push((id, file.leader_epoch));
+        }
+    }
+    nodes.retain(|(_, epoch)| *epoch > last_led);
+    nodes
+}
+
+/// Whether every voter was looking for a leader, or else the node that knows the latest epoch, if
+/// that was not shut down.
 pub(in crate::diagnosis) fn ends_without_leader(cluster: &Cluster) -> bool {
     let best = cluster.best_node();
     if best.log.cutoff_offset().is_some() {
         return false;
+    }
+
+    let voters = cluster.voters().ids;
+    let leaderless = find_leaderless_nodes(cluster);
+    if voters.len() > 1 && voters.iter().all(|voter| leaderless.iter().any(|(id, _)| id == voter)) {
+        return true;
     }
 
     let nodes = cluster.one_copy_per_node().into_iter().map(|index| &cluster.nodes[index]);
@@ -62,13 +87,24 @@ pub(crate) fn describe_running_nodes(cluster: &Cluster) -> Option<String> {
 impl Diagnosis {
     /// Whether the nodes run, or else how the log ends, in a sentence or two.
     pub(crate) fn describe_situation(&self) -> String {
-        let Some(running) = &self.running_nodes_summary else { return self.situation.describe() };
+        let mut situation = if self.has_several_nodes {
+            self.situation.describe_for_several_nodes()
+        } else {
+            self.situation.describe()
+        };
+        if self.has_several_nodes && self.verdict == Verdict::Unknown(Unknown::UnnamedVoters) {
+            situation += " None of these files names a voter. A quorum needs \
+                controller.quorum.voters, or controllers that were formatted with --standalone or \
+                --initial-controllers.";
+        }
+
+        let Some(running) = &self.running_nodes_summary else { return situation };
         match self.situation {
             Situation::Running { .. } => running.clone(),
             Situation::Stopped { since, .. } => {
                 format!("{running} The brokers began to shut down at {}.", HumanTime(since.time))
             }
-            _ => format!("{running} {}", self.situation.describe()),
+            _ => format!("{running} {situation}"),
         }
     }
 }

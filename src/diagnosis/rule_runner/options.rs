@@ -1,6 +1,6 @@
 //! What the rules are given besides the log.
 
-use crate::base::ids::{NodeId, Timestamp};
+use crate::base::ids::{Epoch, NodeId, Timestamp};
 use crate::diagnosis::rule_runner::Baseline;
 use crate::diagnosis::rule_runner::operations::Presence;
 use crate::diagnosis::rules::framework::{Context, Rule, Violations};
@@ -23,6 +23,8 @@ pub struct AuditOptions {
     pub node_configs: Vec<ServerProperties>,
     /// The `quorum-state` with the highest epoch among all nodes.
     pub newest_quorum_state: Option<QuorumState>,
+    /// The nodes whose `quorum-state` has no leader, each with its epoch.
+    pub leaderless_nodes: Vec<(NodeId, Epoch)>,
     /// The other nodes whose own files show that they were shut down.
     pub stopped_nodes: Vec<NodeId>,
     /// The SCRAM credentials that the other nodes were formatted with: node, mechanism and user.
@@ -57,6 +59,7 @@ impl Default for AuditOptions {
             server_properties: None,
             node_configs: Vec::new(),
             newest_quorum_state: None,
+            leaderless_nodes: Vec::new(),
             stopped_nodes: Vec::new(),
             formatted_credentials: Vec::new(),
             node_presence: BTreeMap::new(),
@@ -107,6 +110,7 @@ impl AuditOptions {
             self.now.unwrap_or(state.image().provenance().time),
         );
         context.newest_quorum_state = self.newest_quorum_state.as_ref();
+        context.leaderless_nodes = &self.leaderless_nodes;
         context.stopped_nodes = &self.stopped_nodes;
         context.node_states = &self.node_states;
         context.nodes_without_broker = &self.nodes_without_broker;

@@ -725,7 +725,7 @@ STATEMENTS = {  # What each sentence leaves possible.
         CRASHED,
         UNFINISHED,
     },
-    r"brokers? (was|were) up (as of the last record|when this node was shut down)": {RUNNING},
+    r"brokers? (was|were) up as of the last record": {RUNNING},
 }
 
 

@@ -6,7 +6,7 @@ use super::decommissions::{DecommissionHistory, DecommissionPeriod};
 use super::placement::BrokerPartitionCounts;
 use super::rack_index::RackIndex;
 use crate::base::broker_map::BrokerMap;
-use crate::base::ids::{NodeId, Timestamp, Uuid};
+use crate::base::ids::{Epoch, NodeId, Timestamp, Uuid};
 use crate::base::problem::Command;
 use crate::base::text::HumanTime;
 use crate::diagnosis::rule_runner::operations::{Operations, Presence};
@@ -53,6 +53,8 @@ pub struct Context<'a> {
     pub node_configs: &'a [ServerProperties],
     /// The `quorum-state` with the highest epoch among all nodes, if they were compared.
     pub newest_quorum_state: Option<&'a QuorumState>,
+    /// The nodes whose `quorum-state` has no leader, each with its epoch.
+    pub leaderless_nodes: &'a [(NodeId, Epoch)],
     /// The other nodes whose own files show that they were shut down.
     pub stopped_nodes: &'a [NodeId],
     /// The nodes whose process has run on since their broker was shut down.
@@ -141,6 +143,7 @@ impl<'a> Context<'a> {
             node_log: state.image().log(),
             node_configs,
             newest_quorum_state: None,
+            leaderless_nodes: &[],
             stopped_nodes: &[],
             nodes_without_broker: &[],
             node_states: &[],

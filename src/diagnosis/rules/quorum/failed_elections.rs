@@ -31,12 +31,61 @@ const MIN_FAILED_EPOCHS_WITHOUT_SHUTDOWN: i32 = 15;
 const MIN_FAILED_EPOCHS_AFTER_SHUTDOWN: i32 = 300;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let Some(file) = context.quorum_state().filter(|file| file.leader_id.0 < 0) else { return };
     // The log may have lost its end.
     let epochs = context.log().side_files().leader_epochs.iter().flat_map(|file| &file.entries);
     let last = epochs
         .map(|(epoch, _)| epoch.0)
         .fold(context.image().provenance().epoch.0.max(0), i32::max);
+
+    // In a shutdown, the voters that are left only start to fail once they are a minority.
+    let voters = context.image().quorum().voter_ids();
+    let mut failing = context.leaderless_nodes.to_vec();
+    failing.retain(|(id, epoch)| {
+        voters.contains(id) && epoch.0.saturating_sub(last) >= MIN_FAILED_EPOCHS_WITHOUT_SHUTDOWN
+    });
+    if failing.len() > 1 && failing.len() > voters.len() / 2 {
+        let ids = Vec::from_iter(failing.iter().map(|(id, _)| *id).sorted());
+        report_majority(&ids, &voters, last, violations);
+    } else {
+        check_this_node(context, last, violations);
+    }
+}
+
+/// `last` is the last epoch that had a leader.
+fn report_majority(
+    failing: &[NodeId],
+    voters: &[NodeId],
+    last: i32,
+    violations: &mut Violations<'_>,
+) {
+    let names = join_all_with_noun("voter", failing);
+    let since = if last == 0 { "they first started" } else { "the last record" };
+    violations.set_summary_if_one(format!("{names} have failed to elect a leader since {since}"));
+    let detail = format!("no epoch after {last} has had a leader");
+    violations.add(Id::SideFile(SideFile::QuorumState), None, detail);
+    violations.add_fix(run_together_fix(voters));
+    add_connection_fixes(violations);
+}
+
+/// For voters that may each have given up before the next one was started.
+pub(crate) fn run_together_fix(voters: &[NodeId]) -> Fix {
+    let action = format!(
+        "start {} together, so that at least {} run at the same time. Do not reformat, and do not \
+         delete quorum-state",
+        join_all_with_noun("controller", voters),
+        voters.len() / 2 + 1
+    );
+    Fix::start(voters.to_vec(), action)
+}
+
+pub(crate) fn check_connections_fix() -> Fix {
+    let action = "check their server logs for connection errors involving addresses, certificates \
+         or authentication";
+    Fix::new(action).when("if they are already running")
+}
+
+fn check_this_node(context: &Context<'_>, last: i32, violations: &mut Violations<'_>) {
+    let Some(file) = context.quorum_state().filter(|file| file.leader_id.0 < 0) else { return };
     let failed = file.leader_epoch.0.saturating_sub(last);
     let threshold = match last {
         0 => MIN_FAILED_EPOCHS_WITHOUT_SHUTDOWN,
@@ -69,9 +118,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     };
     let fix = Fix::start(others, action + ". Do not reformat, and do not delete quorum-state");
     violations.add_fix(fix);
-    let action = "check their server logs for connection errors involving addresses, certificates \
-         or authentication";
-    violations.add_fix_when("if they are already running", action);
+    add_connection_fixes(violations);
+}
+
+fn add_connection_fixes(violations: &mut Violations<'_>) {
+    violations.add_fix(check_connections_fix());
     let action = "use SASL/PLAIN or TLS client certificates between controllers instead. SCRAM \
          credentials are stored in the metadata log, which is not loaded until there is a leader";
     violations.add_fix_when("if they authenticate with SCRAM", action);

@@ -2,7 +2,7 @@
 
 mod json;
 
-use crate::base::problem::{Code, Problem};
+use crate::base::problem::{Code, Problem, Severity};
 use crate::base::text::{join_and, to_sentence};
 use crate::diagnosis::explain::{
     CauseAnswer, Certainty, Confirmation, Entries, Incident, LogHistory, LogWitness, LoggedFailure,
@@ -146,6 +146,9 @@ impl ServerLogAnswer {
         user: Option<(u32, u32)>,
     ) {
         let Some(failure) = self.failures.first() else { return };
+        // Otherwise only the plan may say which voters to start.
+        let can_all_start =
+            clusters.iter().all(|it| it.diagnosis.worst_severity() < Some(Severity::Error));
         let clusters = clusters.iter().map(|assessment| &assessment.cluster);
         let mut witness = LogWitness::new(failure, clusters, lone_files);
         if let Some((Obstacle::NotFound, entries)) = self.find_unexplained(failure)
@@ -159,10 +162,13 @@ impl ServerLogAnswer {
             return;
         }
 
+        let mut found =
+            witness.find_rejected_setting(release).or_else(|| witness.find_unwritable_dir(user?));
+        if found.is_none() && can_all_start {
+            found = witness.find_missing_leader(&self.history);
+        }
         if self.cause.is_none()
-            && let Some(problem) = witness
-                .find_rejected_setting(release)
-                .or_else(|| witness.find_unwritable_dir(user?))
+            && let Some(problem) = found
         {
             self.headline = explained_headline(&to_sentence(&problem.summary));
             self.cause = Some(Cause::new(problem, Scope::Node, []));
