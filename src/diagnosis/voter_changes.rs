@@ -3,7 +3,6 @@
 //!
 //! `tests/judges/live/retired_controller.py` carries them out with real Kafka.
 
-use super::cross_node::voter_addresses::only_listed_non_voters;
 use crate::base::ids::NodeId;
 use crate::base::problem::{Fix, FixAction};
 use crate::base::text::{join_all_with_noun, join_with_noun};
@@ -14,6 +13,7 @@ use crate::kafka::levels;
 use crate::kafka::releases::Release;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::model::effective_configs::EffectiveConfigs;
+use crate::model::nodes::quorum_routes::{Contact, QuorumRoutes};
 use crate::model::nodes::{admin_endpoints, admin_endpoints_without};
 use crate::predict::upgrade::{ClusterFeatures, RegisteredNode, RetirementKind};
 use std::collections::BTreeSet;
@@ -44,6 +44,28 @@ pub(crate) enum AutoJoin {
 // Kafka: VoterSet.hasOverlappingMajority.
 pub(crate) fn have_overlapping_majorities<T: Ord>(one: &BTreeSet<T>, other: &BTreeSet<T>) -> bool {
     one.symmetric_difference(other).count() <= 1
+}
+
+/// The steps that point the brokers at `voters` whose addresses would no longer lead to the leader.
+// Checked with Kafka 4.4.0: a broker that lists only a removed voter keeps working at first, and is
+// fenced when the next leader stops.
+fn redirect_brokers(contacts: &[(i32, Contact)], voters: &[i32]) -> Vec<Fix> {
+    let mut steps = Vec::new();
+    for key in [BOOTSTRAP_SERVERS_KEY, STATIC_VOTERS_KEY] {
+        let lost = contacts.iter().filter(|(_, contact)| *contact == Contact::Lost { key });
+        let brokers = BTreeSet::from_iter(lost.map(|(broker, _)| broker));
+        if brokers.is_empty() {
+            continue;
+        }
+
+        let them = if brokers.len() == 1 { "it" } else { "them one at a time" };
+        steps.push(Fix::new(format!(
+            "make sure that {key} lists {} on {}, and restart {them}",
+            join_all_with_noun("voter", voters),
+            join_all_with_noun("broker", &Vec::from_iter(brokers))
+        )));
+    }
+    steps
 }
 
 impl VoterChanges<'_> {
@@ -131,6 +153,7 @@ impl VoterChanges<'_> {
 
         let is_broker = self.cluster.brokers.contains_key(&id);
         let mut steps = vec![self.check_other_voters(id, &others)];
+        steps.extend(self.prepare_stop(&[id]));
         if is_broker && self.has_replicas(id) {
             steps.push(Fix::new(format!(
                 "move all replicas away from node {id} with kafka-reassign-partitions.sh, because \
@@ -177,13 +200,14 @@ impl VoterChanges<'_> {
         };
 
         // It had to be stopped before it was decommissioned, and a start would have undone that.
-        let is_marked = self.cluster.controllers.get(&id).is_some_and(|it| it.decommissioned);
+        let is_marked = self.is_decommissioned(id);
         let stop_first = if is_stopped || is_marked { None } else { Some(self.describe_stop(id)) };
         let command = command.command(&self.endpoints_without(id));
         FixAction::Retire { verb, node: format!("controller {id}"), stop_first, command }.into()
     }
 
     /// The instruction that ends a controller which is no voter. Its node may go on as a broker.
+    /// It needs [`Self::prepare_stop`] first.
     pub(crate) fn describe_stop(self, id: i32) -> String {
         let mut text = if self.cluster.brokers.contains_key(&id) {
             format!("make sure that node {id} no longer runs as a controller")
@@ -193,27 +217,58 @@ impl VoterChanges<'_> {
         if self.auto_join(id) == AutoJoin::Enabled {
             text += ", check that auto-join has not made it a voter again";
         }
-
-        let brokers = self.brokers_that_depend_on(id);
-        if brokers.is_empty() {
-            return text;
-        }
-        let names = join_with_noun("broker", &brokers);
-        let pace = if brokers.len() > 1 { ", one at a time," } else { "" };
-        format!("restart {names}{pace} with the voters in {BOOTSTRAP_SERVERS_KEY}. Then {text}")
+        text
     }
 
-    /// The brokers whose files list controller `id`, and no voter.
-    fn brokers_that_depend_on(self, id: i32) -> Vec<i32> {
-        let files = Vec::from_iter(self.files);
-        let mut brokers = Vec::new();
-        for file in self.files {
-            let listed = only_listed_non_voters(self.image, &files, file).unwrap_or_default();
-            if listed.contains(&id) {
-                brokers.extend(file.node_id());
-            }
+    /// The steps that come before these controllers are stopped for good, so that no broker depends
+    /// on them. A decommissioned one has been stopped already.
+    pub(crate) fn prepare_stop(self, ids: &[i32]) -> Vec<Fix> {
+        if ids.is_empty() {
+            return Vec::new();
         }
-        brokers
+        let mut voters = self.voters();
+        let is_voter_leaving = voters.iter().any(|id| ids.contains(id));
+        voters.retain(|id| !ids.contains(id));
+
+        let contacts = self.broker_contacts(&QuorumRoutes::new(self.image, self.files), ids);
+        let mut steps = redirect_brokers(&contacts, &voters);
+
+        // While a voter still runs, a broker's file may have been edited without a restart.
+        let is_unconfirmed = contacts.iter().any(|(_, contact)| *contact == Contact::Unknown)
+            || (is_voter_leaving && steps.is_empty() && !contacts.is_empty());
+        let may_run = is_voter_leaving || !ids.iter().all(|id| self.is_decommissioned(*id));
+        if self.cluster.live_voters.is_some() && is_unconfirmed && may_run {
+            steps.push(Fix::new(format!(
+                "make sure that each broker was started with {} in {BOOTSTRAP_SERVERS_KEY}",
+                join_all_with_noun("voter", &voters)
+            )));
+        }
+        steps
+    }
+
+    /// The steps that come before the voters are restarted one at a time.
+    pub(crate) fn prepare_restarts(self) -> Vec<Fix> {
+        let routes = QuorumRoutes::new(self.image, self.files);
+        let voters = self.voters();
+        let mut contacts = self.broker_contacts(&routes, &[]);
+        for voter in voters.iter().filter(|id| self.cluster.controllers.contains_key(id)) {
+            contacts.extend(self.broker_contacts(&routes, &[*voter]));
+        }
+        redirect_brokers(&contacts, &voters)
+    }
+
+    /// For each broker outside the quorum, once `ids` and the voters that left earlier are gone.
+    fn broker_contacts(self, routes: &QuorumRoutes<'_>, ids: &[i32]) -> Vec<(i32, Contact)> {
+        let voters = BTreeSet::from_iter(self.voters());
+        let mut stopped = routes.voters() - &voters;
+        stopped.extend(ids);
+
+        let brokers = self.cluster.brokers.keys().filter(|id| !voters.contains(id));
+        brokers.map(|&id| (id, routes.contact_without(id, &stopped))).collect()
+    }
+
+    fn is_decommissioned(self, id: i32) -> bool {
+        self.cluster.controllers.get(&id).is_some_and(|it| it.decommissioned)
     }
 
     fn check_other_voters(self, id: i32, others: &[i32]) -> Fix {
@@ -238,15 +293,6 @@ impl VoterChanges<'_> {
 
     fn remove_dynamic_voter(self, id: i32) -> Vec<Fix> {
         let mut steps = Vec::new();
-        // Checked with Kafka 4.4.0: a broker that lists only this voter keeps working at first, and
-        // is fenced when the next leader stops.
-        if !self.brokers_outside_quorum(id).is_empty() {
-            steps.push(Fix::new(format!(
-                "make sure that each broker was started with a voter other than {id} in \
-                 {BOOTSTRAP_SERVERS_KEY}"
-            )));
-        }
-
         let auto_join = self.auto_join(id);
         let stops_first = self.stops_before_removal(id);
         if stops_first {

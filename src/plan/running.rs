@@ -122,7 +122,9 @@ impl WhatIf<'_> {
             return Some("the cluster would lose its quorum".to_owned());
         }
 
-        let worst = outage.affected_partitions.first()?;
+        let Some(worst) = outage.affected_partitions.first() else {
+            return outage.describe_cut_off();
+        };
         let name = format!("{}-{}", worst.topic.name(), worst.partition.id());
         Some(match worst.impact {
             Impact::UncleanElection => format!("{name} would lose messages"),

@@ -133,14 +133,6 @@ pub(crate) fn run(
         UpgradeType::SafeDowngrade
     };
 
-    if matches!(args.kafka, Some(KafkaVariantArg::Stock)) && !args.decommission.is_empty() {
-        return Err(usage_error(
-            "stock Kafka cannot decommission a controller. To get an upgrade past its \
-             registration, register it again from a temporary node. For the steps, run this with a \
-             target release and without --decommission, once it is no longer a voter",
-        ));
-    }
-
     let mut request = Request::parse(&args.targets, kind).map_err(usage_error)?;
     request.reveals_secrets = global.reveal;
     request

@@ -30,8 +30,9 @@ use std::path::PathBuf;
 /// roles. The metadata has racks only for brokers, so list a rack's controllers too.
 ///
 /// Exits with 1 if partitions would go offline, fall under min ISR or lose messages written with
-/// acks=all, or if the quorum would lose its majority; without a PART, if that is so for any one
-/// broker. If the cluster was shut down, its state before the shutdown is used.
+/// acks=all, if the quorum would lose its majority, or if a node could be cut off from it; without
+/// a PART, if that is so for any one broker. If the cluster was shut down, its state before the
+/// shutdown is used.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:

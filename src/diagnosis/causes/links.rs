@@ -21,7 +21,7 @@ const CAUSAL_LINKS: &[CausalLink] = {
         (
             &[Code::SERVER_PROPERTIES, Code::LOST_MAJORITY, Code::LEADER_WITHOUT_FOLLOWERS],
             &[Code::FAILED_ELECTIONS],
-            always,
+            |cause, _| cause.needs_action(),
         ),
         (
             &[Code::BROKER_DOWN, Code::UNREGISTERED_BROKER],

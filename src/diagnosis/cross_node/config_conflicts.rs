@@ -5,6 +5,7 @@ use crate::kafka::hosts::is_loopback;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::model::effective_configs::configured_listeners;
+use crate::model::nodes::quorum_routes::{Destination, QuorumRoutes, Route};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
@@ -25,14 +26,25 @@ pub(in crate::diagnosis) struct Conflict {
 }
 
 /// The first conflict of each kind on each node.
-pub(in crate::diagnosis) fn find_conflicts(image: &Image, files: &[NodeFile<'_>]) -> Vec<Conflict> {
+pub(in crate::diagnosis) fn find_conflicts(
+    image: &Image,
+    routes: &QuorumRoutes<'_>,
+    files: &[NodeFile<'_>],
+) -> Vec<Conflict> {
     let mut conflicts = Vec::new();
-    for check in [check_controller_protocol, check_heartbeat, check_default_log_dir] {
+    for file in files {
+        conflicts.extend(check_controller_protocol(routes, *file));
+    }
+    if files.len() < 2 {
+        return conflicts;
+    }
+
+    for check in [check_heartbeat, check_default_log_dir] {
         for file in files {
             conflicts.extend(files.iter().find_map(|other| check(*file, *other)));
         }
     }
-    conflicts.extend(check_voter_hosts(image, files));
+    conflicts.extend(check_voter_hosts(routes, files));
 
     let addresses: Vec<_> = files.iter().filter_map(|file| inter_broker_address(*file)).collect();
     for (index, address) in addresses.iter().enumerate() {
@@ -50,50 +62,18 @@ fn is_hidden(file: &ServerProperties, key: &str) -> bool {
     })
 }
 
-/// While the protocol is being changed, controllers offer both.
-// Kafka: KafkaRaftManager.buildNetworkClient connects with the first of controller.listener.names.
 fn check_controller_protocol(
+    routes: &QuorumRoutes<'_>,
     (id, file): NodeFile<'_>,
-    (controller, controller_file): NodeFile<'_>,
 ) -> Option<Conflict> {
-    if !controller_file.is_controller() {
-        return None;
-    }
-    let offered = controller_protocols(controller_file)?;
-    let used = *controller_protocols(file)?.first()?;
-    if offered.is_empty() || offered.contains(&used) {
-        return None;
-    }
-    let offered = offered.join(" or ");
+    let conflict = routes.protocol_conflict(file)?;
     Some(Conflict {
         node: id,
         key: PROTOCOL_MAP,
-        summary: format!(
-            "node {id} connects with {used}, but controller {controller} expects {offered}"
-        ),
+        summary: format!("node {id} {}", conflict.describe()),
         effect: "they would not be able to connect to each other",
         fix: "use the same security protocol for the controller listener on every node",
     })
-}
-
-/// The protocol of each controller listener, if all are known.
-fn controller_protocols(file: &ServerProperties) -> Option<Vec<&'static str>> {
-    let mut protocols = Vec::new();
-    for name in file.get_list(CONTROLLER_NAMES)? {
-        if file.get(PROTOCOL_MAP).is_some() {
-            protocols.push(parse_protocol(file.listener_protocol(name)?)?);
-        } else if is_masked_or_from_provider(Some(name)) {
-            return None;
-        } else {
-            protocols.push(parse_protocol(name).unwrap_or("PLAINTEXT"));
-        }
-    }
-    Some(protocols)
-}
-
-fn parse_protocol(text: &str) -> Option<&'static str> {
-    let protocols = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
-    protocols.into_iter().find(|protocol| protocol.eq_ignore_ascii_case(text.trim()))
 }
 
 // Kafka: KafkaConfig only logs this, since the timeout that counts is that of the controller.
@@ -145,25 +125,24 @@ fn check_default_log_dir(
 
 /// A host may have several names. One is suspect only if the voter itself and other brokers agree
 /// on another.
-fn check_voter_hosts(image: &Image, files: &[NodeFile<'_>]) -> Vec<Conflict> {
-    // A dynamic quorum has the addresses in its log.
-    if image.quorum().voters().is_some() {
-        return Vec::new();
-    }
-
+fn check_voter_hosts(routes: &QuorumRoutes<'_>, files: &[NodeFile<'_>]) -> Vec<Conflict> {
     let mut brokers_by_voter: BTreeMap<i32, Vec<_>> = BTreeMap::new();
     for &(broker, file) in files.iter().filter(|(_, file)| !file.is_controller()) {
-        for (voter, host) in voter_hosts(file) {
-            brokers_by_voter.entry(voter).or_default().push((broker, host));
+        for route in routes.static_list(file).into_iter().flat_map(|list| list.routes) {
+            let Some(voter) = route.voter else { continue };
+            brokers_by_voter.entry(voter).or_default().push((broker, route));
         }
     }
 
     let mut conflicts = BTreeMap::new();
     for (voter, brokers) in brokers_by_voter {
-        let known = hosts_of_voter(image, files, voter);
-        let is_known = |host: &str| known.iter().any(|it| it.eq_ignore_ascii_case(host));
-        let Some((_, right)) = brokers.iter().find(|(_, host)| is_known(host)) else { continue };
-        for (broker, wrong) in brokers.iter().filter(|(_, host)| !is_known(host)) {
+        let known = brokers.iter().find(|(_, it)| it.destination == Destination::Controller(voter));
+        let Some((_, Route { host: right, .. })) = known else { continue };
+        for (broker, route) in &brokers {
+            let wrong = &route.host;
+            if !route.is_unknown() || wrong == right {
+                continue;
+            }
             conflicts.entry(*broker).or_insert_with(|| Conflict {
                 node: *broker,
                 key: STATIC_VOTERS_KEY,
@@ -176,29 +155,6 @@ fn check_voter_hosts(image: &Image, files: &[NodeFile<'_>]) -> Vec<Conflict> {
         }
     }
     conflicts.into_values().collect()
-}
-
-/// The ID and the host of each entry of controller.quorum.voters.
-fn voter_hosts(file: &ServerProperties) -> Vec<(i32, &str)> {
-    if is_hidden(file, STATIC_VOTERS_KEY) {
-        return Vec::new();
-    }
-    let entries = file.addresses(STATIC_VOTERS_KEY);
-    entries.filter_map(|(id, host, _)| Some((id?.parse().ok()?, host))).collect()
-}
-
-/// The hosts that a voter has registered, or lists for itself.
-fn hosts_of_voter(image: &Image, files: &[NodeFile<'_>], voter: i32) -> Vec<String> {
-    let mut hosts = Vec::new();
-    if let Some(controller) = image.cluster().controllers().get(&voter) {
-        let registered = image.records().listener_addresses(controller.registration);
-        hosts.extend(registered.into_iter().map(|(host, _)| host));
-    }
-    if let Some((_, file)) = files.iter().find(|(id, _)| *id == voter) {
-        let entries = voter_hosts(file).into_iter().filter(|(id, _)| *id == voter);
-        hosts.extend(entries.map(|(_, host)| host.to_owned()));
-    }
-    hosts
 }
 
 /// Finds the brokers that lack a listener which most brokers advertise. One that only a few have

@@ -19,6 +19,7 @@ use crate::kafka::configs::checks::Settings;
 use crate::kafka::releases::{NEWEST_RELEASE, Release};
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_config};
 use crate::log::{Log, STATIC_VOTERS_KEY, ServerProperties};
+use crate::model::nodes::quorum_routes::QuorumRoutes;
 use itertools::Itertools as _;
 use serde::Serialize;
 use std::cmp::Reverse;
@@ -171,9 +172,9 @@ fn check_addresses_of_files(
     image: &Image,
     all_files: &[ServerProperties],
 ) -> Vec<Problem> {
-    let all_files = Vec::from_iter(all_files);
+    let routes = QuorumRoutes::new(image, all_files);
     let mut problems: Vec<Problem> = Vec::new();
-    for found in files.iter().filter_map(|file| check_addresses(image, &all_files, file)) {
+    for found in files.iter().filter_map(|file| check_addresses(image, &routes, file)) {
         let Some(same) = problems.iter_mut().find(|known| known.is_same_fault(&found)) else {
             problems.push(found);
             continue;

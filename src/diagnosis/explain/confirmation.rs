@@ -269,6 +269,10 @@ fn is_about_other_objects(problem: &Problem, subjects: &Subjects, image: &Image)
 /// One code covers many settings, so the setting has to agree too.
 fn is_about_other_config(problem: &Problem, message: &KnownMessage, subjects: &Subjects) -> bool {
     if [Code::SERVER_PROPERTIES, config_mismatch::RULE.code()].contains(&problem.code) {
+        // A setting that only gets a note causes no error by itself.
+        if problem.severity == Severity::Info {
+            return true;
+        }
         // Such a message is about the node as a whole.
         if message.settings.is_empty() && message.checks.is_empty() && subjects.config.is_none() {
             return false;

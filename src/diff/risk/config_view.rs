@@ -7,9 +7,10 @@ use crate::kafka::configs::{self, ConfigKey, ConfigReader, Scope};
 use crate::log::ServerProperties;
 use crate::model::effective_configs::{ConfigLink, ConfigSource, DynamicEdits};
 use crate::model::known::{Known, KnownImage, KnownTopic};
+use crate::model::nodes::quorum_routes::QuorumRoutes;
 use std::borrow::Cow;
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 type ConfigOnNode = (&'static str, i32);
 
@@ -62,6 +63,7 @@ pub(super) struct ConfigView<'a> {
     pub(super) image: KnownImage<'a>,
     pub(super) files: &'a [ServerProperties],
     edits: DynamicEdits,
+    quorum_routes: OnceLock<Known<QuorumRoutes<'a>>>,
     /// By topic config and node. Every topic asks for the same few values.
     inherited: Mutex<HashMap<ConfigOnNode, Known<Arc<Resolved>>>>,
     /// By topic config.
@@ -74,6 +76,7 @@ impl<'a> ConfigView<'a> {
             image,
             files,
             edits: DynamicEdits::new(),
+            quorum_routes: OnceLock::new(),
             inherited: Mutex::default(),
             default_groups: Mutex::default(),
         }
@@ -156,6 +159,11 @@ impl<'a> ConfigView<'a> {
             ConfigReader::Controllers => file.is_only_broker(),
             _ => false,
         }
+    }
+
+    pub(super) fn quorum_routes(&self) -> Known<&QuorumRoutes<'a>> {
+        let routes = self.quorum_routes.get_or_init(|| self.image.quorum_routes(self.files));
+        routes.as_ref().map_err(Clone::clone)
     }
 
     /// The `server.properties` that was given for a node.

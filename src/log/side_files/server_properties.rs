@@ -142,6 +142,20 @@ impl ServerProperties {
         Some(String::from_utf16_lossy(&units).trim_start_matches('\u{feff}').to_owned())
     }
 
+    /// A single setting of a node whose file is not at hand.
+    pub(crate) fn excerpt(node: i32, key: &str, value: Option<&str>) -> Self {
+        let mut file = Self {
+            path: Path::new("").into(),
+            properties: BTreeMap::new(),
+            is_utf16: false,
+            has_original_lines: false,
+            is_known_complete: false,
+        };
+        file.edit("node.id", Some(&node.to_string()));
+        file.edit(key, value);
+        file
+    }
+
     /// Sets a key in memory, or with `None` removes it.
     pub(crate) fn edit(&mut self, key: &str, value: Option<&str>) {
         self.has_original_lines = false;

@@ -5,7 +5,9 @@ use crate::base::ids::Uuid;
 use crate::image::rewind::Key;
 use crate::image::{Broker, FieldSet};
 use crate::kafka::releases::ReleaseRange;
+use crate::log::ServerProperties;
 use crate::model::availability::describe_absence;
+use crate::model::nodes::quorum_routes::QuorumRoutes;
 use crate::model::nodes::{BrokerPhase, possible_releases};
 use crate::model::{Id, Kind, Object, find_data_in_image};
 use crate::record::Text;
@@ -121,6 +123,13 @@ impl<'a> KnownImage<'a> {
     pub(crate) fn controller_ids(self) -> Known<impl Iterator<Item = i32>> {
         self.require_all(Kind::Controller)?;
         Ok(self.image.cluster().controllers().keys().copied())
+    }
+
+    /// Which voters the nodes reach with these files.
+    pub(crate) fn quorum_routes(self, files: &'a [ServerProperties]) -> Known<QuorumRoutes<'a>> {
+        self.require_all(Kind::Controller)?;
+        self.require_object(|| Key::Voters)?;
+        Ok(QuorumRoutes::new(self.image, files))
     }
 
     /// 0 for a static quorum, which does not list its voters.

@@ -6,6 +6,7 @@ mod config_route;
 mod controllers;
 pub(crate) mod feature_update;
 mod node_history;
+pub(crate) mod quorum_routes;
 mod releases;
 mod role;
 

@@ -18,6 +18,8 @@ use std::fmt;
 use std::sync::Arc;
 
 const MAX_EVENTS_PER_NODE: usize = 64;
+/// A real log has a few, but a compressed batch can list millions.
+const MAX_CONTROLLER_ADDRESSES: usize = 10_000;
 
 /// When something happened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -91,6 +93,8 @@ pub struct NodeHistory {
     pub(crate) controller_events: BTreeMap<i32, VecDeque<(ControllerEvent, EventTime)>>,
     /// The last registration that each controller wrote itself.
     last_self_registrations: BTreeMap<i32, RecordRef>,
+    /// The last controller with each host and port, in a registration or in a voter set.
+    pub(super) controller_addresses: BTreeMap<(String, u16), i32>,
     pub(super) voters: BTreeSet<NodeId>,
     has_dynamic_quorum: bool,
     /// The winner of each election, and its time.
@@ -108,6 +112,7 @@ impl NodeHistory {
             log: Arc::clone(&log),
             controller_events: BTreeMap::new(),
             last_self_registrations: BTreeMap::new(),
+            controller_addresses: BTreeMap::new(),
             voters: BTreeSet::new(),
             has_dynamic_quorum: false,
             leader_changes: Vec::new(),
@@ -168,6 +173,12 @@ impl NodeHistory {
 
     fn add_controller_event(&mut self, controller: i32, event: ControllerEvent, since: EventTime) {
         push_bounded(self.controller_events.entry(controller).or_default(), (event, since));
+    }
+
+    fn add_controller_address(&mut self, controller: i32, address: (String, u16)) {
+        if self.controller_addresses.len() < MAX_CONTROLLER_ADDRESSES {
+            self.controller_addresses.insert(address, controller);
+        }
     }
 
     fn set_voters(&mut self, voters: BTreeSet<NodeId>, mut since: EventTime) {
@@ -249,6 +260,9 @@ impl Observer for &mut NodeHistory {
                 self.track_static_configs(*id, record)
             }
             Change::Controller { id, before, after } => {
+                for address in RecordResolver::from_log(&log).listener_addresses(record) {
+                    self.add_controller_address(*id, address);
+                }
                 let [before, after] = [before, after]
                     .map(|side| side.as_ref().map(|known| known.decommission_record.is_some()));
                 if after == Some(false) {
@@ -265,6 +279,12 @@ impl Observer for &mut NodeHistory {
             }
             Change::Voters { after, .. } => {
                 self.has_dynamic_quorum = true;
+                for voter in &after.voters {
+                    for endpoint in &voter.endpoints {
+                        let address = (endpoint.host.to_string(), endpoint.port);
+                        self.add_controller_address(voter.id.0, address);
+                    }
+                }
                 let voters = || after.voters.iter().map(|voter| voter.id).collect();
                 since().into_iter().for_each(|since| self.set_voters(voters(), since));
             }

@@ -223,10 +223,30 @@ impl Adviser<'_> {
             }
         }
 
-        let mut steps: Vec<UpgradeStep> = fixes.into_iter().map(UpgradeStep::from).collect();
+        let first = self.prepare_brokers(&tasks).into_iter().chain(fixes);
+        let mut steps: Vec<UpgradeStep> = first.map(UpgradeStep::from).collect();
         for (task, nodes) in &tasks {
             steps.extend(self.task_steps(*task, nodes, needed_release));
         }
+        steps
+    }
+
+    /// The steps that keep the brokers in contact with the quorum while `tasks` stop controllers.
+    fn prepare_brokers(&self, tasks: &BTreeMap<NodeTask, Vec<BlockingNode>>) -> Vec<Fix> {
+        let mut steps = Vec::new();
+        let mut upgraded = tasks.get(&NodeTask::Upgrade).into_iter().flatten();
+        if upgraded.any(|node| !matches!(node, BlockingNode::Broker(_))) {
+            steps = self.voter_changes().prepare_restarts();
+        }
+
+        let mut retired = Vec::new();
+        for task in
+            [NodeTask::RegisterAgain, NodeTask::UnregisterController, NodeTask::Decommission]
+        {
+            retired.extend(tasks.get(&task).into_iter().flatten().filter_map(|node| node.id()));
+        }
+        steps.extend(self.voter_changes().prepare_stop(&retired));
+        steps.dedup();
         steps
     }
 
@@ -259,7 +279,7 @@ impl Adviser<'_> {
             }
             (NodeTask::RegisterAgain, Some(release)) => {
                 let ids: Vec<i32> = nodes.iter().filter_map(|node| node.id()).collect();
-                return Vec::from_iter(register_again(self.image, self.cluster, &ids, release));
+                return Vec::from_iter(register_again(self.voter_changes(), &ids, release));
             }
             (NodeTask::StartToRegister, Some(release)) => {
                 let registers = if nodes.len() == 1 { "it registers" } else { "they register" };
@@ -334,10 +354,25 @@ impl Adviser<'_> {
             return Vec::new();
         }
 
-        let retired =
-            self.cluster.controllers.keys().filter(|id| self.cluster.is_former_voter(**id));
-        let retired: Vec<_> = retired.map(|id| BlockingNode::Controller(*id)).collect();
-        self.removal_fixes(NodeTask::UnregisterController, &retired)
+        let ids = self.retired_controllers();
+        let mut steps = self.voter_changes().prepare_stop(&ids);
+        let nodes = Vec::from_iter(ids.into_iter().map(BlockingNode::Controller));
+        steps.extend(self.removal_fixes(NodeTask::UnregisterController, &nodes));
+        steps
+    }
+
+    fn retired_controllers(&self) -> Vec<i32> {
+        let registered = self.cluster.controllers.keys().copied();
+        registered.filter(|id| self.cluster.is_former_voter(*id)).collect()
+    }
+
+    /// Several steps may stop a retired controller, but the brokers only need new addresses once.
+    pub(super) fn drop_repeated_preparations(&self, steps: &mut Vec<UpgradeStep>) {
+        for fix in self.voter_changes().prepare_stop(&self.retired_controllers()) {
+            let Some(first) = steps.iter().position(|step| step.fix == fix) else { continue };
+            let later = steps.split_off(first + 1);
+            steps.extend(later.into_iter().filter(|step| step.fix != fix));
+        }
     }
 
     /// A command for each of the first few nodes.
@@ -395,6 +430,27 @@ impl Adviser<'_> {
             return steps;
         }
 
+        let changes = self.voter_changes();
+        let static_voters = &self.cluster.static_voters;
+        let is_listed = static_voters.ids.contains(&id);
+        let is_voter = self.cluster.is_live_voter(id);
+        if is_voter {
+            // Patched Kafka refuses to decommission a controller that its own list still has.
+            let is_list_needed_but_unknown = static_voters.source == VoterSource::Unknown
+                && kind == RetirementKind::Decommission
+                && outcome != RetirementOutcome::NeedsPatch;
+            steps.extend(changes.remove_voter(id, is_listed || is_list_needed_but_unknown));
+        } else {
+            steps.extend(changes.prepare_stop(&[id]));
+            if is_listed {
+                steps.push(VoterChanges::remove_from_unused_list(id));
+            }
+        }
+
+        if outcome == RetirementOutcome::NeedsPatch {
+            steps.extend(self.retire_without_patch(id, is_voter));
+            return steps;
+        }
         if kind == RetirementKind::Decommission
             && let Some(release) = self.cluster.newest_release()
             && release < FIRST_PATCHED_RELEASE
@@ -405,20 +461,29 @@ impl Adviser<'_> {
             )));
         }
 
-        let changes = self.voter_changes();
-        let static_voters = &self.cluster.static_voters;
-        let is_listed = static_voters.ids.contains(&id);
-        let is_voter = self.cluster.is_live_voter(id);
-        if is_voter {
-            // Patched Kafka refuses to decommission a controller that its own list still has.
-            let is_list_needed_but_unknown = static_voters.source == VoterSource::Unknown
-                && kind == RetirementKind::Decommission;
-            steps.extend(changes.remove_voter(id, is_listed || is_list_needed_but_unknown));
-        } else if is_listed {
-            steps.push(VoterChanges::remove_from_unused_list(id));
-        }
         if outcome != RetirementOutcome::Unchanged {
             steps.push(changes.retire(kind, id, is_voter));
+        }
+        steps
+    }
+
+    /// What stock Kafka can do about a controller that has left the quorum.
+    fn retire_without_patch(&self, id: i32, is_stopped: bool) -> Vec<Fix> {
+        let changes = self.voter_changes();
+        let is_registered = self.cluster.controllers.contains_key(&id);
+        if is_registered && self.cluster.metadata_version >= Some(CONTROLLER_UNREGISTRATION) {
+            return vec![changes.retire(RetirementKind::Unregister, id, is_stopped)];
+        }
+
+        let mut steps = Vec::new();
+        if !is_stopped {
+            steps.push(Fix::new(changes.describe_stop(id)));
+        }
+        if is_registered && self.request.changes.is_empty() {
+            steps.push(Fix::new(format!(
+                "before the next upgrade, run `kraftlens preflight` with the target release. \
+                 Controller {id} stays registered, and could block it"
+            )));
         }
         steps
     }

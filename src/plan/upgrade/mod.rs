@@ -396,7 +396,7 @@ pub(crate) fn preflight(
     let mut retirements = Vec::new();
     let mut steps = Vec::new();
     for &(kind, id) in &request.retirements {
-        let retirement = Retirement::decide(kind, id, &mut cluster);
+        let retirement = Retirement::decide(kind, id, variants, &mut cluster);
         let adviser = Adviser { image, cluster: &prepared, request, endpoints, files };
         steps.extend(adviser.retirement_steps(&retirement).into_iter().map(UpgradeStep::from));
         retirement.carry_out(&mut prepared);
@@ -449,6 +449,7 @@ pub(crate) fn preflight(
         preflight.add_wait_before_upgrade(copies);
         let configured = ConfiguredCluster::new(state, files);
         preflight.steps.extend(preflight.feature_update_steps(&adviser, configured));
+        adviser.drop_repeated_preparations(&mut preflight.steps);
         preflight.add_wait_before_rollback(copies);
         preflight.add_note_on_possibly_new(&adviser, &overrides.new_or_retired_controllers);
     }

@@ -24,11 +24,11 @@ const ADDRESS: &str = "HOST:9093";
 /// The step that registers each of these controllers again, from a node of the newest release. The
 /// `needed` one would do for now, but its registration would block the next upgrade again.
 pub(super) fn register_again(
-    image: &Image,
-    cluster: &ClusterFeatures,
+    changes: VoterChanges<'_>,
     ids: &[i32],
     needed: Release,
 ) -> Option<UpgradeStep> {
+    let VoterChanges { image, cluster, .. } = changes;
     let (&id, others) = ids.split_first()?;
     let is_dynamic = cluster.live_voters.is_some();
     let cluster_id = image.log().side_files().cluster_id().unwrap_or("CLUSTER_ID");
@@ -41,7 +41,7 @@ pub(super) fn register_again(
     // Kafka: ControllerRegistrationManager.
     let stop = Fix::new("stop it when it logs \"Our registration has been persisted\"");
     // Two processes with one ID overwrite each other's registration over and over.
-    let stop_old = Fix::new(VoterChanges { image, cluster, files: &[] }.describe_stop(id));
+    let stop_old = Fix::new(changes.describe_stop(id));
     let mut steps = vec![
         stop_old.into(),
         UpgradeStep { file: Some(config_file(image, cluster, id)), ..create.into() },

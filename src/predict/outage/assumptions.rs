@@ -19,6 +19,10 @@ pub struct OutageAssumptions {
     /// The brokers that lose a log directory, and that halt if it holds their metadata log.
     #[cfg_attr(test, schemars(with = "Vec<i32>"))]
     pub metadata_elsewhere: BTreeSet<i32>,
+    /// The brokers that are assumed to reach the remaining voters: their server.properties was not
+    /// given, or has addresses of no known node. Empty unless a voter fails.
+    #[cfg_attr(test, schemars(with = "Vec<i32>"))]
+    pub reach_other_voters: BTreeSet<i32>,
 }
 
 impl OutageAssumptions {
@@ -29,6 +33,7 @@ impl OutageAssumptions {
         }
         self.healthy_voters.extend(&other.healthy_voters);
         self.metadata_elsewhere.extend(&other.metadata_elsewhere);
+        self.reach_other_voters.extend(&other.reach_other_voters);
     }
 
     pub(super) fn limit_min_isr(&mut self, highest: usize) {

@@ -17,15 +17,20 @@ pub use readiness::Readiness;
 pub use service::ServingCluster;
 
 use crate::base::broker_map::BrokerMap;
+use crate::base::text::join_with_noun;
 use crate::image::{Partition, Topic};
 use crate::model::availability::LeaderCandidates;
 use crate::model::effective_configs::ConfigSource;
+use crate::model::nodes::quorum_routes::Contact;
 use foldhash::HashMap;
 use rayon::prelude::*;
 use serde::Serialize;
 use service::{Placement, Service};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+
+/// A real quorum has a handful, but a record can list so many that trying each would never end.
+const MAX_VOTERS: usize = 32;
 
 /// How a partition is affected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
@@ -88,6 +93,12 @@ pub struct Outage<'a> {
     pub failed: FailedComponents,
     /// The nodes among them that may not start again, because of a problem that `audit` shows.
     pub cannot_restart: Vec<i32>,
+    /// The other nodes that could lose contact with the quorum, going by their server.properties.
+    /// Such a broker is fenced, which the counts of partitions leave out.
+    pub could_be_cut_off: Vec<i32>,
+    /// The settings that are to blame for that.
+    #[serde(skip)]
+    pub(crate) cut_off_by: BTreeSet<&'static str>,
     /// How many partitions lose a replica.
     #[serde(rename = "touched")]
     pub partitions_losing_replica: u64,
@@ -148,11 +159,14 @@ impl<'a> Outage<'a> {
             highest_min_isr: None,
             healthy_voters: quorum.unconfirmed_voters_in_majority(),
             metadata_elsewhere: failed.brokers_that_may_halt.clone(),
+            reach_other_voters: BTreeSet::new(),
         };
-        Self {
+        let mut outage = Self {
             cluster: Arc::clone(cluster),
             failed: failed.clone(),
             cannot_restart: nodes.filter(|id| cluster.readiness.may_not_restart(*id)).collect(),
+            could_be_cut_off: Vec::new(),
+            cut_off_by: BTreeSet::new(),
             partitions_losing_replica: 0,
             already_offline: 0,
             counts_by_impact: BTreeMap::new(),
@@ -160,7 +174,55 @@ impl<'a> Outage<'a> {
             affected_partitions: Vec::new(),
             quorum,
             assumptions,
+        };
+        outage.find_cut_off_nodes();
+        outage
+    }
+
+    /// Any voter counts, because it may be the leader by the time it stops.
+    fn find_cut_off_nodes(&mut self) {
+        if !self.quorum.loses_voter() || self.loses_quorum() {
+            return;
         }
+        let mut stopped = &self.failed.controllers | &self.failed.brokers;
+        stopped.extend(&self.quorum.broken);
+
+        let brokers = self.cluster.image.cluster().brokers().values();
+        let mut nodes: BTreeSet<i32> = brokers.filter(|it| !it.fenced).map(|it| it.id).collect();
+        nodes.extend(&self.quorum.remaining);
+        for &node in nodes.difference(&stopped) {
+            match self.cluster.routes.contact_without(node, &stopped) {
+                Contact::Lost { key } => {
+                    self.could_be_cut_off.push(node);
+                    self.cut_off_by.insert(key);
+                }
+                Contact::Unknown if !self.cluster.routes.voters().contains(&node) => {
+                    self.assumptions.reach_other_voters.insert(node);
+                }
+                Contact::Unknown | Contact::Kept => {}
+            }
+        }
+    }
+
+    /// What the loss of each voter means for the other nodes. Partitions are left out.
+    pub(crate) fn of_each_voter(cluster: &Arc<ServingCluster<'a>>) -> BTreeMap<i32, Self> {
+        let mut outages = BTreeMap::new();
+        for voter in component::voter_ids(cluster.image).into_iter().take(MAX_VOTERS) {
+            let failed = FailedComponents { controllers: [voter].into(), ..Default::default() };
+            outages.insert(voter, Self::new(cluster, &failed));
+        }
+        outages
+    }
+
+    /// `broker 4 could be cut off from the quorum`, if any node could.
+    pub(crate) fn describe_cut_off(&self) -> Option<String> {
+        let ids = &self.could_be_cut_off;
+        if ids.is_empty() {
+            return None;
+        }
+        let has_voter = ids.iter().any(|id| self.quorum.all.contains(id));
+        let nodes = join_with_noun(if has_voter { "node" } else { "broker" }, ids);
+        Some(format!("{nodes} could be cut off from the quorum"))
     }
 
     /// Adds the partitions of later topics.
@@ -262,10 +324,11 @@ impl<'a> Outage<'a> {
         failed_complete_replicas.min(if self.cluster.is_elr_enabled { wanted } else { 1 })
     }
 
-    /// Whether partitions are harmed, the quorum is lost, or a node may not return.
+    /// Whether partitions are harmed, the quorum is lost, or a node may be cut off or not return.
     pub fn is_harmful(&self) -> bool {
         !self.affected_partitions.is_empty()
             || !self.cannot_restart.is_empty()
+            || !self.could_be_cut_off.is_empty()
             || self.loses_quorum()
             || self.quorum.is_at_risk()
     }

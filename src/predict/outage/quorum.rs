@@ -4,10 +4,10 @@
 use super::ServingCluster;
 use super::component::{FailedComponents, voter_ids};
 use crate::base::ids::NodeId;
-use crate::image::Image;
+use crate::model::nodes::quorum_routes::voter_set::find_shared_addresses;
 use crate::predict::outcome::count_votes;
 use serde::Serialize;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// The voters that an outage leaves.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -62,7 +62,7 @@ impl RemainingVoters {
             voters_with_unknown_rack: in_any_rack.collect(),
             not_seen: not_seen.collect(),
             behind: behind.collect(),
-            shared_address: find_shared_address(image),
+            shared_address: find_shared_addresses(image).into_iter().next().map(|it| it.address),
             all,
             remaining,
             broken,
@@ -83,7 +83,7 @@ impl RemainingVoters {
         self.remaining.iter().filter(|id| !self.broken.contains(id)).count()
     }
 
-    fn loses_voter(&self) -> bool {
+    pub(super) fn loses_voter(&self) -> bool {
         self.remaining.len() < self.all.len()
     }
 
@@ -111,19 +111,4 @@ fn may_have_stopped(voter: i32, cluster: &ServingCluster<'_>) -> bool {
         return false;
     }
     readiness.log_ends.get(&voter).is_some_and(|end| *end <= image.provenance().offset)
-}
-
-/// An address that several voters of a dynamic quorum have, as `host:port`. A static quorum
-/// connects to the addresses in its configuration.
-fn find_shared_address(image: &Image) -> Option<String> {
-    let mut owners = BTreeMap::new();
-    for voter in &image.quorum().voters()?.voters {
-        for endpoint in voter.endpoints.iter().filter(|it| !it.host.is_empty() && it.port != 0) {
-            let address = format!("{}:{}", endpoint.host, endpoint.port);
-            if *owners.entry(address.to_lowercase()).or_insert(voter.id) != voter.id {
-                return Some(address);
-            }
-        }
-    }
-    None
 }

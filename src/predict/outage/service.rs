@@ -14,6 +14,7 @@ use crate::model::availability::{
     required_isr_count,
 };
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
+use crate::model::nodes::quorum_routes::QuorumRoutes;
 use std::sync::Arc;
 
 /// A cluster as it runs, or as it would after a start.
@@ -23,6 +24,7 @@ pub struct ServingCluster<'a> {
     pub(super) readiness: Readiness,
     pub(crate) unclean_policy: UncleanElectionPolicy<'a>,
     pub(super) is_elr_enabled: bool,
+    pub(super) routes: QuorumRoutes<'a>,
     min_isr: MinIsrResolver<'a>,
     brokers: BrokerMap<RegisteredBroker>,
 }
@@ -45,6 +47,7 @@ impl<'a> ServingCluster<'a> {
             unclean_policy: UncleanElectionPolicy::from_files(image, files),
             is_elr_enabled: image.features().level(ELR_VERSION) > 0,
             min_isr: MinIsrResolver::from_configs(EffectiveConfigs::from_files(image, files)),
+            routes: QuorumRoutes::new(image, files),
             brokers: read_brokers(image),
         })
     }

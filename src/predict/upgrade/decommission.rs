@@ -1,5 +1,6 @@
 //! Requests to decommission or unregister a controller.
 
+use super::KafkaVariant;
 use super::cluster_features::{ClusterFeatures, VoterSource};
 use super::request::RetirementKind;
 use crate::kafka::levels::{
@@ -20,6 +21,8 @@ pub(crate) enum RetirementOutcome {
     Unchanged,
     /// Refused: metadata.version is below 3.7-IV0, or below 4.4-IV2 for unregistering.
     LevelTooLow,
+    /// Refused: stock Kafka cannot decommission a controller.
+    NeedsPatch,
     /// Refused: the id has no registration.
     NotRegistered,
     /// Refused: it is the active controller.
@@ -50,7 +53,12 @@ pub(crate) struct Retirement {
 impl Retirement {
     /// Decides a request, and applies it to `cluster` if Kafka accepts it.
     // Kafka: QuorumController.unregisterController and ClusterControlManager.unregisterController.
-    pub(crate) fn decide(kind: RetirementKind, id: i32, cluster: &mut ClusterFeatures) -> Self {
+    pub(crate) fn decide(
+        kind: RetirementKind,
+        id: i32,
+        variants: &[KafkaVariant],
+        cluster: &mut ClusterFeatures,
+    ) -> Self {
         use RetirementOutcome as Outcome;
         let level = cluster.metadata_version.unwrap_or(0);
         let needed = if kind == RetirementKind::Decommission {
@@ -68,9 +76,13 @@ impl Retirement {
         let is_only_broker = cluster.brokers.contains_key(&id)
             && !cluster.controllers.contains_key(&id)
             && !voter.unwrap_or(cluster.controllers.is_empty());
+        let lacks_patch =
+            kind == RetirementKind::Decommission && !variants.contains(&KafkaVariant::Patched);
 
         let outcome = match cluster.controllers.get(&id) {
             _ if is_only_broker => Outcome::NotRegistered,
+            None if lacks_patch && voter != Some(true) => Outcome::NotRegistered,
+            _ if lacks_patch => Outcome::NeedsPatch,
             _ if level < needed => Outcome::LevelTooLow,
             _ if cluster.active_controller.id() == Some(id) => Outcome::ActiveController,
             _ if is_static_voter && kind == RetirementKind::Decommission => Outcome::StaticVoter,
@@ -89,6 +101,7 @@ impl Retirement {
             }
             Outcome::NotRegistered if is_only_broker => "it is a broker".to_owned(),
             Outcome::NotRegistered => "no controller is registered with that ID".to_owned(),
+            Outcome::NeedsPatch => "that needs the patch for KAFKA-20295".to_owned(),
             Outcome::ActiveController => "it is the active controller".to_owned(),
             Outcome::StaticVoter => "it is in controller.quorum.voters".to_owned(),
             Outcome::Unknown => "it is a voter".to_owned(),
@@ -137,7 +150,10 @@ impl Retirement {
         if cluster.active_controller.id() == Some(self.id) {
             cluster.replace_leader();
         }
-        retire(self.id, cluster);
+        let can_unregister = cluster.metadata_version >= Some(CONTROLLER_UNREGISTRATION);
+        if can_unregister || self.outcome != RetirementOutcome::NeedsPatch {
+            retire(self.id, cluster);
+        }
     }
 
     /// Whether Kafka is known to refuse the request.

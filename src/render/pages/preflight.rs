@@ -149,6 +149,13 @@ impl PreflightPageBuilder<'_> {
         let retirements = &preflight.retirements;
         let headline = if preflight.is_incomplete {
             "Unknown: some records could not be applied, and they may change the answer.".to_owned()
+        } else if let Some(stock) =
+            retirements.iter().find(|it| it.outcome == RetirementOutcome::NeedsPatch)
+        {
+            format!(
+                "No: stock Kafka cannot decommission controller {}, but these steps retire it.",
+                stock.id
+            )
         } else if let Some(refused) = retirements.iter().find(|retirement| retirement.is_refused())
         {
             let Retirement { kind, id, message, outcome, .. } = refused;

@@ -54,7 +54,9 @@ pub(crate) fn each_outage_page(
 
     let mut rows = part_rows("Broker", brokers, describe_broker_outage);
     rows.extend(part_rows("Rack", racks, describe_impact));
-    rows.extend(brokers.first().map(|first| controllers_row(&first.quorum)));
+    if let Some(first) = brokers.first() {
+        rows.extend(controller_rows(first));
+    }
     page.paragraph(rows);
 
     let harms_partitions = |outage: &&Outage<'_>| !outage.affected_partitions.is_empty();
@@ -199,6 +201,32 @@ fn describe_broker_outage(outage: &Outage<'_>) -> String {
     text
 }
 
+/// Which voters can be shut down. `any` is any outage of the cluster.
+fn controller_rows(any: &Outage<'_>) -> Vec<Row> {
+    let mut rows = Vec::new();
+    let mut assumptions = OutageAssumptions::default();
+    for (voter, outage) in Outage::of_each_voter(&any.cluster) {
+        assumptions.merge(&outage.assumptions);
+        if let Some(harm) = outage.describe_cut_off() {
+            rows.push(Row::new(format!("Controller {voter}"), harm).with_tone(Tone::Warning));
+        }
+    }
+    if rows.is_empty() {
+        rows.push(controllers_row(&any.quorum));
+    }
+    rows.extend(assumed_contact_row(&assumptions));
+    rows
+}
+
+fn assumed_contact_row(assumptions: &OutageAssumptions) -> Option<Row> {
+    let ids = Vec::from_iter(&assumptions.reach_other_voters);
+    if ids.is_empty() {
+        return None;
+    }
+    let brokers = join_with_noun("broker", &ids);
+    Some(Row::new("Assumed", format!("{brokers} can reach the other voters if one stops")))
+}
+
 fn controllers_row(quorum: &RemainingVoters) -> Row {
     let voters = join_and(&quorum.all);
     let text = match quorum.all.len() {
@@ -235,6 +263,7 @@ pub(crate) fn describe_impact(outage: &Outage<'_>) -> String {
     } else if quorum.is_at_risk() {
         harms.push("the controllers may not elect a new leader".to_owned());
     }
+    harms.extend(outage.describe_cut_off());
     if !outage.cannot_restart.is_empty() {
         let nodes = join_with_noun("node", &outage.cannot_restart);
         harms.push(format!("{nodes} may not start again"));
@@ -375,6 +404,16 @@ pub(crate) fn outage_summary_rows(outage: &Outage<'_>) -> Vec<Row> {
         let leaders =
             leaders.map(|(broker, count)| format!("{} on broker {broker}", Thousands(*count)));
         rows.push(Row::new("New leaders", join_and(leaders)));
+    }
+    rows.extend(assumed_contact_row(&outage.assumptions));
+    if !outage.could_be_cut_off.is_empty() {
+        rows.push(Row::note("A broker that is cut off is fenced, and its replicas go offline."));
+        let text = format!(
+            "First change {} so that {} can reach every voter. This takes a restart.",
+            join_and(&outage.cut_off_by),
+            join_with_noun("node", &outage.could_be_cut_off)
+        );
+        rows.push(Row::prose("help:", text));
     }
     rows
 }

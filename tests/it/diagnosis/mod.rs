@@ -12,6 +12,8 @@ mod node_files;
 mod ordinary_day;
 #[cfg(feature = "cli")]
 mod partition_counts;
+#[cfg(feature = "cli")]
+mod quorum_routes;
 pub(crate) mod real_advice;
 #[cfg(feature = "cli")]
 mod removed_voters;

@@ -1,7 +1,7 @@
 //! `preflight` on the logs that Aiven's patch wrote, against what that cluster answered.
 
 use super::upgrade::answer;
-use crate::cli::{arg, items, kraftlens, only_cluster, run_json};
+use crate::cli::{arg, items, only_cluster, run_json};
 use crate::support::builder::{self, T};
 use crate::support::samples;
 use kraftlens::internal::kafka::features::supported_ranges;
@@ -132,10 +132,10 @@ fn later_steps_do_not_bring_a_retired_controller_back() {
 /// Its registration also blocks the level at which it could be unregistered.
 #[test]
 fn stock_kafka_is_sent_to_a_temporary_node_instead_of_a_later_level() {
-    let path = sample("still-listed");
-    let ran =
-        kraftlens(["preflight", arg(&path), "4.3", "--decommission", "3000", "--kafka", "stock"]);
-    assert!(ran.err.contains("temporary") && !ran.err.contains("4.4-IV2"), "{}", ran.err);
+    let plan = ask("still-listed", "4.3 --decommission 3000 --kafka stock");
+    assert_eq!(plan["retirements"][0]["outcome"], "needs-patch");
+    let steps = plan["steps"].to_string();
+    assert!(steps.contains("temporary") && !steps.contains("decommission-controller"), "{steps}");
 
     let plan = ask("blocked", "4.3 --kafka stock");
     assert!(plan["steps"].to_string().contains("temporary"), "{}", plan["steps"]);

@@ -1,6 +1,7 @@
 use crate::base::sort::sorted_by_key;
 use crate::diagnosis::rules::framework::*;
 use crate::log::ServerProperties;
+use crate::model::nodes::quorum_routes::voter_set::{SharedAddress, find_shared_addresses};
 
 pub(crate) const RULE: Rule = rule!("shared-endpoint", Severity::Warning, Check::State(check), {
     title: "Nodes that share an address",
@@ -46,7 +47,7 @@ impl AddressOwners {
 
 /// A broker listener that is advertised at the address of the node's own controller: its name, and
 /// the port that it listens on.
-pub(crate) fn find_advertised_controller_port(file: &ServerProperties) -> Option<(&str, u16)> {
+fn find_advertised_controller_port(file: &ServerProperties) -> Option<(&str, u16)> {
     let controller_names = file.get_list("controller.listener.names")?;
     let is_controller =
         |name: &str| controller_names.iter().any(|it| it.eq_ignore_ascii_case(name));
@@ -108,18 +109,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.set_severity(Severity::Error);
     }
     add_broker_fixes(context, &sharing.iter().copied().collect::<Vec<_>>(), violations);
-    let mut owners = AddressOwners::default();
     if let Some(set) = image.quorum().voters() {
         let mut shared = None;
-        for voter in &set.voters {
-            let addresses = voter.endpoints.iter().map(|e| (e.host.to_string(), e.port)).collect();
-            if let Some((address, (other, _))) =
-                owners.claim_and_find_conflict((voter.id.0, set.record), addresses)
-            {
-                let detail = format!("uses {address}, as does voter {other}");
-                violations.add(Id::Voter(voter.id.0), set.record, detail);
-                shared = Some(address);
-            }
+        for SharedAddress { voter, other, address } in find_shared_addresses(image) {
+            let detail = format!("uses {address}, as does voter {other}");
+            violations.add(Id::Voter(voter), set.record, detail);
+            shared = Some(address);
         }
         if let Some(address) = shared {
             report_shared_voter_address(context, &address, violations);
@@ -135,6 +130,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     // In a static quorum, only registrations contain addresses. Those of former voters do not
     // matter.
     let voters = image.quorum().voter_ids();
+    let mut owners = AddressOwners::default();
     for controller in
         image.cluster().controllers().values().filter(|node| voters.contains(&NodeId(node.id)))
     {

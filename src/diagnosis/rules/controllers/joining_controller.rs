@@ -65,10 +65,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
     let add = add_voters_fix(context, &ids);
     if !possibly_retired.is_empty() {
-        violations.add_fix_when(
-            "if you only started a retired controller to unblock an upgrade",
-            format!("stop {}", join_all_with_noun("controller", &possibly_retired)),
-        );
+        let mut steps = context.voter_changes().prepare_stop(&possibly_retired);
+        let names = join_all_with_noun("controller", &possibly_retired);
+        steps.push(Fix::new(format!("stop {names}")));
+        for step in steps {
+            let condition = "if you only started a retired controller to unblock an upgrade";
+            violations.add_fix_when(condition, step);
+        }
         violations.add_fix_when("if it is meant to vote, and has caught up", add);
     } else if have_caught_up {
         violations.add_fix(add);

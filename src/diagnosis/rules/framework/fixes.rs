@@ -111,8 +111,22 @@ pub(crate) fn add_retire_controller_fixes(
     } else {
         RetirementKind::Decommission
     };
+
+    let mut ids = Vec::new();
+    for object in violations.first_ids() {
+        if let Id::Controller(id) | Id::Voter(id) = object
+            && !context.image().quorum().voter_ids().contains(&NodeId(*id))
+        {
+            ids.push(*id);
+        }
+    }
+
+    let when = when.into();
+    for step in context.voter_changes().prepare_stop(&ids) {
+        violations.add_fix(step.when(when));
+    }
     violations.add_steps_per_controller(when, |id| {
-        if context.image().quorum().voter_ids().contains(&NodeId(id)) {
+        if !ids.contains(&id) {
             return Vec::new();
         }
         vec![context.voter_changes().retire(kind, id, false)]

@@ -6,6 +6,7 @@ use crate::kafka::releases::Release;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::effective_configs::{ConfigValue, MisplacedConfig, setting_name};
+use crate::model::nodes::quorum_routes::QuorumRoutes;
 
 pub(crate) const RULE: Rule = rule!("config-mismatch", Severity::Warning, Check::State(check), {
     title: "Settings in server.properties that do not fit the other nodes",
@@ -30,13 +31,15 @@ const TOKEN_SECRET_KEY: &str = "delegation.token.secret.key";
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     check_inter_broker_listener(context, violations);
-    if context.node_configs.len() < 2 {
+    if context.node_configs.is_empty() {
         return;
     }
 
     let files: Vec<_> = context.configs_by_node().filter(|(_, file)| file.is_complete()).collect();
+    let routes = QuorumRoutes::new(context.image(), context.node_configs);
+    let conflicts = find_conflicts(context.image(), &routes, &files);
     let mut fixes = Vec::new();
-    for Conflict { node, key, summary, effect, fix } in find_conflicts(context.image(), &files) {
+    for Conflict { node, key, summary, effect, fix } in conflicts {
         // A baseline accepts it only on this node.
         let subject =
             Subject::new(SubjectId::Setting(key.to_owned())).with_value(format!("node {node}"));
@@ -49,8 +52,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add_fix(fix);
     }
 
-    check_min_isr_of_new_cluster(context, violations);
-    report_misplaced(context, violations);
+    if context.node_configs.len() > 1 {
+        check_min_isr_of_new_cluster(context, violations);
+        report_misplaced(context, violations);
+    }
 }
 
 /// Once the cluster exists, shadowed-static-config reports the result.

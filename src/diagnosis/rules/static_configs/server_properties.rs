@@ -1,5 +1,4 @@
 use crate::base::problem::Fingerprint;
-use crate::diagnosis::rules::brokers::shared_endpoint::find_advertised_controller_port;
 use crate::diagnosis::rules::framework::*;
 use crate::image::BrokerList;
 use crate::image::Image;
@@ -8,6 +7,7 @@ use crate::kafka::configs::{BOOTSTRAP_SERVERS_KEY, SUPER_USERS_KEY};
 use crate::kafka::releases::Release;
 use crate::kafka::secrets::{is_masked_or_from_provider, redact_free_text};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties, file_name};
+use crate::model::nodes::quorum_routes::voter_set::{find_renamed_hosts, find_unserved_endpoint};
 use crate::predict::partition_dirs::assigned_directory;
 use std::hash::Hash;
 use std::path::Path;
@@ -16,11 +16,11 @@ pub(crate) const RULE: Rule = rule!("server-properties", Severity::Error, Check:
     title: "Mistakes in a node's server.properties",
     summary: SummaryTemplate::WithCount("setting(s) in server.properties {is|are} wrong"),
     meaning:
-        "With this server.properties the node would not start, or would not join the other voters. \
+        "As an error, this means that the node would not start, or would not join the quorum. \
          The file is checked as Kafka checks it, with Kafka's defaults \
          and without `--override` options, and is compared with the metadata. This is a warning if \
          only a setting is lost, or if the outcome depends on something else, such as a JAAS file, \
-         a plugin or the exact release.",
+         a plugin or the exact release. It is a note if a broker lists only some of the voters.",
     advice: "Correct the file. Do not format anything, and do not delete quorum-state.",
     kafka_references: "KafkaConfig.validateValues, QuorumConfig, KIP-853",
 });
@@ -117,7 +117,6 @@ fn compare_with_metadata(context: &Context<'_>, file: &ServerProperties) -> Vec<
     if knows_listeners {
         all.push(check_voter_listener(context, file));
     }
-    all.push(check_quorum_addresses(context, file));
     if knows_listeners && knows(&[BOOTSTRAP_SERVERS_KEY, STATIC_VOTERS_KEY]) {
         all.push(check_voter_hosts_in_file(context, file));
     }
@@ -334,40 +333,18 @@ fn check_voter_hosts_in_file(
     context: &Context<'_>,
     file: &ServerProperties,
 ) -> Option<Misconfiguration> {
-    // A single voter needs nobody else, and brokers may bootstrap through any name.
-    let voters = context.image().quorum().voters().filter(|set| set.voters.len() > 1)?;
-    if file.has_roles() && !file.is_controller() {
-        return None;
-    }
-    // One name cannot resolve to several controllers. That is for shared-endpoint to report.
-    let first_endpoints = voters.voters.iter().filter_map(|voter| voter.endpoints.first());
-    if !first_endpoints.map(|endpoint| (&endpoint.host, endpoint.port)).all_unique() {
-        return None;
-    }
-
-    let listed =
-        [BOOTSTRAP_SERVERS_KEY, STATIC_VOTERS_KEY, "advertised.listeners"].map(|key| file.get(key));
-    let listed: Vec<String> = listed.into_iter().flatten().map(str::to_lowercase).collect();
-    let hosts =
-        || voters.voters.iter().flat_map(|voter| &voter.endpoints).map(|endpoint| &endpoint.host);
-    let is_known = |host: &str| {
-        listed.iter().any(|text| text.contains(&host.to_lowercase()))
-            || file.get("listeners").is_some_and(|text| text.contains(host))
-    };
-    if listed.is_empty() || hosts().next().is_none() || hosts().any(|host| is_known(host)) {
-        return None;
-    }
+    let hosts = find_renamed_hosts(context.image(), file)?;
     Some(Misconfiguration::new(
         BOOTSTRAP_SERVERS_KEY,
         format!(
             "the voters look for each other at the addresses in the log, and none of these is in \
              the file: {}",
-            hosts().join(", ")
+            hosts.join(", ")
         ),
         "make these names resolve to the controllers (DNS or /etc/hosts) until there is a \
              leader: then each controller writes its new address by itself. If that is \
              impossible, use `kraftlens recover`",
-        hosts().collect::<Vec<_>>(),
+        &hosts,
     ))
 }
 
@@ -569,23 +546,8 @@ fn check_voter_listener(
     context: &Context<'_>,
     file: &ServerProperties,
 ) -> Option<Misconfiguration> {
-    let set = context.image().quorum().voters().filter(|set| set.voters.len() > 1)?;
     let node = file.node_id()?;
-    let endpoints = &set.voters.iter().find(|voter| voter.id.0 == node)?.endpoints;
-    let listeners =
-        [file.get_list("listeners")?, file.get_list("advertised.listeners").unwrap_or_default()]
-            .concat();
-    let is_served = endpoints.iter().any(|endpoint| {
-        listeners.iter().filter_map(|listener| listener.split_once("://")).any(|(name, address)| {
-            name.eq_ignore_ascii_case(&endpoint.name)
-                && address.ends_with(&format!(":{}", endpoint.port))
-        })
-    });
-    if is_served {
-        return None;
-    }
-
-    let first = endpoints.first()?;
+    let first = find_unserved_endpoint(context.image(), file)?;
     Some(Misconfiguration::new(
         "listeners",
         format!(
@@ -596,58 +558,6 @@ fn check_voter_listener(
              have a leader",
         (node, &first.name, &first.host, first.port),
     ))
-}
-
-/// An address of the quorum at which a broker is registered, or a different controller.
-fn check_quorum_addresses(
-    context: &Context<'_>,
-    file: &ServerProperties,
-) -> Option<Misconfiguration> {
-    let cluster = context.image().cluster();
-    let records = context.image().records();
-    let brokers = cluster.brokers().values().map(|node| (node.registration, "broker", node.id));
-    let controllers =
-        cluster.controllers().values().map(|node| (node.registration, "controller", node.id));
-    let mut owners = Vec::new();
-    for (registration, role, id) in brokers.chain(controllers) {
-        owners.extend(
-            records
-                .listener_addresses(registration)
-                .iter()
-                .map(|(host, port)| (format!("{host}:{port}"), role, id)),
-        );
-    }
-    [STATIC_VOTERS_KEY, BOOTSTRAP_SERVERS_KEY].into_iter().find_map(|key| {
-        file.get_list(key)?.into_iter().find_map(|entry| {
-            let (wanted, address) = entry
-                .split_once('@')
-                .map_or((None, entry), |(id, address)| (id.parse().ok(), address));
-            // Before 4.0, Kafka accepts an ID before a bootstrap server, and ignores it.
-            let wanted = if key == STATIC_VOTERS_KEY { wanted } else { None };
-            let mut at_address = owners.iter().filter(|(known, ..)| known == address);
-            let is_right = at_address.clone().any(|(_, role, id)| {
-                *role == "controller" && wanted.is_none_or(|wanted: i32| wanted == *id)
-            });
-            if is_right {
-                return None;
-            }
-
-            // The voter is right, and its broker is wrong: see shared-endpoint.
-            let (_, role, id) = at_address.next()?;
-            if wanted == Some(*id)
-                && file.node_id() == wanted
-                && find_advertised_controller_port(file).is_some()
-            {
-                return None;
-            }
-            Some(Misconfiguration::new(
-                key,
-                format!("{key} has {entry}, but {role} {id} is registered at that address"),
-                format!("correct the address in {key}"),
-                (entry, role, id),
-            ))
-        })
-    })
 }
 
 /// meta.properties is missing from the very directory that the file names, so this is not a partial

@@ -65,7 +65,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         ("With its old controller.quorum.voters, it would keep requesting votes".to_owned(), edit)
     };
     let keep_off = format!("keep node {node} shut down, or stop it if it is running. {reason}");
-    violations.add_fix(Fix::new(keep_off).when(has_returned.then_some("if it is retired")));
+    let mut retire = context.voter_changes().prepare_stop(&[node.0]);
+    retire.push(Fix::new(keep_off));
+    for step in retire {
+        violations.add_fix(step.when(has_returned.then_some("if it is retired")));
+    }
     for step in rejoin {
         violations.add_fix_when("if you want it to be a voter again", step);
     }

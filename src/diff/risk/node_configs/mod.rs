@@ -1,5 +1,7 @@
 //! What a new value of a broker config means for a node, given its other configs and the cluster.
 
+mod quorum;
+
 use super::config_view::{ConfigView, Resolved};
 use super::listeners::{LISTENER_KEYS, MECHANISMS_KEY};
 use super::values::ValueChange;
@@ -9,15 +11,12 @@ use crate::image::BrokerList;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::{Certainty, Check, Mistake, Settings};
 use crate::kafka::configs::{
-    ALLOW_EVERYONE_KEY, BOOTSTRAP_SERVERS_KEY, DangerousConfig, SUPER_USERS_KEY,
+    ALLOW_EVERYONE_KEY, BOOTSTRAP_SERVERS_KEY, DangerousConfig, PROTOCOL_MAP_KEY, SUPER_USERS_KEY,
 };
-use crate::kafka::hosts::leads_elsewhere;
 use crate::kafka::releases::Release;
 use crate::kafka::secrets::is_masked_or_from_provider;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
-use crate::model::Id;
 use crate::model::known::{Known, Unknown};
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::PoisonError;
 
@@ -67,10 +66,14 @@ impl RiskAssessor<'_> {
             }
             MECHANISMS_KEY => self.assess_mechanisms(node, &values, found),
             name if name.ends_with("sasl.jaas.config") => self.assess_jaas_entry(node, key, found),
+            "controller.listener.names" => self.assess_quorum_protocol(node, found),
+            PROTOCOL_MAP_KEY => {
+                self.assess_configured_listeners(node, found)?;
+                self.assess_quorum_protocol(node, found)
+            }
             name if LISTENER_KEYS.contains(&name) => self.assess_configured_listeners(node, found),
             STATIC_VOTERS_KEY | BOOTSTRAP_SERVERS_KEY => {
-                self.assess_voter_hosts(&values, found)?;
-                self.assess_quorum_ports(&values, found)
+                self.assess_quorum_addresses(node, key, found)
             }
             _ => Ok(()),
         }
@@ -84,46 +87,6 @@ impl RiskAssessor<'_> {
             let reason = "there are too few brokers to create a topic with this default";
             found.add_with_reason(R::ExtremeValue, reason);
         }
-    }
-
-    fn assess_voter_hosts(&self, values: &ValueChange<'_>, found: &mut RiskList) -> Known<()> {
-        let mut registered = Vec::new();
-        for controller in self.after.controller_ids()? {
-            for (_, host, ..) in self.after.endpoints(&Id::Controller(controller))? {
-                registered.push((controller, host.to_string()));
-            }
-        }
-
-        for entry in values.new_items().difference(&values.old_items()) {
-            let Some((voter, address)) = entry.split_once('@') else { continue };
-            let Some((host, _)) = address.rsplit_once(':') else { continue };
-            let Ok(voter) = voter.parse() else { continue };
-            if leads_elsewhere(&registered, voter, host) {
-                let reason = format!("controller {voter} is not registered at {host}");
-                found.add_with_reason(R::NodesCutOff, reason);
-            }
-        }
-        Ok(())
-    }
-
-    /// Any other host may be an alias, so only the ports show that a list leads to no controller.
-    fn assess_quorum_ports(&self, values: &ValueChange<'_>, found: &mut RiskList) -> Known<()> {
-        fn port_of(address: &str) -> Option<u16> {
-            address.rsplit_once(':')?.1.parse().ok()
-        }
-        let mut ports = BTreeSet::new();
-        for controller in self.after.controller_ids()? {
-            let endpoints = self.after.endpoints(&Id::Controller(controller))?;
-            ports.extend(endpoints.into_iter().map(|(_, _, port, _)| port));
-        }
-
-        let old: BTreeSet<u16> = values.old_items().into_iter().filter_map(port_of).collect();
-        let new: BTreeSet<u16> = values.new_items().into_iter().filter_map(port_of).collect();
-        if !old.is_disjoint(&ports) && !new.is_empty() && new.is_disjoint(&ports) {
-            let reason = "no controller is registered with any of these ports";
-            found.add_with_reason(R::NodesCutOff, reason);
-        }
-        Ok(())
     }
 
     /// Whether a node no longer looks where it has replicas or its metadata log.

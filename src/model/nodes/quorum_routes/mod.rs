@@ -1,0 +1,229 @@
+//! Which voters each node can reach.
+//!
+//! No name is resolved, so an address counts only if a file or the log shows whose it is. Any other
+//! may be an alias or a load balancer, and is unknown.
+
+mod address_book;
+mod address_list;
+mod protocols;
+pub(crate) mod voter_set;
+
+pub(crate) use address_list::{AddressList, Destination, Reach, Route};
+pub(crate) use protocols::ProtocolConflict;
+
+use crate::image::Image;
+use crate::kafka::configs::{BOOTSTRAP_SERVERS_KEY, PROTOCOL_MAP_KEY};
+use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
+use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
+use address_book::AddressBook;
+use protocols::ControllerProtocols;
+use std::collections::{BTreeMap, BTreeSet};
+
+type FilesByNode<'a> = BTreeMap<i32, &'a ServerProperties>;
+
+/// Whether a node finds the next leader, whichever voter that is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Contact {
+    Kept,
+    /// Its file is missing, or has addresses of no known node.
+    Unknown,
+    /// It may not, because of the setting `key`.
+    Lost {
+        key: &'static str,
+    },
+}
+
+/// Where the nodes of one cluster look for the quorum, and who answers there.
+#[derive(Debug)]
+pub(crate) struct QuorumRoutes<'a> {
+    image: &'a Image,
+    files: FilesByNode<'a>,
+    /// Empty if they are unknown.
+    voters: BTreeSet<i32>,
+    addresses: AddressBook<'a>,
+    protocols: ControllerProtocols,
+}
+
+impl<'a> QuorumRoutes<'a> {
+    /// `files` are those of any nodes. `image` is empty if there is no log.
+    pub(crate) fn new(image: &'a Image, files: &'a [ServerProperties]) -> Self {
+        let mut by_node = FilesByNode::new();
+        for file in files {
+            if let Some(id) = file.node_id() {
+                by_node.entry(id).or_insert(file);
+            }
+        }
+
+        let mut voters: BTreeSet<i32> = image.quorum().voter_ids().iter().map(|id| id.0).collect();
+        if voters.is_empty()
+            && let Some(file) = by_node.values().min_by_key(|file| !file.is_controller())
+        {
+            voters.extend(file.static_voters().unwrap_or_default());
+        }
+
+        Self {
+            image,
+            addresses: AddressBook::new(image, &by_node),
+            protocols: ControllerProtocols::new(image, &by_node, &voters),
+            files: by_node,
+            voters,
+        }
+    }
+
+    pub(crate) fn voters(&self) -> &BTreeSet<i32> {
+        &self.voters
+    }
+
+    /// A voter needs no bootstrap servers, because the other voters contact it.
+    pub(crate) fn is_voter(&self, file: &ServerProperties) -> bool {
+        file.node_id().is_some_and(|id| self.voters.contains(&id))
+    }
+
+    /// The node's static voters. `None` if it has none, or the quorum is dynamic.
+    pub(crate) fn static_list(&self, file: &ServerProperties) -> Option<AddressList> {
+        if self.image.quorum().voters().is_some() || !is_set(file, STATIC_VOTERS_KEY) {
+            return None;
+        }
+        Some(self.read_list(file, STATIC_VOTERS_KEY))
+    }
+
+    /// The addresses at which the node asks who the leader is. If it depends on an unknown one,
+    /// the log is read once more, for the addresses that controllers used to have.
+    pub(crate) fn bootstrap_list(&self, file: &ServerProperties) -> AddressList {
+        let mut list = self.read_list(file, bootstrap_key(file));
+        let has_every_voter = self.voters.is_subset(&list.controllers());
+        if list.is_static || has_every_voter || self.is_voter(file) {
+            return list;
+        }
+
+        for route in &mut list.routes {
+            // A voter may still answer to its old name.
+            if route.destination == Destination::Unknown
+                && let Some(id) = self.addresses.former_owner(&route.host, route.port)
+                && !self.voters.contains(&id)
+            {
+                route.destination = Destination::Controller(id);
+            }
+        }
+        list
+    }
+
+    /// The voters that a list leads to.
+    pub(crate) fn reach(&self, list: &AddressList) -> Reach {
+        if list.has_unknown_entry() {
+            return Reach::Unknown;
+        }
+
+        let mut reached = list.controllers();
+        if !self.voters.is_empty() {
+            reached.retain(|id| self.voters.contains(id));
+        }
+        if reached.is_empty() { Reach::None } else { Reach::Voters(reached) }
+    }
+
+    /// The first controller that does not offer the protocol with which the node connects.
+    pub(crate) fn protocol_conflict(&self, file: &ServerProperties) -> Option<ProtocolConflict> {
+        self.protocols.conflicts(file).into_iter().next()
+    }
+
+    /// Whether a node finds the leader once the `stopped` controllers are gone.
+    // Checked with Kafka 3.9 to 4.4: a broker that has lost its leader asks only its bootstrap
+    // servers, although its log has the addresses of all voters.
+    pub(crate) fn contact_without(&self, node: i32, stopped: &BTreeSet<i32>) -> Contact {
+        let Some(file) = self.files.get(&node) else { return Contact::Unknown };
+        let remaining = &self.voters - stopped;
+        if remaining.is_empty() {
+            return Contact::Unknown;
+        }
+
+        // In a static quorum, heartbeats go to the address that the node lists for the leader.
+        let mut contact = Contact::Kept;
+        if let Some(list) = self.static_list(file) {
+            if remaining.iter().any(|voter| *voter != node && !list.may_lead_to(*voter)) {
+                return Contact::Lost { key: list.key };
+            }
+            if !remaining.is_subset(&list.controllers()) {
+                contact = Contact::Unknown;
+            }
+        }
+
+        let list = self.bootstrap_list(file);
+        if !remaining.contains(&node) && remaining.is_disjoint(&list.controllers()) {
+            if !list.has_unknown_entry() {
+                return Contact::Lost { key: list.key };
+            }
+            contact = Contact::Unknown;
+        }
+
+        if self.protocols.conflicts(file).iter().any(|it| remaining.contains(&it.controller)) {
+            return Contact::Lost { key: PROTOCOL_MAP_KEY };
+        }
+        contact
+    }
+
+    /// Whether a file has no known address of any voter, or has a static voter on a different
+    /// machine. The files cannot tell an alias, a proxy or a move from a mistake.
+    pub(crate) fn is_in_doubt(&self, file: &ServerProperties) -> bool {
+        // Without the address of each voter, an unknown one is to be expected.
+        if self.voters.is_empty() || !self.voters.iter().all(|id| self.addresses.knows(*id)) {
+            return false;
+        }
+
+        let list =
+            self.static_list(file).unwrap_or_else(|| self.read_list(file, bootstrap_key(file)));
+        // That is a certain mistake.
+        if list.routes.iter().any(|route| route.destination == Destination::Shared) {
+            return false;
+        }
+
+        let lists_no_voter = is_set(file, list.key) && self.voters.is_disjoint(&list.controllers());
+        (lists_no_voter && !self.is_voter(file))
+            || list.routes.iter().any(|route| route.destination == Destination::OtherMachine)
+    }
+
+    /// Whether any entry has a port on which some controller listens, whatever its host.
+    pub(crate) fn has_controller_port(&self, list: &AddressList) -> bool {
+        list.routes.iter().any(|route| self.addresses.has_port(route.port))
+    }
+
+    fn read_list(&self, file: &ServerProperties, key: &'static str) -> AddressList {
+        let is_static = key == STATIC_VOTERS_KEY && self.image.quorum().voters().is_none();
+        let mut list = AddressList { key, is_static, routes: Vec::new(), is_complete: false };
+        let Some(text) = file.get(key) else { return list };
+        if is_masked_or_from_provider(Some(text)) || is_secret_property(key, text) {
+            return list;
+        }
+
+        let mut first_voters = BTreeMap::new();
+        for (label, host, port) in file.addresses(key) {
+            let host = address_book::normalize(host);
+            // Kafka ignores an ID in a list that it only bootstraps from.
+            let voter = if is_static { label.and_then(|id| id.parse().ok()) } else { None };
+            if is_static && voter.is_none() {
+                continue;
+            }
+
+            let first_voter = *first_voters.entry((host.clone(), port)).or_insert(voter);
+            let destination = if first_voter != voter && self.addresses.is_one_process(&host, port)
+            {
+                Destination::Shared
+            } else {
+                self.addresses.look_up(file, voter, &host, port)
+            };
+            list.routes.push(Route { voter, host, port, destination });
+        }
+
+        let count = file.get_list(key).unwrap_or_default().len();
+        list.is_complete = count > 0 && count == list.routes.len();
+        list
+    }
+}
+
+fn is_set(file: &ServerProperties, key: &str) -> bool {
+    file.get(key).is_some_and(|value| !value.trim().is_empty())
+}
+
+// Kafka: KafkaRaftClient.initialize falls back on the static voters.
+fn bootstrap_key(file: &ServerProperties) -> &'static str {
+    if is_set(file, BOOTSTRAP_SERVERS_KEY) { BOOTSTRAP_SERVERS_KEY } else { STATIC_VOTERS_KEY }
+}
