@@ -1,6 +1,6 @@
 """Carries out the steps of `preflight` for a retired controller, with real Kafka.
 
-tests/judge retired_controller KRAFTLENS static|dynamic DIR
+tests/judge retired_controller KRAFTLENS static|dynamic|old-address DIR
 tests/judge retired_controller KRAFTLENS static-voter|static-combined|dynamic-voter|dynamic-combined DIR
 tests/judge retired_controller KRAFTLENS auto-join|auto-join-pair DIR
 
@@ -10,6 +10,9 @@ Kafka refuses to upgrade the features. The drill takes the steps for stock Kafka
 `preflight -o json`, and runs them with Kafka's own tools, first for a level at which the controller
 cannot be unregistered, and then for one at which it can. After each stage, it checks the answers of
 `audit` and `preflight`. Exits with 0 if all of that worked.
+
+With `old-address`, the broker bootstraps only from the retired controller, which still runs. After
+the steps, the leader is stopped, and the broker must stay up.
 
 In the second form, the leader of four voters is retired while it runs, with the steps of
 `preflight --unregister`. The quorum must commit a change after each step and while each node is
@@ -62,10 +65,11 @@ TOOLS = {
 }
 REGISTERED = "Our registration has been persisted"
 # The timeouts are long, so that a busy machine causes no election.
-SETTINGS = """\
+SESSION_SECONDS = 30
+SETTINGS = f"""\
 controller.listener.names=CONTROLLER
 controller.quorum.fetch.timeout.ms=10000
-broker.session.timeout.ms=30000
+broker.session.timeout.ms={SESSION_SECONDS * 1000}
 initial.broker.registration.timeout.ms=300000
 log.cleaner.dedupe.buffer.size=2097152
 num.io.threads=2
@@ -147,6 +151,10 @@ class Cluster:
     def admin(self, tool, *args):
         return launch(tool, "--bootstrap-server", SERVER, *args).finish()
 
+    def remove_old_voter(self):
+        voter = ["--controller-id", RETIRED, "--controller-directory-id", directory_id(RETIRED)]
+        self.admin("kafka-metadata-quorum.sh", "remove-controller", *voter)
+
     def quorum(self):
         """The leader's epoch, and the IDs of the voters."""
         status = self.admin("kafka-metadata-quorum.sh", "describe", "--status")
@@ -188,11 +196,41 @@ def retire_a_controller(binary, cluster):
     cluster.create(BROKER, VOTERS)
     cluster.servers[BROKER].expect(STARTED)
     if cluster.is_dynamic:
-        voter = ["--controller-id", RETIRED, "--controller-directory-id", directory_id(RETIRED)]
-        cluster.admin("kafka-metadata-quorum.sh", "remove-controller", *voter)
+        cluster.remove_old_voter()
     for node in VOTERS:
         cluster.servers[node].expect(REGISTERED)
     cluster.admin("kafka-topics.sh", "--create", "--topic", "orders")
+
+
+def leave_broker_with_old_address(binary, cluster):
+    """The old controller leaves the voters, but keeps telling the broker who the leader is."""
+    first_voters = (RETIRED, *VOTERS)
+    for node in first_voters:
+        cluster.create(node, first_voters)
+    cluster.create(BROKER, [RETIRED])
+    cluster.servers[BROKER].expect(STARTED)
+    wait_for("the old controller", lambda: RETIRED in controllers(binary), interval=3)
+    cluster.remove_old_voter()
+    cluster.admin("kafka-topics.sh", "--create", "--topic", "orders")
+
+
+def check_broker_survives_failover(cluster):
+    """Only a broker that has found the new leader can forward a request, and get a replica."""
+    status = cluster.admin("kafka-metadata-quorum.sh", "describe", "--status")
+    stop(cluster.servers[int(re.search(r"LeaderId:\s*(\d+)", status)[1])])
+    time.sleep(SESSION_SECONDS + 10)
+    output = cluster.admin("kafka-topics.sh", "--create", "--topic", "later")
+    check("Created topic" in output, "the broker was cut off when the leader stopped")
+
+
+def follow_steps_with_old_address(binary):
+    cluster = Cluster(is_dynamic=True)
+    cluster.settings = SETTINGS
+    leave_broker_with_old_address(binary, cluster)
+    check_refusal(binary, cluster)
+    upgrade(binary, cluster, FIRST_TARGET)
+    check_broker_survives_failover(cluster)
+    print("passed")
 
 
 def first_offset(node):
@@ -218,14 +256,14 @@ def condition(fix):
     return fix["onlyIf"]["summary"] if fix["onlyIf"] else ""
 
 
-def carry_out(steps):
+def carry_out(cluster, steps):
     """Does what the steps say, and replaces only their placeholders."""
     server = None
     for step in steps:
         print("-", step["summary"], flush=True)
         argv = step["command"] and step["command"]["argv"]
         if "steps" in step:
-            carry_out(step["steps"])
+            carry_out(cluster, step["steps"])
         elif "file" in step:
             text = "\n".join(step["file"]["lines"]) + "\n"
             text = text.replace("HOST", "localhost").replace("EMPTY_DIRECTORY", "temporary")
@@ -235,7 +273,10 @@ def carry_out(steps):
         elif argv:
             launch(*argv).finish()
         elif step["summary"] == f"stop controller {RETIRED} if it is still running":
-            print("  It was stopped long ago.")
+            cluster.old_server.stop()
+        elif listed := re.search(f"lists voters (.*) on broker {BROKER}, ", step["summary"]):
+            cluster.restart(BROKER, [int(voter) for voter in re.findall(r"\d+", listed[1])])
+            cluster.servers[BROKER].expect(STARTED)
         else:
             awaited = re.fullmatch('stop it when it logs "(.*)"', step["summary"])
             check(awaited and server, "the drill does not know how to do this")
@@ -261,7 +302,7 @@ def upgrade(binary, cluster, target):
     check(quorum[1] == list(VOTERS), f"the voters are {quorum[1]}")
 
     steps = [step for step in answer["steps"] if condition(step) in ("", "with stock Kafka")]
-    carry_out(steps)
+    carry_out(cluster, steps)
 
     expected = {it["feature"]: str(it["level"]) for it in answer["variants"][0]["changes"]}
     expected["metadata.version"] = target
@@ -330,7 +371,12 @@ def retire_a_live_voter(binary, layout, out):
 
 
 def main():
-    if len(sys.argv) != 4 or sys.argv[2] not in ("static", "dynamic", *retirement.LAYOUTS):
+    if len(sys.argv) != 4 or sys.argv[2] not in (
+        "static",
+        "dynamic",
+        "old-address",
+        *retirement.LAYOUTS,
+    ):
         print(__doc__)
         sys.exit(0 if "--help" in sys.argv else 2)
     binary = kraftlens.find(sys.argv[1])
@@ -339,6 +385,10 @@ def main():
         return
 
     kafka.isolate_in(Path(sys.argv[3]), [OLD_RELEASE])
+    if sys.argv[2] == "old-address":
+        follow_steps_with_old_address(binary)
+        return
+
     cluster = Cluster(is_dynamic=sys.argv[2] == "dynamic")
     retire_a_controller(binary, cluster)
     delete_old_log(cluster)

@@ -27,7 +27,7 @@ MANUAL_STEPS = {
     r"restart controller (\d+), so that another voter becomes the leader": "hand_over_leadership",
     r"remove controller (\d+) from controller.quorum.voters on every other node": "unlist",
     r"restart controllers (.*) one at a time, ending with the leader\. Keep .*": "restart_voters",
-    r"make sure that each broker was started with a voter other than (\d+) .*": "list_other_voters",
+    r"make sure that \S+ lists voters? (.*) on brokers? .*": "list_voters",
     r"stop (?:controller|node) (\d+) and disable automatic restarts.*": "take_down",
     rf"restart controller (\d+) with {AUTO_JOIN}=false.* pauses .*": "disable_auto_join",
     r"restart brokers (.*) one at a time, .*": "restart_each",
@@ -118,8 +118,8 @@ class Retirement(Drill):
         self.listed_by_brokers = voters
         self.restart_each(*(it for it in self.with_role("broker") if it not in self.voters))
 
-    def list_other_voters(self, node):
-        self.restart_brokers_with([it for it in self.voters if it != node])
+    def list_voters(self, *voters):
+        self.restart_brokers_with(voters)
 
     def unlist(self, node):
         self.voters.remove(node)
