@@ -72,7 +72,7 @@ impl<'a> AddressBook<'a> {
     }
 
     pub(super) fn has_port(&self, port: u16) -> bool {
-        self.controllers.iter().any(|address| address.port == port)
+        self.controllers.iter().any(|it| it.source != Source::VoterEntry && it.port == port)
     }
 
     /// False if the address may be that of a load balancer.
