@@ -153,7 +153,11 @@ impl VoterChanges<'_> {
 
         let is_broker = self.cluster.brokers.contains_key(&id);
         let mut steps = vec![self.check_other_voters(id, &others)];
-        steps.extend(self.prepare_stop(&[id]));
+        if self.cluster.live_voters.is_some() {
+            steps.extend(self.prepare_stop(&[id]));
+        } else {
+            steps.extend(self.prepare_restarts_without(&[id]));
+        }
         if is_broker && self.has_replicas(id) {
             steps.push(Fix::new(format!(
                 "move all replicas away from node {id} with kafka-reassign-partitions.sh, because \
@@ -248,11 +252,20 @@ impl VoterChanges<'_> {
 
     /// The steps that come before the voters are restarted one at a time.
     pub(crate) fn prepare_restarts(self) -> Vec<Fix> {
+        self.prepare_restarts_without(&[])
+    }
+
+    /// Like [`Self::prepare_restarts`], if the `leaving` voters are also stopped for good.
+    fn prepare_restarts_without(self, leaving: &[i32]) -> Vec<Fix> {
         let routes = QuorumRoutes::new(self.image, self.files);
-        let voters = self.voters();
-        let mut contacts = self.broker_contacts(&routes, &[]);
+        let mut voters = self.voters();
+        voters.retain(|id| !leaving.contains(id));
+
+        let mut contacts = self.broker_contacts(&routes, leaving);
         for voter in voters.iter().filter(|id| self.cluster.controllers.contains_key(id)) {
-            contacts.extend(self.broker_contacts(&routes, &[*voter]));
+            let mut stopped = leaving.to_vec();
+            stopped.push(*voter);
+            contacts.extend(self.broker_contacts(&routes, &stopped));
         }
         redirect_brokers(&contacts, &voters)
     }

@@ -303,10 +303,17 @@ impl Adviser<'_> {
     /// The steps that take a controller out of `controller.quorum.voters`.
     fn unlist(&self, id: i32) -> Vec<Fix> {
         if self.cluster.live_voters.is_some() {
-            vec![VoterChanges::remove_from_unused_list(id)]
+            self.unlist_without_vote(id)
         } else {
             self.voter_changes().remove_voter(id, true)
         }
+    }
+
+    /// Like [`Self::unlist`], if that list gives the controller no vote.
+    fn unlist_without_vote(&self, id: i32) -> Vec<Fix> {
+        let mut steps = self.voter_changes().prepare_restarts();
+        steps.push(VoterChanges::remove_from_unused_list(id));
+        steps
     }
 
     /// The step that keeps the brokers' min.insync.replicas from being replaced.
@@ -366,9 +373,15 @@ impl Adviser<'_> {
         registered.filter(|id| self.cluster.is_former_voter(*id)).collect()
     }
 
-    /// Several steps may stop a retired controller, but the brokers only need new addresses once.
+    /// Several steps may stop a controller, but the brokers only need new addresses once.
     pub(super) fn drop_repeated_preparations(&self, steps: &mut Vec<UpgradeStep>) {
-        for fix in self.voter_changes().prepare_stop(&self.retired_controllers()) {
+        if steps.len() < 2 {
+            return;
+        }
+
+        let mut preparations = self.voter_changes().prepare_stop(&self.retired_controllers());
+        preparations.extend(self.voter_changes().prepare_restarts());
+        for fix in preparations {
             let Some(first) = steps.iter().position(|step| step.fix == fix) else { continue };
             let later = steps.split_off(first + 1);
             steps.extend(later.into_iter().filter(|step| step.fix != fix));
@@ -443,7 +456,7 @@ impl Adviser<'_> {
         } else {
             steps.extend(changes.prepare_stop(&[id]));
             if is_listed {
-                steps.push(VoterChanges::remove_from_unused_list(id));
+                steps.extend(self.unlist_without_vote(id));
             }
         }
 
@@ -488,7 +501,7 @@ impl Adviser<'_> {
         steps
     }
 
-    fn voter_changes(&self) -> VoterChanges<'_> {
+    pub(super) fn voter_changes(&self) -> VoterChanges<'_> {
         VoterChanges { image: self.image, cluster: self.cluster, files: self.files }
     }
 

@@ -220,6 +220,8 @@ impl Preflight {
         let Some(deciding) = self.deciding_verdict() else { return Vec::new() };
         let mut steps: Vec<UpgradeStep> = Vec::new();
         if self.is_kraft_version_ignored() && self.unconfirmed_controller_release.is_none() {
+            let preparations = adviser.voter_changes().prepare_restarts();
+            steps.extend(preparations.into_iter().map(UpgradeStep::from));
             let upgrade =
                 format!("upgrade every node to Kafka {KRAFT_VERSION_UPGRADE_SINCE} or later");
             steps.push(Fix::new(upgrade).into());
@@ -286,7 +288,12 @@ impl Preflight {
 
     /// Adds the harm that no rule would find afterwards, with the steps that prevent it.
     fn add_hazards(&mut self, adviser: &Adviser<'_>) {
-        for voter in adviser.unchecked_voters() {
+        let unchecked = adviser.unchecked_voters();
+        if !unchecked.is_empty() {
+            let preparations = adviser.voter_changes().prepare_restarts();
+            self.steps.extend(preparations.into_iter().map(UpgradeStep::from));
+        }
+        for voter in unchecked {
             let name = format_nodes([voter]);
             let is_marked =
                 adviser.cluster.registered_node(voter).is_some_and(|it| it.decommissioned);

@@ -125,6 +125,19 @@ fn stock_kafka_gets_the_steps_that_remove_a_voter() {
 }
 
 #[test]
+fn preflight_points_the_brokers_at_the_voters_before_it_restarts_those() {
+    for (servers, depends_on_one) in [("t1.lab:9093", true), ("t1.lab:9093,t3.lab:9093", false)] {
+        let cluster = Saved::new("static");
+        cluster.set(11, BOOTSTRAP, servers);
+
+        let upgrade = cluster.steps(&["kraft.version=1"]);
+        assert_eq!(upgrade[0].contains(BOOTSTRAP), depends_on_one, "{upgrade:?}");
+        let removal = cluster.steps(&["--decommission=2", "--kafka=stock"]);
+        assert_eq!(removal[1].contains(BOOTSTRAP), depends_on_one, "{removal:?}");
+    }
+}
+
+#[test]
 fn earlier_address_of_a_retired_controller_is_no_alias() {
     assert_eq!(Saved::new("retired").severity(), "warning");
     let cluster = Saved::new("after-temporary-node");
