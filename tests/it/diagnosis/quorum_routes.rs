@@ -138,6 +138,20 @@ fn preflight_points_the_brokers_at_the_voters_before_it_restarts_those() {
 }
 
 #[test]
+fn audit_points_the_brokers_at_the_voters_before_it_restarts_those() {
+    let cluster = Saved::new("one-address");
+    cluster.set(1, "unclean.leader.election.enable", "true");
+
+    for (servers, depends_on_one) in [("a1.lab:9093", true), ("a1.lab:9093,a2.lab:9093", false)] {
+        cluster.set(11, BOOTSTRAP, servers);
+        let answer = only_cluster(&["audit", cluster.path()]);
+        let problems = items(&answer["problems"]);
+        let drift = problems.iter().find(|it| it["code"] == "static-config-drift").unwrap();
+        assert_eq!(drift["fixes"][1].to_string().contains(BOOTSTRAP), depends_on_one, "{drift}");
+    }
+}
+
+#[test]
 fn earlier_address_of_a_retired_controller_is_no_alias() {
     assert_eq!(Saved::new("retired").severity(), "warning");
     let cluster = Saved::new("after-temporary-node");

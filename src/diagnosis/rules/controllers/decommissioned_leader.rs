@@ -27,6 +27,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         context.format_at(election.record)
     );
     violations.add(Id::Controller(id), election.record, detail);
+    add_restart_preparations(context, violations, &[id]);
     violations.add_fix(
         "restart the controller so that it re-registers. Do not upgrade any features until then",
     );

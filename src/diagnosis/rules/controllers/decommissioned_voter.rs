@@ -17,15 +17,18 @@ pub(crate) const RULE: Rule = rule!("decommissioned-voter", Severity::Error, Che
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let Some(set) = context.image().quorum().voters() else { return };
+    let mut ids = Vec::new();
     for (id, decommission) in context.decommissions.current() {
         if set.voters.iter().any(|voter| voter.id.0 == id) {
             let detail = context.describe_decommission(decommission);
             violations.add(Id::Controller(id), decommission.first_record, detail);
+            ids.push(id);
         }
     }
 
     violations
         .set_kafka_behavior("Kafka could finalize a feature level that this voter cannot read.");
+    add_restart_preparations(context, violations, &ids);
     violations.add_fix(
         "restart the controller so that it re-registers. Do not upgrade any features until then",
     );

@@ -133,6 +133,19 @@ pub(crate) fn add_retire_controller_fixes(
     });
 }
 
+/// Adds the steps that come before a restart of `nodes`, if a voter is among them.
+pub(crate) fn add_restart_preparations(
+    context: &Context<'_>,
+    violations: &mut Violations<'_>,
+    nodes: &[i32],
+) {
+    if context.image().quorum().voter_ids().iter().any(|voter| nodes.contains(&voter.0)) {
+        for step in context.voter_changes().prepare_restarts() {
+            violations.add_fix(step);
+        }
+    }
+}
+
 pub(crate) fn can_unregister_controllers(context: &Context<'_>) -> bool {
     context.metadata_version() >= CONTROLLER_UNREGISTRATION
 }

@@ -45,7 +45,7 @@ impl Rating {
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut has_listener_subject = false;
     for listener in context.broker_configs.pending_listeners() {
-        has_listener_subject |= report_listener(&listener, violations);
+        has_listener_subject |= report_listener(context, &listener, violations);
     }
 
     let ratings = report_changes(context, violations);
@@ -69,7 +69,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
 /// Returns false if the baseline accepts it.
 // Kafka: KRaftMetadataCache reports no leader to a client whose listener the leader lacks.
-fn report_listener(listener: &PendingListener, violations: &mut Violations<'_>) -> bool {
+fn report_listener(
+    context: &Context<'_>,
+    listener: &PendingListener,
+    violations: &mut Violations<'_>,
+) -> bool {
     let PendingListener { name, brokers, is_in_use } = listener;
     let names = join_with_noun("broker", brokers);
     let verb = if brokers.len() == 1 { "needs" } else { "need" };
@@ -86,6 +90,7 @@ fn report_listener(listener: &PendingListener, violations: &mut Violations<'_>) 
         violations.set_severity(Severity::Warning);
         violations.add_note(format!("Clients of {name} cannot use the partitions led by {names}."));
 
+        add_restart_preparations(context, violations, brokers);
         let pace = if brokers.len() == 1 { "" } else { ", one at a time" };
         violations.add_fix(format!("restart {}{pace}", join_all_with_noun("broker", brokers)));
     }

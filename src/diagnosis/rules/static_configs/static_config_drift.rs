@@ -261,17 +261,20 @@ fn add_fixes(context: &Context<'_>, drifts: &[Drift<'_>], violations: &mut Viola
     // The harmless keys come first, and share a fix.
     let mut keys_by_warning: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
     let mut overrides = Vec::new();
+    let mut restarted = Vec::new();
     for drift in &undecided {
         let key = drift.key();
         let warning = broker_config_warning(key);
         let differs_in_files = drift.groups_without_override().count() > 1;
         if differs_in_files && key != AUTHORIZER_KEY && (warning.is_some() || must_match(key)) {
             keys_by_warning.entry(warning).or_default().insert(key);
+            restarted.extend(drift.nodes());
         }
         overrides.extend(drift.odd_overrides().into_iter().map(|broker| (broker, key)));
         note_overrides(drift, violations);
     }
 
+    add_restart_preparations(context, violations, &restarted);
     for (warning, keys) in keys_by_warning {
         let action = format!(
             "set the same {} on all of these nodes, and restart the changed nodes one at a time",

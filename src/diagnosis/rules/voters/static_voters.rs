@@ -44,8 +44,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let detail = "the quorum is dynamic, but controller.quorum.voters is still set";
         violations.add(Id::Feature(KRAFT_VERSION.into()), record, detail);
         violations.add_fix(
-            "remove controller.quorum.voters from server.properties, set \
-             controller.quorum.bootstrap.servers, and restart the nodes one at a time",
+            "remove controller.quorum.voters from server.properties, list all voters in \
+             controller.quorum.bootstrap.servers on every node, and restart the nodes one at a \
+             time, ending with the voters",
         );
     }
     if quorum.voters().is_none() && list.ids != voters {
