@@ -179,9 +179,10 @@ impl<'a> Outage<'a> {
         outage
     }
 
-    /// Any voter counts, because it may be the leader by the time it stops.
+    /// Any voter counts, because it may be the leader by the time it stops. Another controller
+    /// counts only for the nodes that ask it who the leader is.
     fn find_cut_off_nodes(&mut self) {
-        if !self.quorum.loses_voter() || self.loses_quorum() {
+        if self.failed.controllers.is_empty() || self.loses_quorum() {
             return;
         }
         let mut stopped = &self.failed.controllers | &self.failed.brokers;
@@ -190,13 +191,20 @@ impl<'a> Outage<'a> {
         let brokers = self.cluster.image.cluster().brokers().values();
         let mut nodes: BTreeSet<i32> = brokers.filter(|it| !it.fenced).map(|it| it.id).collect();
         nodes.extend(&self.quorum.remaining);
+        let loses_voter = self.quorum.loses_voter();
+        if !loses_voter {
+            nodes.retain(|id| self.cluster.routes.bootstraps_from(*id, &self.failed.controllers));
+        }
+
         for &node in nodes.difference(&stopped) {
             match self.cluster.routes.contact_without(node, &stopped) {
                 Contact::Lost { key } => {
                     self.could_be_cut_off.push(node);
                     self.cut_off_by.insert(key);
                 }
-                Contact::Unknown if !self.cluster.routes.voters().contains(&node) => {
+                Contact::Unknown
+                    if loses_voter && !self.cluster.routes.voters().contains(&node) =>
+                {
                     self.assumptions.reach_other_voters.insert(node);
                 }
                 Contact::Unknown | Contact::Kept => {}

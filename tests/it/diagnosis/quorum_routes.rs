@@ -152,6 +152,18 @@ fn audit_points_the_brokers_at_the_voters_before_it_restarts_those() {
 }
 
 #[test]
+fn broker_depends_on_a_former_voter_that_may_still_run() {
+    // Node 1 is only a broker now, which nothing but its file shows.
+    let cluster = Saved::new("retired");
+    assert_eq!(cluster.without("1"), json!([0, [], []]));
+
+    fs::remove_file(cluster.file(1)).unwrap();
+    assert_eq!(cluster.without("1"), json!([1, [2], []]));
+    cluster.set(2, BOOTSTRAP, "r1.lab:9093,r10.lab:9093");
+    assert_eq!(cluster.without("1"), json!([0, [], []]));
+}
+
+#[test]
 fn earlier_address_of_a_retired_controller_is_no_alias() {
     assert_eq!(Saved::new("retired").severity(), "warning");
     let cluster = Saved::new("after-temporary-node");

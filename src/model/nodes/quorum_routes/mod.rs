@@ -161,6 +161,14 @@ impl<'a> QuorumRoutes<'a> {
         contact
     }
 
+    /// Whether a node lists one of these controllers, and that may still tell it who the leader is.
+    pub(crate) fn bootstraps_from(&self, node: i32, controllers: &BTreeSet<i32>) -> bool {
+        let Some(file) = self.files.get(&node) else { return false };
+        let mut listed = self.bootstrap_list(file).controllers();
+        listed.retain(|id| self.files.get(id).is_none_or(|own| own.is_controller()));
+        !listed.is_disjoint(controllers)
+    }
+
     /// Whether a file has no known address of any voter, or has a static voter on a different
     /// machine. The files cannot tell an alias, a proxy or a move from a mistake.
     pub(crate) fn is_in_doubt(&self, file: &ServerProperties) -> bool {
