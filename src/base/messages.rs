@@ -1,22 +1,50 @@
 //! Notes that wait until the caller shows them.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use super::caveat::Caveat;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-/// Messages without duplicates, and how many of them have been taken. Clones share them.
+/// Messages without duplicates. Clones share them.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct MessageQueue(Arc<Mutex<(Vec<String>, usize)>>);
+pub(crate) struct MessageQueue(Arc<Mutex<Messages>>);
+
+#[derive(Debug, Default)]
+struct Messages {
+    texts: Vec<String>,
+    taken_count: usize,
+    caveats: Vec<Caveat>,
+}
 
 impl MessageQueue {
     pub(crate) fn push_unique(&self, message: String) {
-        let (messages, _) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if !messages.contains(&message) {
-            messages.push(message);
+        let texts = &mut self.lock().texts;
+        if !texts.contains(&message) {
+            texts.push(message);
         }
+    }
+
+    /// Adds a message that a saved answer has to carry too.
+    pub(crate) fn push_caveat(&self, caveat: Caveat) {
+        self.push_unique(caveat.summary.clone());
+        let caveats = &mut self.lock().caveats;
+        if !caveats.contains(&caveat) {
+            caveats.push(caveat);
+        }
+    }
+
+    /// All caveats so far, even if their messages have been taken.
+    pub(crate) fn caveats(&self) -> Vec<Caveat> {
+        self.lock().caveats.clone()
     }
 
     /// Takes the messages that are new since the last call.
     pub(crate) fn take_new(&self) -> Vec<String> {
-        let (messages, taken) = &mut *self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        messages[std::mem::replace(taken, messages.len())..].to_vec()
+        let mut messages = self.lock();
+        let new = messages.texts[messages.taken_count..].to_vec();
+        messages.taken_count = messages.texts.len();
+        new
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Messages> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -3,6 +3,7 @@
 
 pub(crate) mod broker_map;
 pub mod bytes;
+pub(crate) mod caveat;
 pub mod error;
 pub(crate) mod huge_pages;
 pub mod ids;

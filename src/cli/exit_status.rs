@@ -1,5 +1,6 @@
 //! How a command ends: its exit status, and what stderr says about it.
 
+use crate::base::caveat::Caveat;
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defects, Severity};
 use crate::base::text::{Escaped, Thousands, shell_quote, without_errno};
@@ -9,7 +10,6 @@ use crate::image::State;
 use crate::log::{BACKUP_DIR_PREFIX, file_name};
 use crate::model::OLDER_SNAPSHOT_HELP;
 use crate::recover::Refusal;
-use crate::render::formats::caveats::Caveat;
 use crate::source::Storage;
 use itertools::Itertools as _;
 use std::io::{self, Write};

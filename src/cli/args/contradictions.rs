@@ -1,11 +1,12 @@
 //! Puts what contradicts an answer into that answer: into its first lines and its exit status.
 
 use super::global::GlobalArgs;
+use crate::base::caveat::{Caveat, CaveatCode};
 use crate::history::{Contradiction, Gap, HistoryBounds};
 use crate::image::State;
 use crate::log::{Log, Moment};
 use crate::model::Kind;
-use crate::render::formats::caveats::{Caveat, CaveatCode, Caveats, Damage};
+use crate::render::formats::caveats::{Caveats, Damage};
 use std::path::PathBuf;
 use std::sync::atomic::Ordering;
 
@@ -16,7 +17,7 @@ pub(crate) struct StateCaveats {
     gap: Option<Gap>,
     pub(crate) contradictions: Vec<Contradiction>,
     damage: Vec<Damage>,
-    unused_files: Vec<Caveat>,
+    pub(crate) others: Vec<Caveat>,
 }
 
 impl StateCaveats {
@@ -25,7 +26,7 @@ impl StateCaveats {
             gaps: self.gap.as_slice(),
             contradictions: &self.contradictions,
             damage: &self.damage,
-            others: &self.unused_files,
+            others: &self.others,
         }
     }
 }
@@ -60,7 +61,7 @@ impl GlobalArgs {
             gap: Gap::at_moment(log, self.at),
             contradictions: self.find_contradictions(paths, log, period, selects),
             damage: Damage::of_state(state),
-            unused_files: self.find_unused_files(paths),
+            others: self.input_caveats(paths),
         }
     }
 
@@ -95,13 +96,13 @@ impl GlobalArgs {
         found
     }
 
-    /// The files in `paths` that may hold metadata, and are not part of the answer. The log must
-    /// have been opened.
-    pub(crate) fn find_unused_files(&self, paths: &[PathBuf]) -> Vec<Caveat> {
+    /// What was left out or assumed in reading `paths`. The log must have been opened.
+    pub(crate) fn input_caveats(&self, paths: &[PathBuf]) -> Vec<Caveat> {
         let mut caveats = self.find_unread_files(paths);
         for summary in self.catalog(paths).describe_left_out() {
             caveats.push(Caveat::remark(CaveatCode::NotRead, summary));
         }
+        caveats.extend(self.notes.caveats());
         caveats
     }
 

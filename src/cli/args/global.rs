@@ -1,5 +1,6 @@
 //! Flags that every command takes.
 
+use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::error::Result;
 use crate::base::ids::Timestamp;
 use crate::base::messages::MessageQueue;
@@ -16,7 +17,6 @@ use crate::log::{
 };
 use crate::query::tree::Secrets;
 use crate::record::schema::{Schemas, SuppliedSchemas};
-use crate::render::formats::caveats::Caveat;
 use crate::source::ArchiveCache;
 use clap::Args;
 use std::path::{Path, PathBuf};
@@ -270,6 +270,11 @@ impl GlobalArgs {
         self.notes.push_unique(message);
     }
 
+    /// Queues a note on the inputs that a saved answer has to carry too.
+    pub(crate) fn queue_remark(&self, code: CaveatCode, summary: String) {
+        self.notes.push_caveat(Caveat::remark(code, summary));
+    }
+
     /// Queues the caveats of an answer as notes for stderr.
     pub(crate) fn note_caveats(&self, caveats: &[Caveat]) {
         for caveat in caveats {
@@ -285,6 +290,9 @@ impl GlobalArgs {
 
     pub(crate) fn take_messages_from(&self, other: &Self) {
         other.notes.take_new().into_iter().for_each(|note| self.notes.push_unique(note));
+        for caveat in other.notes.caveats() {
+            self.notes.push_caveat(caveat);
+        }
         other
             .warnings
             .take_new()

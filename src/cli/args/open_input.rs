@@ -2,6 +2,7 @@
 
 use super::contradictions::StateCaveats;
 use super::global::GlobalArgs;
+use crate::base::caveat::CaveatCode;
 use crate::base::error::Result;
 use crate::base::problem::Defects;
 use crate::evidence::LogOpener;
@@ -44,10 +45,13 @@ impl GlobalArgs {
         let Some((last, end)) = log.segments().last().zip(log.segments_end()) else { return };
         let next = last.path.with_file_name(segment_name(end));
         if log.dir().is_none() && *next != *last.path && log.storage().is_file(&next) {
-            self.queue_note(format!(
-                "the log continues after offset {}; for the latest state, pass the directory",
-                end.plus(-1)
-            ));
+            self.queue_remark(
+                CaveatCode::MissingRecords,
+                format!(
+                    "the log continues after offset {}; for the latest state, pass the directory",
+                    end.plus(-1)
+                ),
+            );
         }
     }
 

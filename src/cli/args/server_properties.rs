@@ -1,6 +1,7 @@
 //! Flags for facts that are not in the metadata log.
 
 use super::global::GlobalArgs;
+use crate::base::caveat::CaveatCode;
 use crate::base::error::{Error, Result};
 use crate::base::text::join_and;
 use crate::diagnosis::explain::ServerLog;
@@ -225,9 +226,10 @@ impl GlobalArgs {
         }
         if !unused.is_empty() && !used.is_empty() {
             let names = join_and(unused);
-            self.queue_note(format!(
-                "ignored {names}; if a node uses such a file, pass it by name"
-            ));
+            self.queue_remark(
+                CaveatCode::NotRead,
+                format!("ignored {names}; if a node uses such a file, pass it by name"),
+            );
         }
     }
 
@@ -241,7 +243,10 @@ impl GlobalArgs {
                 files.push(file);
             } else if read_if_config(&path)?.is_some() {
                 let path = path.display();
-                self.queue_note(format!("ignored {path}: it has no node.id or process.roles"));
+                self.queue_remark(
+                    CaveatCode::NotRead,
+                    format!("ignored {path}: it has no node.id or process.roles"),
+                );
             }
         }
 

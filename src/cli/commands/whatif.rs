@@ -1,6 +1,7 @@
 //! `whatif`: what a cluster would be without some of its parts.
 
 use super::check::premises::CheckedCluster;
+use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{Escaped, HumanTime, join_with_noun};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::global::GlobalArgs;
@@ -151,14 +152,17 @@ fn serialize_rows<S: Serializer>(outage: &&Outage<'_>, serializer: S) -> Result<
 }
 
 /// Names the brokers whose topic defaults are taken from the files of others.
-fn note_assumed_configs(image: &Image, files: &[ServerProperties], global: &GlobalArgs) {
+fn assumed_configs(image: &Image, files: &[ServerProperties]) -> Option<Caveat> {
     let mut others: Vec<i32> = image.cluster().brokers().keys().copied().collect();
     others.retain(|id| files.iter().all(|file| file.node_id() != Some(*id)));
     let has_broker_file = files.iter().any(ServerProperties::may_be_of_broker);
-    if has_broker_file && files.len() > 1 && !others.is_empty() {
-        let brokers = join_with_noun("broker", &others);
-        global.queue_note(format!("the other brokers' static configs are assumed for {brokers}"));
+    if !has_broker_file || files.len() < 2 || others.is_empty() {
+        return None;
     }
+
+    let brokers = join_with_noun("broker", &others);
+    let summary = format!("the other brokers' static configs are assumed for {brokers}");
+    Some(Caveat::remark(CaveatCode::AssumedConfigs, summary))
 }
 
 pub(crate) fn run(
@@ -166,18 +170,22 @@ pub(crate) fn run(
     global: &GlobalArgs,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let checked = CheckedCluster::load(&args.path, Premises::prevents_simulation, global)?;
-    let checked = global.leak_if_exiting(checked);
-    let CheckedCluster { assessment, premises, .. } = &*checked;
-    if let Some(reason) = &premises.unknown_because {
+    let mut checked = CheckedCluster::load(&args.path, Premises::prevents_simulation, global)?;
+    if let Some(reason) = &checked.premises.unknown_because {
         let message = format!("no prediction is possible. {}", Escaped(reason));
         let hint = "pass another node, or a copy from before the shutdown".to_owned();
         return Err(Failure::Other { message, hint: Some(hint) });
     }
+    let image = checked.assessment.diagnosis.audited_state.image();
+    if let Some(caveat) = assumed_configs(image, &checked.premises.server_properties) {
+        checked.add_caveat(caveat, global);
+    }
+
+    let checked = global.leak_if_exiting(checked);
+    let CheckedCluster { assessment, premises, .. } = &*checked;
     let state = &assessment.diagnosis.audited_state;
     let image = state.image();
     let cluster = premises.serving_cluster(state);
-    note_assumed_configs(image, &premises.server_properties, global);
 
     let outages;
     let page;

@@ -1,5 +1,6 @@
 //! Decides which log a path means, for the command line and the browser alike.
 
+use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::messages::MessageQueue;
 use crate::base::text::join_and;
@@ -49,8 +50,12 @@ impl LogOpener<'_> {
             notes.push(format!("ignored {more} more files in {}", log.path().display()));
         }
         for note in notes {
-            self.notes.push_unique(note);
+            self.add_remark(CaveatCode::NotRead, note);
         }
+    }
+
+    fn add_remark(&self, code: CaveatCode, summary: String) {
+        self.notes.push_caveat(Caveat::remark(code, summary));
     }
 
     /// The copies in some paths, which are searched once.
@@ -106,7 +111,7 @@ impl LogOpener<'_> {
         let log = in_series.open_single_copy(&newest, base);
         self.note_left_out_copies(paths);
         for note in catalog.describe_other_clusters(series) {
-            self.notes.push_unique(note);
+            self.add_remark(CaveatCode::NotRead, note);
         }
 
         let mut log = log?;
@@ -122,7 +127,7 @@ impl LogOpener<'_> {
         }
         if log.has_ordinal_offsets() {
             let note = "these snapshots were renamed, so their offsets are unknown and are numbered in order";
-            self.notes.push_unique(note.to_owned());
+            self.add_remark(CaveatCode::AssumedOrder, note.to_owned());
         }
         Ok(Some(log))
     }
@@ -195,7 +200,7 @@ impl LogOpener<'_> {
         self.check_offset_in_range(&log)?;
         self.note_unused_files(&log);
         if let Some(paths) = log.assumed_join() {
-            self.notes.push_unique(describe_assumed_join(paths));
+            self.add_remark(CaveatCode::AssumedOrder, describe_assumed_join(paths));
         }
         // Two inputs may each have such a note.
         let mut damage_note = log.damage_handling_note();
@@ -208,10 +213,13 @@ impl LogOpener<'_> {
             .for_each(|note| self.notes.push_unique(note));
         let denied: Vec<_> = log.unreadable_dirs().iter().map(|dir| dir.display()).collect();
         if !denied.is_empty() {
-            self.notes.push_unique(format!(
-                "not searched: {} (permission denied, and other copies may be there)",
-                join_and(&denied)
-            ));
+            self.add_remark(
+                CaveatCode::NotRead,
+                format!(
+                    "not searched: {} (permission denied, and other copies may be there)",
+                    join_and(&denied)
+                ),
+            );
         }
         Ok(Arc::new(log))
     }
@@ -264,11 +272,13 @@ impl LogOpener<'_> {
                     ));
                 }
                 if let Some(note) = cluster.describe_assumed_join() {
-                    self.notes.push_unique(note);
+                    self.add_remark(CaveatCode::AssumedOrder, note);
                 }
                 if let Some(reason @ Break::DetachedAfter(_)) = cluster.find_break() {
-                    self.notes
-                        .push_unique(format!("this is not the latest state, because {reason}"));
+                    self.add_remark(
+                        CaveatCode::MissingRecords,
+                        format!("this is not the latest state, because {reason}"),
+                    );
                 }
                 read_errors
                     .iter()

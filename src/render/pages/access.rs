@@ -1,5 +1,6 @@
 //! Who may do what, as `access`, the report and the browser show it.
 
+use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::ids::Timestamp;
 use crate::base::text::{HumanTime, Thousands, counted, join_with_noun, to_sentence, truncate_end};
 use crate::history::{HistoryBounds, ObjectName, Presence};
@@ -11,7 +12,6 @@ use crate::model::access::{
     Reason, Resources, Right, Scope, find_users,
 };
 use crate::model::{Kind, Selector, suggest_names};
-use crate::render::formats::caveats::{Caveat, CaveatCode};
 use crate::render::time_axis::format_event_time;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;

@@ -2,6 +2,7 @@
 
 use super::history::add_period;
 use super::{PageBuilder, Subject};
+use crate::base::caveat::CaveatCode;
 use crate::base::sort::sort_by_key;
 use crate::base::text::{HumanTime, Thousands, join_and};
 use crate::diff::format_setting_value;
@@ -11,7 +12,6 @@ use crate::model::access::{
     Hosts, MAX_NAMED_READERS, Period, Principal, Reason, Resources, Right, User,
 };
 use crate::model::{Id, Value};
-use crate::render::formats::caveats::CaveatCode;
 use crate::render::lanes::Lane;
 use crate::render::pages::access::{
     access_caveats, describe_resources, describe_rule, summarize_rights,

@@ -221,3 +221,19 @@ fn directories_get_a_receipt_with_the_period_and_the_gaps_of_their_history() {
     }
     assert!(run_json(&["verify", WHOLE, KEPT])["receipts"][0].is_null());
 }
+
+#[test]
+fn a_saved_answer_says_that_the_log_continues() {
+    let dir = "tests/data/cases/segments/three-segments-two-snapshots/node/__cluster_metadata-0";
+    let first = format!("{dir}/00000000000000000000.log");
+    assert!(has_caveat(&run_json(&["list", &first, "topics"]), "missing-records"));
+    assert!(!has_caveat(&run_json(&["list", dir, "topics"]), "missing-records"));
+}
+
+#[test]
+fn a_saved_diff_says_that_its_states_are_reversed() {
+    let before = "sample-snapshots/before.checkpoint";
+    let after = "sample-snapshots/after.checkpoint";
+    assert!(has_caveat(&run_json(&["diff", after, before]), "reversed-states"));
+    assert!(!has_caveat(&run_json(&["diff", before, after]), "reversed-states"));
+}

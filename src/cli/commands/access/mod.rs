@@ -3,6 +3,7 @@
 mod json;
 mod question;
 
+use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{HumanTime, counted, to_sentence};
 use crate::cli::args::at_flag::{AtArg, FromToArgs};
 use crate::cli::args::global::GlobalArgs;
@@ -15,7 +16,7 @@ use crate::kafka::codes::AclOperation;
 use crate::log::{BaseSnapshot, Log, Moment, ServerProperties};
 use crate::model::access::{AccessFilter, AccessHistory, Answer, Period, Principal, Reason, Right};
 use crate::model::{Kind, OLDER_SNAPSHOT_HELP};
-use crate::render::formats::caveats::{Caveat, CaveatCode, Caveats, Damage};
+use crate::render::formats::caveats::{Caveats, Damage};
 use crate::render::formats::markdown;
 use crate::render::formats::rows::RowFormat;
 use crate::render::pages::access::{
@@ -165,7 +166,7 @@ pub(crate) fn run(
     if args.format != AccessFormat::Text {
         global.print_queued_messages(console);
         // A saved answer is read without these notes.
-        review.caveats.extend(global.find_unused_files(std::slice::from_ref(&args.path)));
+        review.caveats.extend(global.input_caveats(std::slice::from_ref(&args.path)));
     }
     let header = json::DocumentHeader::new(&review, &history, &state);
     match args.format {

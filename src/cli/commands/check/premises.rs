@@ -1,6 +1,7 @@
 //! What `whatif` and `preflight` take from the diagnosis of the same files.
 
 use super::assess_newest_copies;
+use crate::base::caveat::Caveat;
 use crate::base::problem::Code;
 use crate::base::text::{Escaped, Thousands, counted, sentence_to_clause};
 use crate::cli::args::contradictions::StateCaveats;
@@ -74,6 +75,12 @@ impl CheckedCluster {
         let state = assessment.cluster.best_node().state();
         let caveats = global.check_state(&[path.to_owned()], state, &|_| true);
         Ok(Self { assessment, premises, caveats, audit_command: audit })
+    }
+
+    /// Adds a caveat to the JSON document, and as a note.
+    pub(crate) fn add_caveat(&mut self, caveat: Caveat, global: &GlobalArgs) {
+        global.queue_note(caveat.summary.clone());
+        self.caveats.others.push(caveat);
     }
 
     /// The beginning of a JSON document that answers from `state`.

@@ -1,6 +1,7 @@
 //! The two states that `diff` compares.
 
 use super::DiffArgs;
+use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::error::ErrorKind;
 use crate::base::text::{Escaped, HumanTime, join_with_noun};
 use crate::cli::args::at_flag::{resolve_period, settle, settle_before};
@@ -10,7 +11,7 @@ use crate::diff::{Selection, are_different_clusters, is_reversed};
 use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
 use crate::image::{State, available_ranges};
 use crate::log::{Moment, ServerProperties};
-use crate::render::formats::caveats::{Caveat, CaveatCode, Caveats, Damage};
+use crate::render::formats::caveats::{Caveats, Damage};
 use std::fmt;
 use std::path::Path;
 
@@ -64,9 +65,10 @@ impl<'a> DiffInput<'a> {
                 && file.entries().ne(given.entries())
             {
                 let path = file.path.display();
-                self.global.queue_note(format!(
-                    "not compared: {path}, which --server-properties replaces"
-                ));
+                self.global.queue_remark(
+                    CaveatCode::NotCompared,
+                    format!("not compared: {path}, which --server-properties replaces"),
+                );
             }
         }
     }
@@ -330,12 +332,15 @@ impl<'a> DiffInputs<'a> {
         caveats
     }
 
-    /// The files of either input that may hold metadata, and are not part of its state.
-    pub(super) fn unused_files(&self) -> Vec<Caveat> {
-        let DiffInputs { before, after, .. } = self;
-        let mut caveats = before.global.find_unused_files(&[before.path.to_path_buf()]);
-        if after.path != before.path {
-            caveats.extend(after.global.find_unused_files(&[after.path.to_path_buf()]));
+    /// What was left out or assumed in reading either input.
+    pub(super) fn input_caveats(&self) -> Vec<Caveat> {
+        let mut caveats = Vec::new();
+        for input in [&self.before, &self.after] {
+            for caveat in input.global.input_caveats(&[input.path.to_path_buf()]) {
+                if !caveats.contains(&caveat) {
+                    caveats.push(caveat);
+                }
+            }
         }
         caveats
     }

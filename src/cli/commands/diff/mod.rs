@@ -9,6 +9,7 @@ mod markdown;
 mod script;
 mod text;
 
+use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::problem::{Code, Severity};
 use crate::base::text::{Thousands, counted, join_with_noun};
 use crate::cli::args::at_flag::{MomentSpec, parse_moment, parse_start};
@@ -22,7 +23,7 @@ use crate::diff::{
 };
 use crate::evidence::describe_lost_records;
 use crate::model::Kind;
-use crate::render::formats::caveats::{Caveat, CaveatCode, Caveats};
+use crate::render::formats::caveats::Caveats;
 use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::source::Storage;
@@ -181,10 +182,14 @@ pub(crate) fn run(
         caveats.extend(unknown_defaults(&inputs, &comparison));
     }
 
+    let undated = undated_config_changes(args, &inputs, &selection, &risks)?;
+
     // A saved answer is read without the notes on stderr.
     let mut saved = caveats.clone();
     if matches!(args.format, DiffFormat::Json | DiffFormat::Markdown) {
-        saved.extend(inputs.unused_files());
+        saved.extend(inputs.input_caveats());
+        saved.extend(reversed_states(args, &inputs));
+        saved.extend(undated.clone());
         saved.extend(unknown_risks(args, &inputs, &comparison)?);
     }
     let totals = print(args, &inputs, &comparison, inputs.caveats(&saved), global, console)?;
@@ -210,21 +215,11 @@ pub(crate) fn run(
         inputs.is_damaged() || is_doubtful || (may_miss_changes && !outcome.is_negative_verdict);
 
     if !outcome.is_negative_verdict && !outcome.has_failed {
-        outcome.has_failed =
-            check_undated_config_changes(args, &inputs, &selection, &risks, global)?;
+        outcome.has_failed = undated.is_some();
+        global.note_caveats(undated.as_slice());
     }
 
-    let is_listed = args.format == DiffFormat::Text && totals.changes > 0;
-    let wants_caveat = is_doubtful || !(is_listed || global.quiet || args.by_name);
-    if wants_caveat && let Some(caveat) = inputs.comparison_caveat() {
-        global.queue_note(caveat);
-    }
-    if is_doubtful && inputs.compares_by_name {
-        global.queue_note(
-            "add --by-name if these are meant to be two clusters; if not, the cluster was replaced"
-                .to_owned(),
-        );
-    }
+    note_kind_of_comparison(args, &inputs, &totals, is_doubtful, global);
     global.note_caveats(&caveats);
     note_what_is_missing(&inputs, &totals, global);
     note_unrated(args, &inputs, &totals, &outcome, global);
@@ -236,6 +231,37 @@ pub(crate) fn run(
         global.queue_note(note);
     }
     Ok(outcome)
+}
+
+/// Says that two clusters were compared by name, or that the states are in the wrong order.
+fn note_kind_of_comparison(
+    args: &DiffArgs,
+    inputs: &DiffInputs<'_>,
+    totals: &Totals,
+    is_doubtful: bool,
+    global: &GlobalArgs,
+) {
+    let is_listed = args.format == DiffFormat::Text && totals.changes > 0;
+    let wants_caveat = is_doubtful || !(is_listed || global.quiet || args.by_name);
+    if wants_caveat && let Some(caveat) = inputs.comparison_caveat() {
+        global.queue_note(caveat);
+    }
+    if is_doubtful && inputs.compares_by_name {
+        global.queue_note(
+            "add --by-name if these are meant to be two clusters; if not, the cluster was replaced"
+                .to_owned(),
+        );
+    }
+}
+
+/// Only for JSON, since the introduction of a Markdown document has it.
+fn reversed_states(args: &DiffArgs, inputs: &DiffInputs<'_>) -> Option<Caveat> {
+    if args.format != DiffFormat::Json || inputs.compares_by_name {
+        return None;
+    }
+    let summary = inputs.comparison_caveat()?;
+    let is_doubt = args.fail_on.iter().any(|gate| gate.is_about_risks());
+    Some(Caveat { code: CaveatCode::ReversedStates, summary, is_doubt })
 }
 
 /// These set no status. If only one side has its brokers' configs, the unrated changes do.
@@ -391,19 +417,18 @@ fn depends_on_files(selection: &Selection) -> bool {
     selection.can_select(Kind::StaticConfig)
 }
 
-/// Returns whether a change of a `server.properties` that may be in the period would fail the gate,
-/// and adds a note if so. Copies show only that it happened between two of them.
-fn check_undated_config_changes(
+/// Set if a change of a `server.properties` that may be in the period would fail the gate. Copies
+/// show only that it happened between two of them.
+fn undated_config_changes(
     args: &DiffArgs,
     inputs: &DiffInputs<'_>,
     selection: &Selection,
     risks: &RiskFilter,
-    global: &GlobalArgs,
-) -> io::Result<bool> {
+) -> io::Result<Option<Caveat>> {
     let DiffInputs { before, after, .. } = inputs;
     let has_files = !before.server_properties.is_empty() || !after.server_properties.is_empty();
     if !has_files || !depends_on_files(selection) {
-        return Ok(false);
+        return Ok(None);
     }
 
     let possible_after = after.possible_server_properties();
@@ -413,7 +438,9 @@ fn check_undated_config_changes(
                 let mut of_node = new_files.iter().filter(|new| new.node_id() == old.node_id());
                 of_node.any(|new| !server_properties_differences(old, new).is_empty())
             });
-            if !may_differ {
+            let is_compared =
+                old_files == before.server_properties && *new_files == after.server_properties;
+            if !may_differ || is_compared {
                 continue;
             }
 
@@ -424,12 +451,11 @@ fn check_undated_config_changes(
             if args.fail_on.iter().any(|gate| gate.is_met(&totals)) {
                 let note = "a server.properties changed between two copies, possibly in this \
                     period; see `kraftlens history PATH --only static-configs`";
-                global.queue_note(note.to_owned());
-                return Ok(true);
+                return Ok(Some(Caveat::doubt(CaveatCode::InexactTimes, note)));
             }
         }
     }
-    Ok(false)
+    Ok(None)
 }
 
 fn print(

@@ -2,6 +2,7 @@
 
 use super::rows::{DocumentFooter, EventRow, IntervalRow, begin_rows, event_rows};
 use super::{DayHeadings, HistoryArgs, HistoryFormat, gaps_page, markdown};
+use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{
     DAY_MS, HumanTime, Thousands, counted, shell_quote, to_sentence, wall_clock,
@@ -20,7 +21,7 @@ use crate::history::{
 use crate::image::{Image, LiveUpdate, ReplayPass, State, TransactionEnd};
 use crate::log::{BaseSnapshot, Log, Moment};
 use crate::model::{Kind, Selector};
-use crate::render::formats::caveats::{Caveat, CaveatCode, Caveats, Damage};
+use crate::render::formats::caveats::{Caveats, Damage};
 use crate::render::formats::rows::RowFormat;
 use crate::render::records::formats::formatter::describe_divergence;
 use crate::render::time_axis::format_since;
@@ -74,7 +75,7 @@ pub(super) fn run(
     if let Some(object) = &args.object {
         others.extend(check_object(object, &state, bounds, global)?);
     }
-    others.extend(global.find_unused_files(std::slice::from_ref(&args.path)));
+    others.extend(global.input_caveats(std::slice::from_ref(&args.path)));
     others.extend(missed_outages(args, &history, &options, &log));
     let gaps = history.coverage.gaps(bounds);
     let damage = Damage::of_state(&state);

@@ -1,6 +1,7 @@
 //! What a table cannot show, and whether that could change its rows.
 
 use super::{ListArgs, ListRequest, is_named};
+use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::problem::Code;
 use crate::base::text::{join_and, join_with_noun};
 use crate::cli::args::global::GlobalArgs;
@@ -11,7 +12,7 @@ use crate::log::{Log, ServerProperties};
 use crate::model::effective_configs::MAIN_TOPIC_KEYS;
 use crate::model::{DerivedState, Doubt, Kind, Replica, Selector};
 use crate::query::table::{Filter, RowIndex, Table};
-use crate::render::formats::caveats::{Caveat, CaveatCode, Caveats};
+use crate::render::formats::caveats::Caveats;
 use crate::render::formats::rows::RowFormat;
 use crate::render::stopped_cluster_note;
 use std::collections::BTreeSet;

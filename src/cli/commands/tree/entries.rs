@@ -1,13 +1,14 @@
 //! Code shared by `ls`, `cat`, `find` and `tree`: ENTRY arguments, formats, and nodes as JSON.
 
 use super::suggest::{object_in_path, report_missing};
+use crate::base::caveat::Caveat;
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::exit_status::Failure;
 use crate::cli::output::console::{Console, Tone};
 use crate::history::{ObjectName, Presence, ResolvedName};
 use crate::model::{Doubt, Fields, Id, Kind, RecordSubject, Selector};
 use crate::query::tree::{Annotation, Node, StatusMark, Tree, push_component};
-use crate::render::formats::caveats::{Caveat, Caveats, Envelope};
+use crate::render::formats::caveats::{Caveats, Envelope};
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use serde::Serialize;
 use std::borrow::Cow;

@@ -165,7 +165,7 @@ impl<'a> QuorumRoutes<'a> {
     pub(crate) fn bootstraps_from(&self, node: i32, controllers: &BTreeSet<i32>) -> bool {
         let Some(file) = self.files.get(&node) else { return false };
         let mut listed = self.bootstrap_list(file).controllers();
-        listed.retain(|id| self.files.get(id).is_none_or(|own| own.is_controller()));
+        listed.retain(|id| self.files.get(id).is_none_or(|file| file.is_controller()));
         !listed.is_disjoint(controllers)
     }
 

@@ -1,0 +1,65 @@
+//! The limits of an answer, as values that a saved answer carries with it.
+
+use serde::Serialize;
+
+/// Something that the reader of an answer must know about its limits.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct Caveat {
+    /// What it is about, such as `unknown-past` or `not-compared`.
+    #[cfg_attr(test, schemars(with = "String"))]
+    pub code: CaveatCode,
+    /// For people; the wording may change.
+    pub summary: String,
+    /// Whether it is an unknown that could change the rows or the verdict of this answer.
+    pub is_doubt: bool,
+}
+
+/// What a caveat is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum CaveatCode {
+    /// Values or objects from before the oldest snapshot are unknown.
+    UnknownPast,
+    /// The files lack records of the time that was asked about.
+    MissingRecords,
+    /// A condition depends on a value that is not known well enough.
+    UndecidedCondition,
+    /// The static configs of a node are unknown.
+    UnknownConfigs,
+    /// A default, or the value of another node, stands in for an unknown config.
+    AssumedConfigs,
+    /// The static configs of one time stand in for those of another.
+    AssumedUnchanged,
+    /// Files are assumed to be parts of one log, or to be in a certain order.
+    AssumedOrder,
+    /// The first of two states is the newer one.
+    ReversedStates,
+    /// A time is only an upper bound.
+    InexactTimes,
+    /// A file or a node was not passed, or could not be used.
+    NotRead,
+    /// Something was left out of a comparison.
+    NotCompared,
+    /// Kafka does not apply a record, a config or an ACL.
+    NoEffect,
+    /// The cluster may not decide as StandardAuthorizer would with these ACLs.
+    UnusualAuthorizer,
+    /// The state has nothing of a name in the question.
+    UnknownName,
+    /// The cluster was shut down, so everything looks offline.
+    ClusterStopped,
+}
+
+impl Caveat {
+    /// An unknown that could change the rows or the verdict. `summary` is unescaped.
+    pub(crate) fn doubt(code: CaveatCode, summary: impl Into<String>) -> Self {
+        Self { code, summary: summary.into(), is_doubt: true }
+    }
+
+    /// A limit or an assumption that never changes the exit status. `summary` is unescaped.
+    pub(crate) fn remark(code: CaveatCode, summary: impl Into<String>) -> Self {
+        Self { code, summary: summary.into(), is_doubt: false }
+    }
+}
