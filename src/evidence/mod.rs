@@ -43,6 +43,7 @@ pub(crate) use incomplete_state::{IncompleteState, describe_lost_records};
 pub(crate) use node::{LogEnd, normalize_cluster_id, state_changing_records};
 pub use node::{Node, NodeIndex, RunState};
 pub use partition_assessment::assumption::{Assumed, Assumption, Support};
+pub(crate) use partition_assessment::replaced_replicas::PartitionsInPaths;
 pub use partition_assessment::replaced_replicas::ReplicaContents;
 pub use running::Sighting;
 pub(crate) use running::reread_mismatches;

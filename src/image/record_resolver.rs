@@ -3,7 +3,7 @@
 use crate::base::ids::Offset;
 use crate::kafka::codes::MirrorState;
 use crate::kafka::levels::{self, Level};
-use crate::log::{Log, TrustMode};
+use crate::log::{Log, PartitionData, TrustMode};
 use crate::record::{
     self, Frame, MetadataRecord, RegisterBrokerRecord, RegisterControllerRecord, Text,
 };
@@ -108,6 +108,11 @@ impl<'a> RecordResolver<'a> {
             return None;
         }
         levels::first_level_writing(Frame::parse(self.value(handle)?).ok()?.api_key, 0)
+    }
+
+    /// The partition directories that came with the log.
+    pub(crate) fn partition_data(self) -> Option<&'a dyn PartitionData> {
+        self.0.options().partition_data.as_deref()
     }
 
     /// The offset of the record at a handle.

@@ -79,7 +79,7 @@ pub(crate) use side_files::{
 };
 
 use crate::base::error::{Error, Result};
-use crate::base::ids::{Offset, Position};
+use crate::base::ids::{Epoch, Offset, Position, Uuid};
 use crate::base::problem::{Defects, Severity};
 use crate::record::schema::Schemas;
 use crate::source::{
@@ -156,6 +156,16 @@ pub struct LogOptions {
     /// Where to report how many of those copies have been read.
     #[doc(hidden)]
     pub copy_progress: Option<Arc<dyn ReadProgress>>,
+    /// The partition directories that came with the log, including those of other nodes.
+    #[doc(hidden)]
+    pub partition_data: Option<Arc<dyn PartitionData>>,
+}
+
+/// Answers what only the partition directories of a broker can show.
+pub trait PartitionData: std::fmt::Debug + Send + Sync {
+    /// The leader epoch of a replica's oldest messages. `None` if it has none, or the log directory
+    /// with this ID was not passed.
+    fn oldest_leader_epoch(&self, directory: Uuid, topic: Uuid, partition: i32) -> Option<Epoch>;
 }
 
 /// Counts the partition directories or the copies that are read, from several threads.
@@ -285,6 +295,7 @@ impl Default for LogOptions {
             series: None,
             period: MomentRange::default(),
             copy_progress: None,
+            partition_data: None,
         }
     }
 }

@@ -5,6 +5,7 @@ use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::messages::MessageQueue;
 use crate::base::text::join_and;
 use crate::evidence::cluster_membership::describe_assumed_join;
+use crate::evidence::partition_assessment::replaced_replicas::PartitionsInPaths;
 use crate::evidence::series::Catalog;
 use crate::evidence::{
     Cluster, Evidence, ForkKind, Manifest, ambiguous_copies_error, open_unless_damaged_bundle,
@@ -60,15 +61,27 @@ impl LogOpener<'_> {
 
     /// The copies in some paths, which are searched once.
     pub(crate) fn catalog(&self, paths: &[PathBuf]) -> Arc<Catalog> {
-        let paths = match paths {
+        let paths = self.all_inputs(paths);
+        let mut catalogs = self.cache.catalogs.lock().unwrap_or_else(PoisonError::into_inner);
+        let catalog = catalogs.entry(paths.to_vec()).or_insert_with(|| {
+            Arc::new(Catalog::find(paths, &self.with_partitions_in(paths).options))
+        });
+        Arc::clone(catalog)
+    }
+
+    fn all_inputs<'p>(&'p self, paths: &'p [PathBuf]) -> &'p [PathBuf] {
+        match paths {
             [path] if self.stands_for_several(path) => self.several_inputs,
             _ => paths,
-        };
-        let mut catalogs = self.cache.catalogs.lock().unwrap_or_else(PoisonError::into_inner);
-        let catalog = catalogs
-            .entry(paths.to_vec())
-            .or_insert_with(|| Arc::new(Catalog::find(paths, &self.options)));
-        Arc::clone(catalog)
+        }
+    }
+
+    /// An opener whose logs can consult the partition directories in `paths`.
+    fn with_partitions_in(&self, paths: &[PathBuf]) -> Self {
+        let partitions = PartitionsInPaths::new(self.all_inputs(paths), &self.options);
+        let mut opener = self.clone();
+        opener.options.partition_data = Some(Arc::new(partitions));
+        opener
     }
 
     /// Whether `path` is the first of several inputs.
@@ -106,7 +119,7 @@ impl LogOpener<'_> {
             self.choose_copy(paths)?
         };
 
-        let mut in_series = self.clone();
+        let mut in_series = self.with_partitions_in(paths);
         in_series.options.series = Some(catalog.clone());
         let log = in_series.open_single_copy(&newest, base);
         self.note_left_out_copies(paths);
@@ -138,7 +151,7 @@ impl LogOpener<'_> {
         let paths = [path.to_owned()];
         let log = match self.open_series(&paths, base)? {
             Some(log) => log,
-            None => self.open_best_copy(path, base)?,
+            None => self.with_partitions_in(&paths).open_best_copy(path, base)?,
         };
 
         let lost = self.catalog(&paths).find_lost_snapshots(&log);

@@ -1,11 +1,17 @@
 //! What the partition data shows of replicas whose log directory was replaced. The metadata cannot
 //! tell an empty disk from one to which somebody has copied the partitions.
 
-use crate::base::ids::{NodeId, Offset};
+use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
+use crate::base::lazy::get_or_init_parallel;
+use crate::evidence::log_dirs::{LogDir, PartitionSummary};
+use crate::evidence::series::Catalog;
 use crate::evidence::{Cluster, Node};
 use crate::image::Image;
+use crate::log::{LogOptions, PartitionData, ReadDepth};
 use crate::model::availability::{ReplacedReplica, ReplicaKey};
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+use std::sync::OnceLock;
 
 /// What a replica has after its log directory was replaced.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -79,12 +85,91 @@ fn read_contents(
     }
 
     let log = dir.summarize(disk).ok()?;
-    let first_listed = log.epochs.first().copied();
-    let first_read = log.batch_epochs.first().map(|range| (range.epoch, range.offsets.start));
-    match first_listed.or(first_read) {
+    match oldest_epoch(&log) {
         _ if log.end_offset == Offset(0) => dir.has_segment().then_some(ReplicaContents::Empty),
-        Some((epoch, _)) if epoch < replica.leader_epoch => Some(ReplicaContents::Copied),
+        Some((epoch, _)) if replica.is_copy_if_it_has(epoch) => Some(ReplicaContents::Copied),
         Some((epoch, Offset(0))) if epoch > replica.leader_epoch => Some(ReplicaContents::Empty),
         _ => None,
+    }
+}
+
+/// The leader epoch of the oldest messages, and where it begins.
+fn oldest_epoch(log: &PartitionSummary) -> Option<(Epoch, Offset)> {
+    if log.end_offset == Offset(0) {
+        return None;
+    }
+    let first_read = log.batch_epochs.first().map(|range| (range.epoch, range.offsets.start));
+    log.epochs.first().copied().or(first_read)
+}
+
+/// The partition directories in some paths, for the commands that otherwise read only one log.
+/// They are not searched unless a replica has changed its disk.
+#[derive(Debug)]
+pub(crate) struct PartitionsInPaths {
+    paths: Vec<PathBuf>,
+    options: LogOptions,
+    disks: OnceLock<BTreeMap<Uuid, IndexedDisk>>,
+}
+
+#[derive(Debug)]
+struct IndexedDisk {
+    disk: LogDir,
+    /// Where each replica is in `disk.partitions`, by topic ID and partition.
+    positions: BTreeMap<(Uuid, i32), usize>,
+}
+
+impl IndexedDisk {
+    fn new(disk: LogDir) -> Self {
+        let mut positions = BTreeMap::new();
+        for (position, dir) in disk.partitions.iter().enumerate() {
+            if dir.suffix.is_none()
+                && let Some(topic) = dir.valid_topic_id()
+            {
+                positions.insert((topic, dir.partition), position);
+            }
+        }
+        Self { disk, positions }
+    }
+}
+
+impl PartitionsInPaths {
+    pub(crate) fn new(paths: &[PathBuf], options: &LogOptions) -> Self {
+        let options = LogOptions {
+            at: None,
+            partition_depth: ReadDepth::Listing,
+            live_probe: None,
+            // The browser may have the terminal by then.
+            partition_progress: None,
+            copy_progress: None,
+            partition_data: None,
+            ..options.clone()
+        };
+        Self { paths: paths.to_vec(), options, disks: OnceLock::new() }
+    }
+
+    fn find_disks(&self) -> BTreeMap<Uuid, IndexedDisk> {
+        let evidence = Catalog::find(&self.paths, &self.options).collect_newest(&[], &self.options);
+        let mut disks = BTreeMap::new();
+        for disk in evidence.clusters.iter().flat_map(Cluster::log_dirs) {
+            if !disk.is_copy_without_segments
+                && let Some(id) = disk.directory_id()
+            {
+                disks.insert(id, IndexedDisk::new(disk.clone()));
+            }
+        }
+        disks
+    }
+}
+
+impl PartitionData for PartitionsInPaths {
+    fn oldest_leader_epoch(&self, directory: Uuid, topic: Uuid, partition: i32) -> Option<Epoch> {
+        if directory.is_reserved() {
+            return None;
+        }
+        let disks = get_or_init_parallel(&self.disks, || self.find_disks());
+        let IndexedDisk { disk, positions } = disks.get(&directory)?;
+        let dir = disk.partitions.get(*positions.get(&(topic, partition))?)?;
+        let (epoch, _) = oldest_epoch(&dir.summarize(disk).ok()?)?;
+        Some(epoch)
     }
 }

@@ -43,13 +43,30 @@ pub(crate) struct ReplacedReplica {
     pub(crate) record: RecordRef,
     /// The offset of that record.
     pub(crate) offset: Option<Offset>,
-    /// The partition's leader epoch at that time. Messages of earlier epochs must have been copied.
+    /// The partition's leader epoch at that time.
     pub(crate) leader_epoch: Epoch,
     /// Whether it has been elected since, so that its log is now the partition's.
     pub(crate) has_led: bool,
     is_electable: bool,
     /// Whether [`DirectoryHistory::partition_changed`] has reported it.
     is_announced: bool,
+}
+
+impl ReplacedReplica {
+    /// Whether messages of this leader epoch in the new directory show that it was copied there.
+    pub(crate) fn is_copy_if_it_has(&self, epoch: Epoch) -> bool {
+        epoch < self.leader_epoch
+    }
+
+    fn is_proven_copy(
+        &self,
+        (topic, partition, _): ReplicaKey,
+        records: RecordResolver<'_>,
+    ) -> bool {
+        let Some(data) = records.partition_data() else { return false };
+        let oldest = data.oldest_leader_epoch(self.directories.new, topic, partition);
+        oldest.is_some_and(|epoch| self.is_copy_if_it_has(epoch))
+    }
 }
 
 /// What the records show of the brokers' log directories, and of the replicas that changed theirs.
@@ -222,7 +239,10 @@ impl DirectoryHistory {
 
             // Under another leader, it has to fetch all messages before it rejoins the ISR.
             let was_only_moved = leads && !is_replaced && replica.record != partition.last_record();
-            if has_other_leader(partition, broker) || was_only_moved {
+            if has_other_leader(partition, broker)
+                || was_only_moved
+                || replica.is_proven_copy(key, records)
+            {
                 cleared.push(key);
                 continue;
             }

@@ -5,7 +5,8 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sorted_by_key;
 use crate::evidence::series::{Catalog, Findings};
 use crate::evidence::{
-    Cluster, Evidence, Node, ambiguous_copies_error, retain_clusters_with_records,
+    Cluster, Evidence, Node, PartitionsInPaths, ambiguous_copies_error,
+    retain_clusters_with_records,
 };
 use crate::history::HistoryBounds;
 use crate::image::{State, Timeline, TimelinePoint};
@@ -157,6 +158,7 @@ impl Inputs {
         let mut nodes = evidence.clusters.iter().flat_map(|cluster| &cluster.nodes);
         let is_running = nodes.any(|node| node.is_live() && node.log.path() == path);
         let mut log_options = LogOptions { series: Some(catalog.clone()), ..options.log.clone() };
+        log_options.partition_data = Some(Arc::new(PartitionsInPaths::new(paths, &options.log)));
         log_options.follow |= is_running && log_options.at.is_none();
         let (timeline, point) = Timeline::open(path, log_options, progress)?;
         let log_end = LogEnd::of_log(point.state.image().log());

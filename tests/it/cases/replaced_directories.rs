@@ -68,13 +68,22 @@ fn messages_from_before_the_replacement_prove_a_copy() {
     let temp = tempfile::tempdir().unwrap();
     let node = temp.path().join("node");
     copy_dir(&moment("offline-4.3"), &node);
+    let is_loss_elsewhere = || {
+        let [history, page] = ["history", "cat"]
+            .map(|it| kraftlens([it, arg(&node), "events-1"]).out.contains("lost"));
+        [history, page, fails_gate(&[arg(&moment("near-miss")), arg(&node)])]
+    };
+    assert_eq!(is_loss_elsewhere(), [true; 3]);
+
     fs::remove_dir_all(node.join("data/events-1")).unwrap();
     copy_dir(&moment("near-miss/data/events-1"), &node.join("data/events-1"));
     assert_eq!(severity(&node), None);
+    assert_eq!(is_loss_elsewhere(), [false; 3]);
 
     // They prove nothing on the old disk.
     fs::copy(moment("near-miss/data/meta.properties"), node.join("data/meta.properties")).unwrap();
     assert!(severity(&node).is_some());
+    assert_eq!(is_loss_elsewhere(), [true; 3]);
 }
 
 fn register(directories: &[Uuid]) -> RecordBuilder {
