@@ -101,7 +101,7 @@ impl Report for DuplicateNodeId {
             );
             return problem(format!("two brokers have the node ID {id}: {labels}"))
                 .kafka_behavior(behavior)
-                .fix(Fix::new(fix));
+                .fix(Fix::new(fix).when("if the rejected broker is the new one"));
         }
 
         let Some(voter) = self.missing_voter else {

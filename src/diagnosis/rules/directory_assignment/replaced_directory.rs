@@ -13,9 +13,9 @@ pub(crate) const RULE: Rule = rule!("replaced-directory", Severity::Error, Check
          then truncate their logs to match. After that election, this is a warning. It is not \
          reported if the broker's partition data shows that the messages were copied.",
     advice:
-        "If the partition has no leader yet and the original disk still exists, stop the broker \
-         and mount that disk.\n\
-         Otherwise, keep the original disk as a backup, and notify the topic owners.",
+        "Find the original disk, and keep it.\n\
+         If the partition has no leader yet, stop the broker and mount that disk.\n\
+         Otherwise, notify the topic owners.",
     kafka_references: "ReplicationControlManager.handleAssignReplicasToDirs, KIP-858",
 });
 
