@@ -271,13 +271,17 @@ fn moment_after_the_log_has_no_answer() {
 
 #[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
-fn filter_on_an_unknown_time_has_a_note() {
-    let note_count =
-        |filter| kraftlens(["list", DEMO, "acls", "--where", filter]).err.lines().count();
+fn filter_on_an_unknown_time_is_undecided() {
+    let list = |filter| kraftlens(["list", DEMO, "acls", "--where", filter, "-o", "json"]);
 
     // The ACLs of billing on orders are older than the log.
-    let on_time = note_count("created > 2026-12-01T00:00:00Z");
-    assert_eq!(on_time, note_count("operation = READ") + 1);
+    for (filter, is_undecided) in
+        [("created > 2026-12-01T00:00:00Z", true), ("operation = READ", false)]
+    {
+        let output = list(filter);
+        assert_eq!(output.status, i32::from(is_undecided));
+        assert_eq!(output.out.contains("inexact-times"), is_undecided);
+    }
 }
 
 #[test]

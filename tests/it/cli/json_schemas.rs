@@ -590,7 +590,8 @@ fn differences_fit_their_schema() {
             let document: Value = serde_json::from_str(&document.out).unwrap();
             assert_eq!(schema.check(&document), Ok(()), "{more:?}");
             let changes = document["changes"].as_array().unwrap();
-            assert_eq!(document["total"], changes.len());
+            let rated = changes.iter().filter(|change| change["unrated"].is_null());
+            assert_eq!(document["total"], rated.count());
             let lines = diff("jsonl").out;
             let lines: Vec<Value> =
                 lines.lines().map(|line| serde_json::from_str(line).unwrap()).collect();

@@ -328,7 +328,7 @@ fn a_listener_is_not_in_effect_until_its_broker_restarts() {
 
     // No client can miss a listener that no broker has yet.
     let node = dir.join("n3");
-    edit_file(&node, "EXT:", "NEW:");
+    edit_file(&node, ",EXT:", ",NEW:");
     let cluster = only_cluster(&["audit", arg(&node)]);
     assert_eq!(find(&cluster, "pending-config-change").unwrap()["severity"], "info");
 

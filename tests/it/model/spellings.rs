@@ -58,11 +58,9 @@ fn deleting_an_override_is_advised_only_with_the_value_that_follows() {
         items(&drift["fixes"]).iter().find(|fix| !fix["command"].is_null()).cloned()
     };
 
+    // A longer retention deletes nothing, so it needs no warning.
     let fix = deletion(&cluster).unwrap();
-    assert!(
-        fix["summary"].as_str().unwrap().contains("1 day") && !fix["onlyIf"].is_null(),
-        "{fix}"
-    );
+    assert!(fix["summary"].as_str().unwrap().contains("1 day") && fix["onlyIf"].is_null(), "{fix}");
     cluster.files.pop();
     assert_eq!(deletion(&cluster), None);
 }
@@ -153,7 +151,8 @@ fn static_configs_are_listed_from_files_without_their_secrets() {
 fn a_broker_stays_in_its_registered_rack_until_it_restarts() {
     let registration = [broker(1, 3, KAFKA_4_4, "a", &[])];
     for (line, severity) in [("broker.rack=b", Some(json!("warning"))), ("broker.rack=a", None)] {
-        let cluster = Cluster::new(KAFKA_4_4, &[line], &registration);
+        let lines = format!("{line}\nlisteners=EXT://:9092");
+        let cluster = Cluster::new(KAFKA_4_4, &[&lines], &registration);
         assert_eq!(cluster.effective("broker.rack")[0][0], "a");
         let pending = find(&cluster, "pending-config-change");
         assert_eq!(pending.map(|it| it["severity"].clone()), severity);
