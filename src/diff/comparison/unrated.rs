@@ -129,7 +129,7 @@ impl<'a> Comparison<'a> {
         if change.is_fully_rated {
             return false;
         }
-        if change.difference.can_have_any_risk(codes)
+        if change.can_have_any_risk(codes)
             || change.configs.iter().any(|config| self.may_hide_risk(config, codes))
         {
             return true;

@@ -361,10 +361,7 @@ fn each_risk_declares_the_changes_that_have_it() {
         for change in compare(&before, &after, &Selection::default()) {
             for risk in &change.risks {
                 let mut parts = change.configs.iter().chain([&change]);
-                assert!(
-                    parts.any(|it| it.difference.can_have_any_risk(&[risk.code])),
-                    "{change:?}"
-                );
+                assert!(parts.any(|it| it.can_have_any_risk(&[risk.code])), "{change:?}");
             }
         }
     }

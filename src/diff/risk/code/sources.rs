@@ -3,7 +3,7 @@
 
 use super::{RiskCode, RiskCode as R};
 use crate::diff::risk::values::possible_config_risks;
-use crate::diff::{Action, Difference};
+use crate::diff::{Action, AssessedDifference, Difference};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::inheriting_topic_configs;
 use crate::model::{Id, Kind, Value};
@@ -113,31 +113,32 @@ pub(crate) fn sources_of(code: RiskCode) -> &'static [RiskSource] {
     }
 }
 
-impl Difference {
+impl AssessedDifference {
     /// Whether it could have any of these risks, whatever its unknown values and the rest of the
     /// two states are. The configs of a new topic are differences of their own.
     pub fn can_have_any_risk(&self, codes: &[RiskCode]) -> bool {
+        let difference = &self.difference;
         let mut codes = codes
             .iter()
-            .filter(|code| sources_of(**code).iter().any(|source| source.covers(self)))
+            .filter(|code| sources_of(**code).iter().any(|source| source.covers(difference)))
             .peekable();
         if codes.peek().is_none() {
             return false;
         }
 
-        let (resource, key) = match &self.id {
+        let (resource, key) = match &difference.id {
             Id::Config(resource, key) => (ConfigResourceType(resource.kind), key),
             Id::StaticConfig(_, key) => (ConfigResourceType::BROKER, key),
             _ => return true,
         };
         let is_for_nodes = resource == ConfigResourceType::BROKER
             && inheriting_topic_configs(key).next().is_none();
-        let is_static = self.kind() == Kind::StaticConfig;
+        let is_static = difference.kind() == Kind::StaticConfig;
 
         // A static value may be overridden, and the default of another cluster may be several.
         let is_effective =
-            !is_static && (self.after_record.is_some() || self.action == Action::Set);
-        let [_, new] = self.old_and_new("value");
+            !is_static && (difference.after_record.is_some() || difference.action == Action::Set);
+        let [_, new] = difference.old_and_new("value");
         let new = if is_effective { new.and_then(Value::as_text) } else { None };
         let by_value = possible_config_risks(resource, key, None, new);
         codes.any(|code| match code {
