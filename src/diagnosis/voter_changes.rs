@@ -131,8 +131,8 @@ impl VoterChanges<'_> {
         }
 
         // A broker cannot reach a leader that it does not list, so the brokers go first.
-        let mut steps =
-            vec![Fix::new(format!("add controller {id} to {STATIC_VOTERS_KEY} on every node"))];
+        let mut steps = self.prepare_restarts();
+        steps.push(Fix::new(format!("add controller {id} to {STATIC_VOTERS_KEY} on every node")));
         steps.extend(self.restart_brokers(id));
         steps.push(Fix::start([NodeId(id)], format!("start controller {id}")));
         steps.push(Fix::new(self.describe_restart_of_others(id)));
@@ -256,7 +256,7 @@ impl VoterChanges<'_> {
     }
 
     /// Like [`Self::prepare_restarts`], if the `leaving` voters are also stopped for good.
-    fn prepare_restarts_without(self, leaving: &[i32]) -> Vec<Fix> {
+    pub(crate) fn prepare_restarts_without(self, leaving: &[i32]) -> Vec<Fix> {
         let routes = QuorumRoutes::new(self.image, self.files);
         let mut voters = self.voters();
         voters.retain(|id| !leaving.contains(id));

@@ -468,6 +468,11 @@ impl Adviser<'_> {
             && let Some(release) = self.cluster.newest_release()
             && release < FIRST_PATCHED_RELEASE
         {
+            for step in changes.prepare_restarts_without(&[id]) {
+                if !steps.contains(&step) {
+                    steps.push(step);
+                }
+            }
             steps.push(Fix::new(format!(
                 "upgrade the cluster to a patched Kafka {FIRST_PATCHED_RELEASE} to \
                  {LAST_PATCHED_RELEASE}, since the patch does not exist for Kafka {release}"
