@@ -555,8 +555,7 @@ impl IncompleteReplicas {
         let are_all_lost = self.replicas().all(|replica| replica.recovery == ReplicaRecovery::Lost);
         if self.harm == Harm::Loss && are_all_lost && self.fault != ReplicaFault::NoDisk {
             let brokers = self.replicas().map(|replica| NodeId(replica.broker)).unique();
-            let accept =
-                Fix::start(brokers, "accept the loss. Using these replicas causes no further loss");
+            let accept = Fix::start(brokers, "accept the loss, and use these replicas");
             fixes.push(accept.when("if there is no other copy"));
         }
         fixes
