@@ -32,6 +32,7 @@ pub(crate) enum Survey {
     /// All members were seen, and none is of interest.
     Unrelated,
     /// It is empty, truncated, encrypted or over a limit, and no member so far is of interest.
+    /// Directories and empty files do not count, since they are all that a blank volume has.
     Incomplete,
 }
 
@@ -156,14 +157,18 @@ impl Surveyor<'_> {
 
     fn survey_tar(&self, input: &mut dyn Read) -> Survey {
         let mut tar = TarReader::new(count_bytes(BufReader::new(input)), u64::MAX);
+        let mut is_empty = true;
         while let Some(entry) = tar.next() {
             let is_file = matches!(entry.kind, TarEntryKind::File);
             let head = if is_file { read_head(&mut tar) } else { Vec::new() };
+            is_empty &= head.is_empty();
             if (self.test)(&entry.name, &head) {
                 return Survey::Relevant;
             }
         }
-        if tar.finish().is_empty() { Survey::Unrelated } else { Survey::Incomplete }
+
+        let is_damaged = !tar.finish().is_empty();
+        if is_damaged || is_empty { Survey::Incomplete } else { Survey::Unrelated }
     }
 
     fn survey_streamed_zip(&self, input: &mut dyn Read) -> Survey {
@@ -178,7 +183,6 @@ impl Surveyor<'_> {
         let mut survey = Survey::Unrelated;
         let mut is_empty = true;
         let listed = zip::for_each_entry(bytes, &mut |entry| {
-            is_empty = false;
             // Members may overlap, so the size of the zip does not bound the work.
             let stored_bytes = entry.data.as_ref().map_or(0, |data| data.range.len());
             let cost = SNIFF_BYTES.saturating_add(stored_bytes).saturating_add(entry.name.len());
@@ -193,7 +197,9 @@ impl Surveyor<'_> {
             } else if !entry.is_link {
                 survey = Survey::Incomplete;
             }
+            is_empty &= head.is_empty();
             if (self.test)(Path::new(&entry.name), &head) {
+                is_empty = false;
                 survey = Survey::Relevant;
             }
             survey != Survey::Relevant

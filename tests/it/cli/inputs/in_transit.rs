@@ -367,3 +367,20 @@ fn zip_with_preallocated_indexes_can_be_bundled() {
     write_zip(&node, &zip, true);
     assert_eq!(codes(&audit(&bundle(&zip))), codes(&audit(&node)));
 }
+
+#[test]
+fn archive_of_a_blank_volume_does_not_pass_beside_a_config() {
+    let temp = tempfile::tempdir().unwrap();
+    let config = healthy_node(temp.path()).join("server.properties");
+    let volume = temp.path().join("volume");
+    let statuses = || {
+        pack_all(&volume)
+            .map(|it| kraftlens(["audit", arg(&config), arg(&it), "--fail-on=error"]).status)
+    };
+
+    fs::create_dir_all(volume.join("data")).unwrap();
+    assert_eq!(statuses(), [2; 3]);
+
+    write_file(&volume.join("data/ca.pem"), "text");
+    assert_eq!(statuses(), [0; 3]);
+}
