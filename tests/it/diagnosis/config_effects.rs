@@ -377,6 +377,10 @@ fn a_gate_on_drift_does_not_pass_a_file_that_was_not_compared() {
     assert_eq!(status(), 2);
     assert_eq!(kraftlens(["audit", arg(&renamed)]).status, 1);
 
+    fs::create_dir(dir.path().join("host-13")).unwrap();
+    fs::rename(&renamed, dir.path().join("host-13/kafka.properties")).unwrap();
+    assert_eq!(status(), 2);
+
     write_file(dir.path(), "broker", 12, "num.io.threads=3");
     assert_eq!(status(), 1);
 }

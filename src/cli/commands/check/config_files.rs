@@ -6,7 +6,7 @@ use crate::base::text::{counted, join_and};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::read_if_config;
 use crate::diagnosis::config_files::ConfigFilesAudit;
-use crate::log::{ServerProperties, is_unrelated_archive, may_be_config};
+use crate::log::{ServerProperties, discover, is_unrelated_archive, may_be_config};
 use crate::render::{Page, Tone, describe_not_checked};
 use crate::source::Storage;
 use std::path::{Path, PathBuf};
@@ -66,10 +66,18 @@ fn read_if_empty(path: &Path) -> Option<ServerProperties> {
     is_empty.then_some(file)
 }
 
-/// The `.properties` files that set nothing, directly in the folders among `paths`.
-pub(super) fn find_empty(paths: &[PathBuf]) -> Vec<ServerProperties> {
-    let entries = paths.iter().flat_map(|path| Storage::Disk.list(path).unwrap_or_default());
-    entries.filter_map(|path| read_if_empty(&path)).collect()
+/// The `.properties` files that set nothing, in the folders and archives among `paths`.
+pub(super) fn find_empty(paths: &[PathBuf], global: &GlobalArgs) -> Vec<ServerProperties> {
+    let mut files = Vec::new();
+    for path in paths {
+        let Ok(storage) = global.log_options().open_storage(path) else { continue };
+        let Ok(found) = discover(&storage, path) else { continue };
+        for path in &found.properties_files {
+            files.extend(ServerProperties::load(&storage, path).ok());
+        }
+    }
+    files.retain(|file| file.entries().count() == 0);
+    files
 }
 
 pub(super) fn add_to_page(audit: &ConfigFilesAudit, is_verbose: bool, page: &mut Page) {

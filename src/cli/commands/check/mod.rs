@@ -396,7 +396,7 @@ impl CheckReport<'_> {
     }
 
     /// Fails if `--only` names a rule that could not run, which would look like a pass.
-    fn require_named_rules(&self) -> Result<(), Error> {
+    fn require_named_rules(&self, global: &GlobalArgs) -> Result<(), Error> {
         for assessment in &self.clusters {
             let state = &assessment.diagnosis.audited_state;
             if skipped_rules(state).iter().any(|id| self.request.filter.only_codes.contains(*id)) {
@@ -410,15 +410,15 @@ impl CheckReport<'_> {
         let has_failed =
             causes.chain(self.config_file_problems()).any(|it| fail_on.includes(it.severity));
         if !has_failed && self.request.filter.only_codes.iter().any(|code| compares_files(code)) {
-            self.require_comparable_files()?;
+            self.require_comparable_files(global)?;
         }
         Ok(())
     }
 
-    fn require_comparable_files(&self) -> Result<(), Error> {
+    fn require_comparable_files(&self, global: &GlobalArgs) -> Result<(), Error> {
         if !self.lone_files.is_empty() {
             // An empty file among those of nodes may be from a template that failed.
-            let mut files = config_files::find_empty(&self.request.check_args.paths);
+            let mut files = config_files::find_empty(&self.request.check_args.paths, global);
             files.extend(self.lone_files.iter().cloned());
             require_comparable(&files, |_| false)?;
         }
@@ -637,7 +637,7 @@ pub(crate) fn audit(
 
     let global = &global.needing(Needs::Health);
     let mut report = request.assess(global)?;
-    report.require_named_rules()?;
+    report.require_named_rules(global)?;
     let release = request.options.audit_options.overrides.active_controller_release;
     report.server_log = server_log
         .map(|log| ServerLogAnswer::new(log, &report.clusters, &report.lone_files, release));
