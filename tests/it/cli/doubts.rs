@@ -237,3 +237,15 @@ fn a_saved_diff_says_that_its_states_are_reversed() {
     assert!(has_caveat(&run_json(&["diff", after, before]), "reversed-states"));
     assert!(!has_caveat(&run_json(&["diff", before, after]), "reversed-states"));
 }
+
+#[test]
+fn reversed_states_are_a_doubt_only_if_something_changed() {
+    let before = "sample-snapshots/before.checkpoint";
+    let after = "sample-snapshots/after.checkpoint";
+    let is_doubt = |kind| {
+        let answer = run_json(&["diff", after, before, "--fail-on", "high", "--only", kind]);
+        doubts(&answer).contains(&"reversed-states")
+    };
+    assert!(is_doubt("topics"));
+    assert!(!is_doubt("tokens"));
+}

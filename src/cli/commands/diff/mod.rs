@@ -188,7 +188,7 @@ pub(crate) fn run(
     let mut saved = caveats.clone();
     if matches!(args.format, DiffFormat::Json | DiffFormat::Markdown) {
         saved.extend(inputs.input_caveats());
-        saved.extend(reversed_states(args, &inputs));
+        saved.extend(reversed_states(args, &inputs, &comparison)?);
         saved.extend(undated.clone());
         saved.extend(unknown_risks(args, &inputs, &comparison)?);
     }
@@ -255,13 +255,19 @@ fn note_kind_of_comparison(
 }
 
 /// Only for JSON, since the introduction of a Markdown document has it.
-fn reversed_states(args: &DiffArgs, inputs: &DiffInputs<'_>) -> Option<Caveat> {
+fn reversed_states(
+    args: &DiffArgs,
+    inputs: &DiffInputs<'_>,
+    comparison: &Comparison<'_>,
+) -> io::Result<Option<Caveat>> {
     if args.format != DiffFormat::Json || inputs.compares_by_name {
-        return None;
+        return Ok(None);
     }
-    let summary = inputs.comparison_caveat()?;
-    let is_doubt = args.fail_on.iter().any(|gate| gate.is_about_risks());
-    Some(Caveat { code: CaveatCode::ReversedStates, summary, is_doubt })
+    let Some(summary) = inputs.comparison_caveat() else { return Ok(None) };
+
+    let totals = comparison.run::<io::Error>(&mut |_| Ok(()))?;
+    let is_doubt = totals.changes > 0 && args.fail_on.iter().any(|gate| gate.is_about_risks());
+    Ok(Some(Caveat { code: CaveatCode::ReversedStates, summary, is_doubt }))
 }
 
 /// These set no status. If only one side has its brokers' configs, the unrated changes do.
