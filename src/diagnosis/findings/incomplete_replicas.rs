@@ -525,7 +525,8 @@ impl IncompleteReplicas {
         if self.harm == Harm::Loss && self.replicas().any(|it| it.newer_backup.is_some()) {
             return vec![Fix::edit_files(
                 "with the broker stopped, replace these partition directories with those of the \
-                 newer copy. Then run `kraftlens audit` again without that copy",
+                 copy that has the missing messages. Then run `kraftlens audit` again without \
+                 that copy",
             )];
         }
 

@@ -203,9 +203,9 @@ fn fixes_after(later: &[RecordBuilder], code: &str) -> String {
 
 #[test]
 fn broker_is_to_be_stopped_while_any_election_is_still_to_come() {
-    assert!(fixes_after(&[elect(1)], CODE).contains("stop broker 1"));
+    assert!(fixes_after(&[elect(1)], CODE).contains("stop broker 1 now"));
     let both = [elect(1), partition_change(1).set("Leader", 1)];
-    assert!(!fixes_after(&both, CODE).contains("stop broker 1"));
+    assert!(!fixes_after(&both, CODE).contains("stop broker 1 now"));
 }
 
 #[test]

@@ -11,7 +11,8 @@ pub(crate) const RULE: Rule = rule!("replaced-directory", Severity::Error, Check
         "The broker started with a new log directory in place of the one that had the replica. \
          Kafka still counts on that replica, and elects it even if it is empty. Any other replicas \
          then truncate their logs to match. After that election, this is a warning. It is not \
-         reported if the broker's partition data shows that the messages were copied.",
+         reported if the new replica has a leader epoch from before the replacement. Such a copy \
+         is assumed to be complete.",
     advice:
         "Find the original disk, and keep it.\n\
          If the partition has no leader yet, stop the broker and mount that disk.\n\
@@ -20,6 +21,8 @@ pub(crate) const RULE: Rule = rule!("replaced-directory", Severity::Error, Check
 });
 
 const IF_DISK_EXISTS: &str = "if the original disk still exists";
+/// The disk may have lost its metadata log in the meantime, even to a step of the same plan.
+const AUDIT_AGAIN: &str = "Run `kraftlens audit` on it before you start Kafka";
 
 struct Affected<'a> {
     topic: Uuid,
@@ -135,7 +138,9 @@ fn advise_before_election(
     let action = if are_others_elected {
         format!("stop {brokers} now, before the remaining replicas are elected")
     } else {
-        format!("stop {brokers} now, and restart on that disk. Set the new replicas aside first")
+        format!(
+            "stop {brokers} now, set the new replicas aside, and mount that disk. {AUDIT_AGAIN}"
+        )
     };
     violations.add_fix_when(IF_DISK_EXISTS, action);
     if waiting.iter().any(|it| it.partition.replica_count() > 1) {
@@ -158,7 +163,10 @@ fn advise_after_election(all: &[Affected<'_>], violations: &mut Violations<'_>) 
         let brokers = join_with_noun("broker", &ids);
         violations.add_dangerous_fix(
             "if you accept losing the messages that are only on the new disk",
-            format!("restart {brokers} on the original disk to get the old messages back"),
+            format!(
+                "stop {brokers}, and mount the original disk to get the old messages back. \
+                 {AUDIT_AGAIN}"
+            ),
         );
     }
     violations

@@ -341,8 +341,8 @@ def replaced_directory(c):
     is_offline = c.partitions()["events", 0].leader < 0
     c.note(f"events is offline: {is_offline}")
 
-    before_election = "stop broker 5 now, and restart on that disk"
-    after_election = "restart broker 5 on the original disk"
+    before_election = "stop broker 5 now, set the new replicas aside, and mount that disk"
+    after_election = "stop broker 5, and mount the original disk"
     c.audit("before").advises(
         "replaced-directory", before_election if is_offline else after_election
     )
