@@ -24,7 +24,7 @@ impl ElectionLoss {
         if !partition.is_recovering() {
             return None;
         }
-        if partition.replica_count() == 1 || partition.has_reelected_last_leader() {
+        if Self::is_ruled_out(partition) {
             return Some(Self::Nothing);
         }
 
@@ -33,6 +33,12 @@ impl ElectionLoss {
             return Some(Self::Unknown);
         }
         Some(Self::Possible)
+    }
+
+    /// Whether the election that a partition is recovering from has lost [`Self::Nothing`].
+    #[inline]
+    pub(crate) fn is_ruled_out(partition: &Partition) -> bool {
+        partition.replica_count() == 1 || partition.has_reelected_last_leader()
     }
 
     /// For a change to a partition that is only partly known. `None` unless it starts a recovery.

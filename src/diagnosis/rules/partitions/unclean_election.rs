@@ -19,10 +19,12 @@ pub(crate) const RULE: Rule = rule!("unclean-election", Severity::Warning, CHECK
 const CHECK: Check =
     Check::Log { should_keep: is_unclean_election, max_changes: MAX_KEPT_EVENTS, check };
 
-/// A partition that starts recovering had an unclean election.
+/// A partition that starts recovering had an unclean election. Harmless ones are dropped here
+/// already, because changes beyond the limit are counted without being examined.
 fn is_unclean_election(change: &Change) -> bool {
-    PartitionEvent::from_change(change)
-        .is_some_and(|event| event.after.is_recovering() && !event.before.is_recovering())
+    let Some(event) = PartitionEvent::from_change(change) else { return false };
+    let starts_recovering = event.after.is_recovering() && !event.before.is_recovering();
+    starts_recovering && !ElectionLoss::is_ruled_out(event.after)
 }
 
 /// An election that may have lost messages.

@@ -190,3 +190,22 @@ fn baseline_does_not_hide_a_later_election_of_the_same_partition() {
     let both = audit_elections(&[3, 2], &AuditOptions::default());
     assert_eq!(problem(&both, "unclean-election").summary.matches("t-0").count(), 1);
 }
+
+/// After a crash of all brokers, Kafka elects the last leader of every partition again.
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn many_harmless_elections_neither_count_nor_hide_a_harmful_one() {
+    let elect_after = |last_leader: i32| {
+        let offline = partition_change(0).set("Leader", -1).set("Isr", Vec::<i32>::new());
+        [offline.set("LastKnownElr", vec![last_leader]), unclean(), recovered()]
+    };
+    let mut records = cluster();
+    for _ in 0..10_001 {
+        records.extend(elect_after(3));
+    }
+    records.extend(elect_after(1));
+
+    let audit = audit_records(&(0..).zip(records).collect::<Vec<_>>(), &AuditOptions::default());
+    assert_eq!(reported_objects("unclean-election", &audit).len(), 1);
+    assert_eq!(problem(&audit, "unclean-election").subjects.count, 1);
+}
