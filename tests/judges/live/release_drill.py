@@ -4,11 +4,12 @@ tests/judge release_drill KRAFTLENS RELEASE DISASTER DIR [--secured]
 
 Three real processes run in DIR, which must not exist, and librdkafka is their client. Prints one
 JSON line, and exits with 0 if every acknowledged message is back and new writes succeed.
-With --secured the cluster has TLS, SCRAM and ACLs. It has 200 partitions, or DRILL_PARTITIONS;
-each broker keeps a file open for each of them.
+With --secured the cluster has TLS, SCRAM and ACLs. It has 200 partitions, or DRILL_PARTITIONS.
+Above 15,000 partitions, brokers are added.
 """
 
 import json
+import math
 import os
 import shutil
 import socket
@@ -28,10 +29,15 @@ from confluent_kafka.admin import AdminClient, NewTopic
 
 from judges.live.drills import security
 from judges.support import kafka, kraftlens
-from judges.support.nodes import Process, format_arguments, wait_until
+from judges.support.nodes import Process, format_arguments, wait_for, wait_until
 
-NODES = (1, 2, 3)
+VOTERS = (1, 2, 3)
+REPLICATION_FACTOR = 3
 PARTITION_COUNT = int(os.environ.get("DRILL_PARTITIONS", 200))
+# A broker keeps a file open for each replica, so `ulimit -Hn` must be well above this.
+MAX_REPLICAS_PER_BROKER = 15_000
+BROKERS_NEEDED = math.ceil(PARTITION_COUNT * REPLICATION_FACTOR / MAX_REPLICAS_PER_BROKER)
+NODES = range(1, max(len(VOTERS), BROKERS_NEEDED) + 1)
 # The topics that the disasters and the transaction use. More are added to reach the count.
 BASE_TOPICS = {"orders": 3, "payments": 2}
 MAX_PARTITIONS_PER_TOPIC = 500
@@ -41,7 +47,7 @@ MESSAGES_PER_PARTITION = 5 if PARTITION_COUNT <= 1000 else 1
 MESSAGES_PER_PRODUCER = 250
 # A larger cluster gets more memory and more time.
 SCALE = 1 + PARTITION_COUNT // 1000
-HEAP_MB = 200 + 200 * SCALE
+HEAP_MB = min(200 + 200 * SCALE, 2500)
 CLIENT = {
     "bootstrap.servers": ",".join(f"localhost:{9100 + node}" for node in NODES),
     "log_level": 0,
@@ -53,12 +59,11 @@ REQUEST_TIMEOUT = 400
 PATIENCE = 400 * SCALE
 DISASTERS = {
     "none": "the nodes were killed, and are started again without a repair",
-    "majority-lost": "two of three nodes lost __cluster_metadata-0",
+    "majority-lost": "all nodes but one lost __cluster_metadata-0",
     "metadata-lost": "all nodes lost it",
     "topic-deleted": "orders was deleted, and the nodes were killed within the minute",
 }
 SETTINGS = """\
-process.roles=broker,controller
 controller.listener.names=CONTROLLER
 inter.broker.listener.name=BROKER
 controller.quorum.voters=1@localhost:9301,2@localhost:9302,3@localhost:9303
@@ -76,11 +81,22 @@ log.cleaner.dedupe.buffer.size=2097152
 num.io.threads=2
 num.network.threads=1
 """
+# On a few cores, so many replicas would keep dropping out of the ISR, and each message would start
+# another fetch of all partitions. These lines override the ones above.
+LARGE_CLUSTER_SETTINGS = """\
+controller.quorum.fetch.timeout.ms=30000
+controller.quorum.request.timeout.ms=20000
+controller.quorum.election.timeout.ms=10000
+broker.session.timeout.ms=90000
+replica.lag.time.max.ms=600000
+replica.fetch.min.bytes=1000000
+replica.fetch.wait.max.ms=2000
+"""
 PLAINTEXT_SETTINGS = "listener.security.protocol.map=BROKER:PLAINTEXT,CONTROLLER:PLAINTEXT\n"
 
 
 class Cluster:
-    """Three nodes in the current directory."""
+    """Three combined nodes, and any further brokers, in the current directory."""
 
     def __init__(self, release, log, is_secured):
         self.release = release
@@ -109,14 +125,15 @@ class Cluster:
             security.create_certificate()
             settings = SETTINGS + security.server_settings()
             options = security.format_options()
+        if len(NODES) > len(VOTERS):
+            settings += LARGE_CLUSTER_SETTINGS
 
         for node in NODES:
             config = config_path(node)
             config.parent.mkdir()
             config.write_text(
                 f"node.id={node}\nlog.dirs={config.parent.absolute()}/data\n"
-                f"listeners=BROKER://localhost:{9100 + node},"
-                f"CONTROLLER://localhost:{9300 + node}\n{settings}"
+                f"{role_settings(node)}{settings}"
             )
             self.run_tool("storage", *format_arguments(config, options))
 
@@ -151,6 +168,15 @@ def config_path(node):
     return Path(f"node-{node}/server.properties")
 
 
+def role_settings(node):
+    roles = "broker"
+    listeners = f"BROKER://localhost:{9100 + node}"
+    if node in VOTERS:
+        roles += ",controller"
+        listeners += f",CONTROLLER://localhost:{9300 + node}"
+    return f"process.roles={roles}\nlisteners={listeners}\n"
+
+
 def retry(is_ready):
     """Returns whether `is_ready` became true in time. An error from Kafka means not yet."""
 
@@ -160,7 +186,7 @@ def retry(is_ready):
         except KafkaException:
             return False
 
-    return wait_until(attempt, PATIENCE, interval=2)
+    return wait_until(attempt, PATIENCE, interval=2 * SCALE)
 
 
 def topic_sizes():
@@ -231,8 +257,16 @@ def consume(client, wanted):
     """Reads all partitions until it has the wanted messages or times out, and returns all read."""
     options = {"isolation.level": "read_committed", "enable.auto.commit": False}
     consumer = Consumer(client | options | {"group.id": "reader"})
-    consumer.assign([TopicPartition(*partition, OFFSET_BEGINNING) for partition in partitions()])
 
+    # Topic by topic, because librdkafka never finishes looking up 20,000 offsets at once.
+    found = set()
+    for topic, size in topic_sizes().items():
+        consumer.assign([TopicPartition(topic, number, OFFSET_BEGINNING) for number in range(size)])
+        found |= read_assigned(consumer, {message for message in wanted if message[0] == topic})
+    return found
+
+
+def read_assigned(consumer, wanted):
     found = set()
 
     def has_read_all():
@@ -240,16 +274,27 @@ def consume(client, wanted):
         found.update(identify(message) for message in messages if not message.error())
         return wanted <= found
 
-    wait_until(has_read_all, PATIENCE, interval=0)
+    wait_until(has_read_all, REQUEST_TIMEOUT, interval=0)
     return found
+
+
+def wait_for_replicas(topic, size):
+    """The controller confirms a new topic long before the brokers have created its logs."""
+
+    def are_created():
+        directories = list(Path().glob(f"node-*/data/{topic}-*"))
+        return len(directories) == size * REPLICATION_FACTOR
+
+    wait_for(f"the replicas of {topic}", are_created, interval=2, seconds=PATIENCE)
 
 
 def fill(cluster, admin, group, ledger):
     """Returns the acknowledged messages, and leaves a transaction open."""
     # One request for each topic, because a controller limits the records of one operation.
     for name, size in topic_sizes().items():
-        topic = NewTopic(name, size, len(NODES))
+        topic = NewTopic(name, size, REPLICATION_FACTOR)
         admin.create_topics([topic], request_timeout=REQUEST_TIMEOUT)[name].result()
+        wait_for_replicas(name, size)
     retry(cluster.is_in_sync)
     acknowledged = produce(cluster.client("shop"), "old")
 
