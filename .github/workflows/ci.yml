@@ -29,6 +29,15 @@ jobs:
           tool: cargo-deny@0.19.0
       - run: .ci/run ${{ matrix.stage }}
 
+  arm:
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup default "$(cat .ci/toolchain)"
+      - uses: Swatinem/rust-cache@v2
+      - run: cargo test
+
   macos:
     runs-on: macos-15
     timeout-minutes: 60
