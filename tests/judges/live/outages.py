@@ -27,7 +27,7 @@ The laws, of which only the last two count if the quorum is lost or a broker is 
               no new leaders are promised.
   status      It is 0 if and only if nothing of this was harmed. Every running broker that is
               fenced is among those that "could be cut off". If one of those survives, that is
-              counted as a false alarm, but allowed.
+              counted as a false alarm, which is allowed only from seed 1000 on.
 
 All laws must hold in the view `live`. The other views must get an answer, and a false yes must have
 the assumption that failed in its headline. The exit status is 0 if that is so, 1 if not, and 2 if a
@@ -50,11 +50,10 @@ from judges.support.nodes import KafkaFailed
 from judges.support.seeds import parse_seeds
 
 SEEDS_PER_CLUSTER = 12
-FIRST_FAILOVER = 1000
 
 
 def layout_of(number):
-    if number >= FIRST_FAILOVER:
+    if number >= laws.FIRST_FAILOVER:
         return draw_layout(number)
     return LAYOUTS[number // SEEDS_PER_CLUSTER % len(LAYOUTS)]
 
@@ -75,7 +74,7 @@ def play(binary, numbers):
                 clean_up(cluster)
                 cluster = Cluster(layout_of(number))
                 cluster.begin()
-            kind = Failover if number >= FIRST_FAILOVER else STORIES.get(number, Seed)
+            kind = Failover if number >= laws.FIRST_FAILOVER else STORIES.get(number, Seed)
             kind(cluster, number, binary).play()
             print(f"Seed {number} took {time.monotonic() - start:.0f} s.", flush=True)
         except (OSError, RuntimeError, KafkaFailed) as error:

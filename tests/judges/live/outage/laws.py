@@ -6,6 +6,8 @@ import json
 from judges.live.outage.protocol import NOT_ENOUGH_REPLICAS, TIMED_OUT
 from judges.live.outage.views import VIEWS, read_facts
 
+# Below this seed, every broker lists all voters, so none can be cut off.
+FIRST_FAILOVER = 1000
 LAWS = ("partitions", "leaders", "quorum", "status")
 # `is_binding` says whether it fails the run.
 Fault = collections.namedtuple("Fault", "law kind details is_binding")
@@ -66,7 +68,7 @@ def names_failed_assumption(facts, answer, headline):
     return False
 
 
-def find_faults(facts, saved, view):
+def find_faults(seed, facts, saved, view):
     """In the views other than `live`, only a missing answer and a bare false yes are binding."""
     document = saved["document"]
     if not document or document["unsafeBecause"]:
@@ -109,9 +111,9 @@ def find_faults(facts, saved, view):
         has_all_files = view in ("live", "copy")
         yield Fault("status", "misses a fenced broker", sorted(fenced - at_risk), has_all_files)
     if facts["hasQuorum"] and at_risk - fenced:
-        yield Fault(
-            "alarms", "a broker that could be cut off survived", sorted(at_risk - fenced), False
-        )
+        survivors = sorted(at_risk - fenced)
+        is_binding = is_live and seed < FIRST_FAILOVER
+        yield Fault("alarms", "a broker that could be cut off survived", survivors, is_binding)
 
     if saved["status"] and not is_harmed and not at_risk:
         yield Fault("status", "a false no", saved["headline"], is_live)
@@ -132,7 +134,7 @@ def score(folders):
         seed = int(folder.name.removeprefix("seed-"))
         for view in VIEWS:
             saved = json.loads((folder / f"{view}.json").read_text())
-            for fault in find_faults(read_facts(folder), saved, view):
+            for fault in find_faults(seed, read_facts(folder), saved, view):
                 label = "WRONG" if fault.is_binding else "differs"
                 kind = f"{label}: {view}: {fault.law}: {fault.kind}"
                 if not seeds_by_kind[kind]:
