@@ -109,7 +109,11 @@ class Cluster:
                 options += " --feature eligible.leader.replicas.version=0"
             self.kafka.format(node, options)
 
-        self.start(*self.nodes)
+        # Seen with Kafka 4.4.0: a broker that had to truncate the first leader's uncommitted
+        # VotersRecord never found the controller again.
+        self.start(*VOTERS)
+        wait_for("a quorum", self.has_quorum)
+        self.start(*set(self.nodes) - self.running)
         for node in self.brokers:
             protocol.set_broker_configs(node, node, {"leader.replication.throttled.rate": "1"})
 
