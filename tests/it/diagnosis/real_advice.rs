@@ -290,10 +290,12 @@ fn broker_must_know_more_than_a_retired_controller() {
     let temp = tempfile::tempdir().unwrap();
     let archive = project().join("tests/data/operations/moments.tar.zst");
     let path = unpack(&archive, "seed-9/23-remove-controller-done", temp.path());
-    for (servers, expected) in [
-        ("node-1.example:9301", &["server-properties"][..]),
-        ("node-1.example:9301,node-2.example:9302", &[]),
-        ("node-1.example:9301,alias.example:9093", &[]),
+    for (servers, expected, needs_step) in [
+        ("node-1.example:9301", &["server-properties"][..], true),
+        // Installing the patch restarts the only voter that the broker knows.
+        ("node-1.example:9301,node-2.example:9302", &[], true),
+        ("node-1.example:9301,node-2.example:9302,node-3.example:9303", &[], false),
+        ("node-1.example:9301,alias.example:9093", &[], false),
     ] {
         let line = format!("controller.quorum.bootstrap.servers={servers}");
         append_line(&path.join("node-4/server.properties"), &line);
@@ -301,7 +303,7 @@ fn broker_must_know_more_than_a_retired_controller() {
 
         let steps =
             run_json(&["preflight", arg(&path), "--decommission", "1"])["steps"].to_string();
-        assert_eq!(steps.contains("broker 4"), !expected.is_empty(), "{servers}: {steps}");
+        assert_eq!(steps.contains("broker 4"), needs_step, "{servers}: {steps}");
     }
 }
 
