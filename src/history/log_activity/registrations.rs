@@ -135,8 +135,14 @@ impl RegistrationCollector {
             ),
             _ => return,
         };
-        let empty =
-            || NodeRegistrations { role, id, registrations: Vec::new(), processes: Vec::new() };
+
+        // Most nodes register once, and the first push to an empty vector reserves room for four.
+        let empty = || NodeRegistrations {
+            role,
+            id,
+            registrations: Vec::with_capacity(1),
+            processes: Vec::with_capacity(1),
+        };
         let (node, process_indexes) =
             self.0.entry((role, id)).or_insert_with(|| (empty(), BTreeMap::new()));
         let process_index = *process_indexes.entry(incarnation).or_insert_with(|| {
