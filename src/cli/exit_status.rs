@@ -20,6 +20,21 @@ const EXIT_OK: u8 = 0;
 const EXIT_NEGATIVE_VERDICT: u8 = 1;
 /// Wrong usage, unreadable input, an object that is not there, `--strict`.
 pub(crate) const EXIT_ERROR: u8 = 2;
+/// As if killed by SIGPIPE.
+const EXIT_SIGPIPE: u8 = 141;
+
+/// What the exit status of a command means, and so what a closed pipe does to it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum CommandKind {
+    /// Shows something. A closed pipe stops it with status 0, since its reader has seen enough.
+    View,
+    /// Its status is a verdict, so it runs to its end even if nobody reads its output.
+    Verdict,
+    /// Its output must be whole. A closed pipe stops it with status 141.
+    Export,
+    /// Changes Kafka's files, and must not stop halfway because of a closed pipe.
+    Repair,
+}
 
 /// The result of a command that ran to completion.
 #[derive(Debug, Default)]
@@ -31,6 +46,8 @@ pub(crate) struct Outcome {
     /// Whether the answer is negative (a difference, a problem, a refusal) or lacks records, which
     /// gives exit status 1.
     pub(crate) is_negative_verdict: bool,
+    /// Whether files contradict each other, or a verdict lacks one, which gives exit status 2.
+    pub(crate) is_in_doubt: bool,
 }
 
 impl Outcome {
@@ -120,13 +137,14 @@ pub(crate) fn interrupted_error() -> Failure {
 pub(crate) fn report_result(
     result: CommandResult,
     command: &str,
+    kind: CommandKind,
     is_strict: bool,
     console: &mut Console<'_>,
 ) -> u8 {
     match result {
         Ok(outcome) => report_outcome(&outcome, is_strict, console),
         Err(Failure::Write(error)) if error.kind() == io::ErrorKind::BrokenPipe => {
-            broken_pipe_status(command)
+            if kind == CommandKind::View { EXIT_OK } else { EXIT_SIGPIPE }
         }
         Err(failure) => {
             failure.print(console.err);
@@ -138,24 +156,6 @@ pub(crate) fn report_result(
             EXIT_ERROR
         }
     }
-}
-
-/// Whether the exit status of a command is a verdict. Such a command runs to its end even if nobody
-/// reads its output.
-pub(crate) fn exits_with_verdict(command: &str) -> bool {
-    ["info", "audit", "verify", "preflight", "whatif", "diff", "recover", "access"]
-        .contains(&command)
-}
-
-/// The exit status of a command that a closed pipe has stopped.
-fn broken_pipe_status(command: &str) -> u8 {
-    /// As if killed by SIGPIPE.
-    const EXIT_SIGPIPE: u8 = 141;
-    const VIEW_COMMANDS: &[&str] = &[
-        "", "list", "records", "history", "growth", "shell", "ls", "cat", "find", "tree",
-        "explain", "help",
-    ];
-    if VIEW_COMMANDS.contains(&command) { EXIT_OK } else { EXIT_SIGPIPE }
 }
 
 fn print_help_hint(command: &str, err: &mut dyn Write) {
@@ -290,7 +290,7 @@ fn report_outcome(outcome: &Outcome, is_strict: bool, console: &mut Console<'_>)
         return EXIT_ERROR;
     }
     match outcome {
-        Outcome { has_failed: true, .. } => EXIT_ERROR,
+        Outcome { has_failed: true, .. } | Outcome { is_in_doubt: true, .. } => EXIT_ERROR,
         Outcome { is_negative_verdict: true, .. } => EXIT_NEGATIVE_VERDICT,
         _ => EXIT_OK,
     }

@@ -1,8 +1,8 @@
 //! `--follow`: polls a log until the user interrupts or stdout is closed.
 
-use super::args::global::GlobalArgs;
 use super::exit_status::{Failure, usage_error};
 use super::signal::set_flag_on_signal;
+use crate::cli::context::{Context, InputRequest};
 use crate::image::{LiveState, LiveUpdate};
 use crate::log::{BaseSnapshot, LogOptions, Moment};
 use signal_hook::consts::{SIGINT, SIGTERM};
@@ -21,16 +21,17 @@ impl FollowSession {
     /// Opens a log without reading it.
     pub(crate) fn open(
         path: &Path,
-        global: &GlobalArgs,
         base: BaseSnapshot,
+        input: &InputRequest,
+        ctx: &Context,
     ) -> Result<Self, Failure> {
-        if global.as_kafka {
+        if ctx.flags.as_kafka {
             return Err(usage_error(
                 "--as-kafka simulates a restart and cannot be used with --follow",
             ));
         }
-        let options = LogOptions { base, ..global.log_options() };
-        let live_state = LiveState::new(&global.opener().path_of_best_copy(path)?, options)?;
+        let options = LogOptions { base, ..ctx.log_options(input) };
+        let live_state = LiveState::new(&ctx.opener(input).path_of_best_copy(path)?, options)?;
         let interrupted = Arc::new(AtomicBool::new(false));
         set_flag_on_signal(SIGINT, &interrupted)?;
         set_flag_on_signal(SIGTERM, &interrupted)?;

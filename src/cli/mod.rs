@@ -5,6 +5,7 @@
 
 pub(crate) mod args;
 pub mod commands;
+mod context;
 mod exit_status;
 mod follow;
 mod in_process;
@@ -17,6 +18,7 @@ mod usage_hints;
 
 use crate::base::error::{Error, ErrorKind};
 use crate::base::text::{TimeZone, escape_keeping_shell_quotes};
+use crate::image::Needs;
 use crate::kafka::levels::NEXT_RELEASE;
 use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::{FileGroups, Moment};
@@ -27,7 +29,8 @@ use clap::error::ErrorKind as ClapErrorKind;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser};
 use commands::Command;
-use exit_status::{CommandResult, Failure, Outcome};
+use context::Context;
+use exit_status::{CommandKind, CommandResult, Failure, Outcome};
 use output::console::Console;
 use output::messages::WarningsFirstWriter;
 use output::pager::Pager;
@@ -36,7 +39,6 @@ use std::ffi::OsString;
 use std::io::{BufWriter, IsTerminal as _};
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::sync::atomic::Ordering;
 use std::sync::{Arc, LazyLock};
 
 /// Inspect the metadata of an Apache Kafka (KRaft) cluster, even when it is down
@@ -145,11 +147,11 @@ fn run(
         Ok(parsed) => parsed,
         Err(error) => return handle_parse_error(error, name, &tokens, console),
     };
-    cli.global.exits_after_command = exits_after_command;
-    cli.global.exits_with_verdict = exit_status::exits_with_verdict(name);
+    let mut ctx = cli.context();
+    ctx.exits_after_command = exits_after_command;
     if exits_after_command {
         threads::start_pool();
-        cli.note_unread_stdin(&matches);
+        cli.note_unread_stdin(&matches, &ctx);
     }
     console.set_color(cli.global.color);
     // The browser handles signals itself, because it has to restore the terminal.
@@ -163,16 +165,17 @@ fn run(
     let sides = tokens.splitn(2, |token| token == name);
     let are_properties_split = sides.filter(|side| side.iter().any(is_properties_flag)).count() > 1;
 
-    let resolved = cli.resolve_options(&matches);
-    let global = cli.global.clone();
-    let is_paged = console.is_terminal && !global.no_pager && has_finite_output(&matches);
+    let resolved = cli.resolve_options(&matches, &mut ctx);
+    let has_finite_output = cli.command.as_ref().is_some_and(Command::has_finite_output);
+    let is_paged = console.is_terminal && !ctx.flags.no_pager && has_finite_output;
     let mut pager = Pager::new(&mut *console.out, is_paged);
-    global.is_output_discarded.store(global.quiet, Ordering::Relaxed);
-    let ignores_broken_pipe =
-        exit_status::exits_with_verdict(name) && has_finite_output(&matches) || name == "apply";
+    let ignores_broken_pipe = match ctx.command_kind {
+        CommandKind::Verdict | CommandKind::Repair => true,
+        CommandKind::View | CommandKind::Export => false,
+    };
     let mut out = DiscardingWriter {
         out: &mut pager,
-        is_discarded: &global.is_output_discarded,
+        is_discarded: &ctx.is_output_discarded,
         ignores_broken_pipe,
     };
     let mut paged = Console { out: &mut out, err: &mut *console.err, ..*console };
@@ -183,8 +186,9 @@ fn run(
         }
         Ok(()) => {
             // In a pipe, a warning would be taken for one more name. It goes to stderr instead.
-            let is_list_of_names = !paged.is_terminal && ["ls", "find", "shell"].contains(&name);
-            run_with_warnings(cli, is_text_format(&matches) && !is_list_of_names, &mut paged)
+            let is_list_of_names =
+                !paged.is_terminal && cli.command.as_ref().is_some_and(Command::lists_names);
+            run_with_warnings(cli, is_text_format(&matches) && !is_list_of_names, &ctx, &mut paged)
         }
         Err(error) => Err(error),
     };
@@ -194,19 +198,16 @@ fn run(
         }
         _ => answer,
     };
-    let answer = answer.map(|outcome| {
-        let is_in_doubt = global.is_answer_in_doubt.load(std::sync::atomic::Ordering::Relaxed);
-        Outcome { has_failed: outcome.has_failed || is_in_doubt, ..outcome }
-    });
     let is_usage_error =
         |error: &Error| error.is_not_found() || matches!(error.kind(), ErrorKind::Usage(_));
     let is_misplaced = matches!(&answer, Err(Failure::Error(error)) if is_usage_error(error));
-    if answer.as_ref().is_ok_and(|outcome| !outcome.has_failed) {
-        global.print_queued_messages(console);
+    if answer.as_ref().is_ok_and(|outcome| !outcome.has_failed && !outcome.is_in_doubt) {
+        ctx.print_queued_messages(console);
     } else {
-        global.print_queued_messages_even_if_quiet(console);
+        ctx.print_queued_messages_even_if_quiet(console);
     }
-    let status = exit_status::report_result(answer, name, global.strict, console);
+    let status =
+        exit_status::report_result(answer, name, ctx.command_kind, ctx.flags.strict, console);
     if is_misplaced {
         print_usage_hint(&tokens, console);
     }
@@ -214,34 +215,33 @@ fn run(
 }
 
 impl Cli {
+    fn context(&self) -> Context {
+        let kind = self.command.as_ref().map_or(CommandKind::View, Command::kind);
+        Context::new(self.global.clone(), kind)
+    }
+
     /// Reads the files that the shared options name, and resolves `--at`.
-    fn resolve_options(&mut self, matches: &ArgMatches) -> Result<(), Failure> {
-        self.global.load_schemas()?;
-        self.global.load_server_properties()?;
+    fn resolve_options(&mut self, matches: &ArgMatches, ctx: &mut Context) -> Result<(), Failure> {
+        ctx.load_schemas()?;
+        ctx.load_server_properties()?;
 
         if let Some(command) = &self.command {
-            self.global.max_age_ms = command.max_age_ms();
+            ctx.max_age_ms = command.max_age_ms();
             if command.max_age_ms().is_some() && command.at().is_some() {
                 return Err(exit_status::usage_error("--max-age cannot be used with --at"));
             }
         }
-
-        self.global.shows_positions = matches!(self.command, Some(Command::Records(_)));
-        self.global.needs_no_state = match &self.command {
-            Some(Command::Records(args)) => !args.changes,
-            command => matches!(command, Some(Command::Bundle(_))),
-        };
 
         // The two paths of `diff` are always two states, and it groups the files of each.
         let mut inputs = Vec::new();
         if !matches!(self.command, Some(Command::Diff(_))) {
             let paths = self.given_inputs(matches);
             let mut groups = FileGroups::new(&paths);
-            for path in self.global.take_server_properties(&paths)? {
+            for path in ctx.take_server_properties(&paths)? {
                 groups.add_server_properties(path);
             }
             inputs = groups.distinct_inputs(&paths);
-            self.global.file_groups = Arc::new(groups);
+            ctx.file_groups = Arc::new(groups);
         }
         if let Some(Command::Tree(command)) = &mut self.command
             && let Some(input) = inputs.first()
@@ -249,15 +249,15 @@ impl Cli {
             command.remove_paths_from_entries(input);
         }
         if inputs.len() > 1 {
-            self.global.several_inputs.clone_from(&inputs);
+            ctx.several_inputs.clone_from(&inputs);
         }
 
         let first = match (&self.command, inputs.first()) {
-            (Some(Command::List(args)), _) => args.operands.path(&self.global)?,
+            (Some(Command::List(args)), _) => args.operands.path(ctx)?,
             (_, Some(input)) => input.clone(),
             (_, None) => input_path::resolve(first_path(matches)),
         };
-        self.resolve_at_flag(&first)
+        self.resolve_at_flag(&first, ctx)
     }
 
     /// The operands that are paths.
@@ -283,7 +283,7 @@ impl Cli {
     }
 
     /// `cat FILE | kraftlens info` reads the working directory, which may have metadata too.
-    fn note_unread_stdin(&self, matches: &ArgMatches) {
+    fn note_unread_stdin(&self, matches: &ArgMatches, ctx: &Context) {
         let Some((_, command)) = matches.subcommand() else { return };
         let has_default_path = match &self.command {
             Some(Command::List(args)) => args.operands.paths().is_empty(),
@@ -297,21 +297,21 @@ impl Cli {
 
         if has_default_path && usage_hints::is_stdin_redirected() {
             let note = "reading the current directory; to read standard input, pass - as PATH";
-            self.global.queue_note(note.to_owned());
+            ctx.queue_note(note.to_owned());
         }
     }
 
     /// Resolves `--at`.
-    fn resolve_at_flag(&mut self, path: &Path) -> Result<(), Failure> {
+    fn resolve_at_flag(&self, path: &Path, ctx: &mut Context) -> Result<(), Failure> {
         let when = self.command.as_ref().map_or(self.at.at, Command::at);
-        self.global.at = when.map(|when| resolve_at(when, path, &self.global)).transpose()?;
+        ctx.at = when.map(|when| resolve_at(when, path, ctx)).transpose()?;
         if let Some(MomentSpec::Relative(_)) = when
-            && let Some(Moment::Time(time)) = self.global.at
+            && let Some(Moment::Time(time)) = ctx.at
         {
-            self.global.note_requested_time(time);
+            ctx.note_requested_time(time);
         }
         if !self.command.as_ref().is_some_and(Command::prints_kafka_tree) {
-            self.global.at = settle(when, self.global.at, path, &self.global);
+            ctx.at = settle(when, ctx.at, path, &ctx.request(Needs::Everything), ctx);
         }
         Ok(())
     }
@@ -370,29 +370,27 @@ fn handle_parse_error(
     exit_status::report_result(
         written.map(|()| Outcome::default()).map_err(Failure::Write),
         "help",
+        CommandKind::View,
         false,
         console,
     )
 }
 
-/// Whether the output is finite, so that it can be paged.
-fn has_finite_output(matches: &ArgMatches) -> bool {
-    let Some((name, command)) = matches.subcommand() else {
-        return false;
-    };
-    !["shell", "apply"].contains(&name) && !matches!(command.try_get_one("follow"), Ok(Some(true)))
-}
-
 /// Runs the command. Text output starts with any warning about an incomplete state.
-fn run_with_warnings(cli: Cli, is_text: bool, console: &mut Console<'_>) -> CommandResult {
+fn run_with_warnings(
+    cli: Cli,
+    is_text: bool,
+    ctx: &Context,
+    console: &mut Console<'_>,
+) -> CommandResult {
     if !is_text {
-        return dispatch(cli, console);
+        return dispatch(cli, ctx, console);
     }
     let width = console.terminal_width();
-    let warnings = Some(cli.global.warnings.clone());
+    let warnings = Some(ctx.warnings.clone());
     let mut out = WarningsFirstWriter { out: &mut *console.out, warnings, width };
     let mut inner = Console { out: &mut out, err: &mut *console.err, ..*console };
-    let answer = dispatch(cli, &mut inner);
+    let answer = dispatch(cli, ctx, &mut inner);
     out.print_warnings()?;
     answer
 }
@@ -429,14 +427,14 @@ fn shell_clap_command() -> clap::Command {
     })
 }
 
-fn dispatch(cli: Cli, console: &mut Console<'_>) -> CommandResult {
+fn dispatch(cli: Cli, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
     match (cli.command, cli.browse.path.first()) {
         (Some(_), Some(path)) => Err(exit_status::usage_error(format!(
             "PATH goes after the command, but {} comes before it",
             path.display()
         ))),
-        (Some(command), None) => command.run(&cli.global, console),
-        (None, Some(_)) => commands::default_command::run(cli.browse, &cli.global, console),
+        (Some(command), None) => command.run(ctx, console),
+        (None, Some(_)) => commands::default_command::run(cli.browse, ctx, console),
         (None, None) => {
             let _ = console.err.write_all(commands::help::program_help().as_bytes());
             Ok(Outcome::failed_if(true))
@@ -464,10 +462,12 @@ mod tests {
             ("--max-batch 64M", "info", "--max-batch 67108864"),
         ] {
             let args = ["kraftlens"].into_iter().chain(args_text.split_whitespace());
-            let mut cli = Cli::try_parse_from(args.chain(["path"])).unwrap();
-            assert!(cli.resolve_at_flag(Path::new("path")).is_ok());
+            let cli = Cli::try_parse_from(args.chain(["path"])).unwrap();
+            let mut ctx = cli.context();
+            assert!(cli.resolve_at_flag(Path::new("path"), &mut ctx).is_ok());
             let tokens: Vec<String> = tokens.split(' ').map(str::to_owned).collect();
-            assert_eq!(cli.global.inherited_flags(&tokens).join(" "), flags, "{tokens:?}");
+            let inherited = ctx.flags.inherited_flags(&tokens, &ctx.request(Needs::Everything));
+            assert_eq!(inherited.join(" "), flags, "{tokens:?}");
         }
     }
 

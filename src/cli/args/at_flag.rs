@@ -1,13 +1,14 @@
 //! A point in time as every command takes it: an offset, a time, or the last one at which nothing
 //! was wrong.
 
-use super::global::GlobalArgs;
 use crate::base::ids::Offset;
 use crate::base::text::HumanTime;
+use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{Failure, interrupted_error, usage_error};
 use crate::cli::output::progress::TerminalProgress;
 use crate::history::{HistoryBounds, MomentError, MomentResolver};
 pub(crate) use crate::history::{MomentSpec, parse_moment, parse_start};
+use crate::image::Needs;
 use crate::log::{AtomicWrite, Moment};
 use std::path::Path;
 
@@ -60,9 +61,10 @@ impl FromToArgs {
     pub(crate) fn resolve(
         self,
         path: &Path,
-        global: &GlobalArgs,
+        input: &InputRequest,
+        ctx: &Context,
     ) -> Result<HistoryBounds, Failure> {
-        let HistoryBounds { from, to } = resolve_period(self.from, self.to, path, global)?;
+        let HistoryBounds { from, to } = resolve_period(self.from, self.to, path, input, ctx)?;
         check_from_not_after_to(from, to)?;
         if let Some(Moment::Time(time)) = from
             && from == to
@@ -82,7 +84,7 @@ impl FromToArgs {
             (from, _) => from,
         };
         let to = match to {
-            Some(Moment::Offset(_)) => settle(self.to, to, path, global),
+            Some(Moment::Offset(_)) => settle(self.to, to, path, input, ctx),
             _ => to,
         };
         Ok(HistoryBounds { from, to })
@@ -95,9 +97,10 @@ pub(crate) fn settle(
     spec: Option<MomentSpec>,
     moment: Option<Moment>,
     path: &Path,
-    global: &GlobalArgs,
+    input: &InputRequest,
+    ctx: &Context,
 ) -> Option<Moment> {
-    move_out_of_write(spec, moment, spec == Some(MomentSpec::LastHealthy), path, global)
+    move_out_of_write(spec, moment, spec == Some(MomentSpec::LastHealthy), path, input, ctx)
 }
 
 /// Like [`settle`], but always moves back, so that a comparison from there skips no record.
@@ -105,9 +108,10 @@ pub(crate) fn settle_before(
     spec: Option<MomentSpec>,
     moment: Option<Moment>,
     path: &Path,
-    global: &GlobalArgs,
+    input: &InputRequest,
+    ctx: &Context,
 ) -> Option<Moment> {
-    move_out_of_write(spec, moment, true, path, global)
+    move_out_of_write(spec, moment, true, path, input, ctx)
 }
 
 fn move_out_of_write(
@@ -115,13 +119,16 @@ fn move_out_of_write(
     moment: Option<Moment>,
     moves_back: bool,
     path: &Path,
-    global: &GlobalArgs,
+    input: &InputRequest,
+    ctx: &Context,
 ) -> Option<Moment> {
     let moment = moment?;
     if spec == Some(MomentSpec::End) {
         return Some(moment);
     }
-    let Some((offset, write)) = find_split_write(moment, path, global) else { return Some(moment) };
+    let Some((offset, write)) = find_split_write(moment, path, input, ctx) else {
+        return Some(moment);
+    };
 
     let place = if write.is_transaction { "a transaction" } else { "a batch" };
     let (settled, reason) = match write.last {
@@ -129,9 +136,7 @@ fn move_out_of_write(
         Some(last) => (last, ", so the state at its end"),
         None => (write.before, " that never ends, so the state before it"),
     };
-    global.queue_note(format!(
-        "offset {offset} is inside {place}{reason} is used (offset {settled})"
-    ));
+    ctx.queue_note(format!("offset {offset} is inside {place}{reason} is used (offset {settled})"));
     Some(Moment::Offset(settled))
 }
 
@@ -139,9 +144,11 @@ fn move_out_of_write(
 fn find_split_write(
     moment: Moment,
     path: &Path,
-    global: &GlobalArgs,
+    input: &InputRequest,
+    ctx: &Context,
 ) -> Option<(Offset, AtomicWrite)> {
-    let log = global.with_moment(Some(moment)).accepting_unknowns().open_log(path).ok()?;
+    let input = InputRequest { at: Some(moment), needs: Needs::Nothing, ..input.clone() };
+    let log = ctx.open_log(path, &input).ok()?;
 
     // A time after the records of a copy stays one, so that the answer says what is missing.
     let is_after_records = !log.has_records_past_cutoff() || log.gap_after_cutoff().is_some();
@@ -157,30 +164,28 @@ pub(crate) fn resolve_period(
     from: Option<MomentSpec>,
     to: Option<MomentSpec>,
     path: &Path,
-    global: &GlobalArgs,
+    input: &InputRequest,
+    ctx: &Context,
 ) -> Result<HistoryBounds, Failure> {
-    with_resolver(path, global, |resolver| resolver.period(from, to))
+    with_resolver(path, input, ctx, |resolver| resolver.period(from, to))
 }
 
 /// Resolves `--at` against the log at a path.
-pub(crate) fn resolve_at(
-    at: MomentSpec,
-    path: &Path,
-    global: &GlobalArgs,
-) -> Result<Moment, Failure> {
-    with_resolver(path, global, |resolver| resolver.moment(at))
+pub(crate) fn resolve_at(at: MomentSpec, path: &Path, ctx: &Context) -> Result<Moment, Failure> {
+    with_resolver(path, &ctx.request(Needs::Everything), ctx, |resolver| resolver.moment(at))
 }
 
 fn with_resolver<T>(
     path: &Path,
-    global: &GlobalArgs,
+    input: &InputRequest,
+    ctx: &Context,
     resolve: impl FnOnce(&MomentResolver<'_>) -> Result<T, MomentError>,
 ) -> Result<T, Failure> {
     let resolver = MomentResolver {
-        open_log: &|| global.with_moment(None).open_log(path),
+        open_log: &|| ctx.open_log(path, &input.with_moment(None)),
         position: None,
-        progress: &TerminalProgress::new("looking for last-healthy", &global.interrupted),
-        notes: &global.notes,
+        progress: &TerminalProgress::new("looking for last-healthy", &ctx.interrupted),
+        notes: &ctx.notes,
     };
     resolve(&resolver).map_err(|error| match error {
         MomentError::Unreadable(error) => error.into(),
@@ -214,9 +219,9 @@ pub(crate) fn check_from_not_after_to(
 fn canceled_search_fails() {
     use crate::image::Progress as _;
     let path = Path::new("tests/data/cases/brokers/cluster-stopped/one-broker-down");
-    let global = <crate::cli::Cli as clap::Parser>::parse_from(["kraftlens", "info"]).global;
-    assert!(resolve_at(MomentSpec::LastHealthy, path, &global).is_ok());
-    global.interrupted.store(true, std::sync::atomic::Ordering::Relaxed);
-    assert!(!TerminalProgress::new("", &global.interrupted).advance(0));
-    assert!(matches!(resolve_at(MomentSpec::LastHealthy, path, &global), Err(Failure::Write(_))));
+    let ctx = <crate::cli::Cli as clap::Parser>::parse_from(["kraftlens", "info"]).context();
+    assert!(resolve_at(MomentSpec::LastHealthy, path, &ctx).is_ok());
+    ctx.interrupted.store(true, std::sync::atomic::Ordering::Relaxed);
+    assert!(!TerminalProgress::new("", &ctx.interrupted).advance(0));
+    assert!(matches!(resolve_at(MomentSpec::LastHealthy, path, &ctx), Err(Failure::Write(_))));
 }

@@ -1,21 +1,37 @@
 //! Puts what contradicts an answer into that answer: into its first lines and its exit status.
 
-use super::global::GlobalArgs;
 use crate::base::caveat::{Caveat, CaveatCode};
+use crate::cli::context::{Context, InputRequest};
+use crate::cli::exit_status::CommandKind;
 use crate::history::{Contradiction, Gap, HistoryBounds};
 use crate::image::State;
 use crate::log::{Log, Moment};
 use crate::model::Kind;
 use crate::render::formats::caveats::{Caveats, Damage};
 use std::path::PathBuf;
-use std::sync::atomic::Ordering;
+
+/// What keeps an answer from being trusted. A command passes it on in its `Outcome`.
+#[derive(Debug, Default)]
+#[must_use]
+pub(crate) struct Doubts {
+    pub(crate) contradictions: Vec<Contradiction>,
+    /// Whether the answer is a verdict, and a file was not read.
+    pub(crate) lacks_files: bool,
+}
+
+impl Doubts {
+    pub(crate) fn any(&self) -> bool {
+        self.lacks_files || !self.contradictions.is_empty()
+    }
+}
 
 /// What could make an answer about one state wrong.
 #[derive(Debug)]
+#[must_use]
 pub(crate) struct StateCaveats {
     /// The gap that `--at` is in.
     gap: Option<Gap>,
-    pub(crate) contradictions: Vec<Contradiction>,
+    pub(crate) doubts: Doubts,
     damage: Vec<Damage>,
     pub(crate) others: Vec<Caveat>,
 }
@@ -24,14 +40,14 @@ impl StateCaveats {
     pub(crate) fn as_caveats(&self) -> Caveats<'_> {
         Caveats {
             gaps: self.gap.as_slice(),
-            contradictions: &self.contradictions,
+            contradictions: &self.doubts.contradictions,
             damage: &self.damage,
             others: &self.others,
         }
     }
 }
 
-impl GlobalArgs {
+impl Context {
     /// Finds the caveats of an answer that shows the selected kinds of objects of `state`, and
     /// warns of the contradictions among them.
     pub(crate) fn check_state(
@@ -39,51 +55,49 @@ impl GlobalArgs {
         paths: &[PathBuf],
         state: &State,
         selects: &dyn Fn(Kind) -> bool,
+        input: &InputRequest,
     ) -> StateCaveats {
-        let caveats = self.find_caveats(paths, state, selects);
-        self.warn_of_contradictions(&caveats.contradictions);
+        let caveats = self.find_caveats(paths, state, selects, input);
+        self.warn_of_contradictions(&caveats.doubts.contradictions);
         if let Some(gap) = &caveats.gap {
             self.queue_note(gap.to_string());
         }
         caveats
     }
 
-    /// The same without a warning about contradictions, or their effect on the exit status.
+    /// The same without a warning about contradictions.
     pub(crate) fn find_caveats(
         &self,
         paths: &[PathBuf],
         state: &State,
         selects: &dyn Fn(Kind) -> bool,
+        input: &InputRequest,
     ) -> StateCaveats {
         let log = state.image().log();
-        let period = HistoryBounds::of_state(self.at);
+        let period = HistoryBounds::of_state(input.at);
         StateCaveats {
-            gap: Gap::at_moment(log, self.at),
-            contradictions: self.find_contradictions(paths, log, period, selects),
+            gap: Gap::at_moment(log, input.at),
+            doubts: self.find_doubts(paths, log, period, selects, input),
             damage: Damage::of_state(state),
-            others: self.input_caveats(paths),
+            others: self.input_caveats(paths, input),
         }
     }
 
-    /// Notes that the files do not cover the moment of `--at`, for which `log` was opened.
-    pub(crate) fn note_gap_at_moment(&self, log: &Log) -> Option<Gap> {
-        let gap = Gap::at_moment(log, self.at)?;
-        self.queue_note(gap.to_string());
-        Some(gap)
-    }
-
-    /// The contradictions that could change an answer about `period` that shows the selected
-    /// kinds of objects. `log` must have been opened from `paths` for this period.
-    pub(crate) fn find_contradictions(
+    /// Finds what could change an answer about `period` that shows the selected kinds of objects.
+    /// `log` must have been opened from `paths` for this period.
+    pub(crate) fn find_doubts(
         &self,
         paths: &[PathBuf],
         log: &Log,
         period: HistoryBounds,
         selects: &dyn Fn(Kind) -> bool,
-    ) -> Vec<Contradiction> {
-        self.note_unread_files(paths);
+        input: &InputRequest,
+    ) -> Doubts {
+        let unread = self.find_unread_files(paths, input);
+        self.note_caveats(&unread);
+
         let is_about_past = period != HistoryBounds::of_state(None);
-        let mut found = self.catalog(paths).contradictions(log, is_about_past);
+        let mut found = self.catalog(paths, input).contradictions(log, is_about_past);
 
         if [period.from, period.to].iter().any(|bound| matches!(bound, Some(Moment::Time(_)))) {
             for step in Contradiction::find_clock_steps(log) {
@@ -93,13 +107,13 @@ impl GlobalArgs {
             }
         }
         found.retain(|contradiction| contradiction.affects(period, selects));
-        found
+        Doubts { contradictions: found, lacks_files: unread.iter().any(|it| it.is_doubt) }
     }
 
     /// What was left out or assumed in reading `paths`. The log must have been opened.
-    pub(crate) fn input_caveats(&self, paths: &[PathBuf]) -> Vec<Caveat> {
-        let mut caveats = self.find_unread_files(paths);
-        for summary in self.catalog(paths).describe_left_out() {
+    pub(crate) fn input_caveats(&self, paths: &[PathBuf], input: &InputRequest) -> Vec<Caveat> {
+        let mut caveats = self.find_unread_files(paths, input);
+        for summary in self.catalog(paths, input).describe_left_out() {
             caveats.push(Caveat::remark(CaveatCode::NotRead, summary));
         }
         caveats.extend(self.notes.caveats());
@@ -107,31 +121,20 @@ impl GlobalArgs {
     }
 
     /// A file that was not read could contradict anything, so no check passes beside one.
-    fn find_unread_files(&self, paths: &[PathBuf]) -> Vec<Caveat> {
+    fn find_unread_files(&self, paths: &[PathBuf], input: &InputRequest) -> Vec<Caveat> {
+        let is_doubt = self.command_kind == CommandKind::Verdict;
         let mut caveats = Vec::new();
-        for archive in self.catalog(paths).describe_unread_files() {
+        for archive in self.catalog(paths, input).describe_unread_files() {
             let summary = format!("not read: {archive}");
-            caveats.push(Caveat {
-                code: CaveatCode::NotRead,
-                summary,
-                is_doubt: self.exits_with_verdict,
-            });
+            caveats.push(Caveat { code: CaveatCode::NotRead, summary, is_doubt });
         }
         caveats
     }
 
-    fn note_unread_files(&self, paths: &[PathBuf]) {
-        for caveat in self.find_unread_files(paths) {
-            self.is_answer_in_doubt.fetch_or(caveat.is_doubt, Ordering::Relaxed);
-            self.queue_note(caveat.summary);
-        }
-    }
-
-    /// Makes text output begin with these contradictions, and the command exit with 2.
+    /// Makes text output begin with these contradictions.
     pub(crate) fn warn_of_contradictions(&self, contradictions: &[Contradiction]) {
         for contradiction in contradictions {
             self.warnings.push_unique(contradiction.to_string());
-            self.is_answer_in_doubt.store(true, Ordering::Relaxed);
         }
     }
 }

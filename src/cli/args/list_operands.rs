@@ -1,13 +1,14 @@
 //! The PATH and KIND of `list`. PATH comes first as in every command, but users of kubectl type
 //! the kind first, so both orders are accepted.
 
-use super::global::GlobalArgs;
 use super::input_path;
 use super::operands::first_input;
 use crate::base::text::{Escaped, distance_if_similar};
 use crate::cli::commands::check::config_files;
+use crate::cli::context::Context;
 use crate::cli::exit_status::Failure;
 use crate::history::ObjectName;
+use crate::image::Needs;
 use crate::log::ServerProperties;
 use crate::model::{Kind, Selector};
 use crate::source::Storage;
@@ -33,7 +34,7 @@ pub(crate) struct ListOperands {
 
 impl ListOperands {
     /// The input, which is the working directory if none was given.
-    pub(crate) fn path(&self, global: &GlobalArgs) -> Result<PathBuf, Failure> {
+    pub(crate) fn path(&self, ctx: &Context) -> Result<PathBuf, Failure> {
         let paths = self.paths();
         if paths.is_empty() {
             return Ok(input_path::resolve(Path::new(".")));
@@ -42,8 +43,7 @@ impl ListOperands {
         // `list PATH partitions orders`: the kind is right, and the word after it is too much.
         let before_last = self.rest.split_last().map_or(&[][..], |(_, others)| others);
         if before_last.iter().any(|it| has_kind(&it.to_string_lossy()) && !exists(it)) {
-            if !global.server_properties.is_empty() && self.rest.last().is_some_and(|it| exists(it))
-            {
+            if !ctx.server_properties.is_empty() && self.rest.last().is_some_and(|it| exists(it)) {
                 let message = "--server-properties takes one path".to_owned();
                 let hint =
                     "pass the folder that contains the files, or repeat the option".to_owned();
@@ -53,21 +53,21 @@ impl ListOperands {
             let hint = "use topic:NAME, 'partition:NAME-*', or a kind with --where".to_owned();
             return Err(Failure::Other { message, hint: Some(hint) });
         }
-        first_input(&paths, global)
+        first_input(&paths, ctx)
     }
 
     /// The files, with those of `--server-properties`, if the paths are nothing but configs of
     /// nodes.
     pub(crate) fn config_files(
         &self,
-        global: &GlobalArgs,
+        ctx: &Context,
     ) -> Result<Option<Vec<ServerProperties>>, Failure> {
-        let paths = global.file_groups.distinct_inputs(&self.paths());
+        let paths = ctx.file_groups.distinct_inputs(&self.paths());
         if paths.is_empty() {
             return Ok(None);
         }
-        let Some(mut files) = config_files::read_all(&paths, global)? else { return Ok(None) };
-        files.extend(global.server_properties.iter().cloned());
+        let Some(mut files) = config_files::read_all(&paths, ctx)? else { return Ok(None) };
+        files.extend(ctx.server_properties.iter().cloned());
         Ok(Some(files))
     }
 
@@ -82,7 +82,7 @@ impl ListOperands {
 
     /// The kind and which of its objects to list, or None if only PATH was given. Fails for an
     /// unknown kind.
-    pub(crate) fn kind(&self, global: &GlobalArgs) -> Result<Option<(Kind, ObjectName)>, Failure> {
+    pub(crate) fn kind(&self, ctx: &Context) -> Result<Option<(Kind, ObjectName)>, Failure> {
         let mut operands = self.first.iter().chain(&self.rest);
         let operand = self.kind_index().and_then(|index| operands.nth(index));
         let Some(operand) = operand else { return Ok(None) };
@@ -93,7 +93,8 @@ impl ListOperands {
             (Ok(name), Some(kind)) if name.is_bare_word() => hint = format!("did you mean {kind}?"),
             (Ok(name), _) if name.is_bare_word() && text.contains('/') => {}
             (Ok(name), _) => {
-                let name = global.disambiguate(&name, &self.path(global)?);
+                let input = ctx.request(Needs::Everything);
+                let name = ctx.disambiguate(&name, &self.path(ctx)?, &input);
                 if let Some(kind) = table_of(&name.selector) {
                     return Ok(Some((kind, name)));
                 }

@@ -1,40 +1,36 @@
-//! Opens PATH for commands that need a single state, as the global flags say.
+//! Opens PATH for commands that need a single state, as the flags and the request say.
 
 use super::contradictions::StateCaveats;
-use super::global::GlobalArgs;
 use crate::base::caveat::CaveatCode;
 use crate::base::error::Result;
 use crate::base::problem::Defects;
+use crate::cli::context::{Context, InputRequest};
+use crate::cli::output::progress::ReadingBar;
 use crate::evidence::LogOpener;
 use crate::evidence::series::Catalog;
-use crate::image::{Needs, State};
+use crate::image::State;
 use crate::log::writer::segment_name;
-use crate::log::{BaseSnapshot, Log};
-use crate::model::Kind;
+use crate::log::{BaseSnapshot, Log, LogOptions, ReadDepth, SystemProbe};
+use crate::source::Storage;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-impl GlobalArgs {
+impl Context {
     /// Reads the state, and queues a warning if it is incomplete or other files contradict it.
-    pub(crate) fn read_state(&self, path: &Path) -> Result<State> {
-        Ok(self.read_state_for(path, &|_| true)?.0)
-    }
-
-    /// Like [`Self::read_state`], for an answer that shows only the selected kinds of objects.
-    pub(crate) fn read_state_for(
+    pub(crate) fn read_state(
         &self,
         path: &Path,
-        selects: &dyn Fn(Kind) -> bool,
+        input: &InputRequest,
     ) -> Result<(State, StateCaveats)> {
-        let state = self.read_unchecked_state(path)?;
+        let state = self.read_unchecked_state(path, input)?;
         self.warnings.warn_if_damaged(&state);
-        let caveats = self.check_state(&[path.to_owned()], &state, selects);
+        let caveats = self.check_state(&[path.to_owned()], &state, &|_| true, input);
         Ok((state, caveats))
     }
 
-    /// For commands that call [`Self::find_contradictions`] themselves.
-    pub(crate) fn read_unchecked_state(&self, path: &Path) -> Result<State> {
-        let state = State::read(self.open_log(path)?);
+    /// For commands that call [`Self::find_doubts`] themselves.
+    pub(crate) fn read_unchecked_state(&self, path: &Path, input: &InputRequest) -> Result<State> {
+        let state = State::read(self.open_log(path, input)?);
         self.warnings.warn_if_incomplete(&state);
         self.note_later_segment(state.image().log());
         Ok(state)
@@ -55,51 +51,20 @@ impl GlobalArgs {
         }
     }
 
-    /// The same flags, for code that asks `Image::unknowns` before it shows a value. Without them,
-    /// a state that is only partly known is an error.
-    pub(crate) fn accepting_unknowns(&self) -> Self {
-        self.needing(Needs::Nothing)
-    }
-
-    /// The same flags, for a question that reads only a part of the state.
-    pub(crate) fn needing(&self, needs: Needs) -> Self {
-        let mut global = self.clone();
-        global.needs = needs;
-        global
-    }
-
     /// Opens a log.
-    pub(crate) fn open_log(&self, path: &Path) -> Result<Arc<Log>> {
-        self.open_log_with_base(path, BaseSnapshot::Newest)
-    }
-
-    pub(crate) fn opener(&self) -> LogOpener<'_> {
-        LogOpener {
-            options: self.log_options(),
-            needs: self.needs,
-            several_inputs: &self.several_inputs,
-            always_names_copy: self.shows_positions,
-            cache: &self.copies,
-            notes: &self.notes,
-        }
-    }
-
-    /// The copies in some paths, which are searched once.
-    pub(crate) fn catalog(&self, paths: &[PathBuf]) -> Arc<Catalog> {
-        self.opener().catalog(paths)
-    }
-
-    /// The same flags, for logs that reach into the older copies in these paths.
-    pub(crate) fn with_series(&self, paths: &[PathBuf]) -> Self {
-        let mut global = self.clone();
-        global.series = Some(self.catalog(paths));
-        global
+    pub(crate) fn open_log(&self, path: &Path, input: &InputRequest) -> Result<Arc<Log>> {
+        self.open_log_with_base(path, BaseSnapshot::Newest, input)
     }
 
     /// Opens a log from the given snapshot on.
-    pub(crate) fn open_log_with_base(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
-        let log = self.opener().open(path, base)?;
-        if self.reveal && log.is_masked() {
+    pub(crate) fn open_log_with_base(
+        &self,
+        path: &Path,
+        base: BaseSnapshot,
+        input: &InputRequest,
+    ) -> Result<Arc<Log>> {
+        let log = self.opener(input).open(path, base)?;
+        if self.flags.reveal && log.is_masked() {
             let note = "there is nothing to reveal: these files are from a masked bundle";
             self.queue_note(note.to_owned());
         }
@@ -108,11 +73,76 @@ impl GlobalArgs {
 
     /// The defects of a state, and those of the newest snapshot if `log` was opened from an earlier
     /// one.
-    pub(crate) fn defects_with_newest_snapshot(&self, log: &Log, state: &State) -> Result<Defects> {
+    pub(crate) fn defects_with_newest_snapshot(
+        &self,
+        log: &Log,
+        state: &State,
+        input: &InputRequest,
+    ) -> Result<Defects> {
         let mut defects = state.defects().clone();
         if log.has_other_snapshots() {
-            defects.extend(self.open_log(log.path())?.defects().clone().without(state.defects()));
+            let newest = self.open_log(log.path(), input)?;
+            defects.extend(newest.defects().clone().without(state.defects()));
         }
         Ok(defects)
+    }
+
+    /// The copies in some paths, which are searched once.
+    pub(crate) fn catalog(&self, paths: &[PathBuf], input: &InputRequest) -> Arc<Catalog> {
+        self.opener(input).catalog(paths)
+    }
+
+    /// Resolves a path to the disk or an archive.
+    pub(crate) fn open_storage(&self, path: &Path) -> Result<Storage> {
+        self.log_options(&InputRequest::default()).open_storage(path)
+    }
+
+    pub(crate) fn opener(&self, input: &InputRequest) -> LogOpener<'_> {
+        LogOpener {
+            options: self.log_options(input),
+            needs: input.needs,
+            several_inputs: if input.own_file_groups.is_some() {
+                &[]
+            } else {
+                &self.several_inputs
+            },
+            always_names_copy: input.shows_positions,
+            cache: &self.copies,
+            notes: &self.notes,
+        }
+    }
+
+    pub(crate) fn log_options(&self, input: &InputRequest) -> LogOptions {
+        let flags = &self.flags;
+        let defaults = LogOptions::default();
+        LogOptions {
+            mmap: !flags.no_mmap,
+            archives: self.archives.clone(),
+            scans: self.scans.clone(),
+            file_groups: Arc::clone(input.own_file_groups.as_ref().unwrap_or(&self.file_groups)),
+            max_batch_bytes: flags.max_batch,
+            max_unpacked_bytes: flags.max_unpacked,
+            base_decompression_budget: if flags.max_batch > defaults.max_batch_bytes {
+                flags.max_batch.saturating_mul(8)
+            } else {
+                defaults.base_decompression_budget
+            },
+            at: input.at,
+            trust: flags.trust(),
+            needs_state: !input.needs_no_state,
+            schemas: self.schemas.clone(),
+            accepts_newer_record_versions: flags.assume_compatible,
+            partition_depth: if flags.deep {
+                ReadDepth::EveryBatch
+            } else {
+                ReadDepth::SegmentEnds
+            },
+            partition_progress: Some(Arc::new(ReadingBar::new("partitions"))),
+            copy_progress: Some(Arc::new(ReadingBar::new("copies"))),
+            live_probe: Some(Arc::new(SystemProbe)),
+            series: input.series.clone(),
+            period: input.period,
+            ..defaults
+        }
     }
 }

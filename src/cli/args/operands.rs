@@ -1,7 +1,7 @@
 //! The operands of a command that reads one log, whose files may be given one by one.
 
-use super::global::GlobalArgs;
 use super::input_path;
+use crate::cli::context::Context;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::history::ObjectName;
 use crate::log::{discover, has_kafka_name, is_log_file, may_be_config, may_be_log_file};
@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 pub(crate) fn path_and_object(
     path: &Path,
     more: &[PathBuf],
-    global: &GlobalArgs,
+    ctx: &Context,
 ) -> Result<(PathBuf, Option<ObjectName>), Failure> {
     let mut paths = vec![path.to_owned()];
     let mut objects = Vec::new();
@@ -33,16 +33,16 @@ pub(crate) fn path_and_object(
         }
         [_, extra, ..] => return Err(usage_error(format!("unexpected argument '{extra}'"))),
     };
-    Ok((first_input(&paths, global)?, object))
+    Ok((first_input(&paths, ctx)?, object))
 }
 
 /// The path that stands for all of `paths`, which are read like a directory that has just these.
 /// Fails if one of them does not exist.
-pub(crate) fn first_input(paths: &[PathBuf], global: &GlobalArgs) -> Result<PathBuf, Failure> {
-    let inputs = global.file_groups.distinct_inputs(paths);
+pub(crate) fn first_input(paths: &[PathBuf], ctx: &Context) -> Result<PathBuf, Failure> {
+    let inputs = ctx.file_groups.distinct_inputs(paths);
     if inputs.len() > 1 {
         for input in inputs.iter().filter(|input| Storage::Disk.is_missing(input)) {
-            global.log_options().open_storage(input)?;
+            ctx.open_storage(input)?;
         }
     }
     Ok(inputs.into_iter().next().unwrap_or_else(|| PathBuf::from(".")))

@@ -1,11 +1,12 @@
 //! Flags for facts that are not in the metadata log.
 
-use super::global::GlobalArgs;
 use crate::base::caveat::CaveatCode;
 use crate::base::error::{Error, Result};
 use crate::base::text::join_and;
+use crate::cli::context::{Context, InputRequest};
 use crate::diagnosis::explain::ServerLog;
 use crate::evidence::{collect, has_node_configs};
+use crate::image::Needs;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::definition;
 use crate::log::{
@@ -161,7 +162,7 @@ fn is_config_dir_beside(folder: &Path, dir: &Path) -> bool {
     folder.ends_with("config") && folder.parent() == dir.parent() && is_log_dir(dir)
 }
 
-impl GlobalArgs {
+impl Context {
     /// Reads the configs of nodes in a folder that has nothing else of Kafka's. Empty for any other
     /// path, including the folder of a node whose log directory is blank or gone.
     pub(crate) fn read_config_folder(&self, dir: &Path) -> Result<Vec<ServerProperties>> {
@@ -169,12 +170,13 @@ impl GlobalArgs {
             return Ok(Vec::new());
         }
         let Ok(found) = discover(&Storage::Disk, dir) else { return Ok(Vec::new()) };
+        let options = self.log_options(&self.request(Needs::Everything));
         if found.has_kafka_data()
             || !found.unread.is_empty()
             || !found.unreadable_dirs.is_empty()
             || found.properties_files.is_empty()
             || !found.archives.iter().all(|path| is_unrelated_archive(path))
-            || !collect(&[dir.to_owned()], &[], &self.log_options()).clusters.is_empty()
+            || !collect(&[dir.to_owned()], &[], &options).clusters.is_empty()
         {
             return Ok(Vec::new());
         }
@@ -187,7 +189,7 @@ impl GlobalArgs {
         if !Storage::Disk.is_file(path) || has_kafka_name(path) {
             return Vec::new();
         }
-        let Ok(storage) = self.log_options().open_storage(path) else { return Vec::new() };
+        let Ok(storage) = self.open_storage(path) else { return Vec::new() };
         if !storage.is_dir(path) {
             return Vec::new();
         }
@@ -257,7 +259,7 @@ impl GlobalArgs {
 
     /// Reads `--server-properties`. That happens only once, since a file may be a pipe.
     pub(crate) fn load_server_properties(&mut self) -> Result<()> {
-        for path in self.properties_paths.clone() {
+        for path in self.flags.properties_paths.clone() {
             if Storage::Disk.is_dir(&path) {
                 self.load_server_properties_dir(&path)?;
             } else if Storage::Disk.is_file(&path) && is_archive(&path) {
@@ -355,35 +357,47 @@ impl GlobalArgs {
 
     /// The files of `--server-properties`, and those beside the log directories of other nodes at
     /// `path`.
-    pub(crate) fn find_server_properties(&self, path: &Path) -> Vec<ServerProperties> {
-        self.with_given_properties(self.server_properties_at(path))
+    pub(crate) fn find_server_properties(
+        &self,
+        path: &Path,
+        input: &InputRequest,
+    ) -> Vec<ServerProperties> {
+        self.with_given_properties(self.server_properties_at(path, input))
     }
 
     /// The files that were copied along with the nodes at `path`.
-    pub(crate) fn server_properties_at(&self, path: &Path) -> Vec<ServerProperties> {
-        let past = self.server_properties_in_series(path);
+    pub(crate) fn server_properties_at(
+        &self,
+        path: &Path,
+        input: &InputRequest,
+    ) -> Vec<ServerProperties> {
+        let past = self.server_properties_in_series(path, input);
         // Whose file it is does not depend on whether a node runs, which takes seconds to settle.
         let options = LogOptions {
             at: None,
             partition_depth: ReadDepth::Listing,
             live_probe: None,
-            ..self.log_options()
+            ..self.log_options(input)
         };
-        let may_have_files =
-            self.opener().stands_for_several(path) || may_have_server_properties(path, &options);
+        let may_have_files = self.opener(input).stands_for_several(path)
+            || may_have_server_properties(path, &options);
         if !past.is_empty() || !may_have_files {
             return past;
         }
 
-        let evidence = self.catalog(&[path.to_owned()]).collect_newest(&[], &options);
+        let evidence = self.catalog(&[path.to_owned()], input).collect_newest(&[], &options);
         let cluster = evidence.clusters.iter().find(|cluster| cluster.best_node().has_records());
         cluster.map(|it| it.server_properties(&[])).unwrap_or_default()
     }
 
     /// If `path` has copies from different times, the files that they have for the time of `--at`.
-    pub(crate) fn server_properties_in_series(&self, path: &Path) -> Vec<ServerProperties> {
-        let Some(at) = self.at else { return Vec::new() };
-        let catalog = self.catalog(&[path.to_owned()]);
+    pub(crate) fn server_properties_in_series(
+        &self,
+        path: &Path,
+        input: &InputRequest,
+    ) -> Vec<ServerProperties> {
+        let Some(at) = input.at else { return Vec::new() };
+        let catalog = self.catalog(&[path.to_owned()], input);
         let series = catalog.main_series().filter(|series| series.repeats_a_node());
         series.map(|series| series.server_properties_at(at)).unwrap_or_default()
     }

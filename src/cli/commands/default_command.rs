@@ -1,12 +1,13 @@
 //! `kraftlens PATH`: the browser on a terminal, else what `info` says.
 
 use super::check;
-use crate::cli::args::global::GlobalArgs;
+use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome};
 use crate::cli::output::console::Console;
 use crate::cli::output::guard::output_guard;
 use crate::cli::signal::handle_signals_as_init;
 use crate::export::remove_partial_files;
+use crate::image::Needs;
 use crate::log::LogOptions;
 use crate::source::STDIN;
 use crate::tui;
@@ -21,11 +22,7 @@ pub(crate) struct BrowseArgs {
 }
 
 /// Runs the browser, or `info` if there is no terminal.
-pub(crate) fn run(
-    args: BrowseArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
+pub(crate) fn run(args: BrowseArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
     let is_dumb_terminal = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
     // With the files on stdin, keys come from the terminal itself, as in less.
     #[allow(clippy::disallowed_methods, reason = "the terminal is not an input file")]
@@ -34,17 +31,18 @@ pub(crate) fn run(
             && std::fs::File::open("/dev/tty").is_ok();
     if is_dumb_terminal || !console.is_terminal || !has_keyboard {
         handle_signals_as_init();
-        return check::info(&check::InfoArgs::new(args.path), global, console);
+        return check::info(&check::InfoArgs::new(args.path), ctx, console);
     }
-    let server_properties = global.server_properties.clone();
+    let server_properties = ctx.server_properties.clone();
+    let log = ctx.log_options(&ctx.request(Needs::Everything));
     // A bar on stderr would draw over the screen.
-    let log = LogOptions { partition_progress: None, copy_progress: None, ..global.log_options() };
+    let log = LogOptions { partition_progress: None, copy_progress: None, ..log };
     let options = tui::Options {
-        allowed_secrets_mode: global.secrets_mode(),
+        allowed_secrets_mode: ctx.flags.secrets_mode(),
         theme: if console.paint.is_enabled() { tui::Theme::Color } else { tui::Theme::Monochrome },
         read_options: tui::ReadOptions { log, server_properties },
-        read_option_args: global.file_reading_flags(),
-        output_guard: output_guard(&args.path, global),
+        read_option_args: ctx.flags.file_reading_flags(),
+        output_guard: output_guard(&args.path, &ctx.flags),
     };
     let result = tui::run(args.path, options);
     // The browser may have been left while it saved a table.

@@ -17,11 +17,12 @@ pub(crate) mod tree;
 pub(crate) mod whatif;
 
 use super::args::at_flag::MomentSpec;
-use super::args::global::GlobalArgs;
-use super::exit_status::CommandResult;
+use super::context::Context;
+use super::exit_status::{CommandKind, CommandResult};
 use super::output::console::Console;
 use help::{completions, explain};
 use records::growth;
+use tree::TreeCommand;
 
 #[derive(Debug, clap::Subcommand)]
 pub(super) enum Command {
@@ -31,7 +32,7 @@ pub(super) enum Command {
     History(history::HistoryArgs),
     Access(access::AccessArgs),
     #[command(flatten)]
-    Tree(tree::TreeCommand),
+    Tree(TreeCommand),
     Shell(shell::ShellArgs),
     Audit(check::AuditArgs),
     Preflight(preflight::PreflightArgs),
@@ -54,6 +55,49 @@ pub(super) enum Command {
 }
 
 impl Command {
+    pub(super) fn kind(&self) -> CommandKind {
+        match self {
+            Self::List(_)
+            | Self::Records(_)
+            | Self::History(_)
+            | Self::Growth(_)
+            | Self::Tree(_)
+            | Self::Shell(_)
+            | Self::Explain(_)
+            | Self::Help(_) => CommandKind::View,
+            Self::Info(_)
+            | Self::Audit(_)
+            | Self::Verify(_)
+            | Self::Preflight(_)
+            | Self::Whatif(_)
+            | Self::Diff(_)
+            | Self::Access(_)
+            | Self::Recover(_) => CommandKind::Verdict,
+            Self::Report(_)
+            | Self::Export(_)
+            | Self::Bundle(_)
+            | Self::Completions(_)
+            | Self::Complete(_)
+            | Self::ManPages(_) => CommandKind::Export,
+            Self::Apply(_) => CommandKind::Repair,
+        }
+    }
+
+    /// Whether it ends without waiting for the user or for new records, so that it can be paged.
+    pub(super) fn has_finite_output(&self) -> bool {
+        match self {
+            Self::Shell(_) | Self::Apply(_) => false,
+            Self::Records(args) => !args.follow,
+            Self::History(args) => !args.follow,
+            _ => true,
+        }
+    }
+
+    /// Whether it may print one name per line.
+    pub(super) fn lists_names(&self) -> bool {
+        matches!(self, Self::Tree(TreeCommand::Ls(_) | TreeCommand::Find(_)) | Self::Shell(_))
+    }
+
     /// The value of `--max-age`.
     pub(super) fn max_age_ms(&self) -> Option<i64> {
         match self {
@@ -91,30 +135,30 @@ impl Command {
         }
     }
 
-    pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    pub(super) fn run(&self, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
         match self {
-            Self::Info(args) => check::info(args, global, console),
-            Self::List(args) => list::run(args, global, console),
-            Self::Records(args) => records::run(args, global, console),
-            Self::Access(args) => access::run(args, global, console),
-            Self::History(args) => history::run(args, global, console),
-            Self::Tree(command) => command.run(global, console),
-            Self::Shell(args) => shell::run(args, global, console),
-            Self::Audit(args) => check::audit(args, global, console),
-            Self::Preflight(args) => preflight::run(args, global, console),
-            Self::Diff(args) => diff::run(args, global, console),
-            Self::Whatif(args) => whatif::run(args, global, console),
-            Self::Growth(args) => growth::run(args, global, console),
+            Self::Info(args) => check::info(args, ctx, console),
+            Self::List(args) => list::run(args, ctx, console),
+            Self::Records(args) => records::run(args, ctx, console),
+            Self::Access(args) => access::run(args, ctx, console),
+            Self::History(args) => history::run(args, ctx, console),
+            Self::Tree(command) => command.run(ctx, console),
+            Self::Shell(args) => shell::run(args, ctx, console),
+            Self::Audit(args) => check::audit(args, ctx, console),
+            Self::Preflight(args) => preflight::run(args, ctx, console),
+            Self::Diff(args) => diff::run(args, ctx, console),
+            Self::Whatif(args) => whatif::run(args, ctx, console),
+            Self::Growth(args) => growth::run(args, ctx, console),
             Self::Explain(args) => explain::run(args, console),
-            Self::Verify(args) => check::verify(args, global, console),
-            Self::Report(args) => share::report::run(args, global, console),
-            Self::Export(args) => share::export::run(args, global, console),
-            Self::Bundle(args) => share::bundle::run(args, global, console),
-            Self::Recover(args) => repair::recover::run(args, global, console),
-            Self::Apply(args) => repair::apply::run(args, global, console),
+            Self::Verify(args) => check::verify(args, ctx, console),
+            Self::Report(args) => share::report::run(args, ctx, console),
+            Self::Export(args) => share::export::run(args, ctx, console),
+            Self::Bundle(args) => share::bundle::run(args, ctx, console),
+            Self::Recover(args) => repair::recover::run(args, ctx, console),
+            Self::Apply(args) => repair::apply::run(args, ctx, console),
             Self::Completions(args) => completions::run(args, console),
             Self::Help(args) => help::run(args, console),
-            Self::Complete(args) => completions::complete(args, global, console),
+            Self::Complete(args) => completions::complete(args, ctx, console),
             Self::ManPages(args) => completions::write_man_pages_and_completions(args),
         }
     }

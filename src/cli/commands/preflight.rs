@@ -2,9 +2,9 @@
 
 use super::check::premises::CheckedCluster;
 use crate::cli::args::at_flag::AtArg;
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::max_age::MaxAgeArg;
 use crate::cli::args::server_properties::{Voters, parse_voters};
+use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::image::Image;
@@ -120,11 +120,7 @@ pub(crate) fn parse_release(text: &str) -> std::result::Result<Release, String> 
         .ok_or(format!("expected a release from 3.0 to {newest}"))
 }
 
-pub(crate) fn run(
-    args: &PreflightArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
+pub(crate) fn run(args: &PreflightArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
     let kind = if !args.downgrade {
         UpgradeType::Upgrade
     } else if args.unsafe_downgrade {
@@ -134,14 +130,14 @@ pub(crate) fn run(
     };
 
     let mut request = Request::parse(&args.targets, kind).map_err(usage_error)?;
-    request.reveals_secrets = global.reveal;
+    request.reveals_secrets = ctx.flags.reveal;
     request
         .retirements
         .extend(args.decommission.iter().map(|id| (RetirementKind::Decommission, *id)));
     request.retirements.extend(args.unregister.iter().map(|id| (RetirementKind::Unregister, *id)));
 
-    let checked = CheckedCluster::load(&args.path, |it| !it.situation.has_cluster_state(), global)?;
-    let checked = global.leak_if_exiting(checked);
+    let checked = CheckedCluster::load(&args.path, |it| !it.situation.has_cluster_state(), ctx)?;
+    let checked = ctx.leak_if_exiting(checked);
     let premises = &checked.premises;
     let state = checked.assessment.cluster.best_node().state();
     check_is_apache_kafka(state.image())?;
@@ -154,7 +150,7 @@ pub(crate) fn run(
     let overrides = ClusterOverrides {
         active_controller_release: args.release,
         static_voters,
-        is_past_state: global.at.is_some(),
+        is_past_state: ctx.at.is_some(),
         joining_controllers: operations.joining_controllers().collect(),
         new_or_retired_controllers: operations.new_or_retired_controllers().collect(),
     };
@@ -166,7 +162,7 @@ pub(crate) fn run(
     preflight.keeps_nodes_running &= premises.unsafe_because.is_none();
 
     if args.format != RowFormat::Text {
-        checked.warn_of_existing_error(global);
+        checked.warn_of_existing_error(ctx);
     }
     match args.format {
         RowFormat::Json => {
@@ -180,7 +176,7 @@ pub(crate) fn run(
             console.show(&checked.finish_page(page, None))?;
         }
         RowFormat::Jsonl | RowFormat::Csv => {
-            checked.note_if_unsafe(global);
+            checked.note_if_unsafe(ctx);
             let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_HEADER, console.out)?;
             let mut blockers =
                 preflight.variant_verdicts.iter().flat_map(|answer| &answer.blockers);
@@ -190,6 +186,7 @@ pub(crate) fn run(
     let mut outcome =
         Outcome::from_verdict(state.defects(), !preflight.is_unknown() && !preflight.can_proceed());
     outcome.has_failed |= preflight.is_unknown();
+    outcome.is_in_doubt = checked.caveats.doubts.any();
     Ok(outcome)
 }
 

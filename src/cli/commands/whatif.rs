@@ -4,8 +4,8 @@ use super::check::premises::CheckedCluster;
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{Escaped, HumanTime, join_with_noun};
 use crate::cli::args::at_flag::AtArg;
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::max_age::MaxAgeArg;
+use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::history::PointInTime;
@@ -165,12 +165,8 @@ fn assumed_configs(image: &Image, files: &[ServerProperties]) -> Option<Caveat> 
     Some(Caveat::remark(CaveatCode::AssumedConfigs, summary))
 }
 
-pub(crate) fn run(
-    args: &WhatifArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
-    let mut checked = CheckedCluster::load(&args.path, Premises::prevents_simulation, global)?;
+pub(crate) fn run(args: &WhatifArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
+    let mut checked = CheckedCluster::load(&args.path, Premises::prevents_simulation, ctx)?;
     if let Some(reason) = &checked.premises.unknown_because {
         let message = format!("no prediction is possible. {}", Escaped(reason));
         let hint = "pass another node, or a copy from before the shutdown".to_owned();
@@ -178,10 +174,10 @@ pub(crate) fn run(
     }
     let image = checked.assessment.diagnosis.audited_state.image();
     if let Some(caveat) = assumed_configs(image, &checked.premises.server_properties) {
-        checked.add_caveat(caveat, global);
+        checked.add_caveat(caveat, ctx);
     }
 
-    let checked = global.leak_if_exiting(checked);
+    let checked = ctx.leak_if_exiting(checked);
     let CheckedCluster { assessment, premises, .. } = &*checked;
     let state = &assessment.diagnosis.audited_state;
     let image = state.image();
@@ -200,14 +196,14 @@ pub(crate) fn run(
         let (brokers, racks) = outages.split_at(image.cluster().brokers().len());
         let path = args.path.to_string_lossy();
         page = each_outage_page(brokers, racks, |part| {
-            global.suggested_command(&["whatif", &path, part])
+            ctx.suggested_command(&["whatif", &path, part])
         });
         let is_none_safe = !brokers.is_empty() && !brokers.iter().any(Outage::is_safe_to_stop);
         is_harmful = is_none_safe || brokers.iter().any(Outage::is_harmful);
     }
 
     if args.format != RowFormat::Text {
-        checked.warn_of_existing_error(global);
+        checked.warn_of_existing_error(ctx);
     }
     match args.format {
         RowFormat::Text => {
@@ -215,7 +211,7 @@ pub(crate) fn run(
             let mut basis = describe_shutdown(premises);
             if basis.is_none() && time.0 > 0 {
                 basis = Some(format!("This is based on the state at {}.", HumanTime(time)));
-                global.omit_requested_time();
+                ctx.omit_requested_time();
             }
             console.show(&checked.finish_page(page, basis))?;
         }
@@ -227,14 +223,15 @@ pub(crate) fn run(
             json::print(&Document { envelope, shutdown, answers, premises }, console.out)?;
         }
         RowFormat::Jsonl | RowFormat::Csv => {
-            checked.note_if_unsafe(global);
+            checked.note_if_unsafe(ctx);
             let mut writer = RowWriter::begin(args.format, (&(), ""), CSV_HEADER, console.out)?;
             outages.iter().flat_map(rows).try_for_each(|row| writer.write(&row, console.out))?;
         }
     }
 
     let defects = assessment.cluster.best_node().state().defects();
-    Ok(Outcome::from_verdict(defects, is_harmful || premises.unsafe_because.is_some()))
+    let outcome = Outcome::from_verdict(defects, is_harmful || premises.unsafe_because.is_some());
+    Ok(Outcome { is_in_doubt: checked.caveats.doubts.any(), ..outcome })
 }
 
 #[cfg(test)]

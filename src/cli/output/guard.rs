@@ -9,9 +9,9 @@ use std::path::{Path, PathBuf};
 /// A guard for the `given` paths, and the files of the global options.
 pub(crate) fn output_guard<'a>(
     given: impl IntoIterator<Item = &'a PathBuf>,
-    global: &'a GlobalArgs,
+    flags: &'a GlobalArgs,
 ) -> OutputGuard {
-    OutputGuard::new(given.into_iter().chain(&global.properties_paths).chain(&global.schema))
+    OutputGuard::new(given.into_iter().chain(&flags.properties_paths).chain(&flags.schema))
 }
 
 /// Fails if writing to `out` would change an input. Otherwise makes sure that a signal leaves no

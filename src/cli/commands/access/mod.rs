@@ -6,12 +6,12 @@ mod question;
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{HumanTime, counted, to_sentence};
 use crate::cli::args::at_flag::{AtArg, FromToArgs};
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::period::NeededCopies;
+use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
-use crate::image::State;
+use crate::image::{Needs, State};
 use crate::kafka::codes::AclOperation;
 use crate::log::{BaseSnapshot, Log, Moment, ServerProperties};
 use crate::model::access::{AccessFilter, AccessHistory, Answer, Period, Principal, Reason, Right};
@@ -103,22 +103,19 @@ struct AccessReview<'a> {
     caveats: Vec<Caveat>,
 }
 
-pub(crate) fn run(
-    args: &AccessArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
-    let global = &global.accepting_unknowns();
+pub(crate) fn run(args: &AccessArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
+    let input = &ctx.request(Needs::Nothing);
     let filter = question::parse_filter(args)?;
-    let bounds = args.bounds.resolve(&args.path, global)?;
-    let state = global.leak_if_exiting(global.read_unchecked_state(&args.path)?);
-    let files = global.find_server_properties(&args.path);
-    let global = &global.for_period(&args.path, bounds, |log| {
+    let bounds = args.bounds.resolve(&args.path, input, ctx)?;
+    let state = ctx.leak_if_exiting(ctx.read_unchecked_state(&args.path, input)?);
+    let files = ctx.find_server_properties(&args.path, input);
+    let period = ctx.needed_period(&args.path, bounds, input, |log| {
         needed_copies(&replay(log, &state, &files), &filter, bounds)
     });
-    let log = global.open_log_with_base(&args.path, BaseSnapshot::EarliestWithDeleted)?;
+    let input = &InputRequest { period, ..input.clone() };
+    let log = ctx.open_log_with_base(&args.path, BaseSnapshot::EarliestWithDeleted, input)?;
     let coverage = Coverage::with_former_logs(&log);
-    let history = global.leak_if_exiting(replay(&log, &state, &files));
+    let history = ctx.leak_if_exiting(replay(&log, &state, &files));
 
     let is_period = args.bounds.is_given();
     let mut review = if is_period {
@@ -126,10 +123,10 @@ pub(crate) fn run(
     } else {
         AccessReview::for_state(&history, &filter, &coverage)
     };
-    let gap_at_moment = Gap::at_moment(state.image().log(), global.at);
+    let gap_at_moment = Gap::at_moment(state.image().log(), ctx.at);
     review.gaps.extend(gap_at_moment);
     review.damage = Damage::of_state(&state);
-    global.warnings.warn_if_damaged(&state);
+    ctx.warnings.warn_if_damaged(&state);
     // A record that was not read may be an ALLOW or a DENY, so neither answer is safe.
     if state.image().is_incomplete() && review.answer.take().is_some() {
         "Unknown: an ACL that allows or denies this may be missing."
@@ -152,27 +149,28 @@ pub(crate) fn run(
     review.note_hidden_super_users(&history, &filter);
     review.caveats.extend(access_caveats(&history, state.image(), &filter));
 
-    let period = if is_period { bounds } else { HistoryBounds::of_state(global.at) };
+    let period = if is_period { bounds } else { HistoryBounds::of_state(ctx.at) };
     let selects = |kind| matches!(kind, Kind::Acl | Kind::StaticConfig);
     let source = if is_period { &*log } else { &**state.image().log() };
-    review.contradictions =
-        global.find_contradictions(std::slice::from_ref(&args.path), source, period, &selects);
+    let doubts = ctx.find_doubts(std::slice::from_ref(&args.path), source, period, &selects, input);
+    let is_in_doubt = doubts.any();
+    review.contradictions = doubts.contradictions;
     if !review.contradictions.is_empty() {
         review.summary = format!("Unknown. In one version of the files: {}", review.summary);
         review.answer = None;
     }
-    global.warn_of_contradictions(&review.contradictions);
+    ctx.warn_of_contradictions(&review.contradictions);
 
     if args.format != AccessFormat::Text {
-        global.print_queued_messages(console);
+        ctx.print_queued_messages(console);
         // A saved answer is read without these notes.
-        review.caveats.extend(global.input_caveats(std::slice::from_ref(&args.path)));
+        review.caveats.extend(ctx.input_caveats(std::slice::from_ref(&args.path), input));
     }
     let header = json::DocumentHeader::new(&review, &history, &state);
     match args.format {
         AccessFormat::Text => {
             console.show(&review.to_page(&state, &filter))?;
-            global.omit_requested_time();
+            ctx.omit_requested_time();
         }
         AccessFormat::Markdown => {
             let mut page = Page::default();
@@ -187,11 +185,11 @@ pub(crate) fn run(
     console.out.flush()?;
     if matches!(args.format, AccessFormat::Jsonl | AccessFormat::Csv) {
         for caveat in review.remarks() {
-            global.queue_note(caveat);
+            ctx.queue_note(caveat);
         }
     }
 
-    let mut outcome = Outcome::from_state(&state);
+    let mut outcome = Outcome { is_in_doubt, ..Outcome::from_state(&state) };
     outcome.has_failed = !coverage.covers_any(bounds) || gap_at_moment.is_some();
     if filter.operation.is_none() {
         return Ok(outcome.with_caveats(&review.caveats));

@@ -6,11 +6,11 @@ use crate::base::ids::Timestamp;
 use crate::base::text::parse_time;
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::fail_on::FailOn;
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::max_age::MaxAgeArg;
 use crate::cli::args::server_properties::{Voters, parse_voters};
 use crate::cli::commands::help::explain;
 use crate::cli::commands::preflight::parse_release;
+use crate::cli::context::Context;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::cli::output::guard::{admit, output_guard};
 use crate::diagnosis::explain::ServerLog;
@@ -229,11 +229,7 @@ impl BaselineArgs {
         Ok(())
     }
 
-    pub(super) fn save(
-        &self,
-        report: &CheckReport<'_>,
-        global: &GlobalArgs,
-    ) -> Result<(), Failure> {
+    pub(super) fn save(&self, report: &CheckReport<'_>, ctx: &Context) -> Result<(), Failure> {
         let Some(path) = &self.write_baseline else { return Ok(()) };
         // Never overwrite anything but a baseline: it could be the log.
         if Storage::Disk.size(path).is_some()
@@ -245,7 +241,7 @@ impl BaselineArgs {
             )));
         }
 
-        let mut guard = output_guard(&report.request.check_args.paths, global);
+        let mut guard = output_guard(&report.request.check_args.paths, &ctx.flags);
         let clusters = report.clusters.iter().map(|assessment| &assessment.cluster);
         guard.protect_found(clusters, &report.read_errors);
         admit(&guard, path)?;

@@ -3,8 +3,8 @@
 use crate::base::error::Result;
 use crate::base::problem::Severity;
 use crate::base::text::{counted, join_and};
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::server_properties::read_if_config;
+use crate::cli::context::Context;
 use crate::diagnosis::config_files::ConfigFilesAudit;
 use crate::log::{ServerProperties, discover, is_unrelated_archive, may_be_config};
 use crate::render::{Page, Tone, describe_not_checked};
@@ -16,10 +16,7 @@ use std::path::{Path, PathBuf};
 ///
 /// # Errors
 /// When a `.properties` file cannot be read, or a path beside such files does not exist.
-pub(crate) fn read_all(
-    paths: &[PathBuf],
-    global: &GlobalArgs,
-) -> Result<Option<Vec<ServerProperties>>> {
+pub(crate) fn read_all(paths: &[PathBuf], ctx: &Context) -> Result<Option<Vec<ServerProperties>>> {
     let (missing, present): (Vec<&PathBuf>, Vec<&PathBuf>) =
         paths.iter().partition(|path| Storage::Disk.is_missing(path));
     if present.is_empty() && !missing.is_empty() {
@@ -28,7 +25,7 @@ pub(crate) fn read_all(
 
     let mut files = Vec::new();
     for path in present {
-        let mut found = global.read_config_folder(path)?;
+        let mut found = ctx.read_config_folder(path)?;
         // A template that failed leaves an empty file, and no check may pass that.
         if path.ends_with("server.properties") && Storage::Disk.is_file(path) {
             found.push(ServerProperties::read_from_disk(path)?);
@@ -38,7 +35,7 @@ pub(crate) fn read_all(
             found.extend(read_if_config(path)?);
         }
         if found.is_empty() {
-            found = global.read_config_archive(path);
+            found = ctx.read_config_archive(path);
         }
         if found.is_empty() && (paths.len() == 1 || !is_unrelated_archive(path)) {
             return Ok(None);
@@ -67,10 +64,10 @@ fn read_if_empty(path: &Path) -> Option<ServerProperties> {
 }
 
 /// The `.properties` files that set nothing, in the folders and archives among `paths`.
-pub(super) fn find_empty(paths: &[PathBuf], global: &GlobalArgs) -> Vec<ServerProperties> {
+pub(super) fn find_empty(paths: &[PathBuf], ctx: &Context) -> Vec<ServerProperties> {
     let mut files = Vec::new();
     for path in paths {
-        let Ok(storage) = global.log_options().open_storage(path) else { continue };
+        let Ok(storage) = ctx.open_storage(path) else { continue };
         let Ok(found) = discover(&storage, path) else { continue };
         for path in &found.properties_files {
             files.extend(ServerProperties::load(&storage, path).ok());

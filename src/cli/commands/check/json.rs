@@ -5,7 +5,7 @@ use super::{CheckReport, ServerLogAnswer};
 use crate::base::error::Error;
 use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Command, Problem, Severity};
-use crate::cli::args::global::GlobalArgs;
+use crate::cli::args::contradictions::StateCaveats;
 use crate::diagnosis::config_files::ConfigFilesAudit;
 use crate::diagnosis::rule_runner::operations::{Operation, OperationEntry};
 use crate::diagnosis::{BackupStatus, Cause, Disproved, NotChecked, Scope, Situation};
@@ -384,18 +384,14 @@ impl<'a> CopyEntry<'a> {
     }
 }
 
+/// `caveats` has an entry for each cluster.
 pub(super) fn print(
     report: &CheckReport<'_>,
-    global: &GlobalArgs,
+    caveats: &[StateCaveats],
     out: &mut dyn Write,
 ) -> io::Result<()> {
-    let find_caveats = |assessment: &Assessment| {
-        let state = assessment.cluster.best_node().state();
-        global.find_caveats(&report.request.check_args.paths, state, &|_| true)
-    };
-    let caveats: Vec<_> = report.clusters.iter().map(find_caveats).collect();
     let mut clusters = Vec::new();
-    for (assessment, caveats) in report.clusters.iter().zip(&caveats) {
+    for (assessment, caveats) in report.clusters.iter().zip(caveats) {
         clusters.push(ClusterEntry::new(report, assessment, caveats.as_caveats()));
     }
 

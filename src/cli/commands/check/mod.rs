@@ -22,8 +22,9 @@ use crate::diagnosis::rule_runner::skipped_rules;
 use crate::image::rewind::require_known;
 use std::sync::Arc;
 
+use crate::cli::args::contradictions::StateCaveats;
 use crate::cli::args::fail_on::FailOn;
-use crate::cli::args::global::GlobalArgs;
+use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{
     CommandResult, Failure, Outcome, interrupted_error, print_error, usage_error,
 };
@@ -59,6 +60,7 @@ enum CheckCommand {
 struct CheckRequest<'a> {
     command: CheckCommand,
     check_args: &'a CheckArgs,
+    input: InputRequest,
     options: DiagnoseOptions,
     filter: CauseFilter,
     fail_on: FailOn,
@@ -82,10 +84,11 @@ struct CheckReport<'a> {
     config_files: Option<ConfigFilesAudit>,
     /// Those files.
     lone_files: Vec<ServerProperties>,
+    is_in_doubt: bool,
 }
 
 impl<'a> CheckRequest<'a> {
-    fn new(command: CheckCommand, check_args: &'a CheckArgs) -> Self {
+    fn new(command: CheckCommand, check_args: &'a CheckArgs, ctx: &Context) -> Self {
         let mut options = DiagnoseOptions {
             always_reads_every_record: command == CheckCommand::Verify,
             lists_disproved: check_args.verbose && command != CheckCommand::Info,
@@ -100,24 +103,25 @@ impl<'a> CheckRequest<'a> {
         });
         let is_only_for_start = command == CheckCommand::Verify;
         let filter = CauseFilter { is_only_for_start, ..CauseFilter::default() };
-        Self { command, check_args, options, filter, fail_on, reads_server_log: false }
+        let needs = if command == CheckCommand::Verify { Needs::Everything } else { Needs::Health };
+        let input = ctx.request(needs);
+        Self { command, check_args, input, options, filter, fail_on, reads_server_log: false }
     }
 
-    fn assess(&self, global: &GlobalArgs) -> Result<CheckReport<'_>, Failure> {
-        if let Some(files) = self.read_lone_config_files(global)? {
-            return self.assess_config_files(files, global);
+    fn assess(&self, ctx: &Context) -> Result<CheckReport<'_>, Failure> {
+        if let Some(files) = self.read_lone_config_files(ctx)? {
+            return self.assess_config_files(files, ctx);
         }
 
         // The receipts come first, so that the older copies are read only once.
         let mut receipts = Vec::new();
-        if self.command == CheckCommand::Verify && global.at.is_none() {
-            receipts = global.catalog(&self.check_args.paths).receipts(global.reveal);
+        if self.command == CheckCommand::Verify && ctx.at.is_none() {
+            receipts = ctx.catalog(&self.check_args.paths, &self.input).receipts(ctx.flags.reveal);
         }
-        let AssessedClusters {
-            mut clusters, cluster_id_collisions, read_errors, server_logs, ..
-        } = assess_paths(&self.check_args.paths, &self.options, global)?;
+        let assessed = assess_paths(&self.check_args.paths, &self.options, &self.input, ctx)?;
+        let mut clusters = assessed.clusters;
         if let Some(last) = clusters.last_mut() {
-            last.diagnosis.not_checked.extend(self.describe_server_logs(&server_logs));
+            last.diagnosis.not_checked.extend(self.describe_server_logs(&assessed.server_logs));
         }
         let recovery_plan = match clusters.first() {
             Some(assessment) => RecoveryPlan::from_log(&assessment.cluster.best_node().log)?,
@@ -132,36 +136,37 @@ impl<'a> CheckRequest<'a> {
             request: self,
             recovery_plan,
             clusters,
-            cluster_id_collisions,
-            read_errors,
+            cluster_id_collisions: assessed.cluster_id_collisions,
+            read_errors: assessed.read_errors,
             receipts,
             server_log: None,
             config_files: None,
             lone_files: Vec::new(),
+            is_in_doubt: assessed.is_in_doubt,
         })
     }
 
     /// The files to check, if the paths are nothing but `server.properties` files.
     fn read_lone_config_files(
         &self,
-        global: &GlobalArgs,
+        ctx: &Context,
     ) -> Result<Option<Vec<ServerProperties>>, Failure> {
-        let paths = global.file_groups.distinct_inputs(&self.check_args.paths);
-        let Some(mut files) = config_files::read_all(&paths, global)? else { return Ok(None) };
-        files.extend(global.server_properties.iter().cloned());
+        let paths = ctx.file_groups.distinct_inputs(&self.check_args.paths);
+        let Some(mut files) = config_files::read_all(&paths, ctx)? else { return Ok(None) };
+        files.extend(ctx.server_properties.iter().cloned());
         Ok(Some(files))
     }
 
     fn assess_config_files(
         &self,
         files: Vec<ServerProperties>,
-        global: &GlobalArgs,
+        ctx: &Context,
     ) -> Result<CheckReport<'_>, Failure> {
         let mut audit = ConfigFilesAudit::new(&files, &self.options.audit_options)?;
         audit.problems.retain(|problem| {
             self.wants_code(problem.code.as_str()) && !self.filter.baseline.accepts(problem)
         });
-        let others = collect(&self.check_args.paths, &[], &global.log_options());
+        let others = collect(&self.check_args.paths, &[], &ctx.log_options(&self.input));
         audit.not_checked.extend(self.describe_server_logs(&others.server_logs));
         Ok(CheckReport {
             request: self,
@@ -173,6 +178,7 @@ impl<'a> CheckRequest<'a> {
             server_log: None,
             config_files: Some(audit),
             lone_files: files,
+            is_in_doubt: false,
         })
     }
 
@@ -197,8 +203,8 @@ impl<'a> CheckRequest<'a> {
         (only_codes.is_empty() || only_codes.contains(code)) && !ignored_codes.contains(code)
     }
 
-    fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
-        global.leak_if_exiting(self.assess(global)?).print(global, console)
+    fn run(&self, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
+        ctx.leak_if_exiting(self.assess(ctx)?).print(ctx, console)
     }
 }
 
@@ -208,22 +214,25 @@ pub(crate) struct AssessedClusters {
     pub(crate) cluster_id_collisions: Vec<IdCollision>,
     pub(crate) read_errors: Vec<Error>,
     server_logs: Vec<PathBuf>,
-    /// The files of `--server-properties`.
-    pub(crate) server_properties: Vec<ServerProperties>,
+    /// Whether the state of `--at` is in doubt. For the latest state, that is a problem instead.
+    pub(crate) is_in_doubt: bool,
 }
 
 /// Judges all paths together.
 pub(crate) fn assess_paths(
     paths: &[PathBuf],
     options: &DiagnoseOptions,
-    global: &GlobalArgs,
+    input: &InputRequest,
+    ctx: &Context,
 ) -> Result<AssessedClusters, Failure> {
-    let mut assessed = assess_newest_copies(paths, options, global)?;
-    if global.at.is_none() {
-        add_findings_of_older_copies(&mut assessed.clusters, paths, global);
+    let mut assessed = assess_newest_copies(paths, options, input, ctx)?;
+    if input.at.is_none() {
+        add_findings_of_older_copies(&mut assessed.clusters, paths, input, ctx);
     } else if let [assessment] = assessed.clusters.as_mut_slice() {
-        let caveats = global.check_state(paths, assessment.cluster.best_node().state(), &|_| true);
-        let mut contradictions = caveats.contradictions;
+        let state = assessment.cluster.best_node().state();
+        let doubts = ctx.check_state(paths, state, &|_| true, input).doubts;
+        assessed.is_in_doubt = doubts.any();
+        let mut contradictions = doubts.contradictions;
         contradictions.retain(|it| it.kind != ContradictionKind::Clock);
         assessment.add_findings(&Findings { contradictions, ..Findings::default() });
     }
@@ -234,16 +243,17 @@ pub(crate) fn assess_paths(
 fn assess_newest_copies(
     paths: &[PathBuf],
     options: &DiagnoseOptions,
-    global: &GlobalArgs,
+    input: &InputRequest,
+    ctx: &Context,
 ) -> Result<AssessedClusters, Failure> {
     let mut options = options.clone();
-    if let Some(millis) = global.max_age_ms {
+    if let Some(millis) = ctx.max_age_ms {
         let now = *options.audit_options.now.get_or_insert_with(Timestamp::now);
         options.max_age = Some(MaxAge { millis, now });
     }
     assess_until_confirmed(
-        &global.log_options(),
-        || assess_paths_once(paths, &options, global),
+        &ctx.log_options(input),
+        || assess_paths_once(paths, &options, input, ctx),
         |assessed| &assessed.clusters,
     )
 }
@@ -251,46 +261,46 @@ fn assess_newest_copies(
 fn assess_paths_once(
     paths: &[PathBuf],
     options: &DiagnoseOptions,
-    global: &GlobalArgs,
+    input: &InputRequest,
+    ctx: &Context,
 ) -> Result<AssessedClusters, Failure> {
-    let server_properties = global.server_properties.clone();
     let Evidence {
         clusters,
         cluster_id_collisions,
         mut read_errors,
         non_kafka_path_errors,
         server_logs,
-    } = collect_evidence(paths, &server_properties, options, global)?;
+    } = collect_evidence(paths, options, input, ctx)?;
     if clusters.is_empty() && read_errors.len() == 1 {
         return Err(read_errors.remove(0).into());
     }
     check_for_running_data_disk(&clusters)?;
-    non_kafka_path_errors.iter().for_each(|error| global.queue_note(format!("ignored {error}")));
+    non_kafka_path_errors.iter().for_each(|error| ctx.queue_note(format!("ignored {error}")));
     for node in clusters.iter().flat_map(|cluster| &cluster.nodes) {
-        global.opener().note_unused_files(&node.log);
+        ctx.opener(input).note_unused_files(&node.log);
     }
     let dirs =
         clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log_dirs.len() > 1);
     let is_given =
         |dir: &Path| paths.iter().any(|path| dir.starts_with(path) || path.starts_with(dir));
     for dir in dirs.filter_map(|node| node.log_dirs.first()).filter(|dir| !is_given(&dir.path)) {
-        global.queue_note(format!(
+        ctx.queue_note(format!(
             "the metadata of this node is in {}, which was read too",
             dir.path.display()
         ));
     }
-    let progress = TerminalProgress::new("checking", &global.interrupted);
+    let progress = TerminalProgress::new("checking", &ctx.interrupted);
     let clusters = clusters.into_iter().map(|cluster| assess(cluster, options, &progress));
     let mut clusters: Vec<Assessment> =
         clusters.collect::<Option<_>>().ok_or_else(interrupted_error)?;
-    let paths = global.file_groups.without_repeats(paths);
+    let paths = ctx.file_groups.without_repeats(paths);
     let mut args: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
     args.sort();
     let args: Vec<&str> = ["recover"].into_iter().chain(args.iter().map(AsRef::as_ref)).collect();
     // Stdin cannot be read again, and a piped copy usually lacks the partitions.
     if !args.contains(&"-") {
         for assessment in &mut clusters {
-            assessment.set_recover_command(&global.own_command(&args));
+            assessment.set_recover_command(&ctx.own_command(&args, input));
         }
     }
     Ok(AssessedClusters {
@@ -298,7 +308,7 @@ fn assess_paths_once(
         cluster_id_collisions,
         read_errors,
         server_logs,
-        server_properties,
+        is_in_doubt: false,
     })
 }
 
@@ -307,9 +317,10 @@ fn assess_paths_once(
 fn add_findings_of_older_copies(
     clusters: &mut [Assessment],
     paths: &[PathBuf],
-    global: &GlobalArgs,
+    input: &InputRequest,
+    ctx: &Context,
 ) {
-    let catalog = global.catalog(paths);
+    let catalog = ctx.catalog(paths, input);
     for (id, findings) in catalog.compare_all_copies() {
         // Copies without a cluster.id share a series, even if they have been told apart.
         if id.is_none() && clusters.iter().filter(|it| it.cluster.id().is_none()).count() > 1 {
@@ -350,35 +361,43 @@ fn check_for_running_data_disk(clusters: &[Cluster]) -> Result<(), Failure> {
 /// Collects the evidence. With `--at` that is one log: the other files say nothing about the past.
 fn collect_evidence(
     paths: &[PathBuf],
-    configs: &[ServerProperties],
     options: &DiagnoseOptions,
-    global: &GlobalArgs,
+    input: &InputRequest,
+    ctx: &Context,
 ) -> Result<Evidence, Failure> {
-    let mut log_options = global.log_options();
-    if !options.always_reads_every_record && !global.deep {
+    let configs =
+        if input.ignores_given_properties { &[] } else { ctx.server_properties.as_slice() };
+    let mut log_options = ctx.log_options(input);
+    if !options.always_reads_every_record && !ctx.flags.deep {
         log_options.partition_depth = crate::log::ReadDepth::NewestSegment;
     }
-    if global.at.is_none() {
-        let catalog = global.catalog(paths);
+    if input.at.is_none() {
+        let catalog = ctx.catalog(paths, input);
         if let Some(series) = catalog.main_series()
             && let Err(error) = series.check_newest_snapshot()
         {
-            global.queue_note(error.to_string());
+            ctx.queue_note(error.to_string());
         }
         return Ok(catalog.collect_newest(configs, &log_options));
     }
 
-    Ok(Evidence::from_log(open_past_log(paths, global)?, configs.to_vec()))
+    Ok(Evidence::from_log(open_past_log(paths, input, ctx)?, configs.to_vec()))
 }
 
 /// The log that answers for `--at`.
-fn open_past_log(paths: &[PathBuf], global: &GlobalArgs) -> Result<Arc<Log>, Error> {
-    let log = match (global.opener().open_series(paths, BaseSnapshot::Newest)?, paths) {
+fn open_past_log(
+    paths: &[PathBuf],
+    input: &InputRequest,
+    ctx: &Context,
+) -> Result<Arc<Log>, Error> {
+    let log = match (ctx.opener(input).open_series(paths, BaseSnapshot::Newest)?, paths) {
         (Some(log), _) => log,
-        (None, [path]) => global.open_log(path)?,
-        (None, _) => global.open_log(&global.opener().choose_copy(paths)?)?,
+        (None, [path]) => ctx.open_log(path, input)?,
+        (None, _) => ctx.open_log(&ctx.opener(input).choose_copy(paths)?, input)?,
     };
-    global.note_gap_at_moment(&log);
+    if let Some(gap) = Gap::at_moment(&log, input.at) {
+        ctx.queue_note(gap.to_string());
+    }
     Ok(log)
 }
 
@@ -396,7 +415,7 @@ impl CheckReport<'_> {
     }
 
     /// Fails if `--only` names a rule that could not run, which would look like a pass.
-    fn require_named_rules(&self, global: &GlobalArgs) -> Result<(), Error> {
+    fn require_named_rules(&self, ctx: &Context) -> Result<(), Error> {
         for assessment in &self.clusters {
             let state = &assessment.diagnosis.audited_state;
             if skipped_rules(state).iter().any(|id| self.request.filter.only_codes.contains(*id)) {
@@ -410,15 +429,15 @@ impl CheckReport<'_> {
         let has_failed =
             causes.chain(self.config_file_problems()).any(|it| fail_on.includes(it.severity));
         if !has_failed && self.request.filter.only_codes.iter().any(|code| compares_files(code)) {
-            self.require_comparable_files(global)?;
+            self.require_comparable_files(ctx)?;
         }
         Ok(())
     }
 
-    fn require_comparable_files(&self, global: &GlobalArgs) -> Result<(), Error> {
+    fn require_comparable_files(&self, ctx: &Context) -> Result<(), Error> {
         if !self.lone_files.is_empty() {
             // An empty file among those of nodes may be from a template that failed.
-            let mut files = config_files::find_empty(&self.request.check_args.paths, global);
+            let mut files = config_files::find_empty(&self.request.check_args.paths, ctx);
             files.extend(self.lone_files.iter().cloned());
             require_comparable(&files, |_| false)?;
         }
@@ -482,7 +501,7 @@ impl CheckReport<'_> {
         assessment.diagnosis.baselined_count + causes.count() as u64
     }
 
-    fn print(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    fn print(&self, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
         self.read_errors
             .iter()
             .take(MAX_LISTED_UNREADABLE)
@@ -492,8 +511,8 @@ impl CheckReport<'_> {
         }
         let mut outcome = self.outcome();
         for node in self.clusters.iter().flat_map(|assessment| &assessment.cluster.nodes) {
-            global.warnings.warn_if_incomplete(node.state());
-            if global.strict {
+            ctx.warnings.warn_if_incomplete(node.state());
+            if ctx.flags.strict {
                 outcome.defects.extend(node.defects().clone());
             }
         }
@@ -506,12 +525,16 @@ impl CheckReport<'_> {
         match self.request.check_args.format {
             CheckFormat::Text if self.clusters.is_empty() && self.config_files.is_none() => {}
             CheckFormat::Text => {
-                console.show(&text::page(self, global))?;
+                console.show(&text::page(self, ctx))?;
                 if self.request.command != CheckCommand::Verify {
-                    global.omit_requested_time();
+                    ctx.omit_requested_time();
                 }
             }
-            CheckFormat::Json => json::print(self, global, console.out)?,
+            CheckFormat::Json => {
+                let caveats = self.find_caveats(ctx);
+                outcome.is_in_doubt |= caveats.iter().any(|it| it.doubts.lacks_files);
+                json::print(self, &caveats, console.out)?;
+            }
             CheckFormat::Jsonl => json::print_rows(self, RowFormat::Jsonl, console.out)?,
             CheckFormat::Csv => json::print_rows(self, RowFormat::Csv, console.out)?,
             CheckFormat::Junit => junit::write(self, console.out)?,
@@ -521,13 +544,19 @@ impl CheckReport<'_> {
         if !outcome.is_negative_verdict
             && let Some(failure) = blind_check::find_failure(self)
         {
-            if global.quiet || !self.page_begins_with_unknown_health() {
+            if ctx.flags.quiet || !self.page_begins_with_unknown_health() {
                 console.out.flush()?;
                 failure.print(console.err);
             }
             outcome.has_failed = true;
         }
         Ok(outcome)
+    }
+
+    fn find_caveats(&self, ctx: &Context) -> Vec<StateCaveats> {
+        let CheckRequest { check_args, input, .. } = self.request;
+        let states = self.clusters.iter().map(|it| it.cluster.best_node().state());
+        states.map(|state| ctx.find_caveats(&check_args.paths, state, &|_| true, input)).collect()
     }
 
     fn page_begins_with_unknown_health(&self) -> bool {
@@ -558,20 +587,20 @@ impl CheckReport<'_> {
         let is_unchecked = self.request.command == CheckCommand::Verify
             && self.clusters.iter().any(|it| it.cluster.unchecked_data().is_some());
         let has_failed = !self.read_errors.is_empty() || is_in_gap || is_unchecked;
-        Outcome { is_negative_verdict, has_failed, ..Outcome::default() }
+        let is_in_doubt = self.is_in_doubt;
+        Outcome { is_negative_verdict, has_failed, is_in_doubt, ..Outcome::default() }
     }
 }
 
-/// For `list problems`: the newest state, with the root causes that `audit` finds as its problems.
+/// For `list problems`: the newest state, with the root causes that `audit` finds as its problems,
+/// and whether it is in doubt.
 pub(crate) fn read_diagnosed_state(
     path: &Path,
-    configs: &[ServerProperties],
-    global: &GlobalArgs,
-) -> Result<State, Failure> {
-    let mut global = global.clone();
-    global.server_properties = configs.to_vec();
-    let AssessedClusters { clusters, read_errors, .. } =
-        assess_paths(&[path.to_owned()], &DiagnoseOptions::default(), &global)?;
+    input: &InputRequest,
+    ctx: &Context,
+) -> Result<(State, bool), Failure> {
+    let AssessedClusters { clusters, read_errors, is_in_doubt, .. } =
+        assess_paths(&[path.to_owned()], &DiagnoseOptions::default(), input, ctx)?;
     if let Some(error) = read_errors.into_iter().next() {
         return Err(error.into());
     }
@@ -582,21 +611,21 @@ pub(crate) fn read_diagnosed_state(
         .best_node()
         .state()
         .clone();
-    global.warnings.warn_if_incomplete(&state);
+    ctx.warnings.warn_if_incomplete(&state);
 
     // A hostile file has megabytes of problems, so they are moved rather than cloned.
     let causes = clusters.into_iter().flat_map(|it| it.diagnosis.causes);
-    Ok(state.with_defects_from(causes.map(|cause| cause.problem).collect()))
+    Ok((state.with_defects_from(causes.map(|cause| cause.problem).collect()), is_in_doubt))
 }
 
 /// The replicas on all disks at `path`, with the state of the first cluster there.
 pub(crate) fn read_replicas(
     path: &Path,
-    global: &GlobalArgs,
+    input: &InputRequest,
+    ctx: &Context,
 ) -> Result<(State, Vec<Replica>), Failure> {
     let options = DiagnoseOptions { always_reads_every_record: true, ..DiagnoseOptions::default() };
-    let evidence =
-        collect_evidence(&[path.to_owned()], &global.server_properties, &options, global)?;
+    let evidence = collect_evidence(&[path.to_owned()], &options, input, ctx)?;
     if let Some(error) = evidence.read_errors.into_iter().next() {
         return Err(error.into());
     }
@@ -604,57 +633,43 @@ pub(crate) fn read_replicas(
     let first =
         evidence.clusters.first().ok_or_else(|| usage_error("there is no metadata here"))?;
     let state = first.best_node().state();
-    global.warnings.warn_if_incomplete(state);
+    ctx.warnings.warn_if_incomplete(state);
     Ok((state.clone(), evidence.clusters.iter().flat_map(Cluster::list_replicas).collect()))
 }
 
-pub(crate) fn info(
-    args: &InfoArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
-    let global = &global.needing(Needs::Health);
-    match CheckRequest::new(CheckCommand::Info, &args.check_args).run(global, console) {
+pub(crate) fn info(args: &InfoArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
+    match CheckRequest::new(CheckCommand::Info, &args.check_args, ctx).run(ctx, console) {
         Err(Failure::Error(error))
             if matches!(error.kind(), ErrorKind::MomentPartlyKnown(_))
                 && partly_known::can_answer(&args.check_args) =>
         {
-            partly_known::info(&args.check_args, global, console)
+            partly_known::info(&args.check_args, ctx, console)
         }
         result => result,
     }
 }
 
-pub(crate) fn audit(
-    args: &AuditArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
-    let mut request = CheckRequest::new(CheckCommand::Audit, &args.check_args);
+pub(crate) fn audit(args: &AuditArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
+    let mut request = CheckRequest::new(CheckCommand::Audit, &args.check_args, ctx);
     args.apply_to(&mut request.options.audit_options, &mut request.filter)?;
     let server_log = args.read_server_log()?;
     request.reads_server_log = server_log.is_some();
 
-    let global = &global.needing(Needs::Health);
-    let mut report = request.assess(global)?;
-    report.require_named_rules(global)?;
+    let mut report = request.assess(ctx)?;
+    report.require_named_rules(ctx)?;
     let release = request.options.audit_options.overrides.active_controller_release;
     report.server_log = server_log
         .map(|log| ServerLogAnswer::new(log, &report.clusters, &report.lone_files, release));
-    let report = global.leak_if_exiting(report);
-    args.baseline.save(&report, global)?;
-    report.print(global, console)
+    let report = ctx.leak_if_exiting(report);
+    args.baseline.save(&report, ctx)?;
+    report.print(ctx, console)
 }
 
-pub(crate) fn verify(
-    args: &VerifyArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
-    let mut request = CheckRequest::new(CheckCommand::Verify, &args.check_args);
+pub(crate) fn verify(args: &VerifyArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
+    let mut request = CheckRequest::new(CheckCommand::Verify, &args.check_args, ctx);
     args.baseline.apply_to(&mut request.options.audit_options, &mut request.filter)?;
 
-    let report = global.leak_if_exiting(request.assess(global)?);
-    args.baseline.save(&report, global)?;
-    report.print(global, console)
+    let report = ctx.leak_if_exiting(request.assess(ctx)?);
+    args.baseline.save(&report, ctx)?;
+    report.print(ctx, console)
 }

@@ -4,12 +4,12 @@ use super::args::{CheckArgs, CheckFormat};
 use super::{json, open_past_log};
 use crate::base::ids::{Offset, Timestamp};
 use crate::cli::args::fail_on::FailOn;
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::history::rows::IntervalRow;
+use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Outcome, interrupted_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
-use crate::image::State;
+use crate::image::{Needs, State};
 use crate::render::formats::caveats::Envelope;
 use crate::render::open_outages::OpenOutages;
 use crate::render::{Page, Tone, describe_last_record, log_identity_rows};
@@ -34,15 +34,12 @@ pub(super) fn can_answer(args: &CheckArgs) -> bool {
         && matches!(args.format, CheckFormat::Text | CheckFormat::Json)
 }
 
-pub(super) fn info(
-    args: &CheckArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
-    let state = State::read(open_past_log(&args.paths, &global.accepting_unknowns())?);
-    let caveats = global.check_state(&args.paths, &state, &|_| true);
-    let files = global.find_server_properties(&args.paths[0]);
-    let progress = TerminalProgress::new("reading the history", &global.interrupted);
+pub(super) fn info(args: &CheckArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
+    let input = &ctx.request(Needs::Nothing);
+    let state = State::read(open_past_log(&args.paths, input, ctx)?);
+    let caveats = ctx.check_state(&args.paths, &state, &|_| true, input);
+    let files = ctx.find_server_properties(&args.paths[0], input);
+    let progress = TerminalProgress::new("reading the history", &ctx.interrupted);
     let outages = OpenOutages::find(&state, &files, &progress).ok_or_else(interrupted_error)?;
     drop(progress);
 
@@ -61,12 +58,12 @@ pub(super) fn info(
         page.line(OpenOutages::HEADLINE, Tone::Heading);
         if let Some(text) = describe_last_record(state.image()) {
             page.line(text, Tone::Dim);
-            global.omit_requested_time();
+            ctx.omit_requested_time();
         }
         page.append(outages.page(&state));
         page.blank_line();
         page.append(Page::from(log_identity_rows(state.image())));
         console.show(&page)?;
     }
-    Ok(Outcome::default())
+    Ok(Outcome { is_in_doubt: caveats.doubts.any(), ..Outcome::default() })
 }

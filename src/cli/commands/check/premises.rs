@@ -5,7 +5,7 @@ use crate::base::caveat::Caveat;
 use crate::base::problem::Code;
 use crate::base::text::{Escaped, Thousands, counted, sentence_to_clause};
 use crate::cli::args::contradictions::StateCaveats;
-use crate::cli::args::global::GlobalArgs;
+use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diagnosis::{DiagnoseOptions, Diagnosis, without_older_records};
 use crate::image::{Needs, State};
@@ -18,26 +18,23 @@ use std::path::Path;
 pub(crate) struct CheckedCluster {
     pub(crate) assessment: Assessment,
     pub(crate) premises: Premises,
-    caveats: StateCaveats,
+    pub(crate) caveats: StateCaveats,
     audit_command: String,
 }
 
 /// Diagnoses the cluster at `path` that has records.
-pub(crate) fn assess_cluster(path: &Path, global: &GlobalArgs) -> Result<Assessment, Failure> {
-    let global = without_given_files(global).needing(Needs::Health);
+pub(crate) fn assess_cluster(path: &Path, ctx: &Context) -> Result<Assessment, Failure> {
+    let input = &request_without_given_files(ctx);
     let all =
-        assess_newest_copies(&[path.to_owned()], &DiagnoseOptions::default(), &global)?.clusters;
+        assess_newest_copies(&[path.to_owned()], &DiagnoseOptions::default(), input, ctx)?.clusters;
     let main = all.into_iter().min_by_key(|each| !each.diagnosis.situation.has_cluster_state());
     main.ok_or_else(|| usage_error("there is no metadata here"))
 }
 
 /// Here --server-properties may be any node's file, but `audit` would check it against the node at
 /// PATH.
-fn without_given_files(global: &GlobalArgs) -> GlobalArgs {
-    let mut global = global.clone();
-    global.properties_paths.clear();
-    global.server_properties.clear();
-    global
+fn request_without_given_files(ctx: &Context) -> InputRequest {
+    InputRequest { ignores_given_properties: true, ..ctx.request(Needs::Health) }
 }
 
 impl CheckedCluster {
@@ -45,22 +42,21 @@ impl CheckedCluster {
     pub(crate) fn load(
         path: &Path,
         prevents_answer: impl Fn(&Diagnosis) -> bool,
-        global: &GlobalArgs,
+        ctx: &Context,
     ) -> Result<Self, Failure> {
-        let global = &global.needing(Needs::Health);
+        let input = &request_without_given_files(ctx);
         // This fails unless the path has one history, as for every question about a state.
-        global.open_log(path)?;
-        let assessment = assess_cluster(path, global)?;
-        global.warnings.warn_if_incomplete(assessment.cluster.best_node().state());
+        ctx.open_log(path, input)?;
+        let assessment = assess_cluster(path, ctx)?;
+        ctx.warnings.warn_if_incomplete(assessment.cluster.best_node().state());
 
         let mut causes = assessment.diagnosis.causes.iter();
         if let Some(old) = causes.find(|cause| cause.problem.code == Code::OldLastRecord) {
             let message = format!("no prediction is possible: {}", old.problem.summary);
             return Err(Failure::Other { message, hint: None });
         }
-        let audit =
-            without_given_files(global).suggested_command(&["audit", &path.to_string_lossy()]);
-        let premises = Premises::new(&assessment, &global.server_properties);
+        let audit = ctx.own_command(&["audit", &path.to_string_lossy()], input).to_string();
+        let premises = Premises::new(&assessment, &ctx.server_properties);
         let mut obstacle = prevents_answer(&assessment.diagnosis).then(|| assessment.headline());
         if obstacle.is_none() && premises.unsafe_because.is_none() {
             obstacle = Premises::describe_incomplete_state(&assessment);
@@ -73,13 +69,13 @@ impl CheckedCluster {
         }
 
         let state = assessment.cluster.best_node().state();
-        let caveats = global.check_state(&[path.to_owned()], state, &|_| true);
+        let caveats = ctx.check_state(&[path.to_owned()], state, &|_| true, input);
         Ok(Self { assessment, premises, caveats, audit_command: audit })
     }
 
     /// Adds a caveat to the JSON document, and as a note.
-    pub(crate) fn add_caveat(&mut self, caveat: Caveat, global: &GlobalArgs) {
-        global.queue_note(caveat.summary.clone());
+    pub(crate) fn add_caveat(&mut self, caveat: Caveat, ctx: &Context) {
+        ctx.queue_note(caveat.summary.clone());
         self.caveats.others.push(caveat);
     }
 
@@ -130,16 +126,16 @@ impl CheckedCluster {
     }
 
     /// Mentions an existing error on stderr, for formats that have no place for it.
-    pub(crate) fn warn_of_existing_error(&self, global: &GlobalArgs) {
+    pub(crate) fn warn_of_existing_error(&self, ctx: &Context) {
         if let Some(error) = self.describe_existing_error() {
-            global.warnings.push_unique(error);
+            ctx.warnings.push_unique(error);
         }
     }
 
     /// Says on stderr why no step is safe, for formats that have no place for it.
-    pub(crate) fn note_if_unsafe(&self, global: &GlobalArgs) {
+    pub(crate) fn note_if_unsafe(&self, ctx: &Context) {
         if let Some(reason) = &self.premises.unsafe_because {
-            global.queue_note(format!("repair this cluster first. {reason}"));
+            ctx.queue_note(format!("repair this cluster first. {reason}"));
         }
     }
 }

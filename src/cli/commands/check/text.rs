@@ -3,7 +3,7 @@
 use super::{CheckCommand, CheckReport};
 use crate::base::problem::{ConsequenceKind, Problem, Severity};
 use crate::base::text::{Thousands, counted};
-use crate::cli::args::global::GlobalArgs;
+use crate::cli::context::Context;
 use crate::diagnosis::{
     Cause, Diagnosis, count_by_severity, describe_assumptions, without_older_records,
 };
@@ -17,7 +17,7 @@ use std::path::Path;
 /// How many causes are shown without `-v`.
 const MAX_SHOWN_CAUSES: usize = 10;
 
-pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
+pub(super) fn page(report: &CheckReport<'_>, ctx: &Context) -> Page {
     let mut page = Page::default();
     if let Some(plan) = &report.recovery_plan {
         page.add_recovery_plan_heading(plan);
@@ -26,7 +26,7 @@ pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
         }
     }
     if report.request.command == CheckCommand::Info && report.config_files.is_none() {
-        add_info_page(report, global, &mut page);
+        add_info_page(report, ctx, &mut page);
         return page;
     }
 
@@ -51,7 +51,7 @@ pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
             page.blank_line();
             page.line(render::cluster_label(assessment, &report.clusters), Tone::Dim);
         }
-        add_check_page(report, assessment, global, &mut page);
+        add_check_page(report, assessment, ctx, &mut page);
     }
     for receipt in &report.receipts {
         super::receipt::add_receipt(receipt, report.request.check_args.verbose, &mut page);
@@ -60,11 +60,11 @@ pub(super) fn page(report: &CheckReport<'_>, global: &GlobalArgs) -> Page {
 }
 
 /// A command about the same paths, ready to paste.
-fn command_for_paths(report: &CheckReport<'_>, name: &[&str], global: &GlobalArgs) -> String {
-    let paths = global.file_groups.without_repeats(&report.request.check_args.paths);
+fn command_for_paths(report: &CheckReport<'_>, name: &[&str], ctx: &Context) -> String {
+    let paths = ctx.file_groups.without_repeats(&report.request.check_args.paths);
     let mut paths: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
     paths.sort();
-    global.suggested_command(&[name, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>()].concat())
+    ctx.suggested_command(&[name, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>()].concat())
 }
 
 /// Only the paths, since standard error has the reasons and the advice.
@@ -80,9 +80,9 @@ fn unreadable_rows(report: &CheckReport<'_>) -> Vec<Row> {
     rows
 }
 
-fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page) {
+fn add_info_page(report: &CheckReport<'_>, ctx: &Context, page: &mut Page) {
     let check_args = report.request.check_args;
-    if let Some((first, rest)) = global.warnings.take_new().split_first() {
+    if let Some((first, rest)) = ctx.warnings.take_new().split_first() {
         page.line(first, Tone::Error);
         page.line(rest.join(" "), None);
     }
@@ -92,7 +92,7 @@ fn add_info_page(report: &CheckReport<'_>, global: &GlobalArgs, page: &mut Page)
     let can_read_again = check_args.paths.iter().all(|path| path != Path::new("-"));
     let mut footer = None;
     if has_problem && can_read_again && !check_args.verbose {
-        let audit = command_for_paths(report, &["audit"], global);
+        let audit = command_for_paths(report, &["audit"], ctx);
         footer = Some(format!("For details, run `{audit}`."));
     }
     let frame =
@@ -191,7 +191,7 @@ fn no_damage_headline(Assessment { cluster, diagnosis, .. }: &Assessment) -> Str
 fn add_check_page(
     report: &CheckReport<'_>,
     assessment: &Assessment,
-    global: &GlobalArgs,
+    ctx: &Context,
     page: &mut Page,
 ) {
     let command = report.request.command;
@@ -218,7 +218,7 @@ fn add_check_page(
         let text = format!(
             "The cluster {has} {count} ({which}{}). Run `{}`.",
             worst.title(&assessment.cluster),
-            command_for_paths(report, &["audit"], global),
+            command_for_paths(report, &["audit"], ctx),
         );
         page.line(text, Tone::from_severity(worst.problem.severity));
     }
@@ -236,7 +236,7 @@ fn add_check_page(
             page.add_cause(
                 assessment,
                 index,
-                list_partitions_command(report, assessment, cause, global),
+                list_partitions_command(report, assessment, cause, ctx),
             )
         }
     }
@@ -396,14 +396,14 @@ fn list_partitions_command(
     report: &CheckReport<'_>,
     assessment: &Assessment,
     cause: &Cause,
-    global: &GlobalArgs,
+    ctx: &Context,
 ) -> Option<String> {
     let filter = find_list_filter(&cause.problem, &assessment.diagnosis)?;
     let given = &report.request.check_args.paths;
-    let is_one_input = global.file_groups.distinct_inputs(given).len() == 1;
+    let is_one_input = ctx.file_groups.distinct_inputs(given).len() == 1;
     let best = assessment.cluster.best_node();
     let paths = if is_one_input && report.clusters.len() == 1 {
-        global.file_groups.without_repeats(given)
+        ctx.file_groups.without_repeats(given)
     } else if best.log.storage().is_file(best.path()) {
         best.log.files().iter().map(|file| file.path.to_path_buf()).collect()
     } else {
@@ -419,7 +419,7 @@ fn list_partitions_command(
     if let Some(offset) = &before {
         arguments.extend(["--at", offset]);
     }
-    Some(global.suggested_command(&arguments))
+    Some(ctx.suggested_command(&arguments))
 }
 
 /// The filter for the worst of a problem's counts that stands for more partitions than the page

@@ -1,37 +1,43 @@
 //! The two states that `diff` compares.
 
-use super::DiffArgs;
+use super::{DiffArgs, DiffFormat};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::error::ErrorKind;
 use crate::base::text::{Escaped, HumanTime, join_with_noun};
 use crate::cli::args::at_flag::{resolve_period, settle, settle_before};
-use crate::cli::args::global::GlobalArgs;
+use crate::cli::args::contradictions::Doubts;
+use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{Selection, are_different_clusters, is_reversed};
-use crate::history::{Contradiction, Coverage, Gap, HistoryBounds};
-use crate::image::{State, available_ranges};
-use crate::log::{Moment, ServerProperties};
+use crate::history::{Coverage, Gap, HistoryBounds};
+use crate::image::{Needs, State, available_ranges};
+use crate::log::{FileGroups, Moment, ServerProperties};
 use crate::render::formats::caveats::{Caveats, Damage};
 use std::fmt;
 use std::path::Path;
+use std::sync::Arc;
 
 pub(super) struct DiffInput<'a> {
     pub(super) path: &'a Path,
     pub(super) state: State,
-    /// `None` for the end of the log.
-    at: Option<Moment>,
+    request: InputRequest,
     /// The files that were given, and the ones that were copied with this state.
     pub(super) server_properties: Vec<ServerProperties>,
     /// Whether those that were given replace the ones that were copied. A given file is from today,
     /// and in place of an earlier one it would hide what has changed.
     prefers_given_files: bool,
-    /// The flags that it is read with.
-    global: GlobalArgs,
+    ctx: &'a Context,
 }
 
 impl<'a> DiffInput<'a> {
-    fn new(path: &'a Path, state: State, prefers_given_files: bool, global: GlobalArgs) -> Self {
-        let mut copied = global.server_properties_at(path);
+    fn new(
+        path: &'a Path,
+        state: State,
+        prefers_given_files: bool,
+        request: InputRequest,
+        ctx: &'a Context,
+    ) -> Self {
+        let mut copied = ctx.server_properties_at(path, &request);
         // The file beside a node counts even if its log.dirs names another place.
         if let Some(file) = ServerProperties::find_beside(state.image().log())
             && copied.iter().all(|known| known.node_id() != file.node_id())
@@ -40,8 +46,7 @@ impl<'a> DiffInput<'a> {
         }
 
         let server_properties = Vec::new();
-        let at = global.at;
-        let mut input = Self { path, state, at, server_properties, prefers_given_files, global };
+        let mut input = Self { path, state, request, server_properties, prefers_given_files, ctx };
         input.server_properties = input.with_given_files(copied);
         input
     }
@@ -49,9 +54,9 @@ impl<'a> DiffInput<'a> {
     fn with_given_files(&self, mut copied: Vec<ServerProperties>) -> Vec<ServerProperties> {
         if self.prefers_given_files {
             self.note_replaced_files(&copied);
-            return self.global.with_given_properties(copied);
+            return self.ctx.with_given_properties(copied);
         }
-        for file in &self.global.server_properties {
+        for file in &self.ctx.server_properties {
             if copied.iter().all(|known| known.node_id() != file.node_id()) {
                 copied.push(file.clone());
             }
@@ -60,12 +65,12 @@ impl<'a> DiffInput<'a> {
     }
 
     fn note_replaced_files(&self, copied: &[ServerProperties]) {
-        for given in &self.global.server_properties {
+        for given in &self.ctx.server_properties {
             if let Some(file) = copied.iter().find(|file| file.node_id() == given.node_id())
                 && file.entries().ne(given.entries())
             {
                 let path = file.path.display();
-                self.global.queue_remark(
+                self.ctx.queue_remark(
                     CaveatCode::NotCompared,
                     format!("not compared: {path}, which --server-properties replaces"),
                 );
@@ -90,11 +95,11 @@ impl<'a> DiffInput<'a> {
     /// The sets of files that may have been in effect in this state. A series shows them
     /// only for the end of each copy that has one.
     pub(super) fn possible_server_properties(&self) -> Vec<Vec<ServerProperties>> {
-        let catalog = self.global.catalog(&[self.path.to_owned()]);
+        let catalog = self.ctx.catalog(&[self.path.to_owned()], &self.request);
         let Some(series) = catalog.main_series().filter(|series| series.repeats_a_node()) else {
             return vec![self.server_properties.clone()];
         };
-        let around = series.server_properties_around(self.at);
+        let around = series.server_properties_around(self.request.at);
         around.into_iter().map(|files| self.with_given_files(files)).collect()
     }
 
@@ -146,6 +151,15 @@ impl fmt::Display for DiffInput<'_> {
     }
 }
 
+/// Each path is read without regard to the other.
+fn request_for(path: &Path, args: &DiffArgs) -> InputRequest {
+    // A script cannot restore a value that is unknown.
+    let needs =
+        if args.format == DiffFormat::Commands { Needs::Everything } else { Needs::Nothing };
+    let own_file_groups = Some(Arc::new(FileGroups::new(&[path.to_owned()])));
+    InputRequest { needs, own_file_groups, ..InputRequest::default() }
+}
+
 pub(super) struct DiffInputs<'a> {
     pub(super) before: DiffInput<'a>,
     pub(super) after: DiffInput<'a>,
@@ -156,7 +170,7 @@ pub(super) struct DiffInputs<'a> {
     /// The parts of the time from `--from` to `--to` that the logs do not cover.
     pub(super) coverage_gaps: Vec<Gap>,
     /// What puts the selected part of either state in doubt.
-    pub(super) contradictions: Vec<Contradiction>,
+    pub(super) doubts: Doubts,
     damage: Vec<Damage>,
 }
 
@@ -167,7 +181,7 @@ impl<'a> DiffInputs<'a> {
         args: &'a DiffArgs,
         selection: &Selection,
         always_compares_by_id: bool,
-        global: &GlobalArgs,
+        ctx: &'a Context,
     ) -> Result<Self, Failure> {
         let (first, second) = match args.paths.as_slice() {
             [one] if args.from.is_none() => {
@@ -178,42 +192,43 @@ impl<'a> DiffInputs<'a> {
             }
             paths => (&paths[0], &paths[paths.len() - 1]),
         };
-        let of_first = &global.for_path_alone(first);
-        let of_second = &global.for_path_alone(second);
+        let of_first = &request_for(first, args);
+        let of_second = &request_for(second, args);
         let period = if first == second {
-            resolve_period(args.from, args.to, first, of_first)?
+            resolve_period(args.from, args.to, first, of_first, ctx)?
         } else {
             // Each time counts from the last record of its own input.
             HistoryBounds {
-                from: resolve_period(args.from, None, first, of_first)?.from,
-                to: resolve_period(None, args.to, second, of_second)?.to,
+                from: resolve_period(args.from, None, first, of_first, ctx)?.from,
+                to: resolve_period(None, args.to, second, of_second, ctx)?.to,
             }
         };
         // Two copies that are compared at one moment must stay at the same one.
         let is_one_moment = args.paths.len() == 2 && period.from == period.to;
         let settle_start = if is_one_moment { settle } else { settle_before };
         let period = HistoryBounds {
-            from: settle_start(args.from, period.from, first, of_first),
-            to: settle(args.to, period.to, second, of_second),
+            from: settle_start(args.from, period.from, first, of_first, ctx),
+            to: settle(args.to, period.to, second, of_second, ctx),
         };
         let from = of_first.with_moment(period.from);
-        let to = of_second.with_moment(period.to).with_own_queues();
+        let to = of_second.with_moment(period.to);
+        let second_ctx = ctx.with_own_queues();
         let (before, after) = std::thread::scope(|scope| {
-            let read_after = || to.read_unchecked_state(second);
+            let read_after = || second_ctx.read_unchecked_state(second, &to);
             let thread = std::thread::Builder::new().spawn_scoped(scope, read_after);
-            let before = from.read_unchecked_state(first);
+            let before = ctx.read_unchecked_state(first, &from);
             let Ok(thread) = thread else { return (before, read_after()) };
             // The thread has already printed its panic.
             (before, thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
         });
-        global.take_messages_from(&to);
+        ctx.take_messages_from(&second_ctx);
         let mut gaps = Vec::new();
         let before = match (before, from.at) {
             (Err(error), Some(Moment::Time(time)))
                 if matches!(error.kind(), ErrorKind::MomentUnavailable(_)) =>
             {
                 let earliest =
-                    *available_ranges(&of_first.open_log(first)?).first().ok_or(error)?;
+                    *available_ranges(&ctx.open_log(first, of_first)?).first().ok_or(error)?;
                 let start = earliest.first;
                 // Times are printed to the second, and the printed start must be accepted.
                 let is_printed_start =
@@ -225,7 +240,7 @@ impl<'a> DiffInputs<'a> {
                         ..Gap::default()
                     });
                 }
-                of_first.with_moment(Some(Moment::Offset(start))).read_unchecked_state(first)?
+                ctx.read_unchecked_state(first, &of_first.with_moment(Some(Moment::Offset(start))))?
             }
             (before, _) => before?,
         };
@@ -236,9 +251,9 @@ impl<'a> DiffInputs<'a> {
 
         // One copy has the same files for both of its states.
         let has_earlier_files =
-            args.paths.len() > 1 || !from.server_properties_in_series(first).is_empty();
-        let before = DiffInput::new(first, before, !has_earlier_files, from);
-        let after = DiffInput::new(second, after, true, of_second.with_moment(period.to));
+            args.paths.len() > 1 || !ctx.server_properties_in_series(first, &from).is_empty();
+        let before = DiffInput::new(first, before, !has_earlier_files, from, ctx);
+        let after = DiffInput::new(second, after, true, to, ctx);
         before.require_records()?;
         after.require_records()?;
 
@@ -246,7 +261,7 @@ impl<'a> DiffInputs<'a> {
         gaps.extend(after.gap_at_end(period.to, false));
         gaps.dedup();
         for gap in &gaps {
-            global.queue_note(gap.to_string());
+            ctx.queue_note(gap.to_string());
         }
 
         let compares_by_name = args.by_name
@@ -262,20 +277,22 @@ impl<'a> DiffInputs<'a> {
             compares_by_name,
             are_unrelated: compares_by_name && !args.by_name,
             coverage_gaps: gaps,
-            contradictions: Vec::new(),
+            doubts: Doubts::default(),
         };
-        inputs.add_contradictions(selection);
+        inputs.add_doubts(selection);
         Ok(inputs)
     }
 
-    fn add_contradictions(&mut self, selection: &Selection) {
-        for DiffInput { path, state, at, global, .. } in [&self.before, &self.after] {
-            let period = HistoryBounds::of_state(*at);
+    fn add_doubts(&mut self, selection: &Selection) {
+        for DiffInput { path, state, request, ctx, .. } in [&self.before, &self.after] {
+            let period = HistoryBounds::of_state(request.at);
             let selects = |kind| selection.can_select(kind);
             let paths = [path.to_path_buf()];
-            for found in global.find_contradictions(&paths, state.image().log(), period, &selects) {
-                if !self.contradictions.contains(&found) {
-                    self.contradictions.push(found);
+            let doubts = ctx.find_doubts(&paths, state.image().log(), period, &selects, request);
+            self.doubts.lacks_files |= doubts.lacks_files;
+            for found in doubts.contradictions {
+                if !self.doubts.contradictions.contains(&found) {
+                    self.doubts.contradictions.push(found);
                 }
             }
         }
@@ -336,7 +353,7 @@ impl<'a> DiffInputs<'a> {
     pub(super) fn input_caveats(&self) -> Vec<Caveat> {
         let mut caveats = Vec::new();
         for input in [&self.before, &self.after] {
-            for caveat in input.global.input_caveats(&[input.path.to_path_buf()]) {
+            for caveat in input.ctx.input_caveats(&[input.path.to_path_buf()], &input.request) {
                 if !caveats.contains(&caveat) {
                     caveats.push(caveat);
                 }
@@ -348,7 +365,7 @@ impl<'a> DiffInputs<'a> {
     pub(super) fn caveats<'c>(&'c self, others: &'c [Caveat]) -> Caveats<'c> {
         Caveats {
             gaps: &self.coverage_gaps,
-            contradictions: &self.contradictions,
+            contradictions: &self.doubts.contradictions,
             damage: &self.damage,
             others,
         }
@@ -369,7 +386,7 @@ impl<'a> DiffInputs<'a> {
 
     /// Whether finding no change proves that there is none.
     pub(super) fn is_complete(&self) -> bool {
-        self.coverage_gaps.is_empty() && self.contradictions.is_empty() && !self.is_damaged()
+        self.coverage_gaps.is_empty() && self.doubts.contradictions.is_empty() && !self.is_damaged()
     }
 
     /// A warning if the states are from different clusters, or in reverse order.

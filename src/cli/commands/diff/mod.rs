@@ -15,6 +15,7 @@ use crate::base::text::{Thousands, counted, join_with_noun};
 use crate::cli::args::at_flag::{MomentSpec, parse_moment, parse_start};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
+use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::diff::{
@@ -132,19 +133,12 @@ enum DiffFormat {
     Commands,
 }
 
-pub(crate) fn run(
-    args: &DiffArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
+pub(crate) fn run(args: &DiffArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
     let args = &args.with_object()?;
     let (terms, risks) = args.selection.split_off_risks()?;
     let selection = terms.parse()?;
     let is_exact = args.exact || selection.is_exact();
-    // A script cannot restore a value that is unknown.
-    let reader =
-        if args.format == DiffFormat::Commands { global } else { &global.accepting_unknowns() };
-    let inputs = global.leak_if_exiting(DiffInputs::load(args, &selection, is_exact, reader)?);
+    let inputs = ctx.leak_if_exiting(DiffInputs::load(args, &selection, is_exact, ctx)?);
     let before = &inputs.before.state;
     let after = &inputs.after.state;
     let selection = Selection {
@@ -156,13 +150,13 @@ pub(crate) fn run(
     if depends_on_files(&selection) {
         caveats.extend(inputs.unpaired_files());
     }
-    global.note_caveats(&caveats);
-    global.print_queued_messages(console);
-    global.warn_of_contradictions(&inputs.contradictions);
+    ctx.note_caveats(&caveats);
+    ctx.print_queued_messages(console);
+    ctx.warn_of_contradictions(&inputs.doubts.contradictions);
     gate::check_gate(args, &inputs)?;
-    if !global.quiet {
+    if !ctx.flags.quiet {
         for note in gate::describe_unmatched_patterns(&terms, &selection, &inputs) {
-            global.queue_note(note);
+            ctx.queue_note(note);
         }
     }
     let mut comparison = Comparison::new(before, after, &selection)
@@ -171,13 +165,13 @@ pub(crate) fn run(
             &inputs.after.server_properties,
         )
         .with_risk_filter(risks.clone());
-    if global.include_damaged {
+    if ctx.flags.include_damaged {
         comparison = comparison.include_hidden_by_damage();
     }
     if args.format == DiffFormat::Commands {
         comparison = comparison.with_separate_topic_parts().with_keys_as_written();
     }
-    caveats.extend(masked_secrets(args, &comparison, &risks, global));
+    caveats.extend(masked_secrets(args, &comparison, &risks, &ctx.flags));
     if depends_on_files(&selection) {
         caveats.extend(unknown_defaults(&inputs, &comparison));
     }
@@ -192,10 +186,11 @@ pub(crate) fn run(
         saved.extend(undated.clone());
         saved.extend(unknown_risks(args, &inputs, &comparison)?);
     }
-    let totals = print(args, &inputs, &comparison, inputs.caveats(&saved), global, console)?;
+    let totals = print(args, &inputs, &comparison, inputs.caveats(&saved), ctx, console)?;
     console.out.flush()?;
 
-    let mut outcome = outcome_of_reading(&inputs, global);
+    let mut outcome = outcome_of_reading(&inputs, &ctx.flags);
+    outcome.is_in_doubt = inputs.doubts.any();
     outcome.is_negative_verdict = args.fail_on.iter().any(|gate| gate.is_met(&totals));
     // A gate must not pass if the cluster was replaced, or if swapped states make a deletion look
     // like a creation.
@@ -209,26 +204,26 @@ pub(crate) fn run(
         };
     let has_gate = args.fail_on != [FailOn::Never];
     let may_miss_changes = (has_gate && caveats.iter().any(|caveat| caveat.is_doubt))
-        || (!outcome.is_negative_verdict && check_unknowns(args, &comparison, &totals, global))
+        || (!outcome.is_negative_verdict && check_unknowns(args, &comparison, &totals, ctx))
         || !inputs.is_complete();
     outcome.has_failed =
         inputs.is_damaged() || is_doubtful || (may_miss_changes && !outcome.is_negative_verdict);
 
     if !outcome.is_negative_verdict && !outcome.has_failed {
         outcome.has_failed = undated.is_some();
-        global.note_caveats(undated.as_slice());
+        ctx.note_caveats(undated.as_slice());
     }
 
-    note_kind_of_comparison(args, &inputs, &totals, is_doubtful, global);
-    global.note_caveats(&caveats);
-    note_what_is_missing(&inputs, &totals, global);
-    note_unrated(args, &inputs, &totals, &outcome, global);
+    note_kind_of_comparison(args, &inputs, &totals, is_doubtful, ctx);
+    ctx.note_caveats(&caveats);
+    note_what_is_missing(&inputs, &totals, ctx);
+    note_unrated(args, &inputs, &totals, &outcome, ctx);
     if outcome.is_negative_verdict
         && !outcome.has_failed
-        && !global.quiet
+        && !ctx.flags.quiet
         && let Some(note) = approval::describe_approval(args, &inputs, &comparison, &totals)
     {
-        global.queue_note(note);
+        ctx.queue_note(note);
     }
     Ok(outcome)
 }
@@ -239,15 +234,15 @@ fn note_kind_of_comparison(
     inputs: &DiffInputs<'_>,
     totals: &Totals,
     is_doubtful: bool,
-    global: &GlobalArgs,
+    ctx: &Context,
 ) {
     let is_listed = args.format == DiffFormat::Text && totals.changes > 0;
-    let wants_caveat = is_doubtful || !(is_listed || global.quiet || args.by_name);
+    let wants_caveat = is_doubtful || !(is_listed || ctx.flags.quiet || args.by_name);
     if wants_caveat && let Some(caveat) = inputs.comparison_caveat() {
-        global.queue_note(caveat);
+        ctx.queue_note(caveat);
     }
     if is_doubtful && inputs.compares_by_name {
-        global.queue_note(
+        ctx.queue_note(
             "add --by-name if these are meant to be two clusters; if not, the cluster was replaced"
                 .to_owned(),
         );
@@ -287,16 +282,16 @@ fn unknown_defaults(inputs: &DiffInputs<'_>, comparison: &Comparison<'_>) -> Vec
     caveats
 }
 
-fn note_what_is_missing(inputs: &DiffInputs<'_>, totals: &Totals, global: &GlobalArgs) {
+fn note_what_is_missing(inputs: &DiffInputs<'_>, totals: &Totals, ctx: &Context) {
     for input in [&inputs.before, &inputs.after].into_iter().filter(|it| it.is_damaged()) {
         let reason = describe_lost_records(&input.state)
             .unwrap_or_else(|| "some data is damaged or unreadable".to_owned());
         let path = input.path.display();
-        global.queue_note(format!("the comparison is incomplete: in {path}, {reason}"));
+        ctx.queue_note(format!("the comparison is incomplete: in {path}, {reason}"));
     }
     if totals.hidden_by_damage > 0 {
         let count = counted(Thousands(totals.hidden_by_damage), "difference", "differences");
-        global.queue_note(format!(
+        ctx.queue_note(format!(
             "omitted {count} that the damage may have caused; use --include-damaged to show all"
         ));
     }
@@ -307,7 +302,7 @@ fn note_unrated(
     inputs: &DiffInputs<'_>,
     totals: &Totals,
     outcome: &Outcome,
-    global: &GlobalArgs,
+    ctx: &Context,
 ) {
     let has_footer = matches!(args.format, DiffFormat::Text | DiffFormat::Markdown);
     if !totals.unrated.is_empty() && (outcome.has_failed || !has_footer) {
@@ -317,7 +312,7 @@ fn note_unrated(
         } else {
             "include a broker's server.properties for both clusters"
         };
-        global.queue_note(format!("{count} unrated; {cure}"));
+        ctx.queue_note(format!("{count} unrated; {cure}"));
     }
 }
 
@@ -348,12 +343,12 @@ fn check_unknowns(
     args: &DiffArgs,
     comparison: &Comparison<'_>,
     totals: &Totals,
-    global: &GlobalArgs,
+    ctx: &Context,
 ) -> bool {
     let doubts = gate::Doubts::find(args, comparison, totals);
     if doubts.partly_rated > 0 {
         let changes = counted(Thousands(doubts.partly_rated), "change", "changes");
-        global.queue_note(format!(
+        ctx.queue_note(format!(
             "{changes} of high risk may have other risks too, which depend on unknown values"
         ));
     }
@@ -361,7 +356,7 @@ fn check_unknowns(
         && !args.fail_on.contains(&FailOn::Any)
     {
         let object = difference.object_description();
-        global.queue_note(format!("{object} is unrated, and could have a risk in --fail-on"));
+        ctx.queue_note(format!("{object} is unrated, and could have a risk in --fail-on"));
     }
     doubts.partly_rated > 0 || doubts.first_unrated.is_some()
 }
@@ -371,7 +366,7 @@ fn masked_secrets(
     args: &DiffArgs,
     comparison: &Comparison<'_>,
     risks: &RiskFilter,
-    global: &GlobalArgs,
+    flags: &GlobalArgs,
 ) -> Option<Caveat> {
     let mut hidden = comparison.risks_hidden_in_masked_logs();
     let is_in_logs = !hidden.is_empty();
@@ -398,7 +393,7 @@ fn masked_secrets(
         }
         return Some(Caveat::doubt(CaveatCode::NotCompared, note));
     }
-    if global.quiet {
+    if flags.quiet {
         return None;
     }
     let summary = "some secrets were not compared: an input is masked";
@@ -406,14 +401,14 @@ fn masked_secrets(
 }
 
 /// An outcome with the defects of both states.
-fn outcome_of_reading(inputs: &DiffInputs<'_>, global: &GlobalArgs) -> Outcome {
+fn outcome_of_reading(inputs: &DiffInputs<'_>, flags: &GlobalArgs) -> Outcome {
     let before = inputs.before.state.defects();
     let mut outcome = Outcome::new(before);
     outcome.defects.extend(inputs.after.state.defects().clone().without(before));
 
     // A running node is often in the middle of a batch. Mentioning that would make cron send mail.
     outcome.defects.retain_stored(|d| {
-        global.strict || (d.code, d.severity) != (Code::TruncatedBatch, Severity::Warning)
+        flags.strict || (d.code, d.severity) != (Code::TruncatedBatch, Severity::Warning)
     });
     outcome
 }
@@ -469,24 +464,24 @@ fn print(
     inputs: &DiffInputs<'_>,
     comparison: &Comparison<'_>,
     caveats: Caveats<'_>,
-    global: &GlobalArgs,
+    ctx: &Context,
     console: &mut Console<'_>,
 ) -> io::Result<Totals> {
-    let reveal = global.reveal;
+    let reveal = ctx.flags.reveal;
     let for_each_change = |show: &mut dyn FnMut(AssessedDifference) -> io::Result<()>| {
         // The exit status needs the totals, even if nobody reads on.
         comparison.run(&mut |change| {
-            if global.is_output_discarded.load(Ordering::Relaxed) { Ok(()) } else { show(change) }
+            if ctx.is_output_discarded.load(Ordering::Relaxed) { Ok(()) } else { show(change) }
         })
     };
     match args.format {
-        _ if global.quiet => comparison.run(&mut |_| Ok(())),
+        _ if ctx.flags.quiet => comparison.run(&mut |_| Ok(())),
         DiffFormat::Text => {
             let mut table = text::ChangeTable::new(inputs, args, reveal, console.terminal_width());
             let mut has_groups = false;
             let totals = if args.verbose > 0 {
                 comparison.run_worst_first(&mut |change, is_unrated| {
-                    if global.is_output_discarded.load(Ordering::Relaxed) {
+                    if ctx.is_output_discarded.load(Ordering::Relaxed) {
                         return Ok(());
                     }
                     let row = SummaryRow { is_unrated, ..comparison.row(change, reveal) };
@@ -538,6 +533,6 @@ fn print(
         DiffFormat::Markdown => {
             markdown::write(args, inputs, comparison, caveats, reveal, console.out)
         }
-        DiffFormat::Commands => script::write_script(inputs, comparison, global, console.out),
+        DiffFormat::Commands => script::write_script(inputs, comparison, &ctx.flags, console.out),
     }
 }

@@ -79,12 +79,12 @@ fi"#;
 pub(super) fn write_script(
     inputs: &DiffInputs<'_>,
     comparison: &Comparison<'_>,
-    global: &GlobalArgs,
+    flags: &GlobalArgs,
     out: &mut dyn Write,
 ) -> io::Result<Totals> {
     let DiffInputs { before, after, .. } = inputs;
     let options =
-        RevertOptions { reveals_secrets: global.reveal, is_cross_cluster: inputs.compares_by_name };
+        RevertOptions { reveals_secrets: flags.reveal, is_cross_cluster: inputs.compares_by_name };
     let mut planner =
         RevertPlanner::new(&before.state, &after.state, &after.server_properties, options);
     // What a damaged first state lacks, or has with another value, may be right as it is in the

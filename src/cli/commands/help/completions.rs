@@ -1,16 +1,15 @@
 //! `completions`: shell completion, using the engine of our own prompt.
 
 use crate::base::problem::Code;
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::shell::complete;
 use crate::cli::commands::shell::tokens::{TREE_PATH_COMMANDS, operands_and_pending_flag};
 use crate::cli::commands::tree::entries::WorkingDir;
+use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::diagnosis::rule_runner::all_codes;
 use crate::query::tree::Tree;
 use clap::{Args, Command, ValueEnum};
-use rustyline::completion::Pair;
 use std::path::{Path, PathBuf};
 
 /// Print completions for bash, zsh or fish
@@ -89,41 +88,40 @@ pub(crate) struct CompleteWordArgs {
 
 pub(crate) fn complete(
     args: &CompleteWordArgs,
-    global: &GlobalArgs,
+    ctx: &Context,
     console: &mut Console<'_>,
 ) -> CommandResult {
     let (last, before) = match args.tokens.split_last() {
         Some((last, before)) => (last.as_str(), before),
         None => ("", [].as_slice()),
     };
-    for candidate in candidates(before, last, global) {
-        writeln!(console.out, "{}", candidate.replacement.trim_end())?;
-    }
-    Ok(Outcome::default())
-}
-
-/// Empty for file arguments, which the shell completes itself.
-fn candidates(before: &[String], last: &str, global: &GlobalArgs) -> Vec<Pair> {
+    let mut outcome = Outcome::default();
     let program = crate::cli::command();
-    let Some(name) = before.first() else {
-        let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
-        return complete::name_candidates(visible.map(clap::Command::get_name), last);
-    };
     let operand_indexes = operands_and_pending_flag(&program, before).0;
     let path = operand_indexes.first().and_then(|index| before.get(*index));
-    match path {
-        Some(path) if TREE_PATH_COMMANDS.contains(&name.as_str()) && !last.starts_with('-') => {
-            match global.read_state(Path::new(path)) {
-                Ok(state) => complete::tree_path_candidates(
-                    WorkingDir::new(Tree::new(&state, global.secrets_mode()), "/"),
-                    last,
-                ),
-                Err(_) => Vec::new(),
-            }
+
+    // There are none for file arguments, which the shell completes itself.
+    let candidates = match (before.first().map(String::as_str), path) {
+        (None, _) => {
+            let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
+            complete::name_candidates(visible.map(clap::Command::get_name), last)
         }
-        None if name == "explain" => complete::name_candidates(all_codes().map(Code::as_str), last),
+        (Some(name), Some(path))
+            if TREE_PATH_COMMANDS.contains(&name) && !last.starts_with('-') =>
+        {
+            let read = ctx.read_state(Path::new(path), &InputRequest::default());
+            let Ok((state, caveats)) = read else { return Ok(outcome) };
+            outcome.is_in_doubt = caveats.doubts.any();
+            let tree = Tree::new(&state, ctx.flags.secrets_mode());
+            complete::tree_path_candidates(WorkingDir::new(tree, "/"), last)
+        }
+        (Some("explain"), None) => complete::name_candidates(all_codes().map(Code::as_str), last),
         _ => complete::argument_candidates(&program, before, last),
+    };
+    for candidate in candidates {
+        writeln!(console.out, "{}", candidate.replacement.trim_end())?;
     }
+    Ok(outcome)
 }
 
 /// Write the manual pages and shell completions, for packages

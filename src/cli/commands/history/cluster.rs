@@ -7,8 +7,8 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{
     DAY_MS, HumanTime, Thousands, counted, shell_quote, to_sentence, wall_clock,
 };
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::object_name::absence_error;
+use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
@@ -35,15 +35,16 @@ const MAX_UNFOLDED_UNCERTAIN_EVENTS: usize = 5;
 pub(super) fn run(
     args: &HistoryArgs,
     options: HistoryOptions,
-    global: &GlobalArgs,
+    input: &InputRequest,
+    ctx: &Context,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let log = global.open_log_with_base(&args.path, BaseSnapshot::EarliestWithDeleted)?;
+    let log = ctx.open_log_with_base(&args.path, BaseSnapshot::EarliestWithDeleted, input)?;
     let bounds = options.bounds;
     let selects = |kind| options.selection.can_select(kind);
-    let contradictions =
-        global.find_contradictions(std::slice::from_ref(&args.path), &log, bounds, &selects);
-    global.warn_of_contradictions(&contradictions);
+    let doubts = ctx.find_doubts(std::slice::from_ref(&args.path), &log, bounds, &selects, input);
+    let contradictions = &doubts.contradictions;
+    ctx.warn_of_contradictions(contradictions);
 
     let mut pass = ReplayPass::new(&log, HistoryRecorder::new(&log, options.clone()));
     let mut state_at_start = Vec::new();
@@ -64,7 +65,7 @@ pub(super) fn run(
         pass.read_all();
     }
     let (state, recorder) = pass.finish_with_observer();
-    global.warnings.warn_if_damaged(&state);
+    ctx.warnings.warn_if_damaged(&state);
     let may_exist =
         |selector: &Selector| state.has_unaccepted_damage() || is_mentioned_in_log(selector, &log);
     args.selection.check_names_exist(&[state.image()], may_exist)?;
@@ -73,14 +74,13 @@ pub(super) fn run(
     let mut others = Vec::from_iter(explain_lack_of_records(&history, bounds));
     let has_records = others.is_empty();
     if let Some(object) = &args.object {
-        others.extend(check_object(object, &state, bounds, global)?);
+        others.extend(check_object(object, &state, bounds, ctx)?);
     }
-    others.extend(global.input_caveats(std::slice::from_ref(&args.path)));
+    others.extend(ctx.input_caveats(std::slice::from_ref(&args.path), input));
     others.extend(missed_outages(args, &history, &options, &log));
     let gaps = history.coverage.gaps(bounds);
     let damage = Damage::of_state(&state);
-    let caveats =
-        Caveats { gaps: &gaps, contradictions: &contradictions, damage: &damage, others: &others };
+    let caveats = Caveats { gaps: &gaps, contradictions, damage: &damage, others: &others };
     if args.format == HistoryFormat::Text {
         let mut page = gaps_page(&gaps);
         if !state_at_start.is_empty() && is_state_known_at_start(&log, bounds, &gaps) {
@@ -122,14 +122,15 @@ pub(super) fn run(
         && damage.is_empty()
         && let Some(note) = explain_empty_answer(args, &history, bounds)
     {
-        global.queue_note(note.to_owned());
+        ctx.queue_note(note.to_owned());
     }
-    global.note_caveats(&others);
+    ctx.note_caveats(&others);
 
-    // A doubt does not change the status, since nearly every log begins before its oldest snapshot.
-    let mut outcome = Outcome::new(&global.defects_with_newest_snapshot(&log, &state)?);
+    // Caveats leave the status alone, since nearly every log begins before its oldest snapshot.
+    let mut outcome = Outcome::new(&ctx.defects_with_newest_snapshot(&log, &state, input)?);
     outcome.is_negative_verdict = state.has_unaccepted_damage();
     outcome.has_failed = !history.coverage.covers_any(bounds);
+    outcome.is_in_doubt = doubts.any();
     Ok(outcome)
 }
 
@@ -204,7 +205,7 @@ fn check_object(
     object: &ObjectName,
     state: &State,
     bounds: HistoryBounds,
-    global: &GlobalArgs,
+    ctx: &Context,
 ) -> Result<Option<Caveat>, Failure> {
     let log = state.image().log();
     if object.selector.names_specific_objects() {
@@ -213,9 +214,7 @@ fn check_object(
             Presence::NeverMentioned(_) if !state.has_unaccepted_damage() => {
                 return Err(absence_error(&resolved, log));
             }
-            Presence::NeverMentioned(_) | Presence::Unknown(_) => {
-                global.note_absence(&resolved, log)
-            }
+            Presence::NeverMentioned(_) | Presence::Unknown(_) => ctx.note_absence(&resolved, log),
             _ => {}
         }
     }
@@ -299,10 +298,12 @@ fn print_rows(
 pub(super) fn follow(
     args: &HistoryArgs,
     mut options: HistoryOptions,
-    global: &GlobalArgs,
+    input: &InputRequest,
+    ctx: &Context,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let mut following = FollowSession::open(&args.path, global, BaseSnapshot::EarliestWithDeleted)?;
+    let mut following =
+        FollowSession::open(&args.path, BaseSnapshot::EarliestWithDeleted, input, ctx)?;
     let log = following.live_state.log();
     // A followed log will still grow, so what is after its end is no gap.
     let mut gaps = Coverage::of_log(log).gaps(options.bounds);

@@ -7,10 +7,10 @@ pub(super) mod rows;
 use crate::base::ids::Timestamp;
 use crate::base::text::{WallTime, zone_label};
 use crate::cli::args::at_flag::FromToArgs;
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::operands::path_and_object;
 use crate::cli::args::period::NeededCopies;
 use crate::cli::args::selection::{self, SelectionArgs};
+use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, Failure, usage_error};
 use crate::cli::output::console::Console;
 use crate::diff::Selection;
@@ -76,7 +76,7 @@ pub(crate) struct HistoryArgs {
 
     /// Keep printing new events, like tail -f
     #[arg(short, long)]
-    follow: bool,
+    pub(super) follow: bool,
 
     /// Output format
     #[arg(short = 'o', long, value_enum, default_value_t = HistoryFormat::Text)]
@@ -109,35 +109,34 @@ impl HistoryFormat {
     }
 }
 
-pub(crate) fn run(
-    args: &HistoryArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
+pub(crate) fn run(args: &HistoryArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
     if args.follow && matches!(args.format, HistoryFormat::Json | HistoryFormat::Markdown) {
         return Err(usage_error("--follow needs a streaming format: use -o jsonl"));
     }
 
-    let (path, object) = path_and_object(&args.path, &args.more, global)?;
-    let object = object.map(|name| global.disambiguate(&name, &path));
+    let input = &InputRequest::default();
+    let (path, object) = path_and_object(&args.path, &args.more, ctx)?;
+    let object = object.map(|name| ctx.disambiguate(&name, &path, input));
     let args = &split_off_important(HistoryArgs { path, object, ..args.clone() })?;
 
     let selection = parse_selection(args)?;
-    let bounds = args.bounds.resolve(&args.path, global)?;
+    let bounds = args.bounds.resolve(&args.path, input, ctx)?;
     let options = HistoryOptions {
         bounds,
         selection,
-        reveals_secrets: global.reveal,
-        server_properties: global.find_server_properties(&args.path),
+        reveals_secrets: ctx.flags.reveal,
+        server_properties: ctx.find_server_properties(&args.path, input),
         includes_former_logs: true,
     };
-    let global = &global.for_period(&args.path, bounds, |log| needed_copies(args, &options, log));
-    global.print_queued_messages(console);
+    let period =
+        ctx.needed_period(&args.path, bounds, input, |log| needed_copies(args, &options, log));
+    let input = &InputRequest { period, ..input.clone() };
+    ctx.print_queued_messages(console);
 
     if args.follow {
-        cluster::follow(args, options, global, console)
+        cluster::follow(args, options, input, ctx, console)
     } else {
-        cluster::run(args, options, global, console)
+        cluster::run(args, options, input, ctx, console)
     }
 }
 

@@ -4,7 +4,7 @@ use super::{ListArgs, ListRequest, is_named};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::problem::Code;
 use crate::base::text::{join_and, join_with_noun};
-use crate::cli::args::global::GlobalArgs;
+use crate::cli::context::Context;
 use crate::diagnosis::rule_runner::{AuditOptions, audit, skipped_rules};
 use crate::history::ObjectName;
 use crate::image::State;
@@ -105,11 +105,7 @@ pub(super) fn find_remarks(
 }
 
 /// Why the table of replicas is incomplete or empty.
-pub(super) fn of_replicas(
-    state: &State,
-    replicas: &[Replica],
-    global: &GlobalArgs,
-) -> Option<Caveat> {
+pub(super) fn of_replicas(state: &State, replicas: &[Replica], ctx: &Context) -> Option<Caveat> {
     if let count @ 1.. = replicas.iter().filter(|replica| replica.is_unreadable).count() {
         let summary = format!(
             "{count} of the partition directories could not be read; `kraftlens audit` says why"
@@ -120,7 +116,7 @@ pub(super) fn of_replicas(
     let seen: BTreeSet<i32> = replicas.iter().filter_map(|replica| replica.broker).collect();
     let mut unseen = Vec::from_iter(state.image().cluster().brokers().keys().copied());
     unseen.retain(|id| !seen.contains(id));
-    let summary = if global.at.is_some() {
+    let summary = if ctx.at.is_some() {
         "partition directories have no history; remove --at".to_owned()
     } else if replicas.is_empty() {
         "there are no partition directories here; pass a broker's log directory".to_owned()

@@ -4,18 +4,18 @@ mod caveats;
 
 use crate::base::text::{Escaped, counted, join_with_noun, similar_names};
 use crate::cli::args::at_flag::AtArg;
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::list_operands::{KINDS_HINT, ListOperands};
 use crate::cli::args::object_name::absence_error;
+use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::{Console, Tone};
 use crate::history::{ObjectName, Presence};
-use crate::image::State;
+use crate::image::{Needs, State};
 use crate::kafka::codes::AclResourceType;
 use crate::log::{Log, LogOptions, Origin, ReadDepth, ServerProperties};
 use crate::model::known::KnownImage;
 use crate::model::{
-    Column, DerivedState, Field, FieldType, Kind, Object, Replica, Selector, UnknownField, Value,
+    Column, DerivedState, Field, FieldType, Kind, Object, Selector, UnknownField, Value,
     state_with_elections, suggest_names,
 };
 use crate::query::table::{Filter, FilterError, RowIndex, Table, count_by_field, select, sort};
@@ -96,14 +96,10 @@ fn after_help() -> String {
     )
 }
 
-pub(crate) fn run(
-    args: &ListArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
-    let Some((kind, name)) = &args.operands.kind(global)? else {
+pub(crate) fn run(args: &ListArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
+    let Some((kind, name)) = &args.operands.kind(ctx)? else {
         if !args.help {
-            return list_kinds(args, global, console);
+            return list_kinds(args, ctx, console);
         }
         return command_help(console);
     };
@@ -113,57 +109,51 @@ pub(crate) fn run(
     // Validate the arguments before reading the input.
     let request = ListRequest::parse(args, *kind)?;
     if matches!(kind, Kind::StaticConfig | Kind::EffectiveConfig | Kind::ConfigDifference)
-        && let Some(files) = args.operands.config_files(global)?
+        && let Some(files) = args.operands.config_files(ctx)?
     {
-        return list_config_files(&files, (*kind, name), &request, args, global, console);
+        return list_config_files(&files, (*kind, name), &request, args, ctx, console);
     }
-    list_table((*kind, name), &request, args, &global.needing(kind.table_needs()), console)
-}
-
-/// The state to list, and for the table of replicas the partition directories.
-fn read_state(
-    kind: Kind,
-    path: &Path,
-    global: &GlobalArgs,
-) -> Result<(State, Vec<Replica>), Failure> {
-    let state = match kind {
-        Kind::Replica => return super::check::read_replicas(path, global),
-        Kind::Problem => {
-            super::check::read_diagnosed_state(path, &global.server_properties, global)?
-        }
-        _ => global.read_unchecked_state(path)?,
-    };
-    Ok((state, Vec::new()))
+    list_table((*kind, name), &request, args, ctx, console)
 }
 
 fn list_table(
     (kind, name): (Kind, &ObjectName),
     request: &ListRequest,
     args: &ListArgs,
-    global: &GlobalArgs,
+    ctx: &Context,
     console: &mut Console<'_>,
 ) -> CommandResult {
-    let path = &args.operands.path(global)?;
-    let (state, replicas) = read_state(kind, path, global)?;
-    let state = global.leak_if_exiting(state);
-    global.warnings.warn_if_damaged(&state);
-    let of_state = global.check_state(&[path.to_owned()], &state, &|it| kind.depends_on(it));
+    let path = &args.operands.path(ctx)?;
+    let input = &ctx.request(kind.table_needs());
+    let mut replicas = Vec::new();
+    let (state, is_diagnosis_in_doubt) = match kind {
+        Kind::Problem => super::check::read_diagnosed_state(path, input, ctx)?,
+        Kind::Replica => {
+            let (state, found) = super::check::read_replicas(path, input, ctx)?;
+            replicas = found;
+            (state, false)
+        }
+        _ => (ctx.read_unchecked_state(path, input)?, false),
+    };
+    let state = ctx.leak_if_exiting(state);
+    ctx.warnings.warn_if_damaged(&state);
+    let of_state = ctx.check_state(&[path.to_owned()], &state, &|it| kind.depends_on(it), input);
 
-    let files = global.find_server_properties(path);
+    let files = ctx.find_server_properties(path, input);
     let with_elections = state_with_elections(&state, kind);
     let derived =
         DerivedState::with_server_properties(with_elections.as_ref().unwrap_or(&state), &files)
             .with_replicas(&replicas)
             .with_full_replay();
     let table =
-        Table::from_derived(derived, kind, global.reveal).with_keys_named_by(&request.filters);
+        Table::from_derived(derived, kind, ctx.flags.reveal).with_keys_named_by(&request.filters);
     let rows = select_rows(&table, &name.selector, &request.filters);
     let row_count = rows.len();
 
     let mut caveats = caveats::find_doubts(&table, &rows, name, request, of_state.as_caveats());
     let mut hints = Vec::new();
     if rows.is_empty() && caveats.is_empty() {
-        hints.extend(explain_empty_table(&table, name, request, global)?);
+        hints.extend(explain_empty_table(&table, name, request, ctx)?);
     }
 
     // Sorting may compare inexact times, which the head of a JSON document has to say.
@@ -171,7 +161,7 @@ fn list_table(
     caveats.extend(caveats::find_remarks(&table, row_count, request, args));
     caveats.extend_from_slice(of_state.as_caveats().others);
     if kind == Kind::Replica {
-        caveats.extend(caveats::of_replicas(&state, &replicas, global));
+        caveats.extend(caveats::of_replicas(&state, &replicas, ctx));
     }
 
     let envelope = Envelope::new(&state, Caveats { others: &caveats, ..of_state.as_caveats() });
@@ -185,15 +175,16 @@ fn list_table(
         }
         _ => {}
     }
-    if !global.quiet {
+    if !ctx.flags.quiet {
         for hint in hints {
             console.note(&hint)?;
         }
     }
-    global.note_caveats(&caveats);
+    ctx.note_caveats(&caveats);
 
     let has_failed = replicas.iter().any(|replica| replica.is_unreadable);
-    Ok(Outcome { has_failed, ..Outcome::from_state(&state) }.with_caveats(&caveats))
+    let is_in_doubt = is_diagnosis_in_doubt || of_state.doubts.any();
+    Ok(Outcome { has_failed, is_in_doubt, ..Outcome::from_state(&state) }.with_caveats(&caveats))
 }
 
 /// In JSON, an unknown value is null, so each row also names its unknown fields.
@@ -267,7 +258,7 @@ fn list_config_files(
     (kind, name): (Kind, &ObjectName),
     request: &ListRequest,
     args: &ListArgs,
-    global: &GlobalArgs,
+    ctx: &Context,
     console: &mut Console<'_>,
 ) -> CommandResult {
     if let Some(id) = files.iter().filter_map(ServerProperties::node_id).duplicates().next() {
@@ -279,15 +270,15 @@ fn list_config_files(
     let state = State::read(Arc::new(Log::empty()?));
     let derived = DerivedState::with_server_properties(&state, files);
     let table =
-        Table::from_derived(derived, kind, global.reveal).with_keys_named_by(&request.filters);
+        Table::from_derived(derived, kind, ctx.flags.reveal).with_keys_named_by(&request.filters);
     let rows = select_rows(&table, &name.selector, &request.filters);
     if rows.is_empty() && request.filters.is_empty() {
-        global.queue_note(format!("no {} in these files", kind.plural()));
+        ctx.queue_note(format!("no {} in these files", kind.plural()));
     }
 
     let mut caveats = caveats::find_doubts(&table, &rows, name, request, Caveats::default());
     caveats.extend(caveats::find_remarks(&table, rows.len(), request, args));
-    global.note_caveats(&caveats);
+    ctx.note_caveats(&caveats);
 
     let envelope = Envelope::new(&state, Caveats { others: &caveats, ..Caveats::default() });
     let listing = Listing::new(&table, rows, request, args.limit);
@@ -314,7 +305,7 @@ fn explain_empty_table(
     table: &Table<'_>,
     name: &ObjectName,
     request: &ListRequest,
-    global: &GlobalArgs,
+    ctx: &Context,
 ) -> Result<Option<String>, Failure> {
     let kind = table.kind;
     let image = table.state().image();
@@ -337,7 +328,7 @@ fn explain_empty_table(
         if resolved.is_mistake() {
             return Err(absence_error(&resolved, image.log()));
         }
-        global.note_absence(&resolved, image.log());
+        ctx.note_absence(&resolved, image.log());
         return Ok(None);
     }
 
@@ -377,7 +368,7 @@ fn similar_condition(table: &Table<'_>, rows: &[RowIndex], filters: &[Filter]) -
 }
 
 /// `list PATH`: each kind, with the number of rows that its table has.
-fn list_kinds(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+fn list_kinds(args: &ListArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
     let names_columns = !args.filters.is_empty()
         || !args.sort.is_empty()
         || !args.columns.is_empty()
@@ -386,17 +377,18 @@ fn list_kinds(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_>) -
         return Err(usage_error("--where, --sort, --columns and --count-by need a KIND"));
     }
 
-    let path = &args.operands.path(global)?;
-    let files = &global.server_properties;
-    let (state, caveats) = global.read_state_for(path, &|_| true)?;
-    let state = global.leak_if_exiting(state);
-    let diagnosed = super::check::read_diagnosed_state(path, files, global)?;
-    let diagnosed = global.leak_if_exiting(diagnosed);
+    let path = &args.operands.path(ctx)?;
+    let files = &ctx.server_properties;
+    let input = &ctx.request(Needs::Everything);
+    let (state, caveats) = ctx.read_state(path, input)?;
+    let state = ctx.leak_if_exiting(state);
+    let (diagnosed, _) = super::check::read_diagnosed_state(path, input, ctx)?;
+    let diagnosed = ctx.leak_if_exiting(diagnosed);
 
     let mut counts = Vec::new();
     for kind in Kind::tables().take(args.limit.unwrap_or(usize::MAX)) {
         if kind == Kind::Replica {
-            counts.push((kind, count_replicas(path, global)));
+            counts.push((kind, count_replicas(path, input, ctx)));
             continue;
         }
         let state = if kind == Kind::Problem { &diagnosed } else { &state };
@@ -426,17 +418,17 @@ fn list_kinds(args: &ListArgs, global: &GlobalArgs, console: &mut Console<'_>) -
         }
     };
     writer.print(counts.len(), &write, console.out)?;
-    Ok(Outcome::from_state(&state))
+    Ok(Outcome { is_in_doubt: caveats.doubts.any(), ..Outcome::from_state(&state) })
 }
 
 /// Counts the partition directories without reading their segments.
-fn count_replicas(path: &Path, global: &GlobalArgs) -> u64 {
-    if global.at.is_some() {
+fn count_replicas(path: &Path, input: &InputRequest, ctx: &Context) -> u64 {
+    if input.at.is_some() {
         return 0;
     }
-    let options = LogOptions { partition_depth: ReadDepth::Listing, ..global.log_options() };
-    let catalog = global.catalog(&[path.to_owned()]);
-    let evidence = catalog.collect_newest(&global.server_properties, &options);
+    let options = LogOptions { partition_depth: ReadDepth::Listing, ..ctx.log_options(input) };
+    let catalog = ctx.catalog(&[path.to_owned()], input);
+    let evidence = catalog.collect_newest(&ctx.server_properties, &options);
     let disks = evidence.clusters.iter().flat_map(|cluster| cluster.log_dirs());
     disks.map(|disk| disk.partitions.len() as u64).sum()
 }

@@ -2,7 +2,7 @@
 
 use super::{RecordsArgs, RecordsFormat};
 use crate::base::ids::{Offset, Timestamp};
-use crate::cli::args::global::GlobalArgs;
+use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::history::{
@@ -22,28 +22,29 @@ pub(super) fn run(
     path: &Path,
     name: &ObjectName,
     bounds: HistoryBounds,
-    global: &GlobalArgs,
+    input: &InputRequest,
+    ctx: &Context,
     console: &mut Console<'_>,
 ) -> CommandResult {
     if !matches!(args.format, RecordsFormat::Text | RecordsFormat::Jsonl) {
         return Err(usage_error("--changes works only with -o text and -o jsonl"));
     }
-    let log = global.open_log_with_base(path, BaseSnapshot::EarliestWithDeleted)?;
+    let log = ctx.open_log_with_base(path, BaseSnapshot::EarliestWithDeleted, input)?;
     let coverage = Coverage::of_records(&log);
     if bounds != HistoryBounds::default() {
         for gap in coverage.gaps(bounds) {
-            global.queue_note(gap.to_string());
+            ctx.queue_note(gap.to_string());
         }
     }
     if let Some(former) = log.former() {
-        global.queue_note(format!("{}; `kraftlens history` has the earlier events", former.reset));
+        ctx.queue_note(format!("{}; `kraftlens history` has the earlier events", former.reset));
     }
-    global.print_queued_messages(console);
+    ctx.print_queued_messages(console);
 
     let write_error = OnceCell::new();
     let sink = |event: &ObjectEvent<'_>| {
         if write_error.get().is_none()
-            && let Err(error) = print(event, args.format, global.reveal, console)
+            && let Err(error) = print(event, args.format, ctx.flags.reveal, console)
         {
             drop(write_error.set(error));
         }
@@ -54,8 +55,8 @@ pub(super) fn run(
     write_error.into_inner().map_or(Ok(()), Err)?;
     let Some(state) = state else { return Ok(Outcome::default()) };
 
-    global.warnings.warn_if_damaged(&state);
-    let mut outcome = Outcome::new(&global.defects_with_newest_snapshot(&log, &state)?);
+    ctx.warnings.warn_if_damaged(&state);
+    let mut outcome = Outcome::new(&ctx.defects_with_newest_snapshot(&log, &state, input)?);
     outcome.is_negative_verdict = state.has_unaccepted_damage();
     outcome.has_failed = !coverage.covers_any(bounds);
     Ok(outcome)

@@ -3,7 +3,7 @@
 use crate::base::ids::Timestamp;
 use crate::base::sort::sort_by;
 use crate::base::text::{ByteSize, HumanDuration, HumanTime, Thousands, counted};
-use crate::cli::args::global::GlobalArgs;
+use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::{Console, Tone};
 use crate::history::log_activity::{
@@ -93,12 +93,8 @@ struct PeriodRow {
     bytes: u64,
 }
 
-pub(crate) fn run(
-    args: &GrowthArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
-    let log = global.open_log(&args.path)?;
+pub(crate) fn run(args: &GrowthArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
+    let log = ctx.open_log(&args.path, &InputRequest::default())?;
     let activity = LogActivity::from_log(&log);
     let flapping = activity.flapping_nodes();
     let summary = GrowthSummary {
@@ -125,7 +121,7 @@ pub(crate) fn run(
         console.show(&page(&log, &activity, &summary))?;
         return Ok(Outcome::new(log.defects()));
     }
-    let mut rows = begin_rows(args, &log, &summary, global, console.out)?;
+    let mut rows = begin_rows(args, &log, &summary, ctx, console.out)?;
     for bucket in &activity.buckets {
         for (r#type, _, TypeTally { records, bytes }) in
             types_by_size(&log, &bucket.tallies_by_type)
@@ -141,7 +137,7 @@ fn begin_rows(
     args: &GrowthArgs,
     log: &Arc<Log>,
     summary: &GrowthSummary<'_>,
-    global: &GlobalArgs,
+    ctx: &Context,
     out: &mut dyn Write,
 ) -> io::Result<RowWriter> {
     const CSV_HEADER: &str = "from,type,records,bytes";
@@ -151,7 +147,8 @@ fn begin_rows(
 
     // Only the envelope needs the records to be replayed.
     let state = State::read(Arc::clone(log));
-    let caveats = global.find_caveats(std::slice::from_ref(&args.path), &state, &|_| true);
+    let input = &InputRequest::default();
+    let caveats = ctx.find_caveats(std::slice::from_ref(&args.path), &state, &|_| true, input);
     let header = DocumentHeader { envelope: Envelope::new(&state, caveats.as_caveats()), summary };
     RowWriter::begin(args.format, (&header, "rows"), CSV_HEADER, out)
 }

@@ -9,9 +9,9 @@ use crate::base::text::{Escaped, join_and};
 use crate::cli::args::at_flag::{
     MomentSpec, check_from_not_after_to, parse_moment, parse_start, resolve_period,
 };
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::object_name::absence_error;
 use crate::cli::args::operands::path_and_object;
+use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
@@ -93,7 +93,7 @@ pub(crate) struct RecordsArgs {
 
     /// Keep printing new records, like tail -f
     #[arg(short, long)]
-    follow: bool,
+    pub(super) follow: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -108,47 +108,47 @@ enum RecordsFormat {
     DumpLog,
 }
 
-pub(crate) fn run(
-    args: &RecordsArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
+pub(crate) fn run(args: &RecordsArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
     if args.from == Some(MomentSpec::End) && !args.follow {
         return Err(usage_error("--from end needs --follow"));
     }
     // Validate the arguments before reading anything.
-    let (path, object) = path_and_object(&args.path, &args.more, global)?;
+    let (path, object) = path_and_object(&args.path, &args.more, ctx)?;
     if args.follow
         && Storage::Disk.is_file(&path)
-        && global.file_groups.is_group(&Storage::Disk, &path)
+        && ctx.file_groups.is_group(&Storage::Disk, &path)
     {
         return Err(usage_error("--follow takes one path: pass the directory"));
     }
     let parse = |text: &String| {
-        parse_type(text, global.schemas())
-            .map_err(|why| usage_error(format!("--type {text}: {why}")))
+        parse_type(text, ctx.schemas()).map_err(|why| usage_error(format!("--type {text}: {why}")))
     };
     let types = args.types.iter().map(parse).collect::<Result<_, _>>()?;
+    let input = &InputRequest {
+        needs_no_state: !args.changes,
+        shows_positions: true,
+        ..InputRequest::default()
+    };
     let from = args.from.filter(|from| *from != MomentSpec::Start);
-    let mut bounds = resolve_period(from, args.to, &path, global)?;
+    let mut bounds = resolve_period(from, args.to, &path, input, ctx)?;
     check_from_not_after_to(bounds.from, bounds.to)?;
-    let object = object.map(|name| global.disambiguate(&name, &path));
-    let follow = || FollowSession::open(&path, global, BaseSnapshot::Earliest);
+    let object = object.map(|name| ctx.disambiguate(&name, &path, input));
+    let follow = || FollowSession::open(&path, BaseSnapshot::Earliest, input, ctx);
     let mut session = args.follow.then(follow).transpose()?;
     let log = match &session {
         Some(session) => Arc::clone(session.live_state.log()),
         // An older snapshot precedes the log and has the names of topics deleted since.
-        None => global.open_log_with_base(&path, BaseSnapshot::Earliest)?,
+        None => ctx.open_log_with_base(&path, BaseSnapshot::Earliest, input)?,
     };
     if let Some(name) = &object
         && !args.follow
     {
-        check_name(name, &log, global)?;
+        check_name(name, &log, ctx)?;
     }
     if args.changes {
         let name =
             object.ok_or_else(|| usage_error("--changes needs an OBJECT, such as topic:orders"))?;
-        return changes::run(args, &path, &name, bounds, global, console);
+        return changes::run(args, &path, &name, bounds, input, ctx, console);
     }
 
     if args.from == Some(MomentSpec::End) {
@@ -158,7 +158,7 @@ pub(crate) fn run(
     let mut filter = RecordFilter { types, object: selector, bounds };
     let files = files_to_print(&log);
 
-    global.print_queued_messages(console);
+    ctx.print_queued_messages(console);
     if args.verbose {
         print_sources(&log, files, console)?;
     } else {
@@ -171,7 +171,7 @@ pub(crate) fn run(
     }
     let paint = console.paint;
     let terminal = console.is_terminal;
-    let reveal = global.reveal;
+    let reveal = ctx.flags.reveal;
     let formatter: Box<dyn RecordFormatter> = match args.format {
         RecordsFormat::Text => {
             Box::new(text::TextFormatter::new(paint, reveal, args.verbose || args.raw, args.raw))
@@ -197,7 +197,7 @@ pub(crate) fn run(
     }
     printer.emit(|formatter, out| formatter.finish(out))?;
     if !filter.matches_everything() && session.is_none() {
-        note_missing_records(&summary, &log, global);
+        note_missing_records(&summary, &log, ctx);
     }
     defects.extend(summary.defects);
 
@@ -205,7 +205,7 @@ pub(crate) fn run(
     if !args.follow && (bounds.from.is_some() || bounds.to.is_some()) {
         let coverage = Coverage::of_records(&log);
         for gap in coverage.gaps(bounds) {
-            global.queue_note(gap.to_string());
+            ctx.queue_note(gap.to_string());
         }
         outcome.has_failed = summary.shown_count == 0 && !coverage.covers_any(bounds);
     }
@@ -213,7 +213,7 @@ pub(crate) fn run(
 }
 
 /// Fails for a name that the files never mention, before a default is printed as its record.
-fn check_name(name: &ObjectName, log: &Arc<Log>, global: &GlobalArgs) -> Result<(), Failure> {
+fn check_name(name: &ObjectName, log: &Arc<Log>, ctx: &Context) -> Result<(), Failure> {
     if !name.selector.names_specific_objects() {
         return Ok(());
     }
@@ -226,22 +226,22 @@ fn check_name(name: &ObjectName, log: &Arc<Log>, global: &GlobalArgs) -> Result<
     let needs_topic_name =
         name.selector.can_match(Kind::Partition) && !name.selector.names_topic_by_id();
     match resolved.presence {
-        Presence::NeverMentioned(_) => global.note_absence(&resolved, log),
-        Presence::Unknown(_) if needs_topic_name => global.note_absence(&resolved, log),
+        Presence::NeverMentioned(_) => ctx.note_absence(&resolved, log),
+        Presence::Unknown(_) if needs_topic_name => ctx.note_absence(&resolved, log),
         _ => {}
     }
     Ok(())
 }
 
-fn note_missing_records(summary: &WalkSummary, log: &Log, global: &GlobalArgs) {
-    global.note_unknown_removals(summary.unknown_removal_count);
+fn note_missing_records(summary: &WalkSummary, log: &Log, ctx: &Context) {
+    ctx.note_unknown_removals(summary.unknown_removal_count);
     if summary.shown_count == 0 {
         let first = log.batches().next().map_or(Offset(0), |first| first.header.base_offset);
         let mut note = "no record matches".to_owned();
         if first.0 > 0 {
             note += &format!("; the first one here has offset {first}");
         }
-        global.queue_note(note);
+        ctx.queue_note(note);
     }
 }
 

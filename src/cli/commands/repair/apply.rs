@@ -1,6 +1,7 @@
 //! `apply`: carries out one node's part of a recovery plan, or takes it back.
 
 use crate::cli::args::global::GlobalArgs;
+use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::start_spinner;
@@ -50,16 +51,12 @@ pub(crate) struct ApplyArgs {
     yes: bool,
 }
 
-pub(crate) fn run(
-    args: &ApplyArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
+pub(crate) fn run(args: &ApplyArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
     let plan = read_plan(&args.plan)?;
-    if global.server_properties.len() > 1 {
+    if ctx.server_properties.len() > 1 {
         return Err(usage_error("apply changes one node, so it takes one --server-properties"));
     }
-    let config = global.server_properties.first().cloned();
+    let config = ctx.server_properties.first().cloned();
 
     let progress = start_spinner("checking");
     let mut repair = NodeRepair::lock_and_check(&plan, args.node, &args.dirs, config)?;
@@ -74,7 +71,7 @@ pub(crate) fn run(
         console.show(&apply_preview_page(&repair, args.node, args.undo))?;
         console.out.flush()?;
         if !args.yes {
-            if !ask_for_consent(global, console)? {
+            if !ask_for_consent(&ctx.flags, console)? {
                 writeln!(console.err, "Nothing was changed.")?;
                 return Ok(Outcome::failed_if(true));
             }
@@ -121,8 +118,8 @@ fn read_plan(path: &Path) -> Result<RecoveryPlan, Failure> {
     Ok(RecoveryPlan::parse(&bytes)?)
 }
 
-fn ask_for_consent(global: &GlobalArgs, console: &mut Console<'_>) -> Result<bool, Failure> {
-    if global.quiet || !std::io::stdin().is_terminal() {
+fn ask_for_consent(flags: &GlobalArgs, console: &mut Console<'_>) -> Result<bool, Failure> {
+    if flags.quiet || !std::io::stdin().is_terminal() {
         return Err(usage_error(
             "nothing was changed: there is no terminal to confirm on, so add --yes",
         ));

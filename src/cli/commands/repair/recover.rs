@@ -2,7 +2,7 @@
 
 use crate::base::ids::Uuid;
 use crate::base::text::shell_quote;
-use crate::cli::args::global::GlobalArgs;
+use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::guard::{admit, output_guard};
@@ -107,15 +107,11 @@ struct Document<'a> {
     notes: &'a [Note],
 }
 
-pub(crate) fn run(
-    args: &RecoverArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
-    if global.include_damaged
-        || global.as_kafka
-        || global.assume_compatible
-        || global.schema.is_some()
+pub(crate) fn run(args: &RecoverArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
+    if ctx.flags.include_damaged
+        || ctx.flags.as_kafka
+        || ctx.flags.assume_compatible
+        || ctx.flags.schema.is_some()
     {
         return Err(usage_error(
             "recover only writes intact records that it understands: remove the options that \
@@ -131,19 +127,20 @@ pub(crate) fn run(
     let progress = start_spinner("planning");
     // A copy that the operator names is used with its own files.
     let read = if args.source.is_some() { collect } else { collect_sharing_logs };
+    let input = &InputRequest::default();
     // A leader must not be chosen by the end of a log that Kafka would truncate at a hole.
-    let options = LogOptions { unflushed_bytes_limit: u64::MAX, ..global.log_options() };
-    let evidence = read(&args.paths, &global.server_properties, &options);
-    let evidence = global.leak_if_exiting(evidence);
-    let mut backups = collect(&args.backup, &[], &global.log_options());
+    let options = LogOptions { unflushed_bytes_limit: u64::MAX, ..ctx.log_options(input) };
+    let evidence = read(&args.paths, &ctx.server_properties, &options);
+    let evidence = ctx.leak_if_exiting(evidence);
+    let mut backups = collect(&args.backup, &[], &ctx.log_options(input));
     backups.read_errors.append(&mut backups.non_kafka_path_errors);
     for error in &evidence.non_kafka_path_errors {
-        global.queue_note(format!("ignored {error}"));
+        ctx.queue_note(format!("ignored {error}"));
     }
-    warn_of_running_nodes(&evidence, global);
+    warn_of_running_nodes(&evidence, ctx);
 
     let inputs = [&*evidence, &backups];
-    let file = args.out.as_ref().map(|out| args.create(out, inputs, global)).transpose()?;
+    let file = args.out.as_ref().map(|out| args.create(out, inputs, ctx)).transpose()?;
     let recovery = recover(&evidence, &backups, &args.options())?;
     let alternative = recovery.simpler_repair(&evidence);
 
@@ -151,7 +148,7 @@ pub(crate) fn run(
     if let Some(out) = &args.out
         && !recovery.messages.is_empty()
     {
-        let mut file = args.create(&Messages::path_beside(out), inputs, global)?;
+        let mut file = args.create(&Messages::path_beside(out), inputs, ctx)?;
         recovery.messages.write(&mut file).map_err(|error| file.error_with_path(error))?;
         file.commit()?;
     }
@@ -161,7 +158,7 @@ pub(crate) fn run(
     }
     drop(progress);
 
-    args.show(&recovery, alternative, global, console)?;
+    args.show(&recovery, alternative, ctx, console)?;
     Ok(Outcome { is_negative_verdict: recovery.may_have_losses(), ..Outcome::default() })
 }
 
@@ -183,10 +180,10 @@ impl RecoverArgs {
         &self,
         out: &Path,
         inputs: [&Evidence; 2],
-        global: &GlobalArgs,
+        ctx: &Context,
     ) -> Result<OutputFile, Failure> {
         let given = self.paths.iter().chain(&self.backup).chain(&self.replica);
-        let mut guard = output_guard(given.chain(&global.properties_paths), global);
+        let mut guard = output_guard(given.chain(&ctx.flags.properties_paths), &ctx.flags);
         for evidence in inputs {
             guard.protect_found(&evidence.clusters, &evidence.read_errors);
         }
@@ -198,7 +195,7 @@ impl RecoverArgs {
         &self,
         recovery: &Recovery,
         alternative: Option<SimplerRepair>,
-        global: &GlobalArgs,
+        ctx: &Context,
         console: &mut Console<'_>,
     ) -> Result<(), Failure> {
         match self.format {
@@ -208,7 +205,7 @@ impl RecoverArgs {
                 args.extend(paths.iter().map(|path| &**path));
                 // Without it, `audit` may not read the data in which the damage was found.
                 args.push("--deep");
-                let audit = global.suggested_command(&args);
+                let audit = ctx.suggested_command(&args);
 
                 let saved = self.out.as_ref().map(|path| path.to_string_lossy());
                 let saved = saved.as_deref().map(shell_quote);
@@ -232,9 +229,9 @@ impl RecoverArgs {
 }
 
 /// This comes before the plan or the refusal, which are both about stopped nodes.
-fn warn_of_running_nodes(evidence: &Evidence, global: &GlobalArgs) {
+fn warn_of_running_nodes(evidence: &Evidence, ctx: &Context) {
     for running in evidence.clusters.iter().filter_map(describe_running_nodes) {
-        global.warnings.push_unique(format!(
+        ctx.warnings.push_unique(format!(
             "{running} `recover` is for a cluster that is down: run `kraftlens audit` before you \
              stop any node."
         ));

@@ -2,7 +2,7 @@
 
 use crate::base::ids::Timestamp;
 use crate::base::text::{ByteSize, Escaped, Thousands, counted, join_with_noun};
-use crate::cli::args::global::GlobalArgs;
+use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::guard::{admit, output_guard};
@@ -52,13 +52,9 @@ pub(crate) struct BundleArgs {
     force: bool,
 }
 
-pub(crate) fn run(
-    args: &BundleArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
+pub(crate) fn run(args: &BundleArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
     let is_stream = args.out == Path::new(STDIN);
-    if is_stream && (console.is_terminal || global.quiet) {
+    if is_stream && (console.is_terminal || ctx.flags.quiet) {
         return Err(usage_error(
             "--out - writes an archive: redirect it to a file or a pipe, without -t and --quiet",
         ));
@@ -68,33 +64,35 @@ pub(crate) fn run(
         return Err(usage_error("a bundle is a gzipped tar archive: end its name with .tar.gz"));
     }
 
-    let configs = global.server_properties.clone();
-    let contents = BundleContents::find(&args.paths, &configs, &global.log_options())?;
+    let log_options =
+        ctx.log_options(&InputRequest { needs_no_state: true, ..InputRequest::default() });
+    let contents = BundleContents::find(&args.paths, &ctx.server_properties, &log_options)?;
     contents
         .ignored_input_errors
         .iter()
-        .for_each(|error| global.queue_note(format!("ignored {error}")));
+        .for_each(|error| ctx.queue_note(format!("ignored {error}")));
 
     let mut file = None;
     if !is_stream {
-        let mut guard = output_guard(args.paths.iter().chain(&global.properties_paths), global);
+        let mut guard =
+            output_guard(args.paths.iter().chain(&ctx.flags.properties_paths), &ctx.flags);
         for input in contents.inputs() {
             guard.protect(input);
         }
         guard.protect_found([], &contents.ignored_input_errors);
         admit(&guard, &args.out)?;
 
-        let output = OutputOptions { overwrite: args.force, has_secrets: global.reveal };
+        let output = OutputOptions { overwrite: args.force, has_secrets: ctx.flags.reveal };
         file = Some(OutputFile::create(&args.out, output)?);
     }
 
     let options = BundleOptions {
-        reveal: global.reveal,
+        reveal: ctx.flags.reveal,
         top_dir_name: top_dir_name(args, &contents),
         created_at: Timestamp::now(),
-        log_options: global.log_options(),
+        log_options,
     };
-    let progress = TerminalProgress::new("packing", &global.interrupted);
+    let progress = TerminalProgress::new("packing", &ctx.interrupted);
     let written = match &mut file {
         Some(file) => write_bundle(&contents, &options, file, &progress),
         None => write_bundle(&contents, &options, console.out, &progress),
@@ -111,20 +109,20 @@ pub(crate) fn run(
         .warnings
         .iter()
         .take(MAX_SHOWN_WARNINGS)
-        .for_each(|error| global.queue_note(format!("not packed: {error}")));
+        .for_each(|error| ctx.queue_note(format!("not packed: {error}")));
     if let more @ 1.. = packed.warnings.len().saturating_sub(MAX_SHOWN_WARNINGS) {
-        global.queue_note(format!("not packed: {} more", Thousands(more as u64)));
+        ctx.queue_note(format!("not packed: {} more", Thousands(more as u64)));
     }
     let out =
         if is_stream { &mut *console.err as &mut dyn std::io::Write } else { &mut *console.out };
-    for line in summary_lines(args, &contents, &packed, global.reveal) {
+    for line in summary_lines(args, &contents, &packed, ctx.flags.reveal) {
         writeln!(out, "{}", Escaped(&line))?;
     }
 
     // Damage is often why people pack a bundle, so only --strict makes it a failure. A running node
     // is often in the middle of a batch, and mentioning that would make cron send mail.
     let mut outcome = Outcome::default();
-    if global.strict || contents.defects.has_damage_errors() {
+    if ctx.flags.strict || contents.defects.has_damage_errors() {
         outcome = Outcome::new(&contents.defects);
     }
     outcome.is_negative_verdict = packed.lacks_metadata;

@@ -4,9 +4,9 @@ use super::{admit_output, assess_redacting_crcs};
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::text::{Escaped, Thousands, counted};
 use crate::cli::args::at_flag::AtArg;
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::check::AssessedClusters;
 use crate::cli::commands::history::rows::{EventRow, IntervalRow, event_rows};
+use crate::cli::context::Context;
 use crate::cli::exit_status::{
     CommandResult, Failure, Outcome, interrupted_error, print_error, usage_error,
 };
@@ -15,8 +15,8 @@ use crate::cli::output::progress::TerminalProgress;
 use crate::export::tables::{ExportTable, table_dir, write_parquet};
 use crate::export::{OutputFile, OutputOptions};
 use crate::history::{ClusterHistory, EventRanking, HistoryOptions};
-use crate::image::Progress;
 use crate::image::rewind::describe_unknown_past;
+use crate::image::{Needs, Progress};
 use crate::model::{DerivedState, Kind, state_with_elections};
 use crate::plan::Assessment;
 use crate::render::formats::rows::RowFormat;
@@ -70,21 +70,17 @@ enum ExportFormat {
     Jsonl,
 }
 
-pub(crate) fn run(
-    args: &ExportArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
+pub(crate) fn run(args: &ExportArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
     if args.out == Path::new("-") {
         return Err(usage_error(
             "export writes many files, so --out must be a directory; `kraftlens list` prints one \
              table",
         ));
     }
-    let assessed = global.leak_if_exiting(assess_redacting_crcs(&args.paths, global)?);
-    admit_output(&args.out, &args.paths, &assessed, global)?;
+    let assessed = ctx.leak_if_exiting(assess_redacting_crcs(&args.paths, ctx)?);
+    admit_output(&args.out, &args.paths, &assessed, ctx)?;
     if assessed.clusters.len() > 1
-        && (args.cluster_name.is_some() || !global.server_properties.is_empty())
+        && (args.cluster_name.is_some() || !ctx.server_properties.is_empty())
     {
         return Err(usage_error(
             "these are several clusters, but --cluster-name and --server-properties apply to one",
@@ -92,13 +88,14 @@ pub(crate) fn run(
     }
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
     let mut outcome = Outcome::failed_if(!assessed.read_errors.is_empty());
+    outcome.is_in_doubt = assessed.is_in_doubt;
     for assessment in &assessed.clusters {
         let state = assessment.cluster.best_node().state();
-        global.warnings.warn_if_damaged(state);
+        ctx.warnings.warn_if_damaged(state);
         outcome.is_negative_verdict |= state.has_unaccepted_damage();
         outcome.defects.extend(state.defects().clone());
         // One cluster that fails must not cost the others their export.
-        match export_cluster(args, &assessed, assessment, global) {
+        match export_cluster(args, &assessed, assessment, ctx) {
             Ok(summary) => writeln!(console.out, "{}", Escaped(&summary))?,
             Err(Failure::Error(error)) => {
                 print_error(&error, console.err);
@@ -107,7 +104,7 @@ pub(crate) fn run(
             Err(failure) => return Err(failure),
         }
     }
-    global.opener().note_left_out_copies(&args.paths);
+    ctx.opener(&ctx.request(Needs::Everything)).note_left_out_copies(&args.paths);
     Ok(outcome)
 }
 
@@ -138,7 +135,7 @@ fn export_cluster(
     args: &ExportArgs,
     all: &AssessedClusters,
     assessment: &Assessment,
-    global: &GlobalArgs,
+    ctx: &Context,
 ) -> Result<String, Failure> {
     let id = cluster_id(args, all, assessment)?;
     let node = assessment.cluster.best_node();
@@ -163,7 +160,7 @@ fn export_cluster(
         OutputFile::create_below(
             &args.out,
             &relative,
-            OutputOptions { overwrite: args.force, has_secrets: global.reveal },
+            OutputOptions { overwrite: args.force, has_secrets: ctx.flags.reveal },
         )
     };
     // This fails at once if the export exists.
@@ -171,8 +168,8 @@ fn export_cluster(
     let mut files = Vec::new();
     let mut rows = 0;
     let mut write = |name: &'static str, mut file: OutputFile, table: ExportTable<'_>| {
-        let progress = TerminalProgress::for_table_rows(name, &global.interrupted);
-        write_table(&table, args.format, global.reveal, &mut file, &progress)
+        let progress = TerminalProgress::for_table_rows(name, &ctx.interrupted);
+        write_table(&table, args.format, ctx.flags.reveal, &mut file, &progress)
             .map_err(|error| file.error_with_path(error))?;
         rows += table.row_count as u64;
         files.push(file);
@@ -181,7 +178,7 @@ fn export_cluster(
 
     let problems = assessment.diagnosis.causes.iter().map(|cause| cause.problem.clone()).collect();
     let state = node.state().with_defects_from(problems);
-    let configs = assessment.cluster.server_properties(&all.server_properties);
+    let configs = assessment.cluster.server_properties(&ctx.server_properties);
     let replicas = assessment.cluster.list_replicas();
     for kind in Kind::tables() {
         let with_elections = state_with_elections(&state, kind);
@@ -192,16 +189,16 @@ fn export_cluster(
         write(
             kind.plural(),
             create(kind.plural())?,
-            ExportTable::from_objects(derived, kind, global.reveal),
+            ExportTable::from_objects(derived, kind, ctx.flags.reveal),
         )?;
     }
     let options = HistoryOptions {
-        reveals_secrets: global.reveal,
+        reveals_secrets: ctx.flags.reveal,
         server_properties: configs.clone(),
         includes_former_logs: true,
         ..HistoryOptions::default()
     };
-    let progress = TerminalProgress::new("reading the history", &global.interrupted);
+    let progress = TerminalProgress::new("reading the history", &ctx.interrupted);
     let history = ClusterHistory::replay_from_earliest(&node.log, &options, &progress)
         .ok_or_else(interrupted_error)?;
     drop(progress);

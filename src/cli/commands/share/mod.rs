@@ -6,20 +6,18 @@ pub(crate) mod report;
 
 use super::check::{AssessedClusters, assess_paths};
 use crate::base::problem::Code;
-use crate::cli::args::global::GlobalArgs;
+use crate::cli::context::Context;
 use crate::cli::exit_status::Failure;
 use crate::cli::output::guard::{admit, output_guard};
 use crate::diagnosis::DiagnoseOptions;
+use crate::image::Needs;
 use std::path::{Path, PathBuf};
 
 /// Judges the paths, and drops the CRCs of damaged batches: they would confirm a guessed password.
-fn assess_redacting_crcs(
-    paths: &[PathBuf],
-
-    global: &GlobalArgs,
-) -> Result<AssessedClusters, Failure> {
-    let mut assessed =
-        assess_paths(paths, &DiagnoseOptions::default(), &global.with_series(paths))?;
+fn assess_redacting_crcs(paths: &[PathBuf], ctx: &Context) -> Result<AssessedClusters, Failure> {
+    let mut input = ctx.request(Needs::Everything);
+    input.series = Some(ctx.catalog(paths, &input));
+    let mut assessed = assess_paths(paths, &DiagnoseOptions::default(), &input, ctx)?;
     let causes =
         assessed.clusters.iter_mut().flat_map(|assessment| &mut assessment.diagnosis.causes);
     let problems =
@@ -36,12 +34,12 @@ fn admit_output<'a>(
     out: &Path,
     given: &'a [PathBuf],
     assessed: &AssessedClusters,
-    global: &'a GlobalArgs,
+    ctx: &'a Context,
 ) -> Result<(), Failure> {
-    let mut guard = output_guard(given, global);
+    let mut guard = output_guard(given, &ctx.flags);
     let clusters = assessed.clusters.iter().map(|assessment| &assessment.cluster);
     guard.protect_found(clusters, &assessed.read_errors);
-    for dir in global.catalog(given).copy_dirs() {
+    for dir in ctx.catalog(given, &ctx.request(Needs::Everything)).copy_dirs() {
         guard.protect(dir);
     }
     admit(&guard, out)

@@ -4,7 +4,7 @@ use super::{admit_output, assess_redacting_crcs};
 use crate::base::sort::sort_by_key;
 use crate::base::text::Escaped;
 use crate::cli::args::at_flag::FromToArgs;
-use crate::cli::args::global::GlobalArgs;
+use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, interrupted_error, print_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
@@ -51,48 +51,45 @@ pub(crate) struct ReportArgs {
     force: bool,
 }
 
-pub(crate) fn run(
-    args: &ReportArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
-    let assessed = global.leak_if_exiting(assess_redacting_crcs(&args.paths, global)?);
+pub(crate) fn run(args: &ReportArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
+    let assessed = ctx.leak_if_exiting(assess_redacting_crcs(&args.paths, ctx)?);
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
     let Some(first) = assessed.clusters.first() else { return Ok(Outcome::failed_if(true)) };
     let mut outcome = Outcome::failed_if(!assessed.read_errors.is_empty());
+    let input = &InputRequest::default();
     let mut clusters = Vec::new();
     for assessment in &assessed.clusters {
         let cluster = &assessment.cluster;
         let log = &assessment.cluster.best_node().log;
-        let history_bounds = args.bounds.resolve(log.dir().unwrap_or(log.path()), global)?;
-        let server_properties = cluster.server_properties(&assessed.server_properties);
+        let history_bounds = args.bounds.resolve(log.dir().unwrap_or(log.path()), input, ctx)?;
+        let server_properties = cluster.server_properties(&ctx.server_properties);
         let options = HistoryOptions {
             server_properties: server_properties.clone(),
             bounds: history_bounds,
-            reveals_secrets: global.reveal,
+            reveals_secrets: ctx.flags.reveal,
             includes_former_logs: true,
             ..HistoryOptions::default()
         };
-        let histories_by_lineage = replay_histories(cluster, &options, global)?;
+        let histories_by_lineage = replay_histories(cluster, &options, ctx)?;
         if !histories_by_lineage.iter().any(|(_, it)| it.coverage.covers_any(history_bounds)) {
-            global.queue_note(Coverage::NOT_COVERED.to_owned());
+            ctx.queue_note(Coverage::NOT_COVERED.to_owned());
             outcome.has_failed = true;
         }
         let mut older_copies = Vec::new();
         if args.checksums && cluster.superseded_copy_count > 0 {
-            older_copies = global.catalog(&args.paths).hash_superseded_copies(cluster);
+            older_copies = ctx.catalog(&args.paths, input).hash_superseded_copies(cluster);
         }
         clusters.push(ClusterReport {
             older_copies,
             assessment,
             server_properties,
-            reveals_secrets: global.reveal,
+            reveals_secrets: ctx.flags.reveal,
             history_bounds,
             histories_by_lineage,
         });
         outcome.defects.extend(cluster.best_node().state().defects().clone());
     }
-    global.opener().note_left_out_copies(&args.paths);
+    ctx.opener(input).note_left_out_copies(&args.paths);
     let report = Report {
         clusters,
         id_collision_notes: describe_id_collisions(
@@ -107,10 +104,10 @@ pub(crate) fn run(
         console.out.write_all(report.to_html().as_bytes())?;
         return Ok(outcome);
     }
-    admit_output(&args.out, &args.paths, &assessed, global)?;
+    admit_output(&args.out, &args.paths, &assessed, ctx)?;
     let mut file = OutputFile::create(
         &args.out,
-        OutputOptions { overwrite: args.force, has_secrets: global.reveal },
+        OutputOptions { overwrite: args.force, has_secrets: ctx.flags.reveal },
     )?;
     file.write_all(report.to_html().as_bytes()).map_err(|error| file.error_with_path(error))?;
     file.commit()?;
@@ -127,13 +124,13 @@ pub(crate) fn run(
 fn replay_histories(
     cluster: &Cluster,
     options: &HistoryOptions,
-    global: &GlobalArgs,
+    ctx: &Context,
 ) -> Result<Vec<(Vec<NodeIndex>, ClusterHistory)>, Failure> {
     let mut groups: Vec<Vec<NodeIndex>> =
         cluster.lineages.iter().map(|history| history.nodes.clone()).collect();
     groups.iter_mut().for_each(|nodes| sort_by_key(nodes, |node| *node != cluster.best_node_index));
     sort_by_key(&mut groups, |nodes| !nodes.contains(&cluster.best_node_index));
-    let progress = TerminalProgress::new("reading the history", &global.interrupted);
+    let progress = TerminalProgress::new("reading the history", &ctx.interrupted);
     let replay = |nodes: Vec<NodeIndex>| {
         let history =
             ClusterHistory::replay_from_earliest(&cluster.nodes[nodes[0]].log, options, &progress);

@@ -7,11 +7,11 @@ mod prompt;
 pub(crate) mod tokens;
 
 use crate::cli::args::at_flag::AtArg;
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::input_path;
+use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, report_damage, usage_error};
 use crate::cli::output::console::{Colorizer, Console};
-use crate::image::State;
+use crate::image::{Needs, State};
 use crate::query::tree::{KafkaShellTree, Tree, read_as_kafka_shell};
 use crate::source::STDIN;
 use clap::Args;
@@ -52,11 +52,7 @@ pub(crate) struct ShellArgs {
     pub(crate) at: AtArg,
 }
 
-pub(crate) fn run(
-    args: &ShellArgs,
-    global: &GlobalArgs,
-    console: &mut Console<'_>,
-) -> CommandResult {
+pub(crate) fn run(args: &ShellArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
     // With --snapshot every word belongs to the command.
     let (path, first) = match (&args.snapshot, &args.path) {
         (Some(file), first) => (file.as_path(), first.as_ref()),
@@ -72,13 +68,14 @@ pub(crate) fn run(
     }
     if !args.compat {
         let path = input_path::resolve(path);
-        let state = global.accepting_unknowns().read_state(&path)?;
-        let mut shell = NativeShell::new(path, global, &state);
-        let mut outcome = run_shell(&mut shell, &tokens, &state, global, console)?;
+        let (state, caveats) = ctx.read_state(&path, &ctx.request(Needs::Nothing))?;
+        let mut shell = NativeShell::new(path, ctx, &state);
+        let mut outcome = run_shell(&mut shell, &tokens, &state, ctx, console)?;
         outcome.is_negative_verdict |= !tokens.is_empty() && state.has_unaccepted_damage();
+        outcome.is_in_doubt = caveats.doubts.any() || shell.has_answered_in_doubt;
         return Ok(outcome);
     }
-    let log = global.open_log(path)?;
+    let log = ctx.open_log(path, &ctx.request(Needs::Everything))?;
     if log.dir().is_some() || log.files().len() > 1 {
         return Err(usage_error(format!(
             "--compat reads one file, as Kafka's shell does; {} is a directory",
@@ -87,14 +84,14 @@ pub(crate) fn run(
     }
     let state = read_as_kafka_shell(log);
     let mut shell = KafkaShell::new(
-        KafkaShellTree::new(Tree::new(&state, global.secrets_mode())),
+        KafkaShellTree::new(Tree::new(&state, ctx.flags.secrets_mode())),
         tokens.is_empty(),
     );
     console.paint = Colorizer::new(false);
     if tokens.is_empty() {
         writeln!(console.out, "Loading...\nStarting...\n[ Kafka Metadata Shell ]")?;
     }
-    run_shell(&mut shell, &tokens, &state, global, console)
+    run_shell(&mut shell, &tokens, &state, ctx, console)
 }
 
 /// Runs one command, or the prompt if there are no `tokens`.
@@ -102,7 +99,7 @@ fn run_shell(
     shell: &mut dyn Interpreter,
     tokens: &[String],
     state: &State,
-    global: &GlobalArgs,
+    ctx: &Context,
     console: &mut Console<'_>,
 ) -> CommandResult {
     if !tokens.is_empty() {
@@ -114,10 +111,10 @@ fn run_shell(
         });
     }
     // Damage is reported before the first prompt, so leaving the shell is a success.
-    global.print_queued_messages(console);
+    ctx.print_queued_messages(console);
     report_damage(state.defects(), console);
     console.out.flush()?;
-    Ok(Outcome::failed_if(prompt::run(shell, &global.interrupted, console)?))
+    Ok(Outcome::failed_if(prompt::run(shell, &ctx.interrupted, console)?))
 }
 
 /// The result of a line.

@@ -4,14 +4,14 @@ use super::complete::{self, CompletionTarget};
 use super::{Interpreter, LineResult, LineStatus, print_failure, tokens};
 use crate::base::text::{Escaped, HumanTime, shell_quote};
 use crate::cli::args::at_flag::{resolve_at, settle};
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::Command;
 use crate::cli::commands::tree::entries::WorkingDir;
+use crate::cli::context::Context;
 use crate::cli::exit_status::{Failure, print_clap_error, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::{self, Cli};
-use crate::image::State;
 use crate::image::rewind::require_known;
+use crate::image::{Needs, State};
 use crate::query::tree::Tree;
 use clap::FromArgMatches as _;
 use clap::error::{ContextKind, ErrorKind};
@@ -37,19 +37,22 @@ const UNAVAILABLE_COMMANDS: [&str; 7] =
 /// Our shell over one state.
 pub(super) struct NativeShell<'a> {
     path: PathBuf,
-    global: &'a GlobalArgs,
+    ctx: &'a Context,
     state: &'a State,
     cwd: String,
     command: clap::Command,
+    /// Whether any answer so far was in doubt.
+    pub(super) has_answered_in_doubt: bool,
 }
 
 impl<'a> NativeShell<'a> {
-    pub(super) fn new(path: PathBuf, global: &'a GlobalArgs, state: &'a State) -> Self {
-        Self { path, global, state, cwd: "/".to_owned(), command: cli::shell_clap_command() }
+    pub(super) fn new(path: PathBuf, ctx: &'a Context, state: &'a State) -> Self {
+        let command = cli::shell_clap_command();
+        Self { path, ctx, state, cwd: "/".to_owned(), command, has_answered_in_doubt: false }
     }
 
     fn tree(&self) -> Tree<'a> {
-        Tree::new(self.state, self.global.secrets_mode())
+        Tree::new(self.state, self.ctx.flags.secrets_mode())
     }
 
     fn command_names(&self) -> Vec<&str> {
@@ -67,8 +70,8 @@ impl<'a> NativeShell<'a> {
         }
 
         let mut words = vec!["shell".to_owned(), self.path.to_string_lossy().into_owned()];
-        words.extend(self.global.file_reading_flags());
-        if self.global.at.is_some() {
+        words.extend(self.ctx.flags.file_reading_flags());
+        if self.ctx.at.is_some() {
             words.push(format!("--at={}", self.state.image().provenance().offset));
         }
         words.append(&mut tokens);
@@ -146,7 +149,7 @@ impl<'a> NativeShell<'a> {
         Ok(status)
     }
 
-    fn help(&self, name: Option<&str>, console: &mut Console<'_>) -> LineResult {
+    fn help(&mut self, name: Option<&str>, console: &mut Console<'_>) -> LineResult {
         let Some(name) = name else {
             for name in self.command_names() {
                 let builtin = BUILTINS
@@ -174,7 +177,7 @@ impl<'a> NativeShell<'a> {
     }
 
     /// Runs a command of the command line, with the shell's PATH inserted. `tokens` is not empty.
-    fn run_command(&self, tokens: &[String], console: &mut Console<'_>) -> LineResult {
+    fn run_command(&mut self, tokens: &[String], console: &mut Console<'_>) -> LineResult {
         let name = &tokens[0];
         let names = self.command_names();
         if !names.contains(&name.as_str()) {
@@ -220,40 +223,45 @@ impl<'a> NativeShell<'a> {
         if line.global.schema.is_some() {
             return Err(usage_error("--schema can only be given when the shell starts"));
         }
-        let mut global = self.global.with_flags_from(&line.global);
+        let mut ctx = self.ctx.for_prompt_line(&line.global);
         let when = line.command.as_ref().and_then(Command::at);
-        let mut at = when.map(|when| resolve_at(when, &self.path, &global)).transpose()?;
+        let mut at = when.map(|when| resolve_at(when, &self.path, &ctx)).transpose()?;
         if !line.command.as_ref().is_some_and(Command::prints_kafka_tree) {
-            at = settle(when, at, &self.path, &global);
+            at = settle(when, at, &self.path, &ctx.request(Needs::Everything), &ctx);
         }
-        global.at = if cli::accepts_flag(name, "at") { at.or(self.global.at) } else { None };
+        ctx.at = if cli::accepts_flag(name, "at") { at.or(self.ctx.at) } else { None };
         if !line.global.properties_paths.is_empty() {
-            global.properties_paths = line.global.properties_paths;
-            global.load_server_properties()?;
+            ctx.load_server_properties()?;
         }
 
         let status = match line.command {
             Some(Command::Tree(command)) => {
-                let reread = (!global.reads_same_state(self.global))
-                    .then(|| global.accepting_unknowns().read_unchecked_state(&self.path))
+                let input = &ctx.request(Needs::Nothing);
+                let reread = (!ctx.reads_same_state(self.ctx))
+                    .then(|| ctx.read_unchecked_state(&self.path, input))
                     .transpose()?;
                 let state = reread.as_ref().unwrap_or(self.state);
                 require_known(state.image().log(), command.needs())?;
                 let caveats =
-                    global.check_state(std::slice::from_ref(&self.path), state, &|_| true);
-                let tree = Tree::new(state, global.secrets_mode());
+                    ctx.check_state(std::slice::from_ref(&self.path), state, &|_| true, input);
+                self.has_answered_in_doubt |= caveats.doubts.any();
+                let tree = Tree::new(state, ctx.flags.secrets_mode());
                 let cwd = WorkingDir { tree, path: &self.cwd, caveats: caveats.as_caveats() };
-                let shortfall = command.show(cwd, &global.server_properties, &global, console)?;
+                let shortfall = command.show(cwd, &ctx.server_properties, &ctx, console)?;
                 if shortfall.doubt.is_some() && !shortfall.has_failed {
                     LineStatus::PartlyKnown
                 } else {
                     LineStatus::from_failed(shortfall.has_failed)
                 }
             }
-            Some(command) => LineStatus::from_failed(command.run(&global, console)?.has_failed),
+            Some(command) => {
+                let outcome = command.run(&ctx, console)?;
+                self.has_answered_in_doubt |= outcome.is_in_doubt;
+                LineStatus::from_failed(outcome.has_failed)
+            }
             None => LineStatus::Done,
         };
-        global.print_queued_messages(console);
+        ctx.print_queued_messages(console);
         Ok(status)
     }
 }
@@ -262,7 +270,7 @@ impl Interpreter for NativeShell<'_> {
     /// `/image/topics >> `, or with `--at`, `/image/topics @ 2026-01-01 14:00:00 UTC >> `.
     fn prompt(&self) -> String {
         let position = self.state.image().provenance();
-        match self.global.at {
+        match self.ctx.at {
             None => format!("{} >> ", self.cwd),
             Some(_) if position.time.0 > 0 => {
                 format!("{} @ {} >> ", self.cwd, HumanTime(position.time))

@@ -5,8 +5,8 @@ use super::entries::{
     listing_note,
 };
 use crate::base::text::{GlobPattern, escape};
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::commands::check::premises::assess_cluster;
+use crate::cli::context::Context;
 use crate::cli::output::console::{Console, Tone};
 use crate::history::HistoryIndex;
 use crate::log::ServerProperties;
@@ -87,13 +87,13 @@ pub(super) fn show(
     args: &CatArgs,
     cwd: WorkingDir<'_>,
     files: &[ServerProperties],
-    global: &GlobalArgs,
+    ctx: &Context,
     console: &mut Console<'_>,
 ) -> TreeResult {
     let tree = &cwd.tree;
     let derived = DerivedState::with_server_properties(tree.state(), files).with_full_replay();
     if args.is_text() {
-        return show_text(args, cwd, &derived, global, console);
+        return show_text(args, cwd, &derived, ctx, console);
     }
 
     let (nodes, mut shortfall) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
@@ -143,7 +143,7 @@ fn show_text<'a>(
     args: &CatArgs,
     cwd: WorkingDir<'a>,
     derived: &DerivedState<'a>,
-    global: &GlobalArgs,
+    ctx: &Context,
     console: &mut Console<'_>,
 ) -> TreeResult {
     let tree = cwd.tree;
@@ -159,7 +159,7 @@ fn show_text<'a>(
         has_caveat_above: false,
     };
     let background =
-        LazyCell::new(|| PageBackground::read(&args.entries.path, derived, secrets, global));
+        LazyCell::new(|| PageBackground::read(&args.entries.path, derived, secrets, ctx));
     let mut printer = TextPrinter {
         tree,
         derived,
@@ -208,7 +208,7 @@ fn show_text<'a>(
         && let Some(text) = describe_last_record(tree.state().image())
     {
         writeln!(console.out, "\n{}", console.paint.colorize(Tone::Dim, &text))?;
-        global.omit_requested_time();
+        ctx.omit_requested_time();
     }
     Ok(printer.shortfall)
 }
@@ -236,17 +236,12 @@ struct PageBackground {
 
 impl PageBackground {
     /// Neither part needs the other, so they are read side by side.
-    fn read(
-        path: &Path,
-        derived: &DerivedState<'_>,
-        secrets: Secrets,
-        global: &GlobalArgs,
-    ) -> Self {
+    fn read(path: &Path, derived: &DerivedState<'_>, secrets: Secrets, ctx: &Context) -> Self {
         let read_history = || build_history_index_for(derived, secrets);
         thread::scope(|scope| {
             let reader = thread::Builder::new().spawn_scoped(scope, read_history);
-            let findings = assess_cluster(path, global).ok().map(|assessment| {
-                let premises = Premises::new(&assessment, &global.server_properties);
+            let findings = assess_cluster(path, ctx).ok().map(|assessment| {
+                let premises = Premises::new(&assessment, &ctx.server_properties);
                 (StopPredictions::new(premises), ProblemMarks::new(&assessment))
             });
 

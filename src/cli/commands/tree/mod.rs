@@ -7,8 +7,8 @@ mod ls;
 mod print;
 mod suggest;
 
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::operands::holds_metadata;
+use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::image::Needs;
@@ -81,22 +81,24 @@ impl TreeCommand {
         }
     }
 
-    pub(super) fn run(&self, global: &GlobalArgs, console: &mut Console<'_>) -> CommandResult {
+    pub(super) fn run(&self, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
         let path = &self.entry_args().path;
-        let (state, caveats) = global.needing(self.needs()).read_state_for(path, &|_| true)?;
-        let state = global.leak_if_exiting(state);
-        let tree = Tree::new(&state, global.secrets_mode());
+        let input = &ctx.request(self.needs());
+        let (state, caveats) = ctx.read_state(path, input)?;
+        let state = ctx.leak_if_exiting(state);
+        let tree = Tree::new(&state, ctx.flags.secrets_mode());
         let root = WorkingDir { tree, path: "/", caveats: caveats.as_caveats() };
 
         let files = match self {
             // As in the browser, a page also knows the files beside the log directories.
-            Self::Cat(_) => global.find_server_properties(path),
+            Self::Cat(_) => ctx.find_server_properties(path, input),
             _ => Vec::new(),
         };
-        let shortfall = self.show(root, &files, global, console)?;
+        let shortfall = self.show(root, &files, ctx, console)?;
 
         let mut outcome = Outcome::from_state(&state);
         outcome.has_failed = shortfall.has_failed;
+        outcome.is_in_doubt = caveats.doubts.any();
         Ok(outcome.with_caveats(&shortfall.caveats()))
     }
 
@@ -104,17 +106,17 @@ impl TreeCommand {
         &self,
         cwd: WorkingDir<'_>,
         files: &[ServerProperties],
-        global: &GlobalArgs,
+        ctx: &Context,
         console: &mut Console<'_>,
     ) -> TreeResult {
         let shortfall = match self {
             Self::Ls(args) => ls::show(args, cwd, console),
-            Self::Cat(args) => cat::show(args, cwd, files, global, console),
+            Self::Cat(args) => cat::show(args, cwd, files, ctx, console),
             Self::Find(args) => find::show(args, cwd, console),
             Self::Tree(args) => print::show(args, cwd, console),
         }?;
         if shortfall.doubt > shortfall.shown_doubt {
-            global.note_caveats(&shortfall.caveats());
+            ctx.note_caveats(&shortfall.caveats());
         }
         Ok(shortfall)
     }

@@ -1,0 +1,244 @@
+//! What one run of the program shares, and what a command asks of its input.
+
+use super::args::global::GlobalArgs;
+use super::exit_status::CommandKind;
+use super::output::console::Console;
+use crate::base::caveat::{Caveat, CaveatCode};
+use crate::base::error::Result;
+use crate::base::ids::Timestamp;
+use crate::base::messages::MessageQueue;
+use crate::base::problem::Command;
+use crate::base::text::{HumanTime, join_and};
+use crate::evidence::CopyCache;
+use crate::image::Needs;
+use crate::log::{
+    CopySeries, FileGroups, Moment, MomentRange, ScanCache, ServerProperties, file_name,
+};
+use crate::record::schema::{Schemas, SuppliedSchemas};
+use crate::source::ArchiveCache;
+use std::path::PathBuf;
+use std::rc::Rc;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
+
+/// What a command asks of its input. The default is the latest state, known in full.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct InputRequest {
+    /// `None` for the end of the log.
+    pub(crate) at: Option<Moment>,
+    /// What the command must know of a state before the oldest snapshot.
+    pub(crate) needs: Needs,
+    /// Whether it takes records as they are, and builds no state from them.
+    pub(crate) needs_no_state: bool,
+    /// Whether its output has files and byte positions, which differ between copies.
+    pub(crate) shows_positions: bool,
+    /// Whether the files of `--server-properties` are left out of a diagnosis.
+    pub(crate) ignores_given_properties: bool,
+    /// The older copies that a log reaches into.
+    pub(crate) series: Option<Arc<dyn CopySeries>>,
+    /// The part of a series that is needed.
+    pub(crate) period: MomentRange,
+    /// Set to read a path without regard to the other inputs.
+    pub(crate) own_file_groups: Option<Arc<FileGroups>>,
+}
+
+impl InputRequest {
+    pub(crate) fn with_moment(&self, at: Option<Moment>) -> Self {
+        Self { at, ..self.clone() }
+    }
+}
+
+/// What one run shares: the command line with the files that it names, caches, and messages. A
+/// command only fills the caches and the queues, which clones have in common.
+#[derive(Clone, Debug)]
+pub(crate) struct Context {
+    pub(crate) flags: GlobalArgs,
+    pub(super) command_kind: CommandKind,
+    /// The resolved `--at`; None for the end of the log.
+    pub(crate) at: Option<Moment>,
+    /// The value of `--max-age`.
+    pub(crate) max_age_ms: Option<i64>,
+    /// The files of `--server-properties`, one for each node.
+    pub(crate) server_properties: Vec<ServerProperties>,
+    /// The schemas loaded from `--schema`.
+    pub(super) schemas: Option<Arc<Schemas>>,
+    /// Which loose files are read together.
+    pub(crate) file_groups: Arc<FileGroups>,
+    /// The inputs, if there are several. In a question about one log, the first stands for all.
+    pub(super) several_inputs: Vec<PathBuf>,
+
+    /// Whether the process ends after this command. At a prompt it does not.
+    pub(super) exits_after_command: bool,
+    /// Set by Ctrl-C while a command runs at the prompt.
+    pub(crate) interrupted: Arc<AtomicBool>,
+    /// Set when results are being discarded: with --quiet, or after the reader closed the pipe.
+    pub(crate) is_output_discarded: Arc<AtomicBool>,
+
+    pub(super) archives: ArchiveCache,
+    pub(super) scans: ScanCache,
+    pub(super) copies: Arc<CopyCache>,
+
+    /// Warnings about incomplete states.
+    pub(crate) warnings: MessageQueue,
+    /// Notes for stderr.
+    pub(super) notes: MessageQueue,
+    /// What a relative `--at` came to. It is apart from the other notes so that it can be dropped.
+    requested_time_note: MessageQueue,
+}
+
+impl Context {
+    /// A context in which no file has been read, and no option resolved.
+    pub(super) fn new(flags: GlobalArgs, command_kind: CommandKind) -> Self {
+        Self {
+            is_output_discarded: Arc::new(AtomicBool::new(flags.quiet)),
+            flags,
+            command_kind,
+            at: None,
+            max_age_ms: None,
+            server_properties: Vec::new(),
+            schemas: None,
+            file_groups: Arc::default(),
+            several_inputs: Vec::new(),
+            exits_after_command: false,
+            interrupted: Arc::default(),
+            archives: ArchiveCache::default(),
+            scans: ScanCache::default(),
+            copies: Arc::default(),
+            warnings: MessageQueue::default(),
+            notes: MessageQueue::default(),
+            requested_time_note: MessageQueue::default(),
+        }
+    }
+
+    /// The context of a command at the prompt, which adds its flags to those of the shell.
+    pub(crate) fn for_prompt_line(&self, flags: &GlobalArgs) -> Self {
+        let flags = self.flags.with_flags_from(flags);
+        Self { flags, exits_after_command: false, ..self.clone() }
+    }
+
+    /// A request for the state that `--at` names, of which `needs` must be known.
+    pub(crate) fn request(&self, needs: Needs) -> InputRequest {
+        InputRequest { at: self.at, needs, ..InputRequest::default() }
+    }
+
+    /// Loads `--schema`. Must be called before any log is opened.
+    pub(crate) fn load_schemas(&mut self) -> Result<()> {
+        let Some(path) = &self.flags.schema else {
+            return Ok(());
+        };
+        let supplied = SuppliedSchemas::load(path)?;
+        self.schemas = Some(supplied.schemas);
+        if !supplied.skipped.is_empty() {
+            let skipped = supplied
+                .skipped
+                .iter()
+                .map(|file| format!("{} ({})", file_name(&file.path), file.reason));
+            self.queue_note(format!("--schema: skipped {}", join_and(skipped)));
+        }
+        Ok(())
+    }
+
+    pub(crate) fn schemas(&self) -> &Schemas {
+        self.schemas.as_deref().unwrap_or(Schemas::builtin())
+    }
+
+    /// What a relative `--at` came to, since `-2h` does not count from now.
+    pub(crate) fn note_requested_time(&self, time: Timestamp) {
+        let note =
+            format!("relative to the last record, the requested time is {}", HumanTime(time));
+        self.requested_time_note.push_unique(note);
+    }
+
+    /// Drops that note, for a page that shows the time itself.
+    pub(crate) fn omit_requested_time(&self) {
+        self.requested_time_note.take_new();
+    }
+
+    /// Queues a note for stderr, unless it is a duplicate.
+    pub(crate) fn queue_note(&self, message: String) {
+        self.notes.push_unique(message);
+    }
+
+    /// Queues a note on the inputs that a saved answer has to carry too.
+    pub(crate) fn queue_remark(&self, code: CaveatCode, summary: String) {
+        self.notes.push_caveat(Caveat::remark(code, summary));
+    }
+
+    /// Queues the caveats of an answer as notes for stderr.
+    pub(crate) fn note_caveats(&self, caveats: &[Caveat]) {
+        for caveat in caveats {
+            self.queue_note(caveat.summary.clone());
+        }
+    }
+
+    /// For another thread, so that the order of the messages does not depend on which thread is
+    /// faster.
+    pub(crate) fn with_own_queues(&self) -> Self {
+        Self { notes: MessageQueue::default(), warnings: MessageQueue::default(), ..self.clone() }
+    }
+
+    pub(crate) fn take_messages_from(&self, other: &Self) {
+        other.notes.take_new().into_iter().for_each(|note| self.notes.push_unique(note));
+        for caveat in other.notes.caveats() {
+            self.notes.push_caveat(caveat);
+        }
+        other
+            .warnings
+            .take_new()
+            .into_iter()
+            .for_each(|warning| self.warnings.push_unique(warning));
+    }
+
+    /// Prints the pending notes and warnings about how the inputs were read, unless `--quiet`.
+    pub(crate) fn print_queued_messages(&self, console: &mut Console<'_>) {
+        if !self.flags.quiet {
+            self.print_queued_messages_even_if_quiet(console);
+        }
+    }
+
+    /// For a command that has failed, since the notes may say why.
+    pub(crate) fn print_queued_messages_even_if_quiet(&self, console: &mut Console<'_>) {
+        let queues = [&self.requested_time_note, &self.notes, &self.warnings];
+        for note in queues.into_iter().flat_map(MessageQueue::take_new) {
+            let _ = console.note(&note);
+        }
+    }
+
+    /// A ready-to-paste command about the same state.
+    pub(crate) fn suggested_command(&self, tokens: &[&str]) -> String {
+        self.own_command(tokens, &self.request(Needs::Everything)).to_string()
+    }
+
+    /// The same for the state that `input` asks for, before it is quoted for a shell.
+    pub(crate) fn own_command(&self, tokens: &[&str], input: &InputRequest) -> Command {
+        let mut tokens: Vec<String> = tokens.iter().map(|token| (*token).to_owned()).collect();
+        let mut flags = self.flags.inherited_flags(&tokens, input);
+
+        // A path inside an archive on stdin starts with a hyphen.
+        if tokens.iter().any(|token| token.starts_with("-/")) {
+            flags.push("--".to_owned());
+            tokens.splice(1..1, flags);
+        } else {
+            tokens.extend(flags);
+        }
+
+        tokens.insert(0, "kraftlens".to_owned());
+        Command::needing_no_cluster(tokens)
+    }
+
+    /// Whether both lead to the same state.
+    pub(crate) fn reads_same_state(&self, other: &Self) -> bool {
+        self.at == other.at
+            && self.flags.trust() == other.flags.trust()
+            && self.flags.assume_compatible == other.flags.assume_compatible
+    }
+
+    /// Never frees a value if the process is about to end: freeing millions of partitions is slow.
+    pub(crate) fn leak_if_exiting<T>(&self, value: T) -> Rc<T> {
+        let value = Rc::new(value);
+        if self.exits_after_command {
+            std::mem::forget(Rc::clone(&value));
+        }
+        value
+    }
+}
