@@ -246,7 +246,7 @@ pub fn recover(data: &[u8]) {
         // Only reading every batch finds a flipped bit.
         let mut log_options = LogOptions::default();
         if dirs.iter().any(|dir| matches!(dir.damage, Damage::Flipped { .. })) {
-            log_options.partition_depth = ReadDepth::EveryBatch;
+            log_options.internal.partition_depth = ReadDepth::EveryBatch;
         }
         let read = || collect(&[root.into()], &[], &log_options);
         let Ok(recovery) = recover::recover(&read(), &Evidence::default(), &options) else {

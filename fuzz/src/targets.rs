@@ -852,7 +852,8 @@ fn read_as_series(path: &Path, options: &LogOptions) {
     assert!(series.newest_path().starts_with(path));
 
     let base = log::BaseSnapshot::EarliestWithDeleted;
-    let options = LogOptions { base, series: Some(catalog.clone()), ..options.clone() };
+    let mut options = LogOptions { base, ..options.clone() };
+    options.internal.series = Some(catalog.clone());
     if let Ok(log) = Log::open(series.newest_path(), &options) {
         black_box(State::read(Arc::new(log)));
     }

@@ -104,7 +104,7 @@ impl Node {
     /// # Errors
     /// As [`Log::open`].
     pub(crate) fn reload(&self, options: &LogOptions) -> Result<Self> {
-        let listing = LogOptions { partition_depth: ReadDepth::Listing, ..options.clone() };
+        let listing = options.clone().with_partition_depth(ReadDepth::Listing);
         let mut log_dirs = Vec::new();
         for dir in &self.log_dirs {
             log_dirs.push(LogDir {

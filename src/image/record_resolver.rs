@@ -112,7 +112,7 @@ impl<'a> RecordResolver<'a> {
 
     /// The partition directories that came with the log.
     pub(crate) fn partition_data(self) -> Option<&'a dyn PartitionData> {
-        self.0.options().partition_data.as_deref()
+        self.0.options().internal.partition_data.as_deref()
     }
 
     /// The offset of the record at a handle.

@@ -99,12 +99,6 @@ pub struct LogOptions {
     pub mmap: bool,
     /// The archives that were opened already.
     pub archives: ArchiveCache,
-    /// The large files that were scanned already.
-    #[doc(hidden)]
-    pub scans: ScanCache,
-    /// Which loose files are read together.
-    #[doc(hidden)]
-    pub file_groups: Arc<FileGroups>,
     /// Maximum decompressed size of one batch's records, in bytes.
     pub max_batch_bytes: u64,
     /// Maximum unpacked size of a gzip or zstd archive that expands more than 500-fold, in bytes.
@@ -127,38 +121,44 @@ pub struct LogOptions {
     /// Whether to apply a record of an unknown newer version if the highest known layout consumes
     /// all its bytes.
     pub accepts_newer_record_versions: bool,
-    /// Whether the log will be followed; see `LogFollower`. The last segment is then never mapped,
-    /// since the node may truncate it, and a partial batch at its end is skipped instead of
-    /// reported.
-    #[doc(hidden)]
+    /// Whether a node may still be writing. The last segment is then never mapped, since the node
+    /// may truncate it, and a partial batch at its end is skipped instead of reported.
     pub follow: bool,
-    /// How much to read of each partition directory.
-    pub partition_depth: ReadDepth,
-    /// After a crash, Kafka checks every batch from the recovery point on. Those batches are read
-    /// too, if their segments have fewer bytes than this on all nodes together. 1 GiB by default.
-    pub unflushed_bytes_limit: u64,
-    /// Where to report how far that reading is.
+    /// It is public only so that `..LogOptions::default()` compiles.
     #[doc(hidden)]
-    pub partition_progress: Option<Arc<dyn ReadProgress>>,
+    pub internal: InternalOptions,
+}
+
+/// What the layers above the reader send along with a log. This is not public API.
+#[derive(Clone, Debug, Default)]
+pub struct InternalOptions {
+    /// The large files that were scanned already.
+    pub scans: ScanCache,
+    /// Which loose files are read together.
+    pub file_groups: Arc<FileGroups>,
+    /// Changes to the files that exist only in memory.
+    pub overlay: Option<Arc<Overlay>>,
     /// How to find out whether a node runs; `None` takes all files as a copy. A process that holds
     /// the `.lock` of a log directory itself must not ask, since that would drop it.
     pub live_probe: Option<Arc<dyn LiveProbe>>,
-    /// Changes to the files that exist only in memory.
-    #[doc(hidden)]
-    pub overlay: Option<Arc<Overlay>>,
+
     /// Copies from other times. They serve [`BaseSnapshot::EarliestWithDeleted`], and a moment
     /// before the log begins.
-    #[doc(hidden)]
     pub series: Option<Arc<dyn CopySeries>>,
     /// The part of the history that is needed. Copies from other times than this are not read.
-    #[doc(hidden)]
     pub period: MomentRange,
     /// Where to report how many of those copies have been read.
-    #[doc(hidden)]
     pub copy_progress: Option<Arc<dyn ReadProgress>>,
+
     /// The partition directories that came with the log, including those of other nodes.
-    #[doc(hidden)]
     pub partition_data: Option<Arc<dyn PartitionData>>,
+    /// How much to read of each partition directory.
+    pub partition_depth: ReadDepth,
+    /// After a crash, Kafka checks every batch from the recovery point on. Those batches are read
+    /// too, if their segments have fewer bytes than this on all nodes together. `None` means 1 GiB.
+    pub unflushed_bytes_limit: Option<u64>,
+    /// Where to report how far that reading is.
+    pub partition_progress: Option<Arc<dyn ReadProgress>>,
 }
 
 /// Answers what only the partition directories of a broker can show.
@@ -177,7 +177,7 @@ pub trait ReadProgress: std::fmt::Debug + Send + Sync + std::panic::RefUnwindSaf
     fn advance(&self);
 }
 
-/// How much is read of a partition directory, apart from [`LogOptions::unflushed_bytes_limit`].
+/// How much is read of a partition directory, apart from its unflushed batches.
 #[derive(
     Clone,
     Copy,
@@ -224,19 +224,29 @@ pub enum BaseSnapshot {
 }
 
 impl LogOptions {
+    pub(crate) fn with_partition_depth(mut self, depth: ReadDepth) -> Self {
+        self.internal.partition_depth = depth;
+        self
+    }
+
+    pub(crate) fn with_overlay(mut self, overlay: Overlay) -> Self {
+        self.internal.overlay = Some(Arc::new(overlay));
+        self
+    }
+
     /// Questions about what one node does with its files are never answered from other copies.
     pub(crate) fn usable_series(&self) -> Option<&dyn CopySeries> {
-        if self.follow || self.overlay.is_some() || self.trust != TrustMode::VerifiedOnly {
+        if self.follow || self.internal.overlay.is_some() || self.trust != TrustMode::VerifiedOnly {
             return None;
         }
-        self.series.as_deref()
+        self.internal.series.as_deref()
     }
 
     /// The same options, with file groups for these paths unless it has them already.
     pub(crate) fn covering(&self, paths: &[PathBuf]) -> Self {
         let mut options = self.clone();
-        if !paths.iter().any(|path| self.file_groups.covers(path)) {
-            options.file_groups = Arc::new(FileGroups::new(paths));
+        if !paths.iter().any(|path| self.internal.file_groups.covers(path)) {
+            options.internal.file_groups = Arc::new(FileGroups::new(paths));
         }
         options
     }
@@ -260,10 +270,10 @@ impl LogOptions {
             // A compressed first segment stands for the files beside it, not only for its content.
             let is_group = storage.archive().is_some_and(|it| it.is_compressed_file())
                 && Storage::Disk.is_file(path)
-                && self.file_groups.is_group(&Storage::Disk, path);
+                && self.internal.file_groups.is_group(&Storage::Disk, path);
             Ok::<_, Error>(if is_group { Storage::Disk } else { storage })
         };
-        let Some(overlay) = &self.overlay else { return resolve(path) };
+        let Some(overlay) = &self.internal.overlay else { return resolve(path) };
         // The path may exist only in the overlay.
         let base = path.ancestors().find_map(|path| resolve(path).ok()).unwrap_or_default();
         Ok(Storage::Overlay(Arc::new(base), Arc::clone(overlay)))
@@ -275,8 +285,6 @@ impl Default for LogOptions {
         Self {
             mmap: true,
             archives: ArchiveCache::default(),
-            scans: ScanCache::default(),
-            file_groups: Arc::default(),
             max_batch_bytes: 32 << 20,
             max_unpacked_bytes: 32 << 30,
             base_decompression_budget: 40 << 20,
@@ -287,15 +295,7 @@ impl Default for LogOptions {
             schemas: None,
             accepts_newer_record_versions: false,
             follow: false,
-            partition_depth: ReadDepth::default(),
-            unflushed_bytes_limit: 1 << 30,
-            partition_progress: None,
-            live_probe: None,
-            overlay: None,
-            series: None,
-            period: MomentRange::default(),
-            copy_progress: None,
-            partition_data: None,
+            internal: InternalOptions::default(),
         }
     }
 }

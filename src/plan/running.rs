@@ -25,7 +25,7 @@ pub fn assess_until_confirmed<T, E>(
     assessments: impl Fn(&T) -> &[Assessment],
 ) -> Result<T, E> {
     let mut result = read_and_assess();
-    if let Some(probe) = options.live_probe.as_deref() {
+    if let Some(probe) = options.internal.live_probe.as_deref() {
         reread_mismatches(
             probe,
             &mut result,

@@ -143,8 +143,7 @@ impl Simulation {
     }
 
     fn log_options(&self, node: NodeIndex) -> LogOptions {
-        let overlay = Some(Arc::new(self.overlay.clone()));
-        LogOptions { overlay, ..self.nodes[node].log.options().clone() }
+        self.nodes[node].log.options().clone().with_overlay(self.overlay.clone())
     }
 
     /// The nodes that must not run during the edits, sorted.

@@ -25,7 +25,7 @@ impl RecoveryPlan {
         overlay.create_dir(root);
         overlay.create_dir(&dir);
         overlay.write(&dir.join(self.snapshot_name()), self.snapshot.clone());
-        Log::open(&dir, &LogOptions { overlay: Some(Arc::new(overlay)), ..LogOptions::default() })
+        Log::open(&dir, &LogOptions::default().with_overlay(overlay))
     }
 }
 

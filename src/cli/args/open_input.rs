@@ -10,7 +10,7 @@ use crate::evidence::LogOpener;
 use crate::evidence::series::Catalog;
 use crate::image::State;
 use crate::log::writer::segment_name;
-use crate::log::{BaseSnapshot, Log, LogOptions, ReadDepth, SystemProbe};
+use crate::log::{BaseSnapshot, InternalOptions, Log, LogOptions, ReadDepth, SystemProbe};
 use crate::source::Storage;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -114,12 +114,24 @@ impl Context {
 
     pub(crate) fn log_options(&self, input: &InputRequest) -> LogOptions {
         let flags = &self.flags;
+        let partition_depth =
+            if flags.deep { ReadDepth::EveryBatch } else { ReadDepth::SegmentEnds };
+        let internal = InternalOptions {
+            scans: self.scans.clone(),
+            file_groups: Arc::clone(input.own_file_groups.as_ref().unwrap_or(&self.file_groups)),
+            live_probe: Some(Arc::new(SystemProbe)),
+            series: input.series.clone(),
+            period: input.period,
+            copy_progress: Some(Arc::new(ReadingBar::new("copies"))),
+            partition_depth,
+            partition_progress: Some(Arc::new(ReadingBar::new("partitions"))),
+            ..InternalOptions::default()
+        };
+
         let defaults = LogOptions::default();
         LogOptions {
             mmap: !flags.no_mmap,
             archives: self.archives.clone(),
-            scans: self.scans.clone(),
-            file_groups: Arc::clone(input.own_file_groups.as_ref().unwrap_or(&self.file_groups)),
             max_batch_bytes: flags.max_batch,
             max_unpacked_bytes: flags.max_unpacked,
             base_decompression_budget: if flags.max_batch > defaults.max_batch_bytes {
@@ -132,16 +144,7 @@ impl Context {
             needs_state: !input.needs_no_state,
             schemas: self.schemas.clone(),
             accepts_newer_record_versions: flags.assume_compatible,
-            partition_depth: if flags.deep {
-                ReadDepth::EveryBatch
-            } else {
-                ReadDepth::SegmentEnds
-            },
-            partition_progress: Some(Arc::new(ReadingBar::new("partitions"))),
-            copy_progress: Some(Arc::new(ReadingBar::new("copies"))),
-            live_probe: Some(Arc::new(SystemProbe)),
-            series: input.series.clone(),
-            period: input.period,
+            internal,
             ..defaults
         }
     }

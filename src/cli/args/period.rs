@@ -58,8 +58,8 @@ impl Context {
 
         // An error is reported when the command opens the history.
         let base = BaseSnapshot::EarliestWithDeleted;
-        let options =
-            LogOptions { base, period, series: Some(catalog.clone()), ..self.log_options(input) };
+        let input = InputRequest { period, series: Some(catalog.clone()), ..input.clone() };
+        let options = LogOptions { base, ..self.log_options(&input) };
         Some(open_log(series.newest_path(), &options).ok()?.into_partly_known())
     }
 }

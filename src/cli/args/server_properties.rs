@@ -373,12 +373,9 @@ impl Context {
     ) -> Vec<ServerProperties> {
         let past = self.server_properties_in_series(path, input);
         // Whose file it is does not depend on whether a node runs, which takes seconds to settle.
-        let options = LogOptions {
-            at: None,
-            partition_depth: ReadDepth::Listing,
-            live_probe: None,
-            ..self.log_options(input)
-        };
+        let mut options = self.log_options(input).with_partition_depth(ReadDepth::Listing);
+        options.at = None;
+        options.internal.live_probe = None;
         let may_have_files = self.opener(input).stands_for_several(path)
             || may_have_server_properties(path, &options);
         if !past.is_empty() || !may_have_files {

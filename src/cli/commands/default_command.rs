@@ -8,7 +8,6 @@ use crate::cli::output::guard::output_guard;
 use crate::cli::signal::handle_signals_as_init;
 use crate::export::remove_partial_files;
 use crate::image::Needs;
-use crate::log::LogOptions;
 use crate::source::STDIN;
 use crate::tui;
 use std::io::IsTerminal as _;
@@ -34,9 +33,10 @@ pub(crate) fn run(args: BrowseArgs, ctx: &Context, console: &mut Console<'_>) ->
         return check::info(&check::InfoArgs::new(args.path), ctx, console);
     }
     let server_properties = ctx.server_properties.clone();
-    let log = ctx.log_options(&ctx.request(Needs::Everything));
+    let mut log = ctx.log_options(&ctx.request(Needs::Everything));
     // A bar on stderr would draw over the screen.
-    let log = LogOptions { partition_progress: None, copy_progress: None, ..log };
+    log.internal.partition_progress = None;
+    log.internal.copy_progress = None;
     let options = tui::Options {
         allowed_secrets_mode: ctx.flags.secrets_mode(),
         theme: if console.paint.is_enabled() { tui::Theme::Color } else { tui::Theme::Monochrome },

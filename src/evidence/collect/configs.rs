@@ -336,10 +336,9 @@ impl Collector<'_> {
             && !nodes.iter().filter_map(Node::id).any(|other| other.0 == id);
         let options = if is_gone {
             // Only through an overlay can a path be opened that does not exist.
-            LogOptions {
-                overlay: Some(self.options.overlay.clone().unwrap_or_default()),
-                ..self.options.clone()
-            }
+            let mut options = self.options.clone();
+            options.internal.overlay.get_or_insert_default();
+            options
         } else if self.is_blank_disk(&dir) {
             self.options.clone()
         } else {

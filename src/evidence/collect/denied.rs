@@ -82,13 +82,13 @@ pub(super) fn find_denied_files(node: &Node) -> Vec<(PathBuf, PermissionDenied)>
     for disk in &node.log_dirs {
         paths.extend(LOG_DIR_ONLY_FILES.map(|name| disk.path.join(name)));
         // A process that holds the lock itself must not open that file.
-        if node.log.options().live_probe.is_some() && !node.is_running() {
+        if node.log.options().internal.live_probe.is_some() && !node.is_running() {
             paths.push(disk.path.join(".lock"));
         }
     }
 
     let mut denied: Vec<_> = paths.iter().filter_map(|path| try_file(storage, path)).collect();
-    if node.log.options().partition_depth > ReadDepth::Listing {
+    if node.log.options().internal.partition_depth > ReadDepth::Listing {
         denied.extend(node.log_dirs.iter().flat_map(find_denied_partitions));
     }
     denied

@@ -86,7 +86,7 @@ fn collect_with(
     equal_logs: Option<EqualLogs>,
 ) -> Evidence {
     let options = &options.covering(paths);
-    let paths = &options.file_groups.distinct_inputs(paths);
+    let paths = &options.internal.file_groups.distinct_inputs(paths);
     let discovery = DiscoveredPaths::default();
     let mut collector = Collector { options, discovery, equal_logs, evidence: Evidence::default() };
     collector.preload_archives(paths);
@@ -122,7 +122,7 @@ fn collect_with(
     }
     collector.remove_nodes_with_denied_metadata(&mut nodes);
     running::observe(&mut nodes, options);
-    if options.partition_depth > ReadDepth::Listing {
+    if options.internal.partition_depth > ReadDepth::Listing {
         unflushed::check_unflushed_segments(&mut nodes, options);
     }
     let denied_paths = collector.denied_in_search();
@@ -190,7 +190,7 @@ impl Collector<'_> {
             Err(error) => return self.evidence.read_errors.push(error),
         };
         let mut has_kafka_data = found.has_kafka_data() || !found.unreadable_dirs.is_empty();
-        let groups = &*self.options.file_groups;
+        let groups = &*self.options.internal.file_groups;
         found.loose_files = groups.logs_of(&files, &found.loose_files);
 
         self.preload_archives(&found.archives);

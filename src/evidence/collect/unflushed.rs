@@ -8,6 +8,8 @@ use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::log::LogOptions;
 use std::path::PathBuf;
 
+const DEFAULT_LIMIT_BYTES: u64 = 1 << 30;
+
 /// Unflushed data that Kafka would check on startup, and that was not read.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct UncheckedData {
@@ -59,7 +61,7 @@ pub(crate) fn can_check_unflushed_segments<'a>(
 ) -> bool {
     // A bundle has no segments to read.
     let disks = nodes.flat_map(|node| &node.log_dirs).filter(|disk| !disk.has_only_summaries);
-    unchecked_bytes(disks) < options.unflushed_bytes_limit
+    unchecked_bytes(disks) < options.internal.unflushed_bytes_limit.unwrap_or(DEFAULT_LIMIT_BYTES)
 }
 
 fn unchecked_bytes<'a>(disks: impl IntoIterator<Item = &'a LogDir>) -> u64 {

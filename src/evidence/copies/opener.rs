@@ -80,7 +80,7 @@ impl LogOpener<'_> {
     fn with_partitions_in(&self, paths: &[PathBuf]) -> Self {
         let partitions = PartitionsInPaths::new(self.all_inputs(paths), &self.options);
         let mut opener = self.clone();
-        opener.options.partition_data = Some(Arc::new(partitions));
+        opener.options.internal.partition_data = Some(Arc::new(partitions));
         opener
     }
 
@@ -107,8 +107,8 @@ impl LogOpener<'_> {
         series.check_newest_snapshot()?;
 
         // A question about the past need not unpack the newest copies.
-        let is_past =
-            series.repeats_a_node() && series.is_past(self.options.at.or(self.options.period.to));
+        let is_past = series.repeats_a_node()
+            && series.is_past(self.options.at.or(self.options.internal.period.to));
         let newest = if is_past || series.copy_count() == 1 {
             series.newest_path().to_owned()
         } else if let Some(path) = series.undisputed_newest_path() {
@@ -120,7 +120,7 @@ impl LogOpener<'_> {
         };
 
         let mut in_series = self.with_partitions_in(paths);
-        in_series.options.series = Some(catalog.clone());
+        in_series.options.internal.series = Some(catalog.clone());
         let log = in_series.open_single_copy(&newest, base);
         self.note_left_out_copies(paths);
         for note in catalog.describe_other_clusters(series) {
@@ -201,7 +201,7 @@ impl LogOpener<'_> {
     /// Opens a log; fails if the path has several.
     fn open_single_copy(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
         let options = LogOptions { base, ..self.options.clone() };
-        if self.options.series.is_none() {
+        if self.options.internal.series.is_none() {
             open_unless_damaged_bundle(path, &options)?;
         }
         let log = open_log(path, &options)?.into_known(self.needs)?;
@@ -258,8 +258,8 @@ impl LogOpener<'_> {
 
     /// Picks the newest intact copy, provided that all belong to one cluster and have not diverged.
     pub(crate) fn choose_copy(&self, paths: &[PathBuf]) -> Result<PathBuf> {
-        let options =
-            LogOptions { at: None, partition_depth: ReadDepth::Listing, ..self.options.clone() };
+        let options = LogOptions { at: None, ..self.options.clone() }
+            .with_partition_depth(ReadDepth::Listing);
         let Evidence { mut clusters, mut read_errors, non_kafka_path_errors, .. } =
             self.catalog(paths).collect_newest(&[], &options);
         retain_clusters_with_records(&mut clusters);

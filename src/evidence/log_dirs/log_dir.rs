@@ -91,6 +91,7 @@ impl LogDir {
         entries.retain(|entry| matches!(entry.kind, EntryKind::Dir | EntryKind::Link));
 
         let lock_file = path.join(".lock");
+        let live_probe = options.internal.live_probe.as_ref();
         let mut dir = Self {
             path: path.into(),
             exists,
@@ -107,7 +108,7 @@ impl LogDir {
             clean_shutdown_broker_epoch: read_clean_shutdown_epoch(&storage, path),
             has_clean_shutdown_file: storage.is_file(&path.join(CLEAN_SHUTDOWN_FILE)),
             has_lock_file: storage.is_file(&lock_file),
-            is_locked: options.live_probe.as_ref().is_some_and(|it| it.is_locked(&lock_file)),
+            is_locked: live_probe.is_some_and(|it| it.is_locked(&lock_file)),
             volume: storage.volume(path),
             // They come first, so that on a running broker they are not ahead of the segments.
             checkpoints: OffsetCheckpoints::read(&storage, path),
@@ -123,14 +124,17 @@ impl LogDir {
 
     /// Reads the partition directories, or takes the summaries of a bundle out of `entries`.
     fn read_partitions(&mut self, entries: &mut Vec<DirEntry>, options: &LogOptions) -> Result<()> {
-        let mut depth = options.partition_depth;
+        let mut depth = options.internal.partition_depth;
         // A node that does not run may be started next.
         if depth == ReadDepth::NewestSegment && !self.is_locked {
             depth = ReadDepth::SegmentEnds;
         }
 
-        let progress =
-            if depth == ReadDepth::Listing { None } else { options.partition_progress.as_deref() };
+        let progress = if depth == ReadDepth::Listing {
+            None
+        } else {
+            options.internal.partition_progress.as_deref()
+        };
         if let Some(progress) = progress {
             progress.add_to_total(entries.len() as u64);
         }
@@ -170,7 +174,7 @@ impl LogDir {
             return;
         }
 
-        let progress = options.partition_progress.as_deref();
+        let progress = options.internal.partition_progress.as_deref();
         if let Some(progress) = progress {
             let unchecked = self.partitions.iter().filter(|dir| dir.unchecked_bytes > 0);
             progress.add_to_total(unchecked.count() as u64);

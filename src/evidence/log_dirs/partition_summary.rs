@@ -168,7 +168,7 @@ impl PartitionSummary {
         recovery_point: Option<Offset>,
     ) -> Result<Self, String> {
         let storage = options.open_storage(dir).map_err(|error| error.kind().to_string())?;
-        Self::load(&storage, dir, options.partition_depth, recovery_point)
+        Self::load(&storage, dir, options.internal.partition_depth, recovery_point)
     }
 
     /// The file name of [`Self::ignored_segment`].

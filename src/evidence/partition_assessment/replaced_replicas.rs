@@ -134,16 +134,13 @@ impl IndexedDisk {
 
 impl PartitionsInPaths {
     pub(crate) fn new(paths: &[PathBuf], options: &LogOptions) -> Self {
-        let options = LogOptions {
-            at: None,
-            partition_depth: ReadDepth::Listing,
-            live_probe: None,
-            // The browser may have the terminal by then.
-            partition_progress: None,
-            copy_progress: None,
-            partition_data: None,
-            ..options.clone()
-        };
+        let mut options = options.clone().with_partition_depth(ReadDepth::Listing);
+        options.at = None;
+        options.internal.live_probe = None;
+        options.internal.partition_data = None;
+        // The browser may have the terminal by then.
+        options.internal.partition_progress = None;
+        options.internal.copy_progress = None;
         Self { paths: paths.to_vec(), options, disks: OnceLock::new() }
     }
 

@@ -72,7 +72,7 @@ impl Node {
 
 /// Finds out which nodes run, and reads again what they were changing.
 pub(super) fn observe(nodes: &mut [Node], options: &LogOptions) {
-    if let Some(probe) = options.live_probe.as_deref() {
+    if let Some(probe) = options.internal.live_probe.as_deref() {
         nodes.par_iter_mut().for_each(|node| observe_live_node(node, probe, options));
     }
 

@@ -36,8 +36,8 @@ impl LogDir {
     /// For the disk of a running node: reads the partitions again that have come or gone meanwhile,
     /// or whose files do not fit together. Returns whether there were any.
     pub(crate) fn reread_changed_partitions(&mut self, options: &LogOptions) -> bool {
-        let Some(probe) = options.live_probe.as_deref() else { return false };
-        let depth = options.partition_depth;
+        let Some(probe) = options.internal.live_probe.as_deref() else { return false };
+        let depth = options.internal.partition_depth;
         // Nothing is judged by a mere listing.
         if depth == ReadDepth::Listing {
             return false;

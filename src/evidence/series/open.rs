@@ -26,7 +26,7 @@ impl CopySeries for Catalog {
         };
 
         if options.base == BaseSnapshot::EarliestWithDeleted {
-            return Some(series.open_history(index, at, options.period));
+            return Some(series.open_history(index, at, options.internal.period));
         }
         let at = at
             .filter(|at| period.latest.first.is_after(*at) || series.is_before_reset(index, *at))?;

@@ -44,17 +44,15 @@ impl CopyReader {
     pub(super) fn find_copies(paths: &[PathBuf], options: &LogOptions) -> (Self, Vec<LogCopy>) {
         let options = &options.covering(paths);
         let mut unread = Vec::new();
-        let sources = find_sources(paths, &options.file_groups, &mut unread);
+        let sources = find_sources(paths, &options.internal.file_groups, &mut unread);
         let file_count = sources.iter().filter(|path| Storage::Disk.is_file(path)).count();
+
+        let mut of_one_copy =
+            LogOptions { at: None, base: BaseSnapshot::Newest, follow: false, ..options.clone() };
+        of_one_copy.internal.series = None;
+        of_one_copy.internal.period = MomentRange::default();
         let reader = Self {
-            options: LogOptions {
-                at: None,
-                base: BaseSnapshot::Newest,
-                follow: false,
-                series: None,
-                period: MomentRange::default(),
-                ..options.clone()
-            },
+            options: of_one_copy,
             shares_archives: file_count <= MAX_SHARED_ARCHIVES,
             recent_archives: Mutex::default(),
             verified_bundles: Mutex::default(),
@@ -92,7 +90,7 @@ impl CopyReader {
             let unread = found.take_unread_errors();
             lock(&self.unread_files).extend(unread.iter().map(Error::to_string));
             if storage.is_dir(source) {
-                let loose_logs = options.file_groups.logs_of(&storage, &found.loose_files);
+                let loose_logs = options.internal.file_groups.logs_of(&storage, &found.loose_files);
                 paths = [found.metadata_dirs, loose_logs].concat();
             }
         }
@@ -134,7 +132,7 @@ impl CopyReader {
     }
 
     pub(super) fn progress(&self) -> Option<&dyn ReadProgress> {
-        self.options.copy_progress.as_deref()
+        self.options.internal.copy_progress.as_deref()
     }
 
     pub(super) fn storage(&self, path: &Path) -> Storage {

@@ -74,7 +74,7 @@ impl BundleContents {
         options: &LogOptions,
     ) -> Result<Self> {
         // The partitions are read when they are packed.
-        let listing = LogOptions { partition_depth: ReadDepth::Listing, ..options.clone() };
+        let listing = options.clone().with_partition_depth(ReadDepth::Listing);
         let mut evidence = collect(paths, configs, &listing);
         let mut contents =
             Self { ignored_input_errors: evidence.non_kafka_path_errors, ..Self::default() };
@@ -84,7 +84,7 @@ impl BundleContents {
         for node in nodes {
             contents.add_node(node, configs);
         }
-        for path in &options.file_groups.distinct_inputs(paths) {
+        for path in &options.internal.file_groups.distinct_inputs(paths) {
             let files = options.open_storage(path)?;
             if let Some(damage) = files
                 .archive_defects(path)

@@ -270,11 +270,9 @@ impl Packer<'_> {
     fn open_log(&mut self, path: &Path) {
         self.log = None;
         if !self.options.reveal {
-            let options = LogOptions {
-                base: BaseSnapshot::EarliestWithDeleted,
-                series: None,
-                ..self.options.log_options.clone()
-            };
+            let mut options = self.options.log_options.clone();
+            options.base = BaseSnapshot::EarliestWithDeleted;
+            options.internal.series = None;
             self.log = Log::open(path, &options).ok();
         }
     }
@@ -288,7 +286,7 @@ impl Packer<'_> {
         if self.sighting?.is_from_bundle {
             return None;
         }
-        self.options.log_options.live_probe.as_deref()
+        self.options.log_options.internal.live_probe.as_deref()
     }
 
     /// The files of a metadata directory that were read in the middle of a change.

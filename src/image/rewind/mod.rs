@@ -229,7 +229,7 @@ pub fn open_log(path: &Path, options: &LogOptions) -> Result<PastLog> {
 /// Between two copies, the later one may have records from before its own snapshots.
 fn rewind_into_gap(path: &Path, options: &LogOptions) -> Option<PastLog> {
     let moment = options.at?;
-    let log = rewind(options.series.as_ref()?.open_copy_after(path, moment)?);
+    let log = rewind(options.internal.series.as_ref()?.open_copy_after(path, moment)?);
     let rewind = log.rewind()?;
     let offset = log.last_offset_at(moment)?;
     (rewind.first_offset..rewind.snapshot_end)
@@ -276,7 +276,7 @@ pub(crate) fn rewind(log: Log) -> Log {
 
     let undo = || undo::undo_records_before_snapshot(&log).map(Arc::new);
     let found = match log.rewind_key() {
-        Some(key) => log.options().scans.rewind(key, undo),
+        Some(key) => log.options().internal.scans.rewind(key, undo),
         None => undo(),
     };
     match found {

@@ -117,9 +117,9 @@ impl LogLoader {
     /// Loads and scans a file, as far as an earlier log has not done that.
     fn scan(&mut self, path: &Path, is_growing: bool) -> Result<ScannedFile> {
         let Self { log, limits } = self;
-        let LogOptions { mmap, scans, .. } = &log.options;
+        let LogOptions { mmap, internal, .. } = &log.options;
         let version = log.storage.version(path);
-        let earlier = version.and_then(|version| scans.find(path, version));
+        let earlier = version.and_then(|version| internal.scans.find(path, version));
 
         let buffer = if is_growing {
             open_growing(&log.buffers, path)?
@@ -135,7 +135,7 @@ impl LogLoader {
             return Err(stop_at_limit(path));
         }
         if let Some(version) = version {
-            scans.insert(&file, version);
+            internal.scans.insert(&file, version);
         }
         Ok(file)
     }

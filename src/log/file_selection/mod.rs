@@ -42,8 +42,8 @@ impl Log {
     pub fn open(path: &Path, options: &LogOptions) -> Result<Self> {
         if let Some(log) = options.usable_series().and_then(|series| series.open(path, options)) {
             let mut log = log?;
-            log.options.series.clone_from(&options.series);
-            log.options.period = options.period;
+            log.options.internal.series.clone_from(&options.internal.series);
+            log.options.internal.period = options.internal.period;
             return Ok(log);
         }
 
@@ -98,7 +98,7 @@ fn open_in_storage(storage: &Storage, path: &Path, options: &LogOptions) -> Resu
     if !storage.is_dir(path) {
         // A snapshot never stands for other files, which saves searching for them.
         if FileKind::from_finished_snapshot_path(path).is_none()
-            && let Some(listing) = options.file_groups.listing_for(storage, path)
+            && let Some(listing) = options.internal.file_groups.listing_for(storage, path)
         {
             return open_loose_files(storage, path, listing, options);
         }
@@ -116,7 +116,7 @@ fn open_in_storage(storage: &Storage, path: &Path, options: &LogOptions) -> Resu
         // Reading them shows what they are instead.
         return open_loose_files(storage, path, listing, options);
     }
-    found.loose_files = options.file_groups.logs_of(storage, &found.loose_files);
+    found.loose_files = options.internal.file_groups.logs_of(storage, &found.loose_files);
     open_only_log(storage, path, found, options)
 }
 
@@ -145,7 +145,7 @@ fn open_only_log(
     let log = match (dirs.as_slice(), loose_files.as_slice(), log_dirs.as_slice()) {
         ([dir], [], _) => open_dir(storage, path, dir, options)?,
         ([], [log], _) if found.archives.is_empty() => {
-            match options.file_groups.listing_for(storage, log) {
+            match options.internal.file_groups.listing_for(storage, log) {
                 Some(listing) => open_loose_files(storage, log, listing, options)?,
                 // A compressed snapshot is an archive of its own.
                 None => open_in_storage(&options.open_storage(log)?, log, options)?,

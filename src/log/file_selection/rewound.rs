@@ -59,7 +59,7 @@ impl Log {
         let has_compressed_batches = self.buffer_owners.len() > self.files.len();
         if has_compressed_batches
             || !self.uses_only_builtin_schemas()
-            || self.options.overlay.is_some()
+            || self.options.internal.overlay.is_some()
             || self.options.trust != TrustMode::VerifiedOnly
         {
             return None;

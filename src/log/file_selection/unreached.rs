@@ -59,13 +59,9 @@ impl Log {
             listing.segments.push((file.kind.base_offset()?, file.path.to_path_buf()));
         }
 
-        let options = LogOptions {
-            at: None,
-            base: BaseSnapshot::Newest,
-            follow: false,
-            series: None,
-            ..self.options.clone()
-        };
+        let base = BaseSnapshot::Newest;
+        let mut options = LogOptions { at: None, base, follow: false, ..self.options.clone() };
+        options.internal.series = None;
         load_files(LogLoader::new(&self.storage, &self.path, None, &options), &mut listing).ok()
     }
 }

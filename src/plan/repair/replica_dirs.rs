@@ -15,7 +15,7 @@ impl Disks<'_> {
         for disk in &self.all {
             let dir = disk.dir.partitions.iter().find(|dir| *dir.name == *name);
             let Some(summary) = dir.and_then(|dir| dir.loaded_summary()) else { continue };
-            let options = LogOptions { partition_depth: summary.depth, ..LogOptions::default() };
+            let options = LogOptions::default().with_partition_depth(summary.depth);
             let copied = PartitionSummary::read_checking_from(path, &options, summary.checked_from);
             if copied.is_ok_and(|copied| copied == *summary) {
                 self.replica_dirs.insert(disk.dir.path.join(&*name), path.to_owned());

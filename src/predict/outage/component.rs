@@ -4,7 +4,7 @@ use crate::base::ids::{NodeId, Uuid};
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
 use crate::evidence::{Node, NodeProfile};
 use crate::image::Image;
-use crate::log::{LogOptions, ReadDepth};
+use crate::log::ReadDepth;
 use itertools::Itertools as _;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -313,7 +313,7 @@ fn find_disk(
 
     // It need not be among those that were given, but it must be of this cluster.
     let Some(first) = nodes.first() else { return Ok(None) };
-    let options = LogOptions { partition_depth: ReadDepth::Listing, ..first.log.options().clone() };
+    let options = first.log.options().clone().with_partition_depth(ReadDepth::Listing);
     if let Ok(disk) = LogDir::read(path, &options)
         && let Some(identity) = disk.properties()
         && nodes.iter().any(|node| node.cluster_id() == identity.cluster_id.as_deref())

@@ -2,7 +2,7 @@
 
 use super::dir_handle::{DirHandle, current_uid, file_type, is_same_file, refuse_changed};
 use super::owner::Owner;
-use crate::log::LogOptions;
+use crate::log::{InternalOptions, LogOptions};
 use crate::recover::{Reason, Refusal};
 use rustix::fs::{FileType, FlockOperation, OFlags, Stat, fcntl_lock, flock, fstat};
 use rustix::io::Errno;
@@ -12,7 +12,8 @@ pub(super) const LOCK_FILE: &str = ".lock";
 
 /// For reading a locked directory: asking whether its node runs would open `.lock`.
 pub(super) fn options_that_keep_the_lock() -> LogOptions {
-    LogOptions { live_probe: None, ..LogOptions::default() }
+    let internal = InternalOptions { live_probe: None, ..InternalOptions::default() };
+    LogOptions { internal, ..LogOptions::default() }
 }
 
 /// A log directory that is locked until this is dropped.

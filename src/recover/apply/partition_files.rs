@@ -10,7 +10,6 @@ use crate::recover::checksums::partition_checksum;
 use crate::recover::plan_file::PARTITION_METADATA;
 use crate::source::{Overlay, Storage};
 use std::collections::BTreeMap;
-use std::sync::Arc;
 
 impl DiskRepair<'_> {
     /// The names of those files, by the name that their directory had before the repair.
@@ -64,7 +63,7 @@ impl DiskRepair<'_> {
             }
         }
 
-        let options = LogOptions { overlay: Some(Arc::new(overlay)), ..LogOptions::default() };
+        let options = LogOptions::default().with_overlay(overlay);
         let storage = options.open_storage(&path).map_err(|why| refuse_unreadable(&path, why))?;
         let file = PartitionMetadata::load(&storage, &path.join(PARTITION_METADATA)).ok().flatten();
         let checked_from = self.plan.checked_from.get(dir).copied();

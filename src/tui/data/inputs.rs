@@ -34,13 +34,14 @@ impl ReadOptions {
         catalog: &Catalog,
         partition_depth: ReadDepth,
     ) -> Evidence {
-        let options = LogOptions { at: None, partition_depth, ..self.log.clone() };
+        let options =
+            LogOptions { at: None, ..self.log.clone() }.with_partition_depth(partition_depth);
         catalog.collect_newest(&self.server_properties, &options)
     }
 
     /// As `info` reads: a running broker is spared, unless `--deep` was given.
     fn depth_for_diagnosis(&self) -> ReadDepth {
-        match self.log.partition_depth {
+        match self.log.internal.partition_depth {
             ReadDepth::EveryBatch => ReadDepth::EveryBatch,
             _ => ReadDepth::NewestSegment,
         }
@@ -157,8 +158,10 @@ impl Inputs {
         let path = copy.unwrap_or(newest);
         let mut nodes = evidence.clusters.iter().flat_map(|cluster| &cluster.nodes);
         let is_running = nodes.any(|node| node.is_live() && node.log.path() == path);
-        let mut log_options = LogOptions { series: Some(catalog.clone()), ..options.log.clone() };
-        log_options.partition_data = Some(Arc::new(PartitionsInPaths::new(paths, &options.log)));
+        let mut log_options = options.log.clone();
+        log_options.internal.series = Some(catalog.clone());
+        log_options.internal.partition_data =
+            Some(Arc::new(PartitionsInPaths::new(paths, &options.log)));
         log_options.follow |= is_running && log_options.at.is_none();
         let (timeline, point) = Timeline::open(path, log_options, progress)?;
         let log_end = LogEnd::of_log(point.state.image().log());

@@ -62,7 +62,8 @@ impl Node {
         node.append(&level.set("FeatureLevel", 14i16));
         node.append(&record("RegisterBrokerRecord", 0).set("BrokerId", 2).set("Fenced", false));
 
-        let log = LogOptions { live_probe: Some(node.machine.clone()), ..LogOptions::default() };
+        let mut log = LogOptions::default();
+        log.internal.live_probe = Some(node.machine.clone());
         let options = ReadOptions { log, ..ReadOptions::default() };
         let paths = [node.dir.path().to_owned()];
         let loaded = LoadedState::open(&paths, None, &options, &TaskProgress::default());

@@ -143,14 +143,10 @@ fn read_state_at(
 
 /// The last state at a path, as `kraftlens diff` reads it.
 fn read_state(path: &Path, ctx: &Context) -> Result<Arc<State>, String> {
-    let file_groups = Arc::new(FileGroups::new(&[path.to_owned()]));
+    let mut options = LogOptions { at: None, follow: false, ..ctx.input.options.log.clone() };
+    options.internal.file_groups = Arc::new(FileGroups::new(&[path.to_owned()]));
     let opener = LogOpener {
-        options: LogOptions {
-            at: None,
-            follow: false,
-            file_groups,
-            ..ctx.input.options.log.clone()
-        },
+        options,
         needs: Needs::Everything,
         several_inputs: &[],
         always_names_copy: false,

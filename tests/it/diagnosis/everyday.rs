@@ -60,7 +60,8 @@ fn assess_without_free_space(path: &Path) -> Assessment {
 }
 
 fn assess_on_volume(path: &Path, volume: Volume) -> Assessment {
-    let options = LogOptions { partition_depth: ReadDepth::NewestSegment, ..LogOptions::default() };
+    let mut options = LogOptions::default();
+    options.internal.partition_depth = ReadDepth::NewestSegment;
     let mut found = collect(&[path.to_owned()], &[], &options);
     Arc::get_mut(&mut found.clusters[0].nodes[0]).unwrap().log_dirs[0].volume = Some(volume);
     assess_only(found, &DiagnoseOptions::default())

@@ -30,7 +30,8 @@ fn stream_gives_the_summary_of_its_directory() {
             let tar = temp.path().join("data.tar.zst");
             let out = zstd::Encoder::new(fs::File::create(&tar).unwrap(), 1).unwrap().auto_finish();
             crate::cli::inputs::archives::write_tar(&temp.path().join("data"), out);
-            let options = LogOptions { partition_depth: depth, ..LogOptions::default() };
+            let mut options = LogOptions::default();
+            options.internal.partition_depth = depth;
             assert_eq!(
                 PartitionSummary::read(&tar.join("orders-0"), &options),
                 Ok(PartitionSummary::read(&dir, &options).unwrap()),

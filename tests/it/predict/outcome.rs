@@ -319,7 +319,8 @@ fn each_depth_finds_the_damage_that_it_reads() {
         (ReadDepth::SegmentEnds, "39"),
         (ReadDepth::EveryBatch, "3, 20 and 39"),
     ] {
-        let options = LogOptions { partition_depth, ..LogOptions::default() };
+        let mut options = LogOptions::default();
+        options.internal.partition_depth = partition_depth;
         let summary = PartitionSummary::read(dir.path(), &options).unwrap();
         let damaged: OffsetSet = summary.damage.into_iter().map(|damage| damage.offsets).collect();
         assert_eq!(damaged.to_string(), expected);

@@ -120,7 +120,8 @@ fn plan_from_a_deep_read_can_be_applied() {
     }
     assert!(!drill.recover(&none()).may_have_losses());
 
-    let deep = LogOptions { partition_depth: ReadDepth::EveryBatch, ..LogOptions::default() };
+    let mut deep = LogOptions::default();
+    deep.internal.partition_depth = ReadDepth::EveryBatch;
     let evidence = collect(&[drill.root().into()], &[], &deep);
     let recovery = recover(&evidence, &Evidence::default(), &none()).unwrap();
     assert_eq!(details(&recovery, NoteCode::CorruptBatch), ["offsets 0-9"]);

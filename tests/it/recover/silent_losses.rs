@@ -51,7 +51,8 @@ fn with_hole() -> Drill {
 }
 
 fn assess_with_limit(drill: &Drill, unflushed_bytes_limit: u64) -> Assessment {
-    let options = LogOptions { unflushed_bytes_limit, ..LogOptions::default() };
+    let mut options = LogOptions::default();
+    options.internal.unflushed_bytes_limit = Some(unflushed_bytes_limit);
     assess_only(collect(&[drill.root().into()], &[], &options), &DiagnoseOptions::default())
 }
 

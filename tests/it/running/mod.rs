@@ -74,7 +74,9 @@ impl FakeKafka {
     }
 
     fn options(self: &Arc<Self>) -> LogOptions {
-        LogOptions { live_probe: Some(self.clone()), ..LogOptions::default() }
+        let mut options = LogOptions::default();
+        options.internal.live_probe = Some(self.clone());
+        options
     }
 
     fn assess(self: &Arc<Self>, path: &Path) -> Assessment {

@@ -36,7 +36,7 @@ use crate::evidence::series::{CopyReceipt, Findings, Receipt};
 use crate::evidence::{Cluster, Evidence, IdCollision, collect};
 use crate::history::{ContradictionKind, Gap};
 use crate::image::{Needs, State};
-use crate::log::{BaseSnapshot, Log, ServerProperties};
+use crate::log::{BaseSnapshot, Log, ReadDepth, ServerProperties};
 use crate::model::Replica;
 use crate::plan::{Assessment, assess, assess_until_confirmed};
 use crate::recover::RecoveryPlan;
@@ -369,7 +369,7 @@ fn collect_evidence(
         if input.ignores_given_properties { &[] } else { ctx.server_properties.as_slice() };
     let mut log_options = ctx.log_options(input);
     if !options.always_reads_every_record && !ctx.flags.deep {
-        log_options.partition_depth = crate::log::ReadDepth::NewestSegment;
+        log_options.internal.partition_depth = ReadDepth::NewestSegment;
     }
     if input.at.is_none() {
         let catalog = ctx.catalog(paths, input);

@@ -12,7 +12,7 @@ use crate::cli::output::console::{Console, Tone};
 use crate::history::{ObjectName, Presence};
 use crate::image::{Needs, State};
 use crate::kafka::codes::AclResourceType;
-use crate::log::{Log, LogOptions, Origin, ReadDepth, ServerProperties};
+use crate::log::{Log, Origin, ReadDepth, ServerProperties};
 use crate::model::known::KnownImage;
 use crate::model::{
     Column, DerivedState, Field, FieldType, Kind, Object, Selector, UnknownField, Value,
@@ -426,7 +426,7 @@ fn count_replicas(path: &Path, input: &InputRequest, ctx: &Context) -> u64 {
     if input.at.is_some() {
         return 0;
     }
-    let options = LogOptions { partition_depth: ReadDepth::Listing, ..ctx.log_options(input) };
+    let options = ctx.log_options(input).with_partition_depth(ReadDepth::Listing);
     let catalog = ctx.catalog(&[path.to_owned()], input);
     let evidence = catalog.collect_newest(&ctx.server_properties, &options);
     let disks = evidence.clusters.iter().flat_map(|cluster| cluster.log_dirs());

@@ -10,7 +10,6 @@ use crate::cli::output::progress::start_spinner;
 use crate::diagnosis::describe_running_nodes;
 use crate::evidence::{Evidence, collect, collect_sharing_logs};
 use crate::export::{OutputFile, OutputOptions};
-use crate::log::LogOptions;
 use crate::recover::{
     Messages, Note, RecoverOptions, Recovery, RepairedCluster, SimplerRepair, SourceCopy, recover,
 };
@@ -129,7 +128,8 @@ pub(crate) fn run(args: &RecoverArgs, ctx: &Context, console: &mut Console<'_>) 
     let read = if args.source.is_some() { collect } else { collect_sharing_logs };
     let input = &InputRequest::default();
     // A leader must not be chosen by the end of a log that Kafka would truncate at a hole.
-    let options = LogOptions { unflushed_bytes_limit: u64::MAX, ..ctx.log_options(input) };
+    let mut options = ctx.log_options(input);
+    options.internal.unflushed_bytes_limit = Some(u64::MAX);
     let evidence = read(&args.paths, &ctx.server_properties, &options);
     let evidence = ctx.leak_if_exiting(evidence);
     let mut backups = collect(&args.backup, &[], &ctx.log_options(input));

@@ -299,13 +299,12 @@ impl Log {
         }
 
         let to = self.cutoff.map(Moment::Offset);
-        let options = LogOptions {
-            at: to,
-            base: BaseSnapshot::EarliestWithDeleted,
-            period: MomentRange { from: Some(Moment::Offset(offset)), to },
-            series: if has_all_records { None } else { self.options.series.clone() },
-            ..self.options.clone()
-        };
+        let base = BaseSnapshot::EarliestWithDeleted;
+        let mut options = LogOptions { at: to, base, ..self.options.clone() };
+        options.internal.period = MomentRange { from: Some(Moment::Offset(offset)), to };
+        if has_all_records {
+            options.internal.series = None;
+        }
         if let Ok(longer) = Self::open(&self.path, &options) {
             self.secret_changes.get_or_init(|| Scanner::scan(&longer));
         }

@@ -149,7 +149,8 @@ fn what_is_inferred_for_a_gap_leads_to_the_true_state() {
         let plain = LogOptions::default();
         let catalog = Arc::new(Catalog::find(std::slice::from_ref(&case.copies), &plain));
         let Some(series) = catalog.main_series() else { continue };
-        let options = LogOptions { series: Some(catalog.clone()), ..plain.clone() };
+        let mut options = plain.clone();
+        options.internal.series = Some(catalog.clone());
 
         for offset in case.missing().iter().map(|[_, last]| *last).chain([case.end() - 1]) {
             let expected = replay(&case.complete, offset, &plain);

@@ -153,7 +153,8 @@ fn the_timeline_travels_through_all_copies() {
     let plain = LogOptions::default();
     let catalog = Arc::new(Catalog::find(std::slice::from_ref(&nights.dir), &plain));
     let newest = catalog.main_series().unwrap().newest_path();
-    let options = LogOptions { series: Some(catalog.clone()), ..plain.clone() };
+    let mut options = plain.clone();
+    options.internal.series = Some(catalog.clone());
     let (mut series, _) = Timeline::open(newest, options, &()).unwrap();
     let (mut complete, _) = Timeline::open(&nights.complete(), plain, &()).unwrap();
 
