@@ -1,7 +1,7 @@
 //! Exit statuses and messages on stderr.
 
 use super::{arg, kraftlens, only_cluster, problems, shows, write_raw_segment};
-use crate::support::{builder, has_facts, project, samples};
+use crate::support::{builder, case, has_facts, project, samples};
 use kraftlens::internal::record::record;
 use std::fs;
 use std::path::Path;
@@ -446,5 +446,24 @@ fn controller_in_the_middle_of_an_apply_is_no_empty_volume() {
     for path in [temp.path().to_owned(), temp.path().join("data")] {
         let ran = kraftlens(["audit", arg(&path)]);
         assert!(ran.status == 2 && ran.err.contains("--undo"), "{}", ran.err);
+    }
+}
+
+/// Each command passes its doubts on by itself.
+#[test]
+fn contradicting_copies_give_status_2() {
+    let both = case("copies/missing-end-beside-a-trifle");
+    let one = both.join("one-voter-far-behind");
+    for (command, operands) in [
+        ("list", &[][..]),
+        ("list", &["topics"]),
+        ("ls", &[]),
+        ("history", &[]),
+        ("access", &[]),
+        ("shell", &["pwd"]),
+    ] {
+        let status = |path: &Path| kraftlens([&[command, arg(path)], operands].concat()).status;
+        assert_eq!(status(&both), 2, "{command} {operands:?}");
+        assert!(status(&one) < 2, "{command} {operands:?}");
     }
 }
