@@ -41,9 +41,9 @@ impl Cluster {
 
         leader.log_end() < newest.log_end()
             && [leader, node, newest].into_iter().all(|copy| is_moments_behind(copy, newest))
-// Missing records that the partitions depend on cost too much to be explained away.
-&& !self.log_dirs().any(|disk| has_partition_newer_than(disk, node.state().image()))
-&& next_producer_id(node) == next_producer_id(newest)
+            // Missing records that the partitions depend on cost too much to be explained away.
+            && !self.log_dirs().any(|disk| has_partition_newer_than(disk, node.state().image()))
+            && next_producer_id(node) == next_producer_id(newest)
     }
 }
 
