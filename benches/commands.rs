@@ -524,6 +524,10 @@ fn count(directory: &Path) -> ExitCode {
     for (path, command) in [(&healthy, INFO), (&healthy, PREFLIGHT), (&broken, INFO)] {
         runs.push((describe_run(path, command), path, command));
     }
+    let broken_snapshot = directory.join("lost-disks-snapshot");
+    fs::create_dir(&broken_snapshot).unwrap();
+    large::write_snapshot_with_brokers(&broken_snapshot, FEW_TOPICS, PARTITIONS, Disks::Lost);
+    runs.push((describe_run(&broken_snapshot, INFO), &broken_snapshot, INFO));
     let week = directory.join("week");
     write_week(&week.join("__cluster_metadata-0"), FEW_TOPICS / 10, IDLE_INTERVAL_MS);
     for command in [INFO, WEEK_HISTORY, WEEK_PAGE] {

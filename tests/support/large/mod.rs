@@ -73,10 +73,36 @@ pub(crate) fn write_snapshot_with_changes(
     shrunk: u32,
     shift: i32,
 ) -> PathBuf {
+    write_with_brokers(dir, &[], topics, partitions, shrunk, shift)
+}
+
+/// Like [`write_snapshot`], but the brokers' registrations come before the topics, as in Kafka's.
+#[allow(dead_code, reason = "only a benchmark uses it")]
+pub(crate) fn write_snapshot_with_brokers(
+    dir: &Path,
+    topics: u32,
+    partitions: u32,
+    disks: Disks,
+) -> PathBuf {
+    write_with_brokers(dir, &registrations(disks), topics, partitions, 0, 0)
+}
+
+fn write_with_brokers(
+    dir: &Path,
+    registrations: &[Vec<u8>],
+    topics: u32,
+    partitions: u32,
+    shrunk: u32,
+    shift: i32,
+) -> PathBuf {
     let interval = (topics * partitions).checked_div(shrunk);
     let mut writer = SnapshotWriter::new(Epoch(3), TIME, TIME, &[]);
     let feature = record("FeatureLevelRecord", 0).set("Name", "metadata.version");
     writer.push(&feature.set("FeatureLevel", 22).to_bytes().unwrap());
+    for registration in registrations {
+        writer.push(registration);
+    }
+
     let mut values: Vec<_> = (0..100)
         .map(|leader| [partition_led_by(leader, 3), partition_led_by((leader + shift) % 100, 2)])
         .collect();
@@ -138,9 +164,22 @@ pub(crate) enum Disks {
     Lost,
 }
 
-/// Writes a log after the snapshot that registers its 100 brokers, in three racks.
+/// Writes a log after the snapshot that registers its brokers.
 #[allow(dead_code, reason = "only a benchmark uses it")]
 pub(crate) fn write_brokers(dir: &Path, disks: Disks) {
+    let mut batch = BatchWriter::new(END, Epoch(3), TIME);
+    for registration in registrations(disks) {
+        batch = batch.record(None, Some(&registration));
+    }
+
+    let mut log = Vec::new();
+    batch.write(&mut log);
+    std::fs::write(dir.join(segment_name(END)), log).unwrap();
+}
+
+/// The RegisterBrokerRecords of 100 brokers in three racks.
+#[allow(dead_code, reason = "only a benchmark uses it")]
+fn registrations(disks: Disks) -> Vec<Vec<u8>> {
     let first_disk = match disks {
         Disks::Intact => 1000,
         Disks::Lost => 2000,
@@ -149,7 +188,7 @@ pub(crate) fn write_brokers(dir: &Path, disks: Disks) {
         .set("Name", "metadata.version")
         .set("MinSupportedVersion", 7)
         .set("MaxSupportedVersion", 25);
-    let mut batch = BatchWriter::new(END, Epoch(3), TIME);
+    let mut registrations = Vec::new();
     for id in 0..100 {
         let broker = record("RegisterBrokerRecord", 3)
             .set("BrokerId", id)
@@ -157,10 +196,7 @@ pub(crate) fn write_brokers(dir: &Path, disks: Disks) {
             .set("Fenced", false)
             .set("Features", vec![range.clone()])
             .set("LogDirs", vec![uuid(0xd12, id as u64 + first_disk)]);
-        batch = batch.record(None, Some(&broker.to_bytes().unwrap()));
+        registrations.push(broker.to_bytes().unwrap());
     }
-
-    let mut log = Vec::new();
-    batch.write(&mut log);
-    std::fs::write(dir.join(segment_name(END)), log).unwrap();
+    registrations
 }

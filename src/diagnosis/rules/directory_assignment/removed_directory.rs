@@ -64,17 +64,23 @@ fn explain_by_second_process(context: &Context<'_>, violations: &mut Violations<
         return false;
     }
 
+    let records = context.image().records();
     let mut ids = BTreeSet::new();
+    let mut was_reassigned_in_log = false;
     for partition in PartitionContext::of_each(context, &context.degraded_partitions) {
+        let assignment = partition.state.directories_record();
         for id in partition.replicas_with_dir_status(DirectoryStatus::Removed) {
             // The usual case needs no replay: the directory is older than the registration.
-            if Some(partition.state.directories_record()) < context.broker_registration(id) {
+            if Some(assignment) < context.broker_registration(id) {
                 return false;
             }
             ids.insert(id);
+            was_reassigned_in_log = was_reassigned_in_log || !records.is_in_snapshot(assignment);
         }
     }
-    if ids.is_empty() {
+
+    // A snapshot has its brokers before its partitions, whichever came first.
+    if !was_reassigned_in_log {
         return false;
     }
     let history = DirectoryHistory::replay(context.image().log());
