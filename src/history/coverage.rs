@@ -5,11 +5,10 @@ use super::{HistoryBounds, PointInTime};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sort_by_key;
 use crate::base::text::HumanTime;
-use crate::image::rewind::{Unknowns, begins_with_unknowns, initial_unknowns};
+use crate::image::rewind::initial_unknowns;
 use crate::kafka::timing::MAX_LAG_MS;
 use crate::log::{Log, Moment, Reset};
 use serde::Serialize;
-use std::collections::BTreeSet;
 use std::fmt;
 
 /// The parts of a cluster's life that are on record.
@@ -21,13 +20,13 @@ pub struct Coverage {
     last_lost_offset: Option<Offset>,
     /// Whether its offsets only count snapshots.
     pub(crate) has_ordinal_offsets: bool,
-    /// Whether it begins before the oldest snapshot, where an unknown value may hide an outage.
+    /// Whether it begins or resumes before a snapshot, where an unknown value may hide an outage.
     pub(crate) may_miss_outages: bool,
-    /// Until when it is unknown of some partition whether it is online and in sync. Only a replay
-    /// sets this.
-    pub(crate) unknown_health_until: Option<PointInTime>,
-    /// The brokers that may be up or down where it begins.
-    pub(super) brokers_of_unknown_phase: BTreeSet<i32>,
+    /// The periods in which it is unknown of some partition whether it is online and in sync. Only
+    /// a replay sets this.
+    pub(crate) unknown_health: Vec<(PointInTime, PointInTime)>,
+    /// The brokers that may be up or down where it begins or resumes, each with that point.
+    pub(super) brokers_of_unknown_phase: Vec<(i32, PointInTime)>,
     /// What is on record from before a reset.
     former: Option<Box<(Reset, Self)>>,
 }
@@ -73,16 +72,21 @@ impl Coverage {
     pub fn of_log(log: &Log) -> Self {
         let last_lost_offset = missing_offset_ranges(log).map(|(_, last, _)| last).max();
         let mut coverage = Self {
-            stretches: Vec::new(),
             last_lost_offset,
             has_ordinal_offsets: log.has_ordinal_offsets(),
-            may_miss_outages: begins_with_unknowns(log),
-            unknown_health_until: None,
-            brokers_of_unknown_phase: initial_unknowns(log)
-                .map(Unknowns::brokers_of_unknown_phase)
-                .unwrap_or_default(),
-            former: None,
+            ..Self::default()
         };
+
+        for rewound in log.rewound_logs() {
+            let Some((rewind, unknowns)) = rewound.rewind().zip(initial_unknowns(rewound)) else {
+                continue;
+            };
+            let start = PointInTime { offset: rewind.first_offset, time: rewind.first_time };
+            coverage.may_miss_outages = true;
+            for id in unknowns.brokers_of_unknown_phase() {
+                coverage.brokers_of_unknown_phase.push((id, start));
+            }
+        }
 
         if let Some(snapshot) = log.snapshot() {
             let offset = snapshot.kind.snapshot_end().map_or(Offset(-1), |end| end.plus(-1));

@@ -2,7 +2,7 @@
 //! the log is contiguous.
 
 use super::file_selection::snapshot_probe::{ends_with_footer, read_last_contained_time};
-use super::{FileKind, Log};
+use super::{BridgedGap, FileKind, Log};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sort_by_key;
 
@@ -105,8 +105,17 @@ impl Log {
                 .ok()?
                 .then(|| (end, read_last_contained_time(&self.storage, &file.path)))
         });
-        let bridged = self.bridged_gaps().iter().map(|gap| (gap.last_offset.plus(1), Some(gap.to)));
+        let bridged = self.bridged_gaps().iter().map(|gap| self.snapshot_after(gap));
         used.into_iter().chain(others).chain(bridged).collect()
+    }
+
+    /// The end offset and the time of the first snapshot after a gap.
+    fn snapshot_after(&self, gap: &BridgedGap) -> (Offset, Option<Timestamp>) {
+        let Some(rewind) = self.resumed_log_at(gap.last_offset).and_then(Self::rewind) else {
+            return (gap.last_offset.plus(1), Some(gap.to));
+        };
+        let last_batch = self.trusted_batch_at(rewind.snapshot_end.plus(-1));
+        (rewind.snapshot_end, last_batch.map(|batch| batch.header.max_timestamp))
     }
 }
 

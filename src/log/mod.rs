@@ -56,7 +56,7 @@ pub(crate) use file::{
 pub use file::{FileKind, LogFile};
 pub use file_selection::file_groups::FileGroups;
 pub(crate) use file_selection::joined::{
-    BatchSource, BridgedGap, DatedProperties, JoinedBatch, JoinedParts,
+    BatchSource, BridgedGap, DatedProperties, JoinedBatch, JoinedParts, Resumption,
 };
 pub use file_selection::joined::{CopySeries, MomentRange};
 pub(crate) use file_selection::reset::{FormerLog, Reset, ResetKind};
@@ -763,7 +763,10 @@ impl Log {
 
     /// The batch that a record is in.
     pub fn batch_of_record(&self, reference: RecordRef) -> Option<Batch<'_>> {
-        match self.buffer_owner(reference.buffer())? {
+        let Some(owner) = self.buffer_owner(reference.buffer()) else {
+            return self.batch_in_resumed_logs(reference);
+        };
+        match owner {
             BufferOwner::Batch(index) => self.batch(index),
             BufferOwner::File(file) => {
                 self.batch(self.batch_index_at(self.files.get(file)?, reference.position())?)

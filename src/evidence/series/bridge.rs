@@ -1,9 +1,11 @@
-//! Infers the records that lead from one state to a later snapshot, so that every reader of a log
-//! sees what changed in a gap. What was changed and changed back in it leaves no trace.
+//! Infers the records that lead from one state to a later one, so that every reader of a log sees
+//! what changed in a gap. What was changed and changed back in it leaves no trace, and nothing is
+//! inferred about an object that is unknown after it.
 
 use crate::base::ids::Position;
 use crate::evidence::divergence::overlap::eq_ignoring_masks;
-use crate::image::{Broker, BrokerList, ConfigResource, Image, Partition, Topic};
+use crate::image::rewind::Key;
+use crate::image::{Broker, BrokerList, ConfigResource, FieldSet, Image, Partition, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::writer::BatchWriter;
 use crate::log::{BatchSource, BridgedGap, JoinedBatch, LogFile, MASKED_SECRETS_FLAG};
@@ -13,7 +15,7 @@ use crate::source::RecordRef;
 use itertools::Itertools as _;
 use std::sync::Arc;
 
-/// One batch for each record. `after` is the state of `snapshot`.
+/// One batch for each record. `after` is the state of `snapshot`, which may have been rewound.
 pub(super) fn infer_batches(
     before: &Image,
     after: &Image,
@@ -42,6 +44,11 @@ struct Bridge<'a> {
 }
 
 impl Bridge<'_> {
+    /// Whether an object is absent from the later state only because it is unknown there.
+    fn is_unknown(&self, key: &Key) -> bool {
+        self.after.unknowns().is_some_and(|unknowns| unknowns.objects().contains_key(key))
+    }
+
     fn add_features(&mut self) {
         let Self { before, after, .. } = *self;
         self.copy_if_other_value(
@@ -49,7 +56,9 @@ impl Bridge<'_> {
             after.features().metadata_version(),
         );
         for (name, ..) in before.features().non_metadata_features() {
-            if after.features().record(name).is_none() {
+            if after.features().record(name).is_none()
+                && !self.is_unknown(&Key::Feature(name.clone()))
+            {
                 self.write(&record("FeatureLevelRecord", 0).set("Name", &**name));
             }
         }
@@ -69,7 +78,9 @@ impl Bridge<'_> {
         }
 
         for id in before.cluster().controllers().keys() {
-            if !after.cluster().controllers().contains_key(id) {
+            if !after.cluster().controllers().contains_key(id)
+                && !self.is_unknown(&Key::Controller(*id))
+            {
                 self.write(&record("UnregisterControllerRecord", 0).set("ControllerId", *id));
             }
         }
@@ -79,17 +90,26 @@ impl Bridge<'_> {
         }
 
         for (id, broker) in before.cluster().brokers() {
-            if !after.cluster().brokers().contains_key(id) {
+            if !after.cluster().brokers().contains_key(id) && !self.is_unknown(&Key::Broker(*id)) {
                 let removal = record("UnregisterBrokerRecord", 0).set("BrokerId", *id);
                 self.write(&removal.set("BrokerEpoch", broker.epoch));
             }
         }
         for (id, broker) in after.cluster().brokers() {
             let old = before.cluster().brokers().get(id);
-            if !old.is_some_and(|old| self.is_same_broker(old, broker)) {
+            if self.has_broker_changed(old.map(Arc::as_ref), broker) {
                 self.copy(broker.registration);
             }
         }
+    }
+
+    /// Of a broker that is only partly known, only a new registration is certain.
+    fn has_broker_changed(&self, old: Option<&Broker>, new: &Broker) -> bool {
+        let known = self.after.known_of_broker(new);
+        if known.get(FieldSet::ALL).is_some() {
+            return !old.is_some_and(|old| self.is_same_broker(old, new));
+        }
+        known.get(FieldSet::REGISTRATION).is_some() && old.is_none_or(|old| old.epoch != new.epoch)
     }
 
     /// A snapshot has a registration with its later changes in one record, so the bytes differ.
@@ -108,7 +128,9 @@ impl Bridge<'_> {
     fn add_topics(&mut self) {
         let Self { before, after, .. } = *self;
         for topic in before.topics().sorted_by_name() {
-            if after.topics().by_id(topic.id()).is_none() {
+            if after.topics().by_id(topic.id()).is_none()
+                && !self.is_unknown(&Key::Topic(topic.id()))
+            {
                 self.write(&record("RemoveTopicRecord", 0).set("TopicId", topic.id()));
             }
         }
@@ -123,7 +145,12 @@ impl Bridge<'_> {
         }
         for partition in new.partitions() {
             let old_partition = old.and_then(|topic| topic.partition(partition.id()));
-            if !old_partition.is_some_and(|old| self.is_same_partition(old, partition)) {
+            let known = self.after.known_of_partition(new.id(), partition).get(FieldSet::ALL);
+            let has_changed = match old_partition {
+                Some(old) => known.is_some_and(|known| !self.is_same_partition(old, known)),
+                None => true,
+            };
+            if has_changed {
                 self.copy(partition.creation_record());
             }
         }
@@ -150,7 +177,9 @@ impl Bridge<'_> {
             }
             let remaining = after.configs().get(resource);
             for key in configs.keys() {
-                if !remaining.is_some_and(|configs| configs.contains_key(key)) {
+                if !remaining.is_some_and(|configs| configs.contains_key(key))
+                    && !self.is_unknown(&Key::Config(resource.clone(), key.clone()))
+                {
                     let removal = record("ConfigRecord", 0)
                         .set("ResourceType", resource.kind)
                         .set("ResourceName", &*resource.name)
@@ -182,7 +211,9 @@ impl Bridge<'_> {
         for (entity, quotas) in before.quotas().iter() {
             let remaining = after.quotas().get(entity);
             for key in quotas.keys() {
-                if remaining.is_some_and(|quotas| quotas.contains_key(key)) {
+                if remaining.is_some_and(|quotas| quotas.contains_key(key))
+                    || self.is_unknown(&Key::Quota(entity.clone(), key.clone()))
+                {
                     continue;
                 }
                 let parts = entity
@@ -205,8 +236,10 @@ impl Bridge<'_> {
 
     fn add_acls_and_credentials(&mut self) {
         let Self { before, after, .. } = *self;
-        for id in before.acls().keys().filter(|id| !after.acls().contains_key(*id)) {
-            self.write(&record("RemoveAccessControlEntryRecord", 0).set("Id", *id));
+        for id in before.acls().keys() {
+            if !after.acls().contains_key(id) && !self.is_unknown(&Key::Acl(*id)) {
+                self.write(&record("RemoveAccessControlEntryRecord", 0).set("Id", *id));
+            }
         }
         for (id, handle) in after.acls() {
             self.copy_if_changed(before.acls().get(id).copied(), *handle);
@@ -214,6 +247,9 @@ impl Bridge<'_> {
 
         for key in before.scram().keys().filter(|key| !after.scram().contains_key(*key)) {
             let (mechanism, user) = key;
+            if self.is_unknown(&Key::Scram(*mechanism, user.clone())) {
+                continue;
+            }
             let removal = record("RemoveUserScramCredentialRecord", 0).set("Name", &**user);
             self.write(&removal.set("Mechanism", *mechanism));
         }
@@ -222,7 +258,9 @@ impl Bridge<'_> {
         }
 
         for id in before.delegation_tokens().keys() {
-            if !after.delegation_tokens().contains_key(id) {
+            if !after.delegation_tokens().contains_key(id)
+                && !self.is_unknown(&Key::Token(id.clone()))
+            {
                 self.write(&record("RemoveDelegationTokenRecord", 0).set("TokenId", &**id));
             }
         }

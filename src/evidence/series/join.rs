@@ -11,10 +11,11 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::base::offset_set::OffsetSet;
 use crate::base::sort::sort_by_key;
 use crate::diff::are_different_clusters;
-use crate::image::State;
+use crate::image::rewind::{ids_known_before, rewind};
+use crate::image::{Image, State};
 use crate::log::{
     Batch, BatchHeader, BatchSource, BridgedGap, DatedProperties, FileKind, FormerLog, JoinedBatch,
-    JoinedParts, Log, LogFile, Moment, MomentRange, Reset, ServerProperties,
+    JoinedParts, Log, LogFile, Moment, MomentRange, Reset, Resumption, ServerProperties,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::Path;
@@ -110,6 +111,11 @@ impl Series {
             progress.add_to_total(last.map_or(copies.len(), |last| last + 1) as u64);
         }
 
+        // The oldest snapshot of one copy may be rewound with the records of a newer one.
+        let ranges = self.copies.iter().flat_map(|copy| copy.period.ranges());
+        let oldest_snapshot_ends: BTreeSet<_> =
+            ranges.map(|range| range.first.offset.plus(1)).collect();
+
         let mut harvest = Harvest::default();
         let mut lineage = self.new_lineage();
         for (index, copy) in self.copies.iter().enumerate().skip(first) {
@@ -144,7 +150,7 @@ impl Series {
             self.check_snapshots(&log);
             harvest.note_properties(copy, &log);
             harvest.take_secret_marks(&log);
-            harvest.take_batches(&log, end, period.to);
+            harvest.take_batches(&log, end, period.to, &oldest_snapshot_ends);
             harvest.note_snapshots(copy, &log);
             harvest.note_log_start(&log);
             harvest.newest.get_or_insert(log);
@@ -257,9 +263,17 @@ impl Harvest {
     }
 
     /// Copies the batches below `end` that no newer copy had. The last one up to `moment` is kept
-    /// in any case.
-    fn take_batches(&mut self, log: &Log, end: Offset, moment: Option<Moment>) {
-        let snapshot_ends: BTreeSet<_> = snapshot_ids(log).map(|(end, _)| end).collect();
+    /// in any case, and so are those around its own snapshots and around `other_snapshot_ends`.
+    fn take_batches(
+        &mut self,
+        log: &Log,
+        end: Offset,
+        moment: Option<Moment>,
+        other_snapshot_ends: &BTreeSet<Offset>,
+    ) {
+        let own_snapshot_ends: BTreeSet<_> = snapshot_ids(log).map(|(end, _)| end).collect();
+        let is_snapshot_end =
+            |offset| own_snapshot_ends.contains(&offset) || other_snapshot_ends.contains(&offset);
         let known = &self.offsets;
         let mut wanted = log
             .applicable_batches()
@@ -283,8 +297,8 @@ impl Harvest {
             is_after_no_op = is_before_no_op && is_no_op(&batch);
             if is_inside_idle_time
                 && !is_due
-                && !snapshot_ends.contains(&header.base_offset)
-                && !snapshot_ends.contains(&header.next_offset())
+                && !is_snapshot_end(header.base_offset)
+                && !is_snapshot_end(header.next_offset())
             {
                 first_skipped.get_or_insert(header.base_offset);
                 continue;
@@ -399,48 +413,88 @@ impl Assembler<'_> {
 
         let before = self.read_committed_state();
         let snapshot_time = self.stretch_snapshot.as_ref().and_then(|it| it.last_contained_time);
-        match self.stretch.last().map(|batch| batch.time).or(snapshot_time) {
-            None => {
-                self.parts.snapshot = Some(file.clone());
-                self.keep_records_before(end);
-            }
-            Some(from) => {
-                let gap = BridgedGap {
-                    first_offset: self.stretch_end(),
-                    last_offset: end.plus(-1),
-                    from,
-                    to: file.last_contained_time.unwrap_or(Timestamp(-1)),
-                };
-                let after = State::read(Arc::new(snapshot));
-                // Snapshots that share a directory have not been compared yet.
-                if self.newest.side_files().cluster_id().is_none()
-                    && are_different_clusters(before.image(), after.image())
-                {
-                    return Err(foreign_snapshot_error(file.location()));
-                }
-                if after.defects().has_damage_errors() {
-                    self.parts.defects.extend(after.defects().clone());
-                }
-                self.parts.batches.append(&mut self.stretch);
-                self.parts.batches.extend(infer_batches(before.image(), after.image(), &file, gap));
-                self.parts.gaps.push(gap);
-            }
+        let Some(from) = self.stretch.last().map(|batch| batch.time).or(snapshot_time) else {
+            self.parts.snapshot = Some(file.clone());
+            self.parts.batches = self.take_records_before(end);
+            self.stretch_snapshot = Some(file);
+            return Ok(());
+        };
+
+        let after = State::read(Arc::new(snapshot));
+        // Snapshots that share a directory have not been compared yet.
+        if self.newest.side_files().cluster_id().is_none()
+            && are_different_clusters(before.image(), after.image())
+        {
+            return Err(foreign_snapshot_error(file.location()));
+        }
+        if after.defects().has_damage_errors() {
+            self.parts.defects.extend(after.defects().clone());
+        }
+
+        let first_offset = self.stretch_end();
+        self.parts.batches.append(&mut self.stretch);
+
+        let mut records = self.take_records_before(end);
+        if let Some(log) = self.rewind_from(&file, &records) {
+            let start = log.first_applied_offset();
+            let base = State::read(Arc::new(log.with_cutoff(Some(start.plus(-1)))));
+            self.bridge_gap(before.image(), base.image(), (first_offset, from), start);
+
+            records.retain(|batch| batch.last_offset >= start);
+            self.parts.batches.append(&mut records);
+            let known_ids = ids_known_before(base.image(), before.image());
+            self.parts.resumptions.push(Resumption { log: Arc::new(log), known_ids });
+        } else {
+            self.bridge_gap(before.image(), after.image(), (first_offset, from), end);
         }
         self.stretch_snapshot = Some(file);
         Ok(())
     }
 
-    /// Keeps the records that lead up to the first snapshot, from which they can be rewound.
-    fn keep_records_before(&mut self, mut end: Offset) {
+    /// Adds a gap that begins at this offset and time and has the exclusive `end`, with the records
+    /// that lead across it. `after` is the state at which its log begins.
+    fn bridge_gap(
+        &mut self,
+        before: &Image,
+        after: &Image,
+        (first_offset, from): (Offset, Timestamp),
+        end: Offset,
+    ) {
+        let Some(snapshot) = after.log().snapshot() else { return };
+        let to = snapshot.last_contained_time.unwrap_or(Timestamp(-1));
+        let gap = BridgedGap { first_offset, last_offset: end.plus(-1), from, to };
+        self.parts.batches.extend(infer_batches(before, after, snapshot, gap));
+        self.parts.gaps.push(gap);
+    }
+
+    /// Takes the records that lead up to a snapshot, from which they can be rewound.
+    fn take_records_before(&mut self, mut end: Offset) -> Vec<JoinedBatch> {
         let count = self.pending.partition_point(|batch| batch.last_offset < end);
+        let mut records = Vec::new();
         for batch in self.pending.drain(..count).rev() {
             if batch.last_offset.plus(1) != end {
                 break;
             }
             end = batch.source.first_offset;
-            self.parts.batches.push(batch);
+            records.push(batch);
         }
-        self.parts.batches.reverse();
+        records.reverse();
+        records
+    }
+
+    /// Rewinds a snapshot as if nothing older than `records` had been passed. `None` if none of
+    /// them can be undone.
+    fn rewind_from(&self, snapshot: &LogFile, records: &[JoinedBatch]) -> Option<Log> {
+        if records.is_empty() {
+            return None;
+        }
+        let log = rewind(self.newest.join(JoinedParts {
+            snapshot: Some(snapshot.clone()),
+            batches: records.to_vec(),
+            buffers: Arc::clone(&self.parts.buffers),
+            ..JoinedParts::default()
+        }));
+        log.rewind().is_some().then_some(log)
     }
 
     /// The state at the end of the stretch. A transaction that is open there becomes part of the

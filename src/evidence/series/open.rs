@@ -104,6 +104,9 @@ impl Series {
                 self.reader.open_at(&copy.path, Some(time), base)?
             }
             Some(copy) => self.reader.open_at(&copy.path, Some(Moment::Offset(offset)), base)?,
+            None if log.resumed_log_at(offset).is_some() => {
+                return Err(self.unavailable(at, "it is between a gap and the next snapshot"));
+            }
             // One copy has the snapshot, and another the records.
             None => log.with_cutoff(Some(offset)),
         };

@@ -343,18 +343,22 @@ impl ClusterHistory {
         containing(events?, interval.start.offset)
     }
 
-    /// For each broker that may be up or down where the history begins, until when that is so.
-    pub(crate) fn ends_of_unknown_phases(&self) -> BTreeMap<i32, PointInTime> {
-        let Some((_, last)) = self.replayed_range else { return BTreeMap::new() };
-        let ids = self.coverage.brokers_of_unknown_phase.iter();
-        let mut ends: BTreeMap<_, _> = ids.map(|id| (*id, last)).collect();
+    /// The periods in which a broker may be up or down, each with its ID. They begin where the
+    /// history does, or where it resumes after a gap.
+    pub(crate) fn unknown_phases(&self) -> Vec<(i32, PointInTime, PointInTime)> {
+        let Some((_, last)) = self.replayed_range else { return Vec::new() };
+        let mut known_since: BTreeMap<i32, BTreeSet<PointInTime>> = BTreeMap::new();
         for interval in &self.intervals {
-            if let IntervalKind::Broker { id, .. } = interval.kind
-                && let Some(end) = ends.get_mut(&id)
-            {
-                *end = interval.start.min(*end);
+            if let IntervalKind::Broker { id, .. } = interval.kind {
+                known_since.entry(id).or_default().insert(interval.start);
             }
         }
-        ends
+
+        let mut periods = Vec::new();
+        for &(id, start) in &self.coverage.brokers_of_unknown_phase {
+            let end = known_since.get(&id).and_then(|points| points.range(start..).next());
+            periods.push((id, start, end.copied().unwrap_or(last)));
+        }
+        periods
     }
 }

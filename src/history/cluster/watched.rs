@@ -222,6 +222,14 @@ impl Observer for &mut Recorder<'_> {
         }
     }
 
+    fn on_resume(&mut self, record: RecordRef, _: &Image, _: &Image) {
+        for (topic, keys) in &self.keys_by_topic {
+            for number in keys.iter().flat_map(|(_, numbers)| *numbers) {
+                self.changed.insert((*topic, *number), record);
+            }
+        }
+    }
+
     fn event_filter(&self) -> EventFilter {
         EventFilter::BulkNewPartitions
     }

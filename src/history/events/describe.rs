@@ -99,10 +99,15 @@ impl ClusterEvent {
             Kind::Broker(..) | Kind::Controller(..) | Kind::StaticConfigChange { .. } => {
                 self.node_title(std::slice::from_ref(self), elapsed.map(Durations::from))
             }
-            Kind::Topic { change: TopicChange::Deleted, id, .. } if self.is_object_unseen => {
+            Kind::Topic { change: TopicChange::Deleted, id, .. }
+                if self.is_about_nameless_topic() =>
+            {
                 describe_topic_deletion(*id)
             }
-            Kind::Topic { change, id, partition_count, .. } if self.is_object_unseen => {
+            Kind::Topic { change: TopicChange::Deleted, name, .. } if self.is_object_unseen => {
+                format!("topic {name} deleted")
+            }
+            Kind::Topic { change, id, partition_count, .. } if self.is_about_nameless_topic() => {
                 change.describe(&format!("ID {id}"), *partition_count)
             }
             Kind::Topic { change, name, partition_count, .. } => {
@@ -275,9 +280,10 @@ impl ClusterEvent {
             }
             // Internal topics have the same configs everywhere.
             Kind::Topic { change: TopicChange::Created, name, .. } if name.starts_with("__") => {}
-            Kind::Topic { change: TopicChange::Deleted, .. } if self.is_object_unseen => {
+            Kind::Topic { change: TopicChange::Deleted, .. } if self.is_about_nameless_topic() => {
                 details.push("its name and partitions are not in these files".to_owned());
             }
+            Kind::Topic { change: TopicChange::Deleted, .. } if self.is_object_unseen => {}
             // In a gap, it may have got configs before it was deleted.
             Kind::Topic { change: TopicChange::Deleted, .. } if self.not_before.is_none() => {
                 details.push(

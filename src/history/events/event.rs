@@ -66,7 +66,7 @@ pub struct ClusterEvent {
     /// Whether its own object is selected. It may be reported anyway, for its effects or its
     /// children.
     pub(crate) is_object_selected: bool,
-    /// Whether it is about a topic that was created before the files begin.
+    /// Whether it is about a topic that was created before the files begin, or before a gap.
     pub(crate) is_object_unseen: bool,
     /// Whether it removes an object of which only the ID is known, and that may be a selected one.
     pub(crate) is_uncertain: bool,
@@ -279,10 +279,16 @@ impl ClusterEvent {
         self.effects.mark_as_recorded_late();
     }
 
+    /// Whether it is about a topic of which the files have only the ID.
+    pub(crate) fn is_about_nameless_topic(&self) -> bool {
+        self.is_object_unseen
+            && matches!(&self.kind, K::Topic { id, name, .. } if **name == *id.to_string())
+    }
+
     /// The kind of object that it removes, if the files have nothing but its ID.
     pub(crate) fn kind_removed_by_id(&self) -> Option<Kind> {
         match &self.kind {
-            K::Topic { change: TopicChange::Deleted, .. } if self.is_object_unseen => {
+            K::Topic { change: TopicChange::Deleted, .. } if self.is_about_nameless_topic() => {
                 Some(Kind::Topic)
             }
             K::OtherObject(update) if update.subject.principal.is_none() => {

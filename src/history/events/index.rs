@@ -21,7 +21,7 @@ use crate::model::{Kind, Selector};
 use crate::source::RecordRef;
 use foldhash::HashMap;
 use std::collections::BTreeMap;
-use std::ops::RangeInclusive;
+use std::ops::{Range, RangeInclusive};
 use std::sync::Arc;
 
 /// The history of a cluster, and what it takes to narrow that to one object without the log.
@@ -45,7 +45,7 @@ pub(super) struct IndexEntries {
 struct Step {
     record: RecordRef,
     partition: i32,
-    /// Whether it is part of the state where the history begins.
+    /// Whether it is part of the state where the history begins, or resumes after a gap.
     is_initial: bool,
     kind: StepKind,
 }
@@ -202,7 +202,7 @@ impl HistoryIndex {
 
     /// When such a topic was deleted. `None` if it was not, or if its name is known.
     pub(crate) fn deletion_of_nameless_topic(&self, topic: Uuid) -> Option<PointInTime> {
-        let mut unseen = self.events.iter().filter(|event| event.is_object_unseen);
+        let mut unseen = self.events.iter().filter(|event| event.is_about_nameless_topic());
         unseen.find_map(|event| match event.kind {
             ClusterEventKind::Topic { change: TopicChange::Deleted, id, .. } if id == topic => {
                 Some(event.start)
@@ -211,19 +211,22 @@ impl HistoryIndex {
         })
     }
 
-    /// The offset from which all configs are known that could set the min.insync.replicas of a
-    /// topic. `None` if they always are.
-    pub(crate) fn unknown_min_isr_until(&self, topic: &str) -> Option<Offset> {
-        let mut until = None;
-        for (key, object) in initial_unknowns(&self.log)?.objects() {
-            if let Key::Config(resource, name) = key
-                && **name == *MIN_ISR_KEY
-                && (resource.kind == ConfigResourceType::BROKER.0 || *resource.name == *topic)
-            {
-                until = until.max(self.log.origin(object.next_record).map(|it| it.offset));
+    /// The offsets at which a config is unknown that could set the min.insync.replicas of a topic.
+    pub(crate) fn offsets_of_unknown_min_isr(&self, topic: &str) -> Vec<Range<Offset>> {
+        let mut ranges = Vec::new();
+        for log in self.log.rewound_logs() {
+            let Some(unknowns) = initial_unknowns(log) else { continue };
+            for (key, object) in unknowns.objects() {
+                if let Key::Config(resource, name) = key
+                    && **name == *MIN_ISR_KEY
+                    && (resource.kind == ConfigResourceType::BROKER.0 || *resource.name == *topic)
+                    && let Some(origin) = log.origin(object.next_record)
+                {
+                    ranges.push(log.first_applied_offset()..origin.offset);
+                }
             }
         }
-        until
+        ranges
     }
 
     fn narrow_to_partitions(
@@ -363,7 +366,9 @@ impl HistoryRecorder {
     /// `positions` leads from the events of the index to those of this recorder.
     fn replay_steps(&mut self, topic: Uuid, steps: &[&Step], positions: &HashMap<u32, usize>) {
         for step in steps {
-            if self.is_loading_initial_state && !step.is_initial {
+            if step.is_initial {
+                self.enter_stretch_of(step.record);
+            } else if self.is_loading_initial_state {
                 self.end_initial_state();
             }
 
@@ -421,6 +426,21 @@ impl HistoryRecorder {
         if self.is_loading_initial_state {
             self.end_initial_state();
         }
+    }
+
+    /// Begins another stretch if `record` belongs to the state after a later gap.
+    fn enter_stretch_of(&mut self, record: RecordRef) {
+        let Some(origin) = self.log().origin(record) else { return };
+        if origin.offset < self.stretch_start.offset
+            || self.log().resumed_log_at(origin.offset).is_none()
+        {
+            return;
+        }
+
+        if self.is_loading_initial_state {
+            self.end_initial_state();
+        }
+        self.begin_stretch(PointInTime { offset: origin.offset.plus(1), time: origin.time });
     }
 
     fn end_initial_state(&mut self) {

@@ -97,6 +97,8 @@ pub(crate) struct HistoryRecorder {
     intervals: Vec<Interval>,
     /// Where the history begins.
     history_start: PointInTime,
+    /// Where it last began, or resumed after a gap with a state that is only partly known.
+    stretch_start: PointInTime,
     /// The last record of the current batch and of the one before. `None` until the log begins.
     current_batch_end: Option<PointInTime>,
     previous_batch_end: Option<PointInTime>,
@@ -137,13 +139,15 @@ impl HistoryRecorder {
         let first = first.filter(|it| !it.is_inferred()).map(|batch| batch.header.max_timestamp);
         let time = first.or_else(|| log.snapshot()?.last_contained_time).unwrap_or(Timestamp(-1));
         let refusals = RefusalTracker::new(&options.server_properties);
+        let history_start = PointInTime { offset: log.first_applied_offset(), time };
         Self {
             empty_image: Image::empty(Arc::clone(log)),
             options,
             events: Vec::new(),
             emitted_event_count: 0,
             intervals: Vec::new(),
-            history_start: PointInTime { offset: log.first_applied_offset(), time },
+            history_start,
+            stretch_start: history_start,
             current_batch_end: None,
             previous_batch_end: None,
             is_loading_initial_state: true,
@@ -225,7 +229,7 @@ impl HistoryRecorder {
         offline_counts: Vec<(PointInTime, u64)>,
         mut coverage: Coverage,
     ) -> ClusterHistory {
-        coverage.unknown_health_until = self.unknown_health_until();
+        coverage.unknown_health = self.periods_of_unknown_health();
         self.mark_late_starts();
         let events = std::mem::take(&mut self.events);
         let events = self.select_and_fold(events);
@@ -320,10 +324,10 @@ impl HistoryRecorder {
         self.empty_image.log()
     }
 
-    /// Where a record is. Everything before the history is at its origin.
+    /// Where a record is. Everything before the history or its resumption is at that point.
     fn log_point_of(&self, record_ref: RecordRef) -> PointInTime {
         let origin = self.log().origin(record_ref).filter(|origin| !origin.in_snapshot);
-        origin.map_or(self.history_start, |origin| {
+        origin.map_or(self.stretch_start, |origin| {
             PointInTime { offset: origin.offset, time: origin.time }.max(self.history_start)
         })
     }
@@ -341,9 +345,9 @@ impl HistoryRecorder {
         self.events.len() - 1
     }
 
-    /// Where an event begins, or the history if there is none.
+    /// Where an event begins, or the current stretch if there is none.
     fn event_start(&self, event: Option<usize>) -> PointInTime {
-        event.map_or(self.history_start, |index| self.events[index].start)
+        event.map_or(self.stretch_start, |index| self.events[index].start)
     }
 
     /// The latest event, unless it has been returned already.
@@ -514,6 +518,10 @@ fn is_no_op_batch(batch: &Batch<'_>) -> bool {
 impl Observer for HistoryRecorder {
     fn on_partial_change(&mut self, record: RecordRef, change: PartialChange<'_>) {
         self.partly_known_object_changed(record, change);
+    }
+
+    fn on_resume(&mut self, record: RecordRef, stale: &Image, base: &Image) {
+        self.resume_after_gap(record, stale, base);
     }
 
     fn event_filter(&self) -> EventFilter {

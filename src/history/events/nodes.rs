@@ -160,7 +160,7 @@ impl HistoryRecorder {
     pub(super) fn note_doubts_about_failure(&mut self, id: i32, index: usize) {
         let last_seen = match self.nodes.brokers.get(&id) {
             Some(tracked) => tracked.last_seen,
-            None => self.history_start.offset,
+            None => self.stretch_start.offset,
         };
         let start = self.events[index].start;
         let silence = Silence::hiding_failure(self.log(), last_seen, start.offset);
@@ -325,7 +325,7 @@ impl HistoryRecorder {
     pub(super) fn voters_changed(&mut self, record: RecordRef, voters: BTreeSet<NodeId>) {
         let before = self.nodes.voters.replace(voters.clone());
         // The first voters are news only to a cluster that begins here.
-        let before = before.or_else(|| (self.history_start.offset.0 == 0).then(BTreeSet::new));
+        let before = before.or_else(|| (self.stretch_start.offset.0 == 0).then(BTreeSet::new));
         if self.is_loading_initial_state {
             return;
         }
@@ -344,7 +344,11 @@ impl HistoryRecorder {
 
     /// Opens the interval of the leader that was elected before the history begins.
     pub(super) fn open_initial_leadership(&mut self, first: &Batch<'_>) {
-        let epoch = first.header.epoch;
+        // An inferred record has the epoch in which the gap ends.
+        let epoch = match self.log().snapshot() {
+            Some(snapshot) if first.is_inferred() => snapshot.kind.epoch().unwrap_or_default(),
+            _ => first.header.epoch,
+        };
         // A control batch is usually the election itself.
         if self.nodes.leader.is_none() && !first.header.is_control() {
             let state = self.log().side_files().quorum_state.as_ref();
@@ -352,7 +356,7 @@ impl HistoryRecorder {
                 .filter(|state| state.leader_epoch == epoch && state.leader_id.0 >= 0)
                 .map(|s| s.leader_id);
             let interval_index =
-                self.open_interval(IntervalKind::QuorumLeader { id, epoch }, self.history_start);
+                self.open_interval(IntervalKind::QuorumLeader { id, epoch }, self.stretch_start);
             self.nodes.leader = Some(Leadership { id, interval_index, election_event_index: None });
         }
     }
@@ -370,13 +374,28 @@ impl HistoryRecorder {
                 != IntervalKind::QuorumLeader { id: leader.id, epoch }
         });
         let Some(old) = deposed else { return };
-        self.close_interval(old.interval_index, start);
-        self.set_duration(old.election_event_index, start, false);
+        self.intervals[old.interval_index].end_at_gap(start);
+        self.set_duration(old.election_event_index, end, false);
 
+        // The records after the gap show who leads there.
+        if self.log().resumed_log_at(end.offset).is_some() {
+            return;
+        }
         let interval_index =
             self.open_interval(IntervalKind::QuorumLeader { id: None, epoch }, end);
         self.nodes.leader =
             Some(Leadership { id: None, interval_index, election_event_index: None });
+    }
+
+    /// Ends what is known about brokers and voters where a gap ends. A leader whose epoch goes on
+    /// has led throughout.
+    pub(super) fn forget_nodes(&mut self, gap_end: PointInTime) {
+        for tracked in std::mem::take(&mut self.nodes.brokers).into_values() {
+            self.close_interval(tracked.interval_index, gap_end);
+            self.set_duration(tracked.downtime_event_index, gap_end, false);
+        }
+        self.nodes.broker_lives.clear();
+        self.nodes.voters = None;
     }
 
     pub(super) fn leader_changed(&mut self, new: &EpochLeader) {

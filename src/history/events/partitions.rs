@@ -237,7 +237,26 @@ impl HistoryRecorder {
     }
 
     pub(super) fn topic_deleted(&mut self, record: RecordRef, topic: &Topic, change: &Change) {
+        // After a gap, nothing but its name may be known.
+        if self.has_unknowns && topic.partitions().is_empty() {
+            return self.unseen_object_changed(record);
+        }
+
         self.flush_transitions();
+        self.forget_partitions(record, topic);
+        if !self.is_loading_initial_state {
+            let id = topic.id();
+            let kind =
+                self.topic_event_kind(TopicChange::Deleted, id, topic.partitions().len() as u64);
+            let index = self.push_event(kind, record);
+            self.events[index].is_object_selected |=
+                self.selects_any_partition(id, topic.partitions());
+            self.events[index].children = self.object_events(record, change, true);
+        }
+    }
+
+    /// Ends the outages, absences and reassignments of a topic's partitions with `record`.
+    pub(super) fn forget_partitions(&mut self, record: RecordRef, topic: &Topic) {
         let id = topic.id();
         let point = self.log_point_of(record);
         for partition in topic.partitions() {
@@ -255,14 +274,6 @@ impl HistoryRecorder {
             }
         }
         self.record_offline_count(point);
-        if !self.is_loading_initial_state {
-            let kind =
-                self.topic_event_kind(TopicChange::Deleted, id, topic.partitions().len() as u64);
-            let index = self.push_event(kind, record);
-            self.events[index].is_object_selected |=
-                self.selects_any_partition(id, topic.partitions());
-            self.events[index].children = self.object_events(record, change, true);
-        }
     }
 
     pub(super) fn partitions_created(&mut self, topic: Uuid, partitions: &[Partition]) {
@@ -558,11 +569,9 @@ impl HistoryRecorder {
         let [first, last] =
             [0, transitions.len() - 1].map(|index| self.log_point_of(transitions[index].record));
         let asks_for_partitions = self.asks_for_partitions();
-        let may_repeat_leaders = self.log().rewind().is_some_and(|rewind| {
-            transitions.iter().any(|it| {
-                it.transition.old_leader != it.transition.new_leader
-                    && rewind.possible_repeats.contains(&it.record)
-            })
+        let may_repeat_leaders = transitions.iter().any(|it| {
+            it.transition.old_leader != it.transition.new_leader
+                && self.log().may_be_repeat(it.record)
         });
 
         let event = &mut self.events[index];
@@ -678,7 +687,7 @@ impl HistoryRecorder {
         self.partitions.preexisting_under_replicated_interval = (peak > 0).then(|| {
             self.open_interval(
                 IntervalKind::UnderReplicated { peak_partition_count: peak },
-                self.history_start,
+                self.stretch_start,
             )
         });
     }

@@ -6,6 +6,7 @@ use super::HistoryRecorder;
 use super::effects::Effect;
 use super::index::StepKind;
 use crate::base::ids::Uuid;
+use crate::base::sort::sorted_by_key;
 use crate::history::event_finder::EventFinder;
 use crate::history::{AffectedPartitions, Elapsed, IntervalKind, PointInTime};
 use crate::image::{Broker, Change, FieldSet, Image, Partition, RecordResolver, Topic};
@@ -257,6 +258,14 @@ impl HistoryRecorder {
         if *count == 0 {
             self.close_interval(index, end);
         }
+    }
+
+    pub(super) fn end_all_refusals(&mut self, record: RecordRef) {
+        let open = sorted_by_key(self.refusals.open_by_partition.keys().copied(), |key| *key);
+        for (topic, number) in open {
+            self.end_refusal(topic, number, record);
+        }
+        self.refusals.min_isr_by_leader.clear();
     }
 
     /// Counts each new refusal under the event that has its record. That event is known only once

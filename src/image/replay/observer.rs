@@ -53,6 +53,11 @@ pub trait Observer {
     /// has no default, so that no observer misses such records by accident.
     fn on_partial_change(&mut self, handle: RecordRef, change: PartialChange<'_>);
 
+    /// A gap between two copies ends, and the records after it are older than the next snapshot.
+    /// `handle` is the last of the inferred records. They have led to `stale`, whose values no
+    /// longer count where `base` has unknowns.
+    fn on_resume(&mut self, _handle: RecordRef, _stale: &Image, _base: &Image) {}
+
     /// A topic got its first partitions at once. With `EventFilter::All` they come as changes
     /// instead.
     fn on_new_partitions(&mut self, _topic: Uuid, _partitions: &[Partition]) {}

@@ -11,7 +11,7 @@ use crate::base::problem::{Code, DataLoss, Defect, Severity};
 use crate::image::conflict::record_location;
 use crate::image::decoded::{DecodedRecord, highest_version, retired_acl_record_defect, type_name};
 use crate::image::rewind::Base;
-use crate::image::{Provenance, RecordResolver};
+use crate::image::{Image, Provenance, RecordResolver};
 use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionText};
 use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::{Batch, HEADER_SIZE, IDLE_RECORD_SIZE, Record, RecordErrorKind};
@@ -31,6 +31,33 @@ impl<'a> ReplayContext<'a> {
             batches.start = batches.start.max(snapshot_end);
         }
 
+        for resumed in log.resumptions().iter().map(|resumption| &resumption.log) {
+            let gap_end = resumed.first_applied_offset().plus(-1);
+            if let Some(last_inferred) = log.trusted_batch_at(gap_end)
+                && batches.contains(&last_inferred.index)
+                && log.is_within_cutoff(gap_end)
+                && let Some(base) = Base::of(resumed)
+            {
+                self.read_records(batches.start..last_inferred.index + 1, replay);
+                self.resume_after(&last_inferred, &base.image, replay);
+                batches.start = last_inferred.index + 1;
+            }
+        }
+        self.read_records(batches, replay);
+    }
+
+    /// Continues with `base`, the state before the first record after a gap.
+    fn resume_after(&mut self, last_inferred: &Batch<'_>, base: &Image, replay: &mut ImageBuilder) {
+        if let Some(Ok(record)) = last_inferred.records().next() {
+            self.observer.on_resume(record.reference, replay.image(), base);
+        }
+        self.result.last_metadata_version =
+            base.features().metadata_version().map(|(level, _)| level);
+        replay.resume_from(base, self.observer);
+    }
+
+    fn read_records(&mut self, batches: Range<usize>, replay: &mut ImageBuilder) {
+        let log = self.log;
         let events = self.observer.event_filter();
         let mut consume = |item| self.read_item(item, replay);
         match events {
@@ -398,7 +425,9 @@ impl<'a> ReplayContext<'a> {
         let Some(level) = self.result.last_metadata_version else {
             return;
         };
+        // An inferred record comes from a snapshot, which may be at a later level.
         if levels::level_writes_record(level, api_key, version)
+            || self.batch.is_some_and(|batch| batch.is_inferred())
             || !self.result.reported_too_new_versions.insert((api_key, version, level))
         {
             return;

@@ -359,7 +359,8 @@ impl<'a, O: Observer> ReplayPass<'a, O> {
         let open =
             transactions.last().filter(|transaction| transaction.end == TransactionEnd::Open);
         // An observer that skips partitions leaves them unknown.
-        if self.log.rewind().is_some_and(|it| self.log.is_within_cutoff(it.snapshot_end.plus(-1))) {
+        let last_rewind = self.log.rewound_logs().pop().and_then(Log::rewind);
+        if last_rewind.is_some_and(|it| self.log.is_within_cutoff(it.snapshot_end.plus(-1))) {
             image.unknowns = None;
         }
         if Needs::Health.are_met_by(&image) {

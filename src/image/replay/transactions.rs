@@ -13,7 +13,7 @@ use crate::image::state_machine::partition::Partition;
 use crate::image::state_machine::partition_counts::PartitionCounts;
 use crate::image::state_machine::topics::DeferredPartitionChange;
 use crate::image::state_machine::transaction::{Transaction, TransactionEnd};
-use crate::image::{Image, PartialChange, Provenance};
+use crate::image::{Image, Observer, PartialChange, Provenance};
 use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::{Log, Record};
 use crate::record::{ControlRecord, MetadataRecord, MetadataRecord as R};
@@ -62,6 +62,12 @@ impl ImageBuilder {
     pub(super) fn start_from(&mut self, base: &Image) {
         let log = Arc::clone(&self.image.log);
         self.image = Image { log, provenance: self.image.provenance, ..base.clone() };
+    }
+
+    /// Makes unknown what is unknown in `base`, the state after a gap.
+    pub(super) fn resume_from(&mut self, base: &Image, observer: &dyn Observer) {
+        self.end_all_repeats();
+        self.image.resume_from(base, observer);
     }
 
     /// The image so far, excluding pending records.

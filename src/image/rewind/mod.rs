@@ -4,7 +4,7 @@
 //! directory therefore has days of records before its oldest snapshot. `undo` takes them back from
 //! that snapshot, newest first. A record does not say what it replaced, so the value before the
 //! first change of each field is *unknown*. `redo` then applies them like any other log, and each
-//! record makes its fields known.
+//! record makes its fields known. `resume` does the same after a gap between two copies.
 //!
 //! [`Log::open`] refuses a moment before the oldest snapshot. The ways to get there are:
 //!
@@ -13,11 +13,13 @@
 
 mod needs;
 mod redo;
+mod resume;
 mod undo;
 mod unknowns;
 
 pub(crate) use needs::Needs;
 pub use redo::{PartialChange, PartlyKnown};
+pub(crate) use resume::ids_known_before;
 pub(crate) use unknowns::{FieldSet, Key, UnknownObject, Unknowns};
 
 use super::replay::context::ReplayResult;
@@ -45,11 +47,6 @@ impl Base {
     }
 }
 
-/// Whether anything is unknown where the replay of `log` begins.
-pub(crate) fn begins_with_unknowns(log: &Log) -> bool {
-    initial_unknowns(log).is_some()
-}
-
 /// What is unknown where the replay of `log` begins.
 pub(crate) fn initial_unknowns(log: &Log) -> Option<&Unknowns> {
     Base::of(log)?.image.unknowns()
@@ -58,11 +55,22 @@ pub(crate) fn initial_unknowns(log: &Log) -> Option<&Unknowns> {
 /// The ends of the objects that are older than a rewound log, and that it removes by their IDs:
 /// topics whose names, and ACLs whose rules, are unknown. They are in log order.
 pub(crate) fn removals_of_unknown(log: &Log, is_wanted: fn(&Key) -> bool) -> Vec<Origin> {
-    let Some(unknowns) = initial_unknowns(log) else {
-        return Vec::new();
+    let is_known_from_before_gap = |key: &Key| match key {
+        Key::Topic(id) | Key::Acl(id) => {
+            log.resumptions().iter().any(|it| it.known_ids.contains(id))
+        }
+        _ => false,
     };
-    let removed = unknowns.objects().iter().filter(|(key, it)| it.exists && is_wanted(key));
-    sorted_by_key(removed.filter_map(|(_, it)| log.origin(it.next_record)), |it| it.offset)
+
+    let mut removals = Vec::new();
+    for unknowns in log.rewound_logs().into_iter().filter_map(initial_unknowns) {
+        for (key, object) in unknowns.objects() {
+            if object.exists && is_wanted(key) && !is_known_from_before_gap(key) {
+                removals.extend(log.origin(object.next_record));
+            }
+        }
+    }
+    sorted_by_key(removals, |origin| origin.offset)
 }
 
 /// Says what the history of `log` cannot show of the time before its oldest snapshot.
@@ -172,7 +180,9 @@ impl PastLog {
 
 /// Fails if the state at the cutoff of `log` lacks something that a question needs.
 pub(crate) fn require_known(log: &Log, needs: Needs) -> Result<()> {
-    let Some((rewind, cutoff)) = log.rewind().zip(log.cutoff_offset()) else { return Ok(()) };
+    let Some(cutoff) = log.cutoff_offset() else { return Ok(()) };
+    let log = log.resumed_log_at(cutoff).unwrap_or(log);
+    let Some(rewind) = log.rewind() else { return Ok(()) };
     if needs == Needs::Nothing || cutoff >= rewind.snapshot_end {
         return Ok(());
     }
@@ -213,10 +223,15 @@ pub fn open_log(path: &Path, options: &LogOptions) -> Result<PastLog> {
     let base = BaseSnapshot::EarliestWithDeleted;
     let options = LogOptions { at: None, base, follow: false, ..options.clone() };
     let Ok(log) = Log::open(path, &options).map(rewind) else { return Err(error) };
+    let offset = log.last_offset_at(moment);
+    if let Some(resumed) = offset.and_then(|offset| log.resumed_log_at(offset)) {
+        // One copy may have the records, and only another the snapshot that they lead to.
+        return Ok(in_gap(error).unwrap_or_else(|_| PastLog(resumed.with_cutoff(offset))));
+    }
     let Some(rewind) = log.rewind() else { return in_gap(error) };
 
     let first = rewind.first_offset.plus(-1);
-    match log.last_offset_at(moment) {
+    match offset {
         Some(offset) if offset >= rewind.snapshot_end => in_gap(error),
         Some(offset) if offset >= first => Ok(PastLog(log.with_cutoff(Some(offset)))),
         _ => {

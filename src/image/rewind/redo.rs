@@ -155,7 +155,7 @@ impl Image {
     }
 
     /// Reports each object to an observer, as the records of a snapshot would.
-    pub(in crate::image) fn announce(&self, observer: &mut dyn Observer) {
+    pub(crate) fn announce(&self, observer: &mut dyn Observer) {
         let nothing = Unknowns::default();
         let unknowns = self.unknowns().unwrap_or(&nothing);
         self.announce_settings(&mut |handle, change| observer.on_change(handle, &change));
@@ -296,6 +296,13 @@ impl Redo<'_> {
 
         if removes_object(record) {
             match key {
+                // Its name is known from before a gap.
+                Key::Topic(id) if self.image.topics.by_id(*id).is_some() => {
+                    let (change, _) = self.image.apply(self.handle, record)?;
+                    self.delete_configs_of_nameless_topic();
+                    self.observer.on_change(self.handle, &change);
+                    return Ok(true);
+                }
                 Key::Topic(_) => self.delete_configs_of_nameless_topic(),
                 Key::Broker(id) => _ = self.image.cluster.take_broker(*id),
                 _ => {}
@@ -396,10 +403,11 @@ impl Redo<'_> {
         }
 
         let epochs = Arc::clone(&self.unknowns.epochs_after_clear);
+        let offset = self.image.records().offset(self.handle);
         for (topic, number) in cleared {
             let mut learned = FieldSet::ELR | FieldSet::LAST_KNOWN_ELR;
             if let Some(&(last_clear, epoch)) = epochs.get(&(topic, number))
-                && last_clear == self.handle
+                && Some(last_clear) == offset
                 && let Some(partition) = self.image.topics.partition_for_epochs(topic, number)
             {
                 partition.set_partition_epoch(epoch);

@@ -496,6 +496,7 @@ impl<'a> Undo<'a> {
 
     fn undo_clear_elr(&mut self, handle: RecordRef, topic_name: &str) -> Undone {
         let lists = FieldSet::ELR | FieldSet::LAST_KNOWN_ELR;
+        let offset = self.log.origin(handle).ok_or(Obstacle::Opaque)?.offset;
         for (topic, number) in self.image.partitions_to_clear(topic_name) {
             let partition = self.image.topics.by_id(topic).and_then(|it| it.partition(number));
             let Some(partition) = partition else { continue };
@@ -504,7 +505,7 @@ impl<'a> Undo<'a> {
 
             if !unknown.has_any(FieldSet::PARTITION_EPOCH) {
                 let epochs = Arc::make_mut(&mut self.unknowns.epochs_after_clear);
-                epochs.insert((topic, number), (handle, partition.partition_epoch().0));
+                epochs.insert((topic, number), (offset, partition.partition_epoch().0));
                 let unknown = unknown | lists | FieldSet::PARTITION_EPOCH;
                 self.unknowns.set_partition(topic, number, unknown);
             }

@@ -242,9 +242,9 @@ pub(crate) struct Unknowns {
     /// These brokers and partitions are in the image, with placeholders in the given fields.
     pub(super) brokers: BTreeMap<i32, FieldSet>,
     pub(super) partitions: Arc<foldhash::HashMap<(Uuid, i32), FieldSet>>,
-    /// For each partition, its last ClearElrRecord and its epoch after that. Such a record changes
-    /// the epoch only if there is an ELR, so the epoch cannot be counted back across it.
-    pub(super) epochs_after_clear: Arc<foldhash::HashMap<(Uuid, i32), (RecordRef, i32)>>,
+    /// For each partition, the offset of its last ClearElrRecord and its epoch after that. Such a
+    /// record changes the epoch only if there is an ELR, so it cannot be counted back across one.
+    pub(super) epochs_after_clear: Arc<foldhash::HashMap<(Uuid, i32), (Offset, i32)>>,
     pub(super) skipped_records: Arc<Vec<SkippedRecord>>,
     pub(super) are_static_configs_reported: bool,
 }

@@ -266,7 +266,7 @@ impl Cluster {
         Ok((**broker).clone())
     }
 
-    fn put_broker(&mut self, broker: Broker) -> Change {
+    pub(in crate::image) fn put_broker(&mut self, broker: Broker) -> Change {
         let id = broker.id;
         let after = Arc::new(broker);
         let before = self.brokers.insert(id, after.clone());

@@ -358,10 +358,7 @@ impl<'a> Batch<'a> {
             in_snapshot: self.in_snapshot(),
             after: self.log.gap_ending_at(offset).map(|gap| gap.from),
             is_migrated: !self.in_snapshot() && self.log.is_migrated(record),
-            may_be_repeat: self
-                .log
-                .rewind()
-                .is_some_and(|it| it.possible_repeats.contains(&record.reference)),
+            may_be_repeat: self.log.may_be_repeat(record.reference),
         }
     }
 

@@ -2,18 +2,20 @@
 //!
 //! It differs from the log of a directory in two ways. Most NoOpRecords are left out, since a year
 //! has 63 million of them. And where no copy has the records, *inferred* ones lead from the state
-//! before the gap to the snapshot after it. They all have the offset and time of that snapshot.
+//! before the gap to the state after it. They all have the last offset of the gap. If the state
+//! after the gap is older than the next snapshot, they lead only to the part of it that is known.
 
 use super::loader::LogLoader;
 use crate::base::error::Result;
-use crate::base::ids::{Offset, Position, Timestamp};
+use crate::base::ids::{Offset, Position, Timestamp, Uuid};
 use crate::base::problem::Defects;
 use crate::log::batch::decompression_limits::DecompressionLimits;
 use crate::log::{
     Batch, BatchEntry, FileKind, FormerLog, Log, LogFile, LogOptions, Moment, OffsetRange,
     ScannedFile, ServerProperties,
 };
-use crate::source::Storage;
+use crate::source::{RecordRef, SourceBuffers, Storage};
+use foldhash::HashSet;
 use itertools::Itertools as _;
 use std::fmt::Debug;
 use std::path::Path;
@@ -44,15 +46,25 @@ pub struct MomentRange {
     pub to: Option<Moment>,
 }
 
-/// Offsets that no copy has, up to and including the last one of a snapshot.
+/// Offsets that no copy has. They end with a snapshot, or before the records that lead up to one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct BridgedGap {
     pub first_offset: Offset,
     pub last_offset: Offset,
     /// The time of the state before it.
     pub from: Timestamp,
-    /// The time of the snapshot.
+    /// The time of that snapshot, or of the first of those records.
     pub to: Timestamp,
+}
+
+/// The records between a gap and the next snapshot.
+#[derive(Clone, Debug)]
+pub(crate) struct Resumption {
+    /// That snapshot and those records by themselves, rewound. It shares the buffers of the joined
+    /// log, so the handles of its state are valid there too.
+    pub log: Arc<Log>,
+    /// The topics and ACLs that it knows only by ID, but that the state before the gap has.
+    pub known_ids: HashSet<Uuid>,
 }
 
 /// A batch on its way into a joined log.
@@ -92,6 +104,9 @@ pub(crate) struct JoinedParts {
     pub batches: Vec<JoinedBatch>,
     /// In log order.
     pub gaps: Vec<BridgedGap>,
+    /// In log order.
+    pub resumptions: Vec<Resumption>,
+    pub buffers: Arc<SourceBuffers>,
     pub defects: Defects,
     /// Whether the offsets only put snapshots in order, because these have lost their names.
     pub has_ordinal_offsets: bool,
@@ -107,6 +122,9 @@ pub(crate) struct JoinIndex {
     /// For each batch after the snapshot.
     sources: Vec<BatchSource>,
     gaps: Vec<BridgedGap>,
+    resumptions: Vec<Resumption>,
+    /// The offsets of the resumed records that may only repeat an earlier value.
+    possible_repeats: HashSet<Offset>,
     has_ordinal_offsets: bool,
     former: Option<FormerLog>,
     properties: Vec<DatedProperties>,
@@ -120,6 +138,8 @@ impl Log {
             snapshot,
             batches,
             gaps,
+            resumptions,
+            buffers,
             defects,
             has_ordinal_offsets,
             former,
@@ -129,6 +149,7 @@ impl Log {
         let mut log = LogLoader::new(&self.storage, &self.path, self.dir(), &self.options).log;
         log.side_files = self.side_files.clone();
         log.defects = defects;
+        log.buffers = buffers;
 
         let sources: Vec<_> = batches.iter().map(|batch| batch.source).collect();
         let snapshot_end = snapshot.as_ref().and_then(|file| file.kind.snapshot_end());
@@ -137,6 +158,8 @@ impl Log {
         log.join_index = Some(Arc::new(JoinIndex {
             sources,
             gaps,
+            possible_repeats: offsets_of_possible_repeats(&resumptions),
+            resumptions,
             has_ordinal_offsets,
             former,
             properties,
@@ -201,6 +224,11 @@ impl Log {
         self.options.usable_series().is_some_and(|series| series.extends(&self.path))
     }
 
+    /// Whether it is put together from the files of several copies.
+    pub(crate) fn is_joined(&self) -> bool {
+        self.join_index.is_some()
+    }
+
     /// The gaps that inferred records lead across, in log order.
     pub(crate) fn bridged_gaps(&self) -> &[BridgedGap] {
         self.join_index.as_ref().map_or(&[], |index| &index.gaps)
@@ -211,6 +239,31 @@ impl Log {
         let gaps = self.bridged_gaps();
         let index = gaps.binary_search_by_key(&offset, |gap| gap.last_offset).ok()?;
         gaps.get(index).copied()
+    }
+
+    /// The records after each gap that are older than the next snapshot, in log order.
+    pub(crate) fn resumptions(&self) -> &[Resumption] {
+        self.join_index.as_ref().map_or(&[], |index| &index.resumptions)
+    }
+
+    /// The rewound log that has the state at an offset between a gap and the next snapshot.
+    pub(crate) fn resumed_log_at(&self, offset: Offset) -> Option<&Self> {
+        let mut logs = self.resumptions().iter().map(|resumption| &*resumption.log);
+        logs.find(|log| log.rewind().is_some_and(|rewind| rewind.has_state_at(offset)))
+    }
+
+    /// The batch of a record that the state after a gap refers to.
+    #[cold]
+    pub(in crate::log) fn batch_in_resumed_logs(&self, record: RecordRef) -> Option<Batch<'_>> {
+        self.resumptions().iter().find_map(|resumption| resumption.log.batch_of_record(record))
+    }
+
+    /// Whether a record that follows a gap may only repeat a value from that gap or before it.
+    pub(super) fn may_repeat_value_from_gap(&self, record: RecordRef) -> bool {
+        let Some(index) = &self.join_index else { return false };
+        !index.possible_repeats.is_empty()
+            && self.record(record).is_some_and(|it| index.possible_repeats.contains(&it.offset))
+            && self.batch_of_record(record).is_some_and(|batch| !batch.in_snapshot())
     }
 
     /// The log that the cluster had before it was restored, wiped or repaired.
@@ -227,6 +280,17 @@ impl Log {
     pub(crate) fn has_ordinal_offsets(&self) -> bool {
         self.join_index.as_ref().is_some_and(|index| index.has_ordinal_offsets)
     }
+}
+
+/// The joined log has its own copy of those records, and so other handles for them.
+fn offsets_of_possible_repeats(resumptions: &[Resumption]) -> HashSet<Offset> {
+    let mut offsets = HashSet::default();
+    for Resumption { log, .. } in resumptions {
+        let Some(rewind) = log.rewind() else { continue };
+        let records = rewind.possible_repeats.iter().filter_map(|handle| log.record(*handle));
+        offsets.extend(records.map(|record| record.offset));
+    }
+    offsets
 }
 
 impl Batch<'_> {

@@ -21,6 +21,13 @@ pub(crate) struct Rewind {
     pub base: Box<dyn Any + Send + Sync>,
 }
 
+impl Rewind {
+    /// Whether the state at an offset is one of those that it reconstructs.
+    pub(crate) fn has_state_at(&self, offset: Offset) -> bool {
+        (self.first_offset..self.snapshot_end).contains(&offset.plus(1))
+    }
+}
+
 /// Two logs with equal keys have the same records under the same handles, up to their snapshot.
 #[derive(Debug, PartialEq)]
 pub(crate) struct RewindKey {
@@ -33,6 +40,26 @@ impl Log {
     /// Set if the replay begins before the snapshot.
     pub(crate) fn rewind(&self) -> Option<&Rewind> {
         self.rewind.as_deref()
+    }
+
+    /// The rewound logs that a replay passes through: this one, and those that follow a gap.
+    pub(crate) fn rewound_logs(&self) -> Vec<&Self> {
+        let mut logs = Vec::new();
+        if self.rewind.is_some() {
+            logs.push(self);
+        }
+        for resumption in self.resumptions() {
+            if self.is_within_cutoff(resumption.log.first_applied_offset.plus(-1)) {
+                logs.push(&resumption.log);
+            }
+        }
+        logs
+    }
+
+    /// Whether a record may only repeat a value that the files do not have.
+    pub(crate) fn may_be_repeat(&self, record: RecordRef) -> bool {
+        self.rewind().is_some_and(|rewind| rewind.possible_repeats.contains(&record))
+            || self.may_repeat_value_from_gap(record)
     }
 
     /// Moves the start of the replay back. What remains of the snapshot is older than the first

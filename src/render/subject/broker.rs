@@ -1,6 +1,5 @@
 //! The page of a broker: in what it differs from the others, and what stopping it would do.
 
-use super::history::add_unproven_start;
 use super::marks::shows_downtime;
 use super::{PageBuilder, Subject};
 use crate::base::lazy::get_or_init_parallel;
@@ -391,7 +390,12 @@ fn describe_share(count: u64, median: u64, max: u64) -> String {
 
 fn uptime_lane(broker: i32, history: &ClusterHistory) -> Lane {
     let mut lane = Lane::new("up");
-    add_unproven_start(&mut lane, history.ends_of_unknown_phases().remove(&broker), history);
+    lane.may_miss_outages = history.coverage.may_miss_outages;
+    for (id, start, end) in history.unknown_phases() {
+        if id == broker {
+            lane.add(LaneState::Unproven, start, end);
+        }
+    }
     for interval in &history.intervals {
         let state = match interval.kind {
             IntervalKind::Broker { state: BrokerPhase::Up, .. } => LaneState::Up,

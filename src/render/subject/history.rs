@@ -193,11 +193,11 @@ impl<'a> PageBuilder<'_, 'a> {
         // An unbroken lane would promise that no write was ever refused.
         if !writable.is_empty() || !history.coverage.may_miss_outages {
             add_period(&mut writable, created, None, &history);
-            add_unproven_start(&mut writable, history.coverage.unknown_health_until, &history);
+            add_unknown_health(&mut writable, &history);
             self.add_possible_refusals(&mut writable, object, &history);
         }
         add_period(&mut in_sync, created, None, &history);
-        add_unproven_start(&mut in_sync, history.coverage.unknown_health_until, &history);
+        add_unknown_health(&mut in_sync, &history);
         for interval in &history.intervals {
             match interval.kind {
                 IntervalKind::PartitionsOffline(_) => {
@@ -221,10 +221,10 @@ impl<'a> PageBuilder<'_, 'a> {
         history: &ClusterHistory,
     ) {
         let Some((index, topic)) = self.options.history.zip(object.topic()) else { return };
-        let Some(until) = index.unknown_min_isr_until(topic.name()) else { return };
+        let unknown = index.offsets_of_unknown_min_isr(topic.name());
         for interval in &history.intervals {
             if matches!(interval.kind, IntervalKind::UnderReplicated { .. })
-                && interval.start.offset < until
+                && unknown.iter().any(|offsets| offsets.contains(&interval.start.offset))
             {
                 lane.add(LaneState::Unproven, interval.start, interval.end);
             }
@@ -232,14 +232,10 @@ impl<'a> PageBuilder<'_, 'a> {
     }
 }
 
-/// Marks the time before the first record that shows the state of a lane's subject.
-pub(super) fn add_unproven_start(
-    lane: &mut Lane,
-    until: Option<PointInTime>,
-    history: &ClusterHistory,
-) {
-    if let Some(((first, _), until)) = history.replayed_range.zip(until) {
-        lane.add(LaneState::Unproven, first, until);
+/// Marks the time before the first record that shows the state of a lane's partitions.
+fn add_unknown_health(lane: &mut Lane, history: &ClusterHistory) {
+    for &(start, end) in &history.coverage.unknown_health {
+        lane.add(LaneState::Unproven, start, end);
     }
 }
 

@@ -33,10 +33,10 @@ pub(crate) struct EventHistory {
     pub(crate) has_ordinal_offsets: bool,
     /// Whether an unknown value before the oldest snapshot may hide an outage.
     pub(crate) may_miss_outages: bool,
-    /// Until when more partitions may have been offline or out of sync than the intervals show.
-    pub(crate) unknown_health_until: Option<PointInTime>,
-    /// By broker, until when it is unknown whether it was up.
-    pub(crate) ends_of_unknown_phases: BTreeMap<i32, PointInTime>,
+    /// When more partitions may have been offline or out of sync than the intervals show.
+    pub(crate) unknown_health: Vec<(PointInTime, PointInTime)>,
+    /// When it is unknown whether a broker was up, each period with its ID.
+    pub(crate) unknown_phases: Vec<(i32, PointInTime, PointInTime)>,
 }
 
 /// An event, one of its effects, or a fold. Texts are raw.
@@ -132,8 +132,8 @@ impl EventHistory {
             log_range: history.replayed_range,
             has_ordinal_offsets: history.coverage.has_ordinal_offsets,
             may_miss_outages: history.coverage.may_miss_outages,
-            unknown_health_until: history.coverage.unknown_health_until,
-            ends_of_unknown_phases: history.ends_of_unknown_phases(),
+            unknown_health: history.coverage.unknown_health.clone(),
+            unknown_phases: history.unknown_phases(),
         }
     }
 

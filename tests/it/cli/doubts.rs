@@ -215,7 +215,7 @@ fn directories_get_a_receipt_with_the_period_and_the_gaps_of_their_history() {
     for earlier in [KEPT, KEPT_HALF] {
         let receipt = &run_json(&["verify", earlier, AFTER_ROLL])["receipts"][0];
         let [gap] = items(&receipt["gaps"]) else { panic!("{receipt}") };
-        assert_eq!([&gap["firstOffset"], &gap["lastOffset"]], [1481, 1512]);
+        assert_eq!([&gap["firstOffset"], &gap["lastOffset"]], [1481, 1499]);
         assert_eq!(receipt["covered"][0]["start"]["offset"], 678);
         assert_eq!(receipt["copies"][0]["firstOffset"], 679);
     }

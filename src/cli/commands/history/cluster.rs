@@ -19,7 +19,7 @@ use crate::history::{
     TopicChange, describe_fold, is_mentioned_in_log, split_into_folds,
 };
 use crate::image::{Image, LiveUpdate, ReplayPass, State, TransactionEnd};
-use crate::log::{BaseSnapshot, Log, Moment};
+use crate::log::{BaseSnapshot, Log, Moment, Rewind};
 use crate::model::{Kind, Selector};
 use crate::render::formats::caveats::{Caveats, Damage};
 use crate::render::formats::rows::RowFormat;
@@ -85,7 +85,7 @@ pub(super) fn run(
         let mut page = gaps_page(&gaps);
         if !state_at_start.is_empty() && is_state_known_at_start(&log, bounds, &gaps) {
             page.blank_line();
-            let doubt = if log.rewind().is_some() { ", as far as it is known" } else { "" };
+            let doubt = if log.rewound_logs().is_empty() { "" } else { ", as far as it is known" };
             page.line(format!("At the start{doubt}"), Tone::Heading);
             page.rows(state_at_start);
         }
@@ -164,17 +164,21 @@ fn explain_empty_answer(
     }
 }
 
-/// The caveat of a period that begins before the oldest snapshot.
+/// The caveat of a period with records that no snapshot precedes.
 fn missed_outages(
     args: &HistoryArgs,
     history: &ClusterHistory,
     options: &HistoryOptions,
     log: &Log,
 ) -> Option<Caveat> {
-    let end_of_snapshot = log.rewind()?.snapshot_end.plus(-1);
-    if !history.coverage.may_miss_outages
-        || last_offset_before(log, options.bounds) >= end_of_snapshot
-    {
+    let before_period = last_offset_before(log, options.bounds);
+    let up_to_end = HistoryBounds { from: None, ..options.bounds };
+    let is_in_period = |rewind: &Rewind| {
+        before_period < rewind.snapshot_end.plus(-1)
+            && up_to_end.contains(rewind.first_offset, Some(rewind.first_time))
+    };
+    let mut rewinds = log.rewound_logs().into_iter().filter_map(Log::rewind);
+    if !history.coverage.may_miss_outages || !rewinds.any(is_in_period) {
         return None;
     }
 

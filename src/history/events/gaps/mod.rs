@@ -6,7 +6,9 @@ mod copies;
 use super::HistoryRecorder;
 use crate::base::ids::Timestamp;
 use crate::history::{Coverage, Elapsed, Interval, IntervalKind, PointInTime, Stretch};
+use crate::image::Image;
 use crate::log::Log;
+use crate::source::RecordRef;
 
 /// The stretches of `log`, if it may have more than one.
 pub(super) fn find_stretches(log: &Log) -> Vec<Stretch> {
@@ -17,6 +19,21 @@ pub(super) fn find_stretches(log: &Log) -> Vec<Stretch> {
 }
 
 impl HistoryRecorder {
+    /// Ends everything that is going on in `stale` with `record`, the last of a gap, and begins
+    /// again with `base`, as the history of the later copy alone does.
+    pub(super) fn resume_after_gap(&mut self, record: RecordRef, stale: &Image, base: &Image) {
+        self.flush_transitions();
+        let gap_end = self.log_point_of(record);
+        self.forget_nodes(gap_end);
+        for topic in stale.topics().iter() {
+            self.forget_partitions(record, topic);
+        }
+        self.end_all_refusals(record);
+
+        self.begin_stretch(PointInTime { offset: gap_end.offset.plus(1), ..gap_end });
+        base.announce(self);
+    }
+
     /// How long something lasted that began at `start`, and was over at `end` or still going on.
     pub(super) fn elapsed(
         &self,
@@ -36,7 +53,9 @@ impl HistoryRecorder {
         start: PointInTime,
         end: PointInTime,
     ) -> impl Iterator<Item = (PointInTime, PointInTime)> {
-        let first = self.stretches.partition_point(|it| it.end.offset < start.offset);
+        // A history begins after its snapshot, and so inside a gap that follows that at once.
+        let known = if start == self.history_start { start.offset.plus(-1) } else { start.offset };
+        let first = self.stretches.partition_point(|it| it.end.offset < known);
         let gaps = self.stretches[first..].windows(2).map(|pair| (pair[0].end, pair[1].start));
         gaps.take_while(move |(before, _)| before.offset < end.offset)
     }
@@ -52,11 +71,19 @@ impl HistoryRecorder {
         for interval in std::mem::take(&mut self.intervals) {
             if interval.kind == IntervalKind::ClusterStateUnknown {
                 parts.push(interval);
-            } else {
+            } else if !self.is_superseded_by_resumption(&interval) {
                 self.split_at_gaps(interval, &mut parts);
             }
         }
         self.intervals = parts;
+    }
+
+    /// Whether an inferred record began it, in a gap after which all intervals begin anew.
+    fn is_superseded_by_resumption(&self, interval: &Interval) -> bool {
+        let PointInTime { offset, .. } = interval.start;
+        interval.end.offset == offset
+            && self.log().gap_ending_at(offset).is_some()
+            && self.log().resumed_log_at(offset).is_some()
     }
 
     /// When the first gap between two points begins, if no snapshot shows the state after it.

@@ -12,7 +12,7 @@ use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Code, Defect};
 use crate::diff::{Action, ReplicaChange};
 use crate::history::EventSubject;
-use crate::history::{BrokerChange, BrokerPhase, ControllerChange};
+use crate::history::{BrokerChange, BrokerPhase, ControllerChange, PointInTime};
 use crate::image::{Change, FieldSet, Partition, PartlyKnown, RecordResolver, VoterSet};
 use crate::kafka::codes::{
     ConfigResourceType, NO_LEADER, NO_LEADER_CHANGE, ScramMechanism, fencing_change,
@@ -40,6 +40,8 @@ pub(super) struct UnseenPartitions {
     unknown_health_count: usize,
     /// The last record that ended such a doubt.
     last_revealing_record: Option<RecordRef>,
+    /// The periods of such doubts in the stretches before the current one.
+    earlier_periods_of_doubt: Vec<(PointInTime, PointInTime)>,
 }
 
 /// `None` until a record sets the field.
@@ -405,8 +407,7 @@ impl HistoryRecorder {
         }
 
         // Kafka also names the old leader, only to give it a new epoch.
-        let may_be_repeat = is_first_leader
-            && self.log().rewind().is_some_and(|it| it.possible_repeats.contains(&record_ref));
+        let may_be_repeat = is_first_leader && self.log().may_be_repeat(record_ref);
         let new_leader = after.leader.unwrap_or(UNKNOWN_LEADER);
         let old_leader = match (before.leader, cause) {
             (Some(leader), _) => leader,

@@ -1,6 +1,6 @@
 //! Events about objects that are only partly known, because they precede the oldest snapshot.
 
-use super::KnownFields;
+use super::{KnownFields, UnseenPartitions};
 use crate::base::ids::Uuid;
 use crate::history::events::HistoryRecorder;
 use crate::history::events::index::StepKind;
@@ -54,7 +54,28 @@ impl HistoryRecorder {
         unseen.last_revealing_record = Some(record);
     }
 
-    pub(in crate::history::events) fn unknown_health_until(&self) -> Option<PointInTime> {
+    /// When some partition may or may not have been online and in sync, oldest first.
+    pub(in crate::history::events) fn periods_of_unknown_health(
+        &self,
+    ) -> Vec<(PointInTime, PointInTime)> {
+        let mut periods = self.unseen_partitions.earlier_periods_of_doubt.clone();
+        if let Some(until) = self.unknown_health_until() {
+            periods.push((self.stretch_start, until));
+        }
+        periods
+    }
+
+    /// Takes what follows for the state at `start`, as it does where the history begins.
+    pub(in crate::history::events) fn begin_stretch(&mut self, start: PointInTime) {
+        self.unseen_partitions = UnseenPartitions {
+            earlier_periods_of_doubt: self.periods_of_unknown_health(),
+            ..UnseenPartitions::default()
+        };
+        self.stretch_start = start;
+        self.is_loading_initial_state = true;
+    }
+
+    fn unknown_health_until(&self) -> Option<PointInTime> {
         if self.lacks_earlier_records || self.unseen_partitions.unknown_health_count > 0 {
             return self.current_batch_end;
         }
@@ -112,7 +133,7 @@ impl HistoryRecorder {
         {
             self.index_step(topic, number, record, StepKind::CreatedOffline { event: None });
             self.mark_offline(topic, number, None);
-            self.record_offline_count(self.history_start);
+            self.record_offline_count(self.stretch_start);
         }
     }
 

@@ -13,7 +13,7 @@
 
 use crate::base::ids::Timestamp;
 use crate::base::text::BareTime;
-use crate::history::{BrokerPhase, Interval, IntervalKind, PointInTime};
+use crate::history::{BrokerPhase, Interval, IntervalKind};
 pub(super) use crate::render::time_axis::{LABEL_WIDTH, TimeWindow};
 use crate::tui::data::event_history::EventHistory;
 use crate::tui::theme;
@@ -83,8 +83,10 @@ pub(super) fn draw(
         raise_cells_to_at_least(&mut unknown, columns, LaneCell::Unknown);
     }
     let mut unknown_health = unknown.clone();
-    if let Some(columns) = columns_until(events.unknown_health_until, events, window) {
-        raise_cells_to_at_least(&mut unknown_health, &columns, LaneCell::Unknown);
+    for &(start, end) in &events.unknown_health {
+        if let Some(columns) = window.column_range(start, end) {
+            raise_cells_to_at_least(&mut unknown_health, &columns, LaneCell::Unknown);
+        }
     }
 
     // Each with the height from which it is shown.
@@ -161,16 +163,6 @@ pub(super) fn draw(
     }
 }
 
-/// The visible columns from the start of the log up to `end`.
-fn columns_until(
-    end: Option<PointInTime>,
-    events: &EventHistory,
-    window: TimeWindow,
-) -> Option<RangeInclusive<usize>> {
-    let (first, _) = events.log_range?;
-    window.column_range(first, end?)
-}
-
 /// Raises some columns to at least `value`.
 fn raise_cells_to_at_least<T: Copy + Ord>(
     cells: &mut [T],
@@ -222,9 +214,9 @@ fn broker_lanes(
         [] => String::new(),
     };
     let mut lanes: Vec<_> = groups.iter().map(|ids| (name(ids), unknown.to_vec())).collect();
-    for (id, end) in &events.ends_of_unknown_phases {
+    for (id, start, end) in &events.unknown_phases {
         if let Some((_, cells)) = lane_of.get(id).and_then(|lane| lanes.get_mut(*lane))
-            && let Some(columns) = columns_until(Some(*end), events, window)
+            && let Some(columns) = window.column_range(*start, *end)
         {
             raise_cells_to_at_least(cells, &columns, LaneCell::Unproven);
         }
