@@ -29,6 +29,11 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
 
+    // A state needs another copy's snapshot only if Kafka has cleaned the copy with its records.
+    if log.is_joined() {
+        return;
+    }
+
     // The snapshots of that time have been deleted since. Kafka cuts leader-epoch-checkpoint at the
     // oldest one that it keeps, even if the segment still begins at offset 0.
     let first_epoch = log.side_files().leader_epochs.as_ref().and_then(|file| file.entries.first());
