@@ -151,6 +151,17 @@ impl<'a> DerivedState<'a> {
         Some(get_or_init_parallel(lifetimes, || Lifetimes::read(self.state.image())))
     }
 
+    /// Does the replays that the fields of a kind would otherwise do when they first need them.
+    pub(crate) fn read_history_of(&self, kind: Kind) {
+        if kind != Kind::Partition {
+            self.lifetimes();
+        }
+        // A topic changes when it gets a partition.
+        if matches!(kind, Kind::Topic | Kind::Partition) {
+            self.fully_replayed_state();
+        }
+    }
+
     pub(crate) fn authorizer(&self) -> &Authorizer {
         self.authorizer.get_or_init(|| Authorizer::new(self.state.image(), self.server_properties))
     }

@@ -3,6 +3,7 @@
 use super::app::{Action, LoadingState, Mode, Model};
 use super::data::context::{LoadedState, Settings};
 use super::data::inputs::ReadOptions;
+use super::data::table_file::{TableFile, TableFormat};
 use super::event::Event;
 use super::frame;
 use super::task::{Executor, TaskProgress};
@@ -152,6 +153,22 @@ impl HeadlessApp {
             frames.push(self.press("").screen.backend().to_string());
         }
         frames
+    }
+
+    /// What `$` offers for the active view.
+    pub fn command_line(&self) -> Option<String> {
+        Some(self.model.browser.as_ref()?.command_line(&[]))
+    }
+
+    /// The rows of the active view as JSON lines, as `:w` saves them. None if it is no table.
+    pub fn saved_rows(&self) -> Option<String> {
+        let browser = self.model.browser.as_ref()?;
+        let write_rows = browser.active_view().rows_to_save()?;
+        let mut out = Vec::new();
+        let progress = TaskProgress::default();
+        write_rows(&browser.ctx, &mut TableFile::new(TableFormat::JsonLines, &mut out, &progress))
+            .ok()?;
+        String::from_utf8(out).ok()
     }
 
     /// How many states the moves in time have loaded.

@@ -106,6 +106,8 @@ pub struct Field {
     pub same_per_topic: bool,
     /// Whether all objects last set by the same snapshot have the same value.
     pub same_for_snapshot_objects: bool,
+    /// Whether its value may take a replay of the log from the oldest files.
+    pub(crate) needs_history: bool,
     /// Whether it follows from other fields of the object, which excludes it from diffs.
     is_derived_from_own_fields: bool,
     /// Whether it is a value of a config or quota, whose key then decides its unit. That is the
@@ -165,6 +167,7 @@ impl Field {
             is_identity: false,
             same_per_topic: false,
             same_for_snapshot_objects: false,
+            needs_history: false,
             is_derived_from_own_fields: false,
             has_unit_of_key: false,
             allowed_values: Vec::new,
@@ -265,6 +268,14 @@ impl Field {
         get: for<'a> fn(&Object<'a>, &DerivedState<'a>, &mut dyn ValueSink),
     ) -> Self {
         Self { getter: Getter::FromState(get), ..self }
+    }
+
+    /// Like [`Self::derive_from_state`], for a getter that asks when or how an object was set.
+    const fn derive_from_history(
+        self,
+        get: for<'a> fn(&Object<'a>, &DerivedState<'a>, &mut dyn ValueSink),
+    ) -> Self {
+        Self { needs_history: true, ..self.derive_from_state(get) }
     }
 
     /// All values that it can have, apart from null and `unknown (CODE)`. Empty if it is not an

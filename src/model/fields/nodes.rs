@@ -55,7 +55,7 @@ pub(super) static BROKER: &[Field] = &[
         .default_column()
         .derive(|o, to| to.put(broker(o).map(|b| BrokerPhase::of(b, o.records()).label()))),
     Field::time("since", "when it entered that state; null in JSON if only a snapshot shows it")
-        .derive_from_state(|o, d, to| to.put(d.broker_state_since(o))),
+        .derive_from_history(|o, d, to| to.put(d.broker_state_since(o))),
     Field::flag("fenced", "fenced: cannot lead partitions or serve clients")
         .read(|o, to| to.put(broker(o).map(|b| b.fenced))),
     Field::flag("inControlledShutdown", "controlled shutdown in progress")
@@ -101,7 +101,7 @@ pub(super) static BROKER: &[Field] = &[
         "registeredSince",
         "when it last registered; null in JSON if only a snapshot shows it",
     )
-    .derive_from_state(|o, d, to| {
+    .derive_from_history(|o, d, to| {
         to.put(d.time_of_record(o, |o| Some(o.broker()?.broker.registration)))
     }),
     Field::number("leads", "partitions", "partitions that it leads")

@@ -9,17 +9,21 @@ use crate::source::RecordRef;
 const CREATED: Field =
     Field::time("created", "since when it exists; null in JSON if the files do not show it")
         .same_for_snapshot_objects()
-        .derive_from_state(|o, d, to| put_time(d.lifetime(o).map(|it| it.created), o.id(), d, to));
+        .derive_from_history(|o, d, to| {
+            put_time(d.lifetime(o).map(|it| it.created), o.id(), d, to)
+        });
 
 const CHANGED: Field =
     Field::time("changed", "when it last changed; null in JSON if the files do not show it")
         .same_for_snapshot_objects()
-        .derive_from_state(|o, d, to| put_time(d.lifetime(o).map(|it| it.changed), o.id(), d, to));
+        .derive_from_history(|o, d, to| {
+            put_time(d.lifetime(o).map(|it| it.changed), o.id(), d, to)
+        });
 
 const CREATED_BEFORE: Field =
     Field::time("createdBefore", "if created is null, the first time it is known to exist")
         .same_for_snapshot_objects()
-        .derive_from_state(|o, d, to| {
+        .derive_from_history(|o, d, to| {
             let created = d.lifetime(o).map(|lifetime| lifetime.created);
             to.put(created.filter(|created| !created.is_exact).map(|created| created.time));
         });

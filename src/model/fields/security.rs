@@ -64,7 +64,7 @@ pub(super) static SCRAM: &[Field] = &[
         "how it was set: format (by the first run of kafka-storage.sh) or alter",
     )
     .default_column()
-    .derive_from_state(|o, d, to| {
+    .derive_from_history(|o, d, to| {
         let is_format =
             is_bootstrap_record(o).or_else(|| is_bootstrap_record(&d.replayed_object(o)?));
         to.put(is_format.map(|is_format| if is_format { "format" } else { "alter" }))

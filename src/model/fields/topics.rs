@@ -163,7 +163,7 @@ pub(super) static PARTITION: &[Field] = &[
         "when its leader last changed; null in JSON if only a snapshot shows it",
     )
     .same_for_snapshot_objects()
-    .derive_from_state(|o, d, to| {
+    .derive_from_history(|o, d, to| {
         to.put(d.time_of_record(o, |o| Some(o.partition()?.leader_record())))
     }),
     Field::number("replicaCount", "replicas", "how many replicas it has")

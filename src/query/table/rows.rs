@@ -70,11 +70,27 @@ impl<'a> Table<'a> {
         table
     }
 
+    /// The table of `list` and of the browser, for rows that will be tested with `filters`. It
+    /// replays the log when a field first needs that.
+    pub(crate) fn for_listing(
+        derived: DerivedState<'a>,
+        kind: Kind,
+        reveal_secrets: bool,
+        filters: &[Filter],
+    ) -> Self {
+        Self::from_derived(derived.with_full_replay(), kind, reveal_secrets)
+            .with_keys_named_by(filters)
+    }
+
+    /// Whether the rows that [`Self::for_listing`] gives for a kind depend on the filters.
+    pub(crate) fn depends_on_filters(kind: Kind) -> bool {
+        kind == Kind::EffectiveConfig
+    }
+
     /// The effective configs have rows only for keys that are set somewhere. This adds the other
     /// known keys that the filters name or match, which have their defaults.
-    #[must_use]
-    pub(crate) fn with_keys_named_by(mut self, filters: &[Filter]) -> Self {
-        if self.kind != Kind::EffectiveConfig {
+    fn with_keys_named_by(mut self, filters: &[Filter]) -> Self {
+        if !Self::depends_on_filters(self.kind) {
             return self;
         }
 

@@ -9,6 +9,7 @@
 mod broker;
 mod controller;
 mod history;
+mod lookup;
 mod marks;
 mod name;
 mod partition;
@@ -18,17 +19,18 @@ mod user;
 pub(crate) use broker::{LeaderBalance, StopPredictions, simulate_stop};
 pub(crate) use controller::is_controller_down;
 pub(crate) use history::{build_history_index, build_history_index_for, event_row};
+pub(crate) use lookup::{find_named_nodes, find_named_subject};
 pub(crate) use marks::{Mark, ProblemMarks};
 pub(crate) use name::Subject;
 
 use super::time_axis::{format_event_time, format_since, short_time};
 use super::{Link, Page, Row, RowValue, Tone, stopped_cluster_note};
-use crate::base::ids::Timestamp;
+use crate::base::ids::{Offset, Timestamp};
 use crate::base::problem::Severity;
 use crate::base::text::{HumanTime, Thousands};
 use crate::base::text::{capitalize, to_sentence};
 use crate::history::{BrokerChange, ClusterEventKind, HistoryIndex};
-use crate::image::rewind::reopen_at;
+use crate::image::rewind::{Key, removals_of_unknown, reopen_at};
 use crate::image::{Image, Needs, State};
 use crate::kafka::codes::SecurityProtocol;
 use crate::model::known::{Known, KnownImage, KnownState};
@@ -137,12 +139,7 @@ impl<'a> PageBuilder<'_, 'a> {
         let mut page = Page::default();
         page.line(format!("{what} {time}."), Tone::Warning);
 
-        let mut before = time.offset.plus(-1);
-        if time.after.is_some()
-            && let Some(gap) = self.image().longest_log().gap_ending_at(time.offset)
-        {
-            before = gap.first_offset.plus(-1);
-        }
+        let before = self.last_known_offset(time);
         let Ok(log) = reopen_at(self.image().log(), before) else {
             page.line("The state before that cannot be read.", Tone::Dim);
             return Some(page);
@@ -180,6 +177,26 @@ impl<'a> PageBuilder<'_, 'a> {
         };
         page.append(builder.build()?);
         Some(page)
+    }
+
+    /// The last offset before its removal at which the files have the state of the subject.
+    fn last_known_offset(&self, removal: EventTime) -> Offset {
+        let before = removal.offset.plus(-1);
+        if removal.after.is_none() && !self.image().log().is_in_series() {
+            return before;
+        }
+
+        // Between a gap and the next snapshot, nothing but the name of an older topic is known.
+        let log = self.image().longest_log();
+        let mut gap_end = removal.offset;
+        if let Some(resumed) = log.resumed_log_at(before)
+            && removals_of_unknown(resumed, Key::is_topic)
+                .iter()
+                .any(|it| it.offset == removal.offset)
+        {
+            gap_end = resumed.first_applied_offset().plus(-1);
+        }
+        log.gap_ending_at(gap_end).map_or(before, |gap| gap.first_offset.plus(-1))
     }
 
     /// How the subject last went, as the start of a sentence, and when.

@@ -6,7 +6,7 @@ use crate::base::caveat::CaveatCode;
 use crate::base::sort::sort_by_key;
 use crate::base::text::{HumanTime, Thousands, join_and};
 use crate::diff::format_setting_value;
-use crate::history::{ClusterEventKind, ClusterHistory};
+use crate::history::ClusterHistory;
 use crate::kafka::codes::{AclOperation, AclResourceType, ScramMechanism};
 use crate::model::access::{
     Hosts, MAX_NAMED_READERS, Period, Principal, Reason, Resources, Right, User,
@@ -35,8 +35,12 @@ impl PageBuilder<'_, '_> {
             page.line("No credential, ACL or quota is known for it.", None);
         } else if Principal::new(principal) != Principal::Everyone {
             let events = history.as_ref()?.expanded_events();
-            let last =
-                events.iter().rfind(|it| matches!(it.kind, ClusterEventKind::OtherObject(_)));
+            // Its history also has the ACLs for everyone, and the default quotas.
+            let last = events.iter().rfind(|event| {
+                event
+                    .object_update()
+                    .is_some_and(|update| update.subject.principal.as_deref() == Some(principal))
+            });
             let time = HumanTime(last?.end.time);
             let text = format!("Its last credential, ACL or quota was removed at {time}.");
             page.line(text, Tone::Warning);

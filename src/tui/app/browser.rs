@@ -5,9 +5,9 @@ use super::Focus;
 use super::following::LiveUpdates;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::shell_quote;
-use crate::model::{Id, Kind, Selector};
-use crate::query::tree::{Node, Secrets};
-use crate::render::subject::Subject;
+use crate::model::{Id, Kind};
+use crate::query::tree::{Node, Secrets, Tree};
+use crate::render::subject::{Subject, find_named_nodes};
 use crate::tui::data::context::Context;
 use crate::tui::data::diagnosis::DiagnosisSummary;
 use crate::tui::data::event_history::EventHistory;
@@ -21,7 +21,7 @@ use crate::tui::views::records::record_at;
 use crate::tui::views::table::TableView;
 use crate::tui::views::{
     Response, ScreenId, Selection, Target, View, access, broker_configs, diff, effective_configs,
-    outages, overview, problems, subject,
+    find_results, outages, overview, problems, subject,
 };
 use crate::tui::widgets::layout::{DetailPlacement, Layout, LayoutRequest, content_area};
 use ratatui::buffer::Buffer;
@@ -542,7 +542,16 @@ impl Browser {
         if let Some(subject) = Subject::parse(text) {
             return self.go(Target::Page(subject));
         }
-        match self.find_node(text) {
+
+        let mut nodes = find_nodes(&self.ctx.tree(), text);
+        if nodes.len() > 1 {
+            let name = text.to_owned();
+            self.push_view(find_results::open(text, false, move |tree| {
+                Ok(find_nodes(tree, &name))
+            }));
+            return None;
+        }
+        match nodes.pop() {
             Some(node) => self.go(Target::Node(self.ctx.prefer_by_name_node(node))),
             None if self.ctx.is_partly_known() || self.ctx.state.image().is_incomplete() => {
                 Some("it is not known to exist at this point in time".to_owned())
@@ -645,11 +654,7 @@ impl Browser {
 
     /// The node at a tree path, or that of an object's notation.
     pub(super) fn find_node(&self, object: &str) -> Option<Node> {
-        let path = match object.chars().next()? {
-            '/' => object.to_owned(),
-            _ => object.parse::<Selector>().ok()?.tree_paths(&self.ctx.state).into_iter().next()?,
-        };
-        self.ctx.tree().find(&path).into_iter().next()
+        find_nodes(&self.ctx.tree(), object).into_iter().next()
     }
 
     /// Handles the commands that work on any selected object. Returns a status message.
@@ -990,4 +995,9 @@ impl Browser {
 pub(crate) fn content_size(panel: Rect) -> (usize, usize) {
     let area = content_area(panel);
     (area.width.into(), area.height.into())
+}
+
+/// The nodes of an absolute path, or of the objects that a name stands for.
+fn find_nodes(tree: &Tree<'_>, text: &str) -> Vec<Node> {
+    if text.starts_with('/') { tree.find(text) } else { find_named_nodes(tree, text) }
 }

@@ -6,9 +6,9 @@ use super::save::SaveRequest;
 use super::tree_paths::{self, Completion};
 use crate::base::text::{capitalize, escape};
 use crate::history::parse_moment;
-use crate::model::Kind;
+use crate::model::{Kind, Selector};
 use crate::query::tree::Tree;
-use crate::render::subject::Subject;
+use crate::render::subject::find_named_subject;
 use crate::tui::data::time_travel::Destination;
 use crate::tui::keymap::Command;
 use crate::tui::views::subject::search::LineMeaning;
@@ -86,10 +86,10 @@ impl Browser {
             return None;
         }
 
-        if line.starts_with('/') || tree_paths::has_pattern(line) {
-            Some(LineMeaning::new("path", "open it", line.starts_with('/')))
-        } else if Subject::parse(line).is_some() {
+        if find_named_subject(line).is_some() {
             Some(LineMeaning::new("page", "open it", false))
+        } else if line.starts_with('/') || tree_paths::has_pattern(line) {
+            Some(LineMeaning::new("path", "open it", line.starts_with('/')))
         } else if Kind::from_table_name(line).is_some() {
             Some(LineMeaning::new("table", "list all of them", false))
         } else {
@@ -121,6 +121,9 @@ impl Browser {
             _ if line.starts_with('@') => return self.travel_to(line.trim_start_matches('@')),
             _ if is_moment_or_range(&with_range_dots(line)) => return self.travel_to(line),
             ("pwd", "") => Some(escape(&tree.path(&base)).into_owned()),
+            ("cat", name) if find_named_subject(name).is_some() => {
+                self.go(Target::PathOrSelector(name.to_owned()))
+            }
             ("cd" | "ls" | "cat" | "find", _) => return self.run_path_command(name, argument),
             ("open", "") => {
                 return PromptOutcome::Failed("open needs a directory, file or archive".to_owned());
@@ -155,15 +158,17 @@ impl Browser {
                 );
             }
             ("list", kind) => match Kind::from_table_name(kind) {
-                Some(kind) => return self.open_view(TableView::open(kind)),
+                Some(kind) => self.open_table(kind),
                 None => {
                     return PromptOutcome::Failed(
                         "list needs a kind and no options; / filters the table".to_owned(),
                     );
                 }
             },
+            _ if find_named_subject(line).is_some() => {
+                self.go(Target::PathOrSelector(line.to_owned()))
+            }
             _ if tree_paths::has_pattern(line) => return self.run_path_command("ls", line),
-            _ if Subject::parse(line).is_some() => self.go(Target::PathOrSelector(line.to_owned())),
             _ => {
                 match (
                     ScreenId::from_unique_prefix(line),
@@ -171,10 +176,14 @@ impl Browser {
                     tree_paths::find(&tree, &base, line),
                 ) {
                     (Some(id), ..) => self.go(Target::Screen(id)),
-                    (_, Some(kind), _) => return self.open_view(TableView::open(kind)),
+                    (_, Some(kind), _) => self.open_table(kind),
                     (.., Ok(nodes)) => self.go(Target::Node(nodes[0].clone())),
                     (.., Err(reason)) if line.contains('/') => {
                         return PromptOutcome::Failed(escape(&reason).into_owned());
+                    }
+                    // The log is searched only for plain names, so it may still have this one.
+                    _ if line.contains(':') && line.parse::<Selector>().is_ok() => {
+                        self.go(Target::PathOrSelector(line.to_owned()))
                     }
                     _ => {
                         return PromptOutcome::Failed(
@@ -185,6 +194,16 @@ impl Browser {
             }
         };
         PromptOutcome::Done(message)
+    }
+
+    /// Returns a status message.
+    fn open_table(&mut self, kind: Kind) -> Option<String> {
+        // `list problems` has those of the diagnosis, and the state only those of its files.
+        if kind == Kind::Problem {
+            return self.go(Target::Problems);
+        }
+        self.push_view(TableView::open(kind));
+        None
     }
 
     fn open_partitions(&mut self, adjective: &str, condition: &str) -> PromptOutcome {
@@ -211,10 +230,15 @@ impl Browser {
             let title = format!("{command} {path}");
             let path = path.to_owned();
             let hint = |reason| reason + "; to search by name, type only the name after `:`";
-            let find = move |tree: &Tree<'_>| tree_paths::find(tree, &base, &path).map_err(hint);
+            let find = move |tree: &Tree<'_>| {
+                tree_paths::find_path_or_name(tree, &base, &path).map_err(hint)
+            };
             return self.open_view(find_results::open(&title, command == "find", find));
         }
-        let node = match tree_paths::find(&self.ctx.tree(), &base, path) {
+        let node = match tree_paths::find_path_or_name(&self.ctx.tree(), &base, path) {
+            Ok(nodes) if nodes.len() > 1 => {
+                return PromptOutcome::Done(self.go(Target::PathOrSelector(path.to_owned())));
+            }
             Ok(mut nodes) => nodes.swap_remove(0),
             Err(reason) => return PromptOutcome::Failed(escape(&reason).into_owned()),
         };

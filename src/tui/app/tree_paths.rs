@@ -2,6 +2,7 @@
 
 use crate::base::text::{Thousands, escape, truncate_end};
 use crate::query::tree::{Component, GlobPattern, Node, Tree, quote, split, split_partial_path};
+use crate::render::subject::find_named_nodes;
 
 /// How many names Tab lists.
 const MAX_LISTED_COMPLETIONS: usize = 20;
@@ -19,6 +20,18 @@ pub(crate) fn find(tree: &Tree<'_>, from: &Node, path: &str) -> Result<Vec<Node>
     let found =
         [&absolute, path].into_iter().map(|path| tree.find(path)).find(|nodes| !nodes.is_empty());
     found.ok_or_else(|| describe_missing(tree, &absolute))
+}
+
+/// Like [`find`], but takes a text that is no path for the name of an object, as `cat` does.
+pub(crate) fn find_path_or_name(
+    tree: &Tree<'_>,
+    from: &Node,
+    text: &str,
+) -> Result<Vec<Node>, String> {
+    find(tree, from, text).or_else(|reason| {
+        let nodes = find_named_nodes(tree, text);
+        if nodes.is_empty() { Err(reason) } else { Ok(nodes) }
+    })
 }
 
 pub(crate) fn has_pattern(path: &str) -> bool {

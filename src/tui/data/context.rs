@@ -14,8 +14,8 @@ use crate::history::HistoryIndex;
 use crate::image::{Needs, Partition, State, TimelinePoint, Topic};
 use crate::model::known::KnownImage;
 use crate::model::nodes::NodeHistory;
-use crate::model::{DerivedState, Id, Kind};
-use crate::query::table::Table;
+use crate::model::{DerivedState, Id, Kind, state_with_elections};
+use crate::query::table::{Filter, Table};
 use crate::query::tree::{Annotation, Node, Secrets, StatusMark, Tree};
 use crate::render::subject::{Mark, ProblemMarks, Subject, build_history_index};
 use crate::tui::task::{Executor, Task, TaskProgress, Uncancelable};
@@ -392,9 +392,12 @@ impl Context {
         self.with_derived_state(progress, |derived| derived.node_history())
     }
 
-    /// Builds and caches the table of a kind. Slow, so call it from a task.
-    pub(crate) fn table(&self, kind: Kind) -> Arc<OwnedTable> {
-        let build = || Arc::new(OwnedTable::build(self, kind));
+    /// The table that `list` would test with these filters. Slow, so call it from a task.
+    pub(crate) fn table(&self, kind: Kind, filters: &[Filter]) -> Arc<OwnedTable> {
+        let build = || Arc::new(OwnedTable::build(self, kind, filters));
+        if Table::depends_on_filters(kind) {
+            return build();
+        }
         self.tables[kind as usize].get_or_init(build).clone()
     }
 }
@@ -436,23 +439,18 @@ self_cell::self_cell!(
 );
 
 impl OwnedTable {
-    /// Whether the usual columns of a kind have times that only a replay of the log gives.
-    pub(crate) fn needs_replay(kind: Kind) -> bool {
-        matches!(kind, Kind::Acl | Kind::Scram)
-    }
-
-    fn build(ctx: &Context, kind: Kind) -> Self {
-        let owned = Self::new((ctx.state.clone(), ctx.input.clone()), |(state, input)| {
-            let mut derived = DerivedState::with_server_properties(state, &input.server_properties);
-            if Self::needs_replay(kind) {
-                derived = derived.with_full_replay();
-            }
-            Table::from_derived(derived, kind, ctx.secrets == Secrets::Revealed)
+    fn build(ctx: &Context, kind: Kind, filters: &[Filter]) -> Self {
+        let state =
+            state_with_elections(&ctx.state, kind).map_or_else(|| ctx.state.clone(), Arc::new);
+        let owned = Self::new((state, ctx.input.clone()), |(state, input)| {
+            let derived = DerivedState::with_server_properties(state, &input.server_properties);
+            Table::for_listing(derived, kind, ctx.secrets == Secrets::Revealed, filters)
         });
-        // Warm the shared caches here, off the UI thread.
+
+        // Warm the shared caches here, off the UI thread. The history waits until it is asked for.
         owned.with_dependent(|_, table| {
             if let Some(object) = table.cursor().seek(0) {
-                for field in kind.fields() {
+                for field in kind.fields().filter(|field| !field.needs_history) {
                     table.comparable_value(field, object);
                 }
             }

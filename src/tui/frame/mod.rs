@@ -206,7 +206,7 @@ fn draw_panel(view: &dyn View, border: &Border<'_>, browser: &Browser, canvas: C
     let content = content_area(area);
     let list = view.list_cursor();
     let is_filtered = view.filter().is_some_and(|filter| !filter.is_empty());
-    if is_filtered && view.is_loaded() && list.len() == 0 {
+    if is_filtered && view.is_loaded() && list.len() == 0 && !view.may_lack_rows() {
         let message = if browser.has_other_panels() {
             "No match. Tab searches the next list, and the : prompt finds any object."
         } else {

@@ -249,7 +249,7 @@ pub(crate) enum Target {
     Problem(usize),
     /// The view in which a node is best seen.
     Node(Node),
-    /// The same by its path or its notation (`broker:2`); it may not exist in this state.
+    /// What `cat` shows for a path or a name (`broker:2`); it may not exist in this state.
     PathOrSelector(String),
     NodeInTree(Node),
     /// The rows that meet a condition, as `--where` takes it. The title is raw.
@@ -355,6 +355,11 @@ pub(super) trait View {
     /// The equivalent command, without PATH.
     fn command_line(&self, _ctx: &Context) -> Vec<String> {
         Vec::new()
+    }
+
+    /// Whether unknown values may keep rows out of it, so that no match is no answer.
+    fn may_lack_rows(&self) -> bool {
+        false
     }
 
     /// Whether [`Self::command_line`] selects only the rows that the filter leaves.

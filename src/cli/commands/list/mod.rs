@@ -143,10 +143,8 @@ fn list_table(
     let with_elections = state_with_elections(&state, kind);
     let derived =
         DerivedState::with_server_properties(with_elections.as_ref().unwrap_or(&state), &files)
-            .with_replicas(&replicas)
-            .with_full_replay();
-    let table =
-        Table::from_derived(derived, kind, ctx.flags.reveal).with_keys_named_by(&request.filters);
+            .with_replicas(&replicas);
+    let table = Table::for_listing(derived, kind, ctx.flags.reveal, &request.filters);
     let rows = select_rows(&table, &name.selector, &request.filters);
     let row_count = rows.len();
 
@@ -269,8 +267,7 @@ fn list_config_files(
 
     let state = State::read(Arc::new(Log::empty()?));
     let derived = DerivedState::with_server_properties(&state, files);
-    let table =
-        Table::from_derived(derived, kind, ctx.flags.reveal).with_keys_named_by(&request.filters);
+    let table = Table::for_listing(derived, kind, ctx.flags.reveal, &request.filters);
     let rows = select_rows(&table, &name.selector, &request.filters);
     if rows.is_empty() && request.filters.is_empty() {
         ctx.queue_note(format!("no {} in these files", kind.plural()));

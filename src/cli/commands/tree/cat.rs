@@ -4,7 +4,7 @@ use super::entries::{
     EntryArgs, Lookup, Shortfall, TreeEntryJson, TreeResult, WorkingDir, begin_tree_entry_rows,
     listing_note,
 };
-use crate::base::text::{GlobPattern, escape};
+use crate::base::text::escape;
 use crate::cli::commands::check::premises::assess_cluster;
 use crate::cli::context::Context;
 use crate::cli::output::console::{Console, Tone};
@@ -16,7 +16,7 @@ use crate::query::tree::{Node, Secrets, Tree};
 use crate::render::formats::rows::RowFormat;
 use crate::render::subject::{
     PageOptions, ProblemMarks, StopPredictions, Subject, SubjectPage, build_history_index_for,
-    subject_page,
+    find_named_subject, subject_page,
 };
 use crate::render::{describe_last_record, fields_page};
 use clap::{Args, ValueEnum};
@@ -216,15 +216,14 @@ fn show_text<'a>(
 /// The subject that an argument names. `None` for a path or a pattern, and for a name that cannot
 /// have a page, which takes a replay and a diagnosis to build.
 fn named_subject(argument: &str, lookup: &Lookup) -> Option<Subject> {
-    let is_pattern = argument != "User:*" && GlobPattern::new(argument).is_some();
-    if is_pattern || argument.starts_with('/') {
+    if argument.starts_with('/') {
         return None;
     }
 
     match &lookup.missing_object {
         Some(resolved) if resolved.is_mistake() => None,
-        Some(resolved) => Subject::parse(&resolved.name.text),
-        None => Subject::parse(argument),
+        Some(resolved) => find_named_subject(&resolved.name.text),
+        None => find_named_subject(argument),
     }
 }
 

@@ -6,10 +6,11 @@ use crate::cli::args::at_flag::AtArg;
 use crate::cli::exit_status::Failure;
 use crate::cli::output::console::{Console, Tone};
 use crate::history::{ObjectName, Presence, ResolvedName};
-use crate::model::{Doubt, Fields, Id, Kind, RecordSubject, Selector};
+use crate::model::{Doubt, Fields, Id, Kind, Selector};
 use crate::query::tree::{Annotation, Node, StatusMark, Tree, push_component};
 use crate::render::formats::caveats::{Caveats, Envelope};
 use crate::render::formats::rows::{RowFormat, RowWriter};
+use crate::render::subject::find_named_nodes;
 use serde::Serialize;
 use std::borrow::Cow;
 use std::io::{self, Write};
@@ -201,13 +202,8 @@ impl<'a> WorkingDir<'a> {
         let path = self.absolute_path(argument);
         let mut nodes = self.tree.find(&path);
         let is_path = !nodes.is_empty();
-        let name = argument.parse::<ObjectName>().ok();
-        for reading in name.iter().flat_map(ObjectName::readings) {
-            if nodes.is_empty() {
-                let paths = reading.selector.tree_paths(self.tree.state());
-                nodes = paths.iter().flat_map(|path| self.tree.find(path)).collect();
-                nodes.extend(self.unknown_nodes(&reading.selector, &nodes));
-            }
+        if !is_path {
+            nodes = find_named_nodes(&self.tree, argument);
         }
         if !nodes.is_empty() {
             return Lookup { nodes, is_path, missing_object: None };
@@ -218,7 +214,7 @@ impl<'a> WorkingDir<'a> {
             Selector::Path(_) | Selector::Kind(_) => false,
             _ => !name.is_bare_word() || (self.path == "/" && !argument.contains('/')),
         };
-        let missing_object = match name.filter(is_object) {
+        let missing_object = match argument.parse().ok().filter(is_object) {
             Some(name) => Some(name.resolve(image)),
             // A misspelled path gets a path as its suggestion.
             None => object_in_path(&path).map(|name| name.resolve(image)).filter(|resolved| {
@@ -226,15 +222,6 @@ impl<'a> WorkingDir<'a> {
             }),
         };
         Lookup { nodes, is_path, missing_object }
-    }
-
-    /// The objects that a selector names and of which only the ID is known, apart from `found`.
-    fn unknown_nodes(&self, selector: &Selector, found: &[Node]) -> Vec<Node> {
-        let Some(unknowns) = self.tree.state().image().unknowns() else { return Vec::new() };
-        let kinds = Kind::ALL.into_iter().filter(|kind| selector.targets_directly(*kind));
-        let ids = kinds.flat_map(|kind| unknowns.ids(kind));
-        let named = ids.filter(|id| selector.owns(&RecordSubject::of(id.clone())));
-        named.map(|id| self.tree.node_for_object(id)).filter(|node| !found.contains(node)).collect()
     }
 
     /// Set if an argument may have matched other nodes than those that were found.

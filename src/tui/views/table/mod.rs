@@ -26,6 +26,8 @@ use crate::tui::widgets::text_filter::Matcher;
 use filter::FilterInput;
 use rows::QueryResult;
 
+const READING_HISTORY: &str = "reading the history of the log …";
+
 /// The part of a table that was drilled into.
 #[derive(Clone, Debug)]
 pub(crate) struct DrillDownScope {
@@ -60,6 +62,8 @@ pub(crate) struct TableView {
     last_unfiltered_count: usize,
     result: Option<QueryResult>,
     needs_query: bool,
+    /// Whether the next result waits for a replay of the log. The last one is not shown meanwhile.
+    is_reading_history: bool,
     /// Whether the rows were ordered without knowing their problems.
     lacks_marks: bool,
     task: Option<Task<QueryResult>>,
@@ -111,6 +115,7 @@ impl TableView {
             last_unfiltered_count: 0,
             result: None,
             needs_query: true,
+            is_reading_history: false,
             lacks_marks: false,
             task: None,
             list: ListCursor::with_header(1),
@@ -179,6 +184,9 @@ impl TableView {
 
     /// The cells of the rows on the screen.
     fn build_visible_rows(&mut self, ctx: &Context, height: usize) {
+        if self.is_reading_history {
+            return self.visible_rows.clear();
+        }
         let Some(result) = &self.result else { return };
         let tree = ctx.tree();
         let image = ctx.state.image();
@@ -269,6 +277,9 @@ impl View for TableView {
     }
 
     fn summary(&self, _: &Context) -> Option<TitleSummary> {
+        if self.is_reading_history {
+            return None;
+        }
         let result = self.result.as_ref()?;
         let shown = if result.may_lack_rows {
             TitleSummary::AtLeast(self.len())
@@ -320,7 +331,7 @@ impl View for TableView {
             Command::ToggleShowAll => {
                 self.shows_all_fields = !self.shows_all_fields;
                 self.set_columns();
-                self.needs_query |= self.filter_input.is_text();
+                self.needs_query = true;
             }
             _ => {
                 self.list.try_handle_movement(command, height);
@@ -353,14 +364,20 @@ impl View for TableView {
     }
 
     fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
-        match (self.visible_rows.is_empty(), &self.result) {
-            (false, _) => self.grid.draw(&self.visible_rows, &self.list, canvas),
-            (true, Some(result)) if result.may_lack_rows => {
-                Grid::draw_empty("none that is known", canvas)
-            }
-            (true, Some(_)) => Grid::draw_empty(ctx.empty_message("none"), canvas),
-            (true, None) => Grid::draw_empty("reading …", canvas),
+        if !self.visible_rows.is_empty() {
+            return self.grid.draw(&self.visible_rows, &self.list, canvas);
         }
+
+        let message = if self.is_reading_history {
+            READING_HISTORY
+        } else if !self.is_loaded() {
+            "reading …"
+        } else if self.may_lack_rows() {
+            "none that is known"
+        } else {
+            ctx.empty_message("none")
+        };
+        Grid::draw_empty(message, canvas);
     }
 
     fn list_cursor(&self) -> &ListCursor {
@@ -389,6 +406,10 @@ impl View for TableView {
 
     fn is_loaded(&self) -> bool {
         self.result.is_some() && self.task.is_none()
+    }
+
+    fn may_lack_rows(&self) -> bool {
+        self.result.as_ref().is_some_and(|result| result.may_lack_rows)
     }
 
     fn click(&mut self, (column, line): (usize, usize), double: bool, ctx: &Context) -> Response {
@@ -439,6 +460,7 @@ impl View for TableView {
             return error.to_owned();
         }
         match (&self.task, self.filter_input.is_active()) {
+            (Some(_), _) if self.is_reading_history => READING_HISTORY.to_owned(),
             (Some(task), _) => format!("{}%", task.percent()),
             (None, false) => filter::hint(self.kind).to_owned(),
             (None, true)

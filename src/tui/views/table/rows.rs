@@ -27,6 +27,8 @@ pub(super) struct QueryResult {
     pub(super) unfiltered_count: usize,
     /// Whether unknown values may keep rows out of it.
     pub(super) may_lack_rows: bool,
+    /// Whether the log has been replayed for its table, so that no cell has to wait for that.
+    has_history: bool,
 }
 
 impl QueryResult {
@@ -104,12 +106,22 @@ impl TableView {
             filters.push(filter);
         }
 
+        let scope_count = filters.len();
+        filters.extend(typed);
+
+        let needs_history = self.needs_history(&filters);
+        let had_history = self.result.as_ref().is_some_and(|result| result.has_history);
+        self.is_reading_history = needs_history && !had_history;
+
         self.task = ctx.spawn(move |ctx, progress| {
-            let owned_table = if OwnedTable::needs_replay(kind) {
-                ctx.with_derived_state(progress, |_| ctx.table(kind))?
-            } else {
-                ctx.table(kind)
-            };
+            let owned_table = ctx.table(kind, &filters);
+            if needs_history {
+                // This waits for other replays, and starts none for a query that was canceled.
+                ctx.with_derived_state(progress, |_| {
+                    owned_table.with_dependent(|_, table| table.derived().read_history_of(kind));
+                })?;
+            }
+
             let advance = |done| progress.advance(done);
             owned_table.with_dependent(|_, table| {
                 let mut range = topic.map_or(table.rows(), |topic| table.topic_rows(topic));
@@ -122,12 +134,12 @@ impl TableView {
                     progress.set_total(range.len());
                     select(table, range.clone(), filters, &advance)
                 };
+                let of_scope = &filters[..scope_count];
                 let mut matching_rows =
-                    if filters.is_empty() { None } else { Some(run(&filters)?) };
+                    if of_scope.is_empty() { None } else { Some(run(of_scope)?) };
                 let unfiltered_count = matching_rows.as_ref().map_or(range.len(), Vec::len);
                 let mut found = None;
-                if let Some(typed) = typed {
-                    filters.push(typed);
+                if filters.len() > scope_count {
                     found = Some(run(&filters)?);
                 }
                 if let Some(matcher) = &cell_matcher
@@ -161,9 +173,20 @@ impl TableView {
                     matching_rows,
                     unfiltered_count,
                     may_lack_rows,
+                    has_history: needs_history,
                 })
             })
         });
+    }
+
+    /// Whether a column that is shown, tested or sorted by takes a replay of the log.
+    fn needs_history(&self, filters: &[Filter]) -> bool {
+        let sort_field = self.sort_field_and_descending.map(|(field, _)| field);
+        self.kind.fields().filter(|field| field.needs_history).any(|field| {
+            self.column_fields.contains(&field)
+                || sort_field == Some(field)
+                || filters.iter().any(|filter| filter.uses(field))
+        })
     }
 
     /// Shows a result, and stays at the selected row if that is still there.
@@ -181,6 +204,7 @@ impl TableView {
         let found = row.and_then(|row| result.line_of_row(row));
         self.last_unfiltered_count = result.unfiltered_count;
         self.result = Some(result);
+        self.is_reading_history = false;
         // A long name that the filter has removed must not keep the room of the other columns.
         self.grid.reset_widths();
         self.list.resize(self.len(), 0);

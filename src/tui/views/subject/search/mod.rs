@@ -294,6 +294,12 @@ fn suggest(
     }
 
     results.sort_by_key(|result| !result.is_exact);
+    if is_only_name
+        && results.first().is_none_or(|best| !best.is_exact)
+        && let Some(named) = Suggestion::for_object_name(text, logged, ctx)
+    {
+        results.insert(0, named);
+    }
 
     // A near match must not pass for a topic whose name is not in these files.
     let may_be_topic = is_only_name && results.len() == matches.len() && is_legal_topic_name(text);

@@ -229,6 +229,17 @@ pub(super) struct LoggedNames {
 }
 
 impl LoggedNames {
+    /// Whether a topic with this name or ID was deleted.
+    pub(super) fn has_removed_topic(&self, name_or_id: &str) -> bool {
+        self.changes.iter().any(|(name, changes)| {
+            let is_topic = matches!(
+                name.meaning,
+                Meaning::Object(Id::Topic(_)) | Meaning::Uuid { object: Id::Topic(_), .. }
+            );
+            is_topic && name.text == name_or_id && !changes.removals.is_empty()
+        })
+    }
+
     /// Replays the oldest files, without their partitions. None if canceled.
     pub(super) fn read(ctx: &Context, progress: &TaskProgress) -> Option<Self> {
         let state_log = ctx.state.image().log();

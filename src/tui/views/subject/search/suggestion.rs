@@ -1,14 +1,14 @@
 //! Says in words what a match is, and where it leads.
 
 use super::matching::{Fit, Match};
-use super::names::{Absence, Meaning, Name};
+use super::names::{Absence, LoggedNames, Meaning, Name};
 use crate::base::ids::Offset;
 use crate::base::text::{Thousands, counted, humanize_config_value};
 use crate::image::{Image, Topic};
 use crate::model::{Id, Kind, KnownSubjects};
 use crate::query::table::quote_value;
 use crate::render::records::{record_type_label, with_record};
-use crate::render::subject::Subject;
+use crate::render::subject::{Subject, find_named_nodes};
 use crate::render::time_axis::short_event_time;
 use crate::tui::data::context::Context;
 use crate::tui::views::overview::describe_broker_state;
@@ -57,6 +57,31 @@ impl Suggestion {
             target: Some(target),
             is_exact,
         }
+    }
+
+    /// What `cat` would show for a text such as `config:TOPIC:orders`, which is not the plain name
+    /// of anything.
+    pub(super) fn for_object_name(text: &str, logged: &LoggedNames, ctx: &Context) -> Option<Self> {
+        let nodes = find_named_nodes(&ctx.tree(), text);
+        let Some(first) = nodes.first() else { return Self::for_former_partition(text, logged) };
+
+        let noun = first.object_id().map_or("path", |id| id.kind().name());
+        let about = match nodes.len() {
+            1 => "open it".to_owned(),
+            count => format!("list all {}", Thousands(count as u64)),
+        };
+        let target = Target::PathOrSelector(text.to_owned());
+        Some(Self { is_exact: true, ..Self::new(noun, text, &about, target) })
+    }
+
+    /// The log is searched only for the names of topics, and not for those of their partitions.
+    fn for_former_partition(text: &str, logged: &LoggedNames) -> Option<Self> {
+        let subject = Subject::parse(&format!("partition:{text}"))?;
+        let Subject::Partition(topic, _) = &subject else { return None };
+        if !logged.has_removed_topic(topic) {
+            return None;
+        }
+        Some(Self::new("partition", text, "its topic was deleted", Target::Page(subject)))
     }
 
     /// The record at an offset, or the next one.
