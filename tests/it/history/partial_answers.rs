@@ -155,3 +155,13 @@ fn each_field_of_a_user_is_true_or_unknown() {
         assert!(known_count > 0);
     }
 }
+
+#[test]
+fn a_user_that_may_have_been_created_later_is_in_doubt_in_any_column() {
+    let new_user = Cleaned::ending_with(scram("new", 1, 1, 8192));
+    assert_eq!(kraftlens(new_user.args("list users --columns principal")).status, 1);
+
+    // Its other credential shows that this user existed.
+    let old_user = Cleaned::ending_with(scram("weak", 2, 1, 8192));
+    assert_eq!(kraftlens(old_user.args("list users --columns principal")).status, 0);
+}

@@ -9,8 +9,9 @@ use crate::diagnosis::rule_runner::{AuditOptions, audit, skipped_rules};
 use crate::history::ObjectName;
 use crate::image::State;
 use crate::log::{Log, ServerProperties};
+use crate::model::access::Principal;
 use crate::model::effective_configs::MAIN_TOPIC_KEYS;
-use crate::model::{DerivedState, Doubt, Kind, Replica, Selector};
+use crate::model::{DerivedState, Doubt, Id, Kind, Replica, Selector};
 use crate::query::table::{Filter, RowIndex, Table};
 use crate::render::formats::caveats::Caveats;
 use crate::render::formats::rows::RowFormat;
@@ -172,10 +173,22 @@ fn doubt_about_past(
     let has_unknown_value = rows.iter().any(|row| {
         cursor.seek(*row).is_some_and(|object| {
             unknowns.object(object.id()).is_some()
+                || is_possibly_later_user(object.id(), table.derived())
                 || !object.unknown_fields(fields.iter().copied(), table.derived()).is_empty()
         })
     });
     has_unknown_value.then_some(Doubt::Values)
+}
+
+/// Whether a user is listed only for a credential or quota that may have been created later.
+fn is_possibly_later_user(id: &Id, derived: &DerivedState<'_>) -> bool {
+    let Id::User(principal) = id else { return false };
+    let Some(user) = derived.users().get(principal) else { return false };
+    let has_unknowns = !user.unknown_mechanisms.is_empty() || !user.unknown_quotas.is_empty();
+    has_unknowns
+        && user.logins.is_empty()
+        && user.quotas.is_empty()
+        && derived.authorizer().acls.with_principal(&Principal::new(principal)).next().is_none()
 }
 
 /// Names the brokers whose unknown static configs a column depends on.
