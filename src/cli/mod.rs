@@ -119,10 +119,11 @@ fn parse_arguments(
 
 fn run(
     program: &mut clap::Command,
-    args: Vec<OsString>,
+    mut args: Vec<OsString>,
     console: &mut Console<'_>,
     exits_after_command: bool,
 ) -> u8 {
+    let taken_paths = args::operands::take_more_paths(program, &mut args);
     let tokens: Vec<String> = args.iter().skip(1).map(|arg| arg.to_string_lossy().into()).collect();
     let name = tokens
         .iter()
@@ -165,7 +166,7 @@ fn run(
     let sides = tokens.splitn(2, |token| token == name);
     let are_properties_split = sides.filter(|side| side.iter().any(is_properties_flag)).count() > 1;
 
-    let resolved = cli.resolve_options(&matches, &mut ctx);
+    let resolved = cli.resolve_options(&matches, taken_paths, &mut ctx);
     let has_finite_output = cli.command.as_ref().is_some_and(Command::has_finite_output);
     let is_paged = console.is_terminal && !ctx.flags.no_pager && has_finite_output;
     let mut pager = Pager::new(&mut *console.out, is_paged);
@@ -220,8 +221,14 @@ impl Cli {
         Context::new(self.global.clone(), kind)
     }
 
-    /// Reads the files that the shared options name, and resolves `--at`.
-    fn resolve_options(&mut self, matches: &ArgMatches, ctx: &mut Context) -> Result<(), Failure> {
+    /// Reads the files that the shared options name, and resolves `--at`. `taken_paths` are the
+    /// inputs, if they were taken from the command line before it was parsed.
+    fn resolve_options(
+        &mut self,
+        matches: &ArgMatches,
+        taken_paths: Vec<PathBuf>,
+        ctx: &mut Context,
+    ) -> Result<(), Failure> {
         ctx.load_schemas()?;
         ctx.load_server_properties()?;
 
@@ -232,10 +239,14 @@ impl Cli {
             }
         }
 
-        // The two paths of `diff` are always two states, and it groups the files of each.
+        let paths = match &self.command {
+            // If its two paths are two states, `diff` groups the files of each by itself.
+            Some(Command::Diff(args)) => args.paths_of_one_history(ctx),
+            _ if taken_paths.is_empty() => self.given_inputs(matches),
+            _ => taken_paths,
+        };
         let mut inputs = Vec::new();
-        if !matches!(self.command, Some(Command::Diff(_))) {
-            let paths = self.given_inputs(matches);
+        if !paths.is_empty() {
             let mut groups = FileGroups::new(&paths);
             for path in ctx.take_server_properties(&paths)? {
                 groups.add_server_properties(path);
@@ -243,10 +254,10 @@ impl Cli {
             inputs = groups.distinct_inputs(&paths);
             ctx.file_groups = Arc::new(groups);
         }
-        if let Some(Command::Tree(command)) = &mut self.command
-            && let Some(input) = inputs.first()
-        {
-            command.remove_paths_from_entries(input);
+        match (&mut self.command, inputs.first()) {
+            (Some(Command::Tree(command)), Some(input)) => command.remove_paths_from_entries(input),
+            (Some(Command::Diff(args)), Some(input)) => args.join_paths(input),
+            _ => {}
         }
         if inputs.len() > 1 {
             ctx.several_inputs.clone_from(&inputs);

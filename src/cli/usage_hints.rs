@@ -1,6 +1,6 @@
 //! Hints for a mistyped command, or arguments in the wrong order.
 
-use super::commands::shell::tokens::expects_value;
+use super::args::operands::operand_indexes;
 use super::exit_status::Failure;
 use crate::base::text::{distance_if_similar, shell_quote, similar_names};
 use crate::log::has_kafka_name;
@@ -144,15 +144,7 @@ fn hint_with_path_check(
     exists: &dyn Fn(&str) -> bool,
 ) -> Option<String> {
     let is_command = |arg: &str| program.find_subcommand(arg).is_some();
-    let command_flags = program.get_subcommands().flat_map(Command::get_arguments);
-    let flags: Vec<_> = program.get_arguments().chain(command_flags).collect();
-    let takes_value = |arg: &String| flags.iter().any(|flag| expects_value(flag, arg));
-    let before = std::iter::once(None).chain(args.iter().map(Some));
-    let mut operands = args
-        .iter()
-        .zip(before)
-        .filter(|(arg, before)| !arg.starts_with('-') && !before.is_some_and(takes_value))
-        .map(|(arg, _)| arg);
+    let mut operands = operand_indexes(program, args).into_iter().map(|index| &args[index]);
     let first = operands.next()?;
     let second = operands.next();
     let third = operands.next();

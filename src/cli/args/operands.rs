@@ -1,11 +1,16 @@
 //! The operands of a command that reads one log, whose files may be given one by one.
 
 use super::input_path;
+use crate::cli::commands::shell::tokens::expects_value;
 use crate::cli::context::Context;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::history::ObjectName;
-use crate::log::{discover, has_kafka_name, is_log_file, may_be_config, may_be_log_file};
+use crate::log::{
+    FileGroups, discover, has_kafka_name, is_log_file, may_be_config, may_be_log_file,
+};
 use crate::source::{Storage, is_archive};
+use clap::Command;
+use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
 /// Splits the operands after PATH into more paths, and at most one OBJECT. Returns
@@ -46,6 +51,62 @@ pub(crate) fn first_input(paths: &[PathBuf], ctx: &Context) -> Result<PathBuf, F
         }
     }
     Ok(inputs.into_iter().next().unwrap_or_else(|| PathBuf::from(".")))
+}
+
+/// For a command whose operands after PATH are words of its own: removes those that are more paths
+/// from the command line, and puts the path that stands for all in the place of PATH. Returns all
+/// paths, or none if there is only PATH.
+pub(crate) fn take_more_paths(program: &Command, args: &mut Vec<OsString>) -> Vec<PathBuf> {
+    let after_program = operand_indexes(program, args.get(1..).unwrap_or_default());
+    let operands: Vec<usize> = after_program.into_iter().map(|index| index + 1).collect();
+    let [name, path, ref words @ ..] = operands[..] else { return Vec::new() };
+
+    let is_file = |index: &usize| Storage::Disk.is_file(Path::new(&args[*index]));
+    // A word such as `cluster` or `4.0` keeps its meaning, even if a directory has that name.
+    let is_input = |index: &usize| {
+        let has_slash = args[*index].as_encoded_bytes().contains(&b'/');
+        (has_slash || is_file(index)) && holds_metadata(Path::new(&args[*index]))
+    };
+    let words = words.iter().copied();
+    let more: Vec<usize> = match args[name].to_str() {
+        Some("access" | "preflight") => words.filter(is_input).collect(),
+        // A log directory is a part that can fail.
+        Some("whatif") => words.filter(is_file).filter(is_input).collect(),
+        // The rest is a command, which may have paths of its own.
+        Some("shell") => words.take_while(is_input).collect(),
+        _ => Vec::new(),
+    };
+    if more.is_empty() {
+        return Vec::new();
+    }
+
+    let mut paths = vec![input_path::resolve(Path::new(&args[path]))];
+    paths.extend(more.iter().map(|index| input_path::resolve(Path::new(&args[*index]))));
+    for index in more.into_iter().rev() {
+        args.remove(index);
+    }
+    if let Some(first) = FileGroups::new(&paths).distinct_inputs(&paths).into_iter().next() {
+        args[path] = first.into();
+    }
+    paths
+}
+
+/// The positions of the arguments that are neither options nor their values. `args` is without the
+/// name of the program.
+pub(crate) fn operand_indexes(program: &Command, args: &[impl AsRef<OsStr>]) -> Vec<usize> {
+    let of_commands = program.get_subcommands().flat_map(Command::get_arguments);
+    let flags: Vec<_> = program.get_arguments().chain(of_commands).collect();
+
+    let mut indexes = Vec::new();
+    let mut is_value = false;
+    for (index, arg) in args.iter().enumerate() {
+        let text = arg.as_ref().to_string_lossy();
+        if !is_value && !text.starts_with('-') {
+            indexes.push(index);
+        }
+        is_value = text.starts_with('-') && flags.iter().any(|flag| expects_value(flag, &text));
+    }
+    indexes
 }
 
 /// A bare word is the name of a topic, even if an unrelated file has that name too.

@@ -11,10 +11,10 @@ use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{Selection, are_different_clusters, is_reversed};
 use crate::history::{Coverage, Gap, HistoryBounds};
 use crate::image::{Needs, State, available_ranges};
-use crate::log::{FileGroups, Moment, ServerProperties};
+use crate::log::{FileGroups, FileKind, Moment, ServerProperties};
 use crate::render::formats::caveats::{Caveats, Damage};
 use std::fmt;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 pub(super) struct DiffInput<'a> {
@@ -151,12 +151,52 @@ impl fmt::Display for DiffInput<'_> {
     }
 }
 
-/// Each path is read without regard to the other.
+impl DiffArgs {
+    /// Its two paths, if one is a snapshot from before `--from`. That is then no state to compare,
+    /// but makes the past of the other one known. Otherwise none.
+    pub(crate) fn paths_of_one_history(&self, ctx: &Context) -> Vec<PathBuf> {
+        let (Some(_), [first, second, ..]) = (self.from, self.paths.as_slice()) else {
+            return Vec::new();
+        };
+        let is_snapshot = |path: &Path| FileKind::from_finished_snapshot_path(path).is_some();
+        let (history, snapshot) = match (is_snapshot(first), is_snapshot(second)) {
+            (false, true) => (first, second),
+            (true, false) => (second, first),
+            _ => return Vec::new(),
+        };
+
+        // The command reports an error when it reads the paths itself.
+        let Ok(log) = ctx.open_log(snapshot, &request_for(snapshot, self)) else {
+            return Vec::new();
+        };
+        let period = resolve_period(self.from, None, history, &request_for(history, self), ctx);
+        let is_older = match period.ok().and_then(|period| period.from) {
+            Some(Moment::Offset(from)) => log.first_applied_offset() <= from,
+            Some(Moment::Time(from)) => log
+                .snapshot()
+                .and_then(|file| file.last_contained_time)
+                .is_some_and(|time| time < from),
+            None => false,
+        };
+        if is_older { vec![history.clone(), snapshot.clone()] } else { Vec::new() }
+    }
+
+    /// Replaces those two paths by the one that stands for both.
+    pub(crate) fn join_paths(&mut self, input: &Path) {
+        self.paths.splice(..2, [input.to_owned()]);
+        self.has_older_snapshot = true;
+    }
+}
+
+/// Each state is read without regard to the path of the other.
 fn request_for(path: &Path, args: &DiffArgs) -> InputRequest {
     // A script cannot restore a value that is unknown.
     let needs =
         if args.format == DiffFormat::Commands { Needs::Everything } else { Needs::Nothing };
-    let own_file_groups = Some(Arc::new(FileGroups::new(&[path.to_owned()])));
+    let mut own_file_groups = None;
+    if !args.has_older_snapshot {
+        own_file_groups = Some(Arc::new(FileGroups::new(&[path.to_owned()])));
+    }
     InputRequest { needs, own_file_groups, ..InputRequest::default() }
 }
 

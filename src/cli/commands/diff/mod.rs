@@ -58,6 +58,10 @@ pub(crate) struct DiffArgs {
     #[arg(required = true, value_name = "PATH")]
     paths: Vec<PathBuf>,
 
+    /// Whether the path stands for itself and an older snapshot.
+    #[arg(skip)]
+    has_older_snapshot: bool,
+
     /// Offset or time of the first state, or last-healthy
     #[arg(long, value_name = "WHEN", value_parser = parse_start, allow_hyphen_values = true)]
     from: Option<MomentSpec>,

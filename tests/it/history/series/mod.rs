@@ -1,5 +1,6 @@
 //! Copies of one cluster from different times.
 
+mod after_a_gap;
 mod irregular;
 mod laws;
 mod random_copies;

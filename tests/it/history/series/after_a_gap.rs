@@ -1,0 +1,208 @@
+//! An old snapshot beside a copy whose records begin later, but before its own oldest snapshot.
+//! sample-snapshots/aged/README.md says what happened to this cluster.
+
+use super::{ask, run};
+use crate::cli::{arg, codes, items, kraftlens, only_cluster};
+use crate::support::builder::{self, WRITE_TIME, batch_bytes, feature, producer_ids};
+use crate::support::{copy_dir, project};
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
+use kraftlens::internal::log::writer::{segment_name, snapshot_name};
+use serde_json::{Value, json};
+use std::fs;
+use std::path::{Path, PathBuf};
+use tempfile::TempDir;
+
+/// `kept` has the records from offset 679 on, and no snapshot before 1452.
+const BEFORE_THE_GAP: &str = "00000000000000000663-0000000001.checkpoint";
+const AMONG_THE_RECORDS: &str = "00000000000000000698-0000000001.checkpoint";
+
+fn aged(folder: &str) -> PathBuf {
+    project().join("sample-snapshots/aged").join(folder)
+}
+
+fn snapshot(name: &str) -> PathBuf {
+    aged("whole/__cluster_metadata-0").join(name)
+}
+
+fn kept_with(name: &str) -> TempDir {
+    let temp = tempfile::tempdir().unwrap();
+    copy_dir(&aged("kept"), &temp.path().join("kept"));
+    fs::copy(snapshot(name), temp.path().join(name)).unwrap();
+    temp
+}
+
+/// Some fields of each row in a list of an answer.
+fn facts(path: &Path, question: &str, list: &str, keys: &[&str]) -> Vec<Value> {
+    let answer = ask(path, question);
+    let of_row = |row: &Value| keys.iter().map(|key| row[*key].clone()).collect();
+    items(&answer[list]).iter().map(of_row).collect()
+}
+
+#[test]
+fn only_the_offsets_that_no_file_has_are_a_gap() {
+    let both = kept_with(BEFORE_THE_GAP);
+    let keys = ["firstOffset", "lastOffset"];
+    for question in ["history", "access --from 0"] {
+        let gaps = facts(both.path(), question, "gaps", &keys);
+        assert_eq!(gaps, [json!([null, 662]), json!([663, 678])], "{question}");
+    }
+
+    let receipt = &ask(both.path(), "verify")["receipts"][0];
+    assert_eq!(items(&receipt["gaps"]).len(), 1);
+    assert_eq!(receipt["gaps"][0]["lastOffset"], 678);
+}
+
+#[test]
+fn the_history_after_the_gap_is_that_of_the_later_copy() {
+    let both = kept_with(BEFORE_THE_GAP);
+    let keys =
+        ["offset", "event", "durationMs", "moved", "offline", "offlineMs", "before", "after"];
+    for question in ["history", "history broker:6", "history --from 1000 --to 1100"] {
+        let expected = facts(&aged("kept"), question, "events", &keys);
+        assert!(expected.iter().any(|event| event[1] == "broker-down"), "{question}");
+        assert_eq!(facts(both.path(), question, "events", &keys), expected, "{question}");
+    }
+
+    let [mut found, mut expected] = [both.path(), &aged("kept")].map(|path| {
+        let intervals = ask(path, "history")["intervals"].take();
+        items(&intervals).to_vec()
+    });
+    for intervals in [&mut found, &mut expected] {
+        // The leader of one epoch leads through a gap.
+        intervals
+            .retain(|it| it["interval"] != "leader" && it["firstOffset"].as_i64() >= Some(679));
+    }
+    assert!(expected.iter().any(|it| it["interval"] == "offline"), "{expected:?}");
+    assert_eq!(found, expected);
+
+    let leaders = |path: &Path| facts(path, "list epoch-leaders", "rows", &["epoch", "leader"]);
+    assert_eq!(leaders(both.path()), [json!([2, 4])]);
+    assert_eq!(leaders(both.path()), leaders(&aged("kept")));
+}
+
+/// Most idle records are left out of a joined log, but not those at which a snapshot ends.
+#[test]
+fn the_records_may_come_from_a_newer_copy_than_their_snapshot() {
+    let all = kept_with(BEFORE_THE_GAP);
+    let idle = "00000000000000001323-0000000002.checkpoint";
+    fs::copy(snapshot(idle), all.path().join(idle)).unwrap();
+
+    let gaps = facts(all.path(), "history", "gaps", &["firstOffset", "lastOffset"]);
+    assert_eq!(gaps, [json!([null, 662]), json!([663, 678])]);
+
+    let question = "list topics --columns id,name,partitions --at 700";
+    assert_eq!(ask(all.path(), question)["rows"], ask(&aged("kept"), question)["rows"]);
+}
+
+#[test]
+fn a_state_after_the_gap_is_as_partly_known_as_in_the_later_copy() {
+    let both = kept_with(BEFORE_THE_GAP);
+    let question = "list partitions --columns topicId,partition,leader,isr --at 720";
+    assert_eq!(ask(both.path(), question)["rows"], ask(&aged("kept"), question)["rows"]);
+    assert_eq!(run(both.path(), "audit --at 720").status, 2);
+}
+
+#[test]
+fn a_value_from_before_the_gap_is_not_taken_for_the_one_after_it() {
+    let question = "history config:TOPIC:ledger --to 03:31:53";
+    let keys = ["before", "after"];
+    let across_gap = facts(kept_with(BEFORE_THE_GAP).path(), question, "events", &keys);
+    assert_eq!(across_gap, facts(&aged("kept"), question, "events", &keys));
+    assert_ne!(
+        across_gap,
+        facts(&aged("whole"), &format!("{question} --from 679"), "events", &keys)
+    );
+}
+
+#[test]
+fn a_topic_keeps_its_name_across_the_gap() {
+    let both = kept_with(BEFORE_THE_GAP);
+    let deletion = |path: &Path| {
+        let mut events = facts(path, "history topic:invoices", "events", &["event", "offset"]);
+        events.retain(|event| event[0] == "topic-deleted");
+        events
+    };
+    assert_eq!(deletion(both.path()).len(), 1);
+    assert_eq!(deletion(both.path()), deletion(&aged("whole")));
+
+    // Its page shows it as it was before the gap.
+    let page = run(both.path(), "cat topic:invoices");
+    assert_eq!(page.status, 0, "{}", page.err);
+    assert!(page.out.contains("(offset 662)"), "{}", page.out);
+}
+
+#[test]
+fn a_leader_is_not_dated_back_across_a_gap() {
+    // Controller 5 led epoch 1, and `after-roll` knows only that 4 leads epoch 2.
+    let temp = tempfile::tempdir().unwrap();
+    copy_dir(&aged("after-roll"), &temp.path().join("after-roll"));
+    fs::copy(snapshot(BEFORE_THE_GAP), temp.path().join(BEFORE_THE_GAP)).unwrap();
+
+    let history = ask(temp.path(), "history");
+    let leaders: Vec<_> =
+        items(&history["intervals"]).iter().filter(|it| it["interval"] == "leader").collect();
+    assert_eq!(leaders.len(), 1, "{leaders:?}");
+    assert_eq!(leaders[0]["firstOffset"], 1500);
+}
+
+#[test]
+fn every_command_that_asks_for_an_older_snapshot_takes_it() {
+    let kept = aged("kept");
+    let older = snapshot(AMONG_THE_RECORDS);
+    for line in [
+        "audit --at 720",
+        "access User:bob topic:ledger --operation write --at 700",
+        "whatif 5 --at 720",
+        "preflight 4.4 --at 720",
+        "shell --at 700 cat /image/topics/byName/invoices/id",
+        "tree -o kafka --at 720",
+        "list problems --at 720",
+        "diff --from 720 --to 910 -o commands",
+    ] {
+        let mut args: Vec<&str> = line.split(' ').collect();
+        args.insert(1, arg(&kept));
+        assert_eq!(kraftlens(&args).status, 2, "{line}");
+
+        args.insert(2, arg(&older));
+        let output = kraftlens(&args);
+        assert_eq!(output.status, run(&aged("whole"), line).status, "{line}: {}", output.err);
+        assert!(output.status < 2, "{line}: {}", output.err);
+    }
+}
+
+#[test]
+fn a_snapshot_from_after_the_start_is_the_second_state_of_a_diff() {
+    let later = snapshot("00000000000000000857-0000000002.checkpoint");
+    let whole = aged("whole");
+    let changes = |args: &[&str]| {
+        let output =
+            kraftlens([&["diff", arg(&whole), "--from", "720", "-o", "json"], args].concat());
+        let answer: Value = serde_json::from_str(&output.out).unwrap();
+        Vec::from_iter(items(&answer["changes"]).iter().map(|change| change["object"].clone()))
+    };
+    assert_eq!(changes(&[arg(&later)]), changes(&["--to", "856"]));
+    assert_ne!(changes(&[arg(&later)]), changes(&[]));
+}
+
+/// Four hours with a change every 30 seconds. Kafka has deleted all snapshots but the last.
+#[test]
+fn a_snapshot_is_not_missing_beside_a_copy_that_kafka_has_cleaned() {
+    let temp = tempfile::tempdir().unwrap();
+    let metadata = temp.path().join("node/__cluster_metadata-0");
+    fs::create_dir_all(&metadata).unwrap();
+    let time = |offset: i64| Timestamp(WRITE_TIME.0 + offset * 30_000);
+    let state = |offset: i64| [feature("metadata.version", 29), producer_ids(offset * 1000)];
+
+    let mut segment = Vec::new();
+    for offset in 10..490 {
+        segment.extend(batch_bytes(Offset(offset), Epoch(1), time(offset), &state(offset)[1..]));
+    }
+    fs::write(metadata.join(segment_name(Offset(10))), segment).unwrap();
+    for (dir, end) in [(temp.path(), 20), (&*metadata, 490)] {
+        let writer = builder::snapshot(Epoch(1), time(end - 1), time(end - 1), &state(end - 1));
+        fs::write(dir.join(snapshot_name(Offset(end), Epoch(1))), writer.finish()).unwrap();
+    }
+
+    let audit = only_cluster(&["audit", arg(temp.path()), "--at", "400"]);
+    assert!(!codes(&audit).contains(&"missing-snapshot"), "{audit}");
+}
