@@ -22,6 +22,9 @@ useful  Such a gate does not exit with 2 if nothing is unknown at either end. No
         `--only topic:X`, if X, its partitions, its brokers, the defaults and the ACLs are known,
         X exists at both ends, and no ACL changed. Nor does a gate on one risk code, if no record
         of the period touches a kind of object that can have that risk.
+copies  Another log is cut into three copies or snapshots, with and without gaps between them.
+        Adding one to `history` removes no event of a record, counted before grouping, though it
+        may make one more exact. It invents none that the whole lacks, and no gap has records.
 
 The exit status is 1 if any law is broken, or if less than a third of the gates are decided.
 
@@ -40,6 +43,7 @@ import sys
 import tempfile
 from functools import partial
 
+from judges.offline.futures.copies import more_files
 from judges.offline.futures.laws import LAWS
 from judges.offline.futures.twins import real, written
 from judges.offline.rewind.twins import SOURCES, whole_logs
@@ -64,13 +68,28 @@ def holds(law, twins, seed):
     return not seen
 
 
+def copies(binary, seed):
+    """Prints the first fault of each kind, and returns whether there is none."""
+    faults = list(more_files(binary, seed, is_real=False))
+    if seed % REAL_EVERY == 0:
+        faults += more_files(binary, seed, is_real=True)
+
+    seen = set()
+    for paths, name, details in faults:
+        if name not in seen:
+            seen.add(name)
+            print(f"seed {seed}, copies: {name}: {details}")
+            print("   ", shlex.join(["kraftlens", "history", *map(str, paths)]), flush=True)
+    return not seen
+
+
 def judge(binary, seed):
     """Returns the laws that a seed breaks, and the tally of its gates."""
     all_twins = [written(binary, seed)]
     if seed % REAL_EVERY == 0:
         all_twins.append(real(binary, seed))
 
-    broken = set()
+    broken = set() if copies(binary, seed) else {copies}
     tally = collections.Counter()
     for twins in all_twins:
         broken |= {law for law in LAWS if not holds(law, twins, seed)}
@@ -104,7 +123,8 @@ def main():
     others = f"{tally['wrong']} are wrong, and {tally['undecided']} exit with 2"
     print(f"{tally['right']} of {tally.total()} gates are decided and right; {others}")
     count = len(args.seeds)
-    print(", ".join(f"{law.__name__} {count - broken[law]}" for law in LAWS), f"of {count} hold")
+    held = [f"{law.__name__} {count - broken[law]}" for law in [*LAWS, copies]]
+    print(", ".join(held), f"of {count} hold")
     sys.exit(1 if broken or tally["right"] < tally.total() * MIN_DECIDED_SHARE else 0)
 
 

@@ -174,8 +174,10 @@ def time_of(offset):
     return FIRST_TIME + (offset - FIRST_OFFSET) * MILLIS_PER_OFFSET
 
 
-def save(folder, cluster, first=None):
-    """Writes the segment and a snapshot of its end. `first` has the objects of an earlier one."""
+def save(folder, cluster, first=None, between=()):
+    """Writes the segment and a snapshot of its end. `first` has the objects of one at its start,
+    and `between` the earlier states of the cluster that get one too.
+    """
 
     def encode(kind, fields):
         return record(f"{kind}Record", RECORD_VERSIONS[cluster.level].get(kind, 0), **fields)
@@ -188,6 +190,8 @@ def save(folder, cluster, first=None):
     snapshot(cluster.next, cluster.objects)
     if first:
         snapshot(FIRST_OFFSET, first)
+    for state in between:
+        snapshot(state.next, state.objects)
 
     voters = [{"VoterId": 9}]
     leader = control_record("LeaderChangeMessage", LeaderId=9, Voters=voters, GrantingVoters=voters)
