@@ -40,6 +40,9 @@ impl Diagnosis {
             if let Some(lines) = &self.unchecked_data_lines {
                 return lines.to_vec();
             }
+            if let Some(line) = self.describe_short_log(cluster) {
+                return vec![line];
+            }
             if cluster.has_unreadable_input {
                 return self.partly_read_lines();
             }

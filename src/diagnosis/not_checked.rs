@@ -181,6 +181,16 @@ fn find_open_questions(cluster: &Cluster, outcome: &Outcome) -> Vec<String> {
         let nodes = cluster.node_names(&cluster.outdated_bundles);
         phrases.push(format!("the current files of {nodes} (bundle all nodes at the same time)"));
     }
+    if cluster.nodes.iter().any(|node| has_packed_apple_doubles(node)) {
+        phrases.push(
+            "whether the archive's ._* files are on the node too (Kafka would not start with them)"
+                .to_owned(),
+        );
+    }
+    if !cluster.unopened_archives.is_empty() {
+        let paths = join_and(cluster.unopened_archives.iter().map(|path| path.display()));
+        phrases.push(format!("{paths} (not unpacked, because the node is running)"));
+    }
     phrases.extend(describe_choice_of_copies(cluster));
     phrases.extend(describe_unsearched_copies(cluster, outcome));
 
@@ -194,6 +204,13 @@ fn find_open_questions(cluster: &Cluster, outcome: &Outcome) -> Vec<String> {
         );
     }
     phrases
+}
+
+/// macOS adds such files when it packs a directory, but a restore also leaves them on a node.
+fn has_packed_apple_doubles(node: &Node) -> bool {
+    let Some(archive) = node.log.storage().archive() else { return false };
+    let mut dirs = node.log_dirs.iter().map(|disk| &*disk.path).chain(node.log.dir());
+    dirs.any(|dir| archive.has_apple_doubles_in(dir))
 }
 
 fn find_unseen_values(cluster: &Cluster, audit: &Audit) -> Vec<String> {

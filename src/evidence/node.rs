@@ -48,6 +48,9 @@ pub struct Node {
     pub log_dirs: Vec<LogDir>,
     /// Its `server.properties`, if one was given or lies beside a log directory.
     pub config: Option<ServerProperties>,
+    /// The only file that came with it, if that has another node.id. It is either the file of that
+    /// node, or this node's with a mistake.
+    pub(crate) unmatched_config: Option<ServerProperties>,
     /// Directories with partitions beside or around its log directories, which that file does not
     /// name.
     pub(crate) unconfigured_dirs: Vec<PathBuf>,
@@ -71,6 +74,7 @@ impl Node {
             log,
             log_dirs: Vec::new(),
             config: None,
+            unmatched_config: None,
             unconfigured_dirs: Vec::new(),
             sighting: None,
             new_partitions: Arc::default(),

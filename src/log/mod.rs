@@ -70,7 +70,8 @@ pub use moment::Moment;
 pub(crate) use plan_container::{DAMAGED_PLAN_MESSAGE, PlanContainer};
 pub use salvage::trust_mode::TrustMode;
 pub(crate) use side_files::server_properties::{
-    BUNDLED_SERVER_PROPERTIES, MASKED_PROPERTIES_HEADER, STATIC_VOTERS_KEY,
+    BUNDLED_SERVER_PROPERTIES, BUNDLED_UNMATCHED_PROPERTIES, MASKED_PROPERTIES_HEADER,
+    STATIC_VOTERS_KEY,
 };
 pub use side_files::server_properties::{ServerProperties, parse_voter_ids};
 pub use side_files::{LeaderEpochs, MetaProperties, PartitionMetadata, QuorumState, SideFiles};

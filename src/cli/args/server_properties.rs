@@ -321,7 +321,8 @@ impl Context {
                 .any(|dir| is_found_beside(config, dir) || is_config_dir_beside(config, dir))
         });
         let mut taken = Vec::new();
-        for (path, file) in files {
+        for (path, mut file) in files {
+            file.is_attachment = true;
             // A path may be repeated, like any other input.
             let place = Storage::Disk.canonical(&file.path);
             if self.server_properties.iter().all(|it| Storage::Disk.canonical(&it.path) != place) {

@@ -19,6 +19,27 @@ const SNAPSHOTS_LEFT_OUT: &str = "Copies often lack the *.checkpoint files, beca
     Kafka user can read them. If the node has them, copy it again as that user.";
 
 impl Diagnosis {
+    /// A line for a log that ends before its newest snapshot, if that is only a note. The files look
+    /// the same after either cause.
+    pub(crate) fn describe_short_log(&self, cluster: &Cluster) -> Option<String> {
+        let is_ahead = |it: &&Cause| it.problem.code == Code::SnapshotAhead && !it.needs_action();
+        let cause = self.causes.iter().find(is_ahead)?;
+        let node = &cluster.nodes[*cause.nodes.first()?];
+        // Whoever picks single files may just have left out the later segments.
+        if node.is_loose() {
+            return None;
+        }
+
+        let segment = node.log.segments().last()?;
+        Some(format!(
+            "The log ends before its newest snapshot, as in a copy that was cut short, or on a \
+             follower that has just fetched one. If {} has more than {} bytes on the node, copy it \
+             again.",
+            segment.path.display(),
+            segment.size
+        ))
+    }
+
     /// A line that says how copying may have caused its worst problems.
     pub(crate) fn describe_doubt_about_copy(&self, cluster: &Cluster) -> Option<String> {
         let worst = self.worst_severity()?;

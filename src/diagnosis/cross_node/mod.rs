@@ -7,4 +7,5 @@ mod mistyped_log_dirs;
 pub(super) mod rule_causes;
 pub(super) mod start_checks;
 mod undeleted_topic;
+mod unmatched_config;
 pub(super) mod voter_addresses;

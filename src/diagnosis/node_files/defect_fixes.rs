@@ -2,6 +2,7 @@
 //! specific enough.
 
 use crate::base::error::PermissionDenied;
+use crate::base::ids::Offset;
 use crate::base::problem::{Code, Defect, DefectSpecialCase, Fix, Problem, Severity};
 
 impl From<Defect> for Problem {
@@ -30,10 +31,11 @@ fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> Option<Fix> 
         DefectSpecialCase::RenamedSnapshot => Fix::edit_files(format!(
             "{MOVE_AWAY}. It was renamed, unless the controllers' clocks differ by that much"
         )),
-        DefectSpecialCase::CutBeforeSnapshot => Fix::new(
-            "compare its size with the segment on the node. If that one is larger, copy it again. Otherwise, \
-             audit the node together with the others before you start it",
-        ),
+        DefectSpecialCase::CutBeforeSnapshot => Fix::new(format!(
+            "if the file on the node has more than {} bytes, copy it again. Otherwise, audit the \
+             node together with the others before you start it",
+            size_with_tail(defect)?
+        )),
         DefectSpecialCase::AffectsOnlyPastState => Fix::new(
             "choose a later time or offset. The files do not contain the full state at this point",
         ),
@@ -71,6 +73,14 @@ fn advise_on_code(defect: &Defect) -> Option<Fix> {
         Code::ZeroTail if defect.severity == Severity::Error => {
             "look for an intact copy on another node or in a backup before starting this node"
         }
+        // A batch begins with its offset, whose first bytes are zeros.
+        Code::ZeroTail if defect.lost.as_ref()?.bytes? < size_of::<Offset>() as u64 => {
+            return Some(Fix::new(format!(
+                "this is either from a crash, or from a copy that was cut short. If the file on \
+                 the node has more than {} bytes, copy it again. Otherwise, leave it as it is",
+                size_with_tail(defect)?
+            )));
+        }
         Code::ZeroTail => "leave the file as it is. Kafka removes the zeros on startup",
         Code::NoMetadataVersion if defect.severity == Severity::Error => {
             "look for a copy that contains the record. Upgrading through Kafka 3.9 will not help"
@@ -88,4 +98,9 @@ fn advise_on_code(defect: &Defect) -> Option<Fix> {
         _ => return None,
     };
     Some(Fix::new(advice))
+}
+
+/// The size of a file whose defect is in its last bytes.
+fn size_with_tail(defect: &Defect) -> Option<u64> {
+    Some(defect.location.position?.0.saturating_add(defect.lost.as_ref()?.bytes?))
 }

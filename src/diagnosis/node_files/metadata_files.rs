@@ -1,6 +1,5 @@
 //! The problems of one node's metadata files, ranked by what they do to its next start.
 
-use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{
     CausedBy, Code, DataLoss, Defect, Fix, Note, Problem, Problems, Severity, StartupEffect,
@@ -58,8 +57,6 @@ pub(crate) fn check_files(
     let mut problems: Problems = problems.into_problems();
     if node.is_loose() {
         problems.update_each(advise_on_single_file);
-    } else if let Some(note) = check_packed_apple_doubles(node) {
-        problems.push(note);
     }
     problems
 }
@@ -79,21 +76,6 @@ pub(crate) fn describe_damaged_archive(damage: &Defect, cluster: &Cluster) -> Pr
         }
     }
     problem
-}
-
-/// A note for whoever restores an archive that was made on macOS.
-fn check_packed_apple_doubles(node: &Node) -> Option<Problem> {
-    let archive = node.log.storage().archive()?;
-    let mut dirs = node.log_dirs.iter().map(|disk| &*disk.path).chain(node.log.dir());
-    let dir = dirs.find(|dir| archive.has_apple_doubles_in(dir))?;
-
-    let summary = "the archive has ._* files, which macOS adds when it packs a directory";
-    let defect = Defect::new(Code::MisnamedFile, Location::file(dir), summary)
-        .identified_by(())
-        .severity(Severity::Info);
-    let fix = Fix::new("leave out the ._* files, because they can keep Kafka from starting")
-        .when("if you restore this archive on Linux");
-    Some(Problem::without_advice(defect).fix(fix))
 }
 
 /// The general advice is about a node, but a file by itself may be a copy from anywhere.

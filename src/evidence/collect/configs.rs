@@ -11,7 +11,10 @@ use crate::image::Image;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::definition;
 use crate::kafka::secrets::{is_masked_or_from_provider, redact_free_text};
-use crate::log::{BUNDLED_SERVER_PROPERTIES, LogOptions, METADATA_DIR, ServerProperties, discover};
+use crate::log::{
+    BUNDLED_SERVER_PROPERTIES, BUNDLED_UNMATCHED_PROPERTIES, LogOptions, METADATA_DIR,
+    ServerProperties, discover,
+};
 use crate::source::{Storage, default_to_current_dir};
 use itertools::Itertools as _;
 use std::collections::HashSet;
@@ -60,9 +63,25 @@ impl Collector<'_> {
         })
     }
 
+    /// A node's own file. `found` are all properties files of the search.
+    pub(super) fn find_config(&self, node: &Node, found: &[PathBuf]) -> Option<ServerProperties> {
+        let Some(nearest) = self.nearest_config(node) else {
+            let mut named = found.to_vec();
+            named.retain(|path| path.ends_with("server.properties"));
+            return self.config_among_files(node, &named).or_else(|| config_by_path(node, &named));
+        };
+
+        // A file that matches the node is better evidence than one that only lies beside it.
+        let has_other_id = nearest.node_id() != node.id().map(|id| id.0);
+        if has_other_id && let Some(matching) = config_by_path(node, found) {
+            return Some(matching);
+        }
+        Some(nearest)
+    }
+
     /// The `server.properties` in or beside a node's log directory. One that other nodes share must
     /// name this node.
-    pub(super) fn find_config(&self, node: &Node) -> Option<ServerProperties> {
+    fn nearest_config(&self, node: &Node) -> Option<ServerProperties> {
         let bundled = node.bundled_config_dir()?.join(BUNDLED_SERVER_PROPERTIES);
         if let Ok(given) = ServerProperties::load(node.log.storage(), &bundled) {
             return Some(given);
@@ -103,11 +122,7 @@ impl Collector<'_> {
 
     /// The one of `found` that is in the same folder as the segments and snapshots of a node
     /// without a log directory.
-    pub(super) fn config_among_files(
-        &self,
-        node: &Node,
-        found: &[PathBuf],
-    ) -> Option<ServerProperties> {
+    fn config_among_files(&self, node: &Node, found: &[PathBuf]) -> Option<ServerProperties> {
         if !node.log_dirs.is_empty() {
             return None;
         }
@@ -118,21 +133,6 @@ impl Collector<'_> {
         let path = found.iter().find(|path| path.parent() == Some(folder))?;
         let config = ServerProperties::load(storage, path).ok()?;
         node.id().is_none_or(|id| config.node_id() == Some(id.0)).then_some(config)
-    }
-
-    /// The only one of `found` that has a node's ID and the path of its log directory, as in a
-    /// backup with `etc/kafka/server.properties` and `var/lib/kafka/data`.
-    pub(super) fn config_by_path(
-        &self,
-        node: &Node,
-        found: &[PathBuf],
-    ) -> Option<ServerProperties> {
-        let id = node.id()?;
-        let dir = &node.log_dirs.first()?.path;
-        let files =
-            found.iter().filter_map(|it| ServerProperties::load(node.log.storage(), it).ok());
-        let matching = files.filter(|it| it.node_id() == Some(id.0) && it.names_copied_dir(dir));
-        matching.exactly_one().ok()
     }
 
     /// The `given` files, and those of `found` that belong to loose files or to an archive beside
@@ -154,14 +154,16 @@ impl Collector<'_> {
         let are_all_loose = nodes.iter().all(Node::is_loose);
         let mut usable = Vec::new();
         let mut unused = Vec::new();
-        for file in self.load_other_configs(found, &claimed) {
+        for mut file in self.load_other_configs(found, &claimed) {
+            file.is_attachment = true;
             let is_for_free_node = match file.node_id() {
                 Some(id) => !claimed_ids.contains(&id),
                 // It would apply to every node.
                 None => file.has_roles() && nodes.len() == 1 && claimed.is_empty(),
             };
-            let is_for_archive =
-                given.is_empty() && nodes.iter().any(|node| is_beside_archive(&file, node));
+            let is_for_archive = given.is_empty()
+                && (file.path.ends_with(BUNDLED_UNMATCHED_PROPERTIES)
+                    || nodes.iter().any(|node| is_beside_archive(&file, node)));
             if is_for_free_node && (are_all_loose || is_for_archive) {
                 usable.push(file);
             } else {
@@ -375,6 +377,20 @@ impl Collector<'_> {
     }
 }
 
+/// The only one of `found` that has a node's ID and names its log directory, either from the same
+/// folder or as in a backup with `etc/kafka/server.properties` and `var/lib/kafka/data`.
+fn config_by_path(node: &Node, found: &[PathBuf]) -> Option<ServerProperties> {
+    let id = node.id()?;
+    let dir = &node.log_dirs.first()?.path;
+    let names_dir = |file: &ServerProperties| {
+        let mut configured = file.metadata_and_log_dirs().into_iter();
+        file.names_copied_dir(dir) || configured.any(|named| beside(&file.path, named) == **dir)
+    };
+
+    let files = found.iter().filter_map(|it| ServerProperties::load(node.log.storage(), it).ok());
+    files.filter(|file| file.node_id() == Some(id.0) && names_dir(file)).exactly_one().ok()
+}
+
 /// Whether a file is in the same folder as the archive of a node that came without its config.
 fn is_beside_archive(file: &ServerProperties, node: &Node) -> bool {
     let archive = node.log.storage().archive();
@@ -422,40 +438,60 @@ fn redact_nonexistent_suffix(storage: &Storage, path: &Path) -> PathBuf {
     if missing.is_empty() { path.to_owned() } else { existing.join(redact_free_text(&missing)) }
 }
 
-/// Gives each file to the nodes that it names. The only file belongs to the only node, unless it is
-/// evidently that of another.
+/// Gives each file to the nodes that it names, and the only file to the only node if it is that
+/// node's.
 pub(super) fn assign_configs(nodes: &mut [Node], configs: &[ServerProperties]) {
-    let is_only =
-        nodes.len() == 1 && configs.len() == 1 && !is_for_other_node(&configs[0], &nodes[0]);
+    if let ([node], [config]) = (&mut *nodes, configs) {
+        match find_owner(config, node) {
+            Owner::ThisNode => node.config = Some(config.clone()),
+            Owner::OtherNode => {}
+            Owner::Either => node.unmatched_config = Some(config.clone()),
+        }
+        return;
+    }
+
     for node in nodes {
         let id = node.id().map(|id| id.0);
-        let config = configs
-            .iter()
-            .find(|config| is_only || config.node_id().is_none() || config.node_id() == id);
+        let config = configs.iter().find(|it| it.node_id().is_none() || it.node_id() == id);
         if let Some(config) = config {
             node.config = Some(config.clone());
         }
     }
 }
 
-/// Whether a file names another node that is registered, and nothing ties it to this directory.
-fn is_for_other_node(config: &ServerProperties, node: &Node) -> bool {
-    if node.id().is_none_or(|id| config.node_id() == Some(id.0)) {
-        return false;
+/// Whose the only file is, if there is only one node.
+enum Owner {
+    ThisNode,
+    OtherNode,
+    Either,
+}
+
+fn find_owner(config: &ServerProperties, node: &Node) -> Owner {
+    let Some(id) = node.id() else { return Owner::ThisNode };
+    if config.node_id().is_none_or(|named| named == id.0) {
+        return Owner::ThisNode;
     }
 
     // Kafka opens what is at that very path, even the disk of another node.
     let storage = node.log.storage();
-    let place = storage.canonical(node.path());
-    if config.metadata_and_log_dirs().iter().any(|dir| storage.canonical(dir) == place) {
-        return false;
+    let dir = storage.canonical(node.path());
+    let file = storage.canonical(&config.path);
+    if config.metadata_and_log_dirs().iter().any(|named| storage.canonical(named) == dir)
+        || node.config.as_ref().is_some_and(|found| storage.canonical(&found.path) == file)
+    {
+        return Owner::ThisNode;
     }
 
-    let is_beside = node
-        .config
-        .as_ref()
-        .is_some_and(|found| storage.canonical(&found.path) == storage.canonical(&config.path));
-    !is_beside && is_registered(config, node.state().image())
+    let image = node.state().image();
+    if !is_registered(config, image) {
+        let is_beside = storage.archive().is_none() && file.parent() == dir.parent();
+        return if is_beside { Owner::ThisNode } else { Owner::Either };
+    }
+
+    // --server-properties is how a broker's defaults are added to the log of a controller.
+    let is_broker = NodeProfile::from_metadata(image, id).is_broker;
+    let is_for_other_role = !config.is_attachment && config.is_broker() != is_broker;
+    if node.config.is_some() || is_for_other_role { Owner::OtherNode } else { Owner::Either }
 }
 
 /// Whether the metadata has the node of a file, in the role that the file gives it.

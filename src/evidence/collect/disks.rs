@@ -3,15 +3,20 @@
 
 use super::configs::beside;
 use super::{Collector, MAX_NODES};
+use crate::base::error::Error;
 use crate::base::ids::NodeId;
 use crate::base::sort::sort_by_key;
 use crate::evidence::Node;
 use crate::evidence::log_dirs::{LogDir, registered_dirs};
-use crate::log::{METADATA_DIR, MetaProperties};
+use crate::log::{LOG_DIR_ONLY_FILES, METADATA_DIR, MetaProperties};
 use crate::source::default_to_current_dir;
 use itertools::Itertools as _;
 use std::collections::HashSet;
+use std::io;
 use std::path::{Path, PathBuf};
+
+const LONE_PARTITION_REASON: &str =
+    "it is a topic's partition without its log directory; pass the broker's entire log directory";
 
 impl Collector<'_> {
     /// The log directory around a metadata directory, unless that is only a copy of the metadata.
@@ -63,6 +68,11 @@ impl Collector<'_> {
                 nodes[index].unconfigured_dirs.push(dir.path.to_path_buf());
                 continue;
             }
+            if let Some(partition) = self.find_lone_partition(&dir) {
+                let error = Error::io(io::Error::other(LONE_PARTITION_REASON), &partition);
+                self.evidence.non_kafka_path_errors.push(error);
+                continue;
+            }
 
             let owner = find_owner_by_identity(nodes, &dir, |path| self.is_named_by_config(path))
                 .map(|owner| self.find_host_of_surplus_disk(nodes, &dir, owner).unwrap_or(owner))
@@ -77,6 +87,21 @@ impl Collector<'_> {
                 nodes.extend(self.load_node(None, vec![dir]));
             }
         }
+    }
+
+    /// The first partition of a folder that has one topic, and nothing else of a log directory.
+    /// Somebody has picked it, so what the folder lacks says nothing about a broker.
+    fn find_lone_partition(&self, dir: &LogDir) -> Option<PathBuf> {
+        let first = dir.partitions.first()?;
+        let has_file = |name: &&str| !dir.storage.is_missing(&dir.path.join(name));
+        let has_more = dir.has_lock_file
+            || LOG_DIR_ONLY_FILES.iter().any(has_file)
+            || dir.partitions.iter().any(|other| other.topic() != first.topic());
+
+        let mut given = self.given_configs.iter().flat_map(|file| file.metadata_and_log_dirs());
+        let is_configured = self.is_named_by_config(&dir.path)
+            || given.any(|named| named.file_name() == dir.path.file_name());
+        if has_more || is_configured { None } else { Some(dir.path.join(&*first.name)) }
     }
 
     /// The other node that is configured with a disk, if the node whose ID it has lacks none. It is

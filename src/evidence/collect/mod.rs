@@ -88,7 +88,14 @@ fn collect_with(
     let options = &options.covering(paths);
     let paths = &options.file_groups.distinct_inputs(paths);
     let discovery = DiscoveredPaths::default();
-    let mut collector = Collector { options, discovery, equal_logs, evidence: Evidence::default() };
+    let mut collector = Collector {
+        options,
+        given_configs: configs,
+        discovery,
+        equal_logs,
+        unopened_archives: Vec::new(),
+        evidence: Evidence::default(),
+    };
     collector.preload_archives(paths);
     for path in paths {
         collector.search(path);
@@ -126,6 +133,7 @@ fn collect_with(
         unflushed::check_unflushed_segments(&mut nodes, options);
     }
     let denied_paths = collector.denied_in_search();
+    let unopened_archives = collector.deduplicate(collector.unopened_archives.clone());
     collector.report_unread_configs(&properties_files, &nodes);
 
     sort_by(&mut nodes, |a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
@@ -142,6 +150,7 @@ fn collect_with(
     configs::assign_other_configs(&mut evidence.clusters, configs);
     for cluster in &mut evidence.clusters {
         cluster.has_unreadable_input = !evidence.read_errors.is_empty();
+        cluster.unopened_archives.clone_from(&unopened_archives);
         cluster.denied_paths.clone_from(&denied_paths);
         for node in &cluster.nodes {
             cluster.denied_paths.extend(denied::find_denied_files(node));
@@ -160,8 +169,11 @@ fn collect_with(
 
 struct Collector<'a> {
     options: &'a LogOptions,
+    given_configs: &'a [ServerProperties],
     discovery: DiscoveredPaths,
     equal_logs: Option<EqualLogs>,
+    /// Those in the log directories of running nodes.
+    unopened_archives: Vec<PathBuf>,
     evidence: Evidence,
 }
 
@@ -193,14 +205,13 @@ impl Collector<'_> {
         let groups = &*self.options.file_groups;
         found.loose_files = groups.logs_of(&files, &found.loose_files);
 
+        let probe = self.options.live_probe.as_deref();
+        self.unopened_archives.extend(found.take_archives_of_running_nodes(probe));
         self.preload_archives(&found.archives);
         for archive in std::mem::take(&mut found.archives) {
             let inside = open_unless_damaged_bundle(&archive, self.options).and_then(|files| {
                 let mut inside = examine(&files, &archive)?;
                 has_kafka_data |= inside.has_kafka_data();
-                if found.log_dirs.iter().any(|dir| archive.starts_with(dir)) {
-                    inside.unread.clear();
-                }
                 inside.loose_files = groups.logs_of(&files, &inside.loose_files);
                 Ok(inside)
             });
@@ -287,16 +298,10 @@ impl Collector<'_> {
             self.add_sibling_disks(node);
         }
 
-        found.properties_files.retain(|path| path.ends_with("server.properties"));
         for node in &mut nodes {
-            node.config = self.find_config(node);
-            if node.config.is_none() {
-                let files = &found.properties_files;
-                node.config = self
-                    .config_among_files(node, files)
-                    .or_else(|| self.config_by_path(node, files));
-            }
+            node.config = self.find_config(node, &found.properties_files);
         }
+        found.properties_files.retain(|path| path.ends_with("server.properties"));
         for path in found.properties_files {
             nodes.extend(self.load_unformatted_node(&path, &nodes));
         }

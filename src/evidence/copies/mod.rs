@@ -60,6 +60,8 @@ pub struct Cluster {
     pub denied_paths: BTreeMap<PathBuf, PermissionDenied>,
     /// Whether a path that was given with it could not be read. That may be one of its nodes.
     pub(crate) has_unreadable_input: bool,
+    /// The archives in the log directories of running nodes.
+    pub(crate) unopened_archives: Vec<PathBuf>,
 }
 
 /// Nodes whose logs differ only in length.
@@ -150,6 +152,7 @@ impl Cluster {
             superseded_nodes: BTreeMap::new(),
             denied_paths: BTreeMap::new(),
             has_unreadable_input: false,
+            unopened_archives: Vec::new(),
         };
         // There is nothing to compare, and so no reason to replay the log yet.
         if cluster.nodes.len() == 1 {

@@ -162,7 +162,9 @@ impl LogOpener<'_> {
     }
 
     fn open_best_copy(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
-        if !self.stands_for_several(path) {
+        // A log is opened without a look into the archives beside it.
+        let has_packed_copy = self.catalog(&[path.to_owned()]).has_packed_copy_below(path);
+        if !self.stands_for_several(path) && !has_packed_copy {
             match self.open_single_copy(path, base) {
                 Err(error)
                     if matches!(

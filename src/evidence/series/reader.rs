@@ -5,8 +5,8 @@ use super::{LogCopy, lock};
 use crate::base::error::{Error, Result};
 use crate::evidence::{Manifest, open_unless_damaged_bundle};
 use crate::log::{
-    BaseSnapshot, DirListing, FileGroups, Log, LogOptions, Moment, MomentRange, ReadProgress,
-    discover, examine, has_metadata_dir_name,
+    BaseSnapshot, DirListing, Log, LogOptions, Moment, MomentRange, ReadProgress, discover,
+    examine, has_metadata_dir_name,
 };
 use crate::source::{ArchiveCache, Storage, UnreadReason};
 use std::collections::{BTreeMap, HashSet, VecDeque};
@@ -44,7 +44,7 @@ impl CopyReader {
     pub(super) fn find_copies(paths: &[PathBuf], options: &LogOptions) -> (Self, Vec<LogCopy>) {
         let options = &options.covering(paths);
         let mut unread = Vec::new();
-        let sources = find_sources(paths, &options.file_groups, &mut unread);
+        let sources = find_sources(paths, options, &mut unread);
         let file_count = sources.iter().filter(|path| Storage::Disk.is_file(path)).count();
         let reader = Self {
             options: LogOptions {
@@ -197,11 +197,13 @@ pub(super) fn enclosing_file(path: &Path) -> Option<&Path> {
 
 /// The metadata directories, loose logs and archives at or below the paths. None is opened.
 /// `unread` gets an error for each file that cannot be read.
-fn find_sources(paths: &[PathBuf], groups: &FileGroups, unread: &mut Vec<Error>) -> Vec<PathBuf> {
+fn find_sources(paths: &[PathBuf], options: &LogOptions, unread: &mut Vec<Error>) -> Vec<PathBuf> {
+    let groups = &options.file_groups;
     let mut sources = Vec::new();
     for path in &groups.distinct_inputs(paths) {
         match discover(&Storage::Disk, path) {
             Ok(mut found) => {
+                found.take_archives_of_running_nodes(options.live_probe.as_deref());
                 unread.extend(found.take_unread_errors());
                 let loose_logs = groups.logs_of(&Storage::Disk, &found.loose_files);
                 sources.extend([found.metadata_dirs, loose_logs, found.archives].concat());

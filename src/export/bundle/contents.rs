@@ -7,9 +7,9 @@ use crate::evidence::series::CopyPeriod;
 use crate::evidence::{Node, Sighting, can_check_unflushed_segments, collect};
 use crate::kafka::secrets::REDACTED;
 use crate::log::{
-    BUNDLE_TOP_FILES, BUNDLED_SERVER_PROPERTIES, Log, LogOptions, METADATA_DIR_SIDE_FILES,
-    ReadDepth, SINGLE_FILES_SUFFIX, ServerProperties, discover, enclosing_metadata_dir, file_name,
-    may_be_log_file,
+    BUNDLE_TOP_FILES, BUNDLED_SERVER_PROPERTIES, BUNDLED_UNMATCHED_PROPERTIES, Log, LogOptions,
+    METADATA_DIR_SIDE_FILES, ReadDepth, SINGLE_FILES_SUFFIX, ServerProperties, discover,
+    enclosing_metadata_dir, file_name, may_be_log_file,
 };
 use crate::source::{Volume, default_to_current_dir};
 use std::collections::{BTreeMap, BTreeSet};
@@ -81,7 +81,17 @@ impl BundleContents {
         contents.given_config_paths.extend(configs.iter().map(|file| file.path.to_path_buf()));
         let nodes = evidence.clusters.iter().flat_map(|cluster| &cluster.nodes).map(|node| &**node);
         contents.checks_unflushed_segments = can_check_unflushed_segments(nodes.clone(), options);
+        let log_dirs = evidence.clusters.iter().flat_map(|cluster| cluster.log_dirs());
+        let log_dirs: BTreeSet<&Path> = log_dirs.map(|dir| &*dir.path).collect();
         for node in nodes {
+            // Its files would become a subdirectory, on which Kafka does not start.
+            if let Some(archive) = node.log.storage().archive()
+                && archive.path().parent().is_some_and(|dir| log_dirs.contains(dir))
+            {
+                let reason = io::Error::other("it is inside a log directory; bundle it by itself");
+                contents.ignored_input_errors.push(Error::io(reason, archive.path()));
+                continue;
+            }
             contents.add_node(node, configs);
         }
         for path in &options.file_groups.distinct_inputs(paths) {
@@ -188,6 +198,11 @@ impl BundleContents {
             // Only its partitions may show that it is a log directory, and lacks its identity.
             let part = if lacks_identity { PartKind::LogDir } else { PartKind::TopLevelFiles };
             self.add(part, default_to_current_dir(&parent));
+        }
+
+        if let Some((file, dir)) = node.unmatched_config.as_ref().zip(config_dir.as_ref()) {
+            let place = normalize_path(&dir.join(BUNDLED_UNMATCHED_PROPERTIES));
+            self.source_path_by_part.insert((PartKind::Config, place), file.path.to_path_buf());
         }
 
         let Some(config) = &node.config else {

@@ -25,10 +25,10 @@ use crate::evidence::{Manifest, Sighting, find_denied_partitions, reread_mismatc
 use crate::image::Progress;
 use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{
-    BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BUNDLED_SERVER_PROPERTIES, BaseSnapshot,
-    BatchEntry, FileContent, FileKind, LOG_DIR_ONLY_FILES, LeaderEpochs, LiveProbe, Log,
-    LogOptions, MASKED_MARKER_FILE, METADATA_DIR, METADATA_DIR_SIDE_FILES, ScannedFile,
-    ServerProperties, file_name, may_be_log_file, parse_log_file_offset, scan_and_salvage_file,
+    BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BaseSnapshot, BatchEntry, FileContent,
+    FileKind, LOG_DIR_ONLY_FILES, LeaderEpochs, LiveProbe, Log, LogOptions, MASKED_MARKER_FILE,
+    METADATA_DIR, METADATA_DIR_SIDE_FILES, ScannedFile, ServerProperties, file_name,
+    may_be_log_file, parse_log_file_offset, scan_and_salvage_file,
 };
 use crate::record::schema::Schemas;
 use crate::source::{LinkError, Links, Storage};
@@ -323,9 +323,7 @@ impl Packer<'_> {
     fn load_dir(&self, dir: &Path) -> Result<Vec<(PathBuf, Result<LoadedFile>)>> {
         for _ in 0..MAX_LISTING_ATTEMPTS {
             let mut paths = self.storage.list(dir).map_err(|error| Error::io(error, dir))?;
-            paths.retain(|path| {
-                !path.ends_with(BUNDLED_SERVER_PROPERTIES) && !path.ends_with("server.properties")
-            });
+            paths.retain(|path| !file_name(path).ends_with("server.properties"));
             paths.sort();
             let loaded: Vec<_> =
                 paths.into_iter().map(|path| (path.clone(), self.load(&path))).collect();

@@ -178,7 +178,10 @@ pub(crate) fn check_and_find_replay_start(
     let batches = || {
         segments.iter().flat_map(|file| file.applicable_entries().map(move |entry| (file, entry)))
     };
-    let Some((last_file, last)) = batches().next_back() else { return end };
+    let Some((last_file, last)) = batches().next_back() else {
+        defects.push_all(check_emptied_log(snapshot, segments));
+        return end;
+    };
     let conflict = |defect: Defect| {
         defect.conflicts_with(last_file.batch_location(last), "last batch of the log")
     };
@@ -237,6 +240,17 @@ pub(crate) fn check_and_find_replay_start(
     }
     defects.push_all(check_renamed_snapshot(snapshot, segments).map(conflict));
     if is_ahead { end.max(log_end) } else { end }
+}
+
+/// Reports a snapshot that is ahead of a log whose segments have no bytes.
+fn check_emptied_log(snapshot: &ScannedFile, segments: &[ScannedFile]) -> Option<Defect> {
+    let end = snapshot.kind.snapshot_end()?;
+    let log_end = segments.last()?.kind.base_offset()?;
+    if end <= log_end || segments.iter().any(|file| file.size > 0) {
+        return None;
+    }
+    let message = format!("the snapshot (end {end}) is ahead of an empty log (end {log_end})");
+    Some(snapshot_ahead_defect(&snapshot.path, message, end..log_end).identified_by((end, log_end)))
 }
 
 /// The defect for a snapshot because of which Kafka drops the log. `dropped_offsets` runs from its

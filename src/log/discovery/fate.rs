@@ -24,8 +24,9 @@ const SUPPORTED_SUFFIXES: [&str; 6] = [".tar", ".tgz", ".tar.gz", ".tzst", ".tar
 const UNSUPPORTED_SUFFIXES: [&str; 5] = [".txz", ".tbz", ".tbz2", ".7z", ".rar"];
 /// These may be a tar or a single file.
 const COMPRESSION_SUFFIXES: [&str; 6] = [".gz", ".zst", ".xz", ".bz2", ".lz4", ".lzma"];
-/// What encryption or an unfinished download appends to the name of an archive.
-const WRAPPER_SUFFIXES: [&str; 6] = [".gpg", ".pgp", ".age", ".enc", ".part", ".crdownload"];
+/// What encryption, an unfinished download or a backup appends to the name of an archive.
+const WRAPPER_SUFFIXES: [&str; 7] =
+    [".gpg", ".pgp", ".age", ".enc", ".part", ".crdownload", ".bak"];
 
 /// An archive that is left beside its unpacked files would fail the checks again.
 const UNPACK_ADVICE: &str = "unpack it, then remove it or pass only the log directories";
@@ -49,13 +50,15 @@ pub(super) enum Fate {
     NotOurs,
     /// With the reason, and what to do.
     NotRead(String),
+    /// The same for an archive.
+    UnreadArchive(String),
 }
 
 impl Fate {
     pub(super) fn of(storage: &Storage, path: &Path) -> Self {
         if BUNDLE_TOP_FILES.contains(&&*file_name(path)) {
             Self::BundleManifest
-        } else if may_be_config(path) {
+        } else if may_be_config(path) && storage.survey(path, is_kafka_member) != Survey::Relevant {
             Self::Config
         } else if path.ends_with("meta.properties") {
             Self::of_meta_properties(storage, path)
@@ -105,7 +108,7 @@ impl Fate {
         if is_nested {
             let reason = "an archive inside an archive cannot be opened; unpack the outer one, and \
                           pass only the unpacked files";
-            return Some(Self::NotRead(reason.to_owned()));
+            return Some(Self::UnreadArchive(reason.to_owned()));
         }
         if survey != Survey::NotOpened && !is_compressed_file(storage, path) {
             return Some(Self::Archive);
@@ -116,7 +119,7 @@ impl Fate {
         }
         let reason =
             format!("this archive is damaged or in an unsupported format; {UNPACK_ADVICE}");
-        Some(Self::NotRead(reason))
+        Some(Self::UnreadArchive(reason))
     }
 
     fn of_unused_log_file(storage: &Storage, path: &Path) -> Self {
@@ -221,12 +224,11 @@ pub(in crate::log) fn is_kafka_member(path: &Path, head: &[u8]) -> bool {
 
 /// Whether a name says that a file is packed, and not that it holds something else.
 fn is_named_like_our_archive(path: &Path) -> bool {
-    let is_wrapped =
-        has_suffix(path, &WRAPPER_SUFFIXES) && is_named_like_archive(&path.with_extension(""));
-    let is_packed = is_wrapped
-        || is_named_like_archive(path)
-        || has_suffix(path, &UNSUPPORTED_SUFFIXES)
-        || has_suffix(path, &COMPRESSION_SUFFIXES);
+    let is_wrapped = has_suffix(path, &WRAPPER_SUFFIXES);
+    let inner = if is_wrapped { &path.with_extension("") } else { path };
+    let is_packed = is_named_like_archive(inner)
+        || has_suffix(inner, &UNSUPPORTED_SUFFIXES)
+        || has_suffix(inner, &COMPRESSION_SUFFIXES);
     is_packed && !is_named_like_other_data(path)
 }
 

@@ -248,6 +248,8 @@ fn classify_by_signature(bytes: &[u8]) -> Option<FileContent> {
         (b"\xfd7zXZ\0", Archive(XZ_DESCRIPTION)),
         (b"\x28\xb5\x2f\xfd", Archive("a zstd archive")),
         (b"BZh", Archive(BZIP2_DESCRIPTION)),
+        (b"7z\xbc\xaf\x27\x1c", Archive("a 7z archive")),
+        (b"Rar!\x1a\x07", Archive("a RAR archive")),
     ];
     if let Some((_, content)) = SIGNATURES.iter().find(|(magic, _)| bytes.starts_with(magic)) {
         return Some(*content);

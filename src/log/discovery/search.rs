@@ -1,7 +1,7 @@
 //! Finds metadata directories, log directories and what belongs to them, on disk and in archives
 //! alike.
 
-use super::fate::{Fate, find_archive_fault, is_named_like_archive};
+use super::fate::{Fate, find_archive_fault, is_named_like_archive, is_unrelated_archive};
 use super::file_type::may_be_log_file;
 use super::listing::{DirListing, has_exact_name, has_kafka_name};
 use crate::base::error::{Error, Result};
@@ -11,7 +11,7 @@ use crate::log::file::{
     METADATA_DIR, describe_leftover, file_name, has_metadata_dir_name, has_partition_dir_name,
 };
 use crate::log::side_files::{has_metadata_topic_id, is_data_partition};
-use crate::source::{DirEntry, EntryKind, Storage, is_apple_double};
+use crate::source::{DirEntry, EntryKind, LiveProbe, Storage, is_apple_double};
 use std::collections::{BTreeMap, HashSet, VecDeque};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -133,7 +133,10 @@ pub(crate) struct DiscoveredPaths {
     pub stray_files: Vec<PathBuf>,
     /// Archives that may have files of Kafka's. They were not searched.
     pub archives: Vec<PathBuf>,
-    /// What may be Kafka's and could not be read, outside the log directories, with the reason.
+    /// Those of `archives` and `unread` that are archives at the top level of a log directory.
+    archives_in_log_dirs: Vec<PathBuf>,
+    /// What may be Kafka's and could not be read, with the reason. In a log directory, only
+    /// archives count.
     pub unread: BTreeMap<PathBuf, String>,
     /// Kafka's application logs, without the rotated ones.
     pub server_logs: Vec<PathBuf>,
@@ -146,7 +149,7 @@ pub(crate) struct DiscoveredPaths {
 }
 
 impl DiscoveredPaths {
-    fn lists_mut(&mut self) -> [&mut Vec<PathBuf>; 10] {
+    fn lists_mut(&mut self) -> [&mut Vec<PathBuf>; 11] {
         [
             &mut self.metadata_dirs,
             &mut self.empty_metadata_dirs,
@@ -154,6 +157,7 @@ impl DiscoveredPaths {
             &mut self.loose_files,
             &mut self.stray_files,
             &mut self.archives,
+            &mut self.archives_in_log_dirs,
             &mut self.server_logs,
             &mut self.properties_files,
             &mut self.manifests,
@@ -175,13 +179,33 @@ impl DiscoveredPaths {
         unread.map(|(path, reason)| Error::io(io::Error::other(reason), &path)).collect()
     }
 
+    /// Removes and returns the archives in the log directories of running nodes. Unpacking them
+    /// would compete with Kafka, and they say nothing about the node as it runs. Without a `probe`,
+    /// any node that has a `.lock` may be running.
+    pub(crate) fn take_archives_of_running_nodes(
+        &mut self,
+        probe: Option<&dyn LiveProbe>,
+    ) -> Vec<PathBuf> {
+        let mut taken = self.archives_in_log_dirs.clone();
+        taken.retain(|archive| {
+            let lock = archive.with_file_name(".lock");
+            probe.map_or_else(|| Storage::Disk.is_file(&lock), |probe| probe.is_locked(&lock))
+        });
+
+        self.archives.retain(|path| taken.binary_search(path).is_err());
+        self.unread.retain(|path, _| taken.binary_search(path).is_err());
+        taken
+    }
+
     fn add_file(&mut self, path: PathBuf, fate: Fate) {
         match fate {
             Fate::Archive => self.archives.push(path),
             Fate::Config => self.properties_files.push(path),
             Fate::BundleManifest => self.manifests.push(path.with_file_name(BUNDLE_MANIFEST)),
             Fate::ServerLog => self.server_logs.push(path),
-            Fate::NotRead(reason) => _ = self.unread.insert(path, reason),
+            Fate::NotRead(reason) | Fate::UnreadArchive(reason) => {
+                self.unread.insert(path, reason);
+            }
             Fate::Identity | Fate::NotOurs => {}
         }
     }
@@ -221,6 +245,7 @@ impl DiscoveredPaths {
         dirs.retain(|entry| !is_skipped_dir(&entry.path));
 
         if file_name(dir).ends_with(SINGLE_FILES_SUFFIX) {
+            self.properties_files.extend(files.iter().filter(|path| may_be_config(path)).cloned());
             self.loose_files.extend(files.into_iter().filter(|path| may_be_log_file(path)));
             return Vec::new();
         }
@@ -262,9 +287,10 @@ impl DiscoveredPaths {
         files.retain(|path| !(used.contains(path) || (is_topic_data && has_kafka_name(path))));
         for path in files {
             let fate = Fate::of(storage, &path);
-            if !(is_log_dir && fate == Fate::Archive) {
-                self.add_file(path, fate);
+            if is_log_dir && matches!(fate, Fate::Archive | Fate::UnreadArchive(_)) {
+                self.archives_in_log_dirs.push(path.clone());
             }
+            self.add_file(path, fate);
         }
 
         if is_log_dir {
@@ -280,8 +306,9 @@ impl DiscoveredPaths {
         dirs
     }
 
-    /// A `meta.properties` above the folders of loose files does not make a log directory either.
-    fn remove_log_dirs_above_loose_files(&mut self, storage: &Storage) {
+    /// A `meta.properties` above the folders of loose files, or beside a packed node, does not make
+    /// a log directory either.
+    fn remove_log_dirs_of_attachments(&mut self, storage: &Storage) {
         let above: HashSet<&Path> = self.loose_files.iter().flat_map(|it| it.ancestors()).collect();
         let shows_log_dir = |path: &PathBuf| {
             let is_own_file = LOG_DIR_ONLY_FILES.contains(&&*file_name(path));
@@ -290,8 +317,15 @@ impl DiscoveredPaths {
                 || is_partition_data(storage, path, false)
         };
         self.log_dirs.retain(|dir| {
-            !above.contains(dir.as_path())
-                || storage.list(dir).unwrap_or_default().iter().any(shows_log_dir)
+            let mut archives = self.archives_in_log_dirs.clone();
+            archives.retain(|path| path.parent() == Some(dir));
+            let is_above_loose_files = above.contains(dir.as_path());
+            if !is_above_loose_files && archives.is_empty() {
+                return true;
+            }
+
+            storage.list(dir).unwrap_or_default().iter().any(shows_log_dir)
+                || (!is_above_loose_files && archives.iter().all(|it| is_unrelated_archive(it)))
         });
     }
 }
@@ -380,12 +414,17 @@ pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredPaths
             Err(error) => _ = found.unread.insert(dir, without_errno(&error)),
         }
     }
-    found.remove_log_dirs_above_loose_files(storage);
-    let log_dirs: HashSet<&Path> = found.log_dirs.iter().map(PathBuf::as_path).collect();
-    let is_in_log_dir = |path: &Path| path.ancestors().any(|dir| log_dirs.contains(dir));
-    found.unread.retain(|path, _| !is_in_log_dir(path));
-    found.archives.retain(|path| is_named_like_archive(path) || !is_in_log_dir(path));
+    found.remove_log_dirs_of_attachments(storage);
     found.lists_mut().into_iter().for_each(|list| list.sort());
+
+    // Below the top level of a log directory, a file counts only if it is plainly an archive.
+    let log_dirs: HashSet<&Path> = found.log_dirs.iter().map(PathBuf::as_path).collect();
+    let is_attachment = |path: &PathBuf| {
+        found.archives_in_log_dirs.binary_search(path).is_ok()
+            || !path.ancestors().any(|dir| log_dirs.contains(dir))
+    };
+    found.unread.retain(|path, _| is_attachment(path));
+    found.archives.retain(|path| is_named_like_archive(path) || is_attachment(path));
     Ok(found)
 }
 

@@ -118,7 +118,11 @@ pub(crate) fn tail_defect(
                 "an older segment"
             };
             let zeros = counted(bytes, "zero byte", "zero bytes");
-            let summary = format!("{subject} ends in {zeros}, which is typical after a crash");
+            let mut summary = format!("{subject} ends in {zeros}");
+            // Fewer may be the start of the next offset, in a copy that was cut there.
+            if bytes >= size_of::<Offset>() as u64 {
+                summary += ", which is typical after a crash";
+            }
             let facts = (file.kind.is_snapshot(), is_last_segment, bytes);
             Defect::new(Code::ZeroTail, location, summary).identified_by(facts)
         }

@@ -16,6 +16,8 @@ pub(crate) const STATIC_VOTERS_KEY: &str = "controller.quorum.voters";
 /// What a bundle calls a node's `server.properties` if that was given, and not found beside its log
 /// directory.
 pub(crate) const BUNDLED_SERVER_PROPERTIES: &str = "given-server.properties";
+/// The same for a file that names another node, and may belong to either.
+pub(crate) const BUNDLED_UNMATCHED_PROPERTIES: &str = "unmatched-server.properties";
 
 /// The first line of a masked bundle's copy, whose lines are not those of the original.
 pub(crate) const MASKED_PROPERTIES_HEADER: &str =
@@ -30,6 +32,8 @@ pub struct ServerProperties {
     properties: BTreeMap<String, (usize, String)>,
     /// Kafka cannot read such a file, but a shell on Windows may have converted only the copy.
     pub(crate) is_utf16: bool,
+    /// Whether it was among the paths, unlike one of `--server-properties`.
+    pub(crate) is_attachment: bool,
     has_original_lines: bool,
     is_known_complete: bool,
 }
@@ -72,7 +76,8 @@ impl ServerProperties {
 
     /// Follows a link, such as that of a Kubernetes ConfigMap, except in place of a bundle's copy.
     pub(crate) fn read_bytes(files: &Storage, path: &Path) -> Result<Vec<u8>> {
-        let is_bundled = path.ends_with(BUNDLED_SERVER_PROPERTIES);
+        let is_bundled = path.ends_with(BUNDLED_SERVER_PROPERTIES)
+            || path.ends_with(BUNDLED_UNMATCHED_PROPERTIES);
         let links = if is_bundled { Links::Refuse } else { Links::FollowIfPermitted };
         let read = files.read(path, MAX_FILE_SIZE, links);
         read.map_err(|error| Error::new(ErrorKind::Io(error), Location::file(path)))
@@ -126,6 +131,7 @@ impl ServerProperties {
             path: path.into(),
             properties: parsed.map_err(invalid_data)?,
             is_utf16: converted.is_some(),
+            is_attachment: false,
             has_original_lines: !bytes.starts_with(MASKED_PROPERTIES_HEADER.as_bytes()),
             is_known_complete: false,
         })
@@ -148,6 +154,7 @@ impl ServerProperties {
             path: Path::new("").into(),
             properties: BTreeMap::new(),
             is_utf16: false,
+            is_attachment: false,
             has_original_lines: false,
             is_known_complete: false,
         };

@@ -45,7 +45,7 @@ pub(super) fn describe_startup(
         return Some(Startup::Mishaps(mishaps));
     }
     let node = &cluster.nodes[index];
-    if node.log.dir().is_none() || !node.has_records() {
+    if node.log.dir().is_none() || !node.has_records() || node.unmatched_config.is_some() {
         return None;
     }
     if node.log.find_record_loss_defect().is_some() {

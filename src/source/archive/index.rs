@@ -44,9 +44,13 @@ impl Archive {
             return false;
         }
 
-        // macOS adds these while it packs, so they were not on the node. Those in a bundle were.
+        // macOS adds these while it packs, so they may not be on the node. Those in a bundle are.
         if !self.is_bundle && is_apple_double(&name) && data.has_apple_double_magic() {
-            self.apple_double_dirs.extend(name.parent().map(Path::to_owned));
+            // Kafka: LogLoader parses the name of each segment and index as an offset.
+            if name.extension().is_some_and(|it| it == "log" || it == "index" || it == "timeindex")
+            {
+                self.apple_double_dirs.extend(name.parent().map(Path::to_owned));
+            }
             return true;
         }
 

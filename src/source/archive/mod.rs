@@ -70,7 +70,7 @@ pub(crate) struct Archive {
     members: BTreeMap<PathBuf, Member>,
     /// The directories that have entries of their own. Others exist only as parents.
     explicit_dirs: BTreeMap<PathBuf, Option<FilePermissions>>,
-    /// The directories to which macOS has added `._*` files. Those are not among the members.
+    /// The directories with a `._*` file of a segment or index. Those are not among the members.
     apple_double_dirs: BTreeSet<PathBuf>,
     defects: Defects,
     /// The memory budget for everything derived from its contents.

@@ -466,7 +466,7 @@ fn config_supplies_node_id() {
         );
         codes(&assess_only(found, &DiagnoseOptions::default()))
     };
-    assert_eq!([with(1), with(2)], [vec![], vec!["error server-properties"]]);
+    assert_eq!([with(1), with(2)], [vec![], vec!["warning server-properties"]]);
 }
 
 /// It registers again when it starts, and keeps its assignments.

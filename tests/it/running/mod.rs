@@ -129,3 +129,19 @@ impl fmt::Debug for FakeKafka {
         write!(f, "FakeKafka({:?})", self.running)
     }
 }
+
+#[test]
+fn archive_in_the_directory_of_a_running_node_is_only_named() {
+    let drill = open_cluster();
+    let node = drill.path("broker-4");
+    fs::write(node.join("data/backup.tgz"), "not an archive at all").unwrap();
+    let read = |running: &[i32]| {
+        let options = FakeKafka::new(running, 0).options();
+        collect(std::slice::from_ref(&node), &[], &options)
+    };
+    assert_eq!(read(&[]).read_errors.len(), 1);
+    assert!(read(&[4]).read_errors.is_empty());
+
+    let not_checked = FakeKafka::new(&[4], 0).assess(&node).diagnosis.not_checked;
+    assert!(not_checked.iter().any(|entry| entry.phrase().contains("backup.tgz")));
+}

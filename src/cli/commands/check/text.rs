@@ -137,6 +137,7 @@ fn finds_no_damage(report: &CheckReport<'_>, assessment: &Assessment) -> bool {
         || !report.read_errors.is_empty()
         || report.baseline_accepted_count(assessment) > 0
         || diagnosis.unchecked_data_lines.is_some()
+        || diagnosis.describe_short_log(&assessment.cluster).is_some()
         || report.selected_causes(assessment).any(|(_, cause)| report.is_problem(cause))
     {
         return false;
@@ -289,7 +290,9 @@ fn add_first_lines(
     if report.request.command != CheckCommand::Verify {
         unknown_health = diagnosis.unknown_health_lines();
     }
-    let is_open = unknown_health.is_some() || diagnosis.unchecked_data_lines.is_some();
+    let short_log = diagnosis.describe_short_log(&assessment.cluster);
+    let is_open =
+        unknown_health.is_some() || diagnosis.unchecked_data_lines.is_some() || short_log.is_some();
 
     // Only damage, and the verdict on a start, matter more than that the health is unknown.
     let is_damaged = problems.iter().any(|cause| cause.is_error_on_disk());
@@ -304,6 +307,7 @@ fn add_first_lines(
         page.optional_line(assessment.verdict_warning(), Some(Tone::Warning));
     }
 
+    page.optional_line(short_log, Some(Tone::Warning));
     page.optional_line(diagnosis.assumed_join.clone(), Some(Tone::Warning));
     page.optional_line(diagnosis.describe_doubt_about_copy(&assessment.cluster), None);
     page.optional_line(unknown_health.map(|[unknown, _]| unknown), None);

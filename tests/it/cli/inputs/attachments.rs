@@ -80,7 +80,12 @@ fn file_that_is_not_read_is_named_unless_it_is_not_ours() {
         ("lost-messages.zip", CUT_ZIP, true),
         ("messages-20260301.xz", XZ, false),
         ("server.log.zip", CUT_ZIP, false),
-        ("data/old.tar.xz", XZ, false),
+        ("data/old.tar.xz", XZ, true),
+        ("data/server.log.1.xz", XZ, false),
+        ("data/t-0/old.tar.xz", XZ, false),
+        ("node-2.tar.xz.gpg", XZ, true),
+        ("node-2.tar.xz.bak", XZ, true),
+        ("server.properties.bak", text, false),
         ("data/backup/old.tar.xz", XZ, false),
     ];
     for (name, content, is_named) in files {

@@ -15,7 +15,7 @@ const APPLE_DOUBLE: &[u8] = b"\x00\x05\x16\x07\x00\x02\x00\x00Mac OS X        \x
 const METADATA: &str = "meta/__cluster_metadata-0";
 
 /// A real broker that was shut down cleanly, with `meta`, `data` and `server.properties`.
-fn healthy_node(temp: &Path) -> PathBuf {
+pub(super) fn healthy_node(temp: &Path) -> PathBuf {
     static TAR: LazyLock<Vec<u8>> = LazyLock::new(|| {
         let temp = tempfile::tempdir().unwrap();
         let archive = project().join("tests/data/chaos/incident-moments.tar.zst");
@@ -61,16 +61,17 @@ fn bundle(path: &Path) -> PathBuf {
 }
 
 #[test]
-fn apple_doubles_in_an_archive_are_a_note() {
+fn apple_doubles_in_an_archive_may_not_be_on_the_node() {
     let temp = tempfile::tempdir().unwrap();
     let node = healthy_node(temp.path());
     let expected = audit(&node);
+    assert!(!expected["notSeen"].to_string().contains("._*"));
     add_underscore_files(&node, APPLE_DOUBLE);
     for archive in pack_all(&node) {
         let answer = audit(&archive);
         assert_eq!(codes(&answer), codes(&expected), "{archive:?}");
         assert_eq!(answer["start"]["verdict"], expected["start"]["verdict"]);
-        assert!(items(&answer["problems"]).iter().any(|it| it["code"] == "misnamed-file"));
+        assert!(answer["notSeen"].to_string().contains("._*"));
     }
 
     // Without the magic number, it was not added in packing.
@@ -223,7 +224,7 @@ fn archive_is_searched_under_any_name_but_that_of_a_jar() {
             (&ticket, "node2.log.tgz", true),
             (&flat, "node2.tgz", true),
             (&ticket, "node2.jar", false),
-            (&ticket, "data/node2", false),
+            (&ticket, "data/node2", true),
         ] {
             fs::copy(&archive, folder.join(name)).unwrap();
             let answer = run_json(&["audit", arg(folder)]).to_string();
@@ -321,7 +322,9 @@ fn config_beside_an_archive_is_checked_as_among_the_arguments() {
     fs::remove_file(node.join("server.properties")).unwrap();
     write_file(&archive, tar_gz(&node));
 
-    for (line, is_wrong) in [("node.id=5", false), ("node.id=55", true), ("", true)] {
+    for (line, is_wrong) in
+        [("node.id=5", false), ("node.id=4", true), ("node.id=55", true), ("", true)]
+    {
         write_file(&file, text.replace("node.id=5", line));
         let expected = only_cluster(&["audit", arg(&archive), arg(&file)]);
         assert_eq!(codes(&expected).contains(&"server-properties"), is_wrong);

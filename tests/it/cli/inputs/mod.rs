@@ -14,3 +14,4 @@ mod spellings;
 pub(crate) mod stdin;
 pub(crate) mod truncated_while_mapped;
 pub(crate) mod unstartable_nodes;
+mod whose_file;

@@ -202,7 +202,7 @@ fn server_properties_belongs_to_the_registered_node_that_it_names() {
     let neighbor = moment.path.join("controller-2/server.properties");
     assert_eq!(kraftlens(["audit", arg(&node), arg(&neighbor)]).status, status("audit", &node));
 
-    // No node has this ID, so it is a mistake in the file of node 1.
+    // No node has this ID, so it may be a mistake in the file of node 1.
     let typo = moment.temp.path().join("server.properties");
     let text = fs::read_to_string(node.join("server.properties")).unwrap();
     fs::write(&typo, text.replace("node.id=1", "node.id=11")).unwrap();
