@@ -241,12 +241,6 @@ impl<'a> DerivedState<'a> {
             let data = ObjectData::Replica(self.replicas.get(index as usize)?);
             return Some(Object::new(self.state.image().log(), id, data));
         }
-        if let Id::StaticConfig(node, key) = &id
-            && !self.server_properties.is_empty()
-            && let Some(file) = self.broker_configs().file_of_unreported(*node, key)
-        {
-            return Some(Object::new(self.state.image().log(), id, ObjectData::ConfigFile(file)));
-        }
         if let Id::EffectiveConfig(broker, key) = &id
             && let Some(record) = self
                 .broker_configs()
@@ -259,7 +253,7 @@ impl<'a> DerivedState<'a> {
                 ObjectData::SingleRecord(record),
             ));
         }
-        Object::find(self.state, id)
+        Object::find_with_files(self.state, self.server_properties, id)
     }
 
     pub(crate) fn effective_configs(&self) -> EffectiveConfigs<'a> {

@@ -1,10 +1,12 @@
 //! Finds objects in a state: one by its id, or all ids of a kind.
 
+use super::effective_configs::reported_setting;
 use super::{DerivedState, Id, Kind, Object, ObjectData, SideFile};
 use crate::base::ids::NodeId;
 use crate::base::sort::sorted_by_key;
 use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State};
 use crate::kafka::features;
+use crate::log::ServerProperties;
 use itertools::Itertools;
 use std::collections::BTreeSet;
 
@@ -34,6 +36,31 @@ impl<'a> Object<'a> {
             id => find_data_in_image(image, id)?,
         };
         Some(Self::in_image(image, id, data))
+    }
+
+    /// Like [`Self::find`], but a static config that its node has not reported may be in `files`.
+    pub(crate) fn find_with_files(
+        state: &'a State,
+        files: &'a [ServerProperties],
+        id: Id,
+    ) -> Option<Self> {
+        let image = state.image();
+        if let Id::StaticConfig(node, key) = &id
+            && let Some(file) = files.iter().find(|file| file.node_id() == Some(*node))
+            && file.get(key).is_some()
+            && reported_setting(image, *node, key).is_none_or(|it| it.is_withheld())
+        {
+            return Some(Self::new(image.log(), id, ObjectData::ConfigFile(file)));
+        }
+        Self::find(state, id)
+    }
+
+    /// Whether it is a password that a broker lists without a value, whether it is set or not.
+    pub(crate) fn is_withheld_config(&self, image: &Image) -> bool {
+        let (Id::StaticConfig(node, key), ObjectData::Broker(_)) = (self.id(), self.data()) else {
+            return false;
+        };
+        reported_setting(image, *node, key).is_some_and(|it| it.is_withheld())
     }
 }
 

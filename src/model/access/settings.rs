@@ -312,6 +312,11 @@ impl AuthorizerSettings {
         !self.assumed.contains(&SUPER_USERS_KEY)
     }
 
+    /// Whether every node shows its `super.users`.
+    pub(crate) fn knows_all_super_users(&self) -> bool {
+        self.knows_super_users() && self.nodes.iter().all(|node| node.super_users.is_some())
+    }
+
     /// What had to be assumed about the nodes that decide, in sentences.
     pub(crate) fn describe_assumptions(&self, deciders: Deciders) -> Vec<String> {
         let mut sentences = Vec::new();

@@ -222,6 +222,12 @@ impl<'a> BrokerConfigs<'a> {
         self.reported_static_configs(broker).is_some() || self.file(broker).is_some()
     }
 
+    /// Whether a broker may set keys that neither its report nor a complete file shows.
+    pub(crate) fn may_set_other_keys(&self, broker: i32) -> bool {
+        self.reported_static_configs(broker).is_none()
+            && !self.file(broker).is_some_and(ServerProperties::is_complete)
+    }
+
     /// The static configs in a broker's registration, by key; `None` if it reported none.
     pub(crate) fn reported_static_configs(
         &self,
@@ -238,14 +244,6 @@ impl<'a> BrokerConfigs<'a> {
     /// The content of the `server.properties` given for a node.
     pub(crate) fn file(&self, node: i32) -> Option<&'a ServerProperties> {
         self.other_files.get(&node).copied().or_else(|| self.brokers.get(&node)?.file)
-    }
-
-    /// A node's file, if it sets a key that the node has not reported.
-    pub(crate) fn file_of_unreported(&self, node: i32, key: &str) -> Option<&'a ServerProperties> {
-        if self.reported_static_configs(node).is_some_and(|all| all.contains_key(key)) {
-            return None;
-        }
-        self.file(node).filter(|file| file.get(key).is_some())
     }
 
     /// The keys that are set for a broker anywhere. If its file was given, these include the keys
@@ -393,7 +391,7 @@ impl<'a> BrokerConfigs<'a> {
     }
 }
 
-pub(super) fn setting_keys(file: &ServerProperties) -> impl Iterator<Item = &str> {
+pub(crate) fn setting_keys(file: &ServerProperties) -> impl Iterator<Item = &str> {
     file.entries().filter(|(key, value)| secrets::is_setting(key, value)).map(|(key, _)| key)
 }
 

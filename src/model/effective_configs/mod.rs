@@ -13,7 +13,7 @@ mod resolution;
 mod thread_counts;
 mod topic_values;
 
-pub(crate) use broker_configs::{BrokerConfigs, ConfigValue, NO_NODE, NOT_READ};
+pub(crate) use broker_configs::{BrokerConfigs, ConfigValue, NO_NODE, NOT_READ, setting_keys};
 pub(crate) use chain::{ConfigChain, ConfigLink};
 pub(crate) use comparison::{
     BrokersWithValue, ConfigAgreement, KeyComparison, RACK_KEY, describe_value,
@@ -25,7 +25,7 @@ pub(crate) use misplaced::MisplacedConfig;
 pub(crate) use pending::{NextRestart, PendingChange};
 pub use resolution::{ConfigSource, EffectiveConfigs, Setting};
 pub(crate) use resolution::{
-    DynamicEdits, fallback_of_listener_key, scale, setting_name, synonyms_of,
+    DynamicEdits, fallback_of_listener_key, reported_setting, scale, setting_name, synonyms_of,
     topic_config_override, unit_factor,
 };
 pub(crate) use topic_values::{MAIN_TOPIC_KEYS, POLICY_KEY, TopicDefaults, TopicValues};

@@ -90,7 +90,7 @@ impl Setting {
 
     /// Whether it is a reported password, which is null whether it is set or not, and so says
     /// nothing.
-    fn is_withheld(&self) -> bool {
+    pub(crate) fn is_withheld(&self) -> bool {
         self.source == ConfigSource::BrokerStatic
             && self.value.is_none()
             && configs::definition(ConfigResourceType::BROKER, &self.key)
@@ -254,7 +254,7 @@ impl<'a> EffectiveConfigs<'a> {
     /// was supplied. An excerpt of a file says nothing about the keys that it lacks.
     pub(crate) fn knows_static_config(&self, node: i32, key: &str) -> bool {
         self.file(node).is_some_and(|file| file.get(key).is_some() || file.is_complete())
-            || self.reported_setting(node, key).is_some()
+            || reported_setting(self.image, node, key).is_some()
     }
 
     /// The places that give a node its value of a broker config. `key` may be any synonym.
@@ -310,7 +310,7 @@ impl<'a> EffectiveConfigs<'a> {
         read(&NodeStatics {
             id,
             releases: possible_releases(self.image, id),
-            reported: &|key| self.reported_setting(id, key),
+            reported: &|key| reported_setting(self.image, id, key),
             file,
             guessed_file,
         })
@@ -382,12 +382,13 @@ impl<'a> EffectiveConfigs<'a> {
         let value = self.image.config_value(record)?;
         Some(Setting::new(source, key, Some(value.into_owned()), Some(record)))
     }
+}
 
-    fn reported_setting(&self, broker: i32, key: &str) -> Option<Setting> {
-        let broker = self.image.cluster().brokers().get(&broker)?;
-        let value = self.image.records().static_configs(broker)?.get(key)?;
-        Some(Setting::from_registration(key, value, Some(broker.registration)))
-    }
+/// A static config in a broker's registration.
+pub(crate) fn reported_setting(image: &Image, broker: i32, key: &str) -> Option<Setting> {
+    let broker = image.cluster().brokers().get(&broker)?;
+    let value = image.records().static_configs(broker)?.get(key)?;
+    Some(Setting::from_registration(key, value, Some(broker.registration)))
 }
 
 /// A broker's static config. What it reported comes first, because its file may have been edited

@@ -167,6 +167,7 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
     .one_of(|| {
         [ConfigSource::names_with_assumed(), vec![UNREAD_SOURCE, OVERRIDDEN_SOURCE]].concat()
     })
+    .estimated_by(estimate_source)
     .default_column()
     .derive_from_state(|o, d, to| to.put(effective_value(o, d).1)),
     Field::text("dynamic", "the dynamic config of this broker")
@@ -364,6 +365,19 @@ fn estimate_effective_value(
         None => !configs.is_read(*broker, key) || configs.knows_static_value(*broker, key),
     };
     (!is_known).then_some(PossibleValues::Any)
+}
+
+/// A file that is missing may set the key or not, but cannot make it a dynamic config.
+fn estimate_source<'a>(
+    field: &Field,
+    object: &Object<'a>,
+    derived: &DerivedState<'a>,
+) -> Option<PossibleValues> {
+    estimate_static_value(field, object, derived)?;
+    estimate_effective_value(field, object, derived)?;
+    let mut sources = vec![field.value(object, Some(derived))];
+    sources.extend([ConfigSource::File, ConfigSource::Default].map(|it| it.name().into()));
+    Some(PossibleValues::OneOf(sources))
 }
 
 fn estimate_static_value(

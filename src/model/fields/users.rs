@@ -2,7 +2,7 @@
 
 use super::{Field, FieldType as T};
 use crate::model::access::{Deciders, Principal, User};
-use crate::model::{DerivedState, Id, Object};
+use crate::model::{DerivedState, Id, Object, PossibleValues};
 
 pub(super) static USER: &[Field] = &[
     Field::text("principal", "TYPE:NAME; User:* has the ACLs for everyone and the default quotas")
@@ -20,6 +20,7 @@ pub(super) static USER: &[Field] = &[
         to.put_all(user(o, d).into_iter().flat_map(|user| &user.logins).map(String::as_str))
     }),
     Field::flag("superUser", "it is in super.users on any node; null if that config is unknown")
+        .estimated_by(unknown_without_files)
         .default_column()
         .derive_from_state(|o, d, to| {
             if d.authorizer().settings.knows_super_users() {
@@ -43,9 +44,22 @@ pub(super) static USER: &[Field] = &[
         "",
         "what the ACLs that name it effectively allow or deny; see `access`",
     )
+    .estimated_by(unknown_without_files)
     .default_column()
     .derive_from_state(|o, d, to| to.put_all(describe_rights(o, d).into_iter())),
 ];
+
+/// A node whose file is missing can make anybody a super user.
+fn unknown_without_files(
+    _: &Field,
+    object: &Object<'_>,
+    derived: &DerivedState<'_>,
+) -> Option<PossibleValues> {
+    let authorizer = derived.authorizer();
+    let is_known = authorizer.settings.knows_all_super_users()
+        || authorizer.is_super_user(&Principal::new(name(object)), Deciders::Both);
+    if is_known { None } else { Some(PossibleValues::Any) }
+}
 
 fn name<'o>(object: &'o Object<'_>) -> &'o str {
     extract!(object.id(), Id::User(name) => &**name).unwrap_or_default()

@@ -5,12 +5,13 @@ mod belonging;
 pub(super) mod subject;
 pub(super) mod suggest;
 
-use super::{Id, Kind, Object, find_data_in_image, ids, ids_in_image};
+use super::{DerivedState, Id, Kind, Object, find_data_in_image, ids, ids_in_image};
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::text::tree_path::{Component, split};
 use crate::base::text::{GlobPattern, distance_if_similar};
 use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State, Topic};
 use crate::kafka::codes::{AclResourceType, ConfigResourceType};
+use crate::log::ServerProperties;
 use itertools::Itertools;
 use std::str::FromStr;
 
@@ -341,7 +342,7 @@ impl Selector {
     }
 
     /// Where the tree has the named objects themselves, for navigation. Empty for a path or a kind.
-    pub(crate) fn tree_paths(&self, state: &State) -> Vec<String> {
+    pub(crate) fn tree_paths(&self, state: &State, files: &[ServerProperties]) -> Vec<String> {
         let path = |id: &Id| id.path(id.topic_name_unless_taken(state.image()));
         let mut kinds = Kind::ALL.to_vec();
         match self {
@@ -356,8 +357,12 @@ impl Selector {
             _ => kinds.retain(|kind| self.targets_directly(*kind)),
         }
 
-        let ids = kinds.into_iter().flat_map(|kind| ids(state, kind));
-        let objects = ids.filter_map(|id| Object::find(state, id));
+        let derived = DerivedState::with_server_properties(state, files);
+        let ids = kinds.into_iter().flat_map(|kind| match kind {
+            Kind::StaticConfig => derived.table_ids(kind),
+            _ => ids(state, kind),
+        });
+        let objects = ids.filter_map(|id| Object::find_with_files(state, files, id));
         let named = objects.filter(|it| self.names(&it.subject_with_id(it.id().clone())));
         named.map(|object| path(object.id())).collect()
     }

@@ -160,8 +160,9 @@ impl Tree<'_> {
             },
             Node::StaticConfigs => match self.child_nodes(node).len() {
                 0 => Annotation::plain("not reported"),
-                n => Annotation::plain(counted(thousands(n), "broker", "brokers")),
+                n => Annotation::plain(counted(thousands(n), "node", "nodes")),
             },
+            _ if self.is_withheld(node) => Annotation::plain("not reported"),
             Node::ProgramVersion => Annotation::plain(env!("CARGO_PKG_VERSION")),
             Node::Root | Node::Image | Node::Local | Node::Quorum | Node::ProducerIds => {
                 Annotation::default()

@@ -24,8 +24,11 @@ pub use node::{Node, TopicsBy};
 
 use crate::base::text::{java_cmp, lexicographic_sort_key};
 use crate::image::{KRAFT_VERSION, METADATA_VERSION, Partition, State, Topic, entity_names};
+use crate::log::ServerProperties;
+use crate::model::effective_configs::setting_keys;
 use crate::model::{
-    DerivedState, Fields, Id, Kind, NamedValue, Object, ids, mechanism_dir_name, static_config_ids,
+    DerivedState, Fields, Id, Kind, NamedValue, Object, Value, ids, mechanism_dir_name,
+    static_config_ids,
 };
 use crate::source::RecordRef;
 use itertools::Itertools;
@@ -47,6 +50,7 @@ pub enum Secrets {
 pub struct Tree<'a> {
     state: &'a State,
     secrets: Secrets,
+    server_properties: &'a [ServerProperties],
 }
 
 /// A child node and its unescaped name.
@@ -96,7 +100,17 @@ static FIXED_NODES: &[(Node, &str, Node)] = {
 impl<'a> Tree<'a> {
     /// Builds nothing yet: nodes are made when they are listed.
     pub fn new(state: &'a State, secrets: Secrets) -> Self {
-        Self { state, secrets }
+        Self { state, secrets, server_properties: &[] }
+    }
+
+    /// Adds the keys of these files to `/static-configs`. Kafka's `/image` stays as it is.
+    #[must_use]
+    pub(crate) fn with_server_properties(self, server_properties: &'a [ServerProperties]) -> Self {
+        Self { server_properties, ..self }
+    }
+
+    pub(crate) fn server_properties(&self) -> &'a [ServerProperties] {
+        self.server_properties
     }
 
     pub(crate) fn state(&self) -> &'a State {
@@ -192,22 +206,19 @@ impl<'a> Tree<'a> {
                 users.map(|(code, user)| N::Object(Id::Scram(*code, user.clone()))).collect()
             }
             N::StaticConfigs => {
-                let reports = |at| {
-                    image
-                        .records()
-                        .broker_record(at)
-                        .and_then(|r| r.static_configs.present())
-                        .is_some()
-                };
-                let brokers = image
-                    .cluster()
-                    .brokers()
-                    .values()
-                    .filter(|broker| reports(broker.registration));
-                brokers.map(|broker| N::BrokerStaticConfigs(broker.id)).collect()
+                let brokers = image.cluster().brokers().values();
+                let reporting = brokers.filter(|it| image.records().static_configs(it).is_some());
+                let with_file = self.server_properties.iter().filter_map(ServerProperties::node_id);
+                let ids = reporting.map(|broker| broker.id).chain(with_file);
+                ids.unique().map(N::BrokerStaticConfigs).collect()
             }
             N::BrokerStaticConfigs(id) => {
-                static_config_ids(image, *id).into_iter().map(N::Object).collect()
+                let mut ids = static_config_ids(image, *id);
+                let mut files = self.server_properties.iter();
+                if let Some(file) = files.find(|file| file.node_id() == Some(*id)) {
+                    ids.extend(setting_keys(file).map(|key| Id::StaticConfig(*id, key.into())));
+                }
+                ids.into_iter().unique().map(N::Object).collect()
             }
             N::Decommissioned => image
                 .decommissioned_controllers()
@@ -380,7 +391,13 @@ impl<'a> Tree<'a> {
 
     /// The object that the node represents or belongs to.
     pub(crate) fn object(&self, node: &Node) -> Option<Object<'a>> {
-        Object::find(self.state, node.object_id()?)
+        Object::find_with_files(self.state, self.server_properties, node.object_id()?)
+    }
+
+    /// Whether a node is a password that its broker has not reported. Its value is unknown.
+    pub(crate) fn is_withheld(&self, node: &Node) -> bool {
+        matches!(node, Node::Object(Id::StaticConfig(..)))
+            && self.object(node).is_some_and(|it| it.is_withheld_config(self.state.image()))
     }
 
     /// The record that last set a node.
@@ -391,24 +408,32 @@ impl<'a> Tree<'a> {
     /// The fields of an object, or the settings of a resource, entity or broker. Empty for other
     /// directories. Secrets are included, and masked on output unless the tree reveals them.
     pub fn fields(&self, node: &Node, derived: &DerivedState<'a>) -> Fields {
-        let fields = match node {
+        let mut fields = match node {
             Node::ProgramVersion => Fields::new().with("version", env!("CARGO_PKG_VERSION")),
             Node::Object(Id::SideFile(file)) => {
                 file.fields(self.state.image().log().side_files()).unwrap_or_default()
             }
             Node::ConfigResource(_) | Node::QuotaEntity(_) | Node::BrokerStaticConfigs(_) => {
                 let entry = |Child { name, node }| {
-                    Some(NamedValue {
-                        name: name.into_owned().into(),
-                        value: self.object(&node)?.get("value")?,
-                    })
+                    let mut value = self.object(&node)?.get("value")?;
+                    if self.is_withheld(&node) {
+                        value = Value::Unknown;
+                    }
+                    Some(NamedValue { name: name.into_owned().into(), value })
                 };
                 self.children(node).into_iter().filter_map(entry).collect()
             }
             _ => self.object(node).map(|object| object.fields(Some(derived))).unwrap_or_default(),
         };
+        if self.is_withheld(node) {
+            fields = fields.into_iter().map(with_unknown_value).collect();
+        }
         if self.reveals_secrets() { fields.revealed() } else { fields }
     }
+}
+
+fn with_unknown_value(field: NamedValue) -> NamedValue {
+    if field.name == "value" { NamedValue { value: Value::Unknown, ..field } } else { field }
 }
 
 /// The topic fields that appear as child nodes, named as in Kafka's tree.

@@ -647,7 +647,12 @@ impl Browser {
     pub(super) fn find_node(&self, object: &str) -> Option<Node> {
         let path = match object.chars().next()? {
             '/' => object.to_owned(),
-            _ => object.parse::<Selector>().ok()?.tree_paths(&self.ctx.state).into_iter().next()?,
+            _ => object
+                .parse::<Selector>()
+                .ok()?
+                .tree_paths(&self.ctx.state, &self.ctx.input.server_properties)
+                .into_iter()
+                .next()?,
         };
         self.ctx.tree().find(&path).into_iter().next()
     }

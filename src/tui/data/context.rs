@@ -334,7 +334,7 @@ impl Context {
     }
 
     pub(crate) fn tree(&self) -> Tree<'_> {
-        Tree::new(&self.state, self.secrets)
+        Tree::new(&self.state, self.secrets).with_server_properties(&self.input.server_properties)
     }
 
     /// Prefers a topic's by-name node to its by-id node.

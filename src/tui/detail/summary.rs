@@ -56,7 +56,8 @@ fn describe_node(
     derived: &DerivedState<'_>,
     ctx: &Context,
 ) -> Page {
-    let tree = Tree::new(derived.state(), ctx.secrets);
+    let tree =
+        Tree::new(derived.state(), ctx.secrets).with_server_properties(derived.server_properties());
     let mut page = Page::default();
     if node.object_id().is_none() && node.is_directory() {
         let found = tree.complete(node, "", MAX_LISTED_CHILDREN);

@@ -1,6 +1,6 @@
 //! What a table cannot show, and whether that could change its rows.
 
-use super::{ListArgs, ListRequest, is_named};
+use super::{ListArgs, ListRequest, is_named, select_rows};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::problem::Code;
 use crate::base::text::{join_and, join_with_noun};
@@ -44,8 +44,22 @@ pub(super) fn find_doubts(
     } else if has_undecided_row(table, &name.selector, &request.filters) {
         let summary = "--where depends on unknown values, so rows may be missing or wrongly listed";
         doubts.push(Caveat::doubt(CaveatCode::UndecidedCondition, summary));
+    } else if may_lack_row(table, &name.selector, &request.filters) {
+        let summary = "--where could match rows that only a missing server.properties would show";
+        doubts.push(Caveat::doubt(CaveatCode::UndecidedCondition, summary));
     }
     doubts
+}
+
+fn may_lack_row(table: &Table<'_>, selector: &Selector, filters: &[Filter]) -> bool {
+    if filters.is_empty() || !Filter::may_match_unlisted_row(filters, table) {
+        return false;
+    }
+
+    // A user has one row, and a key has one for each broker.
+    let brokers = table.derived().broker_configs().broker_ids();
+    let rows_per_name = if table.kind == Kind::User { 1 } else { brokers.count() };
+    !selector.names_specific_objects() || select_rows(table, selector, &[]).len() < rows_per_name
 }
 
 fn has_undecided_row(table: &Table<'_>, selector: &Selector, filters: &[Filter]) -> bool {
@@ -92,6 +106,10 @@ pub(super) fn find_remarks(
         _ => {}
     }
 
+    if table.kind == Kind::User && !derived.authorizer().settings.knows_all_super_users() {
+        let summary = "super users may be missing; add --server-properties FILE for each node";
+        remarks.push(Caveat::remark(CaveatCode::UnknownConfigs, summary));
+    }
     if table.kind == Kind::ConfigDifference {
         remarks.push(Caveat::remark(CaveatCode::NotCompared, UNCOMPARED_KEYS_NOTE));
     }

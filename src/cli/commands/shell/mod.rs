@@ -68,8 +68,10 @@ pub(crate) fn run(args: &ShellArgs, ctx: &Context, console: &mut Console<'_>) ->
     }
     if !args.compat {
         let path = input_path::resolve(path);
-        let (state, caveats) = ctx.read_state(&path, &ctx.request(Needs::Nothing))?;
-        let mut shell = NativeShell::new(path, ctx, &state);
+        let input = &ctx.request(Needs::Nothing);
+        let (state, caveats) = ctx.read_state(&path, input)?;
+        let files = ctx.find_server_properties(&path, input);
+        let mut shell = NativeShell::new(path, ctx, &state, &files);
         let mut outcome = run_shell(&mut shell, &tokens, &state, ctx, console)?;
         outcome.is_negative_verdict |= !tokens.is_empty() && state.has_unaccepted_damage();
         outcome.is_in_doubt = caveats.doubts.any() || shell.has_answered_in_doubt;

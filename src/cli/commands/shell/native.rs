@@ -12,6 +12,7 @@ use crate::cli::output::console::Console;
 use crate::cli::{self, Cli};
 use crate::image::rewind::require_known;
 use crate::image::{Needs, State};
+use crate::log::ServerProperties;
 use crate::query::tree::Tree;
 use clap::FromArgMatches as _;
 use clap::error::{ContextKind, ErrorKind};
@@ -39,6 +40,7 @@ pub(super) struct NativeShell<'a> {
     path: PathBuf,
     ctx: &'a Context,
     state: &'a State,
+    server_properties: &'a [ServerProperties],
     cwd: String,
     command: clap::Command,
     /// Whether any answer so far was in doubt.
@@ -46,13 +48,27 @@ pub(super) struct NativeShell<'a> {
 }
 
 impl<'a> NativeShell<'a> {
-    pub(super) fn new(path: PathBuf, ctx: &'a Context, state: &'a State) -> Self {
+    pub(super) fn new(
+        path: PathBuf,
+        ctx: &'a Context,
+        state: &'a State,
+        server_properties: &'a [ServerProperties],
+    ) -> Self {
         let command = cli::shell_clap_command();
-        Self { path, ctx, state, cwd: "/".to_owned(), command, has_answered_in_doubt: false }
+        Self {
+            path,
+            ctx,
+            state,
+            server_properties,
+            cwd: "/".to_owned(),
+            command,
+            has_answered_in_doubt: false,
+        }
     }
 
     fn tree(&self) -> Tree<'a> {
         Tree::new(self.state, self.ctx.flags.secrets_mode())
+            .with_server_properties(self.server_properties)
     }
 
     fn command_names(&self) -> Vec<&str> {
@@ -245,9 +261,11 @@ impl<'a> NativeShell<'a> {
                 let caveats =
                     ctx.check_state(std::slice::from_ref(&self.path), state, &|_| true, input);
                 self.has_answered_in_doubt |= caveats.doubts.any();
-                let tree = Tree::new(state, ctx.flags.secrets_mode());
+                let files = ctx.with_given_properties(self.server_properties.to_vec());
+                let tree =
+                    Tree::new(state, ctx.flags.secrets_mode()).with_server_properties(&files);
                 let cwd = WorkingDir { tree, path: &self.cwd, caveats: caveats.as_caveats() };
-                let shortfall = command.show(cwd, &ctx.server_properties, &ctx, console)?;
+                let shortfall = command.show(cwd, &ctx, console)?;
                 if shortfall.doubt.is_some() && !shortfall.has_failed {
                     LineStatus::PartlyKnown
                 } else {

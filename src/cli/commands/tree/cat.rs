@@ -9,7 +9,6 @@ use crate::cli::commands::check::premises::assess_cluster;
 use crate::cli::context::Context;
 use crate::cli::output::console::{Console, Tone};
 use crate::history::HistoryIndex;
-use crate::log::ServerProperties;
 use crate::model::{DerivedState, Doubt};
 use crate::plan::Premises;
 use crate::query::tree::{Node, Secrets, Tree};
@@ -86,12 +85,12 @@ impl CatArgs {
 pub(super) fn show(
     args: &CatArgs,
     cwd: WorkingDir<'_>,
-    files: &[ServerProperties],
     ctx: &Context,
     console: &mut Console<'_>,
 ) -> TreeResult {
     let tree = &cwd.tree;
-    let derived = DerivedState::with_server_properties(tree.state(), files).with_full_replay();
+    let derived = DerivedState::with_server_properties(tree.state(), tree.server_properties())
+        .with_full_replay();
     if args.is_text() {
         return show_text(args, cwd, &derived, ctx, console);
     }

@@ -204,7 +204,8 @@ impl<'a> WorkingDir<'a> {
         let name = argument.parse::<ObjectName>().ok();
         for reading in name.iter().flat_map(ObjectName::readings) {
             if nodes.is_empty() {
-                let paths = reading.selector.tree_paths(self.tree.state());
+                let paths =
+                    reading.selector.tree_paths(self.tree.state(), self.tree.server_properties());
                 nodes = paths.iter().flat_map(|path| self.tree.find(path)).collect();
                 nodes.extend(self.unknown_nodes(&reading.selector, &nodes));
             }

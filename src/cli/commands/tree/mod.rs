@@ -12,7 +12,6 @@ use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::image::Needs;
-use crate::log::ServerProperties;
 use crate::query::tree::Tree;
 use entries::{EntryArgs, ListingArgs, TreeResult, WorkingDir};
 use std::path::Path;
@@ -86,15 +85,10 @@ impl TreeCommand {
         let input = &ctx.request(self.needs());
         let (state, caveats) = ctx.read_state(path, input)?;
         let state = ctx.leak_if_exiting(state);
-        let tree = Tree::new(&state, ctx.flags.secrets_mode());
+        let files = ctx.find_server_properties(path, input);
+        let tree = Tree::new(&state, ctx.flags.secrets_mode()).with_server_properties(&files);
         let root = WorkingDir { tree, path: "/", caveats: caveats.as_caveats() };
-
-        let files = match self {
-            // As in the browser, a page also knows the files beside the log directories.
-            Self::Cat(_) => ctx.find_server_properties(path, input),
-            _ => Vec::new(),
-        };
-        let shortfall = self.show(root, &files, ctx, console)?;
+        let shortfall = self.show(root, ctx, console)?;
 
         let mut outcome = Outcome::from_state(&state);
         outcome.has_failed = shortfall.has_failed;
@@ -105,13 +99,12 @@ impl TreeCommand {
     pub(super) fn show(
         &self,
         cwd: WorkingDir<'_>,
-        files: &[ServerProperties],
         ctx: &Context,
         console: &mut Console<'_>,
     ) -> TreeResult {
         let shortfall = match self {
             Self::Ls(args) => ls::show(args, cwd, console),
-            Self::Cat(args) => cat::show(args, cwd, files, ctx, console),
+            Self::Cat(args) => cat::show(args, cwd, ctx, console),
             Self::Find(args) => find::show(args, cwd, console),
             Self::Tree(args) => print::show(args, cwd, console),
         }?;

@@ -258,6 +258,9 @@ impl<'a> TextWriter<'a> {
     /// Appends a leaf's contents and a newline. The current line starts at `line_start`.
     fn write_leaf(&self, node: &Node, depth: usize, line_start: usize, out: &mut String) {
         match (self.tree.object(node), node) {
+            _ if self.tree.is_withheld(node) => {
+                out.add(&self.tree.annotation(node).text).push('\n')
+            }
             (
                 Some(object),
                 Node::Partition(..) | Node::Object(_) | Node::DecommissionedController(_),
@@ -347,7 +350,8 @@ fn write_rows(
     out: &mut dyn Write,
 ) -> io::Result<()> {
     let tree = &cwd.tree;
-    let derived = DerivedState::new(tree.state()).with_full_replay();
+    let derived = DerivedState::with_server_properties(tree.state(), tree.server_properties())
+        .with_full_replay();
 
     // Unlike the text, rows have derived fields. The head of the document must have their caveat.
     if shortfall.doubt.is_none()

@@ -28,6 +28,7 @@ mod parser;
 #[cfg(test)]
 mod tests;
 mod undecided;
+mod unlisted;
 
 pub(crate) use {error::FilterError, lexer::quote_value};
 
@@ -144,6 +145,12 @@ impl Filter {
                 Expression::All(parts) | Expression::Any(parts) => pending.extend(parts),
                 Expression::Predicate(Predicate::Matches(field, matcher))
                     if field.name == field_name && matcher.matches_text(text) =>
+                {
+                    return true;
+                }
+                Expression::Predicate(Predicate::Contains(field, Operand::Literal(part)))
+                    if field.name == field_name
+                        && part.as_text().is_some_and(|part| text.contains(part)) =>
                 {
                     return true;
                 }

@@ -21,7 +21,7 @@ impl Filter {
 }
 
 impl Predicate {
-    fn decide<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
+    pub(super) fn decide<'a>(&self, table: &Table<'a>, object: &Object<'a>) -> Option<bool> {
         if self.reads_unknown_past(table, object) {
             return None;
         }
@@ -43,7 +43,7 @@ impl Predicate {
         table.state().image().unknowns().is_some() && self.fields().any(is_unknown)
     }
 
-    fn decide_for(&self, id: &Id, possible: &PossibleValues) -> Option<bool> {
+    pub(super) fn decide_for(&self, id: &Id, possible: &PossibleValues) -> Option<bool> {
         match possible {
             PossibleValues::Any => None,
             PossibleValues::Between(low, high) => self.decide_between(id, low, high),

@@ -1,6 +1,6 @@
 //! `tree`, `cat`, `ls` and `find`: their Kafka formats compared with Kafka's own output.
 
-use crate::cli::{arg, kraftlens};
+use crate::cli::{arg, kraftlens, run_json};
 use crate::support::{files, trees};
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -160,4 +160,38 @@ fn completion_offers_every_name_and_nothing_else() {
     let names = kraftlens(["complete", "--", "ls", arg(&file), "/image/topics/byName/"]).out;
     assert_eq!(names.lines().count(), 1_100);
     assert!(names.lines().all(|name| name.ends_with('/')));
+}
+
+#[test]
+fn static_configs_from_files_are_in_our_part_of_the_tree() {
+    const KEPT: &str = "sample-snapshots/aged/kept";
+    let temp = tempfile::tempdir().unwrap();
+    let file = temp.path().join("server.properties");
+    let lines = "node.id=6\nprocess.roles=broker\nnum.io.threads=37\nssl.key.password=hunter2\n";
+    std::fs::write(&file, lines).unwrap();
+    let with_file = |command: &[&str]| {
+        let option = ["--server-properties", arg(&file)];
+        kraftlens([&command[..1], &option, &[KEPT], &command[1..]].concat()).out
+    };
+
+    for command in [
+        &["cat", "static-config:6/num.io.threads"][..],
+        &["shell", "cat", "/static-configs/6"],
+        &["tree", "/static-configs"],
+    ] {
+        let text = with_file(command);
+        assert!(text.contains("37") && !text.contains("hunter2"), "{command:?}: {text}");
+    }
+    assert_eq!(with_file(&["tree", "/image"]), kraftlens(["tree", KEPT, "/image"]).out);
+}
+
+#[test]
+fn password_that_a_broker_withholds_is_unknown() {
+    let sample = "sample-snapshots/static-configs-by-draft/after";
+    let unknown_fields = |key: &str| {
+        let answer = run_json(&["cat", sample, &format!("/static-configs/3/{key}")]);
+        answer["entries"][0]["unknownFields"].clone()
+    };
+    assert_eq!(unknown_fields("ssl.keystore.password")[0], "value");
+    assert!(unknown_fields("num.io.threads").is_null());
 }
