@@ -45,8 +45,8 @@ pub struct Totals {
     pub unselected: u64,
     /// Selected differences that were left out because unreadable records may have caused them.
     pub hidden_by_damage: u64,
-    /// Only before the oldest snapshot, or if just one of two clusters shows its brokers' static
-    /// configs. These are not among the `changes`.
+    /// Only before the oldest snapshot, or if the brokers' static configs are unknown. These are
+    /// not among the `changes`.
     pub unrated: Vec<UnratedChange>,
     /// The `changes` that have a high risk, and may have others that depend on unknown values.
     pub partly_rated: Vec<AssessedDifference>,
@@ -529,6 +529,35 @@ impl<'a> Comparison<'a> {
             count_and_emit((None, outcome))?;
         }
         Ok(totals)
+    }
+
+    /// The configs whose static values are assumed in rating the selected changes, and the totals
+    /// of those changes. Partitions are not compared, so this is quick.
+    pub(crate) fn assumed_defaults(&self) -> (BTreeSet<String>, Totals) {
+        let judge = |difference: Difference, object: &Object<'_>| {
+            let key = self.assessor.assumed_key(&difference).ok()??.to_owned();
+            Some((key, self.judge(difference, object)?))
+        };
+
+        let mut keys = BTreeSet::new();
+        let mut totals = Totals::default();
+        let Ok(()) = for_each_difference::<_, Infallible>(
+            self.images,
+            self.selection.is_cross_cluster,
+            |kind| matches!(kind, Kind::Topic | Kind::Config),
+            judge,
+            &mut |(key, outcome)| {
+                let outcome = self.unrated_unless_level_is_known(outcome);
+                if matches!(outcome, DifferenceOutcome::Change(_) | DifferenceOutcome::Unrated(_))
+                    && !self.cannot_have_wanted_risk(&outcome)
+                {
+                    keys.insert(key);
+                    totals.add(&outcome);
+                }
+                Ok(())
+            },
+        );
+        (keys, totals)
     }
 
     /// The worst risk of each changed object that has one. There may be millions of partitions, so

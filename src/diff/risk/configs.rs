@@ -4,6 +4,7 @@ use super::config_view::Resolved;
 use super::topic_configs::TopicChange;
 use super::values::ValueChange;
 use super::{Action, Difference, Reach, RiskAssessor, RiskCode as R, RiskList, Value};
+use crate::base::ids::Uuid;
 use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ConfigKey, DangerousConfig, Scope};
@@ -89,6 +90,14 @@ impl Transition {
     pub(super) fn values(&self) -> ValueChange<'static> {
         let [old, new] = [&self.old, &self.new].map(Option::as_deref);
         ValueChange::new(ConfigResourceType::TOPIC, self.config, old, new)
+    }
+
+    /// Whether a min ISR of 1 takes the place of an unknown one. It can only stay or fall.
+    fn may_lower_min_isr(&self) -> bool {
+        self.config == MIN_ISR_KEY
+            && self.is_old_assumed
+            && !self.is_new_assumed
+            && self.values().numbers()[1] == Some(1.0)
     }
 
     /// Adds a node to the transition with the same values, or else starts one.
@@ -191,6 +200,46 @@ impl RiskAssessor<'_> {
         Ok(())
     }
 
+    /// The config for which the rating of a difference rests on an assumed static value.
+    pub(in crate::diff) fn assumed_key<'d>(
+        &self,
+        difference: &'d Difference,
+    ) -> Known<Option<&'d str>> {
+        if let Id::Topic(id) = difference.id {
+            let is_assumed = difference.action == Action::Added && self.assumes_min_isr(id)?;
+            return Ok(is_assumed.then_some(MIN_ISR_KEY));
+        }
+
+        let Some(place) = self.place_of(difference) else { return Ok(None) };
+        let key = place.key();
+        if let ConfigPlace::Dynamic(resource, _) = place
+            && resource.kind == ConfigResourceType::TOPIC.0
+        {
+            let Some(topic) = self.topic_after(&resource.name)? else { return Ok(None) };
+            if self.is_new(topic)? && !is_rated_on_new_topic(key) {
+                return Ok(None);
+            }
+        }
+
+        let mut is_assumed = false;
+        if place.resource_type() == ConfigResourceType::BROKER {
+            for node in self.nodes_with(place) {
+                is_assumed |= self.configs_before.of_node(self.former_node(node), key)?.is_assumed;
+                is_assumed |= self.configs_after.of_node(node, key)?.is_assumed;
+            }
+        } else {
+            let mut transitions = self.transitions(place)?.into_iter();
+            is_assumed = transitions.any(|it| it.is_old_assumed || it.is_new_assumed);
+        }
+        Ok(is_assumed.then_some(key))
+    }
+
+    fn assumes_min_isr(&self, topic: Uuid) -> Known<bool> {
+        let Some(topic) = self.after.topic(topic)? else { return Ok(false) };
+        let transitions = self.topic_transitions(topic, MIN_ISR_KEY)?;
+        Ok(transitions.iter().any(|it| it.is_new_assumed) && is_replicated(topic)?)
+    }
+
     /// Whether a config of the cleaner or the authorizer is a high risk for a selected topic.
     pub(super) fn endangers_selected_topic(&self, place: ConfigPlace<'_>) -> Known<bool> {
         let resource_type = place.resource_type();
@@ -239,10 +288,8 @@ impl RiskAssessor<'_> {
         found: &mut RiskList,
     ) -> Known<()> {
         let Some(topic) = self.topic_after(&resource.name)? else { return Ok(()) };
-        // A new topic has no records that a config could remove, but it can have weaker guarantees
-        // than it would have inherited.
         let is_new = self.is_new(topic)?;
-        if is_new && !matches!(key, MIN_ISR_KEY | UNCLEAN_ELECTION_KEY) {
+        if is_new && !is_rated_on_new_topic(key) {
             return Ok(());
         }
         if configs::exact_definition(Scope::Topic, key).is_none() {
@@ -255,7 +302,12 @@ impl RiskAssessor<'_> {
                 && self.configs_after.dynamic_value(resource, key)?.is_some());
         for transition in self.topic_transitions(topic, key)? {
             let values = transition.values();
-            let Some(code) = values.rate() else { continue };
+            let Some(code) = values.rate() else {
+                if !is_new && transition.may_lower_min_isr() && is_replicated(topic)? {
+                    return Err(Unknown);
+                }
+                continue;
+            };
 
             let change = TopicChange { topic, values: &values, nodes: &transition.nodes };
             let mut codes = BTreeSet::new();
@@ -377,6 +429,16 @@ impl RiskAssessor<'_> {
         let ids = self.after.possible_broker_ids();
         if ids.is_empty() { vec![NO_NODE] } else { ids }
     }
+}
+
+/// A new topic has no records that a config could remove, but it can have weaker guarantees than it
+/// would have inherited.
+fn is_rated_on_new_topic(key: &str) -> bool {
+    matches!(key, MIN_ISR_KEY | UNCLEAN_ELECTION_KEY)
+}
+
+fn is_replicated(topic: KnownTopic<'_>) -> Known<bool> {
+    is_any_true(topic.partitions().map(|partition| Ok(partition.replication_factor()? > 1)))
 }
 
 /// Whether a key decides which messages a topic keeps.

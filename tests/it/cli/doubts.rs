@@ -2,6 +2,8 @@
 //! has its caveats. The README of `sample-snapshots/aged` says what happened in that cluster.
 
 use super::{arg, items, kraftlens, run_json, shows};
+use crate::support::builder::{T, U, broker, config, feature, partition, topic, write};
+use crate::support::{project, unpack};
 use serde_json::{Value, json};
 
 const WHOLE: &str = "sample-snapshots/aged/whole";
@@ -40,11 +42,67 @@ fn a_condition_on_an_unknown_config_is_undecided() {
         (KEPT, "topic:orders", "cleanup.policy = delete", false),
         (KEPT, "effective-configs", "name = num.io.threads and value < 9", false),
         (KEPT, "effective-configs", "name = message.max.bytes and value < 9", true),
+        (KEPT, "effective-configs", "name contains unclean and value = true", false),
+        (KEPT, "effective-configs", "name = my.plugin.url", false),
+        (KEPT, "effective-configs", "source = file", false),
+        (KEPT, "effective-configs", "source = cluster-default", true),
+        (KEPT, "users", "superUser", false),
+        (KEPT, "users", "principal = User:nobody", false),
+        (KEPT, "users", "principal = User:bob", true),
+        (KEPT, "users", "aclCount > 0", true),
+        (KEPT, "users", "superUser is null", true),
+        (KEPT, "user:bob", "aclCount = 0", true),
         (NO_MIN_ISR, "topics", "min.insync.replicas < 2", false),
         (NO_MIN_ISR, "partitions", "minIsr > 1", false),
         (NO_MIN_ISR, "partitions", "underMinIsr", true),
     ] {
         assert_eq!(is_decided(&[path, table], condition), expected, "{table}: {condition}");
+    }
+}
+
+#[test]
+fn the_files_of_all_nodes_decide_a_condition_on_rows_that_only_they_have() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/chaos/incident-moments.tar.zst");
+    let cluster = unpack(&archive, "busy/calm", temp.path());
+    let conditions =
+        [("users", "superUser"), ("effective-configs", "name contains unclean and value = true")];
+    for (table, condition) in conditions {
+        assert!(is_decided(&[arg(&cluster), table], condition), "{condition}");
+        assert!(!is_decided(&[arg(&cluster.join("broker-4")), table], condition), "{condition}");
+    }
+}
+
+#[test]
+fn a_min_isr_of_1_is_a_doubt_if_the_topic_inherited_an_unknown_one() {
+    let temp = tempfile::tempdir().unwrap();
+    let [before, after, file] = ["before", "after", "1.properties"].map(|it| temp.path().join(it));
+    let mut records = vec![feature("metadata.version", 29)];
+    records.extend([1, 2].map(|id| broker(id, 3, 33, "a", &[])));
+    records.extend([topic("replicated", T), partition(T, 0, &[1, 2])]);
+    records.extend([topic("single", U), partition(U, 0, &[1])]);
+    write(&before, &records);
+    let gate = ["diff", arg(&before), arg(&after), "--fail-on=high"];
+
+    for (name, key, value, status) in [
+        ("replicated", "retention.ms", "86400000", 0),
+        ("single", "min.insync.replicas", "1", 0),
+        ("replicated", "min.insync.replicas", "1", 2),
+    ] {
+        write(&after, &[&records[..], &[config(2, name, key, Some(value))]].concat());
+        assert_eq!(kraftlens(gate).status, status, "{name}: {key}");
+        let answer = run_json(&gate);
+        assert!(answer["caveats"].to_string().contains(key), "{name}: {key}");
+        assert_eq!(doubts(&answer).is_empty(), status == 0, "{name}: {key}");
+    }
+
+    assert_eq!(kraftlens([&gate[..3], &["--fail-on=topic-removed"]].concat()).status, 0);
+    assert!(kraftlens([&gate[..3], &["-ocommands"]].concat()).out.contains("--delete-config"));
+    for (default, status) in [(1, 0), (2, 1)] {
+        std::fs::write(&file, format!("min.insync.replicas={default}\n")).unwrap();
+        let args = [&gate[..], &["--server-properties", arg(&file)]].concat();
+        assert_eq!(kraftlens(&args).status, status);
+        assert!(!has_caveat(&run_json(&args), "assumed-configs"));
     }
 }
 
@@ -91,6 +149,7 @@ fn a_remark_is_in_the_document_and_keeps_the_status() {
     let one_broker = "sample-snapshots/kafka-4.4.0-dynamic/broker-1";
     for (args, code) in [
         (&["list", KEPT, "topics", "--columns=name,retention.ms"][..], "unknown-configs"),
+        (&["list", KEPT, "users"], "unknown-configs"),
         (&["list", KEPT, "scram", "--sort=changed"], "inexact-times"),
         (&["list", KEPT, "config-differences"], "not-compared"),
         (&["list", NO_MIN_ISR, "partitions", "--where=underMinIsr"], "assumed-configs"),

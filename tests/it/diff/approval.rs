@@ -51,7 +51,7 @@ fn approval_names_only_what_failed() {
         broker(1, 2, 33, "a", &STATIC_CONFIGS),
     ];
     insta::assert_snapshot!(diff(&cluster(), &changes, &["--fail-on", "high"]).err);
-    assert_eq!(diff(&cluster(), &changes, &[]).err, "");
+    assert!(!diff(&cluster(), &changes, &[]).err.contains("--ignore"));
 }
 
 #[test]

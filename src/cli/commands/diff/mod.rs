@@ -11,7 +11,7 @@ mod text;
 
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::problem::{Code, Severity};
-use crate::base::text::{Thousands, counted, join_with_noun};
+use crate::base::text::{Thousands, counted, join_and, join_with_noun};
 use crate::cli::args::at_flag::{MomentSpec, parse_moment, parse_start};
 use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::selection::SelectionArgs;
@@ -175,6 +175,7 @@ pub(crate) fn run(args: &DiffArgs, ctx: &Context, console: &mut Console<'_>) -> 
     if depends_on_files(&selection) {
         caveats.extend(unknown_defaults(&inputs, &comparison));
     }
+    caveats.extend(assumed_defaults(args, &comparison, ctx));
 
     let undated = undated_config_changes(args, &inputs, &selection, &risks)?;
 
@@ -282,6 +283,24 @@ fn unknown_defaults(inputs: &DiffInputs<'_>, comparison: &Comparison<'_>) -> Vec
     caveats
 }
 
+/// Two bare snapshots must stay usable, so this is a doubt only if a change is unrated.
+fn assumed_defaults(args: &DiffArgs, comparison: &Comparison<'_>, ctx: &Context) -> Option<Caveat> {
+    if ctx.flags.quiet {
+        return None;
+    }
+    let (keys, totals) = comparison.assumed_defaults();
+    if keys.is_empty() {
+        return None;
+    }
+
+    let summary = format!(
+        "some risks rest on an assumed default for {}; to confirm, use --server-properties",
+        join_and(keys)
+    );
+    let is_doubt = gate::Doubts::find(args, comparison, &totals).first_unrated.is_some();
+    Some(Caveat { code: CaveatCode::AssumedConfigs, summary, is_doubt })
+}
+
 fn note_what_is_missing(inputs: &DiffInputs<'_>, totals: &Totals, ctx: &Context) {
     for input in [&inputs.before, &inputs.after].into_iter().filter(|it| it.is_damaged()) {
         let reason = describe_lost_records(&input.state)
@@ -310,7 +329,7 @@ fn note_unrated(
         let cure = if inputs.has_unknown_past() {
             "compare with a bundle or snapshot from that time instead"
         } else {
-            "include a broker's server.properties for both clusters"
+            "include a broker's server.properties for both states"
         };
         ctx.queue_note(format!("{count} unrated; {cure}"));
     }

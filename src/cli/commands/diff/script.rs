@@ -90,14 +90,19 @@ pub(super) fn write_script(
     // What a damaged first state lacks, or has with another value, may be right as it is in the
     // cluster.
     let only_creates = before.is_damaged();
-    let totals = comparison.run(&mut |AssessedDifference { difference, .. }| {
+    let mut add = |AssessedDifference { difference, .. }| {
         if comparison.is_inherited(&difference) != Ok(false) {
             planner.add_inherited_difference(&difference);
         } else if !only_creates || difference.action == Action::Removed {
             planner.add_difference(&difference);
         }
         Ok::<_, io::Error>(())
-    })?;
+    };
+    let totals = comparison.run(&mut add)?;
+    // Both states are known here, so only the risk of such a change is in doubt.
+    for unrated in &totals.unrated {
+        add(unrated.change.clone())?;
+    }
 
     // Status 0 promises that nothing differs, so what could not be compared is left over too.
     let mut revert = planner.finish();
@@ -109,7 +114,7 @@ pub(super) fn write_script(
     {
         revert.left_over.insert("an input is masked, so secrets may differ".to_owned());
     }
-    if totals.changes == 0 && revert.left_over.is_empty() {
+    if totals.changes == 0 && totals.unrated.is_empty() && revert.left_over.is_empty() {
         return Ok(totals);
     }
 

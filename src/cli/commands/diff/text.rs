@@ -191,7 +191,7 @@ pub(super) fn footer(inputs: &DiffInputs<'_>, totals: &Totals, has_groups: bool)
             "unknown values before the oldest snapshot. Compare with a bundle or snapshot from \
              that time instead"
         } else {
-            "the brokers' static configs. Include a broker's server.properties for both clusters"
+            "the brokers' static configs. Include a broker's server.properties for both states"
         };
         page.line(format!("Unrated: {objects} whose risk depends on {cause}."), Tone::Dim);
     }
