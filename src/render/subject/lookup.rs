@@ -11,7 +11,7 @@ use crate::query::tree::{Node, Tree};
 pub(crate) fn find_named_nodes(tree: &Tree<'_>, text: &str) -> Vec<Node> {
     let Ok(name) = text.parse::<ObjectName>() else { return Vec::new() };
     for reading in name.readings() {
-        let paths = reading.selector.tree_paths(tree.state());
+        let paths = reading.selector.tree_paths(tree.state(), tree.server_properties());
         let mut nodes: Vec<Node> = paths.iter().flat_map(|path| tree.find(path)).collect();
         nodes.extend(unknown_nodes(tree, &reading.selector, &nodes));
         if !nodes.is_empty() {
