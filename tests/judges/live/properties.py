@@ -3,6 +3,8 @@
 tests/judge properties judge KRAFTLENS RELEASE SEEDS   for example: judge target/debug/kraftlens 3.9.2 300
 tests/judge properties lines KRAFTLENS RELEASE COUNT   checks the corrections for that many wrong lines
 tests/judge properties record                          asks Kafka again about tests/data/configs/answers.tsv
+tests/judge properties working KRAFTLENS SEEDS         a cluster that works is never condemned: 0-199
+tests/judge properties start                           starts each rewrite of `working` on Kafka, as root
 
 Each seed gives two files: one with harmless edits, and one that also has mistakes. `judge` prints
 each of these results, and exits with 1 if there is one:
@@ -18,6 +20,11 @@ The other results are only counted:
   other meaning That line sets something else, or another amount
   overlooked    two settings are on one line, and kraftlens does not say so
 
+`working` needs no Kafka. It rewrites the files of a saved healthy cluster in ways that Kafka does not
+mind, and passes them with all logs, some or none. It exits with 1 if an answer has the verdict
+`cannot-start` or `do-not-start`, says "cannot start", or mentions `recover`. An error counts too,
+unless a leftover file is there to have it.
+
 Kafka's answers are cached in target/oracle/config, so only the first run needs Java.
 """
 
@@ -29,17 +36,23 @@ import subprocess
 import sys
 import tempfile
 from collections import Counter, namedtuple
+from functools import partial
 from pathlib import Path
 
-from judges.live.configs import wrong_lines
+from judges.live.configs import rewrites, wrong_lines
 from judges.live.configs.files import ADVERTISED, LISTENERS, PROTOCOL_MAP, VALID_FILES, File
 from judges.live.configs.mistakes import HARMLESS_EDITS, MISTAKES, apply_edits
-from judges.support import kafka, kraftlens
+from judges.live.disasters.saved_clusters import saved
+from judges.support import clusters, kafka, kraftlens
+from judges.support.parallel import map_seeds
 from judges.support.project import PROJECT, TESTS, read_rows
+from judges.support.seeds import parse_seeds
 
 CONFIGS = TESTS / "data/configs"
 CHECKER = TESTS / "oracle/java/CheckConfig.java"
 FAILURES = ("missed", "false alarm")
+HEALTHY_CLUSTERS = ("dynamic", "dynamic", "static-combined", "single")
+CONDEMNATION = re.compile(r".*(\brecover\b|cannot start|repair this cluster).*")
 
 # `mistakes` has the keys that each mistake changed, by its name.
 Case = namedtuple("Case", "seed text mistakes")
@@ -232,12 +245,87 @@ def record():
     path.write_text("".join("\t".join(row) + "\n" for row in [header, *rows]))
 
 
+def find_condemnations(binary, folder, may_have_errors):
+    answer = json.loads(kraftlens.output(binary, "audit", folder, "-o", "json"))
+    problems = list((answer.get("configFiles") or {}).get("problems", []))
+    for cluster in answer["clusters"]:
+        problems += cluster["problems"]
+        if cluster["start"]["verdict"] in ("cannot-start", "do-not-start"):
+            yield cluster["start"]["verdict"]
+    for problem in problems:
+        if problem["severity"] == "error" and not may_have_errors:
+            yield f"error: {problem['summary']}"
+
+    for command, *options in [["audit", "-v"], ["verify"], ["whatif"], ["preflight", "4.4"]]:
+        done = kraftlens.run(binary, command, folder, *options)
+        if found := CONDEMNATION.search(done.stdout + done.stderr):
+            yield f"{command}: {found[0].strip()}"
+
+
+def judge_working_cluster(binary, originals, seed):
+    """Returns whether the law holds for a seed."""
+    rng = random.Random(seed)
+    original = rng.choice(originals)
+    with tempfile.TemporaryDirectory() as scratch:
+        cluster = Path(scratch, "cluster")
+        clusters.copy(original, cluster)
+        made = rewrites.rewrite_at_random(cluster, rng)
+
+        nodes = clusters.nodes(cluster)
+        without_logs = rng.choice([[], [], nodes, rng.sample(nodes, rng.randrange(len(nodes)))])
+        for node in without_logs:
+            (node / "server.properties").rename(cluster / f"{node.name}.properties")
+            clusters.remove(node)
+
+        has_leftover = any(it in rewrites.LEFTOVERS for it in made)
+        faults = list(find_condemnations(binary, cluster, has_leftover))
+
+    if faults:
+        names = ", ".join(it.__name__ for it in made)
+        logs = f"{len(nodes) - len(without_logs)} of {len(nodes)} logs"
+        print(f"seed {seed}, {original.parent.name}, {names}, {logs}:", *faults, sep="\n  ")
+    return not faults
+
+
+def judge_working_clusters(binary, seeds):
+    originals = [saved(kind) / "stopped" for kind in HEALTHY_CLUSTERS]
+    results = map_seeds(partial(judge_working_cluster, binary, originals), seeds)
+    print(f"{sum(results)} of {len(results)} working clusters are not condemned")
+    return 0 if all(results) else 1
+
+
+def start_rewritten_clusters():
+    """Kafka must have all messages, and take new ones. It never reads the leftover files."""
+    status = 0
+    for kind, *pair in [
+        ("dynamic", rewrites.load_balancer, rewrites.wildcard_listeners),
+        ("dynamic", rewrites.short_names, rewrites.advertised_wildcard_listeners),
+        ("static-combined", rewrites.ip_addresses, rewrites.wildcard_listeners),
+        ("static-combined", rewrites.forwarded_ports, rewrites.load_balancer),
+    ]:
+        with tempfile.TemporaryDirectory() as scratch:
+            cluster = Path(scratch)
+            clusters.copy(saved(kind) / "stopped", cluster)
+            for rewrite in [*pair, *rewrites.LEFTOVERS]:
+                rewrite(cluster, clusters.nodes(cluster), random.Random(0))
+            verdict = kafka.judge(cluster, rewrites.network(cluster))["verdict"]
+
+        print(f"{kind}, {', '.join(it.__name__ for it in pair)}: {verdict}", flush=True)
+        if verdict != "whole":
+            status = 1
+    return status
+
+
 def main(args):
     match args:
         case ["judge", binary, release, seed_count]:
             return judge(kraftlens.find(binary), release, int(seed_count))
         case ["lines", binary, release, count]:
             return judge_lines(kraftlens.find(binary), release, int(count))
+        case ["working", binary, seeds]:
+            return judge_working_clusters(kraftlens.find(binary), parse_seeds(seeds))
+        case ["start"]:
+            return start_rewritten_clusters()
         case ["record"]:
             record()
             return 0
