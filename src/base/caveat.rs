@@ -30,7 +30,7 @@ pub(crate) enum CaveatCode {
     UnknownConfigs,
     /// A default, or the value of another node, stands in for an unknown config.
     AssumedConfigs,
-    /// The static configs of one time stand in for those of another.
+    /// The static configs or the health of one time stand in for those of another.
     AssumedUnchanged,
     /// Files are assumed to be parts of one log, or to be in a certain order.
     AssumedOrder,

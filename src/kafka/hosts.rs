@@ -2,6 +2,12 @@
 
 use std::net::IpAddr;
 
+/// Whether a listener with this host accepts connections on all interfaces, under any name.
+pub(crate) fn is_wildcard(host: &str) -> bool {
+    let address = host.trim_matches(['[', ']']).parse::<IpAddr>();
+    host.is_empty() || address.is_ok_and(|ip| ip.is_unspecified())
+}
+
 /// Whether a host leads each node to itself. An IPv6 address may be in brackets.
 pub(crate) fn is_loopback(host: &str) -> bool {
     let address = host.trim_matches(['[', ']']).parse::<IpAddr>();

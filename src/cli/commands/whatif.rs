@@ -15,7 +15,7 @@ use crate::model::Id;
 use crate::model::effective_configs::ConfigSource;
 use crate::plan::Premises;
 use crate::predict::outage::{Component, FailedComponents, Impact, Outage};
-use crate::render::formats::caveats::Envelope;
+use crate::render::formats::caveats::{Caveats, Envelope};
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::pages::whatif::{describe_shutdown, each_outage_page, outage_page};
@@ -186,11 +186,13 @@ pub(crate) fn run(args: &WhatifArgs, ctx: &Context, console: &mut Console<'_>) -
     let outages;
     let page;
     let is_harmful;
+    let assumed;
     if let Some(Components(parts)) = &args.parts {
         let failed = FailedComponents::resolve(image, &assessment.cluster.nodes, parts);
         outages = vec![Outage::simulate(&cluster, failed.map_err(usage_error)?)];
         page = outage_page(&outages[0]);
         is_harmful = outages[0].is_harmful();
+        assumed = Outage::describe_quorum_assumptions(&outages);
     } else {
         outages = Outage::simulate_each(&cluster, &FailedComponents::each_broker_and_rack(image));
         let (brokers, racks) = outages.split_at(image.cluster().brokers().len());
@@ -200,6 +202,7 @@ pub(crate) fn run(args: &WhatifArgs, ctx: &Context, console: &mut Console<'_>) -
         });
         let is_none_safe = !brokers.is_empty() && !brokers.iter().any(Outage::is_safe_to_stop);
         is_harmful = is_none_safe || brokers.iter().any(Outage::is_harmful);
+        assumed = Outage::describe_quorum_assumptions(Outage::of_each_voter(&cluster).values());
     }
 
     if args.format != RowFormat::Text {
@@ -216,7 +219,13 @@ pub(crate) fn run(args: &WhatifArgs, ctx: &Context, console: &mut Console<'_>) -
             console.show(&checked.finish_page(page, basis))?;
         }
         RowFormat::Json => {
-            let envelope = checked.envelope(state);
+            let mut others = checked.caveats.others.clone();
+            if let Some(assumed) = assumed {
+                let summary = format!("if a controller stops, it is assumed that {assumed}");
+                others.push(Caveat::remark(CaveatCode::AssumedUnchanged, summary));
+            }
+            let caveats = Caveats { others: &others, ..checked.caveats.as_caveats() };
+            let envelope = Envelope::new(state, caveats);
             let shutdown = assessment.diagnosis.shutdown;
             let answers =
                 outages.iter().map(|outage| OutageEntry { outage, partitions: outage }).collect();

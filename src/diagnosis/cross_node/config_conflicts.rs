@@ -1,6 +1,7 @@
 //! Settings that Kafka accepts in each file, but with which the nodes cannot work together.
 
 use crate::image::Image;
+use crate::kafka::configs::{CONTROLLER_NAMES_KEY, PROTOCOL_MAP_KEY};
 use crate::kafka::hosts::is_loopback;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
@@ -9,8 +10,6 @@ use crate::model::nodes::quorum_routes::{Destination, QuorumRoutes, Route};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
-const PROTOCOL_MAP: &str = "listener.security.protocol.map";
-const CONTROLLER_NAMES: &str = "controller.listener.names";
 const ADVERTISED: &str = "advertised.listeners";
 
 /// A node's id, and its whole `server.properties`.
@@ -69,7 +68,7 @@ fn check_controller_protocol(
     let conflict = routes.protocol_conflict(file)?;
     Some(Conflict {
         node: id,
-        key: PROTOCOL_MAP,
+        key: PROTOCOL_MAP_KEY,
         summary: format!("node {id} {}", conflict.describe()),
         effect: "they would not be able to connect to each other",
         fix: "use the same security protocol for the controller listener on every node",
@@ -192,7 +191,7 @@ fn advertising_key(file: &ServerProperties) -> Option<&'static str> {
 }
 
 fn is_between_nodes(file: &ServerProperties, listener: &str) -> bool {
-    let mut names = file.get_list(CONTROLLER_NAMES).unwrap_or_default();
+    let mut names = file.get_list(CONTROLLER_NAMES_KEY).unwrap_or_default();
     if file.is_broker() {
         names.push(inter_broker_listener(file));
     }

@@ -174,7 +174,15 @@ fn check_addresses_of_files(
 ) -> Vec<Problem> {
     let routes = QuorumRoutes::new(image, all_files);
     let mut problems: Vec<Problem> = Vec::new();
-    for found in files.iter().filter_map(|file| check_addresses(image, &routes, file)) {
+    for &file in files {
+        // A file that shares its ID with another may be of a different cluster.
+        let found = if routes.has_file(file) || file.node_id().is_none() {
+            check_addresses(image, &routes, file)
+        } else {
+            check_addresses(image, &QuorumRoutes::new(image, std::slice::from_ref(file)), file)
+        };
+        let Some(found) = found else { continue };
+
         let Some(same) = problems.iter_mut().find(|known| known.is_same_fault(&found)) else {
             problems.push(found);
             continue;

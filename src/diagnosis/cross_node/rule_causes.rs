@@ -138,6 +138,9 @@ fn options_for_node(node: &Node, options: &DiagnoseOptions) -> AuditOptions {
 /// Checks the `server.properties` of each node but the one with the copy to keep.
 fn check_other_configs(cluster: &Cluster, options: &DiagnoseOptions) -> Vec<Cause> {
     let current = cluster.one_copy_per_node();
+    let mut controller_configs = cluster.server_properties(&[]);
+    controller_configs.retain(|file| file.is_controller());
+
     let mut causes = Vec::new();
     for (index, node) in cluster.nodes.iter().enumerate() {
         let would_start = current.contains(&index) || node.has_foreign_config();
@@ -145,7 +148,8 @@ fn check_other_configs(cluster: &Cluster, options: &DiagnoseOptions) -> Vec<Caus
             continue;
         }
 
-        let audit_options = options_for_node(node, options);
+        let mut audit_options = options_for_node(node, options);
+        audit_options.node_configs.clone_from(&controller_configs);
         if let Some(problem) = rule_runner::check_server_properties(node.state(), &audit_options) {
             causes.push(Cause::new(problem, Scope::Node, [index]));
         }

@@ -6,6 +6,7 @@ use crate::base::text::{join_all_with_noun, join_with_noun};
 use crate::diagnosis::{Cause, Scope};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Image;
+use crate::kafka::configs::CONTROLLER_NAMES_KEY;
 use crate::log::ServerProperties;
 use crate::model::nodes::quorum_routes::{AddressList, Destination, QuorumRoutes, Reach, Route};
 
@@ -64,6 +65,12 @@ pub(in crate::diagnosis) fn check_addresses(
     routes: &QuorumRoutes<'_>,
     file: &ServerProperties,
 ) -> Option<Problem> {
+    // Today's files need not fit the voters of an earlier time.
+    let is_current = image.log().cutoff_offset().is_none();
+    if is_current && let Some(problem) = check_listener_name(routes, file) {
+        return Some(problem);
+    }
+
     if let Some(list) = routes.static_list(file)
         && let Some(problem) = check_entries(routes, &list, file)
     {
@@ -78,11 +85,36 @@ pub(in crate::diagnosis) fn check_addresses(
         return Some(problem);
     }
 
-    // Today's files need not list the voters of an earlier time.
-    if image.log().cutoff_offset().is_some() || !file.is_broker() || routes.is_voter(file) {
+    if !is_current || !file.is_broker() || routes.is_voter(file) {
         return None;
     }
     check_lists_every_voter(routes, &list, file)
+}
+
+// Checked with Kafka 4.3.1: the broker exits. In a static quorum, the name does not matter.
+fn check_listener_name(routes: &QuorumRoutes<'_>, file: &ServerProperties) -> Option<Problem> {
+    let lacking = routes.voters_without_listener(file);
+    if lacking.is_empty() {
+        return None;
+    }
+    let others = routes.voters().iter().filter(|id| Some(**id) != file.node_id());
+    let (severity, behavior) = if others.eq(&lacking) {
+        (Severity::Error, "Kafka would find no endpoint for the leader, and would shut down.")
+    } else {
+        (Severity::Warning, "Kafka would shut down if a voter without that listener is the leader.")
+    };
+
+    let key = CONTROLLER_NAMES_KEY;
+    let name = *file.get_list(key)?.first()?;
+    let voters = join_with_noun("voter", &Vec::from_iter(lacking));
+    let summary = format!("{key} starts with {name}, but there is no such listener on {voters}");
+    let fix = format!("use the name of the voters' listener in {key} and the related settings");
+    let problem = Problem::new(Code::SERVER_PROPERTIES, Location::file(&*file.path), summary)
+        .identified_by((key, name))
+        .about_setting(key)
+        .severity(severity)
+        .kafka_behavior(behavior);
+    Some(problem.fix(Fix::new(fix)))
 }
 
 fn has_wrong_port(route: &Route) -> bool {
@@ -117,7 +149,7 @@ fn check_entries(
         return Some(problem.severity(Severity::Error));
     }
     if list.routes.iter().all(Route::is_wrong) {
-        if !list.is_static && routes.is_voter(file) {
+        if !list.is_static && routes.may_be_voter(file) {
             return Some(problem);
         }
         let behavior = "Kafka would never reach the quorum, and would eventually shut down.";

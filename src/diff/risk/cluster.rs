@@ -53,7 +53,12 @@ impl RiskAssessor<'_> {
         Ok(())
     }
 
-    pub(super) fn assess_voter(&self, difference: &Difference, found: &mut RiskList) -> Known<()> {
+    pub(super) fn assess_voter(
+        &self,
+        difference: &Difference,
+        id: i32,
+        found: &mut RiskList,
+    ) -> Known<()> {
         let count = self.after.voter_count()?;
         let quorum = || format!("a majority is now {} of {count}", count / 2 + 1);
         match difference.action {
@@ -65,18 +70,16 @@ impl RiskAssessor<'_> {
             Action::Added => found.add_with_details(R::VoterAdded, quorum()),
             _ => {
                 found.add_if(difference.field("directoryId").is_some(), R::VoterReplaced);
-                found.add_if(
-                    difference.fields.iter().any(|field| field.name.starts_with("endpoints.")),
-                    R::VoterEndpointChanged,
-                );
+                found.add_if(has_new_endpoints(difference), R::VoterEndpointChanged);
             }
         }
-        Ok(())
+        self.assess_cut_off_nodes(id, None, found)
     }
 
     pub(super) fn assess_controller(
         &self,
         difference: &Difference,
+        id: i32,
         found: &mut RiskList,
     ) -> Known<()> {
         let was_decommissioned = difference
@@ -85,7 +88,12 @@ impl RiskAssessor<'_> {
         found.add_if(difference.action == Action::Removed, R::ControllerRemoved);
         found.add_if(difference.became_true("decommissioned"), R::Decommissioned);
         found.add_if(difference.action == Action::Changed && was_decommissioned, R::Recommissioned);
-        self.assess_registration(difference, found)
+
+        let mut rated = self.assess_registration(difference, found);
+        if has_new_endpoints(difference) {
+            rated = rated.and(self.assess_cut_off_nodes(id, None, found));
+        }
+        rated
     }
 
     pub(super) fn assess_feature(&self, difference: &Difference, name: &str, found: &mut RiskList) {
@@ -115,8 +123,7 @@ impl RiskAssessor<'_> {
         // Nobody connects to a controller that does not vote.
         let had_clients =
             !matches!(difference.id, Id::Controller(id) if !self.before.may_be_voter(id));
-        if had_clients && difference.fields.iter().any(|field| field.name.starts_with("endpoints."))
-        {
+        if had_clients && has_new_endpoints(difference) {
             self.assess_registered_listeners(&difference.id, found)?;
         }
         if let [Some(Value::LevelRange(_, old)), Some(Value::LevelRange(_, new))] =
@@ -126,6 +133,10 @@ impl RiskAssessor<'_> {
         }
         Ok(())
     }
+}
+
+fn has_new_endpoints(difference: &Difference) -> bool {
+    difference.fields.iter().any(|field| field.name.starts_with("endpoints."))
 }
 
 fn has_several_racks(state: &KnownState<'_>) -> Known<bool> {

@@ -141,6 +141,7 @@ impl RiskAssessor<'_> {
                 return Ok(());
             }
             rated = self.assess_startup(node, key, found);
+            rated = rated.and(self.assess_cut_off_nodes(node, Some(key), found));
         }
         rated = rated.and(self.assess_effective_values(place, reach, found));
 

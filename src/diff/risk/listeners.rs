@@ -137,13 +137,6 @@ impl Listeners {
         Ok(Self { all: all.collect(), between_brokers: None })
     }
 
-    /// Whether it binds one of the other listeners, with the same name and port.
-    fn serves_any_of(&self, others: &Self) -> bool {
-        self.all.iter().any(|listener| {
-            others.all.iter().any(|it| it.name == listener.name && it.port == listener.bound_port)
-        })
-    }
-
     /// The listeners that may take over the clients of a former one.
     fn candidates_for(&self, old: &Listener) -> Vec<&Listener> {
         self.all.iter().filter(|new| new.name == old.name || new.port == old.port).collect()
@@ -223,14 +216,7 @@ impl RiskAssessor<'_> {
                 None => Listeners::registered(self.after, &Id::Broker(broker)),
             })
         });
-        change.assess_shared_addresses(brokers, found)?;
-
-        let registered = Listeners::registered(self.after, &Id::Controller(node))?;
-        if change.before.serves_any_of(&registered) && !change.after.serves_any_of(&registered) {
-            let reason = "the other nodes know this controller by its former listener";
-            found.add_with_reason(R::NodesCutOff, reason);
-        }
-        Ok(())
+        change.assess_shared_addresses(brokers, found)
     }
 
     /// For a change to the SASL mechanisms of one listener, or of all.

@@ -42,6 +42,7 @@ use access::{AccessFacts, CheckedPasswords};
 use config_view::ConfigView;
 use configs::Transition;
 use listeners::BrokersByAddress;
+use node_configs::CutOffNode;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock};
 use topic_configs::InheritedEffect;
@@ -129,6 +130,7 @@ pub(super) struct RiskAssessor<'a> {
     cleanup_groups: OnceLock<Vec<Vec<i32>>>,
     /// By node.
     new_mistakes: Mutex<HashMap<i32, Vec<Mistake>>>,
+    cut_off_nodes: OnceLock<Known<Vec<CutOffNode>>>,
     access_facts: AccessFacts,
     checked_passwords: CheckedPasswords,
     /// The sorted names of the topics that are known to be in both states.
@@ -164,6 +166,7 @@ impl<'a> RiskAssessor<'a> {
             inherited_effects: Mutex::default(),
             cleanup_groups: OnceLock::new(),
             new_mistakes: Mutex::default(),
+            cut_off_nodes: OnceLock::new(),
             access_facts: AccessFacts::default(),
             checked_passwords: CheckedPasswords::default(),
             remaining_topics: OnceLock::new(),
@@ -271,8 +274,8 @@ impl<'a> RiskAssessor<'a> {
                 self.assess_partition(difference, *topic, *number, found)?
             }
             Id::Broker(id) => self.assess_broker(difference, *id, found)?,
-            Id::Controller(_) => self.assess_controller(difference, found)?,
-            Id::Voter(_) => self.assess_voter(difference, found)?,
+            Id::Controller(id) => self.assess_controller(difference, *id, found)?,
+            Id::Voter(id) => self.assess_voter(difference, *id, found)?,
             Id::Feature(name) => self.assess_feature(difference, name, found),
             Id::ZkMigration => {
                 found.add_if(difference.field("state").is_some(), RiskCode::MigrationChanged)

@@ -17,8 +17,9 @@ pub(crate) use dangerous::{DangerousConfig, risk_rank};
 pub(crate) use dynamic::{THREAD_COUNT_KEYS, can_resize_thread_pool, why_broker_ignores};
 pub(crate) use reported::parse_reported_value;
 pub(crate) use roles::{
-    BOOTSTRAP_SERVERS_KEY, BROKERS_DEFER_TO_CONTROLLER, ConfigReader, PROTOCOL_MAP_KEY,
-    is_in_example_of_controller, may_differ_by_node, must_match, parse_protocol_map, reader_of,
+    BOOTSTRAP_SERVERS_KEY, BROKERS_DEFER_TO_CONTROLLER, CONTROLLER_NAMES_KEY, ConfigReader,
+    PROTOCOL_MAP_KEY, is_in_example_of_controller, may_differ_by_node, must_match,
+    parse_protocol_map, reader_of,
 };
 pub(crate) use unread_keys::{
     CorrectedLine, WrongKey, find_wrong_key, has_capitalized_listener, is_read_from_file,

@@ -61,6 +61,7 @@ pub(crate) fn must_match(key: &str) -> bool {
 }
 
 pub(crate) const PROTOCOL_MAP_KEY: &str = "listener.security.protocol.map";
+pub(crate) const CONTROLLER_NAMES_KEY: &str = "controller.listener.names";
 
 /// The protocol of each listener in a value of listener.security.protocol.map, in upper case.
 // Kafka: AbstractKafkaConfig.effectiveListenerSecurityProtocolMap.

@@ -142,8 +142,8 @@ impl ServerProperties {
         Some(String::from_utf16_lossy(&units).trim_start_matches('\u{feff}').to_owned())
     }
 
-    /// A single setting of a node whose file is not at hand.
-    pub(crate) fn excerpt(node: i32, key: &str, value: Option<&str>) -> Self {
+    /// Stands in for the file of a node that is not at hand, and has only its ID.
+    pub(crate) fn excerpt(node: i32) -> Self {
         let mut file = Self {
             path: Path::new("").into(),
             properties: BTreeMap::new(),
@@ -152,7 +152,6 @@ impl ServerProperties {
             is_known_complete: false,
         };
         file.edit("node.id", Some(&node.to_string()));
-        file.edit(key, value);
         file
     }
 

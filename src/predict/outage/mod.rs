@@ -17,7 +17,7 @@ pub use readiness::Readiness;
 pub use service::ServingCluster;
 
 use crate::base::broker_map::BrokerMap;
-use crate::base::text::join_with_noun;
+use crate::base::text::{join_and, join_with_noun};
 use crate::image::{Partition, Topic};
 use crate::model::availability::LeaderCandidates;
 use crate::model::effective_configs::ConfigSource;
@@ -231,6 +231,36 @@ impl<'a> Outage<'a> {
         let has_voter = ids.iter().any(|id| self.quorum.all.contains(id));
         let nodes = join_with_noun(if has_voter { "node" } else { "broker" }, ids);
         Some(format!("{nodes} could be cut off from the quorum"))
+    }
+
+    /// What these outages of one cluster take for granted where they say that a controller can
+    /// stop, as a clause. `None` if none of them says so.
+    pub(crate) fn describe_quorum_assumptions<'o>(
+        outages: impl IntoIterator<Item = &'o Self>,
+    ) -> Option<String>
+    where
+        'a: 'o,
+    {
+        let mut harmless = Vec::from_iter(outages);
+        harmless.retain(|it| {
+            !it.failed.controllers.is_empty()
+                && !it.loses_quorum()
+                && it.could_be_cut_off.is_empty()
+        });
+        let has_files = harmless.first()?.cluster.routes.has_files();
+
+        let mut clauses = Vec::new();
+        if has_files {
+            clauses.push("each node runs with the server.properties that was passed".to_owned());
+        }
+        clauses.push("the other voters are healthy".to_owned());
+
+        let unknown = harmless.iter().flat_map(|it| &it.assumptions.reach_other_voters);
+        let unknown = Vec::from_iter(BTreeSet::from_iter(unknown));
+        if !unknown.is_empty() {
+            clauses.push(format!("{} can reach them", join_with_noun("broker", &unknown)));
+        }
+        Some(join_and(clauses))
     }
 
     /// Adds the partitions of later topics.

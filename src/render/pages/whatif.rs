@@ -204,9 +204,8 @@ fn describe_broker_outage(outage: &Outage<'_>) -> String {
 /// Which voters can be shut down. `any` is any outage of the cluster.
 fn controller_rows(any: &Outage<'_>) -> Vec<Row> {
     let mut rows = Vec::new();
-    let mut assumptions = OutageAssumptions::default();
-    for (voter, outage) in Outage::of_each_voter(&any.cluster) {
-        assumptions.merge(&outage.assumptions);
+    let outages = Outage::of_each_voter(&any.cluster);
+    for (voter, outage) in &outages {
         if let Some(harm) = outage.describe_cut_off() {
             rows.push(Row::new(format!("Controller {voter}"), harm).with_tone(Tone::Warning));
         }
@@ -214,17 +213,10 @@ fn controller_rows(any: &Outage<'_>) -> Vec<Row> {
     if rows.is_empty() {
         rows.push(controllers_row(&any.quorum));
     }
-    rows.extend(assumed_contact_row(&assumptions));
-    rows
-}
-
-fn assumed_contact_row(assumptions: &OutageAssumptions) -> Option<Row> {
-    let ids = Vec::from_iter(&assumptions.reach_other_voters);
-    if ids.is_empty() {
-        return None;
+    if let Some(assumed) = Outage::describe_quorum_assumptions(outages.values()) {
+        rows.push(Row::new("Assumed", assumed));
     }
-    let brokers = join_with_noun("broker", &ids);
-    Some(Row::new("Assumed", format!("{brokers} can reach the other voters if one stops")))
+    rows
 }
 
 fn controllers_row(quorum: &RemainingVoters) -> Row {
@@ -235,7 +227,7 @@ fn controllers_row(quorum: &RemainingVoters) -> Row {
         count
             if count > quorum.majority + quorum.broken.len() && quorum.shared_address.is_none() =>
         {
-            format!("any one of {voters} can be shut down, if the others are healthy")
+            format!("any one of {voters} can be shut down")
         }
         _ => format!("none can be shut down (voters {voters})"),
     };
@@ -405,7 +397,9 @@ pub(crate) fn outage_summary_rows(outage: &Outage<'_>) -> Vec<Row> {
             leaders.map(|(broker, count)| format!("{} on broker {broker}", Thousands(*count)));
         rows.push(Row::new("New leaders", join_and(leaders)));
     }
-    rows.extend(assumed_contact_row(&outage.assumptions));
+    if let Some(assumed) = Outage::describe_quorum_assumptions([outage]) {
+        rows.push(Row::new("Assumed", assumed));
+    }
     if !outage.could_be_cut_off.is_empty() {
         rows.push(Row::note("A broker that is cut off is fenced, and its replicas go offline."));
         let text = format!(

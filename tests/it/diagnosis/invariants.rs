@@ -204,7 +204,9 @@ fn configured_roles_and_dirs_are_checked() {
         ("listeners=A://:1", true),
         // Kafka 4.4.0: "No security protocol defined for listener A".
         ("listeners=A://:1\ncontroller.listener.names=C", true),
-        ("listeners=PLAINTEXT://:1\ncontroller.listener.names=C", false),
+        ("listeners=PLAINTEXT://:1\ncontroller.listener.names=CONTROLLER", false),
+        // The voters of this dynamic quorum have no listener C.
+        ("listeners=PLAINTEXT://:1\ncontroller.listener.names=C", true),
     ] {
         fs::write(&file, format!("{valid_config}{line}")).unwrap();
         assert_eq!(

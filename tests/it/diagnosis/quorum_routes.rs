@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use tempfile::TempDir;
 
 const BOOTSTRAP: &str = "controller.quorum.bootstrap.servers";
+const NAMES: &str = "controller.listener.names";
 const VOTERS: &str = "controller.quorum.voters";
 
 struct Saved {
@@ -17,8 +18,13 @@ struct Saved {
 
 impl Saved {
     fn new(name: &str) -> Self {
+        Self::from_archive("quorum", name)
+    }
+
+    fn from_archive(archive: &str, name: &str) -> Self {
         let temp = tempfile::tempdir().unwrap();
-        let dir = unpack(&project().join("tests/data/answers/quorum.tar.zst"), name, temp.path());
+        let archive = project().join(format!("tests/data/answers/{archive}.tar.zst"));
+        let dir = unpack(&archive, name, temp.path());
         Self { _temp: temp, dir }
     }
 
@@ -55,6 +61,12 @@ impl Saved {
 
     fn gate_since(&self, before: &Self) -> Value {
         json!(kraftlens(["diff", before.path(), self.path(), "--fail-on", "high"]).status)
+    }
+
+    /// The objects whose changes have the risk `nodes-cut-off`.
+    fn cut_off_since(&self, before: &Self) -> Value {
+        let answer = run_json(&["diff", before.path(), self.path(), "--only", "nodes-cut-off"]);
+        items(&answer["changes"]).iter().map(|change| change["object"].clone()).collect()
     }
 
     fn steps(&self, request: &[&str]) -> Vec<String> {
@@ -262,5 +274,165 @@ fn voters_that_never_ran_together_have_failed_to_elect_a_leader() {
     ] {
         let answer = run_json(&["audit", &path(files), "--server-log", &path(log)]);
         assert_eq!(answer["serverLog"]["cause"]["code"].as_str(), code, "{files} {log}");
+    }
+}
+
+#[test]
+fn quorum_behind_a_load_balancer_has_no_problem() {
+    let cluster = Saved::from_archive("addresses", "load-balancer");
+    assert_eq!(codes(&only_cluster(&["audit", cluster.path()])), [""; 0]);
+    assert_eq!(cluster.without("1"), json!([0, [], [11]]));
+
+    // Even if the broker knows a voter, the voters' own names may have changed.
+    cluster.set(11, BOOTSTRAP, "k1.prod.example:9191,controllers.prod.example:9093");
+    assert_eq!(only_cluster(&["verify", cluster.path()])["start"]["reason"], "controller-address");
+
+    cluster.set(1, "advertised.listeners", "CONTROLLER://k1.new.example:9191");
+    assert_eq!(cluster.severity(), "error");
+}
+
+#[test]
+fn new_ports_stop_a_dynamic_quorum_only_if_no_voter_answers_on_its_old_one() {
+    let cluster = Saved::new("one-address");
+    let warning = ["warning", "unknown"];
+    cluster.set(11, BOOTSTRAP, "balancer.lab:9093");
+    for (voter, host, expected) in [
+        (1, "a1.lab", warning),
+        (2, "a2.lab", warning),
+        // The old port may be forwarded.
+        (3, "", warning),
+        (3, "a3.lab", ["error", "cannot-start"]),
+    ] {
+        cluster.set(voter, "listeners", &format!("CONTROLLER://{host}:19093"));
+        assert_eq!([cluster.severity(), cluster.verdict()], expected, "{voter} {host}");
+    }
+}
+
+#[test]
+fn broker_may_log_in_to_the_controllers_with_scram() {
+    for (node, severity) in [(11, "info"), (2, "error")] {
+        let cluster = Saved::new("one-address");
+        cluster.set(node, "sasl.mechanism.controller.protocol", "SCRAM-SHA-256");
+        let map = "CONTROLLER:SASL_PLAINTEXT,PLAINTEXT:PLAINTEXT";
+        cluster.set(node, "listener.security.protocol.map", map);
+        assert_eq!(cluster.severity(), severity, "{node}");
+    }
+}
+
+fn rename_listener(cluster: &Saved, node: i32, old: &str, new: &str) {
+    let text = fs::read_to_string(cluster.file(node)).unwrap();
+    fs::write(cluster.file(node), text.replace(old, new)).unwrap();
+}
+
+#[test]
+fn name_of_the_controller_listener_matters_only_in_a_dynamic_quorum() {
+    let renamed = Saved::from_archive("addresses", "listener-name");
+    assert_eq!([renamed.severity(), renamed.verdict()], ["error", "cannot-start"]);
+    let original = Saved::from_archive("addresses", "listener-name");
+    rename_listener(&original, 11, "CTRL", "CONTROLLER");
+    assert_eq!(original.verdict(), "safe");
+    assert_eq!(renamed.cut_off_since(&original), json!([format!("static-config:11/{NAMES}")]));
+
+    let voter_renamed = Saved::from_archive("addresses", "load-balancer");
+    rename_listener(&voter_renamed, 1, "CONTROLLER", "CTRL");
+    assert_eq!(voter_renamed.severity(), "error");
+
+    // The voters are getting a second listener, one after the other.
+    for (voter, verdict) in [(2, "unknown"), (3, "unknown"), (4, "safe")] {
+        let listeners = format!("CONTROLLER://k{voter}.prod.example:9093,CTRL://:9094");
+        renamed.set(voter, "listeners", &listeners);
+        renamed.set(voter, NAMES, "CONTROLLER,CTRL");
+        rename_listener(&renamed, voter, "map=", "map=CTRL:PLAINTEXT,");
+        assert_eq!(renamed.verdict(), verdict, "{voter}");
+    }
+
+    let renamed = Saved::from_archive("addresses", "container-names");
+    rename_listener(&renamed, 4, "CONTROLLER", "CTRL");
+    assert_eq!(renamed.severity(), Value::Null);
+    let original = Saved::from_archive("addresses", "container-names");
+    assert_eq!(renamed.cut_off_since(&original), json!([]));
+}
+
+#[test]
+fn bootstrap_servers_do_not_replace_static_voters() {
+    let before = Saved::from_archive("addresses", "container-names");
+    let after = Saved::from_archive("addresses", "container-names");
+    after.set(4, BOOTSTRAP, "controller-1:9093,controller-2:9093,controller-3:9093");
+    assert_eq!(after.cut_off_since(&before), json!([]));
+
+    after.set(4, VOTERS, "");
+    assert_eq!(after.gate_since(&before), 1);
+    // The controllers have registered the IDs of their containers.
+    let plan = only_cluster(&["verify", after.path()])["problems"][0]["fixes"].to_string();
+    assert!(plan.contains("1@controller-1:9093,2@controller-2:9093"), "{plan}");
+}
+
+#[test]
+fn removing_a_voter_cuts_off_the_brokers_that_list_no_other() {
+    let before = Saved::from_archive("addresses", "four-voters");
+    let after = Saved::from_archive("addresses", "three-voters");
+    assert_eq!(after.cut_off_since(&before), json!(["voter:1"]));
+
+    // The controller that left needs no quorum.
+    for cluster in [&before, &after] {
+        cluster.set(1, BOOTSTRAP, "ctl-1.example:9093");
+    }
+    for servers in ["ctl-2.example:9093", "balancer.example:9000"] {
+        after.set(11, BOOTSTRAP, servers);
+        assert_eq!(after.cut_off_since(&before), json!([]), "{servers}");
+    }
+}
+
+#[test]
+fn cut_off_is_blamed_on_the_side_that_changed() {
+    let before = Saved::new("static");
+    let after = Saved::new("static");
+    after.set(11, "listeners", "PLAINTEXT://:9092");
+    after.set(3, "listeners", "CONTROLLER://t3.lab:9094");
+    assert_eq!(after.cut_off_since(&before), json!(["static-config:3/listeners"]));
+
+    // A node that was cut off already is not again.
+    before.set(3, "listeners", "CONTROLLER://t3.lab:9095");
+    assert_eq!(after.cut_off_since(&before), json!([]));
+}
+
+#[test]
+fn all_clear_for_a_controller_has_a_caveat() {
+    let cluster = Saved::new("one-address");
+    for (part, expected) in [("2", &["assumed-unchanged"][..]), ("1", &[]), ("11", &[])] {
+        let answer = run_json(&["whatif", cluster.path(), part]);
+        let codes = Vec::from_iter(items(&answer["caveats"]).iter().map(|it| &it["code"]));
+        assert_eq!(codes, expected, "{part}");
+    }
+}
+
+#[test]
+fn without_a_log_any_controller_may_be_a_voter() {
+    let temp = tempfile::tempdir().unwrap();
+    let write = |name: &str, lines: &str| {
+        let text = format!("{NAMES}=CONTROLLER\n{lines}");
+        fs::write(temp.path().join(format!("{name}.properties")), text).unwrap();
+    };
+    let severities = |controller_port: u16, broker_port: u16| {
+        let controller =
+            "node.id=1\nprocess.roles=controller\nlisteners=CONTROLLER://localhost:19093";
+        write("controller", &format!("{controller}\n{BOOTSTRAP}=localhost:{controller_port}"));
+        let broker = "node.id=2\nprocess.roles=broker\nlisteners=PLAINTEXT://localhost:9092";
+        write("broker", &format!("{broker}\n{BOOTSTRAP}=localhost:{broker_port}"));
+
+        let answer = run_json(&["audit", arg(temp.path())]);
+        let problems = items(&answer["configFiles"]["problems"]);
+        Value::from_iter(problems.iter().map(|it| json!([it["severity"], it["code"]])))
+    };
+    assert_eq!(severities(19093, 19093), json!([]));
+    assert_eq!(severities(19095, 19093), json!([["warning", "server-properties"]]));
+    assert_eq!(severities(19093, 19095), json!([["error", "server-properties"]]));
+
+    // Kafka's example is not compared with the other file of node 1, whichever is read first.
+    let example = "node.id=1\nprocess.roles=broker,controller\n\
+                   listeners=PLAINTEXT://:9092,CONTROLLER://:9093";
+    for name in ["server", "a"] {
+        write(name, &format!("{example}\n{VOTERS}=1@localhost:9093"));
+        assert_eq!(severities(19093, 19093), json!([["warning", "config-mismatch"]]));
     }
 }

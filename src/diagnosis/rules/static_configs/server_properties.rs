@@ -4,10 +4,13 @@ use crate::image::BrokerList;
 use crate::image::Image;
 use crate::kafka::configs::checks::{self, Certainty, Mistake, OLDEST_CHECKED_RELEASE, Settings};
 use crate::kafka::configs::{BOOTSTRAP_SERVERS_KEY, SUPER_USERS_KEY};
+use crate::kafka::hosts::is_loopback;
 use crate::kafka::releases::Release;
-use crate::kafka::secrets::{is_masked_or_from_provider, redact_free_text};
+use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property, redact_free_text};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties, file_name};
-use crate::model::nodes::quorum_routes::voter_set::{find_renamed_hosts, find_unserved_endpoint};
+use crate::model::nodes::quorum_routes::voter_set::{
+    find_renamed_hosts, find_unserved_endpoint, is_unreachable, lacks_static_voters,
+};
 use crate::predict::partition_dirs::assigned_directory;
 use std::hash::Hash;
 use std::path::Path;
@@ -20,7 +23,7 @@ pub(crate) const RULE: Rule = rule!("server-properties", Severity::Error, Check:
          The file is checked as Kafka checks it, with Kafka's defaults \
          and without `--override` options, and is compared with the metadata. This is a warning if \
          only a setting is lost, or if the outcome depends on something else, such as a JAAS file, \
-         a plugin or the exact release. It is a note if a broker lists only some of the voters.",
+         a plugin, a forwarded port or the exact release. It is a note if a broker lists only some of the voters.",
     advice: "Correct the file. Do not format anything, and do not delete quorum-state.",
     kafka_references: "KafkaConfig.validateValues, QuorumConfig, KIP-853",
 });
@@ -100,7 +103,6 @@ pub(crate) fn oldest_release(image: &Image) -> Release {
 fn compare_with_metadata(context: &Context<'_>, file: &ServerProperties) -> Vec<Misconfiguration> {
     // These checks take the text of a value at its word, so they need to know it.
     let knows = |keys: &[&str]| !keys.iter().any(|key| is_masked_or_from_provider(file.get(key)));
-    let knows_listeners = knows(&["listeners", "advertised.listeners"]);
     let knows_dirs = knows(&["metadata.log.dir", "log.dirs", "log.dir"]);
 
     let mut all = Vec::new();
@@ -114,12 +116,8 @@ fn compare_with_metadata(context: &Context<'_>, file: &ServerProperties) -> Vec<
         all.push(check_log_dir_count(context, file));
     }
 
-    if knows_listeners {
-        all.push(check_voter_listener(context, file));
-    }
-    if knows_listeners && knows(&[BOOTSTRAP_SERVERS_KEY, STATIC_VOTERS_KEY]) {
-        all.push(check_voter_hosts_in_file(context, file));
-    }
+    all.push(check_voter_listener(context, file));
+    all.push(check_voter_hosts_in_file(context, file));
 
     if knows(&["listener.security.protocol.map"]) {
         all.push(check_scram_login(context, file));
@@ -286,46 +284,46 @@ fn check_missing_static_voters(
         && context.has_log_of_node
         && image.provenance().offset >= Offset(0)
         && image.features().metadata_version().is_some();
-    if logged_voters.is_empty() && !is_stuck_controller {
-        return None;
-    }
-    if image.quorum().voters().is_some()
-        || image.kraft_version_level() != Some(0)
-        || file.get(STATIC_VOTERS_KEY).is_some_and(|voters| !voters.trim().is_empty())
-    {
-        return None;
-    }
-    // An excerpt may just leave the quorum out.
-    if !file.is_complete()
-        && file.get(STATIC_VOTERS_KEY).or(file.get(BOOTSTRAP_SERVERS_KEY)).is_none()
-    {
+    if (logged_voters.is_empty() && !is_stuck_controller) || !lacks_static_voters(image, file) {
         return None;
     }
 
-    let address = |id: &NodeId| {
-        let controller = image.cluster().controllers().get(&id.0)?;
-        let (host, port) =
-            image.records().listener_addresses(controller.registration).into_iter().next()?;
-        Some(format!("{id}@{host}:{port}"))
-    };
-    let entry = |id| address(id).unwrap_or_else(|| format!("{id}@HOST:PORT"));
-    let mut voters = logged_voters.iter().map(entry).join(",");
+    let address = |id| find_voter_address(context, id).unwrap_or_else(|| "HOST:PORT".to_owned());
+    let mut voters = logged_voters.iter().map(|id| format!("{id}@{}", address(id.0))).join(",");
     if voters.is_empty() {
         voters.push_str("ID@HOST:PORT,...");
     }
     let line = format!("{STATIC_VOTERS_KEY}={voters}");
     Some(Misconfiguration::new(
         STATIC_VOTERS_KEY,
-        format!(
-            "the quorum is static, but the file has no {STATIC_VOTERS_KEY}: the node knows no \
-             voter, and none is elected"
-        ),
+        format!("the quorum is static, but the file has no {STATIC_VOTERS_KEY}"),
         format!(
             "put this line into the file of every node, as bootstrap servers do not replace it: \
              {line}"
         ),
         (),
     ))
+}
+
+/// `host:port` of a static voter. The other files come first, because a controller may have
+/// registered a name that only its own container resolves.
+fn find_voter_address(context: &Context<'_>, voter: i32) -> Option<String> {
+    let label = voter.to_string();
+    for file in context.node_configs {
+        if file.get(STATIC_VOTERS_KEY).is_some_and(|it| is_secret_property(STATIC_VOTERS_KEY, it)) {
+            continue;
+        }
+        for (id, host, port) in file.addresses(STATIC_VOTERS_KEY) {
+            if id == Some(&label) && !is_loopback(host) {
+                return Some(format!("{host}:{port}"));
+            }
+        }
+    }
+
+    let image = context.image();
+    let controller = image.cluster().controllers().get(&voter)?;
+    let addresses = image.records().listener_addresses(controller.registration);
+    addresses.first().map(|(host, port)| format!("{host}:{port}"))
 }
 
 /// Voters of a dynamic quorum look for each other at the addresses in the log.
@@ -337,8 +335,8 @@ fn check_voter_hosts_in_file(
     Some(Misconfiguration::new(
         BOOTSTRAP_SERVERS_KEY,
         format!(
-            "the voters look for each other at the addresses in the log, and none of these is in \
-             the file: {}",
+            "the voters look for each other at hosts that the file no longer has, and that are \
+             assumed not to resolve: {}",
             hosts.join(", ")
         ),
         "make these names resolve to the controllers (DNS or /etc/hosts) until there is a \
@@ -355,7 +353,9 @@ fn check_scram_login(context: &Context<'_>, file: &ServerProperties) -> Option<M
     let has_sasl = controller_listener_and_protocol(file)
         .and_then(|(_, protocol)| protocol)
         .is_none_or(|p| p.contains("SASL"));
-    if !has_sasl || !has_other_voters(context, file) {
+    // A broker logs in once there is a leader, and a plugin may have its own users.
+    let has_plugin = file.entries().any(|(key, _)| key.ends_with("server.callback.handler.class"));
+    if !has_sasl || file.is_only_broker() || has_plugin || !has_other_voters(context, file) {
         return None;
     }
 
@@ -548,7 +548,7 @@ fn check_voter_listener(
 ) -> Option<Misconfiguration> {
     let node = file.node_id()?;
     let first = find_unserved_endpoint(context.image(), file)?;
-    Some(Misconfiguration::new(
+    let mistake = Misconfiguration::new(
         "listeners",
         format!(
             "the other voters expect node {node} at {}://{}:{}, but the file has no such listener",
@@ -557,7 +557,16 @@ fn check_voter_listener(
         "restore that listener; change listeners on one node at a time, while the others \
              have a leader",
         (node, &first.name, &first.host, first.port),
-    ))
+    );
+    if is_unreachable(context.image(), file, context.node_configs.iter()) {
+        return Some(mistake);
+    }
+
+    let detail = format!(
+        "{}; it could only rejoin if that port is forwarded, or another voter has kept its own",
+        mistake.detail
+    );
+    Some(Misconfiguration { detail, severity: Severity::Warning, ..mistake })
 }
 
 /// meta.properties is missing from the very directory that the file names, so this is not a partial

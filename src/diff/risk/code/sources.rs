@@ -74,8 +74,10 @@ pub(crate) fn sources_of(code: RiskCode) -> &'static [RiskSource] {
         | R::DefaultReplicationLowered => &[StaticConfig],
         R::QuotaTooLow | R::QuotaTightened | R::QuotaLoosened => &[Quota],
 
-        R::NodesCutOff
-            => &[Acl, Scram(Removed), SALT, STORED_KEY, SERVER_KEY, BrokerConfig, StaticConfig],
+        R::NodesCutOff => &[
+            Acl, Scram(Removed), SALT, STORED_KEY, SERVER_KEY, BrokerConfig, StaticConfig,
+            Controller(ENDPOINTS), Voter(Added), Voter(Removed), Voter(ENDPOINTS),
+        ],
         R::ClientsCutOff => &[
             Broker(ENDPOINTS), Controller(ENDPOINTS), Scram(Removed), BrokerConfig, StaticConfig,
         ],

@@ -2,6 +2,8 @@
 
 mod quorum;
 
+pub(super) use quorum::CutOffNode;
+
 use super::config_view::{ConfigView, Resolved};
 use super::listeners::{LISTENER_KEYS, MECHANISMS_KEY};
 use super::values::ValueChange;
@@ -10,12 +12,10 @@ use crate::diff::cross_cluster::find_counterpart;
 use crate::image::BrokerList;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::{Certainty, Check, Mistake, Settings};
-use crate::kafka::configs::{
-    ALLOW_EVERYONE_KEY, BOOTSTRAP_SERVERS_KEY, DangerousConfig, PROTOCOL_MAP_KEY, SUPER_USERS_KEY,
-};
+use crate::kafka::configs::{ALLOW_EVERYONE_KEY, DangerousConfig, SUPER_USERS_KEY};
 use crate::kafka::releases::Release;
 use crate::kafka::secrets::is_masked_or_from_provider;
-use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
+use crate::log::ServerProperties;
 use crate::model::known::{Known, Unknown};
 use std::path::PathBuf;
 use std::sync::PoisonError;
@@ -66,15 +66,7 @@ impl RiskAssessor<'_> {
             }
             MECHANISMS_KEY => self.assess_mechanisms(node, &values, found),
             name if name.ends_with("sasl.jaas.config") => self.assess_jaas_entry(node, key, found),
-            "controller.listener.names" => self.assess_quorum_protocol(node, found),
-            PROTOCOL_MAP_KEY => {
-                self.assess_configured_listeners(node, found)?;
-                self.assess_quorum_protocol(node, found)
-            }
             name if LISTENER_KEYS.contains(&name) => self.assess_configured_listeners(node, found),
-            STATIC_VOTERS_KEY | BOOTSTRAP_SERVERS_KEY => {
-                self.assess_quorum_addresses(node, key, found)
-            }
             _ => Ok(()),
         }
     }

@@ -1,78 +1,136 @@
-//! Whether a node still reaches the controllers with its new configs.
+//! Finds the nodes that reached the quorum in the first state and cannot in the second, and the
+//! changes that are to blame.
 
+use crate::base::text::join_with_noun;
 use crate::diff::risk::config_view::ConfigView;
 use crate::diff::risk::{RiskAssessor, RiskCode as R, RiskList};
+use crate::kafka::configs::{BOOTSTRAP_SERVERS_KEY, CONTROLLER_NAMES_KEY, PROTOCOL_MAP_KEY};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::model::known::Known;
-use crate::model::nodes::quorum_routes::{AddressList, Reach};
+use crate::model::nodes::quorum_routes::{Obstacle, ObstacleKind};
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
-impl RiskAssessor<'_> {
-    /// For a change to `key`, which has the static voters or the bootstrap servers.
-    pub(super) fn assess_quorum_addresses(
-        &self,
-        node: i32,
-        key: &str,
-        found: &mut RiskList,
-    ) -> Known<()> {
-        let before = self.configs_before.quorum_routes()?;
-        let after = self.configs_after.quorum_routes()?;
-        let old = list_in_use(&self.configs_before, self.former_node(node), key)?;
-        let new = list_in_use(&self.configs_after, node, key)?;
-        if old.key != key && new.key != key {
-            return Ok(());
+/// The settings that say where a node looks for the controllers.
+const ADDRESS_KEYS: [&str; 2] = [STATIC_VOTERS_KEY, BOOTSTRAP_SERVERS_KEY];
+/// Those that say where a controller is found.
+const ENDPOINT_KEYS: [&str; 4] =
+    ["listeners", "advertised.listeners", "process.roles", STATIC_VOTERS_KEY];
+/// Those on which both sides must agree.
+const PROTOCOL_KEYS: [&str; 2] = [CONTROLLER_NAMES_KEY, PROTOCOL_MAP_KEY];
+
+/// A node with an obstacle that it did not have before.
+#[derive(Debug)]
+pub(in crate::diff::risk) struct CutOffNode {
+    id: i32,
+    obstacle: Obstacle,
+    /// Its own settings that have changed and have a part in this. If there are none, the cause
+    /// lies with its peers.
+    changed_keys: Vec<&'static str>,
+}
+
+impl CutOffNode {
+    /// Whether a change to a node's setting, or with `None` to its place in the quorum, has a part.
+    fn is_due_to(&self, node: i32, key: Option<&str>) -> bool {
+        if !self.changed_keys.is_empty() {
+            return node == self.id && key.is_some_and(|key| self.changed_keys.contains(&key));
         }
-
-        if new.is_static {
-            let mut changed = new.routes.iter().filter(|route| !old.routes.contains(route));
-            if let Some(reason) = changed.find_map(|route| new.describe_fault(route)) {
-                found.add_with_reason(R::NodesCutOff, reason);
-                return Ok(());
-            }
-        }
-
-        let needs_list = !after.voters().contains(&node);
-        if needs_list && after.reach(&new) == Reach::None && before.reach(&old) != Reach::None {
-            found.add_with_reason(R::NodesCutOff, "none of these addresses leads to a voter");
-        } else if !new.routes.is_empty()
-            && before.has_controller_port(&old)
-            && !after.has_controller_port(&new)
-        {
-            // An unknown host may be an alias, but that would have the same ports.
-            found.add_with_reason(R::NodesCutOff, "no controller listens on any of these ports");
-        }
-        Ok(())
-    }
-
-    /// For a change to the name or the protocol of the controller listener.
-    pub(super) fn assess_quorum_protocol(&self, node: i32, found: &mut RiskList) -> Known<()> {
-        let Some(old) = self.configs_before.file_of(self.former_node(node)) else { return Ok(()) };
-        let Some(new) = self.configs_after.file_of(node) else { return Ok(()) };
-
-        if let Some(conflict) = self.configs_after.quorum_routes()?.protocol_conflict(new)
-            && self.configs_before.quorum_routes()?.protocol_conflict(old).is_none()
-        {
-            found.add_with_reason(R::NodesCutOff, format!("the node {}", conflict.describe()));
-        }
-        Ok(())
+        let (_, keys_of_peers) = keys_for(self.obstacle.kind);
+        self.obstacle.peers.contains(&node) && key.is_none_or(|key| keys_of_peers.contains(&key))
     }
 }
 
-/// The list in `key`, or the one that the node uses in its place.
-fn list_in_use(configs: &ConfigView<'_>, node: i32, key: &str) -> Known<AddressList> {
-    let file = match configs.file_of(node) {
-        Some(file) => Cow::Borrowed(file),
-        None => {
-            let reported = configs.of_node(node, key)?.value;
-            Cow::Owned(ServerProperties::excerpt(node, key, reported.as_deref()))
-        }
-    };
-
-    let routes = configs.quorum_routes()?;
-    if key == STATIC_VOTERS_KEY
-        && let Some(list) = routes.static_list(&file)
-    {
-        return Ok(list);
+/// The settings that can cause an obstacle: those of the node itself, and those of its peers.
+fn keys_for(kind: ObstacleKind) -> (&'static [&'static str], &'static [&'static str]) {
+    match kind {
+        ObstacleKind::NoVoter | ObstacleKind::WrongAddress(_) => (&ADDRESS_KEYS, &ENDPOINT_KEYS),
+        ObstacleKind::UnservedEndpoint => (&ENDPOINT_KEYS, &[]),
+        ObstacleKind::ListenerName(_) => (&[CONTROLLER_NAMES_KEY], &[CONTROLLER_NAMES_KEY]),
+        ObstacleKind::Protocol(_) => (&PROTOCOL_KEYS, &PROTOCOL_KEYS),
     }
-    Ok(routes.bootstrap_list(&file))
+}
+
+impl RiskAssessor<'_> {
+    /// Reports the nodes that are cut off by a change to a node's setting `key`, or with `None` by
+    /// a change to it as a voter or controller.
+    pub(in crate::diff::risk) fn assess_cut_off_nodes(
+        &self,
+        node: i32,
+        key: Option<&str>,
+        found: &mut RiskList,
+    ) -> Known<()> {
+        let mut keys = ADDRESS_KEYS.iter().chain(&ENDPOINT_KEYS).chain(&PROTOCOL_KEYS);
+        if key.is_some_and(|key| !keys.any(|it| *it == key)) {
+            return Ok(());
+        }
+
+        let all = self.cut_off_nodes.get_or_init(|| self.find_cut_off_nodes());
+        let all = all.as_ref().map_err(Clone::clone)?;
+        let cut_off = Vec::from_iter(all.iter().filter(|it| it.is_due_to(node, key)));
+        let Some(first) = cut_off.first() else { return Ok(()) };
+
+        // The same edit on several nodes has the same reason, and is then one row.
+        let mut reason = first.obstacle.reason.clone();
+        if cut_off.iter().any(|it| it.id != node) {
+            let ids = Vec::from_iter(BTreeSet::from_iter(cut_off.iter().map(|it| it.id)));
+            let nodes = join_with_noun("node", &ids);
+            reason = format!("{nodes} can no longer reach the quorum ({reason})");
+        }
+        found.add_with_reason(R::NodesCutOff, reason);
+        Ok(())
+    }
+
+    fn find_cut_off_nodes(&self) -> Known<Vec<CutOffNode>> {
+        let mut ids = BTreeSet::from_iter(self.after.possible_broker_ids());
+        ids.extend(self.configs_after.files.iter().filter_map(ServerProperties::node_id));
+
+        let mut cut_off = Vec::new();
+        for id in ids {
+            let former = self.former_node(id);
+            let Some(old) = quorum_settings(&self.configs_before, former)? else { continue };
+            let Some(new) = quorum_settings(&self.configs_after, id)? else { continue };
+            // Only a broker or a voter is known to have reached the quorum, and still needs to.
+            if !is_member(&self.configs_before, former)? || !is_member(&self.configs_after, id)? {
+                continue;
+            }
+
+            let known = self.configs_before.quorum_routes()?.obstacles(&old);
+            for obstacle in self.configs_after.quorum_routes()?.obstacles(&new) {
+                if known.iter().any(|it| it.kind == obstacle.kind) {
+                    continue;
+                }
+                let (own_keys, _) = keys_for(obstacle.kind);
+                let mut changed_keys = own_keys.to_vec();
+                changed_keys.retain(|key| old.get_list(key) != new.get_list(key));
+                cut_off.push(CutOffNode { id, obstacle, changed_keys });
+            }
+        }
+        Ok(cut_off)
+    }
+}
+
+fn is_member(configs: &ConfigView<'_>, node: i32) -> Known<bool> {
+    Ok(configs.image.has_broker(node)? || configs.quorum_routes()?.voters().contains(&node))
+}
+
+/// A node's file, or else the addresses that it reports. `None` if there is neither.
+fn quorum_settings<'a>(
+    configs: &ConfigView<'a>,
+    node: i32,
+) -> Known<Option<Cow<'a, ServerProperties>>> {
+    if let Some(file) = configs.file_of(node) {
+        return Ok(Some(Cow::Borrowed(file)));
+    }
+    // The change to an unknown registration is unrated by itself.
+    if configs.image.reports_static_configs(node) != Ok(true) {
+        return Ok(None);
+    }
+
+    let mut excerpt = ServerProperties::excerpt(node);
+    for key in ADDRESS_KEYS {
+        if configs.knows(node, key)? {
+            excerpt.edit(key, configs.of_node(node, key)?.value.as_deref());
+        }
+    }
+    Ok(Some(Cow::Owned(excerpt)))
 }

@@ -71,10 +71,6 @@ impl<'a> AddressBook<'a> {
         self.of(controller).next().is_some()
     }
 
-    pub(super) fn has_port(&self, port: u16) -> bool {
-        self.controllers.iter().any(|it| it.source != Source::VoterEntry && it.port == port)
-    }
-
     /// False if the address may be that of a load balancer.
     pub(super) fn is_one_process(&self, host: &str, port: u16) -> bool {
         let is_known = self.controllers.iter().any(|it| it.host == host && it.port == port);

@@ -55,6 +55,17 @@ impl Route {
         !self.is_unknown() && !matches!(self.destination, Destination::Controller(_))
     }
 
+    /// The node that has this address, or whose port it misses.
+    pub(super) fn node(&self) -> Option<i32> {
+        match self.destination {
+            Destination::Controller(id)
+            | Destination::OtherController(id)
+            | Destination::Broker(id)
+            | Destination::WrongPort { controller: id, .. } => Some(id),
+            Destination::Unknown | Destination::OtherMachine | Destination::Shared => None,
+        }
+    }
+
     fn address(&self) -> String {
         let Self { host, port, .. } = self;
         if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
@@ -93,19 +104,20 @@ impl AddressList {
         !self.is_complete || self.routes.iter().any(|it| it.voter == Some(voter) && !it.is_wrong())
     }
 
-    /// What is wrong or odd about one of its entries, as a clause. `None` if nothing is.
+    /// What is wrong with one of its entries, as a clause. `None` if nothing is known to be.
     pub(crate) fn describe_fault(&self, route: &Route) -> Option<String> {
         let key = self.key;
         let address = route.address();
         let fault = match route.destination {
-            Destination::Controller(_) | Destination::Unknown => return None,
+            Destination::Controller(_) | Destination::Unknown | Destination::OtherMachine => {
+                return None;
+            }
             Destination::Shared => {
                 let sharing = self.routes.iter().filter(|other| other.address() == address);
                 let ids = Vec::from_iter(sharing.filter_map(|other| other.voter));
                 let voters = join_with_noun("voter", &ids);
                 return Some(format!("{key} gives {voters} the same address, {address}"));
             }
-            Destination::OtherMachine => "that voter is registered on another host".to_owned(),
             Destination::OtherController(id) => format!("controller {id} has that address"),
             Destination::Broker(id) => format!("broker {id} is registered at that address"),
             Destination::WrongPort { controller, port } => {

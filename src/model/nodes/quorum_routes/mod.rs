@@ -5,17 +5,20 @@
 
 mod address_book;
 mod address_list;
+mod obstacles;
 mod protocols;
 pub(crate) mod voter_set;
 
 pub(crate) use address_list::{AddressList, Destination, Reach, Route};
+pub(crate) use obstacles::{Obstacle, ObstacleKind};
 pub(crate) use protocols::ProtocolConflict;
 
 use crate::image::Image;
-use crate::kafka::configs::{BOOTSTRAP_SERVERS_KEY, PROTOCOL_MAP_KEY};
+use crate::kafka::configs::{BOOTSTRAP_SERVERS_KEY, CONTROLLER_NAMES_KEY, PROTOCOL_MAP_KEY};
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use address_book::AddressBook;
+use itertools::Itertools as _;
 use protocols::ControllerProtocols;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -50,8 +53,12 @@ impl<'a> QuorumRoutes<'a> {
         let mut by_node = FilesByNode::new();
         for file in files {
             if let Some(id) = file.node_id() {
-                by_node.entry(id).or_insert(file);
+                by_node.insert(id, file);
             }
+        }
+        // Of several files with one ID, any may be a leftover.
+        for id in files.iter().filter_map(ServerProperties::node_id).duplicates() {
+            by_node.remove(&id);
         }
 
         let mut voters: BTreeSet<i32> = image.quorum().voter_ids().iter().map(|id| id.0).collect();
@@ -77,6 +84,21 @@ impl<'a> QuorumRoutes<'a> {
     /// A voter needs no bootstrap servers, because the other voters contact it.
     pub(crate) fn is_voter(&self, file: &ServerProperties) -> bool {
         file.node_id().is_some_and(|id| self.voters.contains(&id))
+    }
+
+    /// Unless the log names the voters, any controller may be one.
+    pub(crate) fn may_be_voter(&self, file: &ServerProperties) -> bool {
+        self.is_voter(file) || (file.is_controller() && self.image.quorum().voter_ids().is_empty())
+    }
+
+    pub(crate) fn has_files(&self) -> bool {
+        !self.files.is_empty()
+    }
+
+    /// Whether the addresses of a node were taken from this file.
+    pub(crate) fn has_file(&self, file: &ServerProperties) -> bool {
+        let known = file.node_id().and_then(|id| self.files.get(&id));
+        known.is_some_and(|known| known.path == file.path)
     }
 
     /// The node's static voters. `None` if it has none, or the quorum is dynamic.
@@ -126,6 +148,32 @@ impl<'a> QuorumRoutes<'a> {
         self.protocols.conflicts(file).into_iter().next()
     }
 
+    /// The other voters of a dynamic quorum that lack the listener by which a node connects. It
+    /// fails as soon as one of them leads.
+    // Kafka: FollowerState.leaderNode looks for the first of controller.listener.names.
+    pub(crate) fn voters_without_listener(&self, file: &ServerProperties) -> BTreeSet<i32> {
+        let mut lacking = BTreeSet::new();
+        let Some(names) = controller_listener_names(file) else { return lacking };
+        let Some(set) = self.image.quorum().voters() else { return lacking };
+        let is_used = |name: &str| name.eq_ignore_ascii_case(names[0]);
+
+        for voter in set.voters.iter().filter(|voter| Some(voter.id.0) != file.node_id()) {
+            // A voter updates its endpoints when it starts with a new file.
+            let has_listener = match self.files.get(&voter.id.0) {
+                Some(own_file) if own_file.get(CONTROLLER_NAMES_KEY).is_some() => {
+                    controller_listener_names(own_file).is_none_or(|it| it.into_iter().any(is_used))
+                }
+                _ => {
+                    voter.endpoints.is_empty() || voter.endpoints.iter().any(|it| is_used(&it.name))
+                }
+            };
+            if !has_listener {
+                lacking.insert(voter.id.0);
+            }
+        }
+        lacking
+    }
+
     /// Whether a node finds the leader once the `stopped` controllers are gone.
     // Checked with Kafka 3.9 to 4.4: a broker that has lost its leader asks only its bootstrap
     // servers, although its log has the addresses of all voters.
@@ -158,6 +206,9 @@ impl<'a> QuorumRoutes<'a> {
         if self.protocols.conflicts(file).iter().any(|it| remaining.contains(&it.controller)) {
             return Contact::Lost { key: PROTOCOL_MAP_KEY };
         }
+        if !remaining.is_disjoint(&self.voters_without_listener(file)) {
+            return Contact::Lost { key: CONTROLLER_NAMES_KEY };
+        }
         contact
     }
 
@@ -172,6 +223,11 @@ impl<'a> QuorumRoutes<'a> {
     /// Whether a file has no known address of any voter, or has a static voter on a different
     /// machine. The files cannot tell an alias, a proxy or a move from a mistake.
     pub(crate) fn is_in_doubt(&self, file: &ServerProperties) -> bool {
+        if voter_set::find_unmentioned_hosts(self.image, file).is_some() {
+            // With a new name of its own, a voter has an error instead.
+            return voter_set::find_renamed_hosts(self.image, file).is_none();
+        }
+
         // Without the address of each voter, an unknown one is to be expected.
         if self.voters.is_empty() || !self.voters.iter().all(|id| self.addresses.knows(*id)) {
             return false;
@@ -187,11 +243,6 @@ impl<'a> QuorumRoutes<'a> {
         let lists_no_voter = is_set(file, list.key) && self.voters.is_disjoint(&list.controllers());
         (lists_no_voter && !self.is_voter(file))
             || list.routes.iter().any(|route| route.destination == Destination::OtherMachine)
-    }
-
-    /// Whether any entry has a port on which some controller listens, whatever its host.
-    pub(crate) fn has_controller_port(&self, list: &AddressList) -> bool {
-        list.routes.iter().any(|route| self.addresses.has_port(route.port))
     }
 
     fn read_list(&self, file: &ServerProperties, key: &'static str) -> AddressList {
@@ -225,6 +276,15 @@ impl<'a> QuorumRoutes<'a> {
         list.is_complete = count > 0 && count == list.routes.len();
         list
     }
+}
+
+/// Never empty. `None` if they are missing or hidden.
+fn controller_listener_names(file: &ServerProperties) -> Option<Vec<&str>> {
+    let text = file.get(CONTROLLER_NAMES_KEY)?;
+    if is_masked_or_from_provider(Some(text)) || is_secret_property(CONTROLLER_NAMES_KEY, text) {
+        return None;
+    }
+    file.get_list(CONTROLLER_NAMES_KEY).filter(|names| !names.is_empty())
 }
 
 fn is_set(file: &ServerProperties, key: &str) -> bool {

@@ -3,7 +3,7 @@
 use super::FilesByNode;
 use crate::image::Image;
 use crate::kafka::codes::SecurityProtocol;
-use crate::kafka::configs::PROTOCOL_MAP_KEY;
+use crate::kafka::configs::{CONTROLLER_NAMES_KEY, PROTOCOL_MAP_KEY};
 use crate::kafka::secrets::is_masked_or_from_provider;
 use crate::log::ServerProperties;
 use itertools::Itertools as _;
@@ -80,7 +80,7 @@ impl ControllerProtocols {
 /// The protocol of each controller listener, if all are known.
 fn read_protocols(file: &ServerProperties) -> Option<Vec<SecurityProtocol>> {
     let mut protocols = Vec::new();
-    for name in file.get_list("controller.listener.names")? {
+    for name in file.get_list(CONTROLLER_NAMES_KEY)? {
         if file.get(PROTOCOL_MAP_KEY).is_some() {
             protocols.push(parse_protocol(file.listener_protocol(name)?)?);
         } else if !file.is_complete() || is_masked_or_from_provider(Some(name)) {
