@@ -20,6 +20,7 @@ mod situation;
 pub(crate) mod voter_changes;
 
 pub use backup::BackupStatus;
+pub(crate) use causes::backup_before_start::BackupBeforeStart;
 pub use causes::cause::{Cause, Scope};
 pub use causes::disproved::{Disproof, Disproved};
 pub(crate) use causes::filter::{CauseFilter, to_baseline};
@@ -116,6 +117,8 @@ pub struct Diagnosis {
     /// Whether that is safe, which takes every voter and every replica, and files without a
     /// problem. If it forbids a start, one of the causes is an error.
     pub verdict: Verdict,
+    /// Set if a broker that is down may have messages that its partitions' leaders lack.
+    pub(crate) backup_before_start: Option<BackupBeforeStart>,
     /// The state that the rules judged. After a shutdown, its brokers and partitions are as they
     /// were before.
     pub audited_state: State,
@@ -185,6 +188,12 @@ pub fn diagnose(
     causes::copying::put_outage_first(&mut causes, cluster);
     let verdict = start_verdict::confirm(verdict, cluster, &outcome, &causes);
 
+    let backup_before_start =
+        BackupBeforeStart::new(audit.pending_truncations.keys(), audit.state.image());
+    if let Some(backup) = &backup_before_start {
+        backup.add_to(&mut causes);
+    }
+
     let worst = causes.iter().find(|cause| !cause.lists_denied_paths());
     let impact = worst.map(|worst| (worst.clone(), Impact::new(worst, cluster, &outcome)));
 
@@ -201,6 +210,7 @@ pub fn diagnose(
         assumed_join: cluster.describe_assumed_join(),
         outcome,
         verdict,
+        backup_before_start,
         audited_state: audit.audited_state().clone(),
         unknown_prior_state: audit.unknown_prior_state.clone(),
         partition_counts: audit.partition_counts,
@@ -304,13 +314,16 @@ fn audit_best_node(
 ) -> Option<(Audit, Option<State>)> {
     let mut options = rule_causes::options_for_cluster(cluster, options);
     let (audit, replayed) = audit_longest_replay(cluster.best_node(), &options, progress)?;
-    if audit.replaced_replicas.is_empty() {
+
+    // Only the replay shows which partition directories the rules need to know about.
+    let image = audit.state.image();
+    options.nothing_to_truncate =
+        cluster.replicas_with_nothing_to_truncate(&audit.pending_truncations, image);
+    if audit.replaced_replicas.is_empty() && options.nothing_to_truncate.is_empty() {
         return Some((audit, replayed));
     }
 
-    // Only the replay shows which partition directories the rules need to know about.
-    options.replica_contents =
-        cluster.replica_contents(&audit.replaced_replicas, audit.state.image());
+    options.replica_contents = cluster.replica_contents(&audit.replaced_replicas, image);
     drop((audit, replayed));
     audit_longest_replay(cluster.best_node(), &options, progress)
 }

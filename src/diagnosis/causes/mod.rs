@@ -1,5 +1,6 @@
 //! Which problem causes which, which comes first, and which a command shows.
 
+pub(super) mod backup_before_start;
 pub(super) mod cause;
 pub(super) mod copying;
 pub(super) mod disproved;

@@ -31,17 +31,18 @@ use crate::evidence::ReplicaContents;
 use crate::evidence::snapshots_and_epochs::check_epochs;
 use crate::history::shutdown::Shutdown;
 use crate::image::{
-    Change, EventFilter, Needs, Observer, PartialChange, Progress, RecordResolver, ReplayPass,
-    State, UnbrokenState,
+    Change, EventFilter, Image, Needs, Observer, PartialChange, PartlyKnown, Progress,
+    RecordResolver, ReplayPass, State, UnbrokenState,
 };
 use crate::log::{BaseSnapshot, Log, ServerProperties, may_be_log_file};
 use crate::model::access::AclSet;
 use crate::model::availability::{
-    AvailabilityCounts, DirectoryHistory, ReplacedReplica, ReplicaKey,
+    AvailabilityCounts, DirectoryHistory, PartitionKey, PendingTruncation, ReplacedReplica,
+    ReplicaKey, find_pending_truncations, is_unclean_election,
 };
 use crate::source::RecordRef;
 use operations::{EarlierRegistrations, Operation, Operations};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// A state and its problems. Those of the rules are filtered by the baseline.
@@ -60,6 +61,8 @@ pub struct Audit {
     pub(crate) partition_counts: Option<AvailabilityCounts>,
     /// The replicas whose right to lead is older than their log directory.
     pub(crate) replaced_replicas: BTreeMap<ReplicaKey, ReplacedReplica>,
+    /// The replicas of stopped brokers that may have messages which their leader lacks.
+    pub(crate) pending_truncations: BTreeMap<ReplicaKey, PendingTruncation>,
     /// Problems found by rules, at most one per rule.
     pub rule_problems: Vec<Problem>,
     /// The changes that have begun and not ended.
@@ -238,6 +241,7 @@ fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> 
             audit.partition_counts = earlier.partition_counts;
             audit.operations = earlier.operations;
             audit.replaced_replicas = earlier.replaced_replicas;
+            audit.pending_truncations = earlier.pending_truncations;
             audit.baselined_count = earlier.baselined_count;
             audit.shutdown_and_prior_state = earlier.shutdown_and_prior_state;
         }
@@ -346,6 +350,7 @@ fn replay_and_run_rules(
     if watchers.has_dropped_directory {
         watchers.replaced_replicas = DirectoryHistory::replay(log).replaced_replicas();
     }
+    watchers.find_pending_truncations(state.image(), options);
     state.add_defects(check_epochs(&state));
     let mut results = match &shutdown {
         Some((shutdown, before)) => judge(before, Some(shutdown), &watchers, options),
@@ -361,6 +366,7 @@ fn replay_and_run_rules(
         unknown_prior_state: None,
         partition_counts: results.partition_counts,
         replaced_replicas: watchers.replaced_replicas,
+        pending_truncations: watchers.pending_truncations,
         rule_problems: results.problems,
         operations: results.operations,
         baselined_count: results.baselined_count,
@@ -438,6 +444,7 @@ fn run_rules_once(
         let contents = options.replica_contents.get(&key).unwrap_or(&ReplicaContents::Unknown);
         context.replaced_replicas.insert(key, (replica, *contents));
     }
+    context.pending_truncations.clone_from(&observer.pending_truncations);
     context.acls = AclSet::from_image(state.image());
     context.operations = Operations::find(&context, &observer.earlier_registrations);
     let mut all = scan.violations;
@@ -490,6 +497,8 @@ struct LogRuleObserver {
     /// Whether it is worth a second replay to find `replaced_replicas`. This one skips most changes.
     has_dropped_directory: bool,
     replaced_replicas: BTreeMap<ReplicaKey, ReplacedReplica>,
+    uncleanly_elected: BTreeSet<PartitionKey>,
+    pending_truncations: BTreeMap<ReplicaKey, PendingTruncation>,
 }
 
 impl LogRuleObserver {
@@ -504,7 +513,20 @@ impl LogRuleObserver {
             earlier_registrations: EarlierRegistrations::default(),
             has_dropped_directory: false,
             replaced_replicas: BTreeMap::new(),
+            uncleanly_elected: BTreeSet::new(),
+            pending_truncations: BTreeMap::new(),
         }
+    }
+
+    /// `image` is the end of the replay. What the partition data has ruled out is left out.
+    fn find_pending_truncations(&mut self, image: &Image, options: &AuditOptions) {
+        let mut replaced = self.replaced_replicas.clone();
+        replaced
+            .retain(|key, _| options.replica_contents.get(key) != Some(&ReplicaContents::Copied));
+
+        let mut pending = find_pending_truncations(image, &self.uncleanly_elected, &replaced);
+        pending.retain(|key, _| !options.nothing_to_truncate.contains(key));
+        self.pending_truncations = pending;
     }
 }
 
@@ -514,12 +536,11 @@ impl Observer for LogRuleObserver {
             // A rule takes a change without `before` as it takes a record of a snapshot.
             (PartialChange::Set(change), _) => self.on_change(record, change),
             (PartialChange::Partition { topic, before: Some(before), after }, Some(log)) => {
-                self.early_elections.extend(Election::new(
-                    topic,
-                    before,
-                    after,
-                    RecordResolver::from_log(log),
-                ));
+                let records = RecordResolver::from_log(log);
+                if let Some(election) = Election::new(topic, before, after, records) {
+                    self.early_elections.push(election);
+                    self.uncleanly_elected.insert((topic, after.id()));
+                }
             }
             _ => {}
         }
@@ -535,6 +556,15 @@ impl Observer for LogRuleObserver {
         if let Some(log) = &self.log {
             let records = RecordResolver::from_log(log);
             self.has_dropped_directory |= DirectoryHistory::drops_directory(change, records);
+            if let Change::Partition { topic, before: Some(before), after } = change
+                && is_unclean_election(
+                    PartlyKnown::whole(before),
+                    PartlyKnown::whole(after),
+                    records,
+                )
+            {
+                self.uncleanly_elected.insert((*topic, after.id()));
+            }
         }
         for (rule, kept) in &mut self.by_rule {
             match rule.check {

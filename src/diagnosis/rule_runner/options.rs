@@ -9,7 +9,7 @@ use crate::image::{Image, State, UnbrokenState};
 use crate::log::{QuorumState, ServerProperties};
 use crate::model::availability::ReplicaKey;
 use crate::predict::upgrade::{ClusterOverrides, VoterSource};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// Audit options, and input that the log does not contain.
@@ -38,6 +38,8 @@ pub struct AuditOptions {
     pub nodes_without_broker: Vec<NodeId>,
     /// What the replicas have whose log directory was replaced, by topic ID, partition and broker.
     pub replica_contents: BTreeMap<ReplicaKey, ReplicaContents>,
+    /// The replicas of stopped brokers that are known to have no messages that their leader lacks.
+    pub nothing_to_truncate: BTreeSet<ReplicaKey>,
     /// The current time; `None` uses the time of the last record.
     pub now: Option<Timestamp>,
     /// Previously accepted problems.
@@ -66,6 +68,7 @@ impl Default for AuditOptions {
             node_states: Vec::new(),
             nodes_without_broker: Vec::new(),
             replica_contents: BTreeMap::new(),
+            nothing_to_truncate: BTreeSet::new(),
             now: None,
             baseline: Baseline::default(),
             max_listed_objects: 100,

@@ -71,15 +71,6 @@ fn scan_topics<'a>(
             if partition.is_offline_until_start() {
                 counter.count_awaited_brokers(name, partition);
             }
-            if state.is_recovering() {
-                for broker in
-                    partition.out_of_sync_replicas().filter(|id| context.brokers.is_down(*id))
-                {
-                    let placement = counter.0.entry(broker);
-                    placement.pending_truncations += 1;
-                    placement.first_pending_truncation.get_or_insert(name);
-                }
-            }
         }
     }
     PartitionScan {

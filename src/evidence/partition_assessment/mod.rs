@@ -11,6 +11,7 @@ mod old_disks;
 pub(super) mod replaced_replicas;
 mod replica_copy;
 pub(crate) mod topic_configs;
+mod truncation;
 
 pub use replica_copy::ReplicaCopy;
 

@@ -5,6 +5,7 @@ mod election;
 mod election_loss;
 mod min_isr;
 mod offline_cause;
+mod pending_truncation;
 mod reassignment;
 mod replaced_replica;
 mod replica_set;
@@ -19,6 +20,9 @@ pub(crate) use min_isr::{
     required_isr_count, topic_min_isr,
 };
 pub(crate) use offline_cause::{OfflineCause, describe_absence};
+pub(crate) use pending_truncation::{
+    PartitionKey, PendingTruncation, TruncationCause, find_pending_truncations, is_unclean_election,
+};
 pub(crate) use reassignment::brokers_awaited_by_reassignment;
 pub(crate) use replaced_replica::{DirectoryChange, DirectoryHistory, ReplacedReplica, ReplicaKey};
 pub(crate) use replica_set::{ReplicaSet, has_duplicates};

@@ -14,6 +14,8 @@ impl Planner<'_> {
     /// Inserts the fixes that a startup depends on before the first start step, and appends those
     /// that need a running cluster.
     pub(super) fn add_fixes(&mut self) {
+        self.add_backup_before_start();
+
         let first_start =
             self.plan.steps.iter().position(|step| {
                 step.only_if.is_some() || matches!(step.action, Action::Start { .. })
@@ -48,6 +50,30 @@ impl Planner<'_> {
                 }
             }
         }
+    }
+
+    /// Puts the backup of the replicas that a start may truncate before the simulated steps.
+    /// Without such steps, it stays with the problems that have it among their fixes.
+    fn add_backup_before_start(&mut self) {
+        let Some(backup) = &self.diagnosis.backup_before_start else { return };
+        if self.plan.has_only_advice_steps()
+            || backup.brokers.iter().all(|&id| self.is_backed_up_by_steps(id))
+        {
+            return;
+        }
+        self.plan.steps.insert(self.first_change_index(), Step::advice(backup.fix.clone()));
+    }
+
+    fn is_backed_up_by_steps(&self, id: NodeId) -> bool {
+        let nodes = self.present_nodes_where(|node| self.cluster.nodes[node].id() == Some(id));
+        let Some(&node) = nodes.first() else { return false };
+        let disks = &self.cluster.nodes[node].log_dirs;
+        self.plan.steps.iter().any(|step| match &step.action {
+            Action::Backup { paths } if !disks.is_empty() => {
+                disks.iter().all(|disk| paths.iter().any(|path| **path == *disk.path))
+            }
+            _ => false,
+        })
     }
 
     /// Merges a step that mounts a volume into an earlier one, if that has the same fix or mounts a

@@ -13,8 +13,10 @@ mod tests;
 pub(crate) use remedy::RemedyAction;
 pub(crate) use step::UpgradeStep;
 
+use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Command, Fix, When};
 use crate::base::text::{join_and, join_with_noun};
+use crate::diagnosis::BackupBeforeStart;
 use crate::diagnosis::rules::Property;
 use crate::diagnosis::rules::features::unsupported_feature::{
     find_superseded_levels, wait_for_snapshot,
@@ -147,6 +149,18 @@ impl Preflight {
         self.request.release_metadata_version.is_none()
             && self.raises_kraft_version()
             && self.cluster.ignores_kraft_version_raise()
+    }
+
+    /// Begins with the backup if the steps start one of its brokers: to upgrade it, or to point it at
+    /// the voters that remain.
+    pub(crate) fn add_backup_before_start(&mut self, backup: &BackupBeforeStart) {
+        let mut blockers = self.variant_verdicts.iter().flat_map(|verdict| &verdict.blockers);
+        let is_blocker = blockers.any(|blocker| {
+            matches!(blocker.node, BlockingNode::Broker(id) if backup.brokers.contains(&NodeId(id)))
+        });
+        if !self.steps.is_empty() && (is_blocker || !self.retirements.is_empty()) {
+            self.steps.insert(0, backup.fix.clone().into());
+        }
     }
 
     /// Sets `accepted`, or why it is unknown.

@@ -16,6 +16,7 @@ mod replaced_directories;
 mod secrets;
 mod state;
 mod transactions;
+mod truncations;
 mod versions;
 
 use crate::cli::{arg, kraftlens, only_cluster};

@@ -209,28 +209,6 @@ fn add_fixes(
     offline_count: u64,
     violations: &mut Violations<'_>,
 ) {
-    let behind: Vec<i32> = ids
-        .iter()
-        .copied()
-        .filter(|id| context.broker_partition_counts(*id).pending_truncations > 0)
-        .collect();
-    let name = |id: &i32| {
-        let placement = context.broker_partition_counts(*id);
-        if placement.pending_truncations != 1 {
-            return None;
-        }
-        placement.first_pending_truncation.map(|name| name.to_string())
-    };
-    if let Some(first) = behind.first().map(name) {
-        let is_same_everywhere = behind.iter().all(|id| name(id) == first);
-        let which = match first {
-            Some(only) if is_same_everywhere => only,
-            _ => "the recovering partitions".to_owned(),
-        };
-        violations
-            .add_fix(format!("first back up {which} on {}", join_all_with_noun("broker", &behind)));
-    }
-
     // Each broker gets the advice that meets what it is waiting for.
     let mut starting = Vec::new();
     let mut running = Vec::new();

@@ -10,9 +10,9 @@ pub(crate) const RULE: Rule = rule!("replaced-directory", Severity::Error, Check
     meaning:
         "The broker started with a new log directory in place of the one that had the replica. \
          Kafka still counts on that replica, and elects it even if it is empty. Any other replicas \
-         then truncate their logs to match. After that election, this is a warning. It is not \
-         reported if the new replica has a leader epoch from before the replacement. Such a copy \
-         is assumed to be complete.",
+         then truncate their logs to match. After that election, this is a warning, unless a \
+         broker that is down may still have the messages. It is not reported if the new replica \
+         has a leader epoch from before the replacement. Such a copy is assumed to be complete.",
     advice:
         "Find the original disk, and keep it.\n\
          If the partition has no leader yet, stop the broker and mount that disk.\n\
@@ -90,6 +90,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if !waiting.is_empty() {
         advise_before_election(&waiting, !elected.is_empty(), violations);
     }
+    advise_backup_after_replacement(context, violations);
     if !elected.is_empty() {
         advise_after_election(&all, violations);
     }

@@ -25,7 +25,7 @@ use crate::log::{Log, QuorumState, ServerProperties};
 use crate::model::Id;
 use crate::model::access::AclSet;
 use crate::model::availability::{
-    MinIsrResolver, ReplacedReplica, ReplicaKey, UncleanElectionPolicy,
+    MinIsrResolver, PendingTruncation, ReplacedReplica, ReplicaKey, UncleanElectionPolicy,
 };
 use crate::model::effective_configs::{BrokerConfigs, EffectiveConfigs, NextRestart, Setting};
 use crate::model::nodes::{BrokerPhase, EventTime, admin_endpoints};
@@ -100,6 +100,9 @@ pub struct Context<'a> {
     /// The replicas whose right to lead is older than their log directory. Empty during the
     /// partition pass.
     pub(crate) replaced_replicas: BTreeMap<ReplicaKey, (ReplacedReplica, ReplicaContents)>,
+    /// The replicas of stopped brokers that may have messages which their leader lacks. Empty
+    /// during the partition pass.
+    pub(crate) pending_truncations: BTreeMap<ReplicaKey, PendingTruncation>,
     /// Each broker's static configs, from its registration or its file, beside its dynamic ones.
     pub(crate) broker_configs: BrokerConfigs<'a>,
     /// Sorted by resource pattern. Empty during the partition pass.
@@ -164,6 +167,7 @@ impl<'a> Context<'a> {
             decommissions: DecommissionHistory::default(),
             early_elections: Vec::new(),
             replaced_replicas: BTreeMap::new(),
+            pending_truncations: BTreeMap::new(),
             broker_configs: BrokerConfigs::new(state.image(), current_files)
                 .assuming_release(overrides.active_controller_release),
             acls: AclSet::default(),

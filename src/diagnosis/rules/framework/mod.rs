@@ -9,6 +9,7 @@ mod partition_context;
 mod placement;
 mod rack_index;
 mod rule;
+mod truncations;
 mod violations;
 
 pub(crate) use broker_index::{DirectoryStatus, has_reported_failure};
@@ -24,6 +25,9 @@ pub(crate) use fixes::{
 pub(crate) use partition_context::{DegradationCause, PartitionContext};
 pub(crate) use placement::{BrokerPartitionCounts, PartitionName};
 pub(crate) use rule::{Check, CollectedChanges, Property, Rule, rule};
+pub(crate) use truncations::{
+    advise_backup_after_replacement, advise_backup_after_unclean_election,
+};
 pub(crate) use violations::{SummaryTemplate, Violations};
 
 pub(crate) use crate::base::ids::{Epoch, NodeId, Offset, Uuid};

@@ -32,10 +32,6 @@ pub struct BrokerPartitionCounts<'a> {
     pub offline_until_start: u64,
     /// The first of them.
     pub first_offline_until_start: Option<PartitionName<'a>>,
-    /// Partitions that had an unclean election while it was down. It truncates them when it starts.
-    pub pending_truncations: u64,
-    /// The first of them.
-    pub first_pending_truncation: Option<PartitionName<'a>>,
 }
 
 impl<'a> BrokerPartitionCounts<'a> {
@@ -47,12 +43,9 @@ impl<'a> BrokerPartitionCounts<'a> {
         self.in_elr_or_last_known += next.in_elr_or_last_known;
         self.reassigning += next.reassigning;
         self.offline_until_start += next.offline_until_start;
-        self.pending_truncations += next.pending_truncations;
         self.first_partition = self.first_partition.or(next.first_partition);
         self.first_offline_until_start =
             self.first_offline_until_start.or(next.first_offline_until_start);
-        self.first_pending_truncation =
-            self.first_pending_truncation.or(next.first_pending_truncation);
     }
 
     /// Whether a partition may need this broker as its leader, or for records that other replicas

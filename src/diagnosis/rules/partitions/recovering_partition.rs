@@ -51,13 +51,7 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.set_summary_ending(", so messages may be lost".to_owned());
     }
 
-    let back_up = "back up these partitions on the stopped brokers before you start them, because \
-         they would truncate their logs to match the new leader";
-    violations.add_fix_for_consequence(
-        ConsequenceKind::ReplicaDown,
-        "if a replica is down",
-        back_up,
-    );
+    advise_backup_after_unclean_election(context, violations);
     let history = violations.first_ids().first().map(|first| context.history_command(first));
     violations
         .add_fix(Fix::new("check when it happened, and notify the topic owners").command(history));

@@ -36,8 +36,6 @@ pub(crate) struct Election {
     leader: i32,
     /// Whether the new leader may have been the last one, which would have lost nothing.
     is_doubtful: bool,
-    /// The replicas that are known to have had all messages.
-    complete_replicas: Vec<i32>,
 }
 
 impl Election {
@@ -56,7 +54,6 @@ impl Election {
             record: after.last_record(),
             leader: after.leader().0,
             is_doubtful: loss == ElectionLoss::Unknown,
-            complete_replicas: before.complete_replicas(records),
         })
     }
 }
@@ -84,42 +81,9 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
 
     violations.set_summary_ending(", so messages may be lost".to_owned());
 
-    let fix = elections.iter().find_map(|election| backup_advice(context, election));
-    if let Some(fix) = fix {
-        violations.add_fix(fix);
+    if advise_backup_after_unclean_election(context, violations) {
         violations.add_general_advice();
     }
-}
-
-/// Advises backing up a replica that is still down and will drop records when it starts.
-// Kafka: a follower truncates its log to match the leader's.
-fn backup_advice(context: &Context<'_>, election: &Election) -> Option<String> {
-    let image = context.image();
-    let topic = image.topics().by_id(election.topic)?;
-    let now = image.partition_view(topic.partition(election.partition)?);
-    let down = election
-        .complete_replicas
-        .iter()
-        .find(|id| now.replicas.contains(id) && has_been_down_since(context, **id, election))?;
-    let name = format!("{}-{}", topic.name(), election.partition);
-    Some(format!(
-        "back up the directory {name} on broker {down} before you start it, because it would \
-         truncate its log to match the new leader"
-    ))
-}
-
-/// A broker that has been up since the election has already truncated its log.
-fn has_been_down_since(context: &Context<'_>, id: i32, election: &Election) -> bool {
-    // The fencing that leads to an election is written just after it.
-    const MAX_FENCING_LAG_MS: i64 = 1_000;
-    if !context.brokers.is_down(id) {
-        return false;
-    }
-    let Some(broker) = context.image().cluster().brokers().get(&id) else { return true };
-
-    let time = |record| Some(context.log().origin(record)?.time);
-    let times = time(broker.fenced_change_record).zip(time(election.record));
-    times.is_none_or(|(fenced, elected)| fenced.millis_since(elected) <= MAX_FENCING_LAG_MS)
 }
 
 /// Deleted topics no longer matter, and recovering-partition reports what is not over.

@@ -9,6 +9,7 @@ from pathlib import Path
 from judges.live.advice.clients import within
 from judges.live.advice.cluster import BROKERS, PLAIN_JAAS_KEY, PLAIN_USERS, SMALL_CLUSTER
 from judges.live.advice.story import story
+from judges.support.nodes import Process
 
 
 def two_disks(node):
@@ -352,3 +353,72 @@ def replaced_directory(c):
     c.given("without the cure, the messages go", balance_leaders() and c.read("events") == 0)
     c.audit("elected").advises("replaced-directory", after_election)
     restart_on_original_disk()
+
+
+MESSAGE_COUNT = 100
+
+
+def elect_empty_replica(c):
+    """Brokers 5 and 6 stop, and then 4, which comes back on an empty disk and is elected."""
+    # Without eligible leader replicas, Kafka does not even mark the election as unclean.
+    without_elr = {1: "--feature eligible.leader.replicas.version=0"}
+    c.create(every={"auto.leader.rebalance.enable": "false"}, flags=without_elr)
+    c.topic("orders", "4:5:6")
+    c.given("the messages are acknowledged", c.can_write("orders", count=MESSAGE_COUNT))
+    c.stop(5, 6)
+    c.stop(4)
+    shutil.rmtree("live/node-4/data")
+    c.given("broker 4 starts on a new disk", c.format(4, "") and c.start(4))
+
+    def is_elected():
+        # The controller would do this by itself, at a moment that the story cannot choose.
+        c.tool("kafka-leader-election --election-type preferred --all-topic-partitions")
+        return c.partitions()["orders", 0].leader == 4
+
+    c.given("the empty replica leads", within(30, is_elected) and c.read("orders") == 0)
+
+
+def count_messages_in(c, directory):
+    """Reads the segments of a replica with Kafka's own tool."""
+    files = ",".join(map(str, Path(directory).glob("*.log")))
+    dump = Process(c.servers.RELEASE, "work/dump.out", "dump", "--files", files)
+    dump.check()
+    counts = re.findall(r" count: (\d+) .* isvalid: true", Path("work/dump.out").read_text())
+    Path("work/dump.out").unlink()
+    return sum(map(int, counts))
+
+
+@story
+def last_copies(c):
+    """An empty replica was elected, and only the brokers that are down have the messages."""
+    elect_empty_replica(c)
+    audit = c.audit("controller", "live/node-1")
+    errors = [it["code"] for it in audit.problems if it["severity"] == "error"]
+    c.check("it is an error", "replaced-directory" in errors, errors)
+
+    backup = audit.advises("broker-down", "back up orders-0 on brokers 5 and 6")
+    start = audit.advises("broker-down", "start brokers 5 and 6")
+    fixes = audit.fixes("broker-down")
+    c.check("the backup comes before the start", fixes.index(backup) < fixes.index(start))
+    backups = {node: c.folder / f"backup-{node}" for node in (5, 6)}
+    for node, copy in backups.items():
+        shutil.copytree(f"live/node-{node}/data/orders-0", copy)
+    c.check("the brokers start", c.start(5, 6) and c.settle())
+
+    counts = [c.read("orders"), *(count_messages_in(c, copy) for copy in backups.values())]
+    c.check("every message is in the cluster or in a backup", MESSAGE_COUNT in counts, counts)
+    audit = c.audit("after", "live/node-1")
+    c.check("audit asks for no further backup", not audit.mentions("before you start"), audit)
+
+
+@story
+def last_copies_without_backup(c):
+    """The same, but the brokers are simply started. That is why `audit` asks for the backup."""
+    elect_empty_replica(c)
+    replicas = [f"live/node-{node}/data/orders-0" for node in (5, 6)]
+    counts = [count_messages_in(c, replica) for replica in replicas]
+    c.given("both brokers have every message", counts == [MESSAGE_COUNT] * 2, counts)
+
+    c.given("the brokers start", c.start(5, 6) and c.settle())
+    counts = [c.read("orders"), *(count_messages_in(c, replica) for replica in replicas)]
+    c.check("Kafka has truncated the last copies", counts == [0, 0, 0], counts)

@@ -239,7 +239,7 @@ class Cluster(Clients):
 
     # kraftlens.
 
-    def audit(self, label):
+    def audit(self, label, path="live"):
         time.sleep(PAUSE_SECONDS)
         self.audit_count += 1
         name = f"{self.audit_count}-{label}"
@@ -247,9 +247,9 @@ class Cluster(Clients):
         copy = ["cp", "-a", "--sparse=always", "live", self.folder / name]
         subprocess.run(copy, stderr=subprocess.DEVNULL)
 
-        page = kraftlens.run(self.binary, "audit", "live", "-v")
+        page = kraftlens.run(self.binary, "audit", path, "-v")
         self.note(f"audit {name}: status {page.returncode}\n{page.stdout}{page.stderr}")
-        answer = kraftlens.run(self.binary, "audit", "live", "-v", "-o", "json")
+        answer = kraftlens.run(self.binary, "audit", path, "-v", "-o", "json")
         return Audit(json.loads(answer.stdout))
 
     def preflight(self, target):
