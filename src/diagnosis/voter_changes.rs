@@ -46,6 +46,12 @@ pub(crate) fn have_overlapping_majorities<T: Ord>(one: &BTreeSet<T>, other: &BTr
     one.symmetric_difference(other).count() <= 1
 }
 
+/// Names the voters that stay. There are none if an only voter leaves, until the steps have added
+/// one whose ID is for the operator to choose.
+fn name_remaining(noun: &str, voters: &[i32]) -> String {
+    if voters.is_empty() { format!("the new {noun}") } else { join_all_with_noun(noun, voters) }
+}
+
 /// The steps that point the brokers at `voters` whose addresses would no longer lead to the leader.
 // Checked with Kafka 4.4.0: a broker that lists only a removed voter keeps working at first, and is
 // fenced when the next leader stops.
@@ -61,7 +67,7 @@ fn redirect_brokers(contacts: &[(i32, Contact)], voters: &[i32]) -> Vec<Fix> {
         let them = if brokers.len() == 1 { "it" } else { "them one at a time" };
         steps.push(Fix::new(format!(
             "make sure that {key} lists {} on {}, and restart {them}",
-            join_all_with_noun("voter", voters),
+            name_remaining("voter", voters),
             join_all_with_noun("broker", &Vec::from_iter(brokers))
         )));
     }
@@ -124,7 +130,20 @@ impl VoterChanges<'_> {
         FixAction::ChangeStaticVoters(change).into()
     }
 
-    /// Adds a controller to a static quorum.
+    /// What adding these controllers assumes, if their directories were not passed.
+    pub(crate) fn check_logs_of_new_voters(ids: &[i32]) -> Option<Fix> {
+        if ids.is_empty() {
+            return None;
+        }
+        let (have, their) = if ids.len() == 1 { ("has", "its") } else { ("have", "their") };
+        Some(Fix::new(format!(
+            "make sure that {} {have} never run in another quorum, or pass {their} directories too. \
+             A metadata log from elsewhere could corrupt this one",
+            join_all_with_noun("controller", ids)
+        )))
+    }
+
+    /// Adds a controller to a static quorum. Its log must be empty, or a copy of this quorum's.
     pub(crate) fn add_static_voter(self, id: i32) -> Vec<Fix> {
         if !self.accepts_new_list() {
             return vec![Self::replace_list()];
@@ -143,16 +162,12 @@ impl VoterChanges<'_> {
     /// `may_be_listed` says whether a dynamic quorum may still have it among its static voters.
     pub(crate) fn remove_voter(self, id: i32, may_be_listed: bool) -> Vec<Fix> {
         let others = self.other_voters(id);
-        if others.is_empty() {
-            let add = format!(
-                "add another controller to the quorum, because {id} is the only voter. Then \
-                 remove {id}"
-            );
-            return vec![Fix::new(add)];
-        }
-
         let is_broker = self.cluster.brokers.contains_key(&id);
-        let mut steps = vec![self.check_other_voters(id, &others)];
+        let mut steps = Vec::new();
+        if others.is_empty() {
+            steps = self.add_successor(id);
+        }
+        steps.push(self.check_other_voters(id, &others));
         if self.cluster.live_voters.is_some() {
             steps.extend(self.prepare_stop(&[id]));
         } else {
@@ -179,6 +194,34 @@ impl VoterChanges<'_> {
             let command = unregister.command(&self.endpoints_without(id));
             steps.push(Fix::new(format!("unregister broker {id}")).command(command));
         }
+        steps
+    }
+
+    /// Adds the voter that takes over from the only one.
+    fn add_successor(self, id: i32) -> Vec<Fix> {
+        let format = format!(
+            "controller {id} is the only voter, so add another first. Format an empty directory for \
+             it with this cluster's ID"
+        );
+        if self.cluster.live_voters.is_some() {
+            let add = "once it has caught up, add it to the voters by running this command on it";
+            return vec![
+                Fix::new(format!("{format} and --no-initial-controllers")),
+                Fix::start([], "start the new controller"),
+                self.with_command(add.to_owned(), &AdminCommand::AddController),
+            ];
+        }
+
+        let mut steps = vec![Fix::new(format)];
+        if !self.accepts_new_list() {
+            steps.push(Self::replace_list());
+            return steps;
+        }
+        steps
+            .push(Fix::new(format!("add the new controller to {STATIC_VOTERS_KEY} on every node")));
+        steps.extend(self.restart_brokers(id));
+        steps.push(Fix::start([], "start the new controller"));
+        steps.push(Fix::new(format!("restart controller {id}")));
         steps
     }
 
@@ -234,7 +277,13 @@ impl VoterChanges<'_> {
         let is_voter_leaving = voters.iter().any(|id| ids.contains(id));
         voters.retain(|id| !ids.contains(id));
 
-        let contacts = self.broker_contacts(&QuorumRoutes::new(self.image, self.files), ids);
+        let mut contacts = self.broker_contacts(&QuorumRoutes::new(self.image, self.files), ids);
+        if is_voter_leaving && voters.is_empty() {
+            // No broker has been told of a voter that is yet to be added.
+            for (_, contact) in &mut contacts {
+                *contact = Contact::Lost { key: BOOTSTRAP_SERVERS_KEY };
+            }
+        }
         let mut steps = redirect_brokers(&contacts, &voters);
 
         // While a voter still runs, a broker's file may have been edited without a restart.
@@ -285,8 +334,8 @@ impl VoterChanges<'_> {
     }
 
     fn check_other_voters(self, id: i32, others: &[i32]) -> Fix {
-        let names = join_all_with_noun("controller", others);
-        let are = if others.len() == 1 { "is running and has" } else { "are running and have" };
+        let names = name_remaining("controller", others);
+        let are = if others.len() < 2 { "is running and has" } else { "are running and have" };
         let mut text = format!("make sure that {names} {are} caught up");
 
         let mut down = others.to_vec();
@@ -295,7 +344,7 @@ impl VoterChanges<'_> {
             let nodes = join_with_noun("node", &down);
             text += &format!(". Do not go on while {nodes} may be down");
         }
-        if others.len() < 3 {
+        if matches!(others.len(), 1 | 2) {
             text += &format!(
                 ". Without controller {id}, the quorum could not survive a failure or a restart, \
                  so add a replacement first if you can"
@@ -383,7 +432,7 @@ impl VoterChanges<'_> {
 
     fn describe_restart_of_others(self, id: i32) -> String {
         match self.other_voters(id).as_slice() {
-            [only] => format!("restart controller {only}"),
+            others @ ([] | [_]) => format!("restart {}", name_remaining("controller", others)),
             others => format!(
                 "restart {} one at a time, ending with the leader",
                 join_all_with_noun("controller", others)

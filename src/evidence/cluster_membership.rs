@@ -13,8 +13,8 @@ use crate::log::{Fit, LogFile};
 use crate::model::nodes::admin_endpoints;
 use itertools::Itertools;
 use serde::Serialize;
-use std::collections::BTreeSet;
-use std::path::Path;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// Two clusters with the same cluster.id, as indexes into the list of clusters.
@@ -247,6 +247,42 @@ fn are_reformatted_members(cluster: &NodeGroup, nodes: &NodeGroup) -> bool {
         node.damage_error_and_warning_counts().0 == 0
             && (is_registered || is_missing_broker || (is_missing_voter && is_same_quorum))
     })
+}
+
+/// The nodes that the cluster at `index` is configured to add to its static quorum, although they
+/// have the log of another cluster.
+pub(super) fn find_foreign_voters(clusters: &[Cluster], index: usize) -> BTreeMap<NodeId, PathBuf> {
+    let cluster = &clusters[index];
+    let mut found = BTreeMap::new();
+    if clusters.len() < 2 || !cluster.best_node().has_records() {
+        return found;
+    }
+    if cluster.node_with_voter_set().state().image().quorum().voters().is_some() {
+        return found;
+    }
+
+    let mut known = node_ids(cluster);
+    known.extend(cluster.voters().ids);
+    for member in cluster.one_copy_per_node() {
+        let member = &cluster.nodes[member];
+        let listed = member.config.as_ref().and_then(|file| file.static_voters().ok());
+        for id in listed.into_iter().flatten().map(NodeId).filter(|id| !known.contains(id)) {
+            let mut nodes = clusters.iter().flat_map(|other| &other.nodes);
+            if let Some(node) = nodes.find(|node| is_listed_stranger(member, id, node)) {
+                found.insert(id, node.path().to_owned());
+            }
+        }
+    }
+    found
+}
+
+/// Whether `node` has records, and is the one that the file of `member` means by `id`. Unrelated
+/// clusters use the same node IDs, so something else has to connect the two.
+fn is_listed_stranger(member: &Node, id: NodeId, node: &Node) -> bool {
+    let has_same_cluster_id = cluster_id(node).is_some() && cluster_id(node) == cluster_id(member);
+    node.id() == Some(id)
+        && node.has_records()
+        && (has_same_cluster_id || have_same_controllers(member, node))
 }
 
 /// Finds the clusters that share an id, or a beginning.

@@ -21,6 +21,9 @@ pub fn verdict(outcome: &Outcome) -> Verdict {
     if context.has_unfinished_recovery {
         return Verdict::UnfinishedRecovery;
     }
+    if context.has_foreign_voter {
+        return Verdict::ForeignVoter;
+    }
     if let Some(unknown) = context.blind_spot
         && !context.has_nodes
     {
@@ -83,6 +86,8 @@ pub enum Verdict {
     LosesMetadata,
     /// A recovery plan is only partly applied.
     UnfinishedRecovery,
+    /// A node lists a voter that has the log of another cluster.
+    ForeignVoter,
 }
 
 /// Why Kafka would not come up.
@@ -221,6 +226,7 @@ impl Verdict {
             Self::LosesMessages(_) => Some("loses-messages"),
             Self::LosesMetadata => Some("loses-metadata"),
             Self::UnfinishedRecovery => Some("unfinished-recovery"),
+            Self::ForeignVoter => Some("foreign-voter"),
         }
     }
 
@@ -229,9 +235,10 @@ impl Verdict {
         match self {
             Self::Unknown(_) | Self::CannotStart(StartFailure::NoMajority) => Safety::Unknown,
             Self::Safe | Self::CannotStart(_) => Safety::Safe,
-            Self::LosesMessages(_) | Self::LosesMetadata | Self::UnfinishedRecovery => {
-                Safety::DoNotStart
-            }
+            Self::LosesMessages(_)
+            | Self::LosesMetadata
+            | Self::UnfinishedRecovery
+            | Self::ForeignVoter => Safety::DoNotStart,
         }
     }
 }
@@ -272,6 +279,7 @@ impl Unknown {
 #[derive(Clone, Debug)]
 pub(super) struct StartContext {
     has_unfinished_recovery: bool,
+    has_foreign_voter: bool,
     /// Whether there is more than loose files.
     has_nodes: bool,
     /// Whether any node has metadata.
@@ -315,6 +323,7 @@ impl StartContext {
 
         Self {
             has_unfinished_recovery: original.has_unfinished_recovery(),
+            has_foreign_voter: !original.foreign_voters.is_empty(),
             has_nodes: !original.one_copy_per_node().is_empty(),
             has_records: original.best_node().has_records(),
             lacks_usable_log: had_log && !has_leader,

@@ -256,7 +256,11 @@ fn check_same_voters(files: &[ServerProperties]) -> Option<Problem> {
         .map(|(voters, files)| format!("{} in {}", voters.iter().join(","), join_paths(files)))
         .join(", but ");
     let summary = format!("{STATIC_VOTERS_KEY} has the IDs {lists}");
-    let fix = Fix::new("list the same voters on every node, and check one cluster at a time");
+    let fix = Fix::new(
+        "check one cluster at a time, and list the same voters on all of its nodes. If these nodes \
+         have already run with different lists, they may be separate clusters, which cannot be \
+         joined: pass their log directories first",
+    );
     let problem = Problem::without_location(config_mismatch::RULE.code(), summary);
     Some(problem.about_setting(STATIC_VOTERS_KEY).severity(Severity::Warning).fix(fix))
 }

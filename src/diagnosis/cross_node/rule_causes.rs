@@ -93,7 +93,7 @@ pub(in crate::diagnosis) fn options_for_cluster(
     cluster: &Cluster,
     options: &DiagnoseOptions,
 ) -> AuditOptions {
-    let mut audit_options = options_for_node(cluster.best_node(), options);
+    let mut audit_options = options_for_node(cluster, cluster.best_node(), options);
     audit_options.node_configs = cluster.server_properties(&[]);
     if audit_options.overrides.is_past_state {
         return audit_options;
@@ -128,10 +128,12 @@ pub(in crate::diagnosis) fn options_for_cluster(
     audit_options
 }
 
-fn options_for_node(node: &Node, options: &DiagnoseOptions) -> AuditOptions {
+fn options_for_node(cluster: &Cluster, node: &Node, options: &DiagnoseOptions) -> AuditOptions {
     let mut audit_options = options.audit_options.clone();
     audit_options.overrides.is_past_state |= node.log.cutoff_offset().is_some();
     audit_options.set_server_properties(node.config.clone());
+    audit_options.given_nodes = cluster.node_ids(&cluster.one_copy_per_node());
+    audit_options.foreign_voters.clone_from(&cluster.foreign_voters);
     audit_options
 }
 
@@ -145,7 +147,7 @@ fn check_other_configs(cluster: &Cluster, options: &DiagnoseOptions) -> Vec<Caus
             continue;
         }
 
-        let audit_options = options_for_node(node, options);
+        let audit_options = options_for_node(cluster, node, options);
         if let Some(problem) = rule_runner::check_server_properties(node.state(), &audit_options) {
             causes.push(Cause::new(problem, Scope::Node, [index]));
         }
@@ -175,8 +177,10 @@ fn find_isolated_voter(cluster: &Cluster, options: &DiagnoseOptions) -> Option<C
         if index == cluster.best_node_index || epoch <= last_epoch {
             return None;
         }
-        let problem =
-            rule_runner::check_failed_elections(node.state(), &options_for_node(node, options))?;
+        let problem = rule_runner::check_failed_elections(
+            node.state(),
+            &options_for_node(cluster, node, options),
+        )?;
         Some(Cause::new(problem, Scope::State, []))
     })
 }
@@ -195,7 +199,7 @@ fn add_problems_of_other_copies(
         }
 
         let current = cluster.best_node().state();
-        let audit_options = options_for_node(node, options);
+        let audit_options = options_for_node(cluster, node, options);
         for mut problem in rule_runner::check_other_copy(node.state(), current, &audit_options) {
             let mut known = causes.iter().map(|cause| &cause.problem);
             if is_wrong_voter_list(&problem, cluster, options) {

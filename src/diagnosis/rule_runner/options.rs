@@ -10,6 +10,7 @@ use crate::log::{QuorumState, ServerProperties};
 use crate::model::availability::ReplicaKey;
 use crate::predict::upgrade::{ClusterOverrides, VoterSource};
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 /// Audit options, and input that the log does not contain.
@@ -36,6 +37,10 @@ pub struct AuditOptions {
     pub node_states: Vec<(Option<NodeId>, State)>,
     /// The nodes whose process has run on since their broker was shut down.
     pub nodes_without_broker: Vec<NodeId>,
+    /// The nodes of this cluster whose own directories were passed.
+    pub given_nodes: Vec<NodeId>,
+    /// The nodes that are listed as voters and have the log of another cluster, each with its path.
+    pub foreign_voters: BTreeMap<NodeId, PathBuf>,
     /// What the replicas have whose log directory was replaced, by topic ID, partition and broker.
     pub replica_contents: BTreeMap<ReplicaKey, ReplicaContents>,
     /// The replicas of stopped brokers that are known to have no messages that their leader lacks.
@@ -67,6 +72,8 @@ impl Default for AuditOptions {
             node_presence: BTreeMap::new(),
             node_states: Vec::new(),
             nodes_without_broker: Vec::new(),
+            given_nodes: Vec::new(),
+            foreign_voters: BTreeMap::new(),
             replica_contents: BTreeMap::new(),
             nothing_to_truncate: BTreeSet::new(),
             now: None,
@@ -117,6 +124,8 @@ impl AuditOptions {
         context.stopped_nodes = &self.stopped_nodes;
         context.node_states = &self.node_states;
         context.nodes_without_broker = &self.nodes_without_broker;
+        context.given_nodes = &self.given_nodes;
+        context.foreign_voters = Some(&self.foreign_voters);
         context.formatted_credentials = &self.formatted_credentials;
         context.lists_counted_partitions = self.lists_counted_partitions;
         context.lists_every_place = self.lists_every_place;

@@ -7,7 +7,9 @@ mod equal_logs;
 pub(super) mod unflushed;
 
 use super::bundle_manifest::{Manifest, open_unless_damaged_bundle};
-use super::cluster_membership::{IdCollision, find_id_collisions, group_by_cluster};
+use super::cluster_membership::{
+    IdCollision, find_foreign_voters, find_id_collisions, group_by_cluster,
+};
 use super::{Cluster, Node, Sighting, running};
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defect, Defects};
@@ -146,6 +148,9 @@ fn collect_with(
         for node in &cluster.nodes {
             cluster.denied_paths.extend(denied::find_denied_files(node));
         }
+    }
+    for index in 0..evidence.clusters.len() {
+        evidence.clusters[index].foreign_voters = find_foreign_voters(&evidence.clusters, index);
     }
     evidence.cluster_id_collisions = find_id_collisions(&evidence.clusters);
     if evidence.clusters.is_empty() {

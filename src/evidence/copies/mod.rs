@@ -60,6 +60,9 @@ pub struct Cluster {
     pub denied_paths: BTreeMap<PathBuf, PermissionDenied>,
     /// Whether a path that was given with it could not be read. That may be one of its nodes.
     pub(crate) has_unreadable_input: bool,
+    /// The nodes of other clusters that the `server.properties` of its nodes list as voters, each
+    /// with its path.
+    pub(crate) foreign_voters: BTreeMap<NodeId, PathBuf>,
 }
 
 /// Nodes whose logs differ only in length.
@@ -150,6 +153,7 @@ impl Cluster {
             superseded_nodes: BTreeMap::new(),
             denied_paths: BTreeMap::new(),
             has_unreadable_input: false,
+            foreign_voters: BTreeMap::new(),
         };
         // There is nothing to compare, and so no reason to replay the log yet.
         if cluster.nodes.len() == 1 {

@@ -71,8 +71,8 @@ impl Planner<'_> {
             return self.add_steps_to_finish_apply();
         }
 
-        if as_they_are == Verdict::Unknown(Unknown::NoSegments) {
-            // There is nothing to repair or to protect.
+        if matches!(as_they_are, Verdict::Unknown(Unknown::NoSegments) | Verdict::ForeignVoter) {
+            // There is nothing to repair: either the data is gone, or only a setting is wrong.
             self.verdict = Some(as_they_are);
         } else {
             self.plan_start();

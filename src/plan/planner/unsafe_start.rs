@@ -36,7 +36,7 @@ impl Planner<'_> {
                 let nodes = brokers.into_iter().chain(others.copied());
                 self.keep_down(nodes.sorted().dedup().collect());
             }
-            Verdict::LosesMetadata | Verdict::UnfinishedRecovery => {
+            Verdict::LosesMetadata | Verdict::UnfinishedRecovery | Verdict::ForeignVoter => {
                 self.keep_down(self.present_nodes.clone());
                 // In a split brain, no copy can have both sides.
                 if !self.diagnosis.has_code(Code::SplitBrain) {

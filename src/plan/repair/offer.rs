@@ -32,6 +32,7 @@ pub(in crate::plan) fn offer_repair(assessment: &mut Assessment) {
     if !assessment.steps_fall_short()
         || assessment.diagnosis.worst_severity().is_none()
         || cluster.has_unfinished_recovery()
+        || !cluster.foreign_voters.is_empty()
         || cluster.log_dirs().next().is_none()
     {
         return;

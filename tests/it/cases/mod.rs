@@ -5,6 +5,7 @@ mod advice;
 mod damage;
 mod directories;
 mod distributions;
+mod joined_clusters;
 mod migration;
 mod nodes;
 mod old_formats;

@@ -51,6 +51,22 @@ fn a_voter_that_may_rejoin_is_stopped_before_it_is_removed() {
 }
 
 #[test]
+fn the_only_voter_leaves_like_any_other_once_the_broker_lists_a_new_one() {
+    let dir = case("quorum/only-voter-to-retire");
+    for variant in ["stock", "patched"] {
+        let answer = run_json(&["preflight", arg(&dir), "--decommission", "1", "--kafka", variant]);
+        let position = |words: &str| {
+            let found =
+                items(&answer["steps"]).iter().position(|it| it.to_string().contains(words));
+            found.unwrap_or_else(|| panic!("{variant}: no step has {words}"))
+        };
+        let order = ["add-controller", "the new voter on broker 11", "remove-controller"];
+        assert!(order.map(position).is_sorted(), "{variant}");
+        assert!(verbs(&answer["steps"], 1).contains(&"stop"), "{variant}");
+    }
+}
+
+#[test]
 fn a_voter_that_is_down_is_restored_before_another_is_stopped() {
     for is_down in [true, false] {
         let mut records =

@@ -1,7 +1,7 @@
 """Carries out the steps of `preflight` for a retired controller, with real Kafka.
 
 tests/judge retired_controller KRAFTLENS static|dynamic|old-address DIR
-tests/judge retired_controller KRAFTLENS static-voter|static-combined|dynamic-voter|dynamic-combined DIR
+tests/judge retired_controller KRAFTLENS static-voter|static-combined|dynamic-voter|dynamic-combined|only-voter DIR
 tests/judge retired_controller KRAFTLENS auto-join|auto-join-pair DIR
 
 A cluster runs in DIR, which must not exist. One of its controllers is on an old release, and is
@@ -16,7 +16,7 @@ the steps, the leader is stopped, and the broker must stay up.
 
 In the second form, the leader of four voters is retired while it runs, with the steps of
 `preflight --unregister`. The quorum must commit a change after each step and while each node is
-down, and `audit` must end without a warning.
+down, and `audit` must end without a warning. With `only-voter`, the steps have to add a voter first.
 
 In the third, the controllers have auto-join, and a plain removal is first shown not to last. A pair
 of voters has no majority without the one that is retired.

@@ -139,9 +139,10 @@ impl<'a> ProblemEntry<'a> {
 struct StartEntry<'a> {
     /// Whether it is safe to start them as they are. `plan.safety` is for a start after the steps.
     verdict: StartVerdict,
-    /// Null if it is safe. Why not to start: `loses-metadata`, `loses-messages` or
-    /// `unfinished-recovery`. Why it cannot start: `no-majority`, `fatal-config` or `node-fails`.
-    /// Why it is unknown: a code such as `absent-voters`, `absent-partition-data` or `problems`.
+    /// Null if it is safe. Why not to start: `loses-metadata`, `loses-messages`,
+    /// `unfinished-recovery` or `foreign-voter`. Why it cannot start: `no-majority`, `fatal-config`
+    /// or `node-fails`. Why it is unknown: a code such as `absent-voters`, `absent-partition-data`
+    /// or `problems`.
     reason: Option<&'static str>,
     quorum: &'a QuorumOutcome,
     /// The partitions with an incomplete replica.
@@ -173,9 +174,10 @@ impl From<&Verdict> for StartVerdict {
             Verdict::Safe => Self::Safe,
             Verdict::Unknown(_) => Self::Unknown,
             Verdict::CannotStart(_) => Self::CannotStart,
-            Verdict::LosesMessages(_) | Verdict::LosesMetadata | Verdict::UnfinishedRecovery => {
-                Self::DoNotStart
-            }
+            Verdict::LosesMessages(_)
+            | Verdict::LosesMetadata
+            | Verdict::UnfinishedRecovery
+            | Verdict::ForeignVoter => Self::DoNotStart,
         }
     }
 }

@@ -32,6 +32,7 @@ use crate::model::nodes::{BrokerPhase, EventTime, admin_endpoints};
 use crate::predict::upgrade::{ClusterFeatures, ClusterOverrides};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, HashMap};
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 /// A state, plus derived data that the rules share.
@@ -59,6 +60,10 @@ pub struct Context<'a> {
     pub stopped_nodes: &'a [NodeId],
     /// The nodes whose process has run on since their broker was shut down.
     pub nodes_without_broker: &'a [NodeId],
+    /// The nodes of this cluster whose own directories were passed.
+    pub(crate) given_nodes: &'a [NodeId],
+    /// The nodes that are listed as voters and have the log of another cluster, each with its path.
+    pub(crate) foreign_voters: Option<&'a BTreeMap<NodeId, PathBuf>>,
     /// The state that each node would start with, and its ID. `state` stands for its own node
     /// unless that is listed too.
     pub node_states: &'a [(Option<NodeId>, State)],
@@ -149,6 +154,8 @@ impl<'a> Context<'a> {
             leaderless_nodes: &[],
             stopped_nodes: &[],
             nodes_without_broker: &[],
+            given_nodes: &[],
+            foreign_voters: None,
             node_states: &[],
             formatted_credentials: &[],
             now,

@@ -1,6 +1,7 @@
 use crate::diagnosis::rules::framework::*;
 use crate::diagnosis::voter_changes::{VoterChanges, have_overlapping_majorities};
 use crate::predict::upgrade::VoterSource;
+use std::path::Path;
 
 pub(crate) const RULE: Rule = rule!("static-voters", Severity::Warning, Check::State(check), {
     title: "Static voters that do not match the quorum",
@@ -53,7 +54,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.set_summary_template(SummaryTemplate::WithCount(
             "voter(s) {differs|differ} between controller.quorum.voters and the log",
         ));
-        if is_of_broker {
+        if let Some((id, path)) = find_foreign_voter(context, &list.ids) {
+            report_foreign_voter(id, path, &voters, violations);
+        } else if is_of_broker {
             report_list_of_broker(context, &list, &voters, violations);
         } else {
             report_list_of_controller(context, &list.ids, &voters, violations);
@@ -149,6 +152,44 @@ fn is_only_broker(context: &Context<'_>, listed: &BTreeSet<i32>) -> bool {
     }
 }
 
+fn find_foreign_voter<'a>(
+    context: &Context<'a>,
+    listed: &BTreeSet<i32>,
+) -> Option<(NodeId, &'a Path)> {
+    let (id, path) = context.foreign_voters?.iter().find(|(id, _)| listed.contains(&id.0))?;
+    Some((*id, path))
+}
+
+// Checked with Kafka 3.9.2: no broker served clients after any of four such joins. In two, a node
+// took records of the other log, and then no longer started with its old list either.
+fn report_foreign_voter(
+    id: NodeId,
+    path: &Path,
+    voters: &BTreeSet<i32>,
+    violations: &mut Violations<'_>,
+) {
+    violations.identify_by((id, voters));
+    set_unsafe_to_start(violations);
+    violations.set_summary(format!(
+        "controller.quorum.voters lists node {id}, which has the log of another cluster"
+    ));
+    violations.set_kafka_behavior(
+        "Kafka cannot merge two metadata logs. A node could take records from the other log, and \
+         then fail to start at all.",
+    );
+    violations.add_note(format!("The log of node {id} is in {}.", path.display()));
+
+    violations.add_fix(format!(
+        "list only {} in controller.quorum.voters again, so that each cluster runs by itself",
+        join_all(voters)
+    ));
+    violations.add_fix_when(
+        "if you want one cluster",
+        "keep one of them, and copy the other's messages into it with a client. Only then add the \
+         other's nodes, each with an empty log directory",
+    );
+}
+
 // Checked with Kafka 4.3.1: the broker follows the log, but is fenced once an unlisted voter leads.
 fn report_list_of_broker(
     context: &Context<'_>,
@@ -207,6 +248,11 @@ fn report_list_of_controller(
     let only_adds_itself = added.is_some() && added.copied() == node_id(context);
     violations.identify_by((listed, voters, only_adds_itself));
 
+    // Nothing shows where the new voters have run before, unless their directories were passed.
+    let mut unseen = Vec::from_iter(listed.difference(voters).copied());
+    unseen.retain(|id| !context.given_nodes.contains(&NodeId(*id)));
+    let check_logs = VoterChanges::check_logs_of_new_voters(&unseen);
+
     let undo = format!("list only {} in controller.quorum.voters on every node", join_all(voters));
     if !have_overlapping_majorities(listed, voters) || !changes.accepts_new_list() {
         set_unsafe_to_start(violations);
@@ -214,7 +260,9 @@ fn report_list_of_controller(
             "Older releases would refuse to start, and newer ones could elect two leaders.",
         );
         violations.add_fix_when("if you want to undo the change", undo);
-        violations.add_fix_when("if you want to change the voters", VoterChanges::replace_list());
+        for step in check_logs.into_iter().chain([VoterChanges::replace_list()]) {
+            violations.add_fix_when("if you want to change the voters", step);
+        }
         return;
     }
 
@@ -232,7 +280,7 @@ fn report_list_of_controller(
         violations.set_severity(Severity::Info);
     }
     if let Some(&id) = added {
-        for step in changes.add_static_voter(id) {
+        for step in check_logs.into_iter().chain(changes.add_static_voter(id)) {
             violations.add_fix_when("if you are adding that voter", step);
         }
     } else if let Some(&id) = voters.difference(listed).next() {

@@ -1,9 +1,11 @@
 """Retires the leader of the voters with the steps of `preflight --unregister`, on stock Kafka."""
 
 import re
+import shlex
 import time
 
 from judges.live.everyday.drill import Drill, check
+from judges.live.everyday.month import NEW_CONTROLLER
 from judges.support.nodes import wait_for
 
 RELEASE = "4.4.0"
@@ -11,6 +13,7 @@ STATIC_SEED = 2
 DYNAMIC_SEED = 5
 SEPARATE = dict.fromkeys((1, 2, 3, 7), "controller") | dict.fromkeys((4, 5, 6), "broker")
 PAIR = dict.fromkeys((1, 2), "controller") | dict.fromkeys((4, 5, 6), "broker")
+ONLY_VOTER = {1: "controller"} | dict.fromkeys((4, 5, 6), "broker")
 COMBINED = dict.fromkeys((3, 4, 5, 6), "broker,controller")
 LAYOUTS = {
     "static-voter": (STATIC_SEED, SEPARATE),
@@ -19,10 +22,15 @@ LAYOUTS = {
     "dynamic-combined": (DYNAMIC_SEED, COMBINED),
     "auto-join": (DYNAMIC_SEED, SEPARATE),
     "auto-join-pair": (DYNAMIC_SEED, PAIR),
+    "only-voter": (DYNAMIC_SEED, ONLY_VOTER),
 }
+SESSION_SECONDS = 15
 AUTO_JOIN = "controller.quorum.auto.join.enable"
 # What a step without a command says, and the method that does it to the nodes that it names.
 MANUAL_STEPS = {
+    r"controller (\d+) is the only voter, .* --no-initial-controllers": "format_new_voter",
+    r"start the new controller()": "start_new_voter",
+    r"make sure that \S+ lists the new voter() on brokers? .*": "list_new_voter",
     r"move all replicas away from node (\d+) .*": "drain",
     r"restart controller (\d+), so that another voter becomes the leader": "hand_over_leadership",
     r"remove controller (\d+) from controller.quorum.voters on every other node": "unlist",
@@ -75,6 +83,18 @@ class Retirement(Drill):
         # The retired leader told the brokers of its successor. They must find the next one too.
         if len(self.facts["voters"]) > 2:
             self.restart_each(self.facts["leader"])
+        elif len(self.facts["voters"]) == 1:
+            self.check_brokers_find_only_voter()
+
+    def check_brokers_find_only_voter(self):
+        """A broker that has lost the quorum is fenced when its session ends."""
+        voter = self.facts["leader"]
+        self.take_down(voter)
+        self.start(voter)
+        time.sleep(SESSION_SECONDS + 5)
+        unfenced = sorted(self.fresh_facts()["unfenced"])
+        check(unfenced == self.running("broker"), f"only brokers {unfenced} are up")
+        self.check_majority()
 
     def check_that_it_rejoins(self, node):
         """Removes a voter while it runs. Kafka must take it back, and `audit` must say so."""
@@ -95,6 +115,9 @@ class Retirement(Drill):
         self.start(node)
 
     def carry_out(self, step):
+        if step["command"] and "add-controller" in step["command"]["argv"]:
+            self.add_new_voter(step["command"]["argv"])
+            return
         if step["command"]:
             self.run_command(step["command"]["argv"])
             return
@@ -104,6 +127,30 @@ class Retirement(Drill):
                 getattr(self, method)(*(int(it) for it in re.findall(r"\d+", found[1])))
                 return
         check(False, "the drill does not know how to do this")
+
+    def format_new_voter(self, _only_voter):
+        self.add_node(NEW_CONTROLLER, "controller", self.release)
+        self.format(NEW_CONTROLLER)
+
+    def start_new_voter(self):
+        self.start(NEW_CONTROLLER)
+
+    def add_new_voter(self, argv):
+        """The command is for the new controller's directory. Kafka refuses it while that lags."""
+        file = f"live/node-{NEW_CONTROLLER}/server.properties"
+        line = shlex.join(
+            ["quorum", *(file if it == "server.properties" else it for it in argv[1:])]
+        )
+
+        def is_added():
+            self.tool(line, must_succeed=False)
+            return str(NEW_CONTROLLER) in self.fresh_facts()["voters"]
+
+        wait_for("the new voter", is_added, interval=2)
+        self.voters = [*self.voters, NEW_CONTROLLER]
+
+    def list_new_voter(self):
+        self.restart_brokers_with([NEW_CONTROLLER])
 
     def check_majority(self):
         """Commits a change. No stopped node is started meanwhile, so the others are a majority."""
