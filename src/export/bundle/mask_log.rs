@@ -147,10 +147,8 @@ fn blank_batch(
     }
 
     // Even in a damaged batch, the footer decides which snapshot is used. It holds no data.
-    if file.has_footer
-        && entry.end_position().0 == file.size
-        && batch.len() == HEADER_SIZE + FOOTER_RECORD.len()
-    {
+    let is_last = file.entries.last().is_some_and(|last| last.position == entry.position);
+    if file.has_footer && is_last && batch.len() == HEADER_SIZE + FOOTER_RECORD.len() {
         // Without the control flag, the record is no footer.
         out[ATTRIBUTES].copy_from_slice(&batch[ATTRIBUTES]);
         out[HEADER_SIZE..].copy_from_slice(&FOOTER_RECORD);

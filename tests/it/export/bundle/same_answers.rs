@@ -287,7 +287,7 @@ fn masked_snapshot_keeps_a_footer_in_a_damaged_batch() {
     const CRC: usize = 17;
     const ATTRIBUTES: usize = 21;
 
-    for field in [MAGIC, CRC, ATTRIBUTES] {
+    for (field, zeros_after) in [(MAGIC, 0), (CRC, 0), (ATTRIBUTES, 0), (CRC, 100)] {
         let temp = tempfile::tempdir().unwrap();
         let node = temp.path().join("node");
         copy_dir(&samples().join("kafka-4.4.0-dynamic/controller-3001"), &node);
@@ -295,10 +295,12 @@ fn masked_snapshot_keeps_a_footer_in_a_damaged_batch() {
         let mut bytes = std::fs::read(&path).unwrap();
         let footer_start = bytes.len() - FOOTER_BATCH_BYTES;
         bytes[footer_start + field] ^= 4;
+        bytes.resize(bytes.len() + zeros_after, 0);
         std::fs::write(&path, bytes).unwrap();
 
         let masked = pack(&node, &temp.path().join("b.tar.gz"), false);
-        assert_eq!(facts(&assess(&masked)), facts(&assess(&node)), "byte {field}");
+        let damage = format!("byte {field}, and {zeros_after} zeros");
+        assert_eq!(facts(&assess(&masked)), facts(&assess(&node)), "{damage}");
     }
 }
 
