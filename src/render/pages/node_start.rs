@@ -1,10 +1,13 @@
 //! What the outcome of a start says about one node.
 
+use crate::base::ids::NodeId;
 use crate::base::problem::Code;
-use crate::base::text::{Thousands, counted, to_sentence};
+use crate::base::text::{Thousands, counted, join_with_noun, to_sentence};
 use crate::diagnosis::NotChecked;
 use crate::evidence::{Cluster, NodeIndex};
-use crate::predict::{ConditionStatus, Outcome, StartCondition};
+use crate::plan::Assessment;
+use crate::predict::{ConditionStatus, Outcome, StartCondition, StartFailure, Unknown, Verdict};
+use crate::render::{Page, Tone};
 use itertools::Itertools as _;
 use std::fmt;
 
@@ -59,6 +62,54 @@ pub(super) fn describe_startup(
 pub(crate) fn describe_shared_startup(cluster: &Cluster, outcome: &Outcome) -> Option<Startup> {
     let mut all = cluster.node_indexes().map(|index| describe_startup(cluster, outcome, index));
     all.all_equal_value().ok()?
+}
+
+impl Page {
+    /// Says whether it is safe to start the nodes. It adds nothing for loose files, on which no node
+    /// starts, nor if the headline already says not to start.
+    pub(crate) fn add_start_verdict(&mut self, assessment: &Assessment) {
+        let Assessment { cluster, diagnosis, .. } = assessment;
+        if cluster.one_copy_per_node().is_empty() || assessment.verdict_warning().is_some() {
+            return;
+        }
+
+        match diagnosis.verdict {
+            Verdict::Safe if diagnosis.baselined_count > 0 => self.line(
+                "The baseline may hide a reason not to start. To check, add --require-safe-start.",
+                None,
+            ),
+            Verdict::Safe => self.line("This cluster is safe to start.", None),
+            Verdict::Unknown(unknown) => self.line(describe_doubt(assessment, unknown), None),
+            Verdict::CannotStart(StartFailure::NodeFails) => {
+                self.line("At least one node would fail to start.", Tone::Error);
+            }
+            Verdict::CannotStart(_) => self.line("This cluster would fail to start.", Tone::Error),
+            Verdict::LosesMessages(_)
+            | Verdict::LosesMetadata
+            | Verdict::UnfinishedRecovery
+            | Verdict::ForeignVoter => self.line("This cluster is not safe to start.", Tone::Error),
+        }
+    }
+}
+
+fn describe_doubt(Assessment { cluster, diagnosis, .. }: &Assessment, unknown: Unknown) -> String {
+    const DOUBT: &str = "Cannot tell whether a start is safe";
+    if !matches!(unknown, Unknown::AbsentVoters | Unknown::PartOfCluster(_)) {
+        return format!("{DOUBT}, because {}.", unknown.code_and_clause().1);
+    }
+
+    // Asking for only the voters would lead to the same line about the brokers.
+    let mut absent = cluster.absent_voters();
+    let given = cluster.node_ids(&cluster.one_copy_per_node());
+    let brokers = diagnosis.audited_state.image().cluster().brokers().keys().copied().map(NodeId);
+    absent.extend(brokers.filter(|id| !given.contains(id)));
+    absent.sort_unstable();
+    absent.dedup();
+
+    if absent.is_empty() || cluster.voters().ids.is_empty() {
+        return format!("{DOUBT}. Pass all log directories of all nodes, with their partitions.");
+    }
+    format!("{DOUBT}. Pass the log directories of {} too.", join_with_noun("node", &absent))
 }
 
 /// What a successful startup also depends on, but the files of some node cannot show. Leaves out

@@ -66,6 +66,68 @@ fn part_of_a_cluster_is_not_safe_and_has_no_problem() {
     assert_eq!(verdict(&cluster), ("unknown", "absent-partition-data"));
     assert_eq!(cluster["plan"]["missingInput"], "partition-data");
     assert_eq!(status(&controllers), 0);
+
+    let page = kraftlens(["verify", arg(&one), arg(&two), arg(&three)]);
+    assert!(page.out.contains("Cannot tell whether a start is safe"), "{}", page.out);
+    assert_eq!(gate(&[arg(&one), arg(&two), arg(&three)]), 2);
+    assert_eq!(gate(&[arg(&dir)]), 1);
+}
+
+fn gate(args: &[&str]) -> i32 {
+    status(&[&["verify", "--require-safe-start"], args].concat())
+}
+
+#[test]
+fn verify_says_whether_a_start_is_safe_unless_the_files_are_loose() {
+    let drill = Drill::startable();
+    let node = drill.root().join("controller-1");
+    let segment = node.join("data").join(METADATA).join("00000000000000000000.log");
+    let verdict_line = |path: &Path| {
+        let page = kraftlens(["verify", arg(path)]);
+        assert_eq!(page.status, 0, "{}", page.err);
+        page.out.lines().find(|line| line.contains(" safe")).map(str::to_owned)
+    };
+
+    insta::assert_snapshot!(verdict_line(drill.root()).unwrap(), @"This cluster is safe to start.");
+    insta::assert_snapshot!(verdict_line(&node).unwrap(), @"Cannot tell whether a start is safe. Pass the log directories of nodes 2, 3, 4, 5 and 6 too.");
+    assert_eq!(verdict_line(&segment), None);
+}
+
+#[test]
+fn gate_passes_only_one_whole_and_readable_cluster() {
+    let drill = Drill::startable();
+    let whole = arg(drill.root());
+    let temp = tempfile::tempdir().unwrap();
+    let broken_archive = temp.path().join("node.tar.gz");
+    fs::write(&broken_archive, [0x1f, 0x8b, 8, 0]).unwrap();
+    let other_cluster = case("quorum/two-clusters-joined/apart/kafka-0");
+    let node = drill.root().join("controller-1");
+
+    assert_eq!(gate(&[whole]), 0);
+    assert_eq!(gate(&[arg(&other_cluster)]), 0);
+    for doubtful in [
+        &[arg(&node)][..],
+        &[whole, arg(&other_cluster)],
+        &[whole, arg(&broken_archive)],
+        &[arg(&other_cluster.join("server.properties"))],
+    ] {
+        assert_eq!(gate(doubtful), 2, "{doubtful:?}");
+        assert_eq!(gate(&[doubtful, &["--fail-on", "never"]].concat()), 2, "{doubtful:?}");
+    }
+}
+
+#[test]
+fn no_option_waives_the_gate() {
+    let joined = case("quorum/two-clusters-joined/joined");
+    assert_eq!(gate(&[arg(&joined), "--fail-on", "never"]), 1);
+
+    let (temp, node) = copy_of(&case("quorum/two-clusters-joined/apart/kafka-0"));
+    let file = node.join("server.properties");
+    fs::write(&file, fs::read_to_string(&file).unwrap() + "num.io.threads=many\n").unwrap();
+    let baseline = temp.path().join("baseline.json");
+    assert_eq!(status(&["verify", arg(&node), "--write-baseline", arg(&baseline)]), 1);
+    assert_eq!(status(&["verify", arg(&node), "--baseline", arg(&baseline)]), 0);
+    assert_eq!(gate(&[arg(&node), "--baseline", arg(&baseline)]), 1);
 }
 
 #[test]

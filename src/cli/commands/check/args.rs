@@ -100,17 +100,21 @@ impl InfoArgs {
 ///
 /// Given several nodes or backups, it also checks whether their logs agree, and says which copy to
 /// keep. Exits with 1 if the copies diverge or are unsafe to start. Only all nodes together show
-/// whether a cluster is safe to start: for that, test start.verdict in the JSON.
+/// whether a cluster is safe to start: in a script, add --require-safe-start.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   kraftlens verify /data1/kafka /data2/kafka
-  kraftlens verify node1/ node2/ node3/
+  kraftlens verify node1/ node2/ node3/ --require-safe-start
   kraftlens verify backup.tar.gz
   kraftlens verify 00000000000000004711-0000000003.checkpoint")]
 pub(crate) struct VerifyArgs {
     #[command(flatten)]
     pub(super) check_args: CheckArgs,
+
+    /// Exit with 0 only if these are all nodes of one cluster, and it is safe to start
+    #[arg(long)]
+    pub(super) require_safe_start: bool,
 
     #[command(flatten)]
     pub(crate) max_age: MaxAgeArg,

@@ -9,6 +9,7 @@ mod junit;
 mod partly_known;
 pub(super) mod premises;
 mod receipt;
+mod safe_start;
 mod server_log;
 mod text;
 
@@ -18,7 +19,7 @@ use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::Timestamp;
 use crate::base::problem::{Problem, Severity};
 use crate::base::text::counted;
-use crate::diagnosis::rule_runner::skipped_rules;
+use crate::diagnosis::rule_runner::{Baseline, skipped_rules};
 use crate::image::rewind::require_known;
 use std::sync::Arc;
 
@@ -668,8 +669,16 @@ pub(crate) fn audit(args: &AuditArgs, ctx: &Context, console: &mut Console<'_>) 
 pub(crate) fn verify(args: &VerifyArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
     let mut request = CheckRequest::new(CheckCommand::Verify, &args.check_args, ctx);
     args.baseline.apply_to(&mut request.options.audit_options, &mut request.filter)?;
+    if args.require_safe_start {
+        // The verdict has to see what the baseline accepts, or the baseline would waive it.
+        request.options.audit_options.baseline = Baseline::default();
+    }
 
     let report = ctx.leak_if_exiting(request.assess(ctx)?);
     args.baseline.save(&report, ctx)?;
-    report.print(ctx, console)
+    let outcome = report.print(ctx, console)?;
+    if args.require_safe_start {
+        return safe_start::require(&report, outcome, console);
+    }
+    Ok(outcome)
 }

@@ -200,6 +200,9 @@ fn add_check_page(
         report.selected_causes(assessment).partition(|(_, cause)| report.is_problem(cause));
     let causes: Vec<&Cause> = problems.iter().map(|(_, cause)| *cause).collect();
     add_first_lines(report, assessment, &causes, page);
+    if command == CheckCommand::Verify && report.recovery_plan.is_none() {
+        page.add_start_verdict(assessment);
+    }
     if command == CheckCommand::Verify
         && assessment.cluster.nodes.iter().any(|node| node.log.is_masked())
     {

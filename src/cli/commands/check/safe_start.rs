@@ -1,0 +1,43 @@
+//! The exit status of `verify --require-safe-start`.
+
+use super::CheckReport;
+use crate::cli::exit_status::{CommandResult, Failure, Outcome};
+use crate::cli::output::console::Console;
+use crate::plan::Assessment;
+use crate::predict::Verdict;
+
+/// Tightens the `outcome` that `verify` would otherwise have. A no outranks a doubt.
+pub(super) fn require(
+    report: &CheckReport<'_>,
+    mut outcome: Outcome,
+    console: &mut Console<'_>,
+) -> CommandResult {
+    let mut verdicts = report.clusters.iter().map(|it| &it.diagnosis.verdict);
+    let is_ruled_out =
+        verdicts.any(|it| it.forbids_start() || matches!(it, Verdict::CannotStart(_)));
+    if is_ruled_out || outcome.is_negative_verdict {
+        outcome.is_negative_verdict = true;
+        outcome.has_failed = false;
+        outcome.is_in_doubt = false;
+    } else if let Some(reason) = find_doubt(report) {
+        let message = format!("cannot tell whether a start is safe, because {reason}");
+        console.out.flush()?;
+        Failure::Other { message, hint: None }.print(console.err);
+        outcome.has_failed = true;
+    }
+    Ok(outcome)
+}
+
+/// A clause that follows "because".
+fn find_doubt(report: &CheckReport<'_>) -> Option<&'static str> {
+    match report.clusters.as_slice() {
+        _ if !report.read_errors.is_empty() => Some("some files could not be read"),
+        _ if report.recovery_plan.is_some() => Some("a recovery plan is not a node's directory"),
+        [] => Some("you passed no log directory"),
+        [Assessment { diagnosis, .. }] => match diagnosis.verdict {
+            Verdict::Unknown(unknown) => Some(unknown.code_and_clause().1),
+            _ => None,
+        },
+        _ => Some("these paths hold more than one cluster"),
+    }
+}
