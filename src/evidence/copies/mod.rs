@@ -62,6 +62,9 @@ pub struct Cluster {
     pub(crate) has_unreadable_input: bool,
     /// The archives in the log directories of running nodes.
     pub(crate) unopened_archives: Vec<PathBuf>,
+    /// The nodes of other clusters that the `server.properties` of its nodes list as voters, each
+    /// with its path.
+    pub(crate) foreign_voters: BTreeMap<NodeId, PathBuf>,
 }
 
 /// Nodes whose logs differ only in length.
@@ -153,6 +156,7 @@ impl Cluster {
             denied_paths: BTreeMap::new(),
             has_unreadable_input: false,
             unopened_archives: Vec::new(),
+            foreign_voters: BTreeMap::new(),
         };
         // There is nothing to compare, and so no reason to replay the log yet.
         if cluster.nodes.len() == 1 {

@@ -5,6 +5,7 @@ mod advice;
 mod damage;
 mod directories;
 mod distributions;
+mod joined_clusters;
 mod migration;
 mod nodes;
 mod old_formats;
@@ -16,6 +17,7 @@ mod replaced_directories;
 mod secrets;
 mod state;
 mod transactions;
+mod truncations;
 mod versions;
 
 use crate::cli::{arg, kraftlens, only_cluster};

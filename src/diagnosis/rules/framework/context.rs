@@ -25,13 +25,14 @@ use crate::log::{Log, QuorumState, ServerProperties};
 use crate::model::Id;
 use crate::model::access::AclSet;
 use crate::model::availability::{
-    MinIsrResolver, ReplacedReplica, ReplicaKey, UncleanElectionPolicy,
+    MinIsrResolver, PendingTruncation, ReplacedReplica, ReplicaKey, UncleanElectionPolicy,
 };
 use crate::model::effective_configs::{BrokerConfigs, EffectiveConfigs, NextRestart, Setting};
 use crate::model::nodes::{BrokerPhase, EventTime, admin_endpoints};
 use crate::predict::upgrade::{ClusterFeatures, ClusterOverrides};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, HashMap};
+use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 /// A state, plus derived data that the rules share.
@@ -59,6 +60,10 @@ pub struct Context<'a> {
     pub stopped_nodes: &'a [NodeId],
     /// The nodes whose process has run on since their broker was shut down.
     pub nodes_without_broker: &'a [NodeId],
+    /// The nodes of this cluster whose own directories were passed.
+    pub(crate) given_nodes: &'a [NodeId],
+    /// The nodes that are listed as voters and have the log of another cluster, each with its path.
+    pub(crate) foreign_voters: Option<&'a BTreeMap<NodeId, PathBuf>>,
     /// The state that each node would start with, and its ID. `state` stands for its own node
     /// unless that is listed too.
     pub node_states: &'a [(Option<NodeId>, State)],
@@ -100,6 +105,9 @@ pub struct Context<'a> {
     /// The replicas whose right to lead is older than their log directory. Empty during the
     /// partition pass.
     pub(crate) replaced_replicas: BTreeMap<ReplicaKey, (ReplacedReplica, ReplicaContents)>,
+    /// The replicas of stopped brokers that may have messages which their leader lacks. Empty
+    /// during the partition pass.
+    pub(crate) pending_truncations: BTreeMap<ReplicaKey, PendingTruncation>,
     /// Each broker's static configs, from its registration or its file, beside its dynamic ones.
     pub(crate) broker_configs: BrokerConfigs<'a>,
     /// Sorted by resource pattern. Empty during the partition pass.
@@ -146,6 +154,8 @@ impl<'a> Context<'a> {
             leaderless_nodes: &[],
             stopped_nodes: &[],
             nodes_without_broker: &[],
+            given_nodes: &[],
+            foreign_voters: None,
             node_states: &[],
             formatted_credentials: &[],
             now,
@@ -164,6 +174,7 @@ impl<'a> Context<'a> {
             decommissions: DecommissionHistory::default(),
             early_elections: Vec::new(),
             replaced_replicas: BTreeMap::new(),
+            pending_truncations: BTreeMap::new(),
             broker_configs: BrokerConfigs::new(state.image(), current_files)
                 .assuming_release(overrides.active_controller_release),
             acls: AclSet::default(),
