@@ -1,9 +1,10 @@
-//! Replicas on stopped brokers that may have messages which their leader lacks.
+//! Replicas on stopped brokers or failed disks that may have messages which their leader lacks.
 //!
 //! A follower truncates its log to match the leader's as soon as it starts. That costs committed
 //! messages if, since it left the ISR, a replica was elected that did not have them all.
 // Kafka: AbstractFetcherThread.truncateOnFetchResponse. Checked with 4.4.0.
 
+use super::election::is_directory_online;
 use super::{ElectionLoss, ReplacedReplica, ReplicaKey};
 use crate::base::ids::{Epoch, Uuid};
 use crate::image::{
@@ -42,8 +43,8 @@ pub(crate) struct PendingTruncation {
     pub(crate) last_old_epoch: Epoch,
 }
 
-/// The replicas of the brokers that are down in `image`, and have not been in the ISR since one of
-/// the `unclean` elections, or since a replica was `replaced`.
+/// The replicas that are stopped in `image`, and have not been in the ISR since one of the
+/// `unclean` elections, or since a replica was `replaced`.
 ///
 /// If there may be any, this replays the records of their partitions once more.
 pub(crate) fn find_pending_truncations(
@@ -89,14 +90,28 @@ pub(crate) fn find_pending_truncations(
     found
 }
 
-/// The brokers of a partition's replicas that are neither up nor in its ISR.
+/// The brokers of a partition's replicas that are neither running nor in its ISR.
 fn stopped_followers(image: &Image, (topic, number): PartitionKey) -> Vec<i32> {
     let partition = image.topics().by_id(topic).and_then(|topic| topic.partition(number));
     let Some(partition) = partition else { return Vec::new() };
 
     let mut brokers = outside_isr(partition, image.records());
-    brokers.retain(|id| image.cluster().brokers().get(id).is_none_or(|broker| broker.fenced));
+    brokers.retain(|id| is_stopped(image, partition, *id));
     brokers
+}
+
+/// Whether a replica fetches nothing until its broker is started, or restarted with its disk.
+fn is_stopped(image: &Image, partition: &Partition, id: i32) -> bool {
+    let Some(broker) = image.cluster().brokers().get(&id) else { return true };
+    if broker.fenced {
+        return true;
+    }
+
+    let view = image.partition_view(partition);
+    let mut replicas = view.replicas.iter().zip(view.directories.iter());
+    let Some((_, directory)) = replicas.find(|(replica, _)| *replica == id) else { return false };
+    let registered = image.records().log_dirs(broker).unwrap_or_default();
+    !is_directory_online(directory, registered.iter())
 }
 
 fn outside_isr(partition: &Partition, records: RecordResolver<'_>) -> Vec<i32> {

@@ -179,6 +179,29 @@ fn unclean_election_on_a_new_disk_is_an_error() {
 }
 
 #[test]
+fn replica_on_a_failed_disk_is_backed_up_before_its_broker_restarts() {
+    let fail_disk = record("BrokerRegistrationChangeRecord", 2)
+        .set("BrokerId", 1)
+        .set("BrokerEpoch", 10i64)
+        .set("LogDirs", vec![NEW]);
+    let unclean = [
+        set_isr(&[1]),
+        fail_disk.clone(),
+        set_leader(-1),
+        set_isr(&[2]).set("Leader", 2).set("LeaderRecoveryState", 1i8),
+        partition_change(0).set("LeaderRecoveryState", 0i8),
+    ];
+    let answer = audit_after(&unclean);
+    assert!(backup(&answer).unwrap().contains("t-0 on broker 1 "));
+    let failure = problems(&answer).into_iter().find(|it| it["code"] == "failed-directory");
+    assert!(failure.unwrap()["fixes"][0]["summary"].as_str().unwrap().contains("before you start"));
+
+    let answer = audit_after(&[fail_disk, set_isr(&[2]).set("Leader", 2)]);
+    assert!(codes(&answer).contains(&"failed-directory"));
+    assert_eq!(backup(&answer), None);
+}
+
+#[test]
 fn unregistered_broker_is_asked_too() {
     let mut records = unclean_election(&[]);
     records.push(record("UnregisterBrokerRecord", 0).set("BrokerId", 1).set("BrokerEpoch", 10i64));

@@ -36,6 +36,7 @@ fn is_violated(partition: &PartitionContext<'_>) -> bool {
 
 fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     violations.count_partitions(context, is_violated);
+    advise_backup_before_restart(context, violations);
 
     let failed: Vec<_> =
         context.registered_brokers().filter(|it| has_reported_failure(it)).collect();

@@ -55,6 +55,7 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
 
+    advise_backup_before_restart(context, violations);
     violations.add_fix_for_consequence(ConsequenceKind::Offline, IF_OFFLINE, RESTORE_DISK_FIX);
 }
 

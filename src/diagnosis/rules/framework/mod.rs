@@ -27,6 +27,7 @@ pub(crate) use placement::{BrokerPartitionCounts, PartitionName};
 pub(crate) use rule::{Check, CollectedChanges, Property, Rule, rule};
 pub(crate) use truncations::{
     advise_backup_after_replacement, advise_backup_after_unclean_election,
+    advise_backup_before_restart,
 };
 pub(crate) use violations::{SummaryTemplate, Violations};
 

@@ -24,6 +24,17 @@ pub(crate) fn advise_backup_after_replacement(
     advise_backup(context, violations, &[TruncationCause::ReplacedDirectory]);
 }
 
+/// Comes before the advice to restart a broker that is up, so that it gets a log directory back.
+pub(crate) fn advise_backup_before_restart(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let all = &context.pending_truncations;
+    let is_on_running_broker = all.keys().any(|&(_, _, broker)| !context.brokers.is_down(broker));
+    if is_on_running_broker
+        && let Some(backup) = BackupBeforeStart::new(all.keys(), context.image())
+    {
+        violations.add_fix(backup.fix);
+    }
+}
+
 fn advise_backup(
     context: &Context<'_>,
     violations: &mut Violations<'_>,
