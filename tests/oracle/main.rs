@@ -8,6 +8,7 @@ mod support;
 
 mod access;
 mod configs;
+mod coordinators;
 mod counts;
 mod demo_day;
 mod diffs;

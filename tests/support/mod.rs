@@ -6,6 +6,8 @@
 #![allow(dead_code, reason = "each test binary uses only a part")]
 
 pub(crate) mod builder;
+#[cfg(feature = "cli")]
+pub(crate) mod coordinators;
 pub(crate) mod demo;
 pub(crate) mod faulty_quorum;
 pub(crate) mod large;

@@ -29,7 +29,7 @@ pub use escape::escape;
 pub(crate) use escape::{Escaped, is_plain_ascii};
 pub use glob::GlobPattern;
 pub(crate) use java::double::JavaDouble;
-pub(crate) use java::order::{java_cmp, lexicographic_sort_key, sort_like_hash_map};
+pub(crate) use java::order::{java_cmp, java_hash, lexicographic_sort_key, sort_like_hash_map};
 pub(crate) use java::properties::parse_numbered_properties;
 pub use java::properties::parse_properties;
 pub(crate) use named::named;

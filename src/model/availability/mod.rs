@@ -1,5 +1,6 @@
 //! Whether a partition takes writes, and which replica may become its leader.
 
+pub(crate) mod coordinators;
 mod counts;
 mod election;
 mod election_loss;

@@ -11,6 +11,7 @@ use crate::base::text::tree_path::{Component, split};
 use crate::base::text::{GlobPattern, distance_if_similar};
 use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State, Topic};
 use crate::kafka::codes::{AclResourceType, ConfigResourceType};
+use crate::model::availability::coordinators::CoordinatorType;
 use itertools::Itertools;
 use std::str::FromStr;
 
@@ -24,6 +25,7 @@ Objects:
   config:TOPIC:orders             the configs of a topic, broker, group, ...
   config:retention.ms             one key of any resource
   user:alice, User:alice          credentials, quotas, ACLs and tokens
+  group:G, transactional-id:T     its coordinator and ACLs; only in cat, access
   static-config:3/log.dirs        a key of the configuration file of broker 3
   acl:topic:payments              the ACLs that apply to a topic, group, ...
   feature:metadata.version, acl:ID, token:ID, voter:3, quota:user=alice, ...
@@ -160,6 +162,12 @@ impl FromStr for Selector {
         match kind {
             "user" | "User" => return Ok(Self::User(NamePattern::parse(name))),
             "client" => return Ok(Self::Client(NamePattern::parse(name))),
+            _ if CoordinatorType::from_prefix(kind).is_some() => {
+                return Err(format!(
+                    "only cat and access take {kind}:{name}; to select its ACLs, use \
+                     acl:{kind}:{name}"
+                ));
+            }
             _ => {}
         }
         let Some(kind) = Kind::from_name(&kind.to_ascii_lowercase()) else {

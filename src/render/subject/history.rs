@@ -66,7 +66,7 @@ impl Subject {
     }
 
     /// Its events and intervals. `None` if it is a topic that `image` lacks, unless the files have
-    /// only its ID.
+    /// only its ID, and for a group.
     pub(crate) fn history(&self, image: &Image, index: &HistoryIndex) -> Option<ClusterHistory> {
         Some(match self {
             Self::Topic(name) => {
@@ -93,6 +93,7 @@ impl Subject {
             Self::Broker(_) | Self::Controller(_) => {
                 index.of_objects(self.to_string().parse().ok()?)
             }
+            Self::Coordinated(..) => return None,
         })
     }
 }

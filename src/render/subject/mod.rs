@@ -1,4 +1,4 @@
-//! The page of a topic, partition, broker, controller or user, for `cat` and the browser.
+//! The page of a topic, partition, broker, controller, user or group, for `cat` and the browser.
 //!
 //! A page begins with the state of its subject in a sentence, and has the most telling sections
 //! first, because the pane beside a list shows only its top.
@@ -8,6 +8,7 @@
 
 mod broker;
 mod controller;
+mod coordinator;
 mod history;
 mod marks;
 mod name;
@@ -129,6 +130,7 @@ impl<'a> PageBuilder<'_, 'a> {
             Subject::Broker(id) => self.broker_page(*id),
             Subject::Controller(id) => self.controller_page(*id),
             Subject::User(principal) => self.user_page(principal),
+            Subject::Coordinated(kind, name) => Some(self.coordinator_page(*kind, name)),
         }
     }
 
@@ -207,6 +209,7 @@ impl<'a> PageBuilder<'_, 'a> {
             }
             // These go in steps, all of which their pages show.
             Subject::Controller(_) | Subject::User(_) => None,
+            Subject::Coordinated(..) => None,
         }
     }
 

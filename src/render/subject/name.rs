@@ -3,6 +3,7 @@
 use crate::image::Image;
 use crate::kafka::codes::AclResourceType;
 use crate::model::access::{AccessFilter, Principal, Resources, Scope};
+use crate::model::availability::coordinators::{CoordinatorType, coordinator_partition};
 use crate::model::{Id, find_topic};
 use crate::query::tree::{Node, Tree};
 use std::fmt;
@@ -18,6 +19,8 @@ pub(crate) enum Subject {
     Controller(i32),
     /// A principal with its type: `User:alice`.
     User(Arc<str>),
+    /// A group or a transactional ID. Any name has a page, since the metadata does not list them.
+    Coordinated(CoordinatorType, Arc<str>),
 }
 
 impl Subject {
@@ -34,7 +37,20 @@ impl Subject {
             "controller" => Self::Controller(name.parse().ok()?),
             "user" | "User" => Self::User(format!("User:{name}").into()),
             "principal" => Self::User(name.into()),
-            _ => return None,
+            // For `access`, these stand for many names.
+            _ if name.is_empty() || name.ends_with('*') => return None,
+            _ => Self::Coordinated(CoordinatorType::from_prefix(kind)?, name.into()),
+        })
+    }
+
+    /// For a group or a transactional ID, the partition whose leader is its coordinator, or the
+    /// internal topic if `image` has no such partition. `None` for any other subject.
+    pub(crate) fn coordinating_object(&self, image: &Image) -> Option<Self> {
+        let Self::Coordinated(kind, name) = self else { return None };
+        let count = image.topics().by_name(kind.topic()).map_or(0, |it| it.partitions().len());
+        Some(match coordinator_partition(name, count) {
+            Some(number) => Self::Partition(kind.topic().into(), number),
+            None => Self::Topic(kind.topic().into()),
         })
     }
 
@@ -59,7 +75,7 @@ impl Subject {
         })
     }
 
-    /// Its node, if the tree has one. A user never has.
+    /// Its node, if the tree has one. A user or a group never has.
     pub(crate) fn node(&self, tree: &Tree<'_>) -> Option<Node> {
         let image = tree.state().image();
         let id = match self {
@@ -67,7 +83,7 @@ impl Subject {
             Self::Partition(name, number) => Id::Partition(find_topic(image, name)?.id(), *number),
             Self::Broker(id) => Id::Broker(*id),
             Self::Controller(id) => Id::Controller(*id),
-            Self::User(_) => return None,
+            Self::User(_) | Self::Coordinated(..) => return None,
         };
         Some(tree.node_for_object(id)).filter(|node| tree.object(node).is_some())
     }
@@ -80,10 +96,11 @@ impl Subject {
             Self::Broker(id) => format!("broker {id}"),
             Self::Controller(id) => format!("controller {id}"),
             Self::User(principal) => principal.to_string(),
+            Self::Coordinated(kind, name) => format!("{} {name}", kind.noun()),
         }
     }
 
-    /// Selects the rights of a user, or those on a topic that is given by its name.
+    /// Selects the rights of a user, or those on a resource. A topic must be given by its name.
     pub(crate) fn access_filter(&self) -> AccessFilter {
         let scope = match self {
             Self::Topic(name) | Self::Partition(name, _) => {
@@ -91,6 +108,9 @@ impl Subject {
             }
             Self::Broker(_) | Self::Controller(_) => Scope::from(Resources::cluster()),
             Self::User(name) => Scope { principal: Principal::new(name), ..Scope::default() },
+            Self::Coordinated(kind, name) => {
+                Scope::from(Resources::single(kind.acl_resource_type(), name))
+            }
         };
         AccessFilter { scope, operation: None }
     }
@@ -106,6 +126,7 @@ impl fmt::Display for Subject {
             Self::Controller(id) => write!(f, "controller:{id}"),
             Self::User(principal) if principal.starts_with("User:") => f.write_str(principal),
             Self::User(principal) => write!(f, "principal:{principal}"),
+            Self::Coordinated(kind, name) => write!(f, "{}:{name}", kind.prefix()),
         }
     }
 }

@@ -155,7 +155,7 @@ impl<'a> PageBuilder<'_, 'a> {
         Some(page)
     }
 
-    fn add_partition_state(
+    pub(super) fn add_partition_state(
         &self,
         partition: KnownPartition<'a>,
         object: &Object<'a>,
@@ -217,7 +217,7 @@ impl<'a> PageBuilder<'_, 'a> {
         Row::new("Min ISR", text)
     }
 
-    fn replica_rows(&self, partition: KnownPartition<'a>) -> Vec<Row> {
+    pub(super) fn replica_rows(&self, partition: KnownPartition<'a>) -> Vec<Row> {
         let Some(replicas) = self.replica_states(partition) else {
             return vec![self.unknown_row("Brokers")];
         };

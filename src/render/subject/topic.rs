@@ -166,7 +166,7 @@ impl<'a> PageBuilder<'_, 'a> {
         rows
     }
 
-    /// The configs that are set on a topic or a broker.
+    /// The configs that are set on a topic, a broker or a group.
     pub(super) fn dynamic_config_rows(&self, kind: ConfigResourceType, name: &str) -> Vec<Row> {
         let resource = ConfigResource { kind: kind.0, name: name.into() };
         let configs = self.tree().fields(&Node::ConfigResource(resource.clone()), self.derived);

@@ -44,7 +44,7 @@ pub(crate) fn subject_items(subject: &Subject, ctx: &Context) -> Vec<CopyItem> {
         return node_items(&node, ctx);
     }
     match subject {
-        Subject::Topic(name) => vec![CopyItem::new("name", name)],
+        Subject::Topic(name) | Subject::Coordinated(_, name) => vec![CopyItem::new("name", name)],
         Subject::Partition(topic, number) => {
             vec![CopyItem::new("name", format!("{topic}-{number}")), CopyItem::new("topic", topic)]
         }

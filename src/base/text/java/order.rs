@@ -1,4 +1,4 @@
-//! The order of Java strings.
+//! The order and the hash of Java strings.
 
 use std::cmp::Ordering;
 
@@ -23,6 +23,15 @@ pub(crate) fn java_cmp(a: &str, b: &str) -> Ordering {
     }
 }
 
+/// `java.lang.String.hashCode`.
+pub(crate) fn java_hash(text: &str) -> i32 {
+    let mut hash = 0i32;
+    for unit in text.encode_utf16() {
+        hash = hash.wrapping_mul(31).wrapping_add(unit.into());
+    }
+    hash
+}
+
 /// Puts distinct keys, given in the order of their insertion, into the order in which a
 /// `java.util.HashMap` iterates over them. Buckets that Java turns into trees are not modeled.
 pub(crate) fn sort_like_hash_map(keys: &mut [&str]) {
@@ -30,10 +39,7 @@ pub(crate) fn sort_like_hash_map(keys: &mut [&str]) {
     // The table doubles once it is more than three quarters full.
     let capacity = (keys.len() * 4).div_ceil(3).next_power_of_two().max(INITIAL_CAPACITY);
     keys.sort_by_cached_key(|key| {
-        let mut hash = 0u32;
-        for unit in key.encode_utf16() {
-            hash = hash.wrapping_mul(31).wrapping_add(unit.into());
-        }
+        let hash = java_hash(key).cast_unsigned();
         (hash ^ (hash >> 16)) as usize % capacity
     });
 }

@@ -8,6 +8,7 @@ use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, Outcome};
 use crate::cli::output::console::Console;
 use crate::diagnosis::rule_runner::all_codes;
+use crate::model::availability::coordinators::CoordinatorType;
 use crate::query::tree::Tree;
 use clap::{Args, Command, ValueEnum};
 use std::path::{Path, PathBuf};
@@ -41,7 +42,7 @@ impl Shell {
                 r#"_kraftlens() {
   local IFS=$'\n'
   COMPREPLY=($("$1" complete -- "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null))
-  [[ ${#COMPREPLY[@]} != 1 || ${COMPREPLY[0]} != */ ]] || compopt -o nospace
+  [[ ${#COMPREPLY[@]} != 1 || ${COMPREPLY[0]} != *[/:] ]] || compopt -o nospace
 }
 complete -o default -F _kraftlens kraftlens
 "#
@@ -52,8 +53,8 @@ _kraftlens() {
   local -a found
   found=(${(f)"$($words[1] complete -- "${(@)words[2,CURRENT]}" 2>/dev/null)"})
   (( $#found )) || { _files; return; }
-  compadd -Q -S '' -- ${(M)found:#*/}
-  compadd -Q -- ${found:#*/}
+  compadd -Q -S '' -- ${(M)found:#*[/:]}
+  compadd -Q -- ${found:#*[/:]}
 }
 # Loaded from $fpath, this file runs in place of the first completion.
 if [[ $funcstack[1] == _kraftlens ]]; then
@@ -100,12 +101,17 @@ pub(crate) fn complete(
     let operand_indexes = operands_and_pending_flag(&program, before).0;
     let path = operand_indexes.first().and_then(|index| before.get(*index));
 
+    // No file lists the groups, so only their prefix can be completed.
+    let prefixes = CoordinatorType::ALL.map(|kind| format!("{}:", kind.prefix()));
+    let prefixes = complete::name_candidates(prefixes.iter().map(String::as_str), last);
+
     // There are none for file arguments, which the shell completes itself.
     let candidates = match (before.first().map(String::as_str), path) {
         (None, _) => {
             let visible = program.get_subcommands().filter(|command| !command.is_hide_set());
             complete::name_candidates(visible.map(clap::Command::get_name), last)
         }
+        (Some("cat" | "access"), Some(_)) if !last.is_empty() && !prefixes.is_empty() => prefixes,
         (Some(name), Some(path))
             if TREE_PATH_COMMANDS.contains(&name) && !last.starts_with('-') =>
         {

@@ -35,6 +35,9 @@ const MAX_COMPLETE_PAGES: usize = 5;
 /// A path to a single value prints only that value. A deleted topic or broker is shown in its last
 /// state, except in JSON.
 ///
+/// For group:NAME and transactional-id:NAME, shows which broker is the coordinator. JSON has the
+/// partition that this broker leads.
+///
 /// Paths may contain the wildcards ? * and {a,b}; quote them for your shell. To take a name
 /// literally, put it in double quotes.
 #[derive(Debug, Args)]
@@ -44,6 +47,7 @@ const MAX_COMPLETE_PAGES: usize = 5;
 #[command(after_help = "\
 Examples:
   kraftlens cat /var/lib/kafka topic:orders broker:3 User:billing
+  kraftlens cat /var/lib/kafka group:billing
   kraftlens cat /var/lib/kafka '/image/topics/byName/orders/*'
   kraftlens cat /var/lib/kafka '/image/cluster/brokers/*' -o jsonl")]
 pub(crate) struct CatArgs {
@@ -96,7 +100,17 @@ pub(super) fn show(
         return show_text(args, cwd, &derived, ctx, console);
     }
 
-    let (nodes, mut shortfall) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
+    // A group has no entry of its own.
+    let mut entries = args.entries.nodes.clone();
+    for entry in &mut entries {
+        if let Some(subject) = Subject::parse(entry)
+            && let Some(object) = subject.coordinating_object(tree.state().image())
+        {
+            *entry = object.to_string();
+        }
+    }
+
+    let (nodes, mut shortfall) = cwd.find_or_report_missing(&entries, ".", console);
     for node in nodes.iter().filter(|node| !is_directory_without_fields(node)) {
         shortfall.add_doubt(doubt_about_fields(tree, node, &derived));
     }
@@ -216,6 +230,11 @@ fn show_text<'a>(
 /// The subject that an argument names. `None` for a path or a pattern, and for a name that cannot
 /// have a page, which takes a replay and a diagnosis to build.
 fn named_subject(argument: &str, lookup: &Lookup) -> Option<Subject> {
+    // There is no list of groups that a pattern could match.
+    if let Some(subject @ Subject::Coordinated(..)) = Subject::parse(argument) {
+        return Some(subject);
+    }
+
     let is_pattern = argument != "User:*" && GlobPattern::new(argument).is_some();
     if is_pattern || argument.starts_with('/') {
         return None;

@@ -46,7 +46,9 @@ pub(crate) fn not_found_page(
 
     let name = match subject {
         Subject::Topic(name) | Subject::Partition(name, _) | Subject::User(name) => name,
-        Subject::Broker(_) | Subject::Controller(_) => return Some(page),
+        Subject::Broker(_) | Subject::Controller(_) | Subject::Coordinated(..) => {
+            return Some(page);
+        }
     };
     let logged = LoggedNames::read(ctx, progress)?;
     page.section("Similar names", similar_rows(name, subject, &logged, ctx, progress)?.into());

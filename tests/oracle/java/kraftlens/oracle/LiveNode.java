@@ -31,13 +31,11 @@ import org.apache.kafka.server.common.Feature;
 final class LiveNode {
     private static final String CONTROLLER = "CONTROLLER";
 
-    private final Path folder;
     private final int brokerPort;
     private final Map<String, String> settings = new HashMap<>();
 
     private LiveNode(Path folder) throws IOException {
-        this.folder = folder;
-        int[] ports = freePorts();
+        int[] ports = freePorts(2);
         this.brokerPort = ports[0];
         settings.put("process.roles", "broker,controller");
         settings.put("node.id", "1");
@@ -54,20 +52,25 @@ final class LiveNode {
         settings.put("metadata.max.idle.interval.ms", "100");
     }
 
-    /** Two ports that nobody listens on at this moment. */
-    private static int[] freePorts() throws IOException {
-        InetAddress loopback = InetAddress.getByName("127.0.0.1");
-        try (ServerSocket one = new ServerSocket(0, 1, loopback);
-             ServerSocket two = new ServerSocket(0, 1, loopback)) {
-            return new int[] {one.getLocalPort(), two.getLocalPort()};
+    /** Ports that nobody listens on at this moment. */
+    static int[] freePorts(int count) throws IOException {
+        ServerSocket[] sockets = new ServerSocket[count];
+        int[] ports = new int[count];
+        for (int index = 0; index < count; index++) {
+            sockets[index] = new ServerSocket(0, 1, InetAddress.getByName("127.0.0.1"));
+            ports[index] = sockets[index].getLocalPort();
         }
+        for (ServerSocket socket : sockets) {
+            socket.close();
+        }
+        return ports;
     }
 
     /** Formats the folder, starts the node, makes so many rounds of changes, and stops it. */
     static void run(Path folder, int rounds, PrintStream progress) throws Exception {
         Files.createDirectories(folder);
         LiveNode node = new LiveNode(folder);
-        node.format();
+        format(1, Uuid.randomUuid(), folder);
         KafkaRaftServer server = new KafkaRaftServer(new KafkaConfig(node.settings, false), Time.SYSTEM);
         server.startup();
         progress.println("started");
@@ -84,10 +87,10 @@ final class LiveNode {
         progress.println("stopped");
     }
 
-    private void format() throws Exception {
+    static void format(int node, Uuid cluster, Path folder) throws Exception {
         new Formatter()
-            .setNodeId(1)
-            .setClusterId(Uuid.randomUuid().toString())
+            .setNodeId(node)
+            .setClusterId(cluster.toString())
             .setDirectories(List.of(folder.toString()))
             .setMetadataLogDirectory(folder.toString())
             .setControllerListenerName(CONTROLLER)

@@ -47,6 +47,7 @@ public final class Oracle {
             }
             case "large" -> large(Path.of(operands.get(0)), operands.subList(1, operands.size()));
             case "node" -> LiveNode.run(Path.of(operands.get(0)), Integer.parseInt(operands.get(1)), System.out);
+            case "coordinators" -> Coordinators.record(Path.of(operands.get(0)));
             case "start" -> LoneController.run(Path.of(operands.get(0)), System.out);
             case "messages" -> Messages.run(operands.get(0), operands.subList(1, operands.size()), System.out);
             case "features" -> features(Path.of(operands.get(0)));
