@@ -6,7 +6,7 @@ use super::{
     ALLOW_EVERYONE_KEY, SUPER_USERS_KEY, Scope, definition, exact_definition, valid_values,
 };
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::releases::{Release, ReleaseRange};
+use crate::kafka::releases::{NEWEST_RELEASE, Release, ReleaseRange};
 use serde::Deserialize;
 
 /// The widest level at which a broker config can be set without a restart.
@@ -18,6 +18,39 @@ pub(super) enum UpdateMode {
     /// Per broker, and with a listener prefix.
     // Kafka: DynamicBrokerConfig.DYNAMIC_SECURITY_CONFIGS.
     PerListener,
+}
+
+/// The update modes, as Kafka's documentation names them.
+// Kafka: DynamicBrokerConfig.dynamicConfigUpdateModes.
+pub(crate) const UPDATE_MODES: [&str; 3] = [READ_ONLY, PER_BROKER, CLUSTER_WIDE];
+const READ_ONLY: &str = "read-only";
+const PER_BROKER: &str = "per-broker";
+const CLUSTER_WIDE: &str = "cluster-wide";
+
+/// One of [`UPDATE_MODES`]. `None` unless all of these releases are known to have that one.
+pub(crate) fn update_mode(key: &str, releases: ReleaseRange) -> Option<&'static str> {
+    let config = definition(ConfigResourceType::BROKER, key)?;
+    if releases.newest > NEWEST_RELEASE
+        || !config.exists_in_release(releases.oldest)
+        || !config.exists_in_release(releases.newest)
+    {
+        return None;
+    }
+
+    let since = config.dynamic_since.and_then(|release| release.parse::<Release>().ok());
+    match config.dynamic {
+        None => Some(READ_ONLY),
+        Some(_) if since > Some(releases.newest) => Some(READ_ONLY),
+        Some(_) if since > Some(releases.oldest) => None,
+        Some(UpdateMode::PerBroker | UpdateMode::PerListener) => Some(PER_BROKER),
+        Some(UpdateMode::ClusterWide) => Some(CLUSTER_WIDE),
+    }
+}
+
+/// Whether running brokers of all these releases are known to apply this cluster-wide default.
+pub(crate) fn applies_cluster_wide(key: &str, value: &str, releases: ReleaseRange) -> bool {
+    update_mode(key, releases) == Some(CLUSTER_WIDE)
+        && why_broker_ignores(key, value, true, releases).is_none()
 }
 
 /// The sizes of thread pools.

@@ -14,7 +14,10 @@ mod unread_keys;
 mod valid_values;
 
 pub(crate) use dangerous::{DangerousConfig, risk_rank};
-pub(crate) use dynamic::{THREAD_COUNT_KEYS, can_resize_thread_pool, why_broker_ignores};
+pub(crate) use dynamic::{
+    THREAD_COUNT_KEYS, UPDATE_MODES, applies_cluster_wide, can_resize_thread_pool, update_mode,
+    why_broker_ignores,
+};
 pub(crate) use reported::parse_reported_value;
 pub(crate) use roles::{
     BOOTSTRAP_SERVERS_KEY, BROKERS_DEFER_TO_CONTROLLER, ConfigReader, PROTOCOL_MAP_KEY,

@@ -90,6 +90,15 @@ const STATIC_FILE: Field =
             to.put(file.map(|file| file.path.display().to_string()));
         });
 
+const UPDATE_MODE: Field = Field::text(
+    "updateMode",
+    "read-only if a change needs a restart, else per-broker or cluster-wide; null if that is unknown for the brokers' release",
+)
+.one_of(|| configs::UPDATE_MODES.to_vec())
+.estimated_by(unknown_if_null)
+.default_column()
+.derive_from_state(|o, d, to| to.put(update_mode(o, d)));
+
 const FIRST_RELEASE: Field = Field::text("firstRelease", "first release since 3.3 that defines it")
     .derive(|o, to| to.put(definition(o).map(|known| known.first_release)));
 
@@ -186,6 +195,7 @@ pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
     Field::new("ignored", T::Texts, "", "the dynamic configs that the broker does not apply: broker, cluster-default")
         .default_column()
         .derive_from_state(|o, d, to| to.put_all(ignored_sources(o, d).into_iter())),
+    UPDATE_MODE,
     STATIC_FILE,
 ];
 
@@ -218,6 +228,7 @@ pub(super) static CONFIG_DIFFERENCE: &[Field] = &[
         let brokers = minority_groups(o, d).into_iter().flat_map(|group| group.brokers);
         to.put(brokers.filter_map(|broker| time_of_difference(o, d, broker)).max());
     }),
+    UPDATE_MODE,
     DIFFERS,
     Field::new("brokers", T::Numbers, "broker IDs", "the brokers with other values")
         .derive_from_state(|o, d, to| {
@@ -324,6 +335,15 @@ fn definition_and_release(
     let releases = broker.map_or(configs.broker_releases, |id| configs.releases(id));
     let is_known = known.exists_in_any(releases) && !known.default_changes_within(releases);
     is_known.then_some((known, releases.newest))
+}
+
+fn update_mode(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<&'static str> {
+    let brokers = derived.broker_configs();
+    match object.id() {
+        Id::EffectiveConfig(broker, key) => configs::update_mode(key, brokers.releases(*broker)),
+        Id::ConfigDifference(key) => configs::update_mode(key, brokers.broker_releases),
+        _ => None,
+    }
 }
 
 /// The value of an effective config in the unit of its key, and the name of its source.

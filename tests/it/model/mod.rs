@@ -11,3 +11,5 @@ pub(crate) mod every_kind;
 mod reported_configs;
 #[cfg(feature = "cli")]
 mod spellings;
+#[cfg(feature = "cli")]
+mod update_modes;

@@ -3,8 +3,8 @@
 tests/judge config_definitions   takes no arguments; `git diff` then shows what has changed
 
 For each broker and topic config, it writes the type, the releases that have it, its default in each
-of them, and since when it can be set without a restart. It keeps what the jars do not say: `accepts`,
-`broker_synonyms`, the level in `dynamic`, drafts, and the configs of other resources.
+of them, and how and since when it can be set without a restart. It keeps what the jars do not say:
+`accepts`, `broker_synonyms`, `per-listener`, drafts, and the configs of other resources.
 """
 
 import json
@@ -60,7 +60,11 @@ def updated_row(old_row, by_release):
             row.setdefault("earlier_defaults", {})[release] = default
 
     if newest["dynamic"]:
-        row["dynamic"] = old_row.get("dynamic", "cluster-wide")
+        modes = {definition["dynamic"] for definition in by_release.values()} - {None}
+        if len(modes) > 1:
+            sys.exit(f"{newest['name']} has changed its update mode, which the table cannot express")
+        is_per_listener = old_row.get("dynamic") == "per-listener"
+        row["dynamic"] = "per-listener" if is_per_listener else newest["dynamic"]
         since = next(release for release in releases if by_release[release]["dynamic"])
         if since != releases[0]:
             row["dynamic_since"] = since

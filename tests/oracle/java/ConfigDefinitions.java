@@ -1,9 +1,7 @@
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import java.lang.reflect.Field;
-import java.util.Collection;
 import java.util.Locale;
-import java.util.Set;
+import java.util.Map;
 import org.apache.kafka.common.config.ConfigDef;
 
 /**
@@ -14,18 +12,18 @@ public class ConfigDefinitions {
   static final ObjectMapper JSON = new ObjectMapper();
 
   public static void main(String[] args) throws Exception {
-    print("broker", (ConfigDef) callScala("kafka.server.KafkaConfig", "configDef"), dynamicKeys());
-    print("topic", topicDefinitions(), Set.of());
+    print("broker", (ConfigDef) callScala("kafka.server.KafkaConfig", "configDef"), updateModes());
+    print("topic", topicDefinitions(), Map.of());
     System.exit(0);
   }
 
-  static void print(String scope, ConfigDef definitions, Collection<?> dynamicKeys) {
+  static void print(String scope, ConfigDef definitions, Map<?, ?> updateModes) {
     for (ConfigDef.ConfigKey key : definitions.configKeys().values()) {
       ObjectNode row = JSON.createObjectNode().put("scope", scope).put("name", key.name);
       row.put("type", key.type.name().toLowerCase(Locale.ROOT));
       row.put("validator", key.validator != null);
       row.put("required", !key.hasDefault());
-      row.put("dynamic", dynamicKeys.contains(key.name));
+      row.put("dynamic", (String) updateModes.get(key.name));
       if (!key.hasDefault() || key.defaultValue == null) {
         row.putNull("default");
       } else if (key.defaultValue instanceof Class<?> type) {
@@ -49,15 +47,13 @@ public class ConfigDefinitions {
     }
   }
 
-  static Collection<?> dynamicKeys() throws Exception {
+  /** The column "Update Mode" of Kafka's documentation, without the keys that are read-only. */
+  static Map<?, ?> updateModes() throws Exception {
     try {
       Class<?> config = Class.forName("org.apache.kafka.server.config.DynamicBrokerConfig");
-      Field keys = config.getDeclaredField("ALL_DYNAMIC_CONFIGS");
-      keys.setAccessible(true);
-      return (Collection<?>) keys.get(null);
-    } catch (ClassNotFoundException e) {
-      Object keys = callScala("kafka.server.DynamicBrokerConfig", "AllDynamicConfigs");
-      return scala.jdk.javaapi.CollectionConverters.asJava((scala.collection.Set<?>) keys);
+      return (Map<?, ?>) config.getMethod("dynamicConfigUpdateModes").invoke(null);
+    } catch (ClassNotFoundException | NoSuchMethodException e) {
+      return (Map<?, ?>) callScala("kafka.server.DynamicBrokerConfig", "dynamicConfigUpdateModes");
     }
   }
 

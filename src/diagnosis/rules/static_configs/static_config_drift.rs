@@ -2,11 +2,13 @@ use super::client_push_policy::{CLIENT_CONFIGS_MAX_BYTES_KEY, CLIENT_CONFIGS_POL
 use super::config_mismatch::{AUTHORIZER_KEY, find_misplaced};
 use super::pending_config_change::{find_corrected_brokers, restart_fix};
 use super::tiered_storage_mismatch;
+use crate::base::problem::{ConfigEdit, ConfigScope};
 use crate::base::sort::sorted_by_key;
 use crate::diagnosis::rules::framework::*;
 use crate::diagnosis::subjects;
 use crate::kafka::configs::{
-    ALLOW_EVERYONE_KEY, ConfigReader, SUPER_USERS_KEY, definition, must_match, reader_of, risk_rank,
+    ALLOW_EVERYONE_KEY, ConfigReader, SUPER_USERS_KEY, THREAD_COUNT_KEYS, applies_cluster_wide,
+    definition, must_match, reader_of, risk_rank,
 };
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::model::availability::MIN_ISR_KEY;
@@ -14,6 +16,7 @@ use crate::model::effective_configs::{
     BrokersWithValue, ConfigValue, KeyComparison, RACK_KEY, describe_value, synonyms_of,
 };
 use crate::model::nodes::NodeHistory;
+use crate::predict::config_hazards::{ConfiguredCluster, Hazard};
 use std::cell::OnceCell;
 
 pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Check::State(check), {
@@ -258,29 +261,27 @@ fn add_fixes(context: &Context<'_>, drifts: &[Drift<'_>], violations: &mut Viola
     }
     violations.add_general_advice();
 
-    // The harmless keys come first, and share a fix.
-    let mut keys_by_warning: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
+    // The harmless keys come first.
+    let mut keys_by_fix: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
     let mut overrides = Vec::new();
     let mut restarted = Vec::new();
     for drift in &undecided {
         let key = drift.key();
-        let warning = broker_config_warning(key);
         let differs_in_files = drift.groups_without_override().count() > 1;
-        if differs_in_files && key != AUTHORIZER_KEY && (warning.is_some() || must_match(key)) {
-            keys_by_warning.entry(warning).or_default().insert(key);
-            restarted.extend(drift.nodes());
+        if differs_in_files && key != AUTHORIZER_KEY {
+            let needs_restart = !can_change_without_restart(context, drift);
+            keys_by_fix.entry((broker_config_warning(key), needs_restart)).or_default().insert(key);
+            if needs_restart {
+                restarted.extend(drift.nodes());
+            }
         }
         overrides.extend(drift.odd_overrides().into_iter().map(|broker| (broker, key)));
         note_overrides(drift, violations);
     }
 
     add_restart_preparations(context, violations, &restarted);
-    for (warning, keys) in keys_by_warning {
-        let action = format!(
-            "set the same {} on all of these nodes, and restart the changed nodes one at a time",
-            join_all(keys)
-        );
-        violations.add_fix(Fix::new(action).dangerous(warning));
+    for ((warning, needs_restart), keys) in keys_by_fix {
+        violations.add_fix(align_fix(&keys, needs_restart, warning));
     }
     if undecided.iter().any(|drift| drift.key() == AUTHORIZER_KEY) {
         violations.add_fix(enable_authorizer_fix());
@@ -288,6 +289,53 @@ fn add_fixes(context: &Context<'_>, drifts: &[Drift<'_>], violations: &mut Viola
     for (broker, key) in overrides.into_iter().take(Violations::MAX_NAMED_OBJECTS) {
         add_override_fixes(context, broker, key, violations);
     }
+}
+
+fn align_fix(keys: &BTreeSet<&str>, needs_restart: bool, warning: Option<&'static str>) -> Fix {
+    let mut action = format!("set the same {} ", join_all(keys));
+    if needs_restart {
+        action += "on all of these nodes, and restart the changed nodes one at a time";
+    } else {
+        action += "as a cluster-wide default with kafka-configs.sh, which needs no restart. \
+                   Correct server.properties too, because the dynamic value only hides it";
+        if THREAD_COUNT_KEYS.iter().any(|key| keys.contains(key)) {
+            action += ". Each change can at most halve or double a thread count";
+        }
+    }
+
+    if warning.is_none() && !keys.iter().any(|key| must_match(key)) {
+        return Fix::new(action).when("if the difference is unintended");
+    }
+    Fix::new(action).dangerous(warning)
+}
+
+/// Whether a cluster-wide default can give all of these nodes the value of any of them.
+// Kafka: the per-broker configs do not count. DynamicListenerConfig refuses most changes to a
+// listener that exists.
+fn can_change_without_restart(context: &Context<'_>, drift: &Drift<'_>) -> bool {
+    let configs = &context.broker_configs;
+    if drift.nodes().any(|id| configs.role(id) != NodeRole::Broker) {
+        return false;
+    }
+
+    let mut edits = Vec::new();
+    for group in &drift.groups {
+        let ConfigValue::Text(value) = &group.value else { return false };
+        if !applies_cluster_wide(drift.key(), value, configs.broker_releases) {
+            return false;
+        }
+        let value = Some(value.to_string());
+        edits.push(ConfigEdit {
+            scope: ConfigScope::ClusterDefault,
+            key: drift.key().into(),
+            value,
+        });
+    }
+
+    // Of any two values, one is a change for each broker. The fix itself warns of the other hazards.
+    let cluster = ConfiguredCluster::new(context.state, context.node_configs);
+    let mut hazards = edits.chunks(1).take(2).flat_map(|edit| cluster.find_hazards(edit));
+    !hazards.any(|it| matches!(it, Hazard::ForgottenDuration { .. } | Hazard::ReplayFailure))
 }
 
 fn note_overrides(drift: &Drift<'_>, violations: &mut Violations<'_>) {
