@@ -235,6 +235,7 @@ fn check_cluster(
 
     let mut causes = to_causes(InterruptedApply::find(cluster), cluster);
     causes.extend(to_causes(findings::check_quorum(&facts), cluster));
+    causes.extend(to_causes(findings::NoFirstVoter::find(&facts), cluster));
     causes.extend(to_causes(NoSegments::find(&facts), cluster));
     causes.extend(to_causes(StrayedTopics::find(&facts), cluster));
     causes.extend(cause::group_by_disk(IncompleteReplicas::find(&facts, operations), cluster));

@@ -10,6 +10,7 @@ use crate::base::ids::{NodeId, Timestamp};
 use crate::base::problem::{Code, Problem, Severity, Subject, SubjectId};
 use crate::diagnosis::rules::Property;
 use crate::diagnosis::rules::configs::orphan_broker_config;
+use crate::diagnosis::rules::quorum::no_registrations;
 use crate::diagnosis::rules::static_configs::{
     config_mismatch, static_config_drift, unread_config,
 };
@@ -153,6 +154,11 @@ fn compare_times(
     log: &Log,
     history: &LogHistory,
 ) -> TimeMatch {
+    // These have held since the cluster was formatted.
+    if [Code::NO_VOTERS, no_registrations::RULE.code()].contains(&problem.code) {
+        return TimeMatch::Same;
+    }
+
     let Some(logged) = history.last_time_of(failure) else { return TimeMatch::Unknown };
     let Some(recorded) = first_record_time(problem, log) else { return TimeMatch::Unknown };
 

@@ -25,6 +25,7 @@ mod quorum {
     pub(super) mod empty_voter;
     pub(super) mod forgotten_election;
     pub(super) mod never_elected;
+    pub(super) mod no_first_voter;
     pub(super) mod records_at_risk;
     pub(super) mod standalone_voter;
     pub(super) mod too_few_voters;
@@ -127,6 +128,7 @@ findings! {
         nodes::old_last_record => OldLastRecord,
         nodes::too_new_record => TooNewRecord,
         nodes::unsafe_start => UnsafeStart,
+        quorum::no_first_voter => NoFirstVoter,
         incomplete_replicas => IncompleteReplicas,
         log_dirs::absent_directory => AbsentDirectory,
         log_dirs::blank_disk => BlankDisk,

@@ -36,6 +36,7 @@ impl Code {
     pub(crate) const MISSING_BOOTSTRAP_USER: Self = security::missing_bootstrap_user::RULE.code();
     pub(crate) const MISSING_INTER_BROKER_USER: Self =
         security::missing_inter_broker_user::RULE.code();
+    pub(crate) const NO_VOTERS: Self = voters::no_voters::RULE.code();
     pub(crate) const OFFLINE_PARTITION: Self = partitions::offline_partition::RULE.code();
     pub(crate) const RECOVERING_PARTITION: Self = partitions::recovering_partition::RULE.code();
     pub(crate) const REFUSED_THREAD_COUNT: Self = configs::refused_thread_count::RULE.code();

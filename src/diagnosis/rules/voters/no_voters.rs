@@ -6,7 +6,8 @@ pub(crate) const RULE: Rule = rule!("no-voters", Severity::Error, Check::State(c
     meaning:
         "With kraft.version 1, the voters come only from the log. This log lists none, so the node \
          would wait forever. Setting controller.quorum.voters does not help, because it is \
-         ignored.",
+         ignored. A new quorum has no voters if all of its controllers were formatted with \
+         --no-initial-controllers.",
     advice:
         "Use another controller's metadata. If no controller has any voters, look for them in an \
          older copy or snapshot. Run `kraftlens history` to see which voters this log used to \

@@ -1,0 +1,67 @@
+use crate::diagnosis::findings::framework::*;
+use crate::evidence::Node;
+use crate::model::nodes::quorum_routes::{QuorumRoutes, Reach, Route};
+
+/// Nodes that wait to join a dynamic quorum, and look for it only among themselves.
+#[derive(Clone, Debug, PartialEq)]
+pub struct NoFirstVoter {
+    /// All nodes.
+    pub nodes: Vec<NodeIndex>,
+}
+
+impl NoFirstVoter {
+    /// A single node that bootstraps from itself counts too.
+    pub(in crate::diagnosis) fn find(facts: &ClusterFacts<'_>) -> Option<Self> {
+        let cluster = facts.cluster;
+        if !facts.voters.ids.is_empty() || !cluster.nodes.iter().all(|it| has_only_waited(it)) {
+            return None;
+        }
+
+        let files = cluster.server_properties(&[]);
+        let routes = QuorumRoutes::new(cluster.best_node().state().image(), &files);
+        let is_here = |id: &i32| cluster.nodes.iter().any(|node| node.id() == Some(NodeId(*id)));
+        for node in &cluster.nodes {
+            // Any other address may be that of a quorum that these nodes are about to join.
+            let list = routes.bootstrap_list(node.config.as_ref()?);
+            let Reach::Voters(reached) = routes.reach(&list) else { return None };
+            if list.is_static || list.routes.iter().any(Route::is_wrong) {
+                return None;
+            }
+            if !reached.iter().all(is_here) {
+                return None;
+            }
+        }
+        Some(Self { nodes: cluster.one_copy_per_node() })
+    }
+}
+
+/// Whether a node was started, and has never heard of a leader.
+fn has_only_waited(node: &Node) -> bool {
+    let state = node.log.side_files().quorum_state.as_ref();
+    !node.has_records() && state.is_some_and(|it| it.leader_id.0 < 0 && it.leader_epoch.0 == 0)
+}
+
+impl Report for NoFirstVoter {
+    const SCOPE: Scope = Scope::Quorum;
+
+    fn nodes(&self) -> Vec<NodeIndex> {
+        self.nodes.clone()
+    }
+
+    fn describe(&self, cluster: &Cluster) -> Problem {
+        let summary = "none of the servers in controller.quorum.bootstrap.servers is a voter, so \
+                       no leader can be elected";
+        let find_disks = Fix::new(
+            "find the voters' original log directories, which are missing here. Do not format \
+             anything",
+        );
+        let format_one = Fix::new(
+            "stop one controller, empty its log directory, and format it again with --standalone \
+             and the same cluster ID. The others can then join it",
+        );
+        problem_of_nodes(Code::NO_VOTERS, cluster, &self.nodes, summary.to_owned())
+            .severity(Severity::Error)
+            .fix(find_disks.when("if this cluster has worked before"))
+            .fix(format_one.dangerous("if this cluster is new, and has no data to lose"))
+    }
+}
