@@ -665,7 +665,7 @@ pub fn server_log(data: &[u8]) {
     let log = ServerLog::read(data).expect("reading from memory");
     let line_count = data.split(|byte| *byte == b'\n').count() as u64;
     for failure in &log.failures {
-        assert!((1..=line_count).contains(&failure.line), "{failure:?}");
+        assert!((1..=line_count).contains(&failure.line.number), "{failure:?}");
         assert!((1..500).contains(&failure.text.len()), "{failure:?}");
         assert!(!failure.text.contains('\n'), "{failure:?}");
     }

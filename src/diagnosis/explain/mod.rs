@@ -15,7 +15,8 @@ pub(crate) use confirmation::{
     may_be_node,
 };
 pub(crate) use incidents::{Entries, Incident, LogHistory, Obstacle, Zone, describe_span};
-pub use server_log::{LogTime, LoggedFailure, ServerLog, Subjects, Timing, UtcOffset};
+pub(crate) use server_log::ServerLogReader;
+pub use server_log::{LogLine, LogTime, LoggedFailure, ServerLog, Subjects, Timing, UtcOffset};
 
 use crate::base::problem::Code;
 use crate::diagnosis::rules::find_rule;

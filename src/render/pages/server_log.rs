@@ -2,7 +2,7 @@
 
 use crate::base::ids::Timestamp;
 use crate::base::problem::Code;
-use crate::base::text::{Rfc3339, Thousands, counted, join_and, truncate_end};
+use crate::base::text::{Rfc3339, Thousands, capitalize, counted, join_and, truncate_end};
 use crate::diagnosis::explain::{
     CauseAnswer, Entries, Incident, KnownMessage, LogHistory, LoggedFailure, Obstacle, Subjects,
     Timing, Zone,
@@ -186,7 +186,7 @@ fn describe_wall_time(wall: Timestamp) -> [String; 2] {
 }
 
 fn line_label(failure: &LoggedFailure) -> String {
-    format!("Line {}", failure.line)
+    capitalize(&failure.line.to_string())
 }
 
 fn with_count(text: &str, failure: &LoggedFailure) -> String {

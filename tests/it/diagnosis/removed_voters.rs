@@ -129,10 +129,10 @@ fn a_removal_is_no_retirement_if_the_controller_has_registered_since() {
 }
 
 #[test]
-fn a_note_that_fails_the_gate_is_shown() {
+fn a_selected_note_is_shown_whether_or_not_it_fails_the_gate() {
     let dir = case("quorum/auto-join/removed");
     for (level, status) in [("info", 1), ("warning", 0)] {
         let ran = kraftlens(["audit", arg(&dir), "--only", "stale-controller", "--fail-on", level]);
-        assert_eq!((ran.status, ran.out.contains("[stale-controller]")), (status, status == 1));
+        assert_eq!((ran.status, ran.out.contains("[stale-controller]")), (status, true));
     }
 }

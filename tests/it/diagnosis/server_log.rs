@@ -5,7 +5,7 @@ use crate::cli::{arg, kraftlens};
 use crate::support::{project, sweep};
 use kraftlens::internal::base::ids::{NodeId, Offset};
 use kraftlens::internal::diagnosis::explain::{
-    LoggedFailure, MessageKind, ServerLog, Timing, known_messages,
+    LogLine, LoggedFailure, MessageKind, ServerLog, Timing, known_messages,
 };
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -141,7 +141,8 @@ fn laws_prefixes_change_nothing() {
 }
 
 fn without_line_numbers(text: &str) -> Vec<Value> {
-    read(text).into_iter().map(|failure| json!(LoggedFailure { line: 0, ..failure })).collect()
+    let line = LogLine { log: None, number: 0 };
+    read(text).into_iter().map(|failure| json!(LoggedFailure { line, ..failure })).collect()
 }
 
 #[test]
@@ -231,7 +232,7 @@ fn noise_and_long_lines_do_not_hide_the_failure() {
 
     let failures = read(&log);
     // The earliest error of a failed start leads, and the fatal one is next.
-    assert_eq!([failures[0].line, failures[1].line], [2, 28]);
+    assert_eq!([failures[0].line.number, failures[1].line.number], [2, 28]);
     assert!(failures.len() < 26);
 }
 

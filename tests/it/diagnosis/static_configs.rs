@@ -356,7 +356,7 @@ fn the_earliest_error_of_a_failed_start_comes_first() {
     let log = fs::read_to_string(path("kerberos-by-default/server.log")).unwrap();
     let unknown = log.replace("No serviceName", "Something new");
     assert!(read(&unknown)[0].message.is_none());
-    assert_eq!(read(&unknown)[0].line, 1);
+    assert_eq!(read(&unknown)[0].line.number, 1);
 
     // A node that has come up survives most errors.
     let running = format!("[2026-01-01 00:00:05,000] INFO Kafka Server started\n{unknown}");

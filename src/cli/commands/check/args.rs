@@ -151,11 +151,11 @@ pub(crate) struct AuditArgs {
     #[command(flatten)]
     pub(crate) max_age: MaxAgeArg,
 
-    /// Find the cause of the error in this Kafka log or message; - for stdin
+    /// Find the cause of the error in this Kafka log or message; - for stdin; can be repeated
     #[arg(long, value_name = "FILE")]
-    server_log: Option<PathBuf>,
+    server_log: Vec<PathBuf>,
 
-    /// Report only these problems, and whatever causes them
+    /// Report only these problems, even if they are notes, and whatever causes them
     #[arg(long, value_name = "CODE,...", value_delimiter = ',')]
     only: Vec<String>,
 
@@ -204,13 +204,17 @@ impl AuditArgs {
     }
 
     pub(super) fn read_server_log(&self) -> Result<Option<ServerLog>, Failure> {
-        let Some(path) = &self.server_log else { return Ok(None) };
-        if path == Path::new(STDIN) && self.check_args.paths.contains(path) {
+        if self.server_log.is_empty() {
+            return Ok(None);
+        }
+        let inputs = self.check_args.paths.iter().chain(&self.server_log);
+        let is_stdin = |path: &PathBuf| path == Path::new(STDIN);
+        if self.server_log.iter().any(is_stdin) && inputs.filter(|it| is_stdin(it)).count() > 1 {
             return Err(usage_error(
                 "standard input can be read only once: pass the server log as a file",
             ));
         }
-        Ok(Some(explain::read_server_log(path)?))
+        Ok(Some(explain::read_server_logs(&self.server_log)?))
     }
 }
 

@@ -453,9 +453,10 @@ impl CheckReport<'_> {
         self.server_log.as_ref().is_some_and(|answer| answer.cause.as_ref() == Some(cause))
     }
 
-    /// Whether a cause is more than a note, or fails the check.
+    /// Whether a selected cause is more than a note, was asked for, or fails the check.
     fn is_problem(&self, cause: &Cause) -> bool {
         cause.needs_action()
+            || !self.request.filter.only_codes.is_empty()
             || self.request.fail_on.includes(cause.problem.severity)
             || self.explains_server_log(cause)
     }

@@ -372,6 +372,15 @@ fn add_footer(report: &CheckReport<'_>, assessment: &Assessment, page: &mut Page
         left_out.push(format!("{subject} accepted by the baseline."));
     }
 
+    let has_note = problems.iter().any(|(_, cause)| !cause.needs_action());
+    let request = report.request;
+    if has_note
+        && !request.filter.only_codes.is_empty()
+        && !request.fail_on.includes(Severity::Info)
+    {
+        left_out.push("To exit with 1 for a note, add --fail-on info.".to_owned());
+    }
+
     let mut copy_to_keep = None;
     // A copy that could not be read may be newer.
     if is_verify && assessment.cluster.nodes.len() > 1 && report.read_errors.is_empty() {

@@ -5,7 +5,9 @@ use crate::base::problem::{Code, Command};
 use crate::base::text::{capitalize, distance_if_similar};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::{Console, Tone};
-use crate::diagnosis::explain::{Explanation, LogHistory, LoggedFailure, ServerLog};
+use crate::diagnosis::explain::{
+    Explanation, LogHistory, LoggedFailure, ServerLog, ServerLogReader,
+};
 use crate::diagnosis::rule_runner::{all_codes, find_rule};
 use crate::diff::RiskCode;
 use crate::render::formats::json;
@@ -16,7 +18,7 @@ use clap::Args;
 use flate2::bufread::MultiGzDecoder;
 use serde::Serialize;
 use std::io::{self, BufRead, BufReader};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 /// Explain a problem code or a Kafka error message
 ///
@@ -228,7 +230,7 @@ fn require_failures(subject: &str, is_file: bool) -> Result<Vec<LoggedFailure>, 
     let is_one_word = !subject.contains(char::is_whitespace);
     let is_path = is_one_word && (subject.contains('/') || subject.ends_with(".log"));
     let log = if is_file || is_path || subject == STDIN {
-        read_server_log(Path::new(subject))?
+        read_server_logs(&[subject.into()])?
     } else {
         if subject.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-')) {
             let risks = RiskCode::ALL.map(RiskCode::name);
@@ -255,30 +257,33 @@ fn require_failures(subject: &str, is_file: bool) -> Result<Vec<LoggedFailure>, 
     }))
 }
 
-/// Reads a file, or standard input for `-`. It may be gzipped, as rotated logs are.
-pub(crate) fn read_server_log(path: &Path) -> Result<ServerLog, Error> {
-    let log = if path == Path::new(STDIN) {
-        read_plain_or_gzipped(io::stdin().lock())
-    } else {
-        open_stream(path).and_then(|file| read_plain_or_gzipped(BufReader::new(file)))
-    };
-    log.map_err(|error| match error.kind() {
-        io::ErrorKind::NotADirectory => {
-            let reason = "a server log cannot be read inside an archive; unpack it first";
-            Error::io(io::Error::other(reason), path)
-        }
-        _ => Error::io(error, path),
-    })
-}
-
-fn read_plain_or_gzipped(mut input: impl BufRead) -> io::Result<ServerLog> {
-    if input.fill_buf()?.starts_with(&[0x1f, 0x8b]) {
-        return read_if_text(BufReader::new(MultiGzDecoder::new(input)));
+/// Reads files, or standard input for `-`. They may be gzipped, as rotated logs are.
+pub(crate) fn read_server_logs(paths: &[PathBuf]) -> Result<ServerLog, Error> {
+    let mut reader = ServerLogReader::default();
+    for (number, path) in (1..).zip(paths) {
+        let log = (paths.len() > 1).then_some(number);
+        let result = open_server_log(path).and_then(|text| reader.add(text, log));
+        result.map_err(|error| match error.kind() {
+            io::ErrorKind::NotADirectory => {
+                let reason = "a server log cannot be read inside an archive; unpack it first";
+                Error::io(io::Error::other(reason), path)
+            }
+            _ => Error::io(error, path),
+        })?;
     }
-    read_if_text(input)
+    Ok(reader.finish())
 }
 
-fn read_if_text(mut input: impl BufRead) -> io::Result<ServerLog> {
+fn open_server_log(path: &Path) -> io::Result<Box<dyn BufRead>> {
+    let mut input: Box<dyn BufRead> = if path == Path::new(STDIN) {
+        Box::new(io::stdin().lock())
+    } else {
+        Box::new(BufReader::new(open_stream(path)?))
+    };
+    if input.fill_buf()?.starts_with(&[0x1f, 0x8b]) {
+        input = Box::new(BufReader::new(MultiGzDecoder::new(input)));
+    }
+
     let reason = match input.fill_buf()? {
         [] => "it is empty; for a pod that has restarted, try `kubectl logs --previous`",
         [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [1..=0x7f, 0, 1..=0x7f, 0, ..] => {
@@ -287,7 +292,7 @@ fn read_if_text(mut input: impl BufRead) -> io::Result<ServerLog> {
         [0x1f, 0x8b, ..] | [0x28, 0xb5, 0x2f, 0xfd, ..] | [b'P', b'K', 3, 4, ..] => {
             "it is compressed; unpack it first"
         }
-        _ => return ServerLog::read(input),
+        _ => return Ok(input),
     };
     Err(io::Error::other(reason))
 }

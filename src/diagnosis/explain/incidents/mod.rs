@@ -429,7 +429,7 @@ impl Entries {
     }
 
     /// The least says most.
-    fn rank(&self) -> (Option<MessageKind>, u64) {
+    fn rank(&self) -> (Option<MessageKind>, super::LogLine) {
         (self.failure.message.map(|message| message.kind), self.failure.line)
     }
 

@@ -1,7 +1,7 @@
 //! Joins lines into entries, and splits an entry into its chain of causes.
 
 use super::clock::{LogTime, UtcOffset};
-use super::compile;
+use super::{LogLine, compile};
 use crate::base::ids::Timestamp;
 use itertools::Itertools as _;
 use regex::Regex;
@@ -39,8 +39,8 @@ pub(super) enum Level {
 
 /// One message with its stack trace.
 pub(super) struct Entry {
-    /// Its first line, counted from 1.
-    pub line: u64,
+    /// Its first line.
+    pub line: LogLine,
     pub level: Level,
     /// The message and its exceptions, outermost first.
     pub text: String,
@@ -55,7 +55,7 @@ pub(super) struct Entry {
 }
 
 impl Entry {
-    pub(super) fn new(line: u64, text: &str, prefix_time: Option<Timestamp>) -> Self {
+    pub(super) fn new(line: LogLine, text: &str, prefix_time: Option<Timestamp>) -> Self {
         let text = text.trim();
         let header = find_header(text).unwrap_or_default();
         let level = match header.trim_end_matches([']', ' ', ':']).rsplit([' ', '[']).next() {

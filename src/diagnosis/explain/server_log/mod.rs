@@ -22,6 +22,7 @@ use process::Process;
 use regex::{Regex, RegexBuilder};
 use serde::Serialize;
 use std::collections::BTreeMap;
+use std::fmt;
 use std::io::{self, BufRead, Read as _};
 use std::sync::LazyLock;
 
@@ -29,6 +30,8 @@ use std::sync::LazyLock;
 const MAX_LINE_BYTES: usize = 128 << 10;
 /// The lines of further containers are read as those of one.
 const MAX_PROCESSES: usize = 200;
+/// How much of a log is searched for the ID of its node. A start prints all configs before that.
+const HEAD_BYTES: u64 = 256 << 10;
 
 /// The failures in a text.
 #[derive(Debug)]
@@ -59,8 +62,9 @@ pub struct LoggedFailure {
     pub text: String,
     /// The message around that, which says what Kafka was doing.
     pub context: Option<String>,
-    /// The line where its entry begins, counted from 1. After a restart, that of the last launch.
-    pub line: u64,
+    /// Where its entry begins. After a restart, that is in the last launch.
+    #[serde(flatten)]
+    pub line: LogLine,
     /// How many entries of this process have it.
     pub count: u64,
     /// The node whose log this is, if any line shows that.
@@ -78,6 +82,28 @@ pub struct LoggedFailure {
     /// Whether the node had not come up yet, as far as the log shows.
     #[serde(skip)]
     pub is_of_startup: bool,
+}
+
+/// Where an entry begins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+pub struct LogLine {
+    /// If several logs were given, which of them it is in, counted from 1.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub log: Option<usize>,
+    /// The line in that log, counted from 1.
+    #[serde(rename = "line")]
+    pub number: u64,
+}
+
+/// `line 12`, or `log 2, line 12`.
+impl fmt::Display for LogLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(log) = self.log {
+            write!(f, "log {log}, ")?;
+        }
+        write!(f, "line {}", self.number)
+    }
 }
 
 /// Where a failure is in the life of its process.
@@ -114,38 +140,77 @@ impl ServerLog {
     ///
     /// # Errors
     /// If `input` cannot be read.
-    pub fn read(mut input: impl BufRead) -> io::Result<Self> {
-        let mut processes = BTreeMap::new();
+    pub fn read(input: impl BufRead) -> io::Result<Self> {
+        let mut reader = ServerLogReader::default();
+        reader.add(input, None)?;
+        Ok(reader.finish())
+    }
+}
+
+/// Who wrote a log. The logs of one node continue each other, but the start of another node must
+/// not end its failure.
+#[derive(PartialEq, Eq, PartialOrd, Ord)]
+enum Writer {
+    Node(NodeId),
+    /// The log with this number, which names no node.
+    Unnamed(Option<usize>),
+}
+
+/// Reads several logs into one [`ServerLog`].
+#[derive(Default)]
+pub(crate) struct ServerLogReader {
+    /// The processes of each writer, by the prefix of their lines.
+    processes: BTreeMap<Writer, BTreeMap<String, Process>>,
+    user: Option<(u32, u32)>,
+    occurrences: Occurrences,
+}
+
+impl ServerLogReader {
+    /// Reads any bytes to their end. `log` is their [`LogLine::log`].
+    pub(crate) fn add(&mut self, mut input: impl BufRead, log: Option<usize>) -> io::Result<()> {
+        let mut head = Vec::new();
+        input.by_ref().take(HEAD_BYTES).read_to_end(&mut head)?;
+        let node = subjects::find_logging_node(&String::from_utf8_lossy(&head));
+        let writer = node.map_or(Writer::Unnamed(log), Writer::Node);
+        let processes = self.processes.entry(writer).or_default();
+
+        let mut input = head.as_slice().chain(input);
         let mut bytes = Vec::new();
-        let mut number = 0;
-        let mut user = None;
-        let mut occurrences = Occurrences::default();
+        let mut position = LogLine { log, number: 0 };
         while input.by_ref().take(MAX_LINE_BYTES as u64).read_until(b'\n', &mut bytes)? > 0 {
             if bytes.len() == MAX_LINE_BYTES && !bytes.ends_with(b"\n") {
                 input.skip_until(b'\n')?;
             }
-            number += 1;
+            position.number += 1;
             let line = String::from_utf8_lossy(&bytes);
-            user = find_user(&line).or(user);
+            self.user = find_user(&line).or(self.user);
             let line = line.trim_end_matches(['\r', '\n']);
-            add_line(&mut processes, &mut occurrences, number, line);
+            add_line(processes, &mut self.occurrences, position, line);
             bytes.clear();
         }
 
+        for process in processes.values_mut() {
+            let unfinished = std::mem::take(&mut process.partial_line);
+            process.add_line(position, &unfinished, None, &mut self.occurrences);
+            process.close_entry(&mut self.occurrences);
+        }
+        Ok(())
+    }
+
+    pub(crate) fn finish(self) -> ServerLog {
         let mut ranked = Vec::new();
         let mut has_log_entries = false;
         let mut anchors = BTreeMap::new();
-        for mut process in processes.into_values() {
-            let unfinished = std::mem::take(&mut process.partial_line);
-            process.add_line(number, &unfinished, None, &mut occurrences);
-            process.close_entry(&mut occurrences);
+        for mut process in self.processes.into_values().flat_map(BTreeMap::into_values) {
             has_log_entries |= process.last_entry_line.is_some();
             anchors.insert(process.index, std::mem::take(&mut process.anchors));
             ranked.extend(process.finish());
         }
+
         ranked.sort_by(|(one, _), (other, _)| one.cmp(other));
         let failures = ranked.into_iter().map(|(_, failure)| failure).collect();
-        Ok(Self { failures, has_log_entries, user, occurrences, anchors })
+        let Self { user, occurrences, .. } = self;
+        ServerLog { failures, has_log_entries, user, occurrences, anchors }
     }
 }
 
@@ -159,7 +224,7 @@ fn find_user(line: &str) -> Option<(u32, u32)> {
 fn add_line(
     processes: &mut BTreeMap<String, Process>,
     occurrences: &mut Occurrences,
-    number: u64,
+    number: LogLine,
     line: &str,
 ) {
     let mut payload = prefix::unwrap_line(line, |source| processes.contains_key(source));
@@ -178,7 +243,7 @@ fn add_line(
     if processes.len() >= MAX_PROCESSES && !processes.contains_key(&payload.source) {
         payload.source.clear();
     }
-    let index = processes.len();
+    let index = number.log.unwrap_or(0) * (MAX_PROCESSES + 1) + processes.len();
     let process = processes.entry(payload.source).or_insert_with(|| Process::new(index));
 
     if process.partial_line.len() < MAX_LINE_BYTES {

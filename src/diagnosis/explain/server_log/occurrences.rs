@@ -2,7 +2,7 @@
 
 use super::clock::LogTime;
 use super::subjects::Target;
-use super::{LoggedFailure, UtcOffset};
+use super::{LogLine, LoggedFailure, UtcOffset};
 use crate::base::ids::Timestamp;
 use std::collections::HashMap;
 
@@ -44,7 +44,7 @@ pub(crate) struct Series {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Run {
     /// Of the first entry, counted from 1.
-    pub line: u64,
+    pub line: LogLine,
     pub count: u64,
     /// The earliest and the latest time as they were logged. `None` if the entries have no time.
     pub wall: Option<(Timestamp, Timestamp)>,
@@ -57,7 +57,7 @@ impl Occurrences {
     pub(super) fn add(
         &mut self,
         key: SeriesKey,
-        line: u64,
+        line: LogLine,
         time: Option<LogTime>,
         describe: impl FnOnce() -> LoggedFailure,
     ) {
@@ -158,6 +158,7 @@ mod tests {
         for line in 1..=count {
             let key = SeriesKey { process: 0, message: "", target: None };
             let time = LogTime { wall: Timestamp(line as i64 * 5_000), zone: None };
+            let line = LogLine { log: None, number: line };
             occurrences.add(key, line, Some(time), || failure.clone());
         }
 

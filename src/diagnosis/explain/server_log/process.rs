@@ -4,7 +4,7 @@ use super::clock::{Anchor, collect_anchor};
 use super::entry::{Entry, Level, head, parse_header_time, reports_death};
 use super::occurrences::{Occurrences, SeriesKey};
 use super::subjects::{Subjects, Target, find_logging_node};
-use super::{LoggedFailure, Timing, compile};
+use super::{LogLine, LoggedFailure, Timing, compile};
 use crate::base::ids::{NodeId, Timestamp};
 use crate::diagnosis::explain::catalog::{CATALOG, Identified, MessageKind};
 use crate::kafka::secrets::redact_log_message;
@@ -61,7 +61,7 @@ pub(super) struct Rank {
     is_harmless: bool,
     timing: Timing,
     strength: Strength,
-    line: u64,
+    line: LogLine,
 }
 
 /// One life of the process. The time orders them, since `cat server.log*` puts the newest first.
@@ -96,7 +96,7 @@ enum Phase {
 
 #[derive(Default)]
 pub(super) struct Process {
-    /// Its position among the processes of the log.
+    /// What tells it from the other processes of all logs.
     pub index: usize,
     pub anchors: Vec<Anchor>,
     /// The beginning of a line that the container runtime has split.
@@ -114,7 +114,7 @@ pub(super) struct Process {
     last_header: String,
     failures: Vec<Tracked>,
     /// The last line that had a level.
-    pub last_entry_line: Option<u64>,
+    pub last_entry_line: Option<LogLine>,
 }
 
 impl Process {
@@ -125,7 +125,7 @@ impl Process {
     /// `prefix_time` is the true time of the line, if its prefix has that.
     pub(super) fn add_line(
         &mut self,
-        number: u64,
+        number: LogLine,
         line: &str,
         prefix_time: Option<Timestamp>,
         occurrences: &mut Occurrences,
@@ -186,7 +186,7 @@ impl Process {
             self.add_failure(entry, is_fatal, occurrences);
         }
         if is_fatal {
-            if !self.is_started {
+            if !self.is_started && !has_given_up_waiting(entry) {
                 self.promote_earliest_error();
             }
             self.phase = Phase::Failed;
@@ -436,6 +436,12 @@ impl Process {
         }
         ranked
     }
+}
+
+/// Whether a fatal entry reports a timeout. The start then outlived the errors before it.
+fn has_given_up_waiting(entry: &Entry) -> bool {
+    let found = CATALOG.identify(&entry.cause_chain(), &[&entry.text, &entry.frames]);
+    found.is_some_and(|found| found.message.kind == MessageKind::Waiting)
 }
 
 /// Compares the beginnings of two messages.

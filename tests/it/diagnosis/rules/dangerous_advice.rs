@@ -91,8 +91,11 @@ fn no_text_says_to_stop_format_or_delete_without_a_condition() {
 #[test]
 fn drift_does_not_blame_the_minority() {
     let audit = audit_with_files(["", "", "num.io.threads=2"], &[]);
-    let [fix] = &problem(&audit, "static-config-drift").fixes[..] else { panic!() };
-    assert_eq!((numbers(&fix.text()), fix.command_to_run()), (vec![], None));
+    let fixes = &problem(&audit, "static-config-drift").fixes;
+    assert_eq!(fixes.len(), 2);
+    for fix in fixes {
+        assert_eq!((numbers(&fix.text()), fix.command_to_run()), (vec![], None));
+    }
 }
 
 #[test]

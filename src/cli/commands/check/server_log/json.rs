@@ -1,7 +1,9 @@
 //! The incidents of a server log in JSON.
 
 use crate::base::ids::{NodeId, Timestamp};
-use crate::diagnosis::explain::{Condition, Entries, Incident, LogHistory, Obstacle, Zone};
+use crate::diagnosis::explain::{
+    Condition, Entries, Incident, LogHistory, LogLine, Obstacle, Zone,
+};
 use crate::model::nodes::EventTime;
 use serde::Serialize;
 
@@ -54,8 +56,9 @@ struct CoveredEntry {
 struct LoggedEntries {
     /// The name of the message.
     code: Option<&'static str>,
-    /// The line of the first, counted from 1.
-    line: u64,
+    /// Where the first is.
+    #[serde(flatten)]
+    line: LogLine,
     count: u64,
     logged_by: Option<NodeId>,
     /// What they are about: `orders-0`, `topic orders`, `node 2` or `User:alice`.

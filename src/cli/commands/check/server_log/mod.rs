@@ -77,6 +77,10 @@ impl ServerLogAnswer {
                 "The cause of the error in the server log is unknown: not every possible cause \
                  was checked."
             }
+            Some(_) if log.failures.iter().any(|failure| failure.message.is_some()) => {
+                "The cause of the error in the server log is unknown: kraftlens does not recognize \
+                 its message."
+            }
             _ => "The server log was not checked: kraftlens does not recognize its messages.",
         };
         let has_open_failure = match log.failures.first() {
@@ -264,7 +268,7 @@ impl ServerLogAnswer {
             || self.failures.len() > 1;
         let mut error = "the error".to_owned();
         if has_other_entries {
-            error += &format!(" at line {}", entries.failure.line);
+            error += &format!(" at {}", entries.failure.line);
         }
 
         let explains = if incident.has_unknown_start() { "may explain" } else { "explains" };
