@@ -27,7 +27,7 @@ pub(crate) use cluster::importance::{
     split_into_folds,
 };
 pub use cluster::{AffectedPartitions, ClusterHistory, HistoryOptions, IntervalKind, Reassignment};
-pub(crate) use cluster::{Interval, unwritable_periods, watched};
+pub(crate) use cluster::{Interval, total_duration, unwritable_periods, watched};
 pub(crate) use contradiction::{Contradiction, ContradictionKind, Version};
 pub use coverage::{Coverage, Gap, Stretch};
 pub(crate) use durations::Elapsed;

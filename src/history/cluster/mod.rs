@@ -273,6 +273,17 @@ pub(crate) fn unwritable_periods<'a>(
 ) -> Vec<Interval> {
     let mut outages = Vec::from_iter(intervals);
     outages.retain(|interval| interval.affected_partitions().is_some());
+    join_overlapping(outages)
+}
+
+/// For how long any of these intervals was the case. Overlaps count once.
+pub(crate) fn total_duration<'a>(intervals: impl IntoIterator<Item = &'a Interval>) -> Elapsed {
+    let periods = join_overlapping(Vec::from_iter(intervals));
+    periods.iter().map(Interval::duration).fold(Elapsed::ended(0), Elapsed::plus)
+}
+
+/// Joins each interval to the first one that it overlaps or touches. The result is oldest first.
+fn join_overlapping(mut outages: Vec<&Interval>) -> Vec<Interval> {
     sort_by_key(&mut outages, |outage| outage.start.time);
 
     let mut periods: Vec<Interval> = Vec::new();

@@ -5,7 +5,8 @@ use super::timeline::{BarSeverity, LaneInterval};
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, capitalize, counted, to_sentence};
 use crate::history::{
-    ClusterEvent, ClusterHistory, Coverage, Elapsed, PointInTime, unwritable_periods,
+    ClusterEvent, ClusterHistory, Coverage, Elapsed, PointInTime, total_duration,
+    unwritable_periods,
 };
 use maud::{Markup, html};
 use std::cmp::Reverse;
@@ -139,8 +140,7 @@ impl Incident<'_> {
             partitions = format!("Up to {partitions}");
         }
         let outages = Thousands(alike.len() as u64);
-        let periods = unwritable_periods(intervals());
-        let total = periods.iter().map(|it| it.duration()).fold(Elapsed::ended(0), Elapsed::plus);
+        let total = total_duration(&unwritable_periods(intervals()));
         html! {
             (partitions) " not writable in " (outages) " outages"
             (worst.interval.ongoing_suffix())

@@ -1,7 +1,7 @@
 //! Reads the events, and prints them in each format.
 
 use super::rows::{DocumentFooter, EventRow, IntervalRow, begin_rows, event_rows};
-use super::{DayHeadings, HistoryArgs, HistoryFormat, gaps_page, markdown};
+use super::{DayHeadings, HistoryArgs, HistoryFormat, gaps_page, markdown, outages};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{
@@ -14,9 +14,9 @@ use crate::cli::follow::FollowSession;
 use crate::cli::output::console::Console;
 use crate::diff::describe_state;
 use crate::history::{
-    ClusterEvent, ClusterEventKind, ClusterHistory, Coverage, EventRanking, Gap, HistoryBounds,
-    HistoryOptions, HistoryRecorder, Interval, ObjectEvent, ObjectHistory, ObjectName, Presence,
-    TopicChange, describe_fold, is_mentioned_in_log, split_into_folds,
+    ClusterEvent, ClusterEventKind, ClusterHistory, Coverage, Elapsed, EventRanking, Gap,
+    HistoryBounds, HistoryOptions, HistoryRecorder, Interval, ObjectEvent, ObjectHistory,
+    ObjectName, Presence, TopicChange, describe_fold, is_mentioned_in_log, split_into_folds,
 };
 use crate::image::{Image, LiveUpdate, ReplayPass, State, TransactionEnd};
 use crate::log::{BaseSnapshot, Log, Moment};
@@ -69,7 +69,14 @@ pub(super) fn run(
     let may_exist =
         |selector: &Selector| state.has_unaccepted_damage() || is_mentioned_in_log(selector, &log);
     args.selection.check_names_exist(&[state.image()], may_exist)?;
-    let history = recorder.finish();
+    let mut history = recorder.finish();
+    let missed = missed_outages(args, &history, &options, &log);
+    let may_miss_outages = missed.is_some() || state.has_unaccepted_damage();
+    let total = outages::select(&args.only_outages, &mut history, bounds, may_miss_outages);
+    let mut total_sentence = None;
+    if !history.intervals.is_empty() {
+        total_sentence = total.map(|total| outages::describe_total(&args.only_outages, total));
+    }
 
     let mut others = Vec::from_iter(explain_lack_of_records(&history, bounds));
     let has_records = others.is_empty();
@@ -77,7 +84,7 @@ pub(super) fn run(
         others.extend(check_object(object, &state, bounds, ctx)?);
     }
     others.extend(ctx.input_caveats(std::slice::from_ref(&args.path), input));
-    others.extend(missed_outages(args, &history, &options, &log));
+    others.extend(missed);
     let gaps = history.coverage.gaps(bounds);
     let damage = Damage::of_state(&state);
     let caveats = Caveats { gaps: &gaps, contradictions, damage: &damage, others: &others };
@@ -91,6 +98,10 @@ pub(super) fn run(
         }
         if args.intervals {
             add_intervals(&history, args.verbose, &mut page);
+            if let Some(sentence) = total_sentence {
+                page.blank_line();
+                page.line(sentence, Tone::Heading);
+            }
         } else {
             let asks_for_objects = options.selection.wanted_terms().next().is_some();
             let folding = if !console.is_terminal || args.verbose {
@@ -109,12 +120,13 @@ pub(super) fn run(
         }
         console.show(&page)?;
     } else if let Some(format) = args.format.row_format() {
-        print_rows(args, format, &state, &history, caveats, console)?;
+        print_rows(args, format, &state, &history, total, caveats, console)?;
     } else {
         let mut sentences = caveats.sentences();
         for defect in state.lost_records().iter() {
             sentences.push(to_sentence(&format!("events may be missing: {}", defect.summary)));
         }
+        sentences.extend(total_sentence);
         print_markdown(args, &history, bounds, sentences, console)?;
     }
 
@@ -258,6 +270,7 @@ fn print_rows(
     format: RowFormat,
     state: &State,
     history: &ClusterHistory,
+    total: Option<Elapsed>,
     caveats: Caveats<'_>,
     console: &mut Console<'_>,
 ) -> io::Result<()> {
@@ -289,7 +302,8 @@ fn print_rows(
             for row in event_rows(&listed_events(args, history, &ranking), &ranking, &mut 0) {
                 writer.write(&row, console.out)?;
             }
-            writer.end(&DocumentFooter { intervals: intervals.collect() }, console.out)
+            let total = total.map(Into::into);
+            writer.end(&DocumentFooter { intervals: intervals.collect(), total }, console.out)
         }
     }
 }

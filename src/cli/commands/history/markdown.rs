@@ -30,6 +30,9 @@ pub(super) fn begin(
     if args.only_important {
         rows.push(Row::new("Only", IMPORTANT));
     }
+    for kind in &args.only_outages {
+        rows.push(Row::new("Only", kind.name()));
+    }
     for (label, terms) in [("Only", &args.selection.only), ("Without", &args.selection.ignore)] {
         if !terms.is_empty() {
             rows.push(Row::new(label, terms.join(", ")));

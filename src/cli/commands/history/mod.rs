@@ -2,6 +2,7 @@
 
 mod cluster;
 mod markdown;
+mod outages;
 pub(super) mod rows;
 
 use crate::base::ids::Timestamp;
@@ -19,9 +20,11 @@ use crate::history::{
     is_mentioned_in_log,
 };
 use crate::log::Log;
+use crate::model::Kind;
 use crate::render::formats::rows::RowFormat;
 use crate::render::{Page, Row, Tone};
 use clap::Args;
+use outages::OutageKind;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -36,6 +39,9 @@ const IMPORTANT: &str = "important";
 ///
 /// A terminal folds the less important events of a long history. `--only important` leaves them
 /// out, in any format.
+///
+/// With --intervals, --only also takes offline, writes-refused and under-replicated. It then lists
+/// just those intervals, and how long they lasted in total.
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -43,6 +49,7 @@ Examples:
   kraftlens history /var/lib/kafka --only important -o markdown
   kraftlens history /var/lib/kafka --only acls,scram -o csv
   kraftlens history /var/lib/kafka topic:orders --intervals
+  kraftlens history /var/lib/kafka --intervals --only offline
   kraftlens history /var/lib/kafka partition:orders-3 --from last-healthy")]
 pub(crate) struct HistoryArgs {
     /// Directory, file or archive to read, or - for stdin
@@ -65,6 +72,10 @@ pub(crate) struct HistoryArgs {
     /// Whether `--only` was [`IMPORTANT`], which `selection` then lacks.
     #[arg(skip)]
     only_important: bool,
+
+    /// The terms of `--only` that select intervals, which `selection` then lacks.
+    #[arg(skip)]
+    only_outages: Vec<OutageKind>,
 
     /// List the quorum leaders, and the periods in which brokers were down or partitions offline
     #[arg(long, conflicts_with = "follow")]
@@ -117,7 +128,8 @@ pub(crate) fn run(args: &HistoryArgs, ctx: &Context, console: &mut Console<'_>) 
     let input = &InputRequest::default();
     let (path, object) = path_and_object(&args.path, &args.more, ctx)?;
     let object = object.map(|name| ctx.disambiguate(&name, &path, input));
-    let args = &split_off_important(HistoryArgs { path, object, ..args.clone() })?;
+    let args = split_off_important(HistoryArgs { path, object, ..args.clone() })?;
+    let args = &split_off_outages(args)?;
 
     let selection = parse_selection(args)?;
     let bounds = args.bounds.resolve(&args.path, input, ctx)?;
@@ -159,12 +171,38 @@ fn split_off_important(mut args: HistoryArgs) -> Result<HistoryArgs, Failure> {
     Ok(args)
 }
 
+fn split_off_outages(mut args: HistoryArgs) -> Result<HistoryArgs, Failure> {
+    let terms = Vec::from_iter(selection::terms(&args.selection.only));
+    let Some(first) = terms.iter().find(|term| OutageKind::parse(term).is_some()) else {
+        return Ok(args);
+    };
+    if !args.intervals {
+        return Err(usage_error(format!("--only: {first} selects intervals; add --intervals")));
+    }
+
+    for term in &terms {
+        let Some(kind) = OutageKind::parse(term) else {
+            return Err(usage_error(format!(
+                "--only: {first} cannot be combined with {term}; narrow it with OBJECT or --ignore"
+            )));
+        };
+        args.only_outages.push(kind);
+    }
+    args.selection.only.clear();
+    Ok(args)
+}
+
 /// Refuses what no event is about, since the empty answer would say that nothing has changed.
 fn parse_selection(args: &HistoryArgs) -> Result<Selection, Failure> {
     let mut terms = args.selection.clone();
     let readings = args.object.iter().flat_map(ObjectName::readings);
     terms.objects = readings.take(1).map(|name| name.text).collect();
     let selection = terms.parse()?;
+    if !args.only_outages.is_empty() && !selection.can_select(Kind::Partition) {
+        return Err(usage_error(
+            "--only: these intervals are about partitions, which OBJECT or --ignore leaves out",
+        ));
+    }
 
     let wanted = terms.wanted_texts().zip(selection.wanted_terms());
     let ignored = selection::terms(&terms.ignore).map(|text| ("--ignore", text));

@@ -57,6 +57,25 @@ struct Snapshot {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(super) struct DocumentFooter {
     pub(super) intervals: Vec<IntervalRow>,
+    /// Only if `--only` selects intervals.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) total: Option<IntervalTotal>,
+}
+
+/// For how long any of the intervals was the case. Overlaps count once.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
+pub(super) struct IntervalTotal {
+    duration_ms: i64,
+    /// Whether an interval may have lasted longer, or the files may lack some.
+    duration_is_lower_bound: bool,
+}
+
+impl From<Elapsed> for IntervalTotal {
+    fn from(total: Elapsed) -> Self {
+        Self { duration_ms: total.ms, duration_is_lower_bound: total.is_lower_bound() }
+    }
 }
 
 /// An event. The counts are of partitions.
