@@ -85,7 +85,7 @@ impl DetailPane {
 
     /// The line of the page that has the cursor.
     pub(super) fn selected_line(&self) -> Option<&StyledLine> {
-        self.page_view.selected_line()
+        self.page_view.chosen_line()
     }
 
     /// The equivalent command without PATH, if there is one.

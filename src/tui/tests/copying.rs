@@ -18,7 +18,12 @@ fn menu_has_the_values_of_the_selection() {
         ("3", &["audit", "X1LdLamii5-RiTyrLSpUTg", "/image/topics/byName/audit"][..]),
         ("4", &["2", "kafka-2.shop.example:9092", "/image/cluster/brokers/2"]),
         ("5", &["num.io.threads", "8", "num.io.threads=8", "2", "num.io.threads=2"]),
-        (":topic:audit<Enter>", &["1", "min.insync.replicas", "min.insync.replicas=1"]),
+        // A page offers its own object first, until the cursor has been moved.
+        (":topic:audit<Enter>", &["audit", "X1LdLamii5-RiTyrLSpUTg"]),
+        ("jk", &["1", "min.insync.replicas", "min.insync.replicas=1"]),
+        (":partition:audit-0<Enter>", &["audit-0", "audit"]),
+        ("jk", &["2", "kafka-2.shop.example:9092"]),
+        (":group:billing<Enter>", &["billing"]),
         (":User:billing<Enter>g", &["User:billing", "billing"]),
     ] {
         keys(&mut model, typed);

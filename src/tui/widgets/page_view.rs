@@ -168,7 +168,12 @@ impl PageView {
         if above + below < height { cursor - above..=cursor + below } else { cursor..=cursor }
     }
 
-    pub(crate) fn selected_line(&self) -> Option<&render::StyledLine> {
+    /// The line that the user has moved to. Where the cursor starts is no choice of theirs.
+    pub(crate) fn chosen_line(&self) -> Option<&render::StyledLine> {
+        if self.was_moved_by_user { self.selected_line() } else { None }
+    }
+
+    fn selected_line(&self) -> Option<&render::StyledLine> {
         self.page_lines.get(self.selected_cell()?.page_line)
     }
 

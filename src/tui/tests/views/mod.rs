@@ -96,7 +96,7 @@ fn tabs_keys_and_moments_can_be_clicked() {
 
 #[test]
 fn rows_keep_their_subject_at_80_columns() {
-    let mut model = open_overview(super::STATIC, (80, 24));
+    let mut model = open_overview(super::STATIC, (80, 40));
     keys(&mut model, ":static-config-drift<Enter>");
     line_with(&model, &["background.threads of broker 2"]);
     assert!(!super::text(&model).contains(".checkpoint"));

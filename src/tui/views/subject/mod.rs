@@ -1,4 +1,4 @@
-//! The page of a topic, partition, broker, controller or user, on a screen of its own.
+//! The page of a topic, partition, broker, controller, user or group, on a screen of its own.
 //!
 //! ```text
 //!  ● Up since 13:08:58.
@@ -122,7 +122,7 @@ impl View for SubjectView {
     }
 
     fn selected_page_line(&self) -> Option<&StyledLine> {
-        self.page_view.selected_line()
+        self.page_view.chosen_line()
     }
 
     fn command_line(&self, _: &Context) -> Vec<String> {
