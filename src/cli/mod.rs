@@ -137,7 +137,7 @@ fn run(
         Err(_) => tokens.first().map(String::as_str),
     };
     if let Some(failure) =
-        first_operand.and_then(|word| usage_hints::unknown_command(program, word))
+        first_operand.and_then(|word| usage_hints::unknown_command(program, word, &tokens))
     {
         failure.print(console.err);
         return exit_status::EXIT_ERROR;

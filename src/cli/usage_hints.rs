@@ -4,9 +4,11 @@ use super::commands::shell::tokens::expects_value;
 use super::exit_status::Failure;
 use crate::base::text::{distance_if_similar, shell_quote, similar_names};
 use crate::log::has_kafka_name;
+use crate::model::Kind;
 use crate::source::Storage;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Command};
+use itertools::Itertools as _;
 use std::os::fd::AsFd as _;
 use std::os::unix::fs::FileTypeExt as _;
 use std::path::Path;
@@ -15,15 +17,22 @@ const DUMP_LOG_HINT: &str =
     "in place of kafka-dump-log and its options, run `kraftlens records FILE... -o dump-log`";
 
 /// The error for a bare word that names neither a command nor a file. Anything else is a path.
-pub(super) fn unknown_command(program: &Command, word: &str) -> Option<Failure> {
+/// `word` is one of `args`.
+pub(super) fn unknown_command(program: &Command, word: &str, args: &[String]) -> Option<Failure> {
     let is_bare_word = !word.is_empty() && word.chars().all(|c| c.is_ascii_alphabetic());
-    if !is_bare_word || program.find_subcommand(word).is_some() || exists(word) {
+    let is_table = Kind::from_table_name(word).is_some();
+    if !(is_bare_word || is_table) || program.find_subcommand(word).is_some() || exists(word) {
         return None;
+    }
+
+    let message = format!("unknown command '{word}'");
+    if is_table {
+        let hint = format!("to print that table, run: {}", list_command(word, args));
+        return Some(Failure::Other { message, hint: Some(hint) });
     }
 
     let names = program.get_subcommands().map(Command::get_name);
     let similar = names.filter_map(|name| Some((distance_if_similar(word, name)?, name)));
-    let message = format!("unknown command '{word}'");
     let hint = match similar.min() {
         _ if word == "compare" => "`verify` compares copies of a log; `diff` compares two states",
         Some((_, nearest)) => {
@@ -33,6 +42,48 @@ pub(super) fn unknown_command(program: &Command, word: &str) -> Option<Failure> 
         None => "no file has that name either; for the commands, run `kraftlens --help`",
     };
     Some(Failure::Other { message, hint: Some(hint.to_owned()) })
+}
+
+/// `list`, with the arguments that were given to `kind` as if it were a command.
+fn list_command(kind: &str, args: &[String]) -> String {
+    let mut words = Vec::from_iter(args.iter().map(String::as_str));
+    if let Some(index) = words.iter().position(|word| *word == kind) {
+        words.remove(index);
+    }
+
+    // The kind goes after the paths, if those come first.
+    let path_count =
+        words.iter().take_while(|word| **word == "-" || !word.starts_with('-')).count();
+    words.insert(path_count, kind);
+    format!("kraftlens list {}", words.into_iter().map(shell_quote).join(" "))
+}
+
+/// The same command with what `records` has for `--offset` and `-o json`. `None` if it has neither.
+fn corrected_records_command(args: &[String]) -> Option<String> {
+    let mut words = Vec::new();
+    let mut is_corrected = false;
+    let mut rest = args.iter().map(String::as_str).peekable();
+    while let Some(arg) = rest.next() {
+        let (flag, value) = match arg.split_once('=') {
+            Some((flag, value)) => (flag, Some(value)),
+            None if arg == "-ojson" => ("-o", Some("json")),
+            None => (arg, None),
+        };
+        match (flag, value.or(rest.peek().copied())) {
+            ("--offset", Some(offset)) => words.extend(["--from", offset, "--to", offset]),
+            ("-o" | "--format", Some("json")) => words.extend(["-o", "jsonl"]),
+            _ => {
+                words.push(arg);
+                continue;
+            }
+        }
+
+        is_corrected = true;
+        if value.is_none() {
+            rest.next();
+        }
+    }
+    is_corrected.then(|| format!("kraftlens {}", words.into_iter().map(shell_quote).join(" ")))
 }
 
 fn exists(arg: &str) -> bool {
@@ -165,6 +216,11 @@ fn hint_with_path_check(
             return Some(format!("the command comes first: kraftlens {command} {path}"));
         }
         return None;
+    }
+    if first == "records"
+        && let Some(command) = corrected_records_command(args)
+    {
+        return Some(format!("run: {command}"));
     }
     let takes_several = program
         .find_subcommand(first)?

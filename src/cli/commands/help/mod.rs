@@ -71,10 +71,10 @@ and exits with 0. A half-written batch at the end of the log is not damage.
 
 A question whose answer may be in those records gives 2: diff, whatif, preflight
 and access --operation. So does a check that finds nothing to fail on: audit,
-verify and info --fail-on. To let a check pass, use --include-damaged, --fail-on
-never, or a baseline that accepts the damage. verify accepts a segment without
-the files before it. Nodes that you did not pass change the status only if
-list --where or a gate of diff depends on their configs.
+verify, info --fail-on and list --fail-on-match. To let a check pass, use
+--include-damaged, --fail-on never, or a baseline that accepts the damage.
+verify accepts a segment without the files before it. Nodes that you did not
+pass change the status only if list or a gate of diff depends on their configs.
 
 records, growth, bundle and report exit with 0 even if the files are damaged.
 --strict gives 2 if any data is damaged or unknown.

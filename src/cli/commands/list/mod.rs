@@ -2,6 +2,7 @@
 
 mod caveats;
 
+use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{Escaped, counted, join_with_noun, similar_names};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::list_operands::{KINDS_HINT, ListOperands};
@@ -71,6 +72,10 @@ pub(crate) struct ListArgs {
     #[arg(long, value_name = "COLUMN", conflicts_with_all = ["sort", "columns"])]
     count_by: Option<String>,
 
+    /// Exit with 1 if a row matches, or else with 2 if one may, or the files are damaged
+    #[arg(long)]
+    pub(crate) fail_on_match: bool,
+
     #[command(flatten)]
     pub(crate) at: AtArg,
 
@@ -92,6 +97,7 @@ fn after_help() -> String {
          kraftlens list /var/lib/kafka partitions --where 'offline and topic !~ test-*'\n  \
          kraftlens list /var/lib/kafka brokers --where 'state = down'\n  \
          kraftlens list /var/lib/kafka partitions --count-by leader\n  \
+         kraftlens list /var/lib/kafka topics --where 'partitions < 3' --fail-on-match\n  \
          kraftlens list /var/lib/kafka acl:topic:payments"
     )
 }
@@ -156,6 +162,8 @@ fn list_table(
         hints.extend(explain_empty_table(&table, name, request, ctx)?);
     }
 
+    let has_match = args.fail_on_match && has_certain_match(&table, &rows, request);
+
     // Sorting may compare inexact times, which the head of a JSON document has to say.
     let listing = Listing::new(&table, rows, request, args.limit);
     caveats.extend(caveats::find_remarks(&table, row_count, request, args));
@@ -182,9 +190,36 @@ fn list_table(
     }
     ctx.note_caveats(&caveats);
 
-    let has_failed = replicas.iter().any(|replica| replica.is_unreadable);
     let is_in_doubt = is_diagnosis_in_doubt || of_state.doubts.any();
+    if args.fail_on_match {
+        return Ok(Outcome { is_in_doubt, ..gate_outcome(has_match, &table, &caveats) });
+    }
+    let has_failed = replicas.iter().any(|replica| replica.is_unreadable);
     Ok(Outcome { has_failed, is_in_doubt, ..Outcome::from_state(&state) }.with_caveats(&caveats))
+}
+
+/// Whether any of the selected rows matches, whatever the values that are unknown.
+fn has_certain_match(table: &Table<'_>, rows: &[RowIndex], request: &ListRequest) -> bool {
+    let mut cursor = table.cursor();
+    rows.iter().any(|row| {
+        let object = cursor.seek(*row);
+        object.is_some_and(|it| Filter::decide_all(&request.filters, table, it) == Some(true))
+    })
+}
+
+/// The exit status with `--fail-on-match`. No unknown can undo a certain match.
+fn gate_outcome(has_match: bool, table: &Table<'_>, caveats: &[Caveat]) -> Outcome {
+    let state = table.state();
+    let outcome = Outcome { is_negative_verdict: has_match, ..Outcome::new(state.defects()) };
+    if has_match {
+        return outcome;
+    }
+
+    // These tables have no rows for a broker whose file is missing, and so would always pass.
+    let lacks_file = matches!(table.kind, Kind::StaticConfig | Kind::ConfigDifference)
+        && caveats.iter().any(|caveat| caveat.code == CaveatCode::UnknownConfigs);
+    let has_failed = lacks_file || state.has_unaccepted_damage();
+    Outcome { has_failed, ..outcome }.with_caveats_of_verdict(caveats)
 }
 
 /// In JSON, an unknown value is null, so each row also names its unknown fields.
@@ -281,8 +316,12 @@ fn list_config_files(
     ctx.note_caveats(&caveats);
 
     let envelope = Envelope::new(&state, Caveats { others: &caveats, ..Caveats::default() });
+    let has_match = args.fail_on_match && has_certain_match(&table, &rows, request);
     let listing = Listing::new(&table, rows, request, args.limit);
     print(&table, listing, request, &envelope, args, console)?;
+    if args.fail_on_match {
+        return Ok(gate_outcome(has_match, &table, &caveats));
+    }
     Ok(Outcome::default().with_caveats(&caveats))
 }
 
@@ -375,6 +414,10 @@ fn list_kinds(args: &ListArgs, ctx: &Context, console: &mut Console<'_>) -> Comm
         || args.count_by.is_some();
     if names_columns {
         return Err(usage_error("--where, --sort, --columns and --count-by need a KIND"));
+    }
+
+    if args.fail_on_match {
+        return Err(usage_error("--fail-on-match needs a KIND"));
     }
 
     let path = &args.operands.path(ctx)?;

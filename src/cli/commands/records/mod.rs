@@ -27,7 +27,7 @@ use crate::render::records::transactions::Transactions;
 use crate::source::Storage;
 use clap::{Args, ValueEnum};
 use itertools::Itertools as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// Print the records of the log, one by one
@@ -41,6 +41,7 @@ Examples:
   kraftlens records /var/lib/kafka topic:orders
   kraftlens records /var/lib/kafka partition:orders-3 --changes
   kraftlens records /var/lib/kafka --type REMOVE_TOPIC_RECORD --from yesterday
+  kraftlens records /var/lib/kafka --from 225 --to 225 -o jsonl
   kraftlens records /var/lib/kafka -f --from end
   kraftlens records __cluster_metadata-0/*.log -o dump-log")]
 pub(crate) struct RecordsArgs {
@@ -143,7 +144,8 @@ pub(crate) fn run(args: &RecordsArgs, ctx: &Context, console: &mut Console<'_>) 
     if let Some(name) = &object
         && !args.follow
     {
-        check_name(name, &log, ctx)?;
+        let offset_hint = hint_for_offset(name, &path, args.format, ctx);
+        check_name(name, offset_hint, &log, ctx)?;
     }
     if args.changes {
         let name =
@@ -212,12 +214,43 @@ pub(crate) fn run(args: &RecordsArgs, ctx: &Context, console: &mut Console<'_>) 
     Ok(outcome)
 }
 
+/// The command for the record at an offset, if `name` could be one.
+fn hint_for_offset(
+    name: &ObjectName,
+    path: &Path,
+    format: RecordsFormat,
+    ctx: &Context,
+) -> Option<String> {
+    let offset = name.text.parse::<u64>().ok()?.to_string();
+    let paths = ctx.file_groups.without_repeats(&[path.to_owned()]);
+    let paths = Vec::from_iter(paths.iter().map(|path| path.to_string_lossy()));
+    let format_name = format.to_possible_value()?;
+
+    let mut words = vec!["records"];
+    words.extend(paths.iter().map(|path| &**path));
+    words.extend(["--from", &offset, "--to", &offset]);
+    if format != RecordsFormat::Text {
+        words.extend(["-o", format_name.get_name()]);
+    }
+    Some(format!("for the record at that offset, run: {}", ctx.suggested_command(&words)))
+}
+
 /// Fails for a name that the files never mention, before a default is printed as its record.
-fn check_name(name: &ObjectName, log: &Arc<Log>, ctx: &Context) -> Result<(), Failure> {
+fn check_name(
+    name: &ObjectName,
+    offset_hint: Option<String>,
+    log: &Arc<Log>,
+    ctx: &Context,
+) -> Result<(), Failure> {
     if !name.selector.names_specific_objects() {
         return Ok(());
     }
     let resolved = name.resolve(State::read(Arc::clone(log)).image());
+    let is_unseen = matches!(resolved.presence, Presence::NeverMentioned(_) | Presence::Unknown(_));
+    if is_unseen && offset_hint.is_some() {
+        let message = Escaped(&resolved.describe_absence()).to_string();
+        return Err(Failure::Other { message, hint: offset_hint });
+    }
     if resolved.is_mistake() {
         return Err(absence_error(&resolved, log));
     }
