@@ -5,6 +5,7 @@ mod arguments;
 pub(crate) mod commands;
 mod disasters;
 mod doubts;
+mod everyday_questions;
 mod everyday_use;
 mod exit_status;
 mod follow;
