@@ -33,8 +33,12 @@ fn unknown_nodes(tree: &Tree<'_>, selector: &Selector, found: &[Node]) -> Vec<No
 /// The subject whose page a name with its kind stands for, even if the state lacks it. `None` for
 /// a pattern, although `User:*` is a principal.
 pub(crate) fn find_named_subject(text: &str) -> Option<Subject> {
-    if text != "User:*" && GlobPattern::new(text).is_some() {
+    let subject = Subject::parse(text)?;
+
+    // There is no list of groups that a pattern could match.
+    let is_literal = text == "User:*" || matches!(subject, Subject::Coordinated(..));
+    if !is_literal && GlobPattern::new(text).is_some() {
         return None;
     }
-    Subject::parse(text)
+    Some(subject)
 }

@@ -34,6 +34,9 @@ const MAX_COMPLETE_PAGES: usize = 5;
 /// A path to a single value prints only that value. A deleted topic or broker is shown in its last
 /// state, except in JSON.
 ///
+/// For group:NAME and transactional-id:NAME, shows which broker is the coordinator. JSON has the
+/// partition that this broker leads.
+///
 /// Paths may contain the wildcards ? * and {a,b}; quote them for your shell. To take a name
 /// literally, put it in double quotes.
 #[derive(Debug, Args)]
@@ -43,6 +46,7 @@ const MAX_COMPLETE_PAGES: usize = 5;
 #[command(after_help = "\
 Examples:
   kraftlens cat /var/lib/kafka topic:orders broker:3 User:billing
+  kraftlens cat /var/lib/kafka group:billing
   kraftlens cat /var/lib/kafka '/image/topics/byName/orders/*'
   kraftlens cat /var/lib/kafka '/image/cluster/brokers/*' -o jsonl")]
 pub(crate) struct CatArgs {
@@ -95,7 +99,17 @@ pub(super) fn show(
         return show_text(args, cwd, &derived, ctx, console);
     }
 
-    let (nodes, mut shortfall) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
+    // A group has no entry of its own.
+    let mut entries = args.entries.nodes.clone();
+    for entry in &mut entries {
+        if let Some(subject) = Subject::parse(entry)
+            && let Some(object) = subject.coordinating_object(tree.state().image())
+        {
+            *entry = object.to_string();
+        }
+    }
+
+    let (nodes, mut shortfall) = cwd.find_or_report_missing(&entries, ".", console);
     for node in nodes.iter().filter(|node| !is_directory_without_fields(node)) {
         shortfall.add_doubt(doubt_about_fields(tree, node, &derived));
     }
