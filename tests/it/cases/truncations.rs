@@ -74,6 +74,23 @@ fn backup_comes_before_the_steps_of_a_repair_too() {
 }
 
 #[test]
+fn backup_comes_before_a_restart_that_another_problem_advises() {
+    let temp = tempfile::tempdir().unwrap();
+    copy_dir(&case(CASE), temp.path());
+    let file = temp.path().join("b2/server.properties");
+    let text = fs::read_to_string(&file).unwrap();
+    fs::write(&file, text.replace("voters=100@ctl-100", "voters=101@ctl-101")).unwrap();
+
+    let nodes = ["c100", "b2"].map(|node| temp.path().join(node));
+    for command in [&["audit"][..], &["verify"], &["audit", "--only", "static-voters"]] {
+        let paths = nodes.iter().map(|path| arg(path));
+        let text = kraftlens(command.iter().copied().chain(paths)).out;
+        let backup = text.find("before you start").expect(&text);
+        assert!(backup < text.find("restart").expect(&text), "{text}");
+    }
+}
+
+#[test]
 fn preflight_backs_up_a_broker_that_it_starts_on_a_new_release() {
     let answer = run_json(&["preflight", arg(&case(CASE).join("c100")), "4.4"]);
     assert!(answer["steps"][0]["summary"].as_str().unwrap().contains("before you start"));

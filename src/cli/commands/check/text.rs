@@ -2,7 +2,7 @@
 
 use super::{CheckCommand, CheckReport};
 use crate::base::problem::{ConsequenceKind, Problem, Severity};
-use crate::base::text::{Thousands, counted};
+use crate::base::text::{Thousands, counted, to_sentence};
 use crate::cli::context::Context;
 use crate::diagnosis::{
     Cause, Diagnosis, count_by_severity, describe_assumptions, without_older_records,
@@ -204,6 +204,7 @@ fn add_check_page(
     if command == CheckCommand::Verify && report.recovery_plan.is_none() {
         page.add_start_verdict(assessment);
     }
+    page.optional_line(describe_backup_before_start(assessment, &causes), Some(Tone::Warning));
     if command == CheckCommand::Verify
         && assessment.cluster.nodes.iter().any(|node| node.log.is_masked())
     {
@@ -279,6 +280,17 @@ fn add_check_page(
     }
     page.paragraph(unreadable_rows(report));
     add_footer(report, assessment, page);
+}
+
+/// Any problem may advise a restart, and a filter may hide the one that has the backup among its
+/// fixes. So it stands above all of them, unless the first has it or the heading forbids a start.
+fn describe_backup_before_start(assessment: &Assessment, problems: &[&Cause]) -> Option<String> {
+    let backup = assessment.diagnosis.backup_before_start.as_ref()?;
+    let is_in_first = problems.first().is_some_and(|it| it.problem.fixes.contains(&backup.fix));
+    if is_in_first || assessment.diagnosis.verdict.forbids_start() {
+        return None;
+    }
+    Some(to_sentence(&backup.fix.text()))
 }
 
 /// The heading, and what the files leave open. That takes the place of an all-clear.
