@@ -9,7 +9,8 @@ use crate::evidence::copies::split_lineages;
 use crate::evidence::divergence::fork::are_clones;
 use crate::evidence::divergence::overlap::overlap;
 use crate::evidence::log_dirs::registered_dirs;
-use crate::log::{Fit, LogFile};
+use crate::kafka::hosts::is_loopback;
+use crate::log::{Fit, LogFile, STATIC_VOTERS_KEY};
 use crate::model::nodes::admin_endpoints;
 use itertools::Itertools;
 use serde::Serialize;
@@ -280,9 +281,25 @@ pub(super) fn find_foreign_voters(clusters: &[Cluster], index: usize) -> BTreeMa
 /// clusters use the same node IDs, so something else has to connect the two.
 fn is_listed_stranger(member: &Node, id: NodeId, node: &Node) -> bool {
     let has_same_cluster_id = cluster_id(node).is_some() && cluster_id(node) == cluster_id(member);
-    node.id() == Some(id)
-        && node.has_records()
-        && (has_same_cluster_id || have_same_controllers(member, node))
+    if node.id() != Some(id) || !node.has_records() {
+        return false;
+    }
+    if have_same_controllers(member, node) {
+        return true;
+    }
+
+    // Cluster IDs get copied too, so a node that gives itself another host may be a namesake.
+    match (named_host_of_voter(member, id), named_host_of_voter(node, id)) {
+        (Some(listed), Some(actual)) => has_same_cluster_id && listed.eq_ignore_ascii_case(actual),
+        _ => has_same_cluster_id,
+    }
+}
+
+/// The host that a node's file has for a static voter. `None` for loopback, which any node has.
+fn named_host_of_voter(node: &Node, voter: NodeId) -> Option<&str> {
+    let mut entries = node.config.as_ref()?.addresses(STATIC_VOTERS_KEY);
+    let (_, host, _) = entries.find(|(id, ..)| id.is_some_and(|id| id.parse() == Ok(voter.0)))?;
+    if is_loopback(host) { None } else { Some(host) }
 }
 
 /// Finds the clusters that share an id, or a beginning.

@@ -31,6 +31,18 @@ fn voter_with_another_log_forbids_the_start() {
 }
 
 #[test]
+fn baseline_does_not_hide_why_the_start_is_forbidden() {
+    let temp = tempfile::tempdir().unwrap();
+    let joined = case(CASE).join("joined");
+    let baseline = temp.path().join("baseline");
+    kraftlens(["verify", arg(&joined), "--write-baseline", arg(&baseline)]);
+
+    let output = kraftlens(["verify", arg(&joined), "--baseline", arg(&baseline)]);
+    assert_eq!(output.status, 1);
+    assert!(output.out.contains("the log of another cluster"), "{}", output.out);
+}
+
+#[test]
 fn clusters_that_stay_apart_and_an_empty_voter_are_no_error() {
     for name in ["apart", "near-miss"] {
         let answer = run_json(&["audit", arg(&case(CASE).join(name))]);
@@ -50,6 +62,14 @@ fn unrelated_cluster_may_have_a_node_with_that_id() {
     let has_foreign_voter =
         || run_json(&["audit", arg(temp.path())]).to_string().contains("foreign-voter");
     assert!(has_foreign_voter());
+
+    let file = temp.path().join("kafka-1/server.properties");
+    let original = fs::read_to_string(&file).unwrap();
+    fs::write(&file, original.replace("kafka-1.example", "staging.example")).unwrap();
+    assert!(!has_foreign_voter());
+    fs::write(&file, original.replace("kafka-1.example", "localhost")).unwrap();
+    assert!(has_foreign_voter());
+    fs::write(&file, original).unwrap();
 
     let meta = "version=1\nnode.id=1\ncluster.id=q1Sh-9_ISia_zwGINzRvyQ\n";
     fs::write(temp.path().join("kafka-1/data/meta.properties"), meta).unwrap();

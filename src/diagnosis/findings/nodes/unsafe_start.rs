@@ -7,8 +7,8 @@ use crate::predict::Verdict;
 pub struct UnsafeStart {
     /// The nodes that must not start.
     pub nodes: Vec<NodeIndex>,
-    /// Whether only messages would be lost, and no metadata.
-    pub loses_only_messages: bool,
+    /// Why they must not.
+    pub verdict: Verdict,
 }
 
 impl UnsafeStart {
@@ -20,12 +20,11 @@ impl UnsafeStart {
         if !verdict.forbids_start() || others.iter().any(Cause::is_error_on_disk) {
             return None;
         }
-        Some(match verdict {
-            Verdict::LosesMessages(brokers) => {
-                Self { nodes: brokers.iter().copied().collect(), loses_only_messages: true }
-            }
-            _ => Self { nodes: cluster.one_copy_per_node(), loses_only_messages: false },
-        })
+        let nodes = match verdict {
+            Verdict::LosesMessages(brokers) => brokers.iter().copied().collect(),
+            _ => cluster.one_copy_per_node(),
+        };
+        Some(Self { nodes, verdict: verdict.clone() })
     }
 }
 
@@ -52,8 +51,12 @@ impl Report for UnsafeStart {
     }
 
     fn describe(&self, cluster: &Cluster) -> Problem {
-        let lost = if self.loses_only_messages { "messages" } else { "metadata" };
-        let summary = format!("starting {} would lose {lost}", cluster.node_names(&self.nodes));
+        let harm = match self.verdict {
+            Verdict::LosesMessages(_) => "lose messages",
+            Verdict::ForeignVoter => "add a voter that has the log of another cluster",
+            _ => "lose metadata",
+        };
+        let summary = format!("starting {} would {harm}", cluster.node_names(&self.nodes));
         Problem::without_location(Code::UnsafeStart, summary)
     }
 }

@@ -174,8 +174,8 @@ fn report_foreign_voter(
         "controller.quorum.voters lists node {id}, which has the log of another cluster"
     ));
     violations.set_kafka_behavior(
-        "Kafka cannot merge two metadata logs. A node could take records from the other log, and \
-         then fail to start at all.",
+        "Kafka cannot merge two metadata logs. If their cluster IDs are equal, a node could take \
+         records from the other log, and then fail to start at all.",
     );
     violations.add_note(format!("The log of node {id} is in {}.", path.display()));
 

@@ -4,6 +4,7 @@ use crate::assessed::{assess_changed, assess_path, assess_paths, codes, finding,
 use crate::support::{case, samples};
 use kraftlens::internal::base::ids::Offset;
 use kraftlens::internal::diagnosis::findings::HarmlessFork;
+use kraftlens::internal::predict::Verdict;
 use std::fs;
 use std::os::unix::fs::FileExt as _;
 
@@ -95,5 +96,5 @@ fn two_clusters_with_one_id_would_lose_metadata() {
     let answer = assess_paths(&[dir.join("kafka-4.4.0"), dir.join("kafka-3.5.2")]);
     let start = finding!(answer, UnsafeStart);
     assert_eq!(ids(&answer.cluster, &start.nodes), [1, 2, 3]);
-    assert!(!start.loses_only_messages);
+    assert_eq!(start.verdict, Verdict::LosesMetadata);
 }
