@@ -319,6 +319,29 @@ fn broker_may_log_in_to_the_controllers_with_scram() {
     }
 }
 
+#[test]
+fn only_its_own_callback_handler_may_let_a_controller_log_in_with_scram() {
+    let login = "org.apache.kafka.common.security.scram.ScramLoginModule required \
+                 username=\"a\" password=\"b\";";
+    let map = "CONTROLLER:SASL_PLAINTEXT,PLAINTEXT:PLAINTEXT";
+    for (prefix, expected) in [
+        ("external.scram-sha-256", ["error", "cannot-start"]),
+        ("controller.oauthbearer", ["error", "cannot-start"]),
+        ("controller.scram-sha-256", ["warning", "unknown"]),
+    ] {
+        let cluster = Saved::new("one-address");
+        let handler = format!("listener.name.{prefix}.sasl.server.callback.handler.class");
+        for node in [1, 2, 3, 11] {
+            cluster.set(node, "listener.security.protocol.map", map);
+            cluster.set(node, "sasl.mechanism.controller.protocol", "SCRAM-SHA-256");
+            cluster.set(node, "listener.name.controller.sasl.enabled.mechanisms", "SCRAM-SHA-256");
+            cluster.set(node, "listener.name.controller.scram-sha-256.sasl.jaas.config", login);
+            cluster.set(node, &handler, "example.Handler");
+        }
+        assert_eq!([cluster.severity(), cluster.verdict()], expected, "{prefix}");
+    }
+}
+
 fn rename_listener(cluster: &Saved, node: i32, old: &str, new: &str) {
     let text = fs::read_to_string(cluster.file(node)).unwrap();
     fs::write(cluster.file(node), text.replace(old, new)).unwrap();

@@ -348,24 +348,40 @@ fn check_voter_hosts_in_file(
 
 /// SCRAM users are in the metadata log, which a controller reads only once there is a leader.
 fn check_scram_login(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
-    file.get("sasl.mechanism.controller.protocol")
-        .filter(|value| value.trim().starts_with("SCRAM"))?;
+    let mechanism = file.get("sasl.mechanism.controller.protocol")?.trim();
     let has_sasl = controller_listener_and_protocol(file)
         .and_then(|(_, protocol)| protocol)
         .is_none_or(|p| p.contains("SASL"));
-    // A broker logs in once there is a leader, and a plugin may have its own users.
-    let has_plugin = file.entries().any(|(key, _)| key.ends_with("server.callback.handler.class"));
-    if !has_sasl || file.is_only_broker() || has_plugin || !has_other_voters(context, file) {
+    if !mechanism.starts_with("SCRAM") || !has_sasl {
+        return None;
+    }
+    // A broker logs in once there is a leader.
+    if file.is_only_broker() || !has_other_voters(context, file) {
         return None;
     }
 
-    Some(Misconfiguration::new(
+    let mut mistake = Misconfiguration::new(
         "sasl.mechanism.controller.protocol",
         "controllers log in to each other with SCRAM, which fails when none of them leads, \
          because the users are in the metadata log",
         "use SASL/PLAIN or TLS client certificates between controllers",
         (),
-    ))
+    );
+    if has_controller_callback_handler(file, mechanism) {
+        mistake.detail += "; this assumes that the custom callback handler has no users of its own";
+        mistake.severity = Severity::Warning;
+        mistake.fingerprint = Fingerprint::new((&mistake.key, mechanism));
+    }
+    Some(mistake)
+}
+
+/// Whether a plugin checks the logins with `mechanism` on the listener between controllers.
+// Kafka: SaslChannelBuilder.createServerCallbackHandlers.
+fn has_controller_callback_handler(file: &ServerProperties, mechanism: &str) -> bool {
+    let Some((listener, _)) = controller_listener_and_protocol(file) else { return false };
+    let prefix = format!("listener.name.{listener}.{mechanism}").to_lowercase();
+    let class = file.get(&format!("{prefix}.sasl.server.callback.handler.class"));
+    class.is_some_and(|class| !class.trim().is_empty())
 }
 
 /// ACLs are in the metadata log, too. Until it is loaded, only super users may ask for a vote.
