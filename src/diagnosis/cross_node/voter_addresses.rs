@@ -95,7 +95,7 @@ pub(in crate::diagnosis) fn check_addresses(
 fn check_listener_name(routes: &QuorumRoutes<'_>, file: &ServerProperties) -> Option<Problem> {
     let lacking = routes.voters_without_listener(file);
     if lacking.is_empty() {
-        return None;
+        return check_logged_listener_name(routes, file);
     }
     let others = routes.voters().iter().filter(|id| Some(**id) != file.node_id());
     let (severity, behavior) = if others.eq(&lacking) {
@@ -114,6 +114,30 @@ fn check_listener_name(routes: &QuorumRoutes<'_>, file: &ServerProperties) -> Op
         .about_setting(key)
         .severity(severity)
         .kafka_behavior(behavior);
+    Some(problem.fix(Fix::new(fix)))
+}
+
+/// The other voters have the listener in their files, but not yet in the log.
+fn check_logged_listener_name(
+    routes: &QuorumRoutes<'_>,
+    file: &ServerProperties,
+) -> Option<Problem> {
+    let lacking = routes.voters_without_endpoint(file);
+    if lacking.is_empty() {
+        return None;
+    }
+
+    let key = CONTROLLER_NAMES_KEY;
+    let name = *file.get_list(key)?.first()?;
+    let voters = join_with_noun("voter", &Vec::from_iter(lacking));
+    let summary =
+        format!("{key} starts with {name}, but the log has no such endpoint for {voters}");
+    let fix = format!("keep the old listener first in {key} until all voters run with both");
+    let problem = Problem::new(Code::SERVER_PROPERTIES, Location::file(&*file.path), summary)
+        .identified_by((key, name))
+        .about_setting(key)
+        .severity(Severity::Warning)
+        .kafka_behavior("Kafka may fail to find the other voters, and to elect a leader.");
     Some(problem.fix(Fix::new(fix)))
 }
 

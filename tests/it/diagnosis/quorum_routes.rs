@@ -377,6 +377,23 @@ fn name_of_the_controller_listener_matters_only_in_a_dynamic_quorum() {
 }
 
 #[test]
+fn voter_needs_its_first_listener_among_the_endpoints_in_the_log() {
+    let map = "CTRL:PLAINTEXT,CONTROLLER:PLAINTEXT";
+    for (names, expected) in
+        [("CTRL,CONTROLLER", ["warning", "unknown"]), ("CONTROLLER,CTRL", ["info", "safe"])]
+    {
+        let cluster = Saved::new("one-address");
+        for voter in 1..=3 {
+            let listeners = format!("CTRL://a{voter}.lab:9094,CONTROLLER://a{voter}.lab:9093");
+            cluster.set(voter, "listeners", &listeners);
+            cluster.set(voter, "listener.security.protocol.map", map);
+            cluster.set(voter, NAMES, names);
+        }
+        assert_eq!([cluster.severity(), cluster.verdict()], expected, "{names}");
+    }
+}
+
+#[test]
 fn bootstrap_servers_do_not_replace_static_voters() {
     let before = Saved::from_archive("addresses", "container-names");
     let after = Saved::from_archive("addresses", "container-names");

@@ -13,7 +13,7 @@ pub(crate) use address_list::{AddressList, Destination, Reach, Route};
 pub(crate) use obstacles::{Obstacle, ObstacleKind};
 pub(crate) use protocols::ProtocolConflict;
 
-use crate::image::Image;
+use crate::image::{Image, Voter};
 use crate::kafka::configs::{BOOTSTRAP_SERVERS_KEY, CONTROLLER_NAMES_KEY, PROTOCOL_MAP_KEY};
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
@@ -163,11 +163,28 @@ impl<'a> QuorumRoutes<'a> {
                 Some(own_file) if own_file.get(CONTROLLER_NAMES_KEY).is_some() => {
                     controller_listener_names(own_file).is_none_or(|it| it.into_iter().any(is_used))
                 }
-                _ => {
-                    voter.endpoints.is_empty() || voter.endpoints.iter().any(|it| is_used(&it.name))
-                }
+                _ => may_have_endpoint(voter, names[0]),
             };
             if !has_listener {
+                lacking.insert(voter.id.0);
+            }
+        }
+        lacking
+    }
+
+    /// The other voters whose endpoints in the log lack the listener by which a voter connects.
+    /// Their files do not help it, because only a leader updates the endpoints.
+    // Kafka: VoterSet.voterNodes throws. This has not been checked with a running quorum.
+    pub(crate) fn voters_without_endpoint(&self, file: &ServerProperties) -> BTreeSet<i32> {
+        let mut lacking = BTreeSet::new();
+        let Some(names) = controller_listener_names(file) else { return lacking };
+        let Some(set) = self.image.quorum().voters() else { return lacking };
+        if !self.is_voter(file) {
+            return lacking;
+        }
+
+        for voter in set.voters.iter().filter(|voter| Some(voter.id.0) != file.node_id()) {
+            if !may_have_endpoint(voter, names[0]) {
                 lacking.insert(voter.id.0);
             }
         }
@@ -206,7 +223,9 @@ impl<'a> QuorumRoutes<'a> {
         if self.protocols.conflicts(file).iter().any(|it| remaining.contains(&it.controller)) {
             return Contact::Lost { key: PROTOCOL_MAP_KEY };
         }
-        if !remaining.is_disjoint(&self.voters_without_listener(file)) {
+        if !remaining.is_disjoint(&self.voters_without_listener(file))
+            || !remaining.is_disjoint(&self.voters_without_endpoint(file))
+        {
             return Contact::Lost { key: CONTROLLER_NAMES_KEY };
         }
         contact
@@ -285,6 +304,11 @@ fn controller_listener_names(file: &ServerProperties) -> Option<Vec<&str>> {
         return None;
     }
     file.get_list(CONTROLLER_NAMES_KEY).filter(|names| !names.is_empty())
+}
+
+fn may_have_endpoint(voter: &Voter, listener: &str) -> bool {
+    voter.endpoints.is_empty()
+        || voter.endpoints.iter().any(|it| it.name.eq_ignore_ascii_case(listener))
 }
 
 fn is_set(file: &ServerProperties, key: &str) -> bool {
