@@ -2,6 +2,7 @@
 //! each of them leads.
 
 use crate::base::text::join_with_noun;
+use crate::kafka::hosts::is_loopback;
 use std::collections::BTreeSet;
 
 /// The voters that a node can reach.
@@ -109,6 +110,10 @@ impl AddressList {
         let key = self.key;
         let address = route.address();
         let fault = match route.destination {
+            // Unlike any other host, loopback is no alias of a different machine.
+            Destination::OtherMachine if is_loopback(&route.host) => {
+                "that voter is registered on another host".to_owned()
+            }
             Destination::Controller(_) | Destination::Unknown | Destination::OtherMachine => {
                 return None;
             }
