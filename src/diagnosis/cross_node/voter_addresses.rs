@@ -145,6 +145,10 @@ fn has_wrong_port(route: &Route) -> bool {
     matches!(route.destination, Destination::WrongPort { .. })
 }
 
+fn rests_on_registration(route: &Route) -> bool {
+    matches!(route.destination, Destination::OtherRegistration(_))
+}
+
 // Checked with Kafka 4.4.0: a broker with wrong ports for all voters never catches up. With one it
 // can start.
 fn check_entries(
@@ -155,8 +159,9 @@ fn check_entries(
     let key = list.key;
     let wrong = list.routes.iter().filter(|route| route.is_wrong());
     // A shared address explains why the other entries with it are wrong.
-    let route =
-        wrong.min_by_key(|it| (it.destination != Destination::Shared, has_wrong_port(it)))?;
+    let route = wrong.min_by_key(|it| {
+        (it.destination != Destination::Shared, has_wrong_port(it), rests_on_registration(it))
+    })?;
     let summary = list.describe_fault(route)?;
     let fix = if has_wrong_port(route) {
         format!("correct the ports in {key}, or in that controller's listeners")
@@ -169,6 +174,9 @@ fn check_entries(
         .severity(Severity::Warning)
         .fix(Fix::new(fix));
 
+    if rests_on_registration(route) {
+        return Some(problem);
+    }
     if list.is_static && !has_wrong_port(route) {
         return Some(problem.severity(Severity::Error));
     }

@@ -251,6 +251,22 @@ fn broker_is_cut_off_from_a_voter_that_it_lists_as_localhost() {
 }
 
 #[test]
+fn static_voters_may_have_swapped_hosts_unless_their_files_say_otherwise() {
+    let cluster = Saved::new("static");
+    for node in [1, 2, 3, 11] {
+        cluster.set(node, VOTERS, "1@t2.lab:9093,2@t1.lab:9093,3@t3.lab:9093");
+    }
+    assert_eq!([cluster.severity(), cluster.verdict()], ["error", "cannot-start"]);
+
+    // The file of controller 1 still contradicts the second entry.
+    cluster.set(2, "listeners", "CONTROLLER://:9093");
+    assert_eq!([cluster.severity(), cluster.verdict()], ["error", "cannot-start"]);
+
+    cluster.set(1, "listeners", "CONTROLLER://:9093");
+    assert_eq!([cluster.severity(), cluster.verdict()], ["warning", "unknown"]);
+}
+
+#[test]
 fn file_of_a_broker_replaces_its_registration() {
     let cluster = Saved::new("ports-swapped");
     assert_eq!(cluster.verdict(), "safe");

@@ -98,8 +98,8 @@ impl<'a> AddressBook<'a> {
         let (meant, others): (Vec<_>, Vec<_>) =
             on_host.partition(|address| voter.is_none_or(|id| id == address.id));
 
-        if let Some(id) = find_listener(&meant, port) {
-            return Destination::Controller(id);
+        if let Some(address) = find_listener(&meant, port) {
+            return Destination::Controller(address.id);
         }
         if let Some(&id) = self.brokers.get(&(host.to_owned(), port)) {
             return Destination::Broker(id);
@@ -107,10 +107,13 @@ impl<'a> AddressBook<'a> {
 
         // On loopback, a voter finds itself, whatever the others call their own machines.
         let is_itself = voter.is_some() && voter == file.node_id();
-        if let Some(id) = find_listener(&others, port)
+        if let Some(other) = find_listener(&others, port)
             && !(is_itself && is_loopback(host) && self.listens_on(file.node_id(), port))
         {
-            return Destination::OtherController(id);
+            if other.source == Source::Log {
+                return Destination::OtherRegistration(other.id);
+            }
+            return Destination::OtherController(other.id);
         }
         if !is_itself && voter.is_some_and(|id| self.is_other_machine(id, host)) {
             return Destination::OtherMachine;
@@ -157,10 +160,12 @@ impl<'a> AddressBook<'a> {
     }
 }
 
-/// The first of these controllers that is known to listen on `port`.
-fn find_listener(addresses: &[&ControllerAddress], port: u16) -> Option<i32> {
-    let found = addresses.iter().find(|it| it.port == port && it.source != Source::VoterEntry)?;
-    Some(found.id)
+/// The first of these addresses at which a controller is known to listen on `port`.
+fn find_listener<'a>(
+    addresses: &[&'a ControllerAddress],
+    port: u16,
+) -> Option<&'a ControllerAddress> {
+    addresses.iter().copied().find(|it| it.port == port && it.source != Source::VoterEntry)
 }
 
 /// The host and the port of each bound or advertised listener.

@@ -25,7 +25,7 @@ pub(crate) enum Destination {
     /// Loopback or the host of another controller, where the static voter has not registered. The
     /// port may be forwarded.
     OtherMachine,
-    /// A different controller than the static voter that is meant.
+    /// A different controller than the static voter that is meant, according to its own file.
     OtherController(i32),
     /// A listener for clients.
     Broker(i32),
@@ -33,6 +33,9 @@ pub(crate) enum Destination {
     Shared,
     /// Nobody, because the controller on that host listens on `port`.
     WrongPort { controller: i32, port: u16 },
+    /// A different controller according to the log alone. It may have moved since, because a
+    /// static quorum ignores registrations.
+    OtherRegistration(i32),
 }
 
 /// One entry of a list.
@@ -51,7 +54,7 @@ impl Route {
         matches!(self.destination, Destination::Unknown | Destination::OtherMachine)
     }
 
-    /// Whether it is known not to lead to the controller that is meant.
+    /// Whether a file or the log says that it does not lead to the controller that is meant.
     pub(crate) fn is_wrong(&self) -> bool {
         !self.is_unknown() && !matches!(self.destination, Destination::Controller(_))
     }
@@ -61,6 +64,7 @@ impl Route {
         match self.destination {
             Destination::Controller(id)
             | Destination::OtherController(id)
+            | Destination::OtherRegistration(id)
             | Destination::Broker(id)
             | Destination::WrongPort { controller: id, .. } => Some(id),
             Destination::Unknown | Destination::OtherMachine | Destination::Shared => None,
@@ -124,6 +128,9 @@ impl AddressList {
                 return Some(format!("{key} gives {voters} the same address, {address}"));
             }
             Destination::OtherController(id) => format!("controller {id} has that address"),
+            Destination::OtherRegistration(id) => {
+                format!("controller {id} registered that address, and is assumed not to have moved")
+            }
             Destination::Broker(id) => format!("broker {id} is registered at that address"),
             Destination::WrongPort { controller, port } => {
                 format!("controller {controller} listens on port {port}")
