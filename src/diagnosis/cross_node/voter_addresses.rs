@@ -95,7 +95,7 @@ pub(in crate::diagnosis) fn check_addresses(
 fn check_listener_name(routes: &QuorumRoutes<'_>, file: &ServerProperties) -> Option<Problem> {
     let lacking = routes.voters_without_listener(file);
     if lacking.is_empty() {
-        return None;
+        return check_logged_listener_name(routes, file);
     }
     let others = routes.voters().iter().filter(|id| Some(**id) != file.node_id());
     let (severity, behavior) = if others.eq(&lacking) {
@@ -117,8 +117,36 @@ fn check_listener_name(routes: &QuorumRoutes<'_>, file: &ServerProperties) -> Op
     Some(problem.fix(Fix::new(fix)))
 }
 
+/// The other voters have the listener in their files, but not yet in the log.
+fn check_logged_listener_name(
+    routes: &QuorumRoutes<'_>,
+    file: &ServerProperties,
+) -> Option<Problem> {
+    let lacking = routes.voters_without_endpoint(file);
+    if lacking.is_empty() {
+        return None;
+    }
+
+    let key = CONTROLLER_NAMES_KEY;
+    let name = *file.get_list(key)?.first()?;
+    let voters = join_with_noun("voter", &Vec::from_iter(lacking));
+    let summary =
+        format!("{key} starts with {name}, but the log has no such endpoint for {voters}");
+    let fix = format!("keep the old listener first in {key} until all voters run with both");
+    let problem = Problem::new(Code::SERVER_PROPERTIES, Location::file(&*file.path), summary)
+        .identified_by((key, name))
+        .about_setting(key)
+        .severity(Severity::Warning)
+        .kafka_behavior("Kafka may fail to find the other voters, and to elect a leader.");
+    Some(problem.fix(Fix::new(fix)))
+}
+
 fn has_wrong_port(route: &Route) -> bool {
     matches!(route.destination, Destination::WrongPort { .. })
+}
+
+fn rests_on_registration(route: &Route) -> bool {
+    matches!(route.destination, Destination::OtherRegistration(_))
 }
 
 // Checked with Kafka 4.4.0: a broker with wrong ports for all voters never catches up. With one it
@@ -131,8 +159,9 @@ fn check_entries(
     let key = list.key;
     let wrong = list.routes.iter().filter(|route| route.is_wrong());
     // A shared address explains why the other entries with it are wrong.
-    let route =
-        wrong.min_by_key(|it| (it.destination != Destination::Shared, has_wrong_port(it)))?;
+    let route = wrong.min_by_key(|it| {
+        (it.destination != Destination::Shared, has_wrong_port(it), rests_on_registration(it))
+    })?;
     let summary = list.describe_fault(route)?;
     let fix = if has_wrong_port(route) {
         format!("correct the ports in {key}, or in that controller's listeners")
@@ -145,6 +174,9 @@ fn check_entries(
         .severity(Severity::Warning)
         .fix(Fix::new(fix));
 
+    if rests_on_registration(route) {
+        return Some(problem);
+    }
     if list.is_static && !has_wrong_port(route) {
         return Some(problem.severity(Severity::Error));
     }

@@ -233,6 +233,40 @@ fn voter_may_list_itself_as_localhost() {
 }
 
 #[test]
+fn broker_is_cut_off_from_a_voter_that_it_lists_as_localhost() {
+    let before = Saved::new("static");
+    let after = Saved::new("static");
+    for address in ["localhost:9093", "127.0.0.1:9094"] {
+        after.set(11, VOTERS, &format!("1@{address},2@t2.lab:9093,3@t3.lab:9093"));
+        let expected = json!([format!("static-config:11/{VOTERS}")]);
+        assert_eq!(after.cut_off_since(&before), expected, "{address}");
+        assert_eq!(after.severity(), Value::Null, "{address}");
+    }
+
+    // An alias, or a forwarded port.
+    for address in ["alias.lab:9093", "t2.lab:9094"] {
+        after.set(11, VOTERS, &format!("1@{address},2@t2.lab:9093,3@t3.lab:9093"));
+        assert_eq!(after.cut_off_since(&before), json!([]), "{address}");
+    }
+}
+
+#[test]
+fn static_voters_may_have_swapped_hosts_unless_their_files_say_otherwise() {
+    let cluster = Saved::new("static");
+    for node in [1, 2, 3, 11] {
+        cluster.set(node, VOTERS, "1@t2.lab:9093,2@t1.lab:9093,3@t3.lab:9093");
+    }
+    assert_eq!([cluster.severity(), cluster.verdict()], ["error", "cannot-start"]);
+
+    // The file of controller 1 still contradicts the second entry.
+    cluster.set(2, "listeners", "CONTROLLER://:9093");
+    assert_eq!([cluster.severity(), cluster.verdict()], ["error", "cannot-start"]);
+
+    cluster.set(1, "listeners", "CONTROLLER://:9093");
+    assert_eq!([cluster.severity(), cluster.verdict()], ["warning", "unknown"]);
+}
+
+#[test]
 fn file_of_a_broker_replaces_its_registration() {
     let cluster = Saved::new("ports-swapped");
     assert_eq!(cluster.verdict(), "safe");
@@ -319,6 +353,29 @@ fn broker_may_log_in_to_the_controllers_with_scram() {
     }
 }
 
+#[test]
+fn only_its_own_callback_handler_may_let_a_controller_log_in_with_scram() {
+    let login = "org.apache.kafka.common.security.scram.ScramLoginModule required \
+                 username=\"a\" password=\"b\";";
+    let map = "CONTROLLER:SASL_PLAINTEXT,PLAINTEXT:PLAINTEXT";
+    for (prefix, expected) in [
+        ("external.scram-sha-256", ["error", "cannot-start"]),
+        ("controller.oauthbearer", ["error", "cannot-start"]),
+        ("controller.scram-sha-256", ["warning", "unknown"]),
+    ] {
+        let cluster = Saved::new("one-address");
+        let handler = format!("listener.name.{prefix}.sasl.server.callback.handler.class");
+        for node in [1, 2, 3, 11] {
+            cluster.set(node, "listener.security.protocol.map", map);
+            cluster.set(node, "sasl.mechanism.controller.protocol", "SCRAM-SHA-256");
+            cluster.set(node, "listener.name.controller.sasl.enabled.mechanisms", "SCRAM-SHA-256");
+            cluster.set(node, "listener.name.controller.scram-sha-256.sasl.jaas.config", login);
+            cluster.set(node, &handler, "example.Handler");
+        }
+        assert_eq!([cluster.severity(), cluster.verdict()], expected, "{prefix}");
+    }
+}
+
 fn rename_listener(cluster: &Saved, node: i32, old: &str, new: &str) {
     let text = fs::read_to_string(cluster.file(node)).unwrap();
     fs::write(cluster.file(node), text.replace(old, new)).unwrap();
@@ -351,6 +408,23 @@ fn name_of_the_controller_listener_matters_only_in_a_dynamic_quorum() {
     assert_eq!(renamed.severity(), Value::Null);
     let original = Saved::from_archive("addresses", "container-names");
     assert_eq!(renamed.cut_off_since(&original), json!([]));
+}
+
+#[test]
+fn voter_needs_its_first_listener_among_the_endpoints_in_the_log() {
+    let map = "CTRL:PLAINTEXT,CONTROLLER:PLAINTEXT";
+    for (names, expected) in
+        [("CTRL,CONTROLLER", ["warning", "unknown"]), ("CONTROLLER,CTRL", ["info", "safe"])]
+    {
+        let cluster = Saved::new("one-address");
+        for voter in 1..=3 {
+            let listeners = format!("CTRL://a{voter}.lab:9094,CONTROLLER://a{voter}.lab:9093");
+            cluster.set(voter, "listeners", &listeners);
+            cluster.set(voter, "listener.security.protocol.map", map);
+            cluster.set(voter, NAMES, names);
+        }
+        assert_eq!([cluster.severity(), cluster.verdict()], expected, "{names}");
+    }
 }
 
 #[test]

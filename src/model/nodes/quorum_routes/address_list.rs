@@ -2,6 +2,7 @@
 //! each of them leads.
 
 use crate::base::text::join_with_noun;
+use crate::kafka::hosts::is_loopback;
 use std::collections::BTreeSet;
 
 /// The voters that a node can reach.
@@ -24,7 +25,7 @@ pub(crate) enum Destination {
     /// Loopback or the host of another controller, where the static voter has not registered. The
     /// port may be forwarded.
     OtherMachine,
-    /// A different controller than the static voter that is meant.
+    /// A different controller than the static voter that is meant, according to its own file.
     OtherController(i32),
     /// A listener for clients.
     Broker(i32),
@@ -32,6 +33,9 @@ pub(crate) enum Destination {
     Shared,
     /// Nobody, because the controller on that host listens on `port`.
     WrongPort { controller: i32, port: u16 },
+    /// A different controller according to the log alone. It may have moved since, because a
+    /// static quorum ignores registrations.
+    OtherRegistration(i32),
 }
 
 /// One entry of a list.
@@ -50,7 +54,7 @@ impl Route {
         matches!(self.destination, Destination::Unknown | Destination::OtherMachine)
     }
 
-    /// Whether it is known not to lead to the controller that is meant.
+    /// Whether a file or the log says that it does not lead to the controller that is meant.
     pub(crate) fn is_wrong(&self) -> bool {
         !self.is_unknown() && !matches!(self.destination, Destination::Controller(_))
     }
@@ -60,6 +64,7 @@ impl Route {
         match self.destination {
             Destination::Controller(id)
             | Destination::OtherController(id)
+            | Destination::OtherRegistration(id)
             | Destination::Broker(id)
             | Destination::WrongPort { controller: id, .. } => Some(id),
             Destination::Unknown | Destination::OtherMachine | Destination::Shared => None,
@@ -109,6 +114,10 @@ impl AddressList {
         let key = self.key;
         let address = route.address();
         let fault = match route.destination {
+            // Unlike any other host, loopback is no alias of a different machine.
+            Destination::OtherMachine if is_loopback(&route.host) => {
+                "that voter is registered on another host".to_owned()
+            }
             Destination::Controller(_) | Destination::Unknown | Destination::OtherMachine => {
                 return None;
             }
@@ -119,6 +128,9 @@ impl AddressList {
                 return Some(format!("{key} gives {voters} the same address, {address}"));
             }
             Destination::OtherController(id) => format!("controller {id} has that address"),
+            Destination::OtherRegistration(id) => {
+                format!("controller {id} registered that address, and is assumed not to have moved")
+            }
             Destination::Broker(id) => format!("broker {id} is registered at that address"),
             Destination::WrongPort { controller, port } => {
                 format!("controller {controller} listens on port {port}")
