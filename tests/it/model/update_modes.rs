@@ -57,13 +57,21 @@ fn the_release_decides_the_mode_and_the_advice() {
 
 #[test]
 fn a_dynamic_change_comes_with_its_limits() {
-    let threads = aligning_fix(&drifted(KAFKA_4_4, "num.io.threads", ["2", "8"], "")).to_string();
-    assert!(threads.contains("server.properties") && threads.contains("double"), "{threads}");
+    // A broker can at most double a thread count.
+    for (counts, is_accepted) in
+        [(["10", "20"], true), (["10", "21"], false), (["40", "10"], false)]
+    {
+        let cluster = drifted(KAFKA_4_4, "background.threads", counts, "");
+        assert_eq!(promises_no_restart(&cluster), is_accepted, "{counts:?}");
+
+        let of_files = run_json(&["audit", &cluster.files[0], &cluster.files[1]]).to_string();
+        assert_eq!(of_files.contains("needs no restart"), is_accepted, "{of_files}");
+    }
 
     let retention = aligning_fix(&drifted(KAFKA_4_4, "log.retention.hours", ["1", "24"], ""));
     assert_eq!(retention["onlyIf"]["kind"], "dangerous");
     assert!(retention.to_string().contains("kafka-configs.sh"), "{retention}");
-    assert!(!retention.to_string().contains("double"), "{retention}");
+    assert!(retention.to_string().contains("server.properties"), "{retention}");
 }
 
 // KAFKA-17584: the dynamic config would cut the retention from 30 days to 7.

@@ -8,7 +8,7 @@ use crate::diagnosis::rules::framework::*;
 use crate::diagnosis::subjects;
 use crate::kafka::configs::{
     ALLOW_EVERYONE_KEY, ConfigReader, SUPER_USERS_KEY, THREAD_COUNT_KEYS, applies_cluster_wide,
-    definition, must_match, reader_of, risk_rank,
+    can_resize_thread_pool, definition, must_match, reader_of, risk_rank,
 };
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::model::availability::MIN_ISR_KEY;
@@ -298,9 +298,6 @@ fn align_fix(keys: &BTreeSet<&str>, needs_restart: bool, warning: Option<&'stati
     } else {
         action += "as a cluster-wide default with kafka-configs.sh, which needs no restart. \
                    Correct server.properties too, because the dynamic value only hides it";
-        if THREAD_COUNT_KEYS.iter().any(|key| keys.contains(key)) {
-            action += ". Each change can at most halve or double a thread count";
-        }
     }
 
     if warning.is_none() && !keys.iter().any(|key| must_match(key)) {
@@ -314,7 +311,9 @@ fn align_fix(keys: &BTreeSet<&str>, needs_restart: bool, warning: Option<&'stati
 // listener that exists.
 fn can_change_without_restart(context: &Context<'_>, drift: &Drift<'_>) -> bool {
     let configs = &context.broker_configs;
-    if drift.nodes().any(|id| configs.role(id) != NodeRole::Broker) {
+    if drift.nodes().any(|id| configs.role(id) != NodeRole::Broker)
+        || has_distant_thread_counts(drift)
+    {
         return false;
     }
 
@@ -332,10 +331,21 @@ fn can_change_without_restart(context: &Context<'_>, drift: &Drift<'_>) -> bool 
         });
     }
 
-    // Of any two values, one is a change for each broker. The fix itself warns of the other hazards.
+    // Of any two values, one is a change for each broker. The fix itself warns of refused writes.
     let cluster = ConfiguredCluster::new(context.state, context.node_configs);
     let mut hazards = edits.chunks(1).take(2).flat_map(|edit| cluster.find_hazards(edit));
-    !hazards.any(|it| matches!(it, Hazard::ForgottenDuration { .. } | Hazard::ReplayFailure))
+    hazards.all(|it| matches!(it, Hazard::RefusedWrites { .. }))
+}
+
+/// Whether a broker would refuse the thread count of another. Unlike the hazards, this also covers
+/// brokers that have only a file.
+fn has_distant_thread_counts(drift: &Drift<'_>) -> bool {
+    if !THREAD_COUNT_KEYS.contains(&drift.key()) {
+        return false;
+    }
+    let counts = drift.groups.iter().filter_map(|it| it.value.to_string().parse::<u32>().ok());
+    let Some((fewest, most)) = counts.minmax().into_option() else { return false };
+    !can_resize_thread_pool(fewest, most)
 }
 
 fn note_overrides(drift: &Drift<'_>, violations: &mut Violations<'_>) {
