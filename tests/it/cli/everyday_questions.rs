@@ -9,6 +9,7 @@ use crate::support::coordinators::assert_coordinators_match;
 use crate::support::{case, copy_dir, has_facts, project, unpack};
 use kraftlens::Kind;
 use kraftlens::internal::base::ids::{Timestamp, Uuid};
+use kraftlens::internal::base::text::Rfc3339;
 use kraftlens::internal::record::{RecordBuilder, record};
 use serde_json::{Value, json};
 use std::fs;
@@ -117,6 +118,33 @@ fn overlapping_outages_count_once() {
 }
 
 #[test]
+fn only_the_part_of_an_outage_that_is_in_the_period_counts() {
+    let dir = tempfile::tempdir().unwrap();
+    let mut log = overlapping_outages();
+    log.append(Timestamp(WRITE_TIME.0 + 480_000), &[partition_change(0).set("Leader", -1)]);
+    log.append(Timestamp(WRITE_TIME.0 + 600_000), &[partition_change(1).set("Leader", -1)]);
+    log.write(dir.path());
+    let command = ["history", arg(dir.path()), "--intervals", "--only", "offline"];
+    let time = |seconds: i64| Rfc3339(Timestamp(WRITE_TIME.0 + seconds * 1000)).to_string();
+
+    // The records of minutes 2 and 3 have the offsets 9 and 10. The last outages never end.
+    for (from, to, seconds, is_lower_bound) in [
+        (time(90), time(100), 10, false),
+        (time(270), time(390), 60, false),
+        (time(30), time(450), 300, false),
+        (time(500), time(540), 40, false),
+        (time(540), time(700), 60, true),
+        ("9".to_owned(), "10".to_owned(), 60, false),
+    ] {
+        let answer = run_json(&[&command[..], &["--from", &from, "--to", &to]].concat());
+        let total = json!({"durationMs": seconds * 1000, "durationIsLowerBound": is_lower_bound});
+        assert_eq!(answer["total"], total, "from {from} to {to}");
+    }
+    assert!(kraftlens([&command[..], &["--from", "9"]].concat()).out.contains("in this period"));
+    assert!(!kraftlens(command).out.contains("in this period"));
+}
+
+#[test]
 fn a_kind_of_outage_is_refused_where_it_would_select_nothing() {
     let dir = tempfile::tempdir().unwrap();
     overlapping_outages().write(dir.path());
@@ -188,6 +216,22 @@ fn a_quorum_without_a_first_voter_is_an_error_if_all_its_servers_are_here() {
     assert!(!codes(&only_cluster(&["audit", arg(temp.path())])).contains(&"no-voters"));
     set_servers("kafka-2.example:9093");
     assert_eq!(codes(&only_cluster(&["audit", arg(&node)])), ["no-voters"]);
+}
+
+#[test]
+fn a_damaged_file_may_have_the_first_voter() {
+    for name in ["00000000000000000000.log", "00000000000000000000-0000000000.checkpoint"] {
+        let temp = tempfile::tempdir().unwrap();
+        copy_dir(&case("elections/nobody-is-the-first-voter").join("nodes"), temp.path());
+        let lacks_voters =
+            || codes(&only_cluster(&["audit", arg(temp.path())])).contains(&"no-voters");
+        assert!(lacks_voters());
+
+        let metadata = temp.path().join("kafka-0/data/__cluster_metadata-0");
+        let batches = fs::read(temp.path().join("kafka-0/data/bootstrap.checkpoint")).unwrap();
+        fs::write(metadata.join(name), &batches[..70]).unwrap();
+        assert!(!lacks_voters(), "{name}");
+    }
 }
 
 #[test]
@@ -292,6 +336,7 @@ fn a_policy_gate_fails_on_a_certain_match_whatever_else_is_unknown() {
     records.push(config(2, "t", "min.insync.replicas", Some("2")));
     let dir = write_log(&records);
     let damaged = case("segments/crc-mismatch");
+    let broker = project().join("sample-snapshots/kafka-4.4.0-dynamic/broker-1");
 
     for (path, kind, condition, status) in [
         (dir.path(), "topics", "min.insync.replicas = 2", 1),
@@ -299,6 +344,19 @@ fn a_policy_gate_fails_on_a_certain_match_whatever_else_is_unknown() {
         (dir.path(), "topics", "min.insync.replicas < 2 and name = t", 0),
         (dir.path(), "effective-configs", "name = num.io.threads and value < 8", 2),
         (dir.path(), "config-differences", "differs", 2),
+        (dir.path(), "effective-configs", "source = file", 2),
+        (dir.path(), "static-configs", "broker = 1", 2),
+        (dir.path(), "static-configs", "broker = 2", 0),
+        (dir.path(), "topics", "configsDiffer != null", 2),
+        (dir.path(), "topics", "configsDiffer != null and partitions > 1", 0),
+        (dir.path(), "topics", "partitions > 1", 0),
+        (dir.path(), "partitions", "minIsr > 2", 2),
+        (dir.path(), "partitions", "minIsr > 2 and topic = t", 0),
+        (dir.path(), "partitions", "underMinIsr and topic = other", 2),
+        (Path::new(DEMO), "replicas", "size > 1", 2),
+        (&broker, "replicas", "size > 1G", 0),
+        (&broker, "replicas", "size > 1G and broker = 1", 0),
+        (&broker, "replicas", "broker = 2", 2),
         (&damaged, "topics", "partitions > 0", 1),
         (&damaged, "topics", "partitions > 1000", 2),
     ] {

@@ -72,10 +72,11 @@ pub(super) fn run(
     let mut history = recorder.finish();
     let missed = missed_outages(args, &history, &options, &log);
     let may_miss_outages = missed.is_some() || state.has_unaccepted_damage();
-    let total = outages::select(&args.only_outages, &mut history, bounds, may_miss_outages);
+    let total = outages::select(&args.only_outages, &mut history, bounds, &log, may_miss_outages);
     let mut total_sentence = None;
     if !history.intervals.is_empty() {
-        total_sentence = total.map(|total| outages::describe_total(&args.only_outages, total));
+        total_sentence =
+            total.map(|total| outages::describe_total(&args.only_outages, total, bounds));
     }
 
     let mut others = Vec::from_iter(explain_lack_of_records(&history, bounds));

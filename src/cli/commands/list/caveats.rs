@@ -77,7 +77,77 @@ fn has_undecided_row(table: &Table<'_>, selector: &Selector, filters: &[Filter])
     })
 }
 
-/// The caveats that do not change the exit status.
+/// Whether a row could match if the files that the remarks ask for were here.
+pub(super) fn may_hide_match(
+    table: &Table<'_>,
+    selector: &Selector,
+    request: &ListRequest,
+    replicas: &[Replica],
+) -> bool {
+    let filters = &request.filters;
+    let may_match = |broker: i32| Filter::may_match_row_of_broker(filters, broker);
+    match table.kind {
+        Kind::Topic | Kind::Partition | Kind::Broker => {
+            may_match_with_other_configs(table, selector, request)
+        }
+        Kind::StaticConfig | Kind::ConfigDifference => {
+            let configs = table.derived().broker_configs();
+            configs.broker_ids().any(|id| !configs.knows_static_configs(id) && may_match(id))
+        }
+        Kind::Replica if replicas.is_empty() => true,
+        // The question is about the directories that were passed, unless it names brokers.
+        Kind::Replica => {
+            is_tested(table, request, &["broker"])
+                && unseen_brokers(table.state(), replicas).into_iter().any(may_match)
+        }
+        _ => false,
+    }
+}
+
+/// Whether a row could match if the brokers' unknown configs are not what its cells assume.
+fn may_match_with_other_configs(
+    table: &Table<'_>,
+    selector: &Selector,
+    request: &ListRequest,
+) -> bool {
+    let tests_assumed_min_isr = assumed_min_isr(table, request, false).is_some();
+    if !tests_assumed_min_isr && !is_tested(table, request, &["configsDiffer"]) {
+        return false;
+    }
+
+    let derived = table.derived();
+    let configs_differ = table.kind.field("configsDiffer").ok();
+    let mut cursor = table.cursor();
+    for row in table.rows() {
+        let Some(object) = cursor.seek(row) else { continue };
+        let mut assumed: Vec<&str> = Vec::new();
+        if tests_assumed_min_isr
+            && object.topic().is_none_or(|topic| derived.min_isr().topic_override(topic).is_none())
+        {
+            assumed.extend(["underMinIsr", "atMinIsr"]);
+        }
+        if let Some(field) = configs_differ
+            && field.possible_values(object, derived).is_some()
+        {
+            assumed.push(field.name);
+        }
+
+        if Filter::may_match_with_other_values(&request.filters, table, object, &assumed)
+            && (matches!(selector, Selector::Kind(_)) || is_named(object, selector))
+        {
+            return true;
+        }
+    }
+    false
+}
+
+/// Whether `--where` tests any of these columns.
+fn is_tested(table: &Table<'_>, request: &ListRequest, columns: &[&str]) -> bool {
+    let mut fields = table.kind.fields().filter(|field| columns.contains(&field.name));
+    fields.any(|field| request.filters.iter().any(|filter| filter.uses(field)))
+}
+
+/// The caveats that do not change the exit status by themselves.
 pub(super) fn find_remarks(
     table: &Table<'_>,
     row_count: usize,
@@ -132,9 +202,7 @@ pub(super) fn of_replicas(state: &State, replicas: &[Replica], ctx: &Context) ->
         return Some(Caveat::doubt(CaveatCode::NotRead, summary));
     }
 
-    let seen: BTreeSet<i32> = replicas.iter().filter_map(|replica| replica.broker).collect();
-    let mut unseen = Vec::from_iter(state.image().cluster().brokers().keys().copied());
-    unseen.retain(|id| !seen.contains(id));
+    let unseen = unseen_brokers(state, replicas);
     let summary = if ctx.at.is_some() {
         "partition directories have no history; remove --at".to_owned()
     } else if replicas.is_empty() {
@@ -148,6 +216,14 @@ pub(super) fn of_replicas(state: &State, replicas: &[Replica], ctx: &Context) ->
         )
     };
     Some(Caveat::remark(CaveatCode::NotRead, summary))
+}
+
+/// The registered brokers that have none of these replicas.
+fn unseen_brokers(state: &State, replicas: &[Replica]) -> Vec<i32> {
+    let seen: BTreeSet<i32> = replicas.iter().filter_map(|replica| replica.broker).collect();
+    let mut unseen = Vec::from_iter(state.image().cluster().brokers().keys().copied());
+    unseen.retain(|id| !seen.contains(id));
+    unseen
 }
 
 /// After a shutdown, everything looks offline.
@@ -250,12 +326,7 @@ fn assumed_min_isr(table: &Table<'_>, request: &ListRequest, shows_table: bool) 
         && request.count_by.is_none()
         && has_column("minIsr")
         && !has_column("minIsrFrom");
-    let mut fields = table
-        .kind
-        .fields()
-        .filter(|field| ["minIsr", "underMinIsr", "atMinIsr"].contains(&field.name));
-    let is_tested = fields.any(|field| request.filters.iter().any(|filter| filter.uses(field)));
-    if !is_shown && !is_tested {
+    if !is_shown && !is_tested(table, request, &["minIsr", "underMinIsr", "atMinIsr"]) {
         return None;
     }
 

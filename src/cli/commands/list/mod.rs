@@ -2,7 +2,7 @@
 
 mod caveats;
 
-use crate::base::caveat::{Caveat, CaveatCode};
+use crate::base::caveat::Caveat;
 use crate::base::text::{Escaped, counted, join_with_noun, similar_names};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::list_operands::{KINDS_HINT, ListOperands};
@@ -190,7 +190,8 @@ fn list_table(
 
     let is_in_doubt = is_diagnosis_in_doubt || of_state.doubts.any();
     if args.fail_on_match {
-        return Ok(Outcome { is_in_doubt, ..gate_outcome(has_match, &table, &caveats) });
+        let may_match = caveats::may_hide_match(&table, &name.selector, request, &replicas);
+        return Ok(Outcome { is_in_doubt, ..gate_outcome(has_match, may_match, &table, &caveats) });
     }
     let has_failed = replicas.iter().any(|replica| replica.is_unreadable);
     Ok(Outcome { has_failed, is_in_doubt, ..Outcome::from_state(&state) }.with_caveats(&caveats))
@@ -206,17 +207,19 @@ fn has_certain_match(table: &Table<'_>, rows: &[RowIndex], request: &ListRequest
 }
 
 /// The exit status with `--fail-on-match`. No unknown can undo a certain match.
-fn gate_outcome(has_match: bool, table: &Table<'_>, caveats: &[Caveat]) -> Outcome {
+fn gate_outcome(
+    has_match: bool,
+    may_match: bool,
+    table: &Table<'_>,
+    caveats: &[Caveat],
+) -> Outcome {
     let state = table.state();
     let outcome = Outcome { is_negative_verdict: has_match, ..Outcome::new(state.defects()) };
     if has_match {
         return outcome;
     }
 
-    // These tables have no rows for a broker whose file is missing, and so would always pass.
-    let lacks_file = matches!(table.kind, Kind::StaticConfig | Kind::ConfigDifference)
-        && caveats.iter().any(|caveat| caveat.code == CaveatCode::UnknownConfigs);
-    let has_failed = lacks_file || state.has_unaccepted_damage();
+    let has_failed = may_match || state.has_unaccepted_damage();
     Outcome { has_failed, ..outcome }.with_caveats_of_verdict(caveats)
 }
 
@@ -317,7 +320,8 @@ fn list_config_files(
     let listing = Listing::new(&table, rows, request, args.limit);
     print(&table, listing, request, &envelope, args, console)?;
     if args.fail_on_match {
-        return Ok(gate_outcome(has_match, &table, &caveats));
+        let may_match = caveats::may_hide_match(&table, &name.selector, request, &[]);
+        return Ok(gate_outcome(has_match, may_match, &table, &caveats));
     }
     Ok(Outcome::default().with_caveats(&caveats))
 }

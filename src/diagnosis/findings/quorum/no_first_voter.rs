@@ -37,6 +37,11 @@ impl NoFirstVoter {
 
 /// Whether a node was started, and has never heard of a leader.
 fn has_only_waited(node: &Node) -> bool {
+    // A file that is damaged or unreadable may have the voters.
+    if node.defects().max_severity() > Some(Severity::Info) {
+        return false;
+    }
+
     let state = node.log.side_files().quorum_state.as_ref();
     !node.has_records() && state.is_some_and(|it| it.leader_id.0 < 0 && it.leader_epoch.0 == 0)
 }

@@ -18,6 +18,34 @@ impl Filter {
         let test = |predicate: &Predicate| predicate.decide(table, object);
         three_valued_and(filters.iter().map(|filter| filter.0.eval_three_valued(&test)))
     }
+
+    /// Whether a row could match if the fields with these names had other values.
+    pub(crate) fn may_match_with_other_values<'a>(
+        filters: &[Self],
+        table: &Table<'a>,
+        object: &Object<'a>,
+        field_names: &[&str],
+    ) -> bool {
+        let test = |predicate: &Predicate| {
+            if predicate.fields().any(|field| field_names.contains(&field.name)) {
+                return None;
+            }
+            predicate.decide(table, object)
+        };
+        filters.iter().all(|filter| filter.0.eval_three_valued(&test) != Some(false))
+    }
+
+    /// Whether a row could match of which only the column `broker` is known.
+    pub(crate) fn may_match_row_of_broker(filters: &[Self], broker: i32) -> bool {
+        let value = Value::from(broker);
+        let test = |predicate: &Predicate| {
+            if predicate.fields().any(|field| field.name != "broker") {
+                return None;
+            }
+            predicate.decide_between(&Id::Broker(broker), &value, &value)
+        };
+        filters.iter().all(|filter| filter.0.eval_three_valued(&test) != Some(false))
+    }
 }
 
 impl Predicate {
