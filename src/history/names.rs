@@ -3,7 +3,7 @@
 use super::{HistoryBounds, ObjectEvent, ObjectEventKind, ObjectHistory};
 use crate::base::text::{HumanTime, Rfc3339};
 use crate::image::Image;
-use crate::image::rewind::{Key, longest_log, removals_of_unknown};
+use crate::image::rewind::{Key, longest_log, removals_of_unknown_in_state};
 use crate::log::Log;
 use crate::model::known::KnownImage;
 use crate::model::nodes::EventTime;
@@ -280,8 +280,8 @@ impl ResolvedName {
 
 /// A topic that is older than the files and was deleted in them has left only its ID.
 fn describe_nameless_deletions(log: &Log) -> Option<String> {
-    let log = longest_log(&Arc::new(log.clone()), None);
-    let deletions = removals_of_unknown(&log, Key::is_topic);
+    let history = longest_log(&Arc::new(log.clone()), None);
+    let deletions = removals_of_unknown_in_state(log, &history, Key::is_topic);
     let time = HumanTime(deletions.last()?.time);
     Some(match deletions.len() {
         1 => format!("a topic of unknown name was deleted at {time}"),

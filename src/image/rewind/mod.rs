@@ -73,6 +73,25 @@ pub(crate) fn removals_of_unknown(log: &Log, is_wanted: fn(&Key) -> bool) -> Vec
     sorted_by_key(removals, |origin| origin.offset)
 }
 
+/// Like [`removals_of_unknown`] of `history`, for an answer about the state at the cutoff of `log`.
+/// After a gap, that state is rewound from the later copy alone, and so it lacks even the objects
+/// that `history` knows from before the gap.
+pub(crate) fn removals_of_unknown_in_state(
+    log: &Log,
+    history: &Log,
+    is_wanted: fn(&Key) -> bool,
+) -> Vec<Origin> {
+    let mut removals = removals_of_unknown(history, is_wanted);
+    if let Some(cutoff) = log.cutoff_offset() {
+        let own = removals_of_unknown(log, is_wanted);
+        removals.extend(own.into_iter().filter(|origin| origin.offset > cutoff));
+    }
+
+    let mut removals = sorted_by_key(removals, |origin| origin.offset);
+    removals.dedup_by_key(|origin| origin.offset);
+    removals
+}
+
 /// Says what the history of `log` cannot show of the time before its oldest snapshot.
 /// `None` if nothing is unknown.
 pub(crate) fn describe_unknown_past(log: &Arc<Log>) -> Option<String> {

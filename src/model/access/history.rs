@@ -4,7 +4,7 @@ use super::past_settings::{PastSettings, RolePeriods};
 use super::settings::AUTHORIZER_KEY;
 use super::{Acl, AclSet, Authorizer, Deciders, Period, Resources, Scope};
 use crate::base::ids::{Offset, Timestamp, Uuid};
-use crate::image::rewind::{Key, removals_of_unknown};
+use crate::image::rewind::{Key, removals_of_unknown_in_state};
 use crate::image::{
     Broker, Change, EventFilter, FieldSet, Image, Observer, PartialChange, RecordResolver,
     ReplayPass, State,
@@ -125,7 +125,7 @@ impl AccessHistory {
             periods.brokers = reported;
         }
 
-        let removals = removals_of_unknown(recorder.log, Key::is_acl);
+        let removals = removals_of_unknown_in_state(image.log(), recorder.log, Key::is_acl);
         Self {
             authorizer,
             unknown_acl_removals: removals.iter().map(EventTime::from).collect(),
@@ -227,6 +227,10 @@ impl<'a> AccessRecorder<'a> {
             acls.push(acl);
         }
 
+        // An ACL that the state lacks only because it is unknown there has not ended.
+        if let Some(unknowns) = image.unknowns() {
+            self.current_acls.retain(|id, _| !unknowns.objects().contains_key(&Key::Acl(*id)));
+        }
         for mut acl in std::mem::take(&mut self.current_acls).into_values() {
             acl.period.until = Some(by_end(image));
             acls.push(acl);
