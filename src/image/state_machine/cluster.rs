@@ -194,10 +194,14 @@ impl Cluster {
                 .mark_applied()
         });
         // A fenced broker that registers again as fenced keeps its original `fenced_change_record`.
+        // Kafka registers every new epoch as fenced and not shutting down. Any other is inferred
+        // across a gap, in which the broker has restarted and so changed its state.
         let old = self.brokers.get(&record.broker_id);
-        let fenced = old.filter(|old| old.fenced == record.fenced);
         let in_controlled_shutdown = record.in_controlled_shutdown.value();
-        let shutdown = old.filter(|old| old.in_controlled_shutdown == in_controlled_shutdown);
+        let is_starting = record.fenced && !in_controlled_shutdown;
+        let previous = old.filter(|old| is_starting || old.epoch == record.broker_epoch);
+        let fenced = previous.filter(|old| old.fenced == record.fenced);
+        let shutdown = previous.filter(|old| old.in_controlled_shutdown == in_controlled_shutdown);
         // Kafka: ClusterControlManager.registerBroker lets a process amend its registration.
         let start_record = match old {
             _ if !record.fenced => None,
