@@ -112,8 +112,12 @@ impl<'a> PageBuilder<'_, 'a> {
     ) {
         let mut body = Page::default();
         let Some(range) = history.replayed_range else {
-            if self.image().log().rewind().is_some() {
+            let log = self.image().log();
+            if log.rewind().is_some() {
                 body.note("The records in these files begin after this point.");
+            } else if self.is_removed || log.is_joined() || log.is_in_series() {
+                // The files have a history, but none up to this state.
+                return;
             } else {
                 body.note("These files have no log, so there is no history.");
             }

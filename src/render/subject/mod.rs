@@ -25,7 +25,7 @@ pub(crate) use name::Subject;
 
 use super::time_axis::{format_event_time, format_since, short_time};
 use super::{Link, Page, Row, RowValue, Tone, stopped_cluster_note};
-use crate::base::ids::{Offset, Timestamp};
+use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
 use crate::base::text::{HumanTime, Thousands};
 use crate::base::text::{capitalize, to_sentence};
@@ -33,6 +33,7 @@ use crate::history::{BrokerChange, ClusterEventKind, HistoryIndex};
 use crate::image::rewind::{Key, removals_of_unknown, reopen_at};
 use crate::image::{Image, Needs, State};
 use crate::kafka::codes::SecurityProtocol;
+use crate::log::BridgedGap;
 use crate::model::known::{Known, KnownImage, KnownState};
 use crate::model::nodes::EventTime;
 use crate::model::{DerivedState, Doubt, Id, Object, Value, find_topic};
@@ -139,7 +140,8 @@ impl<'a> PageBuilder<'_, 'a> {
         let mut page = Page::default();
         page.line(format!("{what} {time}."), Tone::Warning);
 
-        let before = self.last_known_offset(time);
+        let gap = self.gap_since_last_known_state(time);
+        let before = gap.map_or(time.offset, |gap| gap.first_offset).plus(-1);
         let Ok(log) = reopen_at(self.image().log(), before) else {
             page.line("The state before that cannot be read.", Tone::Dim);
             return Some(page);
@@ -148,7 +150,10 @@ impl<'a> PageBuilder<'_, 'a> {
 
         // The times below that have no date are of this day.
         let then = HumanTime(state.image().provenance().time);
-        let mut text = format!("This page shows its last state, at {then}");
+        let mut text = match gap {
+            Some(_) => format!("This page shows its last known state, before a gap, at {then}"),
+            None => format!("This page shows its last state, at {then}"),
+        };
         // Snapshots that have lost their names only have an order.
         if state.image().log().end_offset().is_some() {
             text += &before.in_parentheses();
@@ -179,11 +184,11 @@ impl<'a> PageBuilder<'_, 'a> {
         Some(page)
     }
 
-    /// The last offset before its removal at which the files have the state of the subject.
-    fn last_known_offset(&self, removal: EventTime) -> Offset {
+    /// The gap between the last state of the subject that the files have and its removal.
+    fn gap_since_last_known_state(&self, removal: EventTime) -> Option<BridgedGap> {
         let before = removal.offset.plus(-1);
         if removal.after.is_none() && !self.image().log().is_in_series() {
-            return before;
+            return None;
         }
 
         // Between a gap and the next snapshot, nothing but the name of an older topic is known.
@@ -196,7 +201,7 @@ impl<'a> PageBuilder<'_, 'a> {
         {
             gap_end = resumed.first_applied_offset().plus(-1);
         }
-        log.gap_ending_at(gap_end).map_or(before, |gap| gap.first_offset.plus(-1))
+        log.gap_ending_at(gap_end)
     }
 
     /// How the subject last went, as the start of a sentence, and when.
