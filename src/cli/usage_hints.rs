@@ -1,6 +1,6 @@
 //! Hints for a mistyped command, or arguments in the wrong order.
 
-use super::args::operands::operand_indexes;
+use super::args::operands::{operand_indexes, takes_more_paths};
 use super::exit_status::Failure;
 use crate::base::text::{distance_if_similar, shell_quote, similar_names};
 use crate::log::has_kafka_name;
@@ -169,7 +169,8 @@ fn hint_with_path_check(
         return Some("separate the files with spaces instead of commas".to_owned());
     }
     let is_log_file = |arg: &String| has_kafka_name(Path::new(arg));
-    if !takes_several && second.is_some_and(is_log_file) && third.is_some_and(is_log_file) {
+    let takes_one = !takes_several && !takes_more_paths(first);
+    if takes_one && second.is_some_and(is_log_file) && third.is_some_and(is_log_file) {
         return Some(format!("{first} takes one PATH: pass the directory of these files"));
     }
     if first == "apply" || first == "list" {
@@ -190,7 +191,14 @@ fn hint_with_path_check(
         let arg = shell_quote(arg);
         return Some(format!("PATH comes first: kraftlens {first} {path} {arg}"));
     }
-    (!takes_several).then(|| format!("{first} takes one PATH; `verify` takes several"))
+    if first == "whatif" {
+        let hint = "after PATH, whatif reads only files, or a directory of snapshots such as ./old";
+        return Some(hint.to_owned());
+    }
+    if takes_more_paths(first) && !path.contains('/') {
+        return Some(format!("if {0} is a path, write ./{0}", shell_quote(path)));
+    }
+    takes_one.then(|| format!("{first} takes one PATH; `verify` takes several"))
 }
 
 #[cfg(test)]

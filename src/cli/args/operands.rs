@@ -6,7 +6,7 @@ use crate::cli::context::Context;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::history::ObjectName;
 use crate::log::{
-    FileGroups, discover, has_kafka_name, is_log_file, may_be_config, may_be_log_file,
+    FileGroups, FileKind, discover, has_kafka_name, is_log_file, may_be_config, may_be_log_file,
 };
 use crate::source::{Storage, is_archive};
 use clap::Command;
@@ -61,19 +61,20 @@ pub(crate) fn take_more_paths(program: &Command, args: &mut Vec<OsString>) -> Ve
     let operands: Vec<usize> = after_program.into_iter().map(|index| index + 1).collect();
     let [name, path, ref words @ ..] = operands[..] else { return Vec::new() };
 
-    let is_file = |index: &usize| Storage::Disk.is_file(Path::new(&args[*index]));
-    // A word such as `cluster` or `4.0` keeps its meaning, even if a directory has that name.
-    let is_input = |index: &usize| {
-        let has_slash = args[*index].as_encoded_bytes().contains(&b'/');
-        (has_slash || is_file(index)) && holds_metadata(Path::new(&args[*index]))
+    let is_input = |index: &usize| is_more_input(program, Path::new(&args[*index]));
+    let is_no_log_dir = |index: &usize| {
+        let path = Path::new(&args[*index]);
+        Storage::Disk.is_file(path) || holds_only_snapshots(path)
     };
     let words = words.iter().copied();
     let more: Vec<usize> = match args[name].to_str() {
         Some("access" | "preflight") => words.filter(is_input).collect(),
         // A log directory is a part that can fail.
-        Some("whatif") => words.filter(is_file).filter(is_input).collect(),
-        // The rest is a command, which may have paths of its own.
-        Some("shell") => words.take_while(is_input).collect(),
+        Some("whatif") => words.filter(is_no_log_dir).filter(is_input).collect(),
+        // The rest is a command, which may have paths of its own. With `--snapshot`, all of it is.
+        Some("shell") if !has_snapshot_option(program, args) => {
+            words.take_while(is_input).collect()
+        }
         _ => Vec::new(),
     };
     if more.is_empty() {
@@ -89,6 +90,49 @@ pub(crate) fn take_more_paths(program: &Command, args: &mut Vec<OsString>) -> Ve
         args[path] = first.into();
     }
     paths
+}
+
+/// Whether [`take_more_paths`] applies to a command.
+pub(crate) fn takes_more_paths(command: &str) -> bool {
+    ["access", "preflight", "shell", "whatif"].contains(&command)
+}
+
+/// Whether an operand after PATH is one more path, and not a word of the command.
+fn is_more_input(program: &Command, operand: &Path) -> bool {
+    let text = operand.to_string_lossy();
+    if text.contains('/') || Storage::Disk.is_file(operand) {
+        return holds_metadata(operand);
+    }
+
+    // A word such as `cluster`, `4.0` or `history` keeps its meaning, even if a directory has that
+    // name.
+    let has_meaning = text == "cluster"
+        || text.starts_with(|first: char| first.is_ascii_digit())
+        || text.contains(':')
+        || program.find_subcommand(operand).is_some();
+    !has_meaning && Storage::Disk.is_dir(operand) && holds_only_snapshots(operand)
+}
+
+/// Only clap can tell an option of `shell` from one of the command that it runs.
+fn has_snapshot_option(program: &Command, args: &[OsString]) -> bool {
+    let Ok(matches) = program.clone().try_get_matches_from(args) else { return false };
+    matches.subcommand_matches("shell").is_some_and(|shell| shell.contains_id("snapshot"))
+}
+
+/// Whether a path is a snapshot, or a directory with snapshots that has no segment and is no log
+/// directory.
+pub(crate) fn holds_only_snapshots(path: &Path) -> bool {
+    let is_snapshot = |file: &Path| FileKind::from_finished_snapshot_path(file).is_some();
+    if !Storage::Disk.is_dir(path) {
+        return is_snapshot(path);
+    }
+
+    let Ok(found) = discover(&Storage::Disk, path) else { return false };
+    let mut files = found.loose_files;
+    for dir in &found.metadata_dirs {
+        files.extend(Storage::Disk.list(dir).unwrap_or_default());
+    }
+    found.log_dirs.is_empty() && !files.is_empty() && files.iter().all(|file| is_snapshot(file))
 }
 
 /// The positions of the arguments that are neither options nor their values. `args` is without the

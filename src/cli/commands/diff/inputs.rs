@@ -6,12 +6,13 @@ use crate::base::error::ErrorKind;
 use crate::base::text::{Escaped, HumanTime, join_with_noun};
 use crate::cli::args::at_flag::{resolve_period, settle, settle_before};
 use crate::cli::args::contradictions::Doubts;
+use crate::cli::args::operands::holds_only_snapshots;
 use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{Selection, are_different_clusters, is_reversed};
 use crate::history::{Coverage, Gap, HistoryBounds};
 use crate::image::{Needs, State, available_ranges};
-use crate::log::{FileGroups, FileKind, Moment, ServerProperties};
+use crate::log::{FileGroups, Moment, ServerProperties};
 use crate::render::formats::caveats::{Caveats, Damage};
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -152,25 +153,50 @@ impl fmt::Display for DiffInput<'_> {
 }
 
 impl DiffArgs {
-    /// Its two paths, if one is a snapshot from before `--from`. That is then no state to compare,
-    /// but makes the past of the other one known. Otherwise none.
+    /// Its two paths, if the second is the older snapshot that the first needs for its state at
+    /// `--from`. That is then no state to compare, which a note says. Otherwise none.
     pub(crate) fn paths_of_one_history(&self, ctx: &Context) -> Vec<PathBuf> {
         let (Some(_), [first, second, ..]) = (self.from, self.paths.as_slice()) else {
             return Vec::new();
         };
-        let is_snapshot = |path: &Path| FileKind::from_finished_snapshot_path(path).is_some();
-        let (history, snapshot) = match (is_snapshot(first), is_snapshot(second)) {
-            (false, true) => (first, second),
-            (true, false) => (second, first),
-            _ => return Vec::new(),
-        };
-
-        // The command reports an error when it reads the paths itself.
-        let Ok(log) = ctx.open_log(snapshot, &request_for(snapshot, self)) else {
+        if !holds_only_snapshots(second) || holds_only_snapshots(first) {
             return Vec::new();
+        }
+
+        // The command reports any error or note when it reads the paths itself.
+        if !self.needs_snapshot(first, second, &ctx.with_own_queues()).unwrap_or(false) {
+            return Vec::new();
+        }
+        ctx.queue_note(format!(
+            "both states are of {}; {} is read as an older snapshot of it",
+            first.display(),
+            second.display()
+        ));
+        vec![first.clone(), second.clone()]
+    }
+
+    /// Whether `history` does not fully know its state at `--from`, and `snapshot` is an earlier
+    /// state of the same cluster.
+    fn needs_snapshot(
+        &self,
+        history: &Path,
+        snapshot: &Path,
+        ctx: &Context,
+    ) -> Result<bool, Failure> {
+        let request = InputRequest { needs: Needs::Everything, ..request_for(history, self) };
+        let from = resolve_period(self.from, None, history, &request_for(history, self), ctx)?.from;
+        let Err(error) = ctx.open_log(history, &request.with_moment(from)) else {
+            return Ok(false);
         };
-        let period = resolve_period(self.from, None, history, &request_for(history, self), ctx);
-        let is_older = match period.ok().and_then(|period| period.from) {
+        if !matches!(
+            error.kind(),
+            ErrorKind::MomentPartlyKnown(_) | ErrorKind::MomentUnavailable(_)
+        ) {
+            return Ok(false);
+        }
+
+        let log = ctx.open_log(snapshot, &request_for(snapshot, self))?;
+        let is_older = match from {
             Some(Moment::Offset(from)) => log.first_applied_offset() <= from,
             Some(Moment::Time(from)) => log
                 .snapshot()
@@ -178,7 +204,13 @@ impl DiffArgs {
                 .is_some_and(|time| time < from),
             None => false,
         };
-        if is_older { vec![history.clone(), snapshot.clone()] } else { Vec::new() }
+        if !is_older {
+            return Ok(false);
+        }
+
+        let older = State::read(log);
+        let latest = State::read(ctx.open_log(history, &request)?);
+        Ok(!are_different_clusters(older.image(), latest.image()))
     }
 
     /// Replaces those two paths by the one that stands for both.
