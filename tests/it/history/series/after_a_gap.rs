@@ -1,7 +1,7 @@
 //! An old snapshot beside a copy whose records begin later, but before its own oldest snapshot.
 //! sample-snapshots/aged/README.md says what happened to this cluster.
 
-use super::{ask, run};
+use super::{ask, run, text};
 use crate::cli::{arg, codes, items, kraftlens, only_cluster};
 use crate::support::builder::{self, WRITE_TIME, batch_bytes, feature, producer_ids};
 use crate::support::{copy_dir, project};
@@ -10,6 +10,7 @@ use kraftlens::internal::log::writer::{segment_name, snapshot_name};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use tempfile::TempDir;
 
 /// `kept` has the records from offset 679 on, and no snapshot before 1452.
@@ -132,6 +133,62 @@ fn a_topic_keeps_its_name_across_the_gap() {
 }
 
 #[test]
+fn a_page_from_before_the_gap_does_not_claim_to_be_the_last_state() {
+    // The config of `drafts` changed after the snapshot.
+    let both = kept_with(BEFORE_THE_GAP);
+    let page = text(both.path(), "cat topic:drafts");
+    assert!(page.contains("last known state") && !page.contains("no log"), "{page}");
+    let page = text(both.path(), "cat topic:drafts --at 662");
+    assert!(!page.contains("no log"), "{page}");
+
+    let page = text(&aged("whole"), "cat topic:drafts");
+    assert!(page.contains("its last state"), "{page}");
+    let page = text(&snapshot(BEFORE_THE_GAP), "cat topic:drafts");
+    assert!(page.contains("no log"), "{page}");
+}
+
+/// The ACL that lets bob write is older than `kept`, which removes it soon after offset 720.
+#[test]
+fn an_acl_that_the_state_after_the_gap_lacks_is_unknown() {
+    let both = kept_with(BEFORE_THE_GAP);
+    let status = |path: &Path, when: &str| {
+        run(path, &format!("access User:bob topic:ledger --operation write {when}")).status
+    };
+    assert_eq!(status(&aged("whole"), "--at 700"), 0);
+    assert_eq!(status(both.path(), "--at 700"), 2);
+
+    // The history knows the ACL, and after its removal nothing is in doubt.
+    assert_eq!(status(both.path(), "--from 690 --to 700"), 0);
+    assert_eq!(status(both.path(), "--at 800"), 1);
+}
+
+#[test]
+fn a_broker_that_restarted_in_a_gap_has_not_been_up_since_before_it() {
+    let since = |path: &Path| {
+        facts(path, "list brokers --columns id,since", "rows", &["id", "since"]).remove(0)
+    };
+    let temp = tempfile::tempdir().unwrap();
+    let early = temp.path().join("early");
+    copy_dir(&aged("whole"), &early);
+    copy_dir(&aged("after-roll"), &temp.path().join("after-roll"));
+
+    // It did not restart between offsets 1480 and 1500.
+    assert!(since(&early)[1].is_string());
+    assert_eq!(since(temp.path()), since(&early));
+
+    // It registered again at offset 804, which is now in the gap.
+    let first_removed = segment_name(Offset(679));
+    for entry in fs::read_dir(early.join("__cluster_metadata-0")).unwrap() {
+        let entry = entry.unwrap();
+        if entry.file_name().to_str().unwrap() >= first_removed.as_str() {
+            fs::remove_file(entry.path()).unwrap();
+        }
+    }
+    assert!(since(&early)[1].is_string());
+    assert_eq!(since(temp.path()), json!([4, null]));
+}
+
+#[test]
 fn a_leader_is_not_dated_back_across_a_gap() {
     // Controller 5 led epoch 1, and `after-roll` knows only that 4 leads epoch 2.
     let temp = tempfile::tempdir().unwrap();
@@ -149,6 +206,8 @@ fn a_leader_is_not_dated_back_across_a_gap() {
 fn every_command_that_asks_for_an_older_snapshot_takes_it() {
     let kept = aged("kept");
     let older = snapshot(AMONG_THE_RECORDS);
+    let backup = tempfile::tempdir().unwrap();
+    fs::copy(&older, backup.path().join(AMONG_THE_RECORDS)).unwrap();
     for line in [
         "audit --at 720",
         "access User:bob topic:ledger --operation write --at 700",
@@ -163,11 +222,79 @@ fn every_command_that_asks_for_an_older_snapshot_takes_it() {
         args.insert(1, arg(&kept));
         assert_eq!(kraftlens(&args).status, 2, "{line}");
 
-        args.insert(2, arg(&older));
-        let output = kraftlens(&args);
-        assert_eq!(output.status, run(&aged("whole"), line).status, "{line}: {}", output.err);
-        assert!(output.status < 2, "{line}: {}", output.err);
+        let expected = run(&aged("whole"), line).status;
+        for path in [older.as_path(), backup.path()] {
+            let output = kraftlens([&args[..2], &[arg(path)], &args[2..]].concat());
+            assert_eq!(output.status, expected, "{line}: {}", output.err);
+            assert!(output.status < 2, "{line}: {}", output.err);
+        }
     }
+}
+
+#[test]
+fn a_bare_word_names_a_directory_of_snapshots_unless_it_has_a_meaning() {
+    let temp = tempfile::tempdir().unwrap();
+    for name in ["kept", "whole"] {
+        copy_dir(&aged(name), &temp.path().join(name));
+    }
+    for name in ["old", "5"] {
+        let dir = temp.path().join(name);
+        fs::create_dir(&dir).unwrap();
+        fs::copy(snapshot(AMONG_THE_RECORDS), dir.join(AMONG_THE_RECORDS)).unwrap();
+    }
+    let run_in_temp = |line: &str| {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_kraftlens"));
+        command.args(line.split(' ')).current_dir(temp.path()).output().unwrap()
+    };
+
+    let access = run_in_temp("access kept old User:bob topic:ledger --operation write --at 720");
+    assert_eq!(access.status.code(), Some(0), "{access:?}");
+    let whatif = run_in_temp("whatif kept old 5 --at 720");
+    assert!(whatif.stdout.starts_with(b"Without node 5"), "{whatif:?}");
+
+    for line in ["whatif kept whole 5", "access kept whole topic:ledger"] {
+        let refused = run_in_temp(line);
+        let message = String::from_utf8_lossy(&refused.stderr);
+        assert_eq!(refused.status.code(), Some(2), "{line}");
+        assert!(!message.contains("takes one PATH"), "{message}");
+    }
+}
+
+#[test]
+fn with_the_snapshot_option_every_operand_of_shell_is_part_of_its_command() {
+    let older = snapshot(AMONG_THE_RECORDS);
+    let whole = aged("whole");
+    let expected = kraftlens(["shell", arg(&older), "diff", arg(&whole)]);
+    assert!(expected.status < 2 && !expected.out.is_empty(), "{}", expected.err);
+
+    let in_one_word = format!("--snapshot={}", arg(&older));
+    for option in [vec!["--snapshot", arg(&older)], vec!["-s", arg(&older)], vec![&*in_one_word]] {
+        let output = kraftlens([&["shell"], &option[..], &["diff", arg(&whole)]].concat());
+        assert_eq!(output.out, expected.out, "{option:?}: {}", output.err);
+    }
+}
+
+#[test]
+fn a_diff_joins_only_the_snapshot_that_its_first_state_needs() {
+    let is_joined = |first: &Path, second: &Path, from: &str| {
+        let output = kraftlens(["diff", arg(first), arg(second), "--from", from, "-o", "json"]);
+        let answer: Value = serde_json::from_str(&output.out).expect(&output.err);
+        let is_joined = answer["before"]["path"] == answer["after"]["path"];
+        assert_eq!(output.err.contains("is read as an older snapshot"), is_joined);
+        is_joined
+    };
+    let older = snapshot(AMONG_THE_RECORDS);
+    assert!(is_joined(&aged("kept"), &older, "720"));
+
+    assert!(!is_joined(&aged("kept"), &older, "end"));
+    assert!(!is_joined(&aged("whole"), &older, "720"));
+    assert!(!is_joined(&older, &aged("whole"), "end"));
+
+    // It is weeks older than `kept`, but of another cluster.
+    let demo = project().join("sample-snapshots/demo/controller-3001/__cluster_metadata-0");
+    let foreign = demo.join("00000000000000482185-0000000005.checkpoint");
+    assert!(is_joined(&aged("kept"), &older, "2027-01-01T03:32:02Z"));
+    assert!(!is_joined(&aged("kept"), &foreign, "2027-01-01T03:32:02Z"));
 }
 
 #[test]
