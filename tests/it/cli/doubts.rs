@@ -93,6 +93,7 @@ fn a_min_isr_of_1_is_a_doubt_if_the_topic_inherited_an_unknown_one() {
         assert_eq!(kraftlens(gate).status, status, "{name}: {key}");
         let answer = run_json(&gate);
         assert!(answer["caveats"].to_string().contains(key), "{name}: {key}");
+        assert!(!answer["caveats"].to_string().contains("--server-properties"), "{name}: {key}");
         assert_eq!(doubts(&answer).is_empty(), status == 0, "{name}: {key}");
     }
 

@@ -293,10 +293,7 @@ fn assumed_defaults(args: &DiffArgs, comparison: &Comparison<'_>, ctx: &Context)
         return None;
     }
 
-    let summary = format!(
-        "some risks rest on an assumed default for {}; to confirm, use --server-properties",
-        join_and(keys)
-    );
+    let summary = format!("some risks rest on an assumed default for {}", join_and(keys));
     let is_doubt = gate::Doubts::find(args, comparison, &totals).first_unrated.is_some();
     Some(Caveat { code: CaveatCode::AssumedConfigs, summary, is_doubt })
 }
