@@ -43,7 +43,7 @@ impl Diagnosis {
             if let Some(line) = self.describe_short_log(cluster) {
                 return vec![line];
             }
-            if cluster.has_unreadable_input {
+            if cluster.has_unreadable_input || cluster.has_unread_archive {
                 return self.partly_read_lines();
             }
             return self.no_problem_lines();

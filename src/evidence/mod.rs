@@ -24,6 +24,7 @@ pub use cluster_membership::{ClusterRelation, IdCollision};
 pub(crate) use collect::configs::has_node_configs;
 pub(crate) use collect::denied::find_denied_partitions;
 pub(crate) use collect::disks::is_packed_twice;
+pub(crate) use collect::is_archive_in_log_dir;
 pub use collect::unflushed::UncheckedData;
 pub(crate) use collect::unflushed::can_check_unflushed_segments;
 pub use collect::{Evidence, collect, collect_sharing_logs};

@@ -72,7 +72,7 @@ impl Collector<'_> {
         };
 
         // A file that matches the node is better evidence than one that only lies beside it.
-        let has_other_id = nearest.node_id() != node.id().map(|id| id.0);
+        let has_other_id = nearest.node_id().is_some_and(|id| node.id() != Some(NodeId(id)));
         if has_other_id && let Some(matching) = config_by_path(node, found) {
             return Some(matching);
         }

@@ -15,8 +15,8 @@ use crate::base::sort::sort_by;
 use crate::base::text::parse_time;
 use crate::evidence::log_dirs::LogDir;
 use crate::log::{
-    DiscoveredPaths, Log, LogOptions, ReadDepth, STRAY_FILE_REASON, ServerProperties, examine,
-    is_named_like_archive,
+    ARCHIVE_IN_LOG_DIR_REASON, DiscoveredPaths, Log, LogOptions, ReadDepth, STRAY_FILE_REASON,
+    ServerProperties, examine, is_named_like_archive,
 };
 use crate::source::Storage;
 use equal_logs::EqualLogs;
@@ -60,6 +60,20 @@ impl Evidence {
         configs::assign_other_configs(&mut clusters, &configs);
         Self { clusters, ..Self::default() }
     }
+
+    /// Removes and returns the read errors for archives in log directories. Kafka ignores those
+    /// files, so they need not stop whoever repairs or copies the directories.
+    pub(crate) fn take_archives_in_log_dirs(&mut self) -> Vec<Error> {
+        let (archives, others): (Vec<Error>, Vec<Error>) =
+            std::mem::take(&mut self.read_errors).into_iter().partition(is_archive_in_log_dir);
+        self.read_errors = others;
+        archives
+    }
+}
+
+/// Whether a read error only names an archive in a log directory. That directory was read in full.
+pub(crate) fn is_archive_in_log_dir(error: &Error) -> bool {
+    error.to_string().ends_with(ARCHIVE_IN_LOG_DIR_REASON)
 }
 
 /// Finds all nodes in directories, files and archives, and groups them by cluster. `configs` are
@@ -90,6 +104,7 @@ fn collect_with(
     let discovery = DiscoveredPaths::default();
     let mut collector = Collector {
         options,
+        given_paths: paths,
         given_configs: configs,
         discovery,
         equal_logs,
@@ -133,7 +148,9 @@ fn collect_with(
         unflushed::check_unflushed_segments(&mut nodes, options);
     }
     let denied_paths = collector.denied_in_search();
-    let unopened_archives = collector.deduplicate(collector.unopened_archives.clone());
+    // `deduplicate` would unpack them.
+    let unopened = std::mem::take(&mut collector.unopened_archives).into_iter();
+    let unopened_archives: Vec<_> = unopened.unique_by(|it| Storage::Disk.canonical(it)).collect();
     collector.report_unread_configs(&properties_files, &nodes);
 
     sort_by(&mut nodes, |a, b| (a.id(), a.path()).cmp(&(b.id(), b.path())));
@@ -149,7 +166,8 @@ fn collect_with(
         .collect();
     configs::assign_other_configs(&mut evidence.clusters, configs);
     for cluster in &mut evidence.clusters {
-        cluster.has_unreadable_input = !evidence.read_errors.is_empty();
+        cluster.has_unreadable_input = !evidence.read_errors.iter().all(is_archive_in_log_dir);
+        cluster.has_unread_archive = evidence.read_errors.iter().any(is_archive_in_log_dir);
         cluster.unopened_archives.clone_from(&unopened_archives);
         cluster.denied_paths.clone_from(&denied_paths);
         for node in &cluster.nodes {
@@ -169,6 +187,7 @@ fn collect_with(
 
 struct Collector<'a> {
     options: &'a LogOptions,
+    given_paths: &'a [PathBuf],
     given_configs: &'a [ServerProperties],
     discovery: DiscoveredPaths,
     equal_logs: Option<EqualLogs>,
@@ -206,12 +225,16 @@ impl Collector<'_> {
         found.loose_files = groups.logs_of(&files, &found.loose_files);
 
         let probe = self.options.live_probe.as_deref();
-        self.unopened_archives.extend(found.take_archives_of_running_nodes(probe));
+        let unopened = found.sort_out_archives_in_log_dirs(self.given_paths, probe);
+        self.unopened_archives.extend(unopened);
         self.preload_archives(&found.archives);
         for archive in std::mem::take(&mut found.archives) {
             let inside = open_unless_damaged_bundle(&archive, self.options).and_then(|files| {
                 let mut inside = examine(&files, &archive)?;
                 has_kafka_data |= inside.has_kafka_data();
+                if found.log_dirs.iter().any(|dir| archive.starts_with(dir)) {
+                    inside.unread.clear();
+                }
                 inside.loose_files = groups.logs_of(&files, &inside.loose_files);
                 Ok(inside)
             });

@@ -60,6 +60,8 @@ pub struct Cluster {
     pub denied_paths: BTreeMap<PathBuf, PermissionDenied>,
     /// Whether a path that was given with it could not be read. That may be one of its nodes.
     pub(crate) has_unreadable_input: bool,
+    /// Whether an archive in a log directory was not read. The nodes are judged without it.
+    pub(crate) has_unread_archive: bool,
     /// The archives in the log directories of running nodes.
     pub(crate) unopened_archives: Vec<PathBuf>,
 }
@@ -152,6 +154,7 @@ impl Cluster {
             superseded_nodes: BTreeMap::new(),
             denied_paths: BTreeMap::new(),
             has_unreadable_input: false,
+            has_unread_archive: false,
             unopened_archives: Vec::new(),
         };
         // There is nothing to compare, and so no reason to replay the log yet.

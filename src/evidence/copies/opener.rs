@@ -162,9 +162,7 @@ impl LogOpener<'_> {
     }
 
     fn open_best_copy(&self, path: &Path, base: BaseSnapshot) -> Result<Arc<Log>> {
-        // A log is opened without a look into the archives beside it.
-        let has_packed_copy = self.catalog(&[path.to_owned()]).has_packed_copy_below(path);
-        if !self.stands_for_several(path) && !has_packed_copy {
+        if !self.stands_for_several(path) {
             match self.open_single_copy(path, base) {
                 Err(error)
                     if matches!(

@@ -167,12 +167,6 @@ impl Catalog {
         })
     }
 
-    /// Whether a copy is in an archive somewhere below a directory.
-    pub(crate) fn has_packed_copy_below(&self, dir: &Path) -> bool {
-        let mut copies = self.series.iter().flat_map(|series| &series.copies);
-        Storage::Disk.is_dir(dir) && copies.any(|copy| Storage::Disk.is_missing(&copy.path))
-    }
-
     /// A defect for each unusable copy that is later than the one at `newest`, or may be. Without
     /// these, yesterday's state would pass for the present.
     pub(crate) fn find_lost_end(&self, series: &Series, newest: &Path) -> Defects {

@@ -200,10 +200,11 @@ pub(super) fn enclosing_file(path: &Path) -> Option<&Path> {
 fn find_sources(paths: &[PathBuf], options: &LogOptions, unread: &mut Vec<Error>) -> Vec<PathBuf> {
     let groups = &options.file_groups;
     let mut sources = Vec::new();
-    for path in &groups.distinct_inputs(paths) {
+    let paths = &groups.distinct_inputs(paths);
+    for path in paths {
         match discover(&Storage::Disk, path) {
             Ok(mut found) => {
-                found.take_archives_of_running_nodes(options.live_probe.as_deref());
+                found.sort_out_archives_in_log_dirs(paths, options.live_probe.as_deref());
                 unread.extend(found.take_unread_errors());
                 let loose_logs = groups.logs_of(&Storage::Disk, &found.loose_files);
                 sources.extend([found.metadata_dirs, loose_logs, found.archives].concat());

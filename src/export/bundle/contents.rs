@@ -76,22 +76,13 @@ impl BundleContents {
         // The partitions are read when they are packed.
         let listing = LogOptions { partition_depth: ReadDepth::Listing, ..options.clone() };
         let mut evidence = collect(paths, configs, &listing);
-        let mut contents =
-            Self { ignored_input_errors: evidence.non_kafka_path_errors, ..Self::default() };
+        let mut ignored_input_errors = evidence.take_archives_in_log_dirs();
+        ignored_input_errors.append(&mut evidence.non_kafka_path_errors);
+        let mut contents = Self { ignored_input_errors, ..Self::default() };
         contents.given_config_paths.extend(configs.iter().map(|file| file.path.to_path_buf()));
         let nodes = evidence.clusters.iter().flat_map(|cluster| &cluster.nodes).map(|node| &**node);
         contents.checks_unflushed_segments = can_check_unflushed_segments(nodes.clone(), options);
-        let log_dirs = evidence.clusters.iter().flat_map(|cluster| cluster.log_dirs());
-        let log_dirs: BTreeSet<&Path> = log_dirs.map(|dir| &*dir.path).collect();
         for node in nodes {
-            // Its files would become a subdirectory, on which Kafka does not start.
-            if let Some(archive) = node.log.storage().archive()
-                && archive.path().parent().is_some_and(|dir| log_dirs.contains(dir))
-            {
-                let reason = io::Error::other("it is inside a log directory; bundle it by itself");
-                contents.ignored_input_errors.push(Error::io(reason, archive.path()));
-                continue;
-            }
             contents.add_node(node, configs);
         }
         for path in &options.file_groups.distinct_inputs(paths) {

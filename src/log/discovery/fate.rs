@@ -15,7 +15,7 @@ use crate::log::batch::header::BatchHeader;
 use crate::log::file::{FileKind, describe_leftover, file_name, has_metadata_dir_name};
 use crate::log::side_files::MetaProperties;
 use crate::source::{
-    Storage, Survey, UnreadReason, decompress_head, decompressed_name, is_apple_double,
+    Storage, Survey, UnreadReason, decompress_head, decompressed_name, is_apple_double, is_archive,
     is_compressed_stream, is_tar,
 };
 use std::path::Path;
@@ -50,8 +50,6 @@ pub(super) enum Fate {
     NotOurs,
     /// With the reason, and what to do.
     NotRead(String),
-    /// The same for an archive.
-    UnreadArchive(String),
 }
 
 impl Fate {
@@ -62,8 +60,7 @@ impl Fate {
             Self::Config
         } else if path.ends_with("meta.properties") {
             Self::of_meta_properties(storage, path)
-        } else if storage.is_non_regular(path) || path.ends_with(".lock") {
-            // Opening a pipe could block forever, and opening `.lock` drops the lock of `apply`.
+        } else if must_not_open(storage, path) {
             Self::NotOurs
         } else if let Some(fate) = Self::of_archive(storage, path) {
             fate
@@ -95,20 +92,14 @@ impl Fate {
         }
 
         let survey = storage.survey(path, is_kafka_member);
-        let is_ours = match survey {
-            Survey::Relevant => true,
-            Survey::Unrelated => false,
-            Survey::Incomplete => is_named_like_our_archive(path) || has_no_extension(path),
-            Survey::NotOpened => is_named_like_our_archive(path),
-        };
-        if !is_ours {
+        if !is_ours(path, survey) {
             return None;
         }
 
         if is_nested {
             let reason = "an archive inside an archive cannot be opened; unpack the outer one, and \
                           pass only the unpacked files";
-            return Some(Self::UnreadArchive(reason.to_owned()));
+            return Some(Self::NotRead(reason.to_owned()));
         }
         if survey != Survey::NotOpened && !is_compressed_file(storage, path) {
             return Some(Self::Archive);
@@ -119,7 +110,7 @@ impl Fate {
         }
         let reason =
             format!("this archive is damaged or in an unsupported format; {UNPACK_ADVICE}");
-        Some(Self::UnreadArchive(reason))
+        Some(Self::NotRead(reason))
     }
 
     fn of_unused_log_file(storage: &Storage, path: &Path) -> Self {
@@ -139,6 +130,36 @@ impl Fate {
         }
         Self::NotRead(format!("it is {}; copy it again", file.content.description()))
     }
+}
+
+/// Whether a file is an archive that has, or may have, files of Kafka's.
+pub(super) fn is_ours(path: &Path, survey: Survey) -> bool {
+    match survey {
+        Survey::Relevant => true,
+        Survey::Unrelated => false,
+        Survey::Incomplete => is_named_like_our_archive(path) || has_no_extension(path),
+        Survey::NotOpened => is_named_like_our_archive(path),
+    }
+}
+
+/// Whether the name or the first bytes of a file are those of an archive.
+pub(super) fn looks_like_archive(storage: &Storage, path: &Path) -> bool {
+    if must_not_open(storage, path) || LOG_DIR_ONLY_FILES.contains(&&*file_name(path)) {
+        return false;
+    }
+    if is_named_like_archive(path) || is_named_like_our_archive(path) {
+        return true;
+    }
+    // The first bytes of such a member are not kept.
+    if storage.archive().is_some() {
+        return storage.survey(path, is_kafka_member) != Survey::NotOpened;
+    }
+    is_archive(path)
+}
+
+/// Opening a pipe could block forever, and opening `.lock` drops the lock of `apply`.
+fn must_not_open(storage: &Storage, path: &Path) -> bool {
+    storage.is_non_regular(path) || path.ends_with(".lock")
 }
 
 /// Why the archive at `path` could not be fully examined. `storage` is what it was opened as.
@@ -264,7 +285,7 @@ fn is_named_like_log_file(path: &Path) -> bool {
 
 /// `server.log.2026-03-01-14.gz` or `heap.hprof.xz`, but not `kafka-logs.tgz`, which may be a log
 /// directory.
-fn is_named_like_other_data(path: &Path) -> bool {
+pub(super) fn is_named_like_other_data(path: &Path) -> bool {
     const PARTS: &[&str] = &[
         ".log.",
         ".log-",

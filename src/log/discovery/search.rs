@@ -1,7 +1,10 @@
 //! Finds metadata directories, log directories and what belongs to them, on disk and in archives
 //! alike.
 
-use super::fate::{Fate, find_archive_fault, is_named_like_archive, is_unrelated_archive};
+use super::fate::{
+    Fate, find_archive_fault, is_kafka_member, is_named_like_archive, is_named_like_other_data,
+    is_ours, looks_like_archive,
+};
 use super::file_type::may_be_log_file;
 use super::listing::{DirListing, has_exact_name, has_kafka_name};
 use crate::base::error::{Error, Result};
@@ -51,6 +54,10 @@ pub(crate) const MAC_ATTRIBUTES_DIR: &str = "__MACOSX";
 /// Why one of [`DiscoveredPaths::stray_files`] is not used.
 pub(crate) const STRAY_FILE_REASON: &str =
     "it holds metadata, but is not part of the copies beside it; pass it by itself to read it";
+
+/// Such an archive is usually an old backup, which must not pass for the directory around it.
+pub(crate) const ARCHIVE_IN_LOG_DIR_REASON: &str =
+    "it is inside a log directory; move it out, and pass it separately";
 
 /// Support bundles are deep, but a search that was started at `/` has to end.
 const MAX_DIRECTORIES: usize = 50_000;
@@ -133,7 +140,7 @@ pub(crate) struct DiscoveredPaths {
     pub stray_files: Vec<PathBuf>,
     /// Archives that may have files of Kafka's. They were not searched.
     pub archives: Vec<PathBuf>,
-    /// Those of `archives` and `unread` that are archives at the top level of a log directory.
+    /// What looks like an archive at the top level of a log directory. These are never searched.
     archives_in_log_dirs: Vec<PathBuf>,
     /// What may be Kafka's and could not be read, with the reason. In a log directory, only
     /// archives count.
@@ -179,22 +186,37 @@ impl DiscoveredPaths {
         unread.map(|(path, reason)| Error::io(io::Error::other(reason), &path)).collect()
     }
 
-    /// Removes and returns the archives in the log directories of running nodes. Unpacking them
-    /// would compete with Kafka, and they say nothing about the node as it runs. Without a `probe`,
-    /// any node that has a `.lock` may be running.
-    pub(crate) fn take_archives_of_running_nodes(
+    /// Adds the archives in log directories on disk to [`Self::unread`], unless they are `given` by
+    /// their own paths. Returns those of running nodes instead, because even listing their members
+    /// would compete with Kafka. Without a `probe`, any node that has a `.lock` may be running.
+    pub(crate) fn sort_out_archives_in_log_dirs(
         &mut self,
+        given: &[PathBuf],
         probe: Option<&dyn LiveProbe>,
     ) -> Vec<PathBuf> {
-        let mut taken = self.archives_in_log_dirs.clone();
-        taken.retain(|archive| {
-            let lock = archive.with_file_name(".lock");
-            probe.map_or_else(|| Storage::Disk.is_file(&lock), |probe| probe.is_locked(&lock))
-        });
+        let mut unopened = Vec::new();
+        for path in std::mem::take(&mut self.archives_in_log_dirs) {
+            let place = Storage::Disk.canonical(&path);
+            if given.iter().any(|input| Storage::Disk.canonical(input) == place) {
+                continue;
+            }
 
-        self.archives.retain(|path| taken.binary_search(path).is_err());
-        self.unread.retain(|path, _| taken.binary_search(path).is_err());
-        taken
+            let lock = path.with_file_name(".lock");
+            let is_running =
+                probe.map_or_else(|| Storage::Disk.is_file(&lock), |probe| probe.is_locked(&lock));
+            if !is_running {
+                self.add_unread_archive(&Storage::Disk, path);
+            } else if is_named_like_archive(&path) || !is_named_like_other_data(&path) {
+                unopened.push(path);
+            }
+        }
+        unopened
+    }
+
+    fn add_unread_archive(&mut self, storage: &Storage, path: PathBuf) {
+        if is_ours(&path, storage.survey(&path, is_kafka_member)) {
+            self.unread.insert(path, ARCHIVE_IN_LOG_DIR_REASON.to_owned());
+        }
     }
 
     fn add_file(&mut self, path: PathBuf, fate: Fate) {
@@ -203,9 +225,7 @@ impl DiscoveredPaths {
             Fate::Config => self.properties_files.push(path),
             Fate::BundleManifest => self.manifests.push(path.with_file_name(BUNDLE_MANIFEST)),
             Fate::ServerLog => self.server_logs.push(path),
-            Fate::NotRead(reason) | Fate::UnreadArchive(reason) => {
-                self.unread.insert(path, reason);
-            }
+            Fate::NotRead(reason) => _ = self.unread.insert(path, reason),
             Fate::Identity | Fate::NotOurs => {}
         }
     }
@@ -286,11 +306,12 @@ impl DiscoveredPaths {
         let is_topic_data = is_data_partition(storage, dir);
         files.retain(|path| !(used.contains(path) || (is_topic_data && has_kafka_name(path))));
         for path in files {
-            let fate = Fate::of(storage, &path);
-            if is_log_dir && matches!(fate, Fate::Archive | Fate::UnreadArchive(_)) {
-                self.archives_in_log_dirs.push(path.clone());
+            if is_log_dir && looks_like_archive(storage, &path) {
+                self.archives_in_log_dirs.push(path);
+            } else {
+                let fate = Fate::of(storage, &path);
+                self.add_file(path, fate);
             }
-            self.add_file(path, fate);
         }
 
         if is_log_dir {
@@ -306,9 +327,8 @@ impl DiscoveredPaths {
         dirs
     }
 
-    /// A `meta.properties` above the folders of loose files, or beside a packed node, does not make
-    /// a log directory either.
-    fn remove_log_dirs_of_attachments(&mut self, storage: &Storage) {
+    /// A `meta.properties` above the folders of loose files does not make a log directory either.
+    fn remove_log_dirs_above_loose_files(&mut self, storage: &Storage) {
         let above: HashSet<&Path> = self.loose_files.iter().flat_map(|it| it.ancestors()).collect();
         let shows_log_dir = |path: &PathBuf| {
             let is_own_file = LOG_DIR_ONLY_FILES.contains(&&*file_name(path));
@@ -317,15 +337,8 @@ impl DiscoveredPaths {
                 || is_partition_data(storage, path, false)
         };
         self.log_dirs.retain(|dir| {
-            let mut archives = self.archives_in_log_dirs.clone();
-            archives.retain(|path| path.parent() == Some(dir));
-            let is_above_loose_files = above.contains(dir.as_path());
-            if !is_above_loose_files && archives.is_empty() {
-                return true;
-            }
-
-            storage.list(dir).unwrap_or_default().iter().any(shows_log_dir)
-                || (!is_above_loose_files && archives.iter().all(|it| is_unrelated_archive(it)))
+            !above.contains(dir.as_path())
+                || storage.list(dir).unwrap_or_default().iter().any(shows_log_dir)
         });
     }
 }
@@ -414,17 +427,19 @@ pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredPaths
             Err(error) => _ = found.unread.insert(dir, without_errno(&error)),
         }
     }
-    found.remove_log_dirs_of_attachments(storage);
+    found.remove_log_dirs_above_loose_files(storage);
+    let log_dirs: HashSet<&Path> = found.log_dirs.iter().map(PathBuf::as_path).collect();
+    let is_in_log_dir = |path: &Path| path.ancestors().any(|dir| log_dirs.contains(dir));
+    found.unread.retain(|path, _| !is_in_log_dir(path));
+    found.archives.retain(|path| is_named_like_archive(path) || !is_in_log_dir(path));
     found.lists_mut().into_iter().for_each(|list| list.sort());
 
-    // Below the top level of a log directory, a file counts only if it is plainly an archive.
-    let log_dirs: HashSet<&Path> = found.log_dirs.iter().map(PathBuf::as_path).collect();
-    let is_attachment = |path: &PathBuf| {
-        found.archives_in_log_dirs.binary_search(path).is_ok()
-            || !path.ancestors().any(|dir| log_dirs.contains(dir))
-    };
-    found.unread.retain(|path, _| is_attachment(path));
-    found.archives.retain(|path| is_named_like_archive(path) || is_attachment(path));
+    // No node runs in an archive.
+    if storage.archive().is_some() {
+        for path in std::mem::take(&mut found.archives_in_log_dirs) {
+            found.add_unread_archive(storage, path);
+        }
+    }
     Ok(found)
 }
 

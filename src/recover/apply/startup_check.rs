@@ -54,7 +54,8 @@ pub(super) fn check_kept_entries(disk: &DiskRepair<'_>, owner: &Owner) -> Result
 
 /// After the repair: what would keep Kafka from starting, according to the diagnosis of `verify`.
 pub(super) fn find_obstacle(dirs: &[PathBuf], configs: &[ServerProperties]) -> Option<String> {
-    let evidence = collect(dirs, configs, &options_that_keep_the_lock());
+    let mut evidence = collect(dirs, configs, &options_that_keep_the_lock());
+    evidence.take_archives_in_log_dirs();
     if let Some(error) = evidence.read_errors.first() {
         return Some(error.to_string());
     }

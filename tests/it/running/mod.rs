@@ -144,4 +144,14 @@ fn archive_in_the_directory_of_a_running_node_is_only_named() {
 
     let not_checked = FakeKafka::new(&[4], 0).assess(&node).diagnosis.not_checked;
     assert!(not_checked.iter().any(|entry| entry.phrase().contains("backup.tgz")));
+
+    // Only its members would show that this one is not Kafka's.
+    let zip = crate::zip::zip([("notes".to_owned(), b"text".to_vec())], false);
+    fs::write(node.join("data/notes"), zip).unwrap();
+    fs::write(node.join("data/todo"), "text").unwrap();
+    assert_eq!(read(&[]).read_errors.len(), 1);
+
+    let not_checked = FakeKafka::new(&[4], 0).assess(&node).diagnosis.not_checked;
+    assert!(not_checked.iter().any(|entry| entry.phrase().contains("data/notes")));
+    assert!(!not_checked.iter().any(|entry| entry.phrase().contains("data/todo")));
 }

@@ -33,7 +33,7 @@ use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::config_files::{ConfigFilesAudit, compares_files, require_comparable};
 use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, MaxAge, NotChecked};
 use crate::evidence::series::{CopyReceipt, Findings, Receipt};
-use crate::evidence::{Cluster, Evidence, IdCollision, collect};
+use crate::evidence::{Cluster, Evidence, IdCollision, collect, is_archive_in_log_dir};
 use crate::history::{ContradictionKind, Gap};
 use crate::image::{Needs, State};
 use crate::log::{BaseSnapshot, Log, ServerProperties};
@@ -601,7 +601,7 @@ pub(crate) fn read_diagnosed_state(
 ) -> Result<(State, bool), Failure> {
     let AssessedClusters { clusters, read_errors, is_in_doubt, .. } =
         assess_paths(&[path.to_owned()], &DiagnoseOptions::default(), input, ctx)?;
-    if let Some(error) = read_errors.into_iter().next() {
+    if let Some(error) = read_errors.into_iter().find(|it| !is_archive_in_log_dir(it)) {
         return Err(error.into());
     }
     let state = clusters
@@ -626,7 +626,7 @@ pub(crate) fn read_replicas(
 ) -> Result<(State, Vec<Replica>), Failure> {
     let options = DiagnoseOptions { always_reads_every_record: true, ..DiagnoseOptions::default() };
     let evidence = collect_evidence(&[path.to_owned()], &options, input, ctx)?;
-    if let Some(error) = evidence.read_errors.into_iter().next() {
+    if let Some(error) = evidence.read_errors.into_iter().find(|it| !is_archive_in_log_dir(it)) {
         return Err(error.into());
     }
 

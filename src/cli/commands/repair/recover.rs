@@ -130,9 +130,15 @@ pub(crate) fn run(args: &RecoverArgs, ctx: &Context, console: &mut Console<'_>) 
     let input = &InputRequest::default();
     // A leader must not be chosen by the end of a log that Kafka would truncate at a hole.
     let options = LogOptions { unflushed_bytes_limit: u64::MAX, ..ctx.log_options(input) };
-    let evidence = read(&args.paths, &ctx.server_properties, &options);
-    let evidence = ctx.leak_if_exiting(evidence);
+    let mut evidence = read(&args.paths, &ctx.server_properties, &options);
     let mut backups = collect(&args.backup, &[], &ctx.log_options(input));
+    let mut unread = evidence.take_archives_in_log_dirs();
+    unread.extend(backups.take_archives_in_log_dirs());
+    for error in unread {
+        ctx.queue_note(format!("not read: {error}"));
+    }
+
+    let evidence = ctx.leak_if_exiting(evidence);
     backups.read_errors.append(&mut backups.non_kafka_path_errors);
     for error in &evidence.non_kafka_path_errors {
         ctx.queue_note(format!("ignored {error}"));

@@ -224,7 +224,7 @@ fn archive_is_searched_under_any_name_but_that_of_a_jar() {
             (&ticket, "node2.log.tgz", true),
             (&flat, "node2.tgz", true),
             (&ticket, "node2.jar", false),
-            (&ticket, "data/node2", true),
+            (&ticket, "data/node2", false),
         ] {
             fs::copy(&archive, folder.join(name)).unwrap();
             let answer = run_json(&["audit", arg(folder)]).to_string();

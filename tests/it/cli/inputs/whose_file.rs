@@ -1,9 +1,10 @@
 //! An attachment does not prove whose it is, or that it is all there was. The files are from real
 //! Kafka: controllers 1 to 3, and brokers 4 to 6.
 
-use super::attachments::{assert_unread, tar_gz, write_file, write_log_dir};
+use super::attachments::{XZ, assert_unread, tar_gz, write_file, write_log_dir};
 use super::in_transit::healthy_node;
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json};
+use crate::recover::Drill;
 use crate::support::{case, copy_dir, project, unpack, walk};
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -71,27 +72,109 @@ fn file_that_matches_a_node_wins_over_the_one_beside_it() {
 }
 
 #[test]
-fn archive_in_what_looks_like_a_log_directory_is_read() {
+fn file_without_an_id_is_not_replaced_by_an_older_one() {
+    let temp = tempfile::tempdir().unwrap();
+    let node = healthy_node(temp.path());
+    let text = take_config(&node);
+    write_file(&node.join("server.properties"), text.replace("node.id=5", ""));
+    write_file(&node.join("server-old.properties"), text);
+    assert_eq!(codes(&only_cluster(&["verify", arg(&node)])), ["server-properties"]);
+}
+
+#[test]
+fn archive_in_a_log_directory_is_read_only_by_its_own_path() {
     let temp = tempfile::tempdir().unwrap();
     let ticket = real_node("calm/controller-2", temp.path()).join("data");
-    assert!(codes(&only_cluster(&["audit", arg(&ticket)])).is_empty());
-
     let later = real_node("offline/controller-1", temp.path()).join("data");
-    let expected = only_cluster(&["audit", arg(&later)]);
-    assert!(codes(&expected).contains(&"broker-down"));
     for name in ["controller1.tgz", "controller1", "controller1.properties"] {
         write_file(&ticket.join(name), tar_gz(&later));
-        assert!(codes(&only_cluster(&["audit", arg(&ticket)])).contains(&"broker-down"), "{name}");
-        let offline = run_json(&["list", arg(&ticket), "partitions", "--where=offline"]);
-        assert_eq!(items(&offline["rows"]).len(), 7, "{name}");
+        assert_unread(&ticket, Some(name));
+        assert!(kraftlens(["info", arg(&ticket)]).out.contains("that could be read"), "{name}");
+
+        let list = ["list", arg(&ticket), "partitions", "--where=offline"];
+        assert!(items(&run_json(&list)["rows"]).is_empty(), "{name}");
+        for args in [&list[..], &list[..2], &["list", arg(&ticket), "problems"]] {
+            let output = kraftlens(args);
+            assert_eq!(output.status, 0, "{args:?}: {}", output.err);
+            assert!(output.err.contains(name), "{args:?}: {}", output.err);
+        }
         fs::remove_file(ticket.join(name)).unwrap();
     }
 
-    // A meta.properties by itself is no node that has lost its log.
-    let folder = temp.path().join("folder");
-    write_file(&folder.join("controller1.tgz"), tar_gz(&later));
-    fs::copy(later.join("meta.properties"), folder.join("meta.properties")).unwrap();
-    assert_eq!(codes(&only_cluster(&["audit", arg(&folder)])), codes(&expected));
+    let archive = ticket.join("controller1.tgz");
+    write_file(&archive, tar_gz(&later));
+    for args in [&["audit", arg(&archive)][..], &["audit", arg(&ticket), arg(&archive)]] {
+        assert!(codes(&only_cluster(args)).contains(&"broker-down"));
+        assert!(items(&run_json(args)["unreadable"]).is_empty());
+    }
+
+    let notes = temp.path().join("notes");
+    write_file(&notes.join("todo.txt"), "nothing of Kafka's");
+    write_file(&archive, tar_gz(&notes));
+    assert_unread(&ticket, None);
+}
+
+#[test]
+fn backup_in_a_log_directory_does_not_change_how_that_is_judged() {
+    let temp = tempfile::tempdir().unwrap();
+    let cluster = real_node("calm", temp.path());
+    let broker = cluster.join("broker-5");
+    let voter = cluster.join("controller-1/data");
+    let broker_backup = tar_gz(&broker);
+    let voter_backup = tar_gz(&voter);
+    fs::remove_dir_all(voter.join("__cluster_metadata-0")).unwrap();
+
+    let verify = ["verify", arg(&cluster)];
+    let expected = only_cluster(&verify);
+    assert!(codes(&expected).contains(&"empty-voter"));
+
+    write_file(&broker.join("data/backup.tgz"), broker_backup);
+    write_file(&voter.join("backup.tgz"), voter_backup);
+    let answer = only_cluster(&verify);
+    assert_eq!(answer["problems"], expected["problems"]);
+    assert_eq!(answer["start"], expected["start"]);
+    assert_eq!(answer["plan"], expected["plan"]);
+    assert_eq!(items(&run_json(&verify)["unreadable"]).len(), 2);
+}
+
+#[test]
+fn damaged_log_is_not_replaced_by_the_backup_inside_it() {
+    let temp = tempfile::tempdir().unwrap();
+    let dir = real_node("offline/controller-1", temp.path()).join("data");
+    let segment = walk(&dir).into_iter().rfind(|it| arg(it).ends_with(".log")).unwrap();
+    let mut bytes = fs::read(&segment).unwrap();
+    let middle = bytes.len() / 2;
+    bytes[middle] ^= 0xff;
+    let backup = tar_gz(&dir);
+    fs::write(&segment, bytes).unwrap();
+
+    let list = ["list", arg(&dir), "partitions"];
+    let expected = kraftlens(list);
+    write_file(&dir.join("backup.tgz"), backup);
+    let output = kraftlens(list);
+    assert_eq!(output.status, expected.status);
+    assert_eq!(output.out, expected.out);
+    assert!(output.err.contains("not read"), "{}", output.err);
+}
+
+#[test]
+fn recover_goes_on_beside_an_archive_in_a_log_directory() {
+    let drill = Drill::new("topic-deleted");
+    let dir = drill.path("controller-1/data");
+    let cluster = dir.ancestors().nth(2).unwrap();
+    let expected = kraftlens(["recover", arg(cluster)]);
+
+    for (name, content) in [("backup.tgz", tar_gz(&dir)), ("backup.tar.xz", XZ.to_vec())] {
+        write_file(&dir.join(name), content);
+        let output = kraftlens(["recover", arg(cluster)]);
+        assert_eq!(output.status, expected.status, "{}", output.err);
+        assert_eq!(output.out, expected.out);
+        assert!(output.err.contains(name), "{}", output.err);
+    }
+
+    // Outside the log directories, it may be another node.
+    write_file(&cluster.join("node-9.tar.xz"), XZ);
+    assert_eq!(kraftlens(["recover", arg(cluster)]).status, 2);
 }
 
 #[test]
