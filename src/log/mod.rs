@@ -44,10 +44,10 @@ pub(crate) use discovery::file_type::{FileContent, may_be_log_file};
 pub use discovery::listing::IgnoredFile;
 pub(crate) use discovery::listing::{DirListing, has_kafka_name, is_log_file};
 pub(crate) use discovery::search::{
-    ARCHIVE_IN_LOG_DIR_REASON, BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLE_TOP_FILES,
-    BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, DiscoveredPaths, LOG_DIR_ONLY_FILES,
-    MAC_ATTRIBUTES_DIR, SINGLE_FILES_SUFFIX, STRAY_FILE_REASON, contains_metadata, discover,
-    examine, is_discovery_marker, is_skipped_by_search, may_be_config,
+    BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLE_TOP_FILES, BUNDLED_PARTITIONS_DIR,
+    BUNDLED_PARTITIONS_FILE, DiscoveredPaths, LOG_DIR_ONLY_FILES, MAC_ATTRIBUTES_DIR,
+    SINGLE_FILES_SUFFIX, STRAY_FILE_REASON, UnreadFile, contains_metadata, discover, examine,
+    is_discovery_marker, is_skipped_by_search, may_be_config,
 };
 pub(crate) use file::{
     BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_name, has_metadata_dir_name,

@@ -17,8 +17,8 @@ use crate::base::sort::sort_by;
 use crate::base::text::parse_time;
 use crate::evidence::log_dirs::LogDir;
 use crate::log::{
-    ARCHIVE_IN_LOG_DIR_REASON, DiscoveredPaths, Log, LogOptions, ReadDepth, STRAY_FILE_REASON,
-    ServerProperties, examine, is_named_like_archive,
+    DiscoveredPaths, Log, LogOptions, ReadDepth, STRAY_FILE_REASON, ServerProperties, UnreadFile,
+    examine, is_named_like_archive,
 };
 use crate::source::Storage;
 use equal_logs::EqualLogs;
@@ -75,7 +75,9 @@ impl Evidence {
 
 /// Whether a read error only names an archive in a log directory. That directory was read in full.
 pub(crate) fn is_archive_in_log_dir(error: &Error) -> bool {
-    error.to_string().ends_with(ARCHIVE_IN_LOG_DIR_REASON)
+    let ErrorKind::Io(error) = error.kind() else { return false };
+    let reason = error.get_ref().and_then(|it| it.downcast_ref());
+    reason == Some(&UnreadFile::ArchiveInLogDir)
 }
 
 /// Finds all nodes in directories, files and archives, and groups them by cluster. `configs` are

@@ -55,9 +55,15 @@ pub(crate) const MAC_ATTRIBUTES_DIR: &str = "__MACOSX";
 pub(crate) const STRAY_FILE_REASON: &str =
     "it holds metadata, but is not part of the copies beside it; pass it by itself to read it";
 
-/// Such an archive is usually an old backup, which must not pass for the directory around it.
-pub(crate) const ARCHIVE_IN_LOG_DIR_REASON: &str =
-    "it is inside a log directory; move it out, and pass it separately";
+/// Why a file that may be Kafka's was not read, and what to do.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub(crate) enum UnreadFile {
+    #[error("{0}")]
+    Unusable(String),
+    /// It is usually an old backup, which must not pass for the directory around it.
+    #[error("it is inside a log directory; move it out, and pass it separately")]
+    ArchiveInLogDir,
+}
 
 /// Support bundles are deep, but a search that was started at `/` has to end.
 const MAX_DIRECTORIES: usize = 50_000;
@@ -144,7 +150,7 @@ pub(crate) struct DiscoveredPaths {
     archives_in_log_dirs: Vec<PathBuf>,
     /// What may be Kafka's and could not be read, with the reason. In a log directory, only
     /// archives count.
-    pub unread: BTreeMap<PathBuf, String>,
+    pub unread: BTreeMap<PathBuf, UnreadFile>,
     /// Kafka's application logs, without the rotated ones.
     pub server_logs: Vec<PathBuf>,
     /// Files named `*.properties`, other than `meta.properties`.
@@ -215,7 +221,7 @@ impl DiscoveredPaths {
 
     fn add_unread_archive(&mut self, storage: &Storage, path: PathBuf) {
         if is_ours(&path, storage.survey(&path, is_kafka_member)) {
-            self.unread.insert(path, ARCHIVE_IN_LOG_DIR_REASON.to_owned());
+            self.unread.insert(path, UnreadFile::ArchiveInLogDir);
         }
     }
 
@@ -225,7 +231,7 @@ impl DiscoveredPaths {
             Fate::Config => self.properties_files.push(path),
             Fate::BundleManifest => self.manifests.push(path.with_file_name(BUNDLE_MANIFEST)),
             Fate::ServerLog => self.server_logs.push(path),
-            Fate::NotRead(reason) => _ = self.unread.insert(path, reason),
+            Fate::NotRead(reason) => _ = self.unread.insert(path, UnreadFile::Unusable(reason)),
             Fate::Identity | Fate::NotOurs => {}
         }
     }
@@ -400,7 +406,7 @@ pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredPaths
     while let Some((dir, depth)) = direct.pop_front().or_else(|| links.pop_front()) {
         if depth > MAX_DEPTH || seen.len() >= MAX_DIRECTORIES {
             let reason = "it has too many directories to search; pass a subdirectory";
-            found.unread.insert(path.to_owned(), reason.to_owned());
+            found.unread.insert(path.to_owned(), UnreadFile::Unusable(reason.to_owned()));
             continue;
         }
         if !seen.insert(storage.canonical(&dir)) {
@@ -424,7 +430,7 @@ pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredPaths
             }
             // It was deleted in the meantime.
             Err(error) if error.kind() == ErrorKind::NotFound => {}
-            Err(error) => _ = found.unread.insert(dir, without_errno(&error)),
+            Err(error) => _ = found.unread.insert(dir, UnreadFile::Unusable(without_errno(&error))),
         }
     }
     found.remove_log_dirs_above_loose_files(storage);
@@ -464,7 +470,7 @@ pub(crate) fn examine(storage: &Storage, path: &Path) -> Result<DiscoveredPaths>
     if is_archive && let Some(reason) = find_archive_fault(storage, path, &found) {
         // Whatever seems wrong with its contents follows from that.
         found = DiscoveredPaths::default();
-        found.unread.insert(path.to_owned(), reason);
+        found.unread.insert(path.to_owned(), UnreadFile::Unusable(reason));
     }
     Ok(found)
 }
