@@ -2,7 +2,6 @@
 //! each of them leads.
 
 use crate::base::text::join_with_noun;
-use crate::kafka::hosts::is_loopback;
 use std::collections::BTreeSet;
 
 /// The voters that a node can reach.
@@ -114,13 +113,9 @@ impl AddressList {
         let key = self.key;
         let address = route.address();
         let fault = match route.destination {
-            // Unlike any other host, loopback is no alias of a different machine.
-            Destination::OtherMachine if is_loopback(&route.host) => {
-                "that voter is registered on another host".to_owned()
-            }
-            Destination::Controller(_) | Destination::Unknown | Destination::OtherMachine => {
-                return None;
-            }
+            Destination::Controller(_) | Destination::Unknown => return None,
+            // Unlike an unknown host, this one is no alias of the voter's machine.
+            Destination::OtherMachine => "that voter is registered on another host".to_owned(),
             Destination::Shared => {
                 let sharing = self.routes.iter().filter(|other| other.address() == address);
                 let ids = Vec::from_iter(sharing.filter_map(|other| other.voter));

@@ -1,5 +1,5 @@
 //! What is sure to keep a node from the quorum, at once or as soon as a certain voter leads. An
-//! unknown address is no obstacle, but loopback for a static voter on another machine is.
+//! unknown address is no obstacle, but the wrong machine for a static voter is.
 
 use super::voter_set::{is_unreachable, lacks_static_voters};
 use super::{QuorumRoutes, Reach, Route};
