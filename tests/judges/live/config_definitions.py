@@ -62,7 +62,9 @@ def updated_row(old_row, by_release):
     if newest["dynamic"]:
         modes = {definition["dynamic"] for definition in by_release.values()} - {None}
         if len(modes) > 1:
-            sys.exit(f"{newest['name']} has changed its update mode, which the table cannot express")
+            sys.exit(
+                f"{newest['name']} has changed its update mode, which the table cannot express"
+            )
         is_per_listener = old_row.get("dynamic") == "per-listener"
         row["dynamic"] = "per-listener" if is_per_listener else newest["dynamic"]
         since = next(release for release in releases if by_release[release]["dynamic"])
