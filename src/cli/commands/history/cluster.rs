@@ -92,10 +92,7 @@ pub(super) fn run(
     if args.format == HistoryFormat::Text {
         let mut page = gaps_page(&gaps);
         if !state_at_start.is_empty() && is_state_known_at_start(&log, bounds, &gaps) {
-            page.blank_line();
-            let doubt = if log.rewound_logs().is_empty() { "" } else { ", as far as it is known" };
-            page.line(format!("At the start{doubt}"), Tone::Heading);
-            page.rows(state_at_start);
+            add_state_at_start(state_at_start, &log, &mut page);
         }
         if args.intervals {
             add_intervals(&history, args.verbose, &mut page);
@@ -175,6 +172,13 @@ fn explain_empty_answer(
             "the problems of this period began before it; --intervals lists them with their causes",
         )
     }
+}
+
+fn add_state_at_start(rows: Vec<Row>, log: &Log, page: &mut Page) {
+    let doubt = if log.rewound_logs().is_empty() { "" } else { ", as far as it is known" };
+    page.blank_line();
+    page.line(format!("At the start{doubt}"), Tone::Heading);
+    page.rows(rows);
 }
 
 /// The caveat of a period with records that no snapshot precedes.
