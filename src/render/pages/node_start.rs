@@ -109,7 +109,7 @@ fn describe_doubt(Assessment { cluster, diagnosis, .. }: &Assessment, unknown: U
     if absent.is_empty() || cluster.voters().ids.is_empty() {
         return format!("{DOUBT}. Pass all log directories of all nodes, with their partitions.");
     }
-    format!("{DOUBT}. Pass the log directories of {} too.", join_with_noun("node", &absent))
+    format!("{DOUBT}. Also pass the log directories of {}.", join_with_noun("node", &absent))
 }
 
 /// What a successful startup also depends on, but the files of some node cannot show. Leaves out

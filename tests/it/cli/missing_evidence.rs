@@ -89,7 +89,7 @@ fn verify_says_whether_a_start_is_safe_unless_the_files_are_loose() {
     };
 
     insta::assert_snapshot!(verdict_line(drill.root()).unwrap(), @"This cluster is safe to start.");
-    insta::assert_snapshot!(verdict_line(&node).unwrap(), @"Cannot tell whether a start is safe. Pass the log directories of nodes 2, 3, 4, 5 and 6 too.");
+    insta::assert_snapshot!(verdict_line(&node).unwrap(), @"Cannot tell whether a start is safe. Also pass the log directories of nodes 2, 3, 4, 5 and 6.");
     assert_eq!(verdict_line(&segment), None);
 }
 
