@@ -41,7 +41,7 @@ Examples:
   kraftlens records /var/lib/kafka topic:orders
   kraftlens records /var/lib/kafka partition:orders-3 --changes
   kraftlens records /var/lib/kafka --type REMOVE_TOPIC_RECORD --from yesterday
-  kraftlens records /var/lib/kafka --from 225 --to 225 -o jsonl
+  kraftlens records /var/lib/kafka --from 483998 --to 483998 -o jsonl
   kraftlens records /var/lib/kafka -f --from end
   kraftlens records __cluster_metadata-0/*.log -o dump-log")]
 pub(crate) struct RecordsArgs {
