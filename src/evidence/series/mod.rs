@@ -1,8 +1,8 @@
 //! Copies of one cluster from different times, such as nightly backups, as one history.
 //!
-//! A [`Catalog`] knows the period of each copy. As [`LogOptions::series`] it makes the newest copy
-//! reach back through the older ones, so no command has to know about them. A diagnosis is about
-//! the present, and gets only the newest copies.
+//! A [`Catalog`] knows the period of each copy. As `InternalOptions::series` it makes the newest
+//! copy reach back through the older ones, so no command has to know about them. A diagnosis is
+//! about the present, and gets only the newest copies.
 //!
 //! A restore, wipe or recovery ends one joined log and begins the next, because the offsets repeat
 //! after it. `Log::former` leads back to the earlier one.
