@@ -1,4 +1,5 @@
 use crate::diagnosis::findings::framework::*;
+use crate::diagnosis::subjects;
 use crate::evidence::Node;
 use crate::model::nodes::quorum_routes::{QuorumRoutes, Reach, Route};
 
@@ -64,7 +65,14 @@ impl Report for NoFirstVoter {
             "stop one controller, empty its log directory, and format it again with --standalone \
              and the same cluster ID. The others can then join it",
         );
-        problem_of_nodes(Code::NO_VOTERS, cluster, &self.nodes, summary.to_owned())
+
+        let image = cluster.best_node().state().image();
+        let mut problem =
+            problem_of_nodes(Code::NO_VOTERS, cluster, &self.nodes, summary.to_owned());
+        for id in cluster.node_ids(&self.nodes) {
+            problem = problem.about(subjects::from_node(id, image));
+        }
+        problem
             .severity(Severity::Error)
             .fix(find_disks.when("if this cluster has worked before"))
             .fix(format_one.dangerous("if this cluster is new, and has no data to lose"))
