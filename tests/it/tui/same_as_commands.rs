@@ -205,7 +205,7 @@ fn the_prompt_opens_every_form_that_cat_opens() {
             "acl:ID" => (KEPT, format!("acl:{acl_id}")),
             "acl:topic:payments" => (KEPT, "acl:topic:ledger".to_owned()),
             "token:ID" => (TOKENS, "token:tok-a".to_owned()),
-            "static-config:3/log.dirs" => (DEMO, example),
+            "static-config:3/log.dirs" | "group:G" | "transactional-id:T" => (DEMO, example),
             _ => (KEPT, example),
         });
     }
