@@ -233,18 +233,18 @@ fn voter_may_list_itself_as_localhost() {
 }
 
 #[test]
-fn broker_is_cut_off_from_a_voter_that_it_lists_as_localhost() {
+fn broker_is_cut_off_from_a_voter_that_it_lists_on_the_wrong_machine() {
     let before = Saved::new("static");
     let after = Saved::new("static");
-    for address in ["localhost:9093", "127.0.0.1:9094"] {
+    for address in ["localhost:9093", "127.0.0.1:9094", "t2.lab:9094"] {
         after.set(11, VOTERS, &format!("1@{address},2@t2.lab:9093,3@t3.lab:9093"));
         let expected = json!([format!("static-config:11/{VOTERS}")]);
         assert_eq!(after.cut_off_since(&before), expected, "{address}");
         assert_eq!(after.severity(), Value::Null, "{address}");
     }
 
-    // An alias, or a forwarded port.
-    for address in ["alias.lab:9093", "t2.lab:9094"] {
+    // An alias, or a load balancer.
+    for address in ["alias.lab:9093", "alias.lab:9094"] {
         after.set(11, VOTERS, &format!("1@{address},2@t2.lab:9093,3@t3.lab:9093"));
         assert_eq!(after.cut_off_since(&before), json!([]), "{address}");
     }
