@@ -5,7 +5,7 @@ use crate::assessed::{
     assess_all, assess_changed, assess_log, assess_only, assess_path, codes, describe, edits,
     evidence, find, starts,
 };
-use crate::cli::{arg, kraftlens};
+use crate::cli::{arg, kraftlens, only_cluster};
 use crate::support::{case, copy_dir, samples, sweep, walk};
 use kraftlens::internal::base::ids::Offset;
 
@@ -214,6 +214,25 @@ fn configured_roles_and_dirs_are_checked() {
             Vec::from_iter(is_wrong.then_some("server-properties")),
             "{line}"
         );
+    }
+}
+
+/// A real broker starts without its second directory.
+#[test]
+fn dropping_a_log_dir_does_not_prevent_a_start() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = dir.path().join("server.properties");
+    let cluster = samples().join("kafka-4.4.0-dynamic");
+    let config = fs::read_to_string(samples().join("server-properties/broker-1.properties"));
+    let config = config.unwrap();
+
+    for (line, verdict) in
+        [("log.dirs=/a/d1", "unknown"), ("log.dirs=/a/d1\nnum.io.threads=0", "cannot-start")]
+    {
+        fs::write(&file, format!("{config}{line}\n")).unwrap();
+        let answer = only_cluster(&["verify", arg(&cluster), "--server-properties", arg(&file)]);
+        assert_eq!(answer["start"]["verdict"], verdict, "{line}");
+        assert_eq!(answer["problems"][0]["code"], "server-properties", "{line}");
     }
 }
 

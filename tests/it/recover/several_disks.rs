@@ -124,7 +124,7 @@ fn disks_are_counted_also_if_their_paths_are_unknown() {
     assert_eq!(kraftlens(["bundle", arg(&broker), "--out", arg(&bundle)]).status, 0);
     assert_eq!(
         codes(&only_cluster(&["audit", arg(&broker)])),
-        ["server-properties", "absent-directory"]
+        ["absent-directory", "server-properties"]
     );
     let packed = only_cluster(&["audit", arg(&bundle)]);
     assert_eq!(codes(&packed), ["absent-directory"]);

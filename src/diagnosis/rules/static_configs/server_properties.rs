@@ -537,14 +537,17 @@ fn check_log_dir_count(context: &Context<'_>, file: &ServerProperties) -> Option
         return None;
     }
 
-    Some(Misconfiguration::new(
+    let mistake = Misconfiguration::new(
         "log.dirs",
         format!(
             "broker {node} has replicas in {used} log directories, but log.dirs lists {listed}"
         ),
         "add the missing directories to log.dirs, or the broker recreates their replicas empty",
         (node, used, listed),
-    ))
+    );
+    // The broker starts: this is also how a failed disk is retired. `absent-directory` judges what
+    // would be lost.
+    Some(Misconfiguration { severity: Severity::Warning, ..mistake })
 }
 
 /// The directory of each replica of a broker.
