@@ -287,12 +287,21 @@ fn is_listed_stranger(member: &Node, id: NodeId, node: &Node) -> bool {
     if have_same_controllers(member, node) {
         return true;
     }
-
-    // Cluster IDs get copied too, so a node that gives itself another host may be a namesake.
-    match (named_host_of_voter(member, id), named_host_of_voter(node, id)) {
-        (Some(listed), Some(actual)) => has_same_cluster_id && listed.eq_ignore_ascii_case(actual),
-        _ => has_same_cluster_id,
+    if !has_same_cluster_id {
+        return false;
     }
+
+    // Cluster IDs get copied too, so a node that only gives itself other hosts may be a namesake.
+    match (named_host_of_voter(member, id), named_host_of_voter(node, id)) {
+        (Some(listed), Some(own)) => listed.eq_ignore_ascii_case(own) || listens_on(node, listed),
+        _ => true,
+    }
+}
+
+fn listens_on(node: &Node, host: &str) -> bool {
+    let Some(file) = &node.config else { return false };
+    let mut listeners = file.addresses("listeners").chain(file.addresses("advertised.listeners"));
+    listeners.any(|(_, own, _)| own.eq_ignore_ascii_case(host))
 }
 
 /// The host that a node's file has for a static voter. `None` for loopback, which any node has.

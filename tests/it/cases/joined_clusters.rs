@@ -69,6 +69,9 @@ fn unrelated_cluster_may_have_a_node_with_that_id() {
     assert!(!has_foreign_voter());
     fs::write(&file, original.replace("kafka-1.example", "localhost")).unwrap();
     assert!(has_foreign_voter());
+    // It still listens on the host that the other node lists.
+    fs::write(&file, original.replace("1@kafka-1.example", "1@kafka-1")).unwrap();
+    assert!(has_foreign_voter());
     fs::write(&file, original).unwrap();
 
     let meta = "version=1\nnode.id=1\ncluster.id=q1Sh-9_ISia_zwGINzRvyQ\n";
