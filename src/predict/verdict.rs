@@ -355,6 +355,10 @@ fn find_blind_spot(original: &Cluster, edited: &Cluster) -> Option<Unknown> {
     if best.defects().counts().any(|(code, ..)| code == Code::MissingLogEnd) {
         return Some(Unknown::MissingLogEnd);
     }
+    // The archive may be all that is left of the log.
+    if !best.has_records() && original.has_unread_archive {
+        return Some(Unknown::UnreadablePaths);
+    }
     let has_unformatted_disk = original.log_dirs().any(|disk| disk.properties().is_none());
     if !best.has_records() && has_unformatted_disk {
         return Some(Unknown::EmptyVolume);

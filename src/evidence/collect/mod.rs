@@ -64,12 +64,21 @@ impl Evidence {
     }
 
     /// Removes and returns the read errors for archives in log directories. Kafka ignores those
-    /// files, so they need not stop whoever repairs or copies the directories.
+    /// files, so they need not stop whoever repairs or copies the directories. The error stays if
+    /// the node has no records, since the archive may then be all that is left of its log.
     pub(crate) fn take_archives_in_log_dirs(&mut self) -> Vec<Error> {
-        let (archives, others): (Vec<Error>, Vec<Error>) =
-            std::mem::take(&mut self.read_errors).into_iter().partition(is_archive_in_log_dir);
+        let errors = std::mem::take(&mut self.read_errors);
+        let (archives, others) = errors.into_iter().partition(|it| self.is_spare_archive(it));
         self.read_errors = others;
         archives
+    }
+
+    /// Whether a read error names an archive in a log directory of a node that has records.
+    fn is_spare_archive(&self, error: &Error) -> bool {
+        let Some(archive) = &error.location().file else { return false };
+        let nodes = self.clusters.iter().flat_map(|cluster| &cluster.nodes);
+        let mut dirs = nodes.filter(|node| node.has_records()).flat_map(|node| &node.log_dirs);
+        is_archive_in_log_dir(error) && dirs.any(|dir| archive.parent() == Some(&*dir.path))
     }
 }
 

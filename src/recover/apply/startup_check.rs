@@ -5,8 +5,8 @@ use super::lock::options_that_keep_the_lock;
 use super::owner::Owner;
 use crate::base::text::shell_quote;
 use crate::diagnosis::{DiagnoseOptions, Diagnosis, diagnose};
-use crate::evidence::collect;
 use crate::evidence::log_dirs::{OFFSET_CHECKPOINTS, WrongOwner};
+use crate::evidence::{collect, is_archive_in_log_dir};
 use crate::log::ServerProperties;
 use crate::recover::{Reason, Refusal};
 use crate::source::{FilePermissions, Storage};
@@ -54,9 +54,8 @@ pub(super) fn check_kept_entries(disk: &DiskRepair<'_>, owner: &Owner) -> Result
 
 /// After the repair: what would keep Kafka from starting, according to the diagnosis of `verify`.
 pub(super) fn find_obstacle(dirs: &[PathBuf], configs: &[ServerProperties]) -> Option<String> {
-    let mut evidence = collect(dirs, configs, &options_that_keep_the_lock());
-    evidence.take_archives_in_log_dirs();
-    if let Some(error) = evidence.read_errors.first() {
+    let evidence = collect(dirs, configs, &options_that_keep_the_lock());
+    if let Some(error) = evidence.read_errors.iter().find(|it| !is_archive_in_log_dir(it)) {
         return Some(error.to_string());
     }
     let options = DiagnoseOptions::default();

@@ -138,6 +138,31 @@ fn backup_in_a_log_directory_does_not_change_how_that_is_judged() {
 }
 
 #[test]
+fn backup_beside_a_lost_log_may_be_its_only_copy() {
+    let temp = tempfile::tempdir().unwrap();
+    let cluster = real_node("calm", temp.path());
+    let voters = [1, 2, 3].map(|id| cluster.join(format!("controller-{id}")));
+    let backup = tar_gz(&voters[0]);
+    for voter in &voters {
+        fs::remove_dir_all(voter.join("data/__cluster_metadata-0")).unwrap();
+    }
+
+    let verify = ["verify", arg(&voters[0]), arg(&voters[1]), arg(&voters[2])];
+    let recover = ["recover", arg(&cluster)];
+    let bundle = temp.path().join("bundle.tar.gz");
+    assert_eq!(only_cluster(&verify)["start"]["reason"], "problems");
+    assert!(kraftlens(recover).status < 2);
+
+    write_file(&voters[0].join("data/backup.tgz"), backup);
+    assert_eq!(only_cluster(&verify)["start"]["reason"], "unreadable-paths");
+    for args in [&recover[..], &["bundle", arg(&cluster), "--out", arg(&bundle)]] {
+        let output = kraftlens(args);
+        assert_eq!(output.status, 2, "{args:?}");
+        assert!(output.err.contains("backup.tgz"), "{}", output.err);
+    }
+}
+
+#[test]
 fn damaged_log_is_not_replaced_by_the_backup_inside_it() {
     let temp = tempfile::tempdir().unwrap();
     let dir = real_node("offline/controller-1", temp.path()).join("data");
