@@ -193,8 +193,9 @@ fn run(
         }
         Err(error) => Err(error),
     };
+    let must_be_whole = ctx.command_kind == CommandKind::Export;
     let answer = match pager.finish() {
-        Err(error) if error.kind() != std::io::ErrorKind::BrokenPipe => {
+        Err(error) if must_be_whole || error.kind() != std::io::ErrorKind::BrokenPipe => {
             answer.and(Err(Failure::Write(error)))
         }
         _ => answer,

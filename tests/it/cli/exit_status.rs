@@ -205,6 +205,13 @@ fn closed_pipe_is_not_an_error() {
 }
 
 #[test]
+fn export_fails_on_a_closed_pipe_even_if_it_fits_in_the_buffer() {
+    let (_, pipe) = std::io::pipe().unwrap();
+    let output = super::command().args(["completions", "bash"]).stdout(pipe).output().unwrap();
+    assert_eq!(output.status.code(), Some(141));
+}
+
+#[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn verdict_survives_closed_pipe_and_quiet() {
     let dynamic = "sample-snapshots/kafka-4.3.1-dynamic/controller-3001";
