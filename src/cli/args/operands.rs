@@ -56,6 +56,9 @@ pub(crate) fn first_input(paths: &[PathBuf], ctx: &Context) -> Result<PathBuf, F
 /// For a command whose operands after PATH are words of its own: removes those that are more paths
 /// from the command line, and puts the path that stands for all in the place of PATH. Returns all
 /// paths, or none if there is only PATH.
+///
+/// This runs before clap, which cannot tell two lists of operands apart, and would take the options
+/// after a second path of `shell` for part of its command.
 pub(crate) fn take_more_paths(program: &Command, args: &mut Vec<OsString>) -> Vec<PathBuf> {
     let after_program = operand_indexes(program, args.get(1..).unwrap_or_default());
     let operands: Vec<usize> = after_program.into_iter().map(|index| index + 1).collect();
