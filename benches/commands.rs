@@ -563,7 +563,8 @@ fn count(directory: &Path) -> ExitCode {
         let now: f64 = number.split_whitespace().next().unwrap().parse().unwrap();
         let before =
             known.lines().find_map(|line| line.strip_prefix(&name)?.trim().parse::<f64>().ok());
-        let ratio = now / before.unwrap_or(now);
+        // A command without a recorded count must not pass unnoticed.
+        let ratio = before.map_or(f64::INFINITY, |before| now / before);
         println!("{name:44} {now:14} instructions, {ratio:.3} times what is known");
         has_regressed |= ratio > MAX_RATIO;
         counted.push(format!("{name:44} {now}"));
