@@ -77,6 +77,7 @@ pub(crate) fn write_snapshot_with_changes(
 }
 
 /// Like [`write_snapshot`], but the brokers' registrations come before the topics, as in Kafka's.
+/// One partition in 50 is under-replicated, since some rules only look at those.
 #[allow(dead_code, reason = "only a benchmark uses it")]
 pub(crate) fn write_snapshot_with_brokers(
     dir: &Path,
@@ -84,7 +85,8 @@ pub(crate) fn write_snapshot_with_brokers(
     partitions: u32,
     disks: Disks,
 ) -> PathBuf {
-    write_with_brokers(dir, &registrations(disks), topics, partitions, 0, 0)
+    let shrunk = topics * partitions / 50;
+    write_with_brokers(dir, &registrations(disks), topics, partitions, shrunk, 0)
 }
 
 fn write_with_brokers(
