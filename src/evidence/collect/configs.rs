@@ -487,10 +487,8 @@ fn find_owner(config: &ServerProperties, node: &Node) -> Owner {
         return if is_beside { Owner::ThisNode } else { Owner::Either };
     }
 
-    // --server-properties is how a broker's defaults are added to the log of a controller.
-    let is_broker = NodeProfile::from_metadata(image, id).is_broker;
-    let is_for_other_role = !config.is_attachment && config.is_broker() != is_broker;
-    if node.config.is_some() || is_for_other_role { Owner::OtherNode } else { Owner::Either }
+    // --server-properties is how the files of other nodes are checked against this node's log.
+    if config.is_attachment && node.config.is_none() { Owner::Either } else { Owner::OtherNode }
 }
 
 /// Whether the metadata has the node of a file, in the role that the file gives it.

@@ -34,8 +34,7 @@ fn file_with_another_id_beside_an_archive_gives_no_verdict() {
     // Broker 4 is registered, and 8 is not.
     for line in ["node.id=4", "node.id=8"] {
         write_file(&file, text.replace("node.id=5", line));
-        let with_option = ["verify", arg(&archive), "--server-properties", arg(&file)];
-        for args in [&["verify", arg(&ticket)][..], &with_option] {
+        for args in [&["verify", arg(&ticket)][..], &["verify", arg(&archive), arg(&file)]] {
             assert_eq!(kraftlens(args).status, 1, "{line}");
             let answer = only_cluster(args);
             assert_eq!(codes(&answer), ["server-properties"]);
@@ -57,6 +56,24 @@ fn option_adds_the_file_of_a_broker_to_a_controller() {
     let file = healthy_node(temp.path()).join("server.properties");
     let output = kraftlens(["verify", arg(&controller), "--server-properties", arg(&file)]);
     assert_eq!(output.status, 0, "{}", output.out);
+}
+
+#[test]
+fn option_adds_the_file_of_another_broker_only_if_that_is_registered() {
+    let temp = tempfile::tempdir().unwrap();
+    let node = healthy_node(temp.path());
+    let text = take_config(&node);
+    let archive = temp.path().join("data.tgz");
+    write_file(&archive, tar_gz(&node));
+    let file = temp.path().join("configs/server.properties");
+    let args = ["verify", arg(&archive), "--server-properties", arg(&file)];
+
+    // Broker 4 is registered, and 8 is not.
+    for (line, status) in [("node.id=4", 0), ("node.id=8", 1)] {
+        write_file(&file, text.replace("node.id=5", line));
+        assert_eq!(kraftlens(args).status, status, "{line}");
+        assert_eq!(only_cluster(&args)["start"]["verdict"], "unknown", "{line}");
+    }
 }
 
 #[test]
