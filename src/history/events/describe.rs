@@ -285,11 +285,8 @@ impl ClusterEvent {
             }
             Kind::Topic { change: TopicChange::Deleted, .. } if self.is_object_unseen => {}
             // In a gap, it may have got configs before it was deleted.
-            Kind::Topic { change: TopicChange::Deleted, .. } if self.not_before.is_none() => {
-                details.push(
-                    self.describe_settings()
-                        .unwrap_or_else(|| "it had no configs of its own".to_owned()),
-                );
+            Kind::Topic { .. } if self.had_no_configs && self.not_before.is_none() => {
+                details.push("it had no configs of its own".to_owned());
             }
             Kind::Topic { .. } | Kind::StaticConfigChange { .. } => {
                 details.extend(self.describe_settings())

@@ -68,6 +68,8 @@ pub struct ClusterEvent {
     pub(crate) is_object_selected: bool,
     /// Whether it is about a topic that was created before the files begin, or before a gap.
     pub(crate) is_object_unseen: bool,
+    /// Whether it deletes a topic that had no configs. `children` only has the selected ones.
+    pub(crate) had_no_configs: bool,
     /// Whether it removes an object of which only the ID is known, and that may be a selected one.
     pub(crate) is_uncertain: bool,
 }
@@ -243,6 +245,7 @@ impl ClusterEvent {
             overlap: None,
             is_object_selected: true,
             is_object_unseen: false,
+            had_no_configs: false,
             is_uncertain: false,
         }
     }

@@ -252,6 +252,8 @@ impl HistoryRecorder {
             self.events[index].is_object_selected |=
                 self.selects_any_partition(id, topic.partitions());
             self.events[index].children = self.object_events(record, change, true);
+            self.events[index].had_no_configs =
+                matches!(change, Change::TopicRemoved { configs: None, .. });
         }
     }
 

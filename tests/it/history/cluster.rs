@@ -762,3 +762,17 @@ fn only_a_broker_with_a_replica_shares_refused_writes() {
         assert_eq!(events, json!([[severity]]));
     }
 }
+
+/// `doomed` got `retention.bytes` at offset 48. `invoices` never had a config.
+#[test]
+fn hidden_configs_of_a_deleted_topic_are_not_denied() {
+    for (sample, topic, had_none) in [
+        ("kafka-4.4.0-dynamic/controller-3001", "doomed", false),
+        ("demo/controller-3001", "invoices", true),
+    ] {
+        let path = samples().join(sample);
+        let ran = kraftlens(["history", arg(&path), &format!("partition:{topic}-0")]);
+        assert!(ran.out.contains(&format!("topic {topic} deleted")), "{}", ran.out);
+        assert_eq!(ran.out.contains("no configs"), had_none, "{}", ran.out);
+    }
+}
