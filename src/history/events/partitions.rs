@@ -15,8 +15,8 @@ use crate::diff::{Action, ReplicaChange};
 use crate::history::{
     AffectedPartitions, BrokerChange, ClusterEventKind, IntervalKind, PointInTime, TopicChange,
 };
-use crate::image::{Change, Partition, Topic};
-use crate::model::availability::ElectionLoss;
+use crate::image::{Change, Partition, PartlyKnown, Topic};
+use crate::model::availability::{ElectionLoss, is_unclean_election};
 use crate::model::{Id, Kind, RecordSubject};
 use crate::record::Text;
 use crate::source::RecordRef;
@@ -366,8 +366,12 @@ impl HistoryRecorder {
             self.note_deposition(before.leader());
         }
         let is_unclean = selected.leader
-            && !before.is_recovering()
-            && ElectionLoss::cannot_be_ruled_out(after, self.empty_image.records());
+            && after.is_recovering()
+            && is_unclean_election(
+                PartlyKnown::whole(before),
+                PartlyKnown::whole(after),
+                self.empty_image.records(),
+            );
         let is_replaced =
             self.directories.partition_changed(topic, before, after, self.empty_image.records());
 

@@ -174,6 +174,11 @@ impl Partition {
         self.origins().leader
     }
 
+    /// Whether its last record has elected another leader.
+    pub(crate) fn has_new_leader(&self) -> bool {
+        !self.is_offline() && self.leader_record() == self.last_record()
+    }
+
     /// The record that set the current ISR.
     pub(crate) fn isr_record(&self) -> RecordRef {
         self.origins().isr
@@ -184,7 +189,9 @@ impl Partition {
     #[inline]
     pub(crate) fn is_routine_change_from(&self, before: &Self) -> bool {
         let leads = (self.leader, self.leader_epoch);
-        (before.is_recovering() || !self.is_recovering())
+        let may_be_unclean =
+            self.is_recovering() && (!before.is_recovering() || self.leader != before.leader);
+        !may_be_unclean
             && self.partition_epoch > before.partition_epoch
             && (self.leader_epoch > before.leader_epoch
                 || leads == (before.leader, before.leader_epoch))

@@ -1,5 +1,6 @@
 //! What an election that Kafka marked as unclean has cost. Every command asks here.
 
+use super::Standings;
 use crate::image::{FieldSet, Partition, PartlyKnown, RecordResolver};
 
 /// Whether the election from which a partition is recovering lost messages.
@@ -41,16 +42,18 @@ impl ElectionLoss {
         partition.replica_count() == 1 || partition.has_reelected_last_leader()
     }
 
-    /// For a change to a partition that is only partly known. `None` unless it starts a recovery.
+    /// For a change to a partition that may be only partly known. `None` unless it is an election
+    /// from outside the ISR and the ELR.
     pub(crate) fn of_partial_change(
         before: PartlyKnown<'_, Partition>,
         after: PartlyKnown<'_, Partition>,
         records: RecordResolver<'_>,
     ) -> Option<Self> {
-        if !after.get(FieldSet::RECOVERY)?.is_recovering()
-            || before.get(FieldSet::RECOVERY).is_some_and(Partition::is_recovering)
-        {
+        if !after.get(FieldSet::RECOVERY)?.is_recovering() {
             return None;
+        }
+        if before.get(FieldSet::RECOVERY).is_some_and(Partition::is_recovering) {
+            return Self::of_change_while_recovering(before, after, records);
         }
         let Some(after) = after.get(FieldSet::LEADER | FieldSet::REPLICAS) else {
             return Some(Self::Unknown);
@@ -67,6 +70,28 @@ impl ElectionLoss {
         let knows_lists =
             before.get(FieldSet::ISR | FieldSet::ELR | FieldSet::LAST_KNOWN_ELR).is_some();
         Some(if had_isr || is_other_leader || knows_lists { Self::Possible } else { Self::Unknown })
+    }
+
+    /// The partition has the mark already, so only its lists show whether an election is unclean.
+    // Kafka: PartitionChangeBuilder.tryElection writes the recovery state only if it changes.
+    fn of_change_while_recovering(
+        before: PartlyKnown<'_, Partition>,
+        after: PartlyKnown<'_, Partition>,
+        records: RecordResolver<'_>,
+    ) -> Option<Self> {
+        let after = after.get(FieldSet::LEADER)?;
+        if !after.has_new_leader() || Self::is_ruled_out(after) {
+            return None;
+        }
+
+        // With a replica in the ISR, the other lists do not matter.
+        let with_isr = before.get(FieldSet::ISR).filter(|it| it.isr_count() > 0);
+        let all_lists = FieldSet::ISR | FieldSet::ELR | FieldSet::LAST_KNOWN_ELR;
+        let Some(before) = with_isr.or(before.get(all_lists)) else { return Some(Self::Unknown) };
+
+        let view = records.partition_view(before);
+        let standing = Standings::new(&view, true).of(after.leader().0);
+        if standing.is_electable(with_isr.is_some()) { None } else { Some(Self::Possible) }
     }
 
     /// Whether a partition is recovering from an election that may have lost messages.

@@ -17,14 +17,14 @@ pub(crate) const RULE: Rule = rule!("unclean-election", Severity::Warning, CHECK
 });
 
 const CHECK: Check =
-    Check::Log { should_keep: is_unclean_election, max_changes: MAX_KEPT_EVENTS, check };
+    Check::Log { should_keep: may_be_unclean_election, max_changes: MAX_KEPT_EVENTS, check };
 
-/// A partition that starts recovering had an unclean election. Harmless ones are dropped here
-/// already, because changes beyond the limit are counted without being examined.
-fn is_unclean_election(change: &Change) -> bool {
+/// Only an unclean election leaves a partition recovering. Harmless ones are dropped here already
+/// where possible, because changes beyond the limit are counted without being examined.
+fn may_be_unclean_election(change: &Change) -> bool {
     let Some(event) = PartitionEvent::from_change(change) else { return false };
-    let starts_recovering = event.after.is_recovering() && !event.before.is_recovering();
-    starts_recovering && !ElectionLoss::is_ruled_out(event.after)
+    let is_election = !event.before.is_recovering() || event.after.has_new_leader();
+    is_election && event.after.is_recovering() && !ElectionLoss::is_ruled_out(event.after)
 }
 
 /// An election that may have lost messages.
