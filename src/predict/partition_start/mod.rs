@@ -11,7 +11,7 @@ pub use incomplete_replica::{IncompleteReplica, ReplicaFault, ReplicaRecovery};
 use super::MessageLoss;
 use crate::base::ids::Uuid;
 use crate::base::offset_set::OffsetSet;
-use crate::base::sort::sort_by;
+use crate::base::sort::{sort_by, sorted_by_key};
 use crate::evidence::inventory::Inventory;
 use crate::evidence::log_dirs::{
     DamageKind, DirSuffix, METADATA_TOPIC, SegmentDamage, TopicIdFile,
@@ -22,6 +22,7 @@ use crate::image::{Partition, State, Topic};
 use election::LeaderElection;
 use rayon::prelude::*;
 use serde::Serialize;
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
@@ -48,6 +49,7 @@ pub struct PartitionOutcome {
     /// The replicas that lack something. Never empty.
     pub replicas: Vec<IncompleteReplica>,
     /// The brokers whose replica has every committed message that exists, each with its directory.
+    /// The one with the latest leader epoch comes first.
     #[serde(skip)]
     pub complete_replicas: Vec<(i32, PathBuf)>,
     /// The `-delete` directories with endangered messages that no other directory has, each with
@@ -188,7 +190,9 @@ impl<'a> PartitionStart<'a> {
 
         let may_be_elsewhere = self.has_unknown_in_sync_replica();
         let endangered = replicas.iter().flat_map(|replica| replica.endangers.ranges());
-        let complete = self.complete_copies().map(|copy| (copy.broker, copy.path())).collect();
+        // After an unclean election, an old replica has other messages at the same offsets.
+        let complete = sorted_by_key(self.complete_copies(), |it| Reverse(it.last_epoch));
+        let complete = complete.iter().map(|copy| (copy.broker, copy.path())).collect();
         Some(PartitionOutcome {
             topic: topic.name().to_string(),
             topic_id,
