@@ -101,7 +101,7 @@ impl Diagnosis {
     /// worst.
     pub(crate) fn impact_of(&self, cause: &Cause) -> Impact {
         match &self.impact {
-            Some((worst, impact)) if worst == cause => impact.clone(),
+            Some((worst, impact)) if worst.is_same_problem(cause) => impact.clone(),
             _ => Impact::default(),
         }
     }

@@ -100,7 +100,8 @@ impl JsonSchema for Fix {
 #[serde(rename_all = "camelCase")]
 struct FixShape {
     /// `manual`, `edit-files`, `run`, `retire`, `start`, `change-static-voters`, `mount`, `format`,
-    /// `recover` or `restore-only-replica`.
+    /// `recover` or `restore-only-replica`. Before the start of a broker: `backup`, `check`,
+    /// `wait-for-leaders` or `disable-unclean-elections`.
     kind: String,
     /// Null if it always applies.
     only_if: Option<FixCondition>,
@@ -108,6 +109,11 @@ struct FixShape {
     summary: String,
     /// The command that carries it out.
     command: Option<Command>,
+    /// The nodes that it starts, backs up or holds back. For a `check`, those whose log directories
+    /// to pass.
+    nodes: Vec<i32>,
+    /// For a `check`, the brokers whose replicas can be backed up instead.
+    or_back_up: Vec<i32>,
 }
 
 #[derive(Serialize, JsonSchema)]

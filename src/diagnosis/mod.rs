@@ -20,7 +20,7 @@ mod situation;
 pub(crate) mod voter_changes;
 
 pub use backup::BackupStatus;
-pub(crate) use causes::backup_before_start::BackupBeforeStart;
+pub(crate) use causes::backup_before_start::{BackupBeforeStart, name_backup_contents};
 pub use causes::cause::{Cause, Scope};
 pub use causes::disproved::{Disproof, Disproved};
 pub(crate) use causes::filter::{CauseFilter, to_baseline};
@@ -119,6 +119,8 @@ pub struct Diagnosis {
     pub verdict: Verdict,
     /// Set if a broker that is down may have messages that its partitions' leaders lack.
     pub(crate) backup_before_start: Option<BackupBeforeStart>,
+    /// The records of all copies that lead up to the copy to keep, as far back as they reach.
+    pub(crate) history: Arc<Log>,
     /// The state that the rules judged. After a shutdown, its brokers and partitions are as they
     /// were before.
     pub audited_state: State,
@@ -190,9 +192,6 @@ pub fn diagnose(
 
     let backup_before_start =
         BackupBeforeStart::new(audit.pending_truncations.keys(), audit.state.image());
-    if let Some(backup) = &backup_before_start {
-        backup.add_to(&mut causes);
-    }
 
     let worst = causes.iter().find(|cause| !cause.lists_denied_paths());
     let impact = worst.map(|worst| (worst.clone(), Impact::new(worst, cluster, &outcome)));
@@ -211,6 +210,7 @@ pub fn diagnose(
         outcome,
         verdict,
         backup_before_start,
+        history: Arc::clone(&audit.history),
         audited_state: audit.audited_state().clone(),
         unknown_prior_state: audit.unknown_prior_state.clone(),
         partition_counts: audit.partition_counts,
@@ -307,14 +307,14 @@ fn lacks_log_end(of_nodes: &[Cause], node: NodeIndex) -> bool {
     causes.flat_map(Cause::problems).any(|problem| problem.code == Code::MissingLogEnd)
 }
 
-/// Calls [`audit_longest_replay`] for the copy to keep, with what the other files add.
+/// Calls [`audit_all_copies`], with what the other files add.
 fn audit_best_node(
     cluster: &Cluster,
     options: &DiagnoseOptions,
     progress: &dyn Progress,
 ) -> Option<(Audit, Option<State>)> {
     let mut options = rule_causes::options_for_cluster(cluster, options);
-    let (audit, replayed) = audit_longest_replay(cluster.best_node(), &options, progress)?;
+    let (audit, replayed) = audit_all_copies(cluster, &options, progress)?;
 
     // Only the replay shows which partition directories the rules need to know about.
     let image = audit.state.image();
@@ -326,7 +326,36 @@ fn audit_best_node(
 
     options.replica_contents = cluster.replica_contents(&audit.replaced_replicas, image);
     drop((audit, replayed));
-    audit_longest_replay(cluster.best_node(), &options, progress)
+    audit_all_copies(cluster, &options, progress)
+}
+
+/// Calls [`audit_longest_replay`] for the copy to keep. That copy ends last, but another one may
+/// begin earlier, and have an election that a stopped replica has missed.
+fn audit_all_copies(
+    cluster: &Cluster,
+    options: &AuditOptions,
+    progress: &dyn Progress,
+) -> Option<(Audit, Option<State>)> {
+    let node = cluster.best_node();
+    let (mut audit, replayed) = audit_longest_replay(node, options, progress)?;
+
+    let counts = audit.audited_state().image().topics().partition_counts();
+    if counts.offline == 0 && counts.under_replicated == 0 {
+        return Some((audit, replayed));
+    }
+    let Some(history) = cluster.join_histories() else { return Some((audit, replayed)) };
+
+    // The joined log is not that of one node, so its problems are used only if they add a loss.
+    let mut options = options.clone();
+    options.node_states.push((node.id(), node.state().clone()));
+    let joined = rule_runner::audit_with_progress(&history, &options, progress)?;
+    if joined.state.image().provenance().offset == node.state().image().provenance().offset {
+        audit.history = history;
+    }
+    if joined.shows_more_losses_than(&audit) && leads_to(&joined.state, node.state()) {
+        audit.use_results_of(joined);
+    }
+    Some((audit, replayed))
 }
 
 /// Runs the rules on a node's state. They see as much of its history as is there, unless the newest

@@ -32,12 +32,26 @@ pub(crate) fn with_condition(condition: &str, instruction: &str) -> String {
 
 /// Running nodes by their ids. Unlike in other lists, none is left out.
 pub(super) fn format_node_ids(cluster: &Cluster, nodes: &[NodeIndex]) -> String {
+    if is_every_given_node(cluster, nodes) {
+        return "all nodes".to_owned();
+    }
+    list_node_ids(cluster, nodes)
+}
+
+fn is_every_given_node(cluster: &Cluster, nodes: &[NodeIndex]) -> bool {
+    nodes.len() > 1 && nodes.len() == cluster.one_copy_per_node().len()
+}
+
+/// Whether the step that starts these nodes says "all nodes". It must not seem to include a voter
+/// whose start was not simulated.
+pub(super) fn starts_all_nodes(cluster: &Cluster, nodes: &[NodeIndex]) -> bool {
+    is_every_given_node(cluster, nodes) && !cluster.may_have_absent_voters()
+}
+
+fn list_node_ids(cluster: &Cluster, nodes: &[NodeIndex]) -> String {
     let ids: Option<Vec<String>> =
         nodes.iter().map(|&node| Some(cluster.nodes[node].id()?.to_string())).collect();
     match ids.as_deref() {
-        _ if nodes.len() > 1 && nodes.len() == cluster.one_copy_per_node().len() => {
-            "all nodes".to_owned()
-        }
         Some(ids @ [_, ..]) => join_all_with_noun("node", ids),
         _ => cluster.all_node_names(nodes),
     }
@@ -101,7 +115,10 @@ impl Action {
                 describe_recover(cluster, preparations, options)
             }
             Self::Edit { edit, .. } => format!("as {}, {}", edit.user(), edit.describe()),
-            Self::Start { nodes } => format!("start {}", format_node_ids(cluster, nodes)),
+            Self::Start { nodes } if starts_all_nodes(cluster, nodes) => {
+                "start all nodes".to_owned()
+            }
+            Self::Start { nodes } => format!("start {}", list_node_ids(cluster, nodes)),
             Self::WaitForLeader { offset, .. } => {
                 format!(
                     "wait until there is a leader and a majority of the voters are past offset \
@@ -233,6 +250,7 @@ impl Condition {
             Self::VotersLost { voters } => {
                 format!("if {} are permanently lost", join_all_with_noun("voter", voters))
             }
+            Self::Checked => "once you have done that check or backup".to_owned(),
             Self::LossAccepted => When::LossAccepted.clause().to_owned(),
             Self::KeepsOtherSide { nodes } => {
                 format!(
@@ -431,7 +449,7 @@ impl Plan {
             );
         }
         let nodes = self.nodes_kept_down(cluster)?;
-        let stopped = if nodes.len() > 1 && nodes.len() == cluster.one_copy_per_node().len() {
+        let stopped = if is_every_given_node(cluster, nodes) {
             "any node".to_owned()
         } else {
             format_node_ids(cluster, nodes)

@@ -47,8 +47,11 @@ impl Assessment {
 
     fn ordered_instructions(&self, options: InstructionOptions<'_>) -> Vec<Instruction> {
         let mut steps: Vec<&Step> = self.plan.steps.iter().collect();
-        steps.retain(|step| match step.action {
-            Action::Fix { cause_index, .. } => (options.is_shown)(cause_index),
+        steps.retain(|step| match &step.action {
+            // No filter may show a start without what has to precede it.
+            Action::Fix { cause_index, fix, .. } => {
+                fix.is_precaution() || (options.is_shown)(*cause_index)
+            }
             _ => true,
         });
 
@@ -123,10 +126,13 @@ impl Step {
         matches!(self.action, Action::Recover { .. }) && !self.is_alternative()
     }
 
-    /// Whether the step may not be needed at all. A step that only waits for a leader is needed.
+    /// Whether the step may not be needed at all. A step that only has to wait is needed.
     fn is_alternative(&self) -> bool {
         let Some(condition) = &self.only_if else { return false };
-        !matches!(condition, Condition::HasLeader | Condition::LeaderHasOffset { .. })
+        !matches!(
+            condition,
+            Condition::HasLeader | Condition::LeaderHasOffset { .. } | Condition::Checked
+        )
     }
 
     /// Its edit, and the node on which to make it.

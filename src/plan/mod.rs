@@ -6,6 +6,7 @@
 //! tools. If these cannot save the partition data, the advice is not to start, and `repair` chooses
 //! new metadata that can.
 
+mod broker_start;
 mod describe;
 mod findings;
 mod instructions;
@@ -14,7 +15,6 @@ mod planner;
 mod premises;
 mod recover_argument;
 pub(crate) mod repair;
-mod replica_repair;
 pub mod revert;
 mod running;
 mod shell_commands;
@@ -22,6 +22,7 @@ mod simulation;
 pub(crate) mod upgrade;
 
 pub use crate::predict::Safety;
+pub(crate) use broker_start::{EarlierSteps, StartAdvisor};
 pub(crate) use describe::with_condition;
 pub(crate) use instructions::{Instruction, InstructionOptions};
 pub use planner::plan;
@@ -33,8 +34,8 @@ pub(crate) use simulation::Simulation;
 
 use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Command, Fix, When};
-use crate::base::text::{join_with_noun, serialize_path, serialize_paths, to_sentence};
-use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, Situation, diagnose};
+use crate::base::text::{serialize_path, serialize_paths, to_sentence};
+use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, diagnose};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Progress;
 use crate::predict::{Loss, MissingInput, choose_worst_copies};
@@ -201,15 +202,18 @@ impl Action {
     /// is unknown is left out.
     pub fn node_ids(&self, cluster: &Cluster) -> Vec<NodeId> {
         let copies = match self {
-            Self::Fix { fix, .. } if !fix.nodes_to_start().is_empty() => {
-                return fix.nodes_to_start().to_vec();
-            }
+            Self::Fix { fix, .. } if !fix.nodes().is_empty() => return fix.nodes().to_vec(),
             Self::ReplaceVoter { voter, .. } => return vec![*voter],
             Self::Stop { nodes } | Self::Start { nodes } | Self::Fix { nodes, .. } => nodes,
             Self::UseOriginal { node } | Self::Edit { node, .. } => std::slice::from_ref(node),
             _ => &[],
         };
         cluster.node_ids(copies)
+    }
+
+    /// See [`Fix::backup_instead`].
+    pub fn backup_instead(&self) -> &[NodeId] {
+        if let Self::Fix { fix, .. } = self { fix.backup_instead() } else { &[] }
     }
 }
 
@@ -326,6 +330,8 @@ pub enum Condition {
         /// Their node ids.
         voters: Vec<NodeId>,
     },
+    /// The check or the backup that an earlier step asks for is done.
+    Checked,
     /// The operator accepts the plan's loss.
     LossAccepted,
     /// After a split brain, the operator prefers the metadata of these nodes.
@@ -437,6 +443,8 @@ fn revise_plan(assessment: &mut Assessment) {
     running::keep_cluster_running(assessment);
     // Only now is it known whether the answer says "Do not start".
     assessment.grade_reason_not_to_start();
+    // All starts are known now.
+    broker_start::decide_starts(assessment);
 
     // The simulated startup does not have Kafka's replay bugs. They have cures of their own, so
     // this comes last, where it cannot lead to further steps.
@@ -492,8 +500,6 @@ impl Assessment {
         });
         let note = self.diagnosis.causes.get(index).filter(|cause| !cause.needs_action());
         let advice = note.into_iter().flat_map(|cause| &cause.problem.fixes);
-        let may_start = self.plan.safety != Safety::DoNotStart;
-        let advice = advice.filter(move |fix| may_start || fix.nodes_to_start().is_empty());
         steps.chain(advice.map(|fix| (fix, fix.when.map(Condition::from))))
     }
 
@@ -514,22 +520,6 @@ impl Assessment {
         if is_for_another {
             return Some("`kraftlens audit` lists the steps for each problem.".to_owned());
         }
-        Some(self.describe_next_step(index))
-    }
-
-    fn describe_next_step(&self, index: usize) -> String {
-        let step = &self.plan.steps[index];
-        let mut text = self.plan.describe_step(index, &self.cluster);
-        let is_stopped = matches!(self.diagnosis.situation, Situation::Stopped { .. });
-        if is_stopped && self.plan.steps.len() == 1 && matches!(step.action, Action::Start { .. }) {
-            // The brokers whose files were not given went down with the others.
-            let brokers = self.diagnosis.audited_state.image().cluster().brokers().values();
-            let mut others: Vec<i32> = brokers.filter(|it| !it.fenced).map(|it| it.id).collect();
-            others.retain(|id| self.cluster.nodes.iter().all(|it| it.id() != Some(NodeId(*id))));
-            if !others.is_empty() {
-                text += &format!(", along with {}", join_with_noun("broker", &others));
-            }
-        }
-        to_sentence(&text)
+        Some(to_sentence(&self.plan.describe_step(index, &self.cluster)))
     }
 }

@@ -23,8 +23,8 @@ pub(crate) use data_loss::data_ahead::find_later_message;
 pub use data_loss::data_ahead::{DataAhead, UnknownNumber};
 pub use data_loss::{AdminObject, Loss, MessageLoss, ReplicaFate, ReplicaLoss};
 pub use node_start::{ConditionStatus, NodeStart, Obstacle, StartChecks, StartCondition};
-pub(crate) use outcome::metadata_for_node;
 pub use outcome::{AbsentVoters, Outcome, QuorumOutcome, Scenario, outcome};
+pub(crate) use outcome::{metadata_for_node, take_inventory};
 pub use partition_start::{
     IncompleteReplica, PartitionOutcome, ReplicaFault, ReplicaRecovery, offsets_after_start,
 };

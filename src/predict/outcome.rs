@@ -235,7 +235,7 @@ fn assumptions_about_nodes(election: &QuorumElection<'_>) -> Vec<Assumed> {
 
 /// Compares the disks with the metadata to keep. What a leader with less metadata would cost
 /// besides is in the lost records and the strayed replicas.
-fn take_inventory(cluster: &Cluster) -> Inventory<'_> {
+pub(crate) fn take_inventory(cluster: &Cluster) -> Inventory<'_> {
     let state = cluster.best_node().state();
     let current = cluster.one_copy_per_node();
     let nodes = current.iter().map(|&index| (index, &*cluster.nodes[index]));

@@ -77,6 +77,21 @@ pub enum FixAction {
         /// The command.
         command: Command,
     },
+    /// Start brokers that are down. A rule only names them: `plan::broker_start` replaces this with
+    /// the steps that do it safely.
+    BringBack {
+        /// Never empty.
+        brokers: Vec<NodeId>,
+        /// What to start them on.
+        how: BrokerReturn,
+    },
+    /// Make sure that the start of a broker loses no messages.
+    Precaution {
+        /// What it is.
+        kind: Precaution,
+        /// How to take it.
+        instruction: String,
+    },
     /// Start or restart nodes. A start can erase data, so only a plan may pass this on.
     Start {
         /// Their IDs. Empty if they are unknown.
@@ -111,6 +126,45 @@ pub enum FixAction {
         /// The brokers that it is assigned to.
         brokers: Vec<NodeId>,
     },
+}
+
+/// How a broker that is down comes back.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BrokerReturn {
+    /// On the log directories that it has.
+    WithExistingData,
+    /// The same, and nothing else is left to do.
+    InsteadOfReassigning,
+    /// On the disk that it had before its last start.
+    OnOriginalDisk,
+    /// Its last start has failed.
+    AfterFixingError,
+    /// On the release of an upgrade.
+    OnNewRelease,
+}
+
+/// What comes before the start of a broker, unless that is proven harmless.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Precaution {
+    /// Back up replicas that may be truncated.
+    Backup {
+        /// The brokers that have them.
+        brokers: Vec<NodeId>,
+    },
+    /// Audit again with more log directories, or else take a backup.
+    Check {
+        /// The nodes whose log directories would decide the start.
+        to_pass: Vec<NodeId>,
+        /// The brokers whose replicas to back up instead. Empty if no backup would do.
+        to_back_up: Vec<NodeId>,
+    },
+    /// Wait until some partitions have leaders that are up.
+    WaitForLeaders {
+        /// The brokers that could be elected until then.
+        brokers: Vec<NodeId>,
+    },
+    /// Turn off unclean leader election for some topics.
+    DisableUncleanElections,
 }
 
 /// What suggests that a volume is missing.
@@ -195,7 +249,23 @@ impl Fix {
         FixAction::EditFiles(instruction.into()).into()
     }
 
-    /// Creates a fix that starts or restarts nodes.
+    /// Creates a fix that starts brokers which are down.
+    pub(crate) fn bring_back(brokers: impl IntoIterator<Item = NodeId>, how: BrokerReturn) -> Self {
+        FixAction::BringBack { brokers: brokers.into_iter().collect(), how }.into()
+    }
+
+    /// Creates a fix that has to precede the start of a broker.
+    pub(crate) fn precaution(kind: Precaution, instruction: String) -> Self {
+        FixAction::Precaution { kind, instruction }.into()
+    }
+
+    /// Whether it has to precede the start of a broker.
+    pub(crate) fn is_precaution(&self) -> bool {
+        matches!(self.action, FixAction::Precaution { .. })
+    }
+
+    /// Creates a fix that starts or restarts nodes. If one is a broker that is down, the plan puts
+    /// a check before it. For brokers alone, use [`Self::bring_back`].
     pub(crate) fn start(
         nodes: impl IntoIterator<Item = NodeId>,
         instruction: impl Into<String>,
@@ -274,7 +344,30 @@ impl Fix {
 
     /// The nodes that it starts.
     pub fn nodes_to_start(&self) -> &[NodeId] {
-        if let FixAction::Start { nodes, .. } = &self.action { nodes } else { &[] }
+        match &self.action {
+            FixAction::Start { nodes, .. } | FixAction::BringBack { brokers: nodes, .. } => nodes,
+            _ => &[],
+        }
+    }
+
+    /// The nodes that it starts, backs up, holds back, or asks for the log directories of.
+    pub fn nodes(&self) -> &[NodeId] {
+        let FixAction::Precaution { kind, .. } = &self.action else {
+            return self.nodes_to_start();
+        };
+        match kind {
+            Precaution::Backup { brokers } | Precaution::WaitForLeaders { brokers } => brokers,
+            Precaution::Check { to_pass, .. } => to_pass,
+            Precaution::DisableUncleanElections => &[],
+        }
+    }
+
+    /// The brokers whose replicas to back up, if it is a check that a backup can replace.
+    pub fn backup_instead(&self) -> &[NodeId] {
+        match &self.action {
+            FixAction::Precaution { kind: Precaution::Check { to_back_up, .. }, .. } => to_back_up,
+            _ => &[],
+        }
     }
 
     /// Its condition, as a clause.
@@ -328,7 +421,13 @@ impl FixAction {
     /// The name of the variant in JSON.
     pub(crate) fn kind(&self) -> &'static str {
         match self {
-            Self::Manual(_) => "manual",
+            Self::Manual(_) | Self::BringBack { .. } => "manual",
+            Self::Precaution { kind, .. } => match kind {
+                Precaution::Backup { .. } => "backup",
+                Precaution::Check { .. } => "check",
+                Precaution::WaitForLeaders { .. } => "wait-for-leaders",
+                Precaution::DisableUncleanElections => "disable-unclean-elections",
+            },
             Self::EditFiles(_) => "edit-files",
             Self::Run { .. } => "run",
             Self::Retire { .. } => "retire",
@@ -345,9 +444,14 @@ impl FixAction {
         match self {
             Self::Manual(text)
             | Self::Run { purpose: text, .. }
+            | Self::Precaution { instruction: text, .. }
             | Self::Start { instruction: text, .. }
             | Self::ChangeStaticVoters(text)
             | Self::Recover(text) => text.clone(),
+            Self::BringBack { brokers, .. } => format!(
+                "run `kraftlens audit` to see how to start {} safely",
+                join_with_noun("broker", brokers)
+            ),
             Self::EditFiles(text) => format!("{text}. Make these changes as the Kafka user"),
             Self::Mount(volume) => volume.describe_mount("it"),
             Self::Retire { verb, stop_first: Some(stop), .. } => format!("{stop}, and {verb} it"),

@@ -15,7 +15,10 @@ pub use code::{Code, RuleCode};
 pub use diagnosed::{Consequence, ConsequenceKind, Note, Problem};
 pub(crate) use explanations::CodeHelp;
 pub(crate) use fingerprint::Fingerprint;
-pub use fix::{Command, ConfigEdit, ConfigScope, Fix, FixAction, MissingVolume, Timing, When};
+pub use fix::{
+    BrokerReturn, Command, ConfigEdit, ConfigScope, Fix, FixAction, MissingVolume, Precaution,
+    Timing, When,
+};
 pub(crate) use list::Problems;
 pub use list::{BoundedProblemList, Defects};
 pub(crate) use subject::SubjectRole;

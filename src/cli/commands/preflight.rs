@@ -160,9 +160,7 @@ pub(crate) fn run(args: &PreflightArgs, ctx: &Context, console: &mut Console<'_>
     let copies: Vec<&Image> = current_nodes.map(|node| node.state().image()).collect();
     let mut preflight = preflight(state, &copies, &request, &overrides, variants, files);
     preflight.keeps_nodes_running &= premises.unsafe_because.is_none();
-    if let Some(backup) = &checked.assessment.diagnosis.backup_before_start {
-        preflight.add_backup_before_start(backup);
-    }
+    preflight.decide_starts(&checked.assessment);
 
     if args.format != RowFormat::Text {
         checked.warn_of_existing_error(ctx);

@@ -1,9 +1,8 @@
 //! The backup that comes before the start of a broker which may have messages that its partitions'
-//! leaders lack. Every fix and every plan that starts such a broker gets it from here.
+//! leaders lack. `plan::broker_start` puts it before every step that starts such a broker.
 
-use super::Cause;
 use crate::base::ids::NodeId;
-use crate::base::problem::Fix;
+use crate::base::problem::{Fix, Precaution};
 use crate::base::text::{join_all, join_all_with_noun};
 use crate::image::Image;
 use crate::model::availability::ReplicaKey;
@@ -16,6 +15,7 @@ pub(crate) struct BackupBeforeStart {
     /// Sorted, and never empty.
     pub(crate) brokers: Vec<NodeId>,
     pub(crate) fix: Fix,
+    replicas: BTreeSet<ReplicaKey>,
 }
 
 impl BackupBeforeStart {
@@ -24,49 +24,43 @@ impl BackupBeforeStart {
         replicas: impl IntoIterator<Item = &'a ReplicaKey>,
         image: &Image,
     ) -> Option<Self> {
-        /// An instruction cannot end in "and 9 more".
-        const MAX_NAMED_PARTITIONS: usize = 5;
-
+        let replicas: BTreeSet<ReplicaKey> = replicas.into_iter().copied().collect();
         let mut brokers = BTreeSet::new();
         let mut partitions = BTreeSet::new();
-        for &(topic, number, broker) in replicas {
+        for &(topic, number, broker) in &replicas {
             if let Some(topic) = image.topics().by_id(topic) {
                 brokers.insert(NodeId(broker));
-                partitions.insert((topic.name(), number));
+                partitions.insert((&**topic.name(), number));
             }
         }
         if brokers.is_empty() {
             return None;
         }
 
-        let what = if partitions.len() <= MAX_NAMED_PARTITIONS {
-            join_all(partitions.iter().map(|(topic, number)| format!("{topic}-{number}")))
-        } else {
-            "the log directories".to_owned()
-        };
+        let what = name_backup_contents(&partitions);
         let brokers = brokers.into_iter().collect_vec();
         let names = join_all_with_noun("broker", &brokers);
         let (them, they) = if brokers.len() == 1 { ("it", "It") } else { ("them", "They") };
-        let fix = Fix::new(format!(
+        let instruction = format!(
             "back up {what} on {names} before you start {them}. {they} would truncate any messages \
              that the new leader lacks"
-        ));
-        Some(Self { brokers, fix })
+        );
+        let fix = Fix::precaution(Precaution::Backup { brokers: brokers.clone() }, instruction);
+        Some(Self { brokers, fix, replicas })
     }
 
-    /// Whether a fix starts one of the brokers.
-    fn must_precede(&self, fix: &Fix) -> bool {
-        fix.nodes_to_start().iter().any(|id| self.brokers.contains(id))
+    pub(crate) fn includes(&self, replica: ReplicaKey) -> bool {
+        self.replicas.contains(&replica)
     }
+}
 
-    /// Makes it the first fix of each problem that starts one of the brokers.
-    pub(in crate::diagnosis) fn add_to(&self, causes: &mut [Cause]) {
-        for cause in causes {
-            for problem in std::iter::once(&mut cause.problem).chain(&mut cause.symptoms) {
-                if problem.fixes.iter().any(|fix| self.must_precede(fix)) {
-                    problem.fixes.insert(0, self.fix.clone());
-                }
-            }
-        }
+/// What to back up of these partitions, which are given by topic name and number.
+pub(crate) fn name_backup_contents(partitions: &BTreeSet<(&str, i32)>) -> String {
+    /// An instruction cannot end in "and 9 more".
+    const MAX_NAMED_PARTITIONS: usize = 5;
+
+    if partitions.is_empty() || partitions.len() > MAX_NAMED_PARTITIONS {
+        return "the log directories".to_owned();
     }
+    join_all(partitions.iter().map(|(topic, number)| format!("{topic}-{number}")))
 }

@@ -152,6 +152,17 @@ impl Cause {
         std::iter::once(&self.problem).chain(&self.symptoms)
     }
 
+    pub(crate) fn problems_mut(&mut self) -> impl Iterator<Item = &mut Problem> {
+        std::iter::once(&mut self.problem).chain(&mut self.symptoms)
+    }
+
+    /// Whether the two differ at most in their fixes, which a plan may have rewritten.
+    pub(crate) fn is_same_problem(&self, other: &Self) -> bool {
+        self.problem.defect == other.problem.defect
+            && self.problem.subjects == other.problem.subjects
+            && self.nodes == other.nodes
+    }
+
     /// The symptoms that are the problem itself in another place, and share its text.
     pub fn repetitions(&self) -> impl Iterator<Item = &Problem> {
         self.symptoms.iter().filter(|symptom| symptom.is_same_fault(&self.problem))

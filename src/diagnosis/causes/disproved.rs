@@ -4,6 +4,9 @@
 
 use crate::base::problem::Code;
 use crate::diagnosis::findings::Finding;
+use crate::diagnosis::rules::directory_assignment::replaced_directory;
+use crate::diagnosis::rules::find_rule;
+use crate::diagnosis::rules::framework::Check;
 use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, Scope, diagnose};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Progress;
@@ -106,12 +109,19 @@ fn find_disproof(
 
     // No other copy disproves damage to a node's own metadata files.
     let node = &cluster.nodes[index];
-    let has_worse_copy = node.log_end() < cluster.best_node().log_end()
+    let is_outdated = node.log_end() < cluster.best_node().log_end();
+    let has_worse_copy = (is_outdated && !is_about_the_past(cause.problem.code))
         || cluster.is_damaged(index)
         || !cluster.agrees_with_best(index);
     let is_disproved =
         cause.scope != Scope::Files && has_worse_copy && index != cluster.best_node_index;
     is_disproved.then_some(Disproof::BetterMetadata { node: cluster.best_node_index })
+}
+
+/// Whether it reports an event. A newer copy that lacks the event may just have less history.
+fn is_about_the_past(code: Code) -> bool {
+    code == replaced_directory::RULE.code()
+        || find_rule(code).is_some_and(|rule| matches!(rule.check, Check::Log { .. }))
 }
 
 /// Whether it comes from the disks of all brokers together.

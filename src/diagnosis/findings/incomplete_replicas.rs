@@ -3,7 +3,7 @@
 //! It decides nothing about data. One kind of fault is one cause, however many replicas have it.
 
 use crate::base::offset_set::OffsetSet;
-use crate::base::problem::{MissingVolume, Note, Subjects};
+use crate::base::problem::{MissingVolume, Note, Precaution, Subjects};
 use crate::base::sort::sort_by_key;
 use crate::diagnosis::findings::framework::*;
 use crate::diagnosis::rule_runner::operations::Operations;
@@ -581,7 +581,12 @@ impl IncompleteReplicas {
                 "move the leader-epoch-checkpoint of these replicas elsewhere while the broker is \
                  stopped",
             ),
-            ReplicaFault::Diverged => Fix::new("back up these replicas before starting the broker"),
+            ReplicaFault::Diverged => {
+                let brokers =
+                    self.replicas().map(|it| NodeId(it.broker)).sorted().dedup().collect();
+                let instruction = "back up these replicas before starting the broker".to_owned();
+                Fix::precaution(Precaution::Backup { brokers }, instruction)
+            }
             _ => Fix::edit_files("restore these replicas while the broker is stopped")
                 .when("if a backup or another broker has the messages"),
         }

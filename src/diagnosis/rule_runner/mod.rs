@@ -22,7 +22,7 @@ use super::causes::links::demote_rule_symptoms;
 use super::rules::framework::{
     Check, CollectedChanges, Context, DecommissionHistory, Rule, Violations,
 };
-use super::rules::partitions::unclean_election::Election;
+use super::rules::partitions::unclean_election::{self, Election};
 use super::rules::{Property, static_configs};
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::problem::{Code, ConsequenceKind, Defect, Problem, Severity};
@@ -50,6 +50,8 @@ use std::sync::Arc;
 pub struct Audit {
     /// The state at the end of the log.
     pub state: State,
+    /// The longest log that is known to lead to it.
+    pub(crate) history: Arc<Log>,
     /// The cluster-wide shutdown at the end of the log, and the state without its records, on which
     /// the rules run.
     pub shutdown_and_prior_state: Option<(Shutdown, State)>,
@@ -85,6 +87,28 @@ impl Audit {
     /// brokers and partitions as they were before the shutdown.
     pub fn audited_state(&self) -> &State {
         self.shutdown_and_prior_state.as_ref().map_or(&self.state, |(_, before)| before)
+    }
+
+    /// Whether it has found elections that may have lost messages, and that `other` has not.
+    pub(crate) fn shows_more_losses_than(&self, other: &Self) -> bool {
+        let count_elections = |audit: &Self| {
+            let mut problems = audit.rule_problems.iter();
+            let found = problems.find(|problem| problem.code == unclean_election::RULE.code());
+            found.map_or(0, |problem| problem.subjects.count)
+        };
+        self.pending_truncations.len() > other.pending_truncations.len()
+            || self.replaced_replicas.len() > other.replaced_replicas.len()
+            || count_elections(self) > count_elections(other)
+    }
+
+    /// Takes what the rules have found in a longer history of the same state.
+    pub(crate) fn use_results_of(&mut self, other: Self) {
+        self.rule_problems = other.rule_problems;
+        self.partition_counts = other.partition_counts;
+        self.operations = other.operations;
+        self.replaced_replicas = other.replaced_replicas;
+        self.pending_truncations = other.pending_truncations;
+        self.baselined_count = other.baselined_count;
     }
 }
 
@@ -235,15 +259,10 @@ fn reaudit_if_shutdown_in_snapshot(mut audit: Audit, options: &AuditOptions) -> 
     let earlier = earlier
         .filter(|earlier| earlier.find_break().is_none() && !found.began_before_snapshot(earlier));
     if let Some(earlier) = earlier {
-        let earlier = audit_in_one_pass(&Arc::new(earlier), options);
+        let mut earlier = audit_in_one_pass(&Arc::new(earlier), options);
         if earlier.shutdown_and_prior_state.is_some() {
-            audit.rule_problems = earlier.rule_problems;
-            audit.partition_counts = earlier.partition_counts;
-            audit.operations = earlier.operations;
-            audit.replaced_replicas = earlier.replaced_replicas;
-            audit.pending_truncations = earlier.pending_truncations;
-            audit.baselined_count = earlier.baselined_count;
-            audit.shutdown_and_prior_state = earlier.shutdown_and_prior_state;
+            audit.shutdown_and_prior_state = earlier.shutdown_and_prior_state.take();
+            audit.use_results_of(earlier);
         }
         return audit;
     }
@@ -361,6 +380,7 @@ fn replay_and_run_rules(
     }
     Some(Audit {
         state,
+        history: Arc::clone(log),
         shutdown_and_prior_state: shutdown,
         unaudited_shutdown,
         unknown_prior_state: None,

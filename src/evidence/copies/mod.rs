@@ -5,6 +5,7 @@ pub(super) mod choices;
 mod commit_point;
 pub(super) mod copy_identity;
 mod current_copy;
+mod joined_history;
 pub(super) mod node_names;
 pub(super) mod opener;
 pub(super) mod placement;

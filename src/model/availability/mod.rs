@@ -4,6 +4,7 @@ pub(crate) mod coordinators;
 mod counts;
 mod election;
 mod election_loss;
+mod leader_continuity;
 mod min_isr;
 mod offline_cause;
 mod pending_truncation;
@@ -15,6 +16,7 @@ mod unclean_election;
 pub use counts::{AvailabilityCounts, PartitionTally};
 pub(crate) use election::{LeaderCandidates, Standing, Standings, elect, is_directory_online};
 pub(crate) use election_loss::ElectionLoss;
+pub(crate) use leader_continuity::find_continuously_led;
 pub use min_isr::MinIsrResolver;
 pub(crate) use min_isr::{
     MIN_ISR_KEY, inherited_min_isr, is_at_min_isr, is_under_min_isr, refuses_writes,

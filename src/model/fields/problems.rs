@@ -2,6 +2,7 @@
 
 use super::{Field, FieldType as T};
 use crate::base::error::Location;
+use crate::base::ids::NodeId;
 use crate::base::problem::{
     Code, Consequence, Defect, Fix, Problem, SalvageableBatch, Subject, SubjectId, Subjects,
 };
@@ -140,11 +141,14 @@ fn fix_fields(fix: &Fix) -> Fields {
     let condition =
         fix.when.map(|when| Fields::new().with("kind", when.kind()).with("summary", when.clause()));
     let command = fix.command_to_run().map(|command| Value::Command(Box::new(command.clone())));
+    let ids = |nodes: &[NodeId]| nodes.iter().map(|node| node.0).collect::<Vec<i32>>();
     Fields::new()
         .with("kind", fix.action.kind())
         .with("onlyIf", condition)
         .with("summary", &*fix.text())
         .with("command", command.as_ref())
+        .with("nodes", ids(fix.nodes()))
+        .with("orBackUp", ids(fix.backup_instead()))
 }
 
 fn subjects_fields(subjects: &Subjects) -> Fields {

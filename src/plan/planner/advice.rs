@@ -2,7 +2,7 @@
 
 use super::Planner;
 use crate::base::ids::NodeId;
-use crate::base::problem::{Code, Fix, FixAction, Severity};
+use crate::base::problem::{Code, Fix, FixAction, Precaution, Severity};
 use crate::base::text::sentence_to_clause;
 use crate::diagnosis::rules::Property;
 use crate::diagnosis::{Cause, Scope};
@@ -127,8 +127,12 @@ impl Planner<'_> {
         if unseen.is_empty() || !self.lacks_leader() {
             return vec![fix];
         }
-        let audit = Action::AuditWithVoters { voters: unseen }.describe(self.cluster);
-        vec![Fix { when: fix.when, ..Fix::new(audit) }, fix.when("if that shows no risk")]
+        let audit = Action::AuditWithVoters { voters: unseen.clone() }.describe(self.cluster);
+        let check = Precaution::Check { to_pass: unseen, to_back_up: Vec::new() };
+        vec![
+            Fix { when: fix.when, ..Fix::precaution(check, audit) },
+            fix.when("if that shows no risk"),
+        ]
     }
 
     fn is_started_by_steps(&self, id: NodeId) -> bool {

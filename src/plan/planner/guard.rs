@@ -37,7 +37,9 @@ impl Action {
     fn is_part_of_startup(&self) -> bool {
         match self {
             Self::Start { .. } | Self::WaitForLeader { .. } => true,
-            Self::Fix { fix, .. } => matches!(fix.action, FixAction::Start { .. }),
+            Self::Fix { fix, .. } => {
+                matches!(fix.action, FixAction::Start { .. } | FixAction::BringBack { .. })
+            }
             _ => false,
         }
     }
@@ -80,6 +82,8 @@ fn stops_or_changes_nodes(action: &FixAction) -> bool {
         FixAction::Manual(_)
         | FixAction::Run { .. }
         | FixAction::Retire { .. }
+        | FixAction::BringBack { .. }
+        | FixAction::Precaution { .. }
         | FixAction::Start { .. }
         | FixAction::Mount(_) => false,
     }

@@ -2,11 +2,10 @@
 //! unclean election of one of them would truncate the other replicas.
 
 use super::Planner;
-use crate::base::problem::Fix;
-use crate::diagnosis::rules::brokers::start_order::describe_wait_for_leaders;
 use crate::evidence::NodeIndex;
 use crate::kafka::admin_commands::AdminCommand;
 use crate::model::nodes::admin_endpoints;
+use crate::plan::broker_start::wait_for_topics;
 use crate::plan::{Action, Step};
 use crate::predict::{
     AbsentVoters, Outcome, QuorumElection, ReplicaFault, Scenario, Verdict, verdict,
@@ -57,8 +56,8 @@ impl Planner<'_> {
 
         let at_risk = self.diagnosis.outcome.partitions.iter().filter(|it| !it.at_risk.is_empty());
         let topics: Vec<&str> = at_risk.map(|partition| &*partition.topic).dedup().collect();
-        let wait = describe_wait_for_leaders(&topics);
-        self.plan.steps.push(Step::advice(Fix::new(wait)));
+        let wait = wait_for_topics(&self.cluster.node_ids(&late), &topics);
+        self.plan.steps.push(Step::advice(wait));
         self.push(Action::Start { nodes: late }, None);
     }
 }

@@ -9,13 +9,13 @@ mod advice;
 mod guard;
 mod identity;
 mod late_brokers;
+mod replica_repair;
 mod restart;
 mod unsafe_start;
 
 use super::node_repair::{
     fall_back_to_snapshot, has_wrong_snapshot, simulate_node_repair, simulate_partition_file_repair,
 };
-use super::replica_repair::{simulate_replica_repair, simulate_restore};
 use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
 use crate::base::problem::{Code, DefectSpecialCase, FixAction};
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
@@ -23,6 +23,7 @@ use crate::evidence::{Cluster, ForkKind, NodeIndex, Voters, state_changing_recor
 use crate::predict::{
     AbsentVoters, Loss, Outcome, QuorumElection, Scenario, Unknown, Verdict, verdict,
 };
+use replica_repair::{simulate_replica_repair, simulate_restore};
 
 /// Finds the steps that resolve a diagnosis. If the files are intact, no edits are simulated.
 pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
@@ -175,10 +176,9 @@ impl Planner<'_> {
         let comes_back = outcome.is_intact() && outcome.quorum.has_majority == Some(true);
         if is_stopped
             && comes_back
+            && self.diagnosis.verdict == Verdict::Safe
             && self.present_nodes.len() > 1
             && self.diagnosis.worst_severity().is_none()
-            && !self.cluster.is_series()
-            && !self.cluster.has_unreadable_input
         {
             self.push(Action::Start { nodes: self.nodes_to_start() }, None);
         }

@@ -5,7 +5,7 @@ use super::step::UpgradeStep;
 use super::temporary_node::register_again;
 use super::{FIRST_PATCHED_RELEASE, LAST_PATCHED_RELEASE};
 use crate::base::ids::NodeId;
-use crate::base::problem::{Command, Fix};
+use crate::base::problem::{BrokerReturn, Command, Fix};
 use crate::base::text::counted;
 use crate::diagnosis::rules::features::unsupported_feature::wait_for_snapshot;
 use crate::diagnosis::voter_changes::VoterChanges;
@@ -290,11 +290,12 @@ impl Adviser<'_> {
                 return ids.flat_map(|id| self.unlist(id)).map(UpgradeStep::from).collect();
             }
             _ => {
-                return self
-                    .removal_fixes(task, nodes)
-                    .into_iter()
-                    .map(UpgradeStep::from)
-                    .collect();
+                let mut fixes = self.removal_fixes(task, nodes);
+                if task == NodeTask::UnregisterBroker {
+                    let brokers = nodes.iter().filter_map(|node| node.id()).map(NodeId);
+                    fixes.insert(0, Fix::bring_back(brokers, BrokerReturn::OnNewRelease));
+                }
+                return fixes.into_iter().map(UpgradeStep::from).collect();
             }
         };
         vec![Fix::new(action).into()]
@@ -401,8 +402,7 @@ impl Adviser<'_> {
                         counted(replicas, "replica", "replicas")
                     ),
                 };
-                let action =
-                    format!("start broker {id} on the new release; if it is gone, {remove}");
+                let action = format!("if broker {id} is gone, {remove}");
                 self.fix_with_command(action, AdminCommand::UnregisterBroker(NodeId(id)))
             }
             NodeTask::Decommission => {

@@ -16,7 +16,6 @@ pub(crate) use step::UpgradeStep;
 use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Command, Fix, When};
 use crate::base::text::{join_and, join_with_noun};
-use crate::diagnosis::BackupBeforeStart;
 use crate::diagnosis::rules::Property;
 use crate::diagnosis::rules::features::unsupported_feature::{
     find_superseded_levels, wait_for_snapshot,
@@ -28,6 +27,7 @@ use crate::kafka::releases::{NEWEST_RELEASE, Release};
 use crate::log::ServerProperties;
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::nodes::admin_endpoints_without;
+use crate::plan::{Assessment, EarlierSteps, StartAdvisor};
 use crate::predict::config_hazards::ConfiguredCluster;
 use crate::predict::upgrade::{
     Aftermath, Blocker, BlockingNode, ClusterFeatures, ClusterOverrides, DowngradeLoss,
@@ -151,16 +151,37 @@ impl Preflight {
             && self.cluster.ignores_kraft_version_raise()
     }
 
-    /// Begins with the backup if the steps start one of its brokers: to upgrade it, or to point it at
-    /// the voters that remain.
-    pub(crate) fn add_backup_before_start(&mut self, backup: &BackupBeforeStart) {
-        let mut blockers = self.variant_verdicts.iter().flat_map(|verdict| &verdict.blockers);
-        let is_blocker = blockers.any(|blocker| {
-            matches!(blocker.node, BlockingNode::Broker(id) if backup.brokers.contains(&NodeId(id)))
-        });
-        if !self.steps.is_empty() && (is_blocker || !self.retirements.is_empty()) {
+    /// Puts before each step that starts a broker what that start needs.
+    pub(crate) fn decide_starts(&mut self, assessment: &Assessment) {
+        let Assessment { cluster, diagnosis, .. } = assessment;
+
+        // A retirement restarts all brokers, to point them at the voters that remain.
+        if let Some(backup) = &diagnosis.backup_before_start
+            && !self.steps.is_empty()
+            && (!self.retirements.is_empty() || self.is_blocked_by_any(&backup.brokers))
+        {
             self.steps.insert(0, backup.fix.clone().into());
         }
+
+        let mut advisor = StartAdvisor::new(cluster, diagnosis);
+        let of_variants = self.variant_verdicts.iter_mut().map(|verdict| &mut verdict.fixes);
+        for steps in of_variants.chain([&mut self.steps]) {
+            let mut earlier = EarlierSteps::default();
+            for step in std::mem::take(steps) {
+                if step.file.is_some() || !step.steps.is_empty() {
+                    steps.push(step);
+                    continue;
+                }
+                let fixes = advisor.advise(step.fix, &mut earlier);
+                steps.extend(fixes.into_iter().map(UpgradeStep::from));
+            }
+        }
+    }
+
+    fn is_blocked_by_any(&self, brokers: &[NodeId]) -> bool {
+        let mut blockers = self.variant_verdicts.iter().flat_map(|verdict| &verdict.blockers);
+        blockers
+            .any(|it| matches!(it.node, BlockingNode::Broker(id) if brokers.contains(&NodeId(id))))
     }
 
     /// Sets `accepted`, or why it is unknown.

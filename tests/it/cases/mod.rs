@@ -2,6 +2,7 @@
 //! what Kafka does with it, never from what this program prints.
 
 mod advice;
+mod broker_starts;
 mod damage;
 mod directories;
 mod distributions;

@@ -30,7 +30,7 @@ fn errors(answer: &Value) -> Vec<&str> {
 fn backup(answer: &Value) -> Option<&str> {
     let steps = items(&answer["plan"]["steps"]);
     let texts = Vec::from_iter(steps.iter().map(|step| step["summary"].as_str().unwrap()));
-    let position = texts.iter().position(|text| text.contains("before you start"))?;
+    let position = steps.iter().position(|step| step["action"]["fix"] == "backup")?;
     let starts =
         |step: &Value| step["action"]["kind"] == "start" || step["action"]["fix"] == "start";
     assert!(!steps[..position].iter().any(starts), "{texts:?}");
@@ -93,7 +93,7 @@ fn backup_comes_before_a_restart_that_another_problem_advises() {
 #[test]
 fn preflight_backs_up_a_broker_that_it_starts_on_a_new_release() {
     let answer = run_json(&["preflight", arg(&case(CASE).join("c100")), "4.4"]);
-    assert!(answer["steps"][0]["summary"].as_str().unwrap().contains("before you start"));
+    assert_eq!(answer["steps"][0]["kind"], "backup");
 }
 
 #[test]

@@ -226,9 +226,10 @@ fn scale_down_needs_a_reassignment_first() {
     let problem = find(&answer, "broker-down").unwrap();
     assert_eq!(numbers(fact(problem, "no replicas")), [0, 1, 2]);
     assert!(problem.notes.iter().any(|note| note.text().contains("__consumer_offsets")));
-    assert_eq!(problem.fixes[0].nodes_to_start().len(), 3);
-    assert!(!problem.fixes[0].text().contains("reassign"));
-    assert!(has_facts(&problem.fixes[1].text(), &["kafka-reassign-partitions.sh", "unregister"]));
+    // Its partitions are offline, so a check comes first.
+    assert_eq!(problem.fixes[1].nodes_to_start().len(), 3);
+    assert!(!problem.fixes[1].text().contains("reassign"));
+    assert!(has_facts(&problem.fixes[2].text(), &["kafka-reassign-partitions.sh", "unregister"]));
 
     let answer = assess(CASE, "moved-first", &[]);
     assert_silent(&answer);

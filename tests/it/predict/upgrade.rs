@@ -176,9 +176,10 @@ fn fenced_old_brokers_block() {
         commands(&answer, 0),
         ["kafka-cluster.sh unregister --id 1002", "kafka-cluster.sh unregister --id 1003"]
     );
-    let action = |n: usize| answer["variants"][0]["fixes"][n]["summary"].as_str().unwrap();
-    assert!(action(0).contains("no replica"), "{}", action(0));
-    assert!(action(1).contains("2 replicas"), "{}", action(1));
+    let fixes = answer["variants"][0]["fixes"].as_array().unwrap();
+    let [.., first, second] = fixes.as_slice() else { panic!("{fixes:?}") };
+    assert!(first["summary"].as_str().unwrap().contains("no replica"), "{first}");
+    assert!(second["summary"].as_str().unwrap().contains("2 replicas"), "{second}");
 }
 
 #[test]

@@ -221,11 +221,14 @@ struct ConditionEntry {
 
 #[derive(Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
+#[serde(rename_all = "camelCase")]
 struct ActionEntry<'a> {
     #[serde(flatten)]
     action: &'a Action,
     /// The IDs of the nodes that it stops or starts, or whose files it is about.
     nodes: Vec<NodeId>,
+    /// For a `check`, the brokers whose replicas can be backed up instead.
+    or_back_up: &'a [NodeId],
 }
 
 impl<'a> StepEntry<'a> {
@@ -236,7 +239,11 @@ impl<'a> StepEntry<'a> {
             summary: plan.describe_step(index, cluster),
             only_if: only_if.map(|it| ConditionEntry { summary: it.describe(), condition: it }),
             needs_original_files: plan.needs_original_files(index, cluster),
-            action: ActionEntry { action: &step.action, nodes: step.action.node_ids(cluster) },
+            action: ActionEntry {
+                action: &step.action,
+                nodes: step.action.node_ids(cluster),
+                or_back_up: step.action.backup_instead(),
+            },
             command: step.action.command(),
         }
     }

@@ -1,6 +1,5 @@
 use super::stale_broker::is_stale_broker;
 use super::stalled_reassignments::{add_stalled_reassignments, find_stalled};
-use super::start_order::{StartOrder, describe_start};
 use super::stopping_broker::{MIN_OUTAGE_MS, is_shutdown_an_outage, severity_of_routine};
 use crate::diagnosis::rules::directory_assignment::replaced_directory::would_lead_from_new_disk;
 use crate::diagnosis::rules::framework::*;
@@ -224,9 +223,7 @@ fn add_fixes(
         } else if matches!(context.presence(id), Some(Presence::Running { .. })) {
             running.push(id);
         } else if would_lead_from_new_disk(context, id) {
-            let action =
-                format!("start broker {id} on its original disk, unless that disk is gone");
-            violations.add_fix(Fix::start([NodeId(id)], action));
+            violations.add_fix(Fix::bring_back([NodeId(id)], BrokerReturn::OnOriginalDisk));
         } else {
             stopped.push(id);
         }
@@ -313,8 +310,8 @@ fn add_fixes_for_starting(context: &Context<'_>, ids: &[i32], violations: &mut V
     let brokers = join_all_with_noun("broker", &unseen);
     violations.add_fix(format!("look in the server log of {brokers} for how far the startup got"));
     violations.add_fix_when("if the process is still running", wait);
-    let start = format!("fix the error in that log, and start {brokers} again");
-    violations.add_fix_when("if it has exited", Fix::start(unseen.into_iter().map(NodeId), start));
+    let start = Fix::bring_back(unseen.into_iter().map(NodeId), BrokerReturn::AfterFixingError);
+    violations.add_fix_when("if it has exited", start);
 }
 
 fn add_fixes_for_stopped(
@@ -345,12 +342,12 @@ fn add_fixes_for_stopped(
 
     let is_only_step =
         retired.is_empty() && replacements.is_empty() && !is_reassigning && !may_have_lost_role;
-    let start = match StartOrder::find(context, ids) {
-        Some(order) => order.describe(ids),
-        None if is_only_step => format!("{}. No reassignment is needed", describe_start(ids)),
-        None => describe_start(ids),
+    let how = if is_only_step {
+        BrokerReturn::InsteadOfReassigning
+    } else {
+        BrokerReturn::WithExistingData
     };
-    violations.add_fix(Fix::start(nodes, start));
+    violations.add_fix(Fix::bring_back(nodes, how));
 
     if may_have_lost_role {
         let action = "reassign their replicas to other brokers before you unregister them";

@@ -6,6 +6,5 @@ pub(crate) mod future_broker_epoch;
 pub(crate) mod shared_endpoint;
 pub(crate) mod stale_broker;
 pub(crate) mod stalled_reassignments;
-pub(crate) mod start_order;
 pub(crate) mod stopping_broker;
 pub(crate) mod unregistered_broker;

@@ -85,14 +85,8 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
     let counts = violations.count_partitions_waiting_for(context, unregistered);
     violations.add_consequence(ConsequenceKind::LeaderDown, led, None);
     let Some(first) = first else { return violations.add_general_advice() };
-    let brokers = join_all_with_noun("broker", &ids);
-    let data = if ids.len() == 1 {
-        "its existing data. Once it re-registers"
-    } else {
-        "their existing data. Once they re-register"
-    };
-    let start = format!("start {brokers} with {data}, the partitions will have leaders again");
-    violations.add_fix(Fix::start(ids.into_iter().map(NodeId), start));
+    violations
+        .add_fix(Fix::bring_back(ids.into_iter().map(NodeId), BrokerReturn::WithExistingData));
     if let Some(fix) = lost_data_fix(context, first, counts.offline.count) {
         violations.add_fix(fix);
     }

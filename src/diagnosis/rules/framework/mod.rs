@@ -33,7 +33,7 @@ pub(crate) use violations::{SummaryTemplate, Violations};
 
 pub(crate) use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 pub(crate) use crate::base::problem::{
-    Code, ConsequenceKind, Fix, FixAction, RuleCode, Severity, Subject, SubjectId,
+    BrokerReturn, Code, ConsequenceKind, Fix, FixAction, RuleCode, Severity, Subject, SubjectId,
 };
 pub(crate) use crate::base::text::{
     ByteSize, HumanDuration, HumanTime, Thousands, counted, join_all, join_all_with_noun, join_and,

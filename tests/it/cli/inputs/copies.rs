@@ -232,7 +232,14 @@ fn voter_on_new_disk_is_removed_and_added() {
 /// Controller 3003 of 4.4.0 was removed while it was stopped.
 #[test]
 fn removed_controller_stays_off() {
-    let cluster = only_cluster(&["verify", arg(&samples().join("kafka-4.4.0-dynamic"))]);
+    let temp = tempfile::tempdir().unwrap();
+    copy_dir(&samples().join("kafka-4.4.0-dynamic"), temp.path());
+    for node in ["controller-3001", "controller-3002"] {
+        let file = temp.path().join(node).join("__cluster_metadata-0/quorum-state");
+        std::fs::write(file, "{").unwrap();
+    }
+
+    let cluster = only_cluster(&["verify", arg(temp.path())]);
     assert_eq!(start_order(&cluster), [[1, 3001, 3002]]);
 }
 

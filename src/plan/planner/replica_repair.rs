@@ -1,9 +1,9 @@
 //! Replaces the few replicas that make a start unsafe with complete ones, and an old log directory
 //! with a newer backup.
 
-use super::{FileEdit, Simulation};
 use crate::evidence::log_dirs::{CLEAN_SHUTDOWN_FILE, LogDir, PartitionDir};
 use crate::evidence::{Cluster, Node, RunState};
+use crate::plan::{FileEdit, Simulation};
 use crate::predict::{self, IncompleteReplica, Outcome, PartitionOutcome, ReplicaFault, Scenario};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

@@ -1,0 +1,175 @@
+//! Decides every step that starts a stopped broker: in the plan, in each problem's fixes, and in
+//! `preflight`.
+//!
+//! A broker that starts may truncate its replicas, or be elected and have the others truncated. So
+//! a start is plain only if `proof` shows that it is harmless. Otherwise a check or a backup comes
+//! first. Rules only say which brokers should start; the words are in `wording`.
+
+mod order;
+mod proof;
+mod steps;
+mod wording;
+
+use crate::base::ids::NodeId;
+use crate::base::problem::{BrokerReturn, Fix, FixAction, Precaution};
+use crate::diagnosis::Diagnosis;
+use crate::evidence::Cluster;
+use order::StartOrder;
+use proof::{Check, NeedsByBroker, Occasion, Prover};
+use std::collections::BTreeSet;
+
+pub(super) use steps::decide_starts;
+pub(super) use wording::wait_for_topics;
+
+/// Turns the wish to start brokers into the steps that do so without losing messages.
+pub(crate) struct StartAdvisor<'a> {
+    diagnosis: &'a Diagnosis,
+    prover: Prover<'a>,
+}
+
+/// What the steps before a start have already asked for.
+#[derive(Clone, Default)]
+pub(crate) struct EarlierSteps {
+    has_backup: bool,
+    /// The nodes whose log directories they ask for in any case.
+    passed: BTreeSet<NodeId>,
+    /// The brokers whose start has had its check.
+    checked: BTreeSet<NodeId>,
+}
+
+impl EarlierSteps {
+    fn add(&mut self, fix: &Fix) {
+        if let FixAction::Precaution { kind: Precaution::Check { to_pass, to_back_up }, .. } =
+            &fix.action
+            && fix.when.is_none()
+            && to_back_up.is_empty()
+        {
+            self.passed.extend(to_pass);
+        }
+    }
+
+    fn cover(&self, broker: NodeId, check: &Check<'_>) -> bool {
+        let is_asked_for = !check.to_pass.is_empty() && check.to_pass.is_subset(&self.passed);
+        is_asked_for || self.checked.contains(&broker)
+    }
+}
+
+impl<'a> StartAdvisor<'a> {
+    pub(crate) fn new(cluster: &'a Cluster, diagnosis: &'a Diagnosis) -> Self {
+        Self { diagnosis, prover: Prover::new(cluster, diagnosis) }
+    }
+
+    /// The steps that take the place of `fix`, in order. If it starts no node, that is `fix` itself.
+    pub(crate) fn advise(&mut self, fix: Fix, earlier: &mut EarlierSteps) -> Vec<Fix> {
+        let backup = self.diagnosis.backup_before_start.as_ref();
+        earlier.has_backup |= backup.is_some_and(|backup| backup.fix == fix);
+        earlier.add(&fix);
+
+        let brokers = fix.nodes_to_start().to_vec();
+        if brokers.is_empty() {
+            return vec![fix];
+        }
+
+        let mut steps = Vec::new();
+        if let Some(backup) = backup
+            && !earlier.has_backup
+            && brokers.iter().any(|id| backup.brokers.contains(id))
+        {
+            steps.push(backup.fix.clone());
+            earlier.has_backup = true;
+        }
+
+        let when = fix.when;
+        let mut start = Vec::new();
+        if let FixAction::BringBack { how, .. } = fix.action {
+            start = self.bring_back(&brokers, how, earlier);
+        } else {
+            start.extend(self.check_together(&brokers, Occasion::Advice, earlier));
+            start.push(fix);
+        }
+        for mut step in start {
+            step.when = step.when.or(when);
+            steps.push(step);
+        }
+
+        if when.is_none() {
+            earlier.checked.extend(brokers);
+        }
+        steps
+    }
+
+    /// The check before nodes that have to start together, as voters do. They cannot wait for the
+    /// leader of a partition, since there may be no controller without them.
+    fn check_together(
+        &mut self,
+        nodes: &[NodeId],
+        occasion: Occasion,
+        earlier: &EarlierSteps,
+    ) -> Option<Fix> {
+        let needs = self.prover.find_needs(nodes, occasion);
+        let brokers: Vec<NodeId> = needs.keys().copied().collect();
+        one_check(&brokers, &needs, earlier)
+    }
+
+    /// Starts each broker as early as it can: those that need nothing, then those that wait for a
+    /// leader, then those that need a check, and last those that are behind.
+    fn bring_back(
+        &mut self,
+        brokers: &[NodeId],
+        how: BrokerReturn,
+        earlier: &EarlierSteps,
+    ) -> Vec<Fix> {
+        let order = StartOrder::find(&self.prover, brokers);
+        let needs = self.prover.find_needs(brokers, Occasion::Advice);
+
+        let mut plain = Vec::new();
+        let mut waiting = Vec::new();
+        let mut unproven = Vec::new();
+        for &id in brokers {
+            let is_late = order.late.contains(&id);
+            match needs.get(&id) {
+                Some(it) if !it.check.is_empty() || (is_late && it.must_wait()) => {
+                    unproven.push(id)
+                }
+                Some(it) if it.must_wait() => waiting.push(id),
+                _ if is_late => {}
+                _ => plain.push(id),
+            }
+        }
+
+        let mut steps = Vec::new();
+        if !plain.is_empty() {
+            steps.push(wording::start(&plain, how));
+        }
+
+        if !waiting.is_empty() {
+            let mut leaders = BTreeSet::new();
+            let mut check = Check::default();
+            for needs in waiting.iter().filter_map(|id| needs.get(id)) {
+                leaders.extend(&needs.awaited_leaders);
+                check.add(&needs.check_without_leader);
+            }
+            steps.push(wording::wait_for_leaders(&waiting, &leaders, &check));
+            steps.push(wording::start_afterwards(&waiting, how));
+            steps.push(wording::check(&waiting, &check).when(wording::if_leader_is_down(&leaders)));
+        }
+
+        steps.extend(one_check(&unproven, &needs, earlier));
+        steps.extend(order.start_after_check(unproven, how));
+        steps
+    }
+}
+
+/// One step for all that these brokers need. `None` if the earlier steps have asked for it.
+fn one_check(brokers: &[NodeId], needs: &NeedsByBroker<'_>, earlier: &EarlierSteps) -> Option<Fix> {
+    let mut unchecked = Vec::new();
+    let mut check = Check::default();
+    for (&id, needs) in needs.iter().filter(|(id, _)| brokers.contains(id)) {
+        let of_broker = needs.without_waiting();
+        if !earlier.cover(id, &of_broker) {
+            unchecked.push(id);
+            check.add(&of_broker);
+        }
+    }
+    if unchecked.is_empty() { None } else { Some(wording::check(&unchecked, &check)) }
+}

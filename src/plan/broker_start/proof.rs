@@ -1,0 +1,331 @@
+//! What is missing for a proof that the start of a broker loses no committed message.
+//!
+//! Each of its partitions needs one of two proofs. Either the simulation has read every replica and
+//! loses nothing, or the metadata shows that the leader has everything that this replica has.
+
+use crate::base::ids::NodeId;
+use crate::diagnosis::Diagnosis;
+use crate::evidence::Cluster;
+use crate::evidence::inventory::Inventory;
+use crate::image::{BrokerList, Image, Partition, Topic};
+use crate::model::availability::{
+    PartitionKey, ReplicaKey, UncleanElectionPolicy, find_continuously_led,
+};
+use crate::predict::{ReplicaRecovery, take_inventory};
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+/// The kind of step that starts the brokers.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Occasion {
+    /// A fix, which starts them on their files as they are.
+    Advice,
+    /// A step of the plan, which has been simulated with the edits before it.
+    Plan,
+    /// The step of a plan that starts all nodes, including those whose files were not passed.
+    AllNodes,
+}
+
+/// The log directories that would decide a start, and the backup that can take their place.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Check<'a> {
+    /// Empty if there is nothing more to pass. Only the backup helps then.
+    pub(super) to_pass: BTreeSet<NodeId>,
+    /// The brokers whose replicas of `partitions` could be truncated.
+    pub(super) to_back_up: BTreeSet<NodeId>,
+    /// Each with the name of its topic, and its number.
+    pub(super) partitions: BTreeSet<(&'a str, i32)>,
+}
+
+impl Check<'_> {
+    pub(super) fn is_empty(&self) -> bool {
+        self.to_back_up.is_empty()
+    }
+
+    pub(super) fn add(&mut self, other: &Self) {
+        self.to_pass.extend(&other.to_pass);
+        self.to_back_up.extend(&other.to_back_up);
+        self.partitions.extend(&other.partitions);
+    }
+}
+
+/// What has to happen before one broker starts.
+#[derive(Debug, Default)]
+pub(super) struct Needs<'a> {
+    /// For the partitions without a proof.
+    pub(super) check: Check<'a>,
+    /// The leaders that it could replace. A failure leaves no record if the controllers fail too.
+    pub(super) awaited_leaders: BTreeSet<NodeId>,
+    /// For the partitions of those leaders, if they stay down.
+    pub(super) check_without_leader: Check<'a>,
+}
+
+impl<'a> Needs<'a> {
+    pub(super) fn must_wait(&self) -> bool {
+        !self.awaited_leaders.is_empty()
+    }
+
+    /// The check after which the broker need not wait.
+    pub(super) fn without_waiting(&self) -> Check<'a> {
+        let mut check = self.check.clone();
+        check.add(&self.check_without_leader);
+        check
+    }
+}
+
+/// Only the brokers that need something.
+pub(super) type NeedsByBroker<'a> = BTreeMap<NodeId, Needs<'a>>;
+
+pub(super) struct Prover<'a> {
+    cluster: &'a Cluster,
+    diagnosis: &'a Diagnosis,
+    // Most answers start no broker, so these are only computed on demand.
+    unclean_policy: OnceCell<UncleanElectionPolicy<'a>>,
+    inventory: OnceCell<Inventory<'a>>,
+    /// The plan and a problem usually have the same start.
+    answers: BTreeMap<(Vec<NodeId>, Occasion), Rc<NeedsByBroker<'a>>>,
+}
+
+/// A replica on a broker that is to start, for which the simulation is no proof.
+struct Candidate<'a> {
+    topic: &'a Topic,
+    partition: &'a Partition,
+    broker: i32,
+    /// The brokers whose replica was not read.
+    unread: Vec<i32>,
+    /// Whether the simulation has found that the partition could lose messages.
+    is_at_risk: bool,
+}
+
+impl Candidate<'_> {
+    fn key(&self) -> ReplicaKey {
+        (self.topic.id(), self.partition.id(), self.broker)
+    }
+}
+
+impl<'a> Prover<'a> {
+    pub(super) fn new(cluster: &'a Cluster, diagnosis: &'a Diagnosis) -> Self {
+        Self {
+            cluster,
+            diagnosis,
+            unclean_policy: OnceCell::new(),
+            inventory: OnceCell::new(),
+            answers: BTreeMap::new(),
+        }
+    }
+
+    /// The state that the brokers would find. Unlike that of the rules, it includes a shutdown.
+    pub(super) fn image(&self) -> &'a Image {
+        self.cluster.best_node().state().image()
+    }
+
+    pub(super) fn allows_unclean_election(&self, topic: &Topic) -> bool {
+        let policy = self.unclean_policy.get_or_init(|| {
+            UncleanElectionPolicy::from_files(self.image(), &self.cluster.server_properties(&[]))
+        });
+        policy.is_enabled(topic)
+    }
+
+    fn inventory(&self) -> &Inventory<'a> {
+        self.inventory.get_or_init(|| take_inventory(self.cluster))
+    }
+
+    /// What the stopped brokers among `nodes` need before they start.
+    pub(super) fn find_needs(
+        &mut self,
+        nodes: &[NodeId],
+        occasion: Occasion,
+    ) -> Rc<NeedsByBroker<'a>> {
+        let question = (nodes.to_vec(), occasion);
+        if let Some(known) = self.answers.get(&question) {
+            return Rc::clone(known);
+        }
+
+        let mut stopped: BTreeSet<i32> = nodes.iter().map(|id| id.0).collect();
+        stopped.retain(|&id| !self.is_running(id));
+        let mut needs = self.judge(&stopped, occasion);
+        if occasion == Occasion::AllNodes {
+            self.add_unseen_brokers(&stopped, &mut needs);
+        }
+
+        let needs = Rc::new(needs);
+        self.answers.insert(question, Rc::clone(&needs));
+        needs
+    }
+
+    fn judge(&self, stopped: &BTreeSet<i32>, occasion: Occasion) -> NeedsByBroker<'a> {
+        let mut candidates = self.find_candidates(stopped, occasion);
+
+        // The controllers of a cluster that is shut down may have been restored from a backup, and
+        // then know nothing of the newest messages.
+        let trusts_metadata = occasion != Occasion::AllNodes
+            && self.diagnosis.shutdown.is_none()
+            && self.cluster.best_node().state().unbroken().is_some();
+        if trusts_metadata {
+            candidates.retain(|it| it.is_at_risk || it.partition.replica_count() > 1);
+        }
+        let has_leader = |candidate: &Candidate<'_>| {
+            trusts_metadata && !candidate.is_at_risk && self.is_led_by_other(candidate, stopped)
+        };
+        let proven = self.prove_by_metadata(candidates.iter().filter(|it| has_leader(it)));
+
+        let backup = self.diagnosis.backup_before_start.as_ref();
+        let mut all = NeedsByBroker::new();
+        let mut can_be_passed = BTreeMap::new();
+        for candidate in &candidates {
+            // A replica that the known backup covers is free to follow its leader.
+            let key = candidate.key();
+            let is_backed_up = backup.is_some_and(|backup| backup.includes(key));
+            let may_follow = has_leader(candidate) && (is_backed_up || proven.contains(&key));
+            let could_lead = !has_leader(candidate) || self.could_replace_leader(candidate);
+            if may_follow && !could_lead {
+                continue;
+            }
+
+            let needs = all.entry(NodeId(candidate.broker)).or_default();
+            let mut check = &mut needs.check;
+            if may_follow {
+                needs.awaited_leaders.insert(candidate.partition.leader());
+                check = &mut needs.check_without_leader;
+            }
+
+            check.partitions.insert((candidate.topic.name(), candidate.partition.id()));
+            check.to_back_up.insert(NodeId(candidate.broker));
+            if could_lead {
+                let replicas = self.image().partition_view(candidate.partition).replicas;
+                check.to_back_up.extend(replicas.iter().map(NodeId));
+            }
+            for &id in &candidate.unread {
+                if *can_be_passed.entry(id).or_insert_with(|| self.can_be_passed(id)) {
+                    check.to_pass.insert(NodeId(id));
+                }
+            }
+        }
+        all
+    }
+
+    /// The replicas of the `stopped` brokers, except where the simulation proves the start harmless.
+    fn find_candidates(&self, stopped: &BTreeSet<i32>, occasion: Occasion) -> Vec<Candidate<'a>> {
+        let at_risk = self.partitions_at_risk(occasion);
+        let has_read_all = self.diagnosis.outcome.missing_input.is_none();
+        let mut candidates = Vec::new();
+        if stopped.is_empty() || (has_read_all && at_risk.is_empty()) {
+            return candidates;
+        }
+
+        let records = self.image().records();
+        let mut shown = BTreeSet::new();
+        for broker in self.inventory().brokers.values().filter(|it| it.shows_replicas()) {
+            shown.insert(broker.id);
+        }
+
+        for topic in self.image().topics().iter() {
+            for partition in topic.partitions() {
+                for &broker in stopped {
+                    if !records.is_broker_in_list(partition, BrokerList::Replicas, broker) {
+                        continue;
+                    }
+                    let unread = self.unread_replicas(topic, partition, &shown);
+                    let is_at_risk = at_risk.contains(&(topic.id(), partition.id()));
+                    if is_at_risk || !unread.is_empty() {
+                        candidates.push(Candidate { topic, partition, broker, unread, is_at_risk });
+                    }
+                }
+            }
+        }
+        candidates
+    }
+
+    /// The planner has simulated its own steps, and has dealt with what they would lose.
+    fn partitions_at_risk(&self, occasion: Occasion) -> BTreeSet<PartitionKey> {
+        let mut at_risk = BTreeSet::new();
+        if occasion != Occasion::Advice {
+            return at_risk;
+        }
+        for (partition, replica) in self.diagnosis.outcome.incomplete_replicas() {
+            if replica.recovery == ReplicaRecovery::AtRisk {
+                at_risk.insert((partition.topic_id, partition.partition));
+            }
+        }
+        at_risk
+    }
+
+    /// `shown` are the brokers whose files say anything about their replicas.
+    fn unread_replicas(
+        &self,
+        topic: &Topic,
+        partition: &Partition,
+        shown: &BTreeSet<i32>,
+    ) -> Vec<i32> {
+        let replicas = self.image().partition_view(partition).replicas;
+        if !replicas.iter().any(|id| shown.contains(&id)) {
+            return replicas.iter().collect();
+        }
+
+        let assessment = self.inventory().assess(topic.name(), topic.id(), partition.id());
+        let unread = assessment.replicas.iter().filter(|replica| replica.is_unknown());
+        unread.map(|replica| replica.broker).collect()
+    }
+
+    /// Whether a partition has a leader that is not known to be down.
+    fn is_led_by_other(&self, candidate: &Candidate<'_>, stopped: &BTreeSet<i32>) -> bool {
+        let leader = candidate.partition.leader().0;
+        let registration = self.image().cluster().brokers().get(&leader);
+        registration.is_some_and(|broker| !broker.fenced) && !stopped.contains(&leader)
+    }
+
+    fn prove_by_metadata<'c>(
+        &self,
+        candidates: impl Iterator<Item = &'c Candidate<'a>>,
+    ) -> BTreeSet<ReplicaKey>
+    where
+        'a: 'c,
+    {
+        // A broker's own copy ends when it stopped, and so shows nothing of the time since.
+        let author = self.cluster.best_node().id();
+        let mut replicas = Vec::new();
+        for candidate in candidates {
+            if !candidate.partition.is_recovering() && author != Some(NodeId(candidate.broker)) {
+                replicas.push(candidate.key());
+            }
+        }
+        find_continuously_led(&self.diagnosis.history, self.image().provenance().offset, replicas)
+    }
+
+    /// Whether the broker would be elected if the leader turned out to be down.
+    fn could_replace_leader(&self, candidate: &Candidate<'_>) -> bool {
+        let view = self.image().partition_view(candidate.partition);
+        let is_electable = view.isr.contains(&candidate.broker)
+            || view.elr.contains(&candidate.broker)
+            || self.allows_unclean_election(candidate.topic);
+        is_electable && !self.is_running(candidate.partition.leader().0)
+    }
+
+    fn is_running(&self, id: i32) -> bool {
+        let mut running = self.cluster.nodes.iter().filter(|node| node.is_running());
+        running.any(|node| node.id() == Some(NodeId(id)))
+    }
+
+    /// Whether there is more to pass of a broker. A check never asks for the same files again.
+    fn can_be_passed(&self, id: i32) -> bool {
+        if let Some(broker) = self.inventory().brokers.get(&id) {
+            return !broker.shows_replicas() || broker.may_have_more_disks(self.image());
+        }
+
+        let current = self.cluster.one_copy_per_node().into_iter();
+        let mut nodes = current.map(|index| &self.cluster.nodes[index]);
+        !nodes.any(|node| node.id() == Some(NodeId(id)) && node.partition_dirs().next().is_some())
+    }
+
+    /// A broker that was not passed may have topics that this metadata lacks.
+    fn add_unseen_brokers(&self, stopped: &BTreeSet<i32>, needs: &mut NeedsByBroker<'a>) {
+        for id in stopped.iter().copied().map(NodeId) {
+            if self.cluster.nodes.iter().all(|node| node.id() != Some(id)) {
+                let check = &mut needs.entry(id).or_default().check;
+                check.to_pass.insert(id);
+                check.to_back_up.insert(id);
+            }
+        }
+    }
+}

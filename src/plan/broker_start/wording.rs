@@ -1,0 +1,113 @@
+//! The steps that start a broker, and those that come before them, in words.
+
+use super::proof::Check;
+use crate::base::ids::NodeId;
+use crate::base::problem::{BrokerReturn, Fix, Precaution};
+use crate::base::text::{join_all_with_noun, join_with_noun};
+use crate::diagnosis::name_backup_contents;
+use std::collections::BTreeSet;
+
+/// A start that is proven harmless.
+pub(super) fn start(brokers: &[NodeId], how: BrokerReturn) -> Fix {
+    let mut text = describe_start(brokers, how);
+    if how == BrokerReturn::InsteadOfReassigning {
+        text += ". No reassignment is needed";
+    }
+    Fix::start(brokers.iter().copied(), text)
+}
+
+/// A start that depends on the step before it.
+pub(super) fn start_afterwards(brokers: &[NodeId], how: BrokerReturn) -> Fix {
+    Fix::start(brokers.iter().copied(), format!("only then {}", describe_start(brokers, how)))
+}
+
+fn describe_start(brokers: &[NodeId], how: BrokerReturn) -> String {
+    let names = join_all_with_noun("broker", brokers);
+    let its = if brokers.len() == 1 { "its" } else { "their" };
+    match how {
+        BrokerReturn::WithExistingData | BrokerReturn::InsteadOfReassigning => {
+            format!("start {names} with {its} existing data")
+        }
+        BrokerReturn::OnOriginalDisk => {
+            format!("start {names} on {its} original disk, unless that disk is gone")
+        }
+        BrokerReturn::AfterFixingError => {
+            format!("start {names} again, once you have fixed the error in the server log")
+        }
+        BrokerReturn::OnNewRelease => format!("start {names} on the new release"),
+    }
+}
+
+/// The check before these brokers start. If there is nothing more to pass, it is only the backup.
+pub(super) fn check(brokers: &[NodeId], check: &Check<'_>) -> Fix {
+    let starting = join_all_with_noun("broker", brokers);
+    let to_pass = Vec::from_iter(check.to_pass.iter().copied());
+    let to_back_up = Vec::from_iter(check.to_back_up.iter().copied());
+    let contents = name_backup_contents(&check.partitions);
+
+    let mut holders = join_all_with_noun("broker", &to_back_up);
+    if to_pass.is_empty() {
+        let text = format!(
+            "back up {contents} on {holders} before you start {starting}. These files do not rule \
+             out that a replica would be truncated"
+        );
+        return Fix::precaution(Precaution::Backup { brokers: to_back_up }, text);
+    }
+
+    let wanted = join_all_with_noun("broker", &to_pass);
+    if to_back_up == to_pass {
+        holders = if to_pass.len() == 1 { "that broker" } else { "those brokers" }.to_owned();
+    }
+    let text = format!(
+        "before you start {starting}, run `kraftlens audit` again and pass the log directories or \
+         bundles of {wanted} too, or else back up {contents} on {holders}"
+    );
+    Fix::precaution(Precaution::Check { to_pass, to_back_up }, text)
+}
+
+/// The wait for leaders that may have failed after the last record. `check` has their partitions.
+pub(super) fn wait_for_leaders(
+    brokers: &[NodeId],
+    leaders: &BTreeSet<NodeId>,
+    check: &Check<'_>,
+) -> Fix {
+    let names = join_all_with_noun("broker", &Vec::from_iter(leaders));
+    let (is, it) = if leaders.len() == 1 { ("is", "it") } else { ("are", "they") };
+    let partitions = match check.partitions.first() {
+        Some((topic, number)) if check.partitions.len() == 1 => {
+            format!("{topic}-{number} has a leader")
+        }
+        _ => format!("the partitions that {it} led have leaders"),
+    };
+
+    let text = format!(
+        "wait until {names} {is} up and {partitions}. Otherwise, {} could be elected without the \
+         latest messages",
+        join_all_with_noun("broker", brokers)
+    );
+    Fix::precaution(Precaution::WaitForLeaders { brokers: brokers.to_vec() }, text)
+}
+
+/// The condition of the check that takes the place of [`wait_for_leaders`].
+pub(super) fn if_leader_is_down(leaders: &BTreeSet<NodeId>) -> &'static str {
+    if leaders.len() == 1 { "if the leader stays down" } else { "if a leader stays down" }
+}
+
+/// The wait before the start of brokers whose replicas of these topics are behind.
+pub(in crate::plan) fn wait_for_topics(brokers: &[NodeId], topics: &[&str]) -> Fix {
+    let text = format!(
+        "wait until the partitions of {} have leaders. Until then, an unclean election could \
+         choose a replica that is behind",
+        join_all_with_noun("topic", topics)
+    );
+    Fix::precaution(Precaution::WaitForLeaders { brokers: brokers.to_vec() }, text)
+}
+
+pub(super) fn disable_unclean_elections(topics: &[&str]) -> Fix {
+    let text = format!(
+        "set unclean.leader.election.enable=false for {}, or a replica that is behind could be \
+         elected",
+        join_with_noun("topic", topics)
+    );
+    Fix::precaution(Precaution::DisableUncleanElections, text)
+}
