@@ -114,7 +114,7 @@ def control_record(name, **values):
     return struct.pack(">hh", 0, schema["apiKey"]), encode_struct(schema["fields"], values, 0)
 
 
-def batch(offset, time, records, attributes):
+def batch(offset, time, records, attributes, epoch=1):
     body = struct.pack(
         ">hiqqqhii", attributes, len(records) - 1, time, time, -1, -1, -1, len(records)
     )
@@ -122,7 +122,7 @@ def batch(offset, time, records, attributes):
         key = varint(-1) if key is None else varint(len(key)) + key
         data = b"\0" + varint(0) + varint(index) + key + varint(len(value)) + value + varint(0)
         body += varint(len(data)) + data
-    return struct.pack(">qiibI", offset, len(body) + 9, 1, 2, crc32c(body)) + body
+    return struct.pack(">qiibI", offset, len(body) + 9, epoch, 2, crc32c(body)) + body
 
 
 def write_snapshot(directory, end_offset, time, voters, records):

@@ -1,0 +1,1 @@
+"""The model, the files and the laws of start_advice.py."""

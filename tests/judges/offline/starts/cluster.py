@@ -1,0 +1,363 @@
+"""A model of Kafka's controller for one partition, and of each replica's acknowledged messages."""
+
+import copy
+from collections import namedtuple
+
+from judges.support.snapshots import record
+
+TOPIC_ID = 777
+VOTERS = [101, 102, 103]
+NO_LEADER = -1
+IDLE_MS = 500
+TOPIC_CONFIG = 2
+BROKER_CONFIG = 4
+FEATURES = [
+    {"Name": name, "MinSupportedVersion": first, "MaxSupportedVersion": last}
+    for name, first, last in [
+        ("metadata.version", 7, 33),
+        ("eligible.leader.replicas.version", 0, 1),
+        ("kraft.version", 0, 1),
+    ]
+]
+CHECKPOINT_SECONDS = 5
+SESSION_TIMEOUT_MS = 9000
+
+Setup = namedtuple("Setup", "replicas min_isr has_elr allows_unclean")
+Batch = namedtuple("Batch", "idle_before records")
+Message = namedtuple("Message", "number leader_epoch")
+PartitionState = namedtuple(
+    "PartitionState", "Leader Isr EligibleLeaderReplicas LastKnownElr LeaderRecoveryState"
+)
+
+
+class Record(namedtuple("Record", "name version fields")):
+    """Most stories are only played, so a record is encoded when its files are written."""
+
+    def encode(self):
+        return record(self.name, self.version, **self.fields)
+
+
+IDLE = Record("NoOpRecord", 0, {})
+
+
+def config_record(resource_type, resource, key, value):
+    fields = dict(ResourceType=resource_type, ResourceName=resource, Name=key, Value=value)
+    return Record("ConfigRecord", 0, fields)
+
+
+def endpoints(name, host, port):
+    return [{"Name": name, "Host": f"{host}.example", "Port": port}]
+
+
+class Broker:
+    def __init__(self, directory):
+        self.directory = directory
+        self.epoch = 0
+        self.is_up = False
+        self.stopped_cleanly = True
+        self.is_in_controlled_shutdown = False
+        self.messages = ()
+        self.high_watermark = 0
+        self.has_folder = True
+        # How many batches it had fetched when it stopped.
+        self.metadata_end = None
+        self.last_in_isr = 0
+        self.always_led_since = True
+
+
+class Cluster:
+    """The controller's decisions follow Kafka's PartitionChangeBuilder."""
+
+    def __init__(self, setup):
+        self.setup = setup
+        self.story = []
+        self.batches = []
+        self.idle = 0
+        self.offset = 1
+        self.brokers = {id: Broker(2000 + id) for id in range(1, setup.replicas + 1)}
+        self.leader = 1
+        self.isr = list(self.brokers)
+        self.elr = []
+        self.last_known_elr = []
+        self.recovering = 0
+        self.leader_epoch = 0
+        self.partition_epoch = 0
+        self.produced = 0
+        self.before_power_cut = None
+        self.late_snapshot = None
+
+        self.append(*self.cluster_records())
+        for id, broker in self.brokers.items():
+            self.register(id)
+            broker.is_up = True
+            self.append(self.broker_change(id, Fenced=-1))
+        self.append(*self.topic_records())
+        self.story_start = len(self.batches)
+        self.settle(seconds=10)
+
+    def clone(self):
+        other = copy.copy(self)
+        other.brokers = {id: copy.copy(broker) for id, broker in self.brokers.items()}
+        other.story = list(self.story)
+        other.batches = list(self.batches)
+        return other
+
+    def stopped(self):
+        return [id for id, broker in self.brokers.items() if not broker.is_up]
+
+    def running(self):
+        return [id for id, broker in self.brokers.items() if broker.is_up]
+
+    def recorded(self):
+        """The cluster as its metadata has it."""
+        return self.before_power_cut or self
+
+    def is_proven(self, id):
+        """Whether the whole history proves that the start of a broker is harmless."""
+        if self.setup.replicas == 1:
+            # The clean stop of the only broker is a shutdown.
+            return not self.brokers[id].stopped_cleanly
+        return self.leader != NO_LEADER and self.brokers[id].always_led_since
+
+    def could_be_elected(self, id):
+        return id in self.isr + self.elr + self.last_known_elr or self.setup.allows_unclean
+
+    # Records
+
+    def append(self, *records):
+        records = [it for it in records if it]
+        if records:
+            self.batches.append(Batch(self.idle, records))
+            self.offset += self.idle + len(records)
+            self.idle = 0
+
+    def cluster_records(self):
+        levels = {"metadata.version": 29}
+        if self.setup.has_elr:
+            levels["eligible.leader.replicas.version"] = 1
+
+        records = []
+        for name, level in levels.items():
+            records.append(Record("FeatureLevelRecord", 0, dict(Name=name, FeatureLevel=level)))
+        for id in VOTERS:
+            fields = dict(ControllerId=id, IncarnationId=900 + id, Features=FEATURES)
+            fields["EndPoints"] = endpoints("CONTROLLER", f"ctl-{id}", 9093)
+            records.append(Record("RegisterControllerRecord", 0, fields))
+        if self.setup.has_elr:
+            records.append(config_record(BROKER_CONFIG, "", "min.insync.replicas", "1"))
+        return records
+
+    def topic_records(self):
+        configs = {"min.insync.replicas": str(self.setup.min_isr)}
+        if self.setup.allows_unclean:
+            configs["unclean.leader.election.enable"] = "true"
+
+        partition = dict(
+            TopicId=TOPIC_ID,
+            Replicas=list(self.brokers),
+            Isr=self.isr,
+            Leader=self.leader,
+            LeaderEpoch=self.leader_epoch,
+            PartitionEpoch=self.partition_epoch,
+            LeaderRecoveryState=self.recovering,
+            Directories=self.directories(),
+        )
+        if self.setup.has_elr:
+            partition |= dict(EligibleLeaderReplicas=self.elr, LastKnownElr=self.last_known_elr)
+        return [
+            Record("TopicRecord", 0, dict(Name="orders", TopicId=TOPIC_ID)),
+            *[config_record(TOPIC_CONFIG, "orders", *config) for config in configs.items()],
+            Record("PartitionRecord", 2, partition),
+        ]
+
+    def directories(self):
+        return [broker.directory for broker in self.brokers.values()]
+
+    def registration(self, id):
+        broker = self.brokers[id]
+        fields = dict(
+            BrokerId=id,
+            IncarnationId=500 + id,
+            BrokerEpoch=broker.epoch,
+            EndPoints=endpoints("PLAINTEXT", f"broker-{id}", 9092),
+            Features=FEATURES,
+            Rack=None,
+            Fenced=not broker.is_up,
+            InControlledShutdown=broker.is_in_controlled_shutdown,
+            LogDirs=[broker.directory],
+        )
+        return Record("RegisterBrokerRecord", 3, fields)
+
+    def register(self, id):
+        self.brokers[id].epoch = self.offset + self.idle
+        self.brokers[id].is_in_controlled_shutdown = False
+        self.append(self.registration(id))
+
+    def broker_change(self, id, **fields):
+        fields |= dict(BrokerId=id, BrokerEpoch=self.brokers[id].epoch)
+        return Record("BrokerRegistrationChangeRecord", 1, fields)
+
+    # The controller
+
+    def min_isr(self):
+        return min(self.setup.min_isr, self.setup.replicas)
+
+    def elect(self, isr, elr, is_forced):
+        """Returns the leader, and whether its election is unclean."""
+        usable = self.running()
+        if clean := [id for id in usable if id in (isr or elr)]:
+            return (self.leader if self.leader in clean else clean[0]), False
+        if not isr and not elr and self.last_known_elr and self.last_known_elr[0] in usable:
+            return self.last_known_elr[0], True
+        if usable and (is_forced or self.setup.allows_unclean):
+            return usable[0], True
+        return NO_LEADER, False
+
+    def state(self):
+        return PartitionState(
+            self.leader, self.isr, self.elr, self.last_known_elr, self.recovering
+        )
+
+    def next_state(self, isr, crashed, is_forced):
+        elr = []
+        if self.setup.has_elr and len(isr) < self.min_isr():
+            complete = self.elr + self.isr
+            elr = [id for id in self.brokers if id in complete and id not in isr and id != crashed]
+        leader, is_unclean = self.elect(isr, elr, is_forced)
+
+        recovering = self.recovering
+        if is_unclean:
+            recovering = 1
+        elif len(isr) > len(self.isr):
+            recovering = 0
+
+        if is_unclean or leader in elr:
+            isr = [leader]
+            elr = [] if is_unclean else [id for id in elr if id != leader]
+
+        last_known = self.last_known_elr
+        if not self.setup.has_elr:
+            # The last member stays.
+            isr = isr or self.isr
+        elif isr or self.isr:
+            last_known = [] if isr else [self.leader]
+        return PartitionState(leader, isr, elr, last_known, recovering)
+
+    def change(self, isr=None, crashed=None, is_forced=False, **fields):
+        """Asks for an ISR, holds an election, and returns the record, if anything changes."""
+        new = self.next_state(self.isr if isr is None else isr, crashed, is_forced)
+        for name, was, now in zip(new._fields, self.state(), new, strict=True):
+            if was != now:
+                fields[name] = now
+        if not fields:
+            return None
+
+        for id, broker in self.brokers.items():
+            is_still_led = broker.always_led_since and new.Leader in self.isr
+            broker.always_led_since = id in new.Isr or is_still_led
+            if id in self.isr + new.Isr:
+                broker.last_in_isr = len(self.batches)
+
+        self.leader, self.isr, self.elr, self.last_known_elr, self.recovering = new
+        self.leader_epoch += "Leader" in fields
+        self.partition_epoch += 1
+        return Record("PartitionChangeRecord", 2, dict(fields, TopicId=TOPIC_ID))
+
+    # The brokers
+
+    def settle(self, seconds, lagging=None):
+        """Followers truncate and catch up, a producer sends a message, and time passes."""
+        if self.leader != NO_LEADER:
+            self.replicate(lagging)
+            self.produce()
+            if seconds >= CHECKPOINT_SECONDS:
+                for id in self.running():
+                    self.brokers[id].high_watermark = len(self.brokers[id].messages)
+        self.idle += seconds * 1000 // IDLE_MS
+
+    def replicate(self, lagging):
+        truth = self.brokers[self.leader].messages
+        for id in self.running():
+            broker = self.brokers[id]
+            kept = tuple(message for message in broker.messages if message in truth)
+            broker.messages = kept if id == lagging else truth
+            broker.high_watermark = min(broker.high_watermark, len(broker.messages))
+            if id not in self.isr and id != lagging:
+                self.idle += 1
+                self.append(self.change(self.isr + [id]))
+
+    def produce(self):
+        if len(self.isr) >= self.min_isr():
+            self.produced += 1
+            for id in self.isr:
+                self.brokers[id].messages += (Message(self.produced, self.leader_epoch),)
+
+    def stop(self, id, cleanly):
+        broker = self.brokers[id]
+        was_leader = self.leader == id
+        broker.is_up = False
+        broker.stopped_cleanly = cleanly
+        broker.metadata_end = len(self.batches)
+        if cleanly:
+            broker.high_watermark = len(broker.messages)
+        else:
+            self.idle += SESSION_TIMEOUT_MS // IDLE_MS
+
+        change = None
+        if id in self.isr:
+            change = self.change([other for other in self.isr if other != id])
+        if cleanly and was_leader:
+            broker.is_in_controlled_shutdown = True
+            self.append(self.broker_change(id, InControlledShutdown=1), change)
+            broker.metadata_end = len(self.batches)
+            change = None
+        self.append(change, self.broker_change(id, Fenced=1))
+
+    def start(self, id, on_empty_disk):
+        broker = self.brokers[id]
+        if on_empty_disk:
+            broker.directory += 10
+            broker.messages = ()
+            broker.high_watermark = 0
+        if id in self.elr and (on_empty_disk or not broker.stopped_cleanly):
+            self.append(self.change(crashed=id))
+        self.register(id)
+        if on_empty_disk:
+            self.append(self.change(Directories=self.directories()))
+
+        broker.is_up = True
+        broker.has_folder = True
+        broker.metadata_end = None
+        self.idle = 1
+        election = self.change() if self.leader == NO_LEADER else None
+        self.append(self.broker_change(id, Fenced=-1), election)
+
+    def take_snapshot(self):
+        self.append(IDLE)
+        registrations = [self.registration(id) for id in self.brokers]
+        records = self.cluster_records() + registrations + self.topic_records()
+        self.late_snapshot = len(self.batches), records
+
+    def play(self, event, seconds=10):
+        self.story.append(event)
+        verb, _, id = event.partition(" ")
+        id = int(id or 0)
+        if verb == "delete-folder":
+            self.brokers[id].messages = ()
+            self.brokers[id].has_folder = False
+        elif verb.startswith("start"):
+            self.start(id, on_empty_disk=verb == "start-empty")
+        elif verb in ("stop", "kill"):
+            self.stop(id, cleanly=verb == "stop")
+        elif verb == "elect":
+            self.append(self.change(is_forced=True))
+        elif verb == "snapshot":
+            self.take_snapshot()
+        elif verb == "wait":
+            seconds = 360
+        elif verb in ("shutdown", "power-cut"):
+            self.before_power_cut = self.clone() if verb == "power-cut" else None
+            for other in reversed(self.running()):
+                self.stop(other, cleanly=verb == "shutdown")
+            seconds = 1
+        self.settle(seconds, lagging=id if verb == "start-lagging" else None)

@@ -1,0 +1,156 @@
+"""Writes the files that a user might have of a story."""
+
+import base64
+import json
+import struct
+from collections import namedtuple
+
+from judges.offline.starts.cluster import IDLE, IDLE_MS, TOPIC_ID, VOTERS, Batch
+from judges.support import snapshots
+
+VIEWS = ["whole", "kept", "snapshot", "joined", "disks"]
+START_MS = 1767225600000
+CLUSTER_ID = 2**40
+
+# Where the log ends after some batches, and the time of the last one.
+End = namedtuple("End", "offset position time")
+
+
+def uuid_text(number):
+    return base64.urlsafe_b64encode(snapshots.uuid(number)).decode().rstrip("=")
+
+
+def write_files(folder, files):
+    for name, content in files.items():
+        path = folder / name
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_bytes(content if isinstance(content, bytes) else content.encode())
+
+
+class MetadataLog:
+    """`ends[n]` is the end after n batches of the story. The last one is three seconds later."""
+
+    def __init__(self, cluster):
+        self.bytes = bytearray()
+        self.offset = 0
+        self.time = START_MS
+
+        voters = [{"VoterId": id} for id in VOTERS]
+        election = snapshots.control_record(
+            "LeaderChangeMessage", LeaderId=VOTERS[0], Voters=voters, GrantingVoters=voters
+        )
+        self.append([election], snapshots.CONTROL_BATCH)
+        self.ends = [self.end()]
+
+        idle = IDLE.encode()
+        for batch in [*cluster.batches, Batch(cluster.idle, [IDLE]), Batch(6, [IDLE])]:
+            for _ in range(batch.idle_before):
+                self.append([idle])
+            self.append([record.encode() for record in batch.records])
+            self.ends.append(self.end())
+
+    def append(self, records, attributes=0):
+        self.bytes += snapshots.batch(self.offset, self.time, records, attributes)
+        self.offset += len(records)
+        self.time += IDLE_MS
+
+    def end(self):
+        return End(self.offset, len(self.bytes), self.time - IDLE_MS)
+
+
+class Writer:
+    def __init__(self, cluster, root):
+        self.root = root
+        self.log = MetadataLog(cluster.recorded())
+        self.snapshot_at, self.snapshot_records = cluster.late_snapshot
+        self.is_shut_down = cluster.story[-1] == "shutdown"
+
+    def write_controller(self, view, id, first=0, last=-2):
+        """The log has the batches after `first` up to `last`, which are indexes of its ends."""
+        self.write_node(view, id, 1000 + id, first, last, self.is_shut_down)
+
+    def write_broker(self, view, id, broker):
+        is_closed = not broker.is_up and broker.stopped_cleanly
+        last = broker.metadata_end or -2
+        folder = self.write_node(view, id, broker.directory, 0, last, is_closed)
+        write_files(folder, broker_files(broker, is_closed))
+
+    def write_node(self, view, id, directory, first, last, is_closed):
+        folder = self.root / view / f"node-{id}"
+        identity = [
+            "version=1",
+            f"node.id={id}",
+            f"cluster.id={uuid_text(CLUSTER_ID)}",
+            f"directory.id={uuid_text(directory)}",
+        ]
+        write_files(folder, {"meta.properties": "\n".join(identity) + "\n"})
+        if not is_closed:
+            write_files(folder, {".lock": ""})
+        self.write_metadata(folder / "__cluster_metadata-0", first, last, is_closed)
+        return folder
+
+    def write_metadata(self, folder, first, last, is_closed):
+        start = self.log.ends[first] if first else End(0, 0, 0)
+        end = self.log.ends[last]
+        snapshot = self.log.ends[self.snapshot_at]
+        quorum_state = {
+            "clusterId": "",
+            "leaderId": VOTERS[0],
+            "leaderEpoch": 1,
+            "votedId": -1,
+            "appliedOffset": 0,
+            "currentVoters": [{"voterId": id} for id in VOTERS],
+            "data_version": 0,
+        }
+        files = {
+            f"{start.offset:020}.log": bytes(self.log.bytes[start.position : end.position]),
+            "quorum-state": json.dumps(quorum_state),
+            "leader-epoch-checkpoint": f"0\n1\n1 {snapshot.offset if first else 0}\n",
+        }
+        if is_closed:
+            # The state of the producers at the end of the log.
+            no_producers = struct.pack(">hIi", 1, snapshots.crc32c(bytes(4)), 0)
+            files[f"{end.offset:020}.snapshot"] = no_producers
+        write_files(folder, files)
+
+        if first:
+            records = [record.encode() for record in self.snapshot_records]
+            snapshots.write_snapshot(folder, snapshot.offset, snapshot.time, None, records)
+
+
+def broker_files(broker, is_closed):
+    recovery_point = broker.high_watermark if is_closed else 0
+    files = {
+        "replication-offset-checkpoint": f"0\n1\norders 0 {broker.high_watermark}\n",
+        "recovery-point-offset-checkpoint": f"0\n1\norders 0 {recovery_point}\n",
+        "log-start-offset-checkpoint": "0\n0\n",
+    }
+    if is_closed:
+        files[".kafka_cleanshutdown"] = json.dumps({"version": 0, "brokerEpoch": broker.epoch})
+    if not broker.has_folder:
+        return files
+
+    segment = b""
+    epochs = {}
+    for offset, (number, epoch) in enumerate(broker.messages):
+        records = [(None, b"message %d" % number)]
+        segment += snapshots.batch(offset, START_MS + number, records, 0, epoch)
+        epochs.setdefault(epoch, f"{epoch} {offset}\n")
+    files[f"orders-0/{0:020}.log"] = segment
+    files["orders-0/leader-epoch-checkpoint"] = f"0\n{len(epochs)}\n" + "".join(epochs.values())
+    files["orders-0/partition.metadata"] = f"version: 0\ntopic_id: {uuid_text(TOPIC_ID)}"
+    return files
+
+
+def write_views(cluster, root):
+    """Writes each view into a folder of its name, with a folder for each node."""
+    writer = Writer(cluster, root)
+    writer.write_controller("kept", VOTERS[0], first=cluster.story_start)
+    writer.write_controller("snapshot", VOTERS[0], first=writer.snapshot_at)
+    writer.write_controller("joined", VOTERS[0])
+    writer.write_controller("joined", VOTERS[1], first=writer.snapshot_at, last=-1)
+    for id in VOTERS:
+        writer.write_controller("whole", id)
+        writer.write_controller("disks", id)
+    for id, broker in cluster.recorded().brokers.items():
+        writer.write_broker("disks", id, broker)
