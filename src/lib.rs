@@ -29,6 +29,10 @@
 //! a [`Defect`], with its file, byte position and offset, and reading continues. Check
 //! [`State::damage`] before you rely on an image.
 //!
+//! Files of 1 MiB or more are mapped into memory. **If another process truncates such a file, your
+//! program is killed by SIGBUS.** A running Kafka node can truncate its log, so turn off
+//! [`LogOptions::mmap`] to read one safely.
+//!
 //! ```
 //! use kraftlens::{Log, LogOptions, State};
 //!
