@@ -44,7 +44,8 @@ final class ShellRuns {
     private static ObjectNode run(Path file, JsonNode arguments) throws IOException, InterruptedException {
         List<String> command = new ArrayList<>(List.of(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(), "-Dfile.encoding=UTF-8",
-            "-XX:TieredStopAtLevel=1", "-cp", Path.of(System.getProperty("oracle.shell"), "*").toString(),
+            "-XX:-UsePerfData", "-XX:TieredStopAtLevel=1",
+            "-cp", Path.of(System.getProperty("oracle.shell"), "*").toString(),
             "org.apache.kafka.shell.MetadataShell", "--snapshot", file.toString()));
         arguments.forEach(argument -> command.add(argument.asText()));
         Process shell = new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD)
