@@ -15,7 +15,8 @@ use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::model::effective_configs::EffectiveConfigs;
 use crate::model::nodes::quorum_routes::{Contact, QuorumRoutes};
 use crate::model::nodes::{admin_endpoints, admin_endpoints_without};
-use crate::predict::upgrade::{ClusterFeatures, RegisteredNode, RetirementKind};
+use crate::predict::upgrade::{ClusterFeatures, ClusterOverrides, RegisteredNode, RetirementKind};
+use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
 /// The first release that starts although `quorum-state` lists other voters than its configuration.
@@ -44,6 +45,14 @@ pub(crate) enum AutoJoin {
 // Kafka: VoterSet.hasOverlappingMajority.
 pub(crate) fn have_overlapping_majorities<T: Ord>(one: &BTreeSet<T>, other: &BTreeSet<T>) -> bool {
     one.symmetric_difference(other).count() <= 1
+}
+
+/// Whether a static quorum can go from any of these lists to any other, one node at a time.
+pub(crate) fn is_rolling_change(image: &Image, lists: &[&Vec<NodeId>]) -> bool {
+    let features = ClusterFeatures::from_image(image, &ClusterOverrides::default());
+    let mut pairs = lists.iter().map(|ids| BTreeSet::from_iter(*ids)).tuple_combinations();
+    pairs.all(|(one, other)| have_overlapping_majorities(&one, &other))
+        && VoterChanges { image, cluster: &features, files: &[] }.accepts_new_list()
 }
 
 /// Names the voters that stay. There are none if an only voter leaves, until the steps have added
@@ -124,8 +133,10 @@ impl VoterChanges<'_> {
     pub(crate) fn replace_list() -> Fix {
         let change = format!(
             "stop all controllers, and set the same {STATIC_VOTERS_KEY} on every node. Wherever \
-             quorum-state has a different list, delete that file and nothing else. Then run \
-             `kraftlens audit` again. The brokers need a restart too"
+             quorum-state has a different list, delete that file and nothing else. The brokers \
+             need a restart too. Before you start any controller, run `kraftlens audit` on the log \
+             directories and server.properties of all of them: in the wrong order, new voters can \
+             elect a leader without the metadata"
         );
         FixAction::ChangeStaticVoters(change).into()
     }

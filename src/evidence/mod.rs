@@ -31,6 +31,7 @@ pub use collect::{Evidence, collect, collect_sharing_logs};
 pub(crate) use copies::Voters;
 pub(crate) use copies::choices::{ambiguous_copies_error, retain_clusters_with_records};
 pub(crate) use copies::copy_identity::CopyIdentity;
+pub(crate) use copies::new_voter_list::NewVoterList;
 pub(crate) use copies::node_names::strip_common_prefix;
 pub(crate) use copies::opener::{CopyCache, LogOpener};
 pub(crate) use copies::profile::NodeProfile;

@@ -18,7 +18,7 @@ use std::cmp::Reverse;
 pub struct QuorumElection<'a> {
     /// The nodes.
     pub cluster: &'a Cluster,
-    /// According to the copy to keep.
+    /// According to the copy to keep, unless the nodes would start with a new list.
     pub voters: Voters,
     /// How each node starts, by [`NodeIndex`].
     pub startups: Vec<StartupPrediction>,
@@ -28,7 +28,7 @@ impl<'a> QuorumElection<'a> {
     /// Predicts the start of every node.
     pub fn new(cluster: &'a Cluster) -> Self {
         let startups = cluster.nodes.iter().map(|node| StartupPrediction::predict(node)).collect();
-        Self { cluster, voters: cluster.voters(), startups }
+        Self { cluster, voters: cluster.voters_at_start(), startups }
     }
 
     /// The nodes here that have a vote, whether or not they can start.

@@ -136,6 +136,11 @@ fn options_for_node(cluster: &Cluster, node: &Node, options: &DiagnoseOptions) -
     audit_options.set_server_properties(node.config.clone());
     audit_options.given_nodes = cluster.node_ids(&cluster.one_copy_per_node());
     audit_options.foreign_voters.clone_from(&cluster.foreign_voters);
+    if let Some(list) = cluster.new_voter_list()
+        && list.is_complete()
+    {
+        audit_options.complete_voter_list = list.voters.ids;
+    }
     audit_options
 }
 

@@ -68,7 +68,7 @@ pub(super) trait QuorumCheck: Sized {
 /// What a check across nodes gets to see.
 pub(crate) struct ClusterFacts<'a> {
     pub cluster: &'a Cluster,
-    /// According to the copy to keep.
+    /// Those of the election.
     pub voters: &'a Voters,
     pub election: &'a QuorumElection<'a>,
     /// What happens if all nodes are started as they are.

@@ -41,6 +41,8 @@ pub struct AuditOptions {
     pub given_nodes: Vec<NodeId>,
     /// The nodes that are listed as voters and have the log of another cluster, each with its path.
     pub foreign_voters: BTreeMap<NodeId, PathBuf>,
+    /// The new static voters, if all nodes list them and no `quorum-state` has the old ones.
+    pub complete_voter_list: Vec<NodeId>,
     /// What the replicas have whose log directory was replaced, by topic ID, partition and broker.
     pub replica_contents: BTreeMap<ReplicaKey, ReplicaContents>,
     /// The replicas of stopped brokers that are known to have no messages that their leader lacks.
@@ -74,6 +76,7 @@ impl Default for AuditOptions {
             nodes_without_broker: Vec::new(),
             given_nodes: Vec::new(),
             foreign_voters: BTreeMap::new(),
+            complete_voter_list: Vec::new(),
             replica_contents: BTreeMap::new(),
             nothing_to_truncate: BTreeSet::new(),
             now: None,
@@ -126,6 +129,7 @@ impl AuditOptions {
         context.nodes_without_broker = &self.nodes_without_broker;
         context.given_nodes = &self.given_nodes;
         context.foreign_voters = Some(&self.foreign_voters);
+        context.complete_voter_list = &self.complete_voter_list;
         context.formatted_credentials = &self.formatted_credentials;
         context.lists_counted_partitions = self.lists_counted_partitions;
         context.lists_every_place = self.lists_every_place;

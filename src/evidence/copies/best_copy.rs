@@ -2,8 +2,8 @@
 //! intact log.
 
 use crate::base::ids::Offset;
-use crate::evidence::LogEnd;
 use crate::evidence::copies::{Cluster, CommitProof, LogLineage, NodeIndex, Voters};
+use crate::evidence::{ForkKind, LogEnd};
 use std::cmp::Reverse;
 
 /// The claim of a history to be kept. Earlier fields count more.
@@ -11,6 +11,8 @@ use std::cmp::Reverse;
 struct HistoryRank {
     has_intact_copy: bool,
     is_legitimate: bool,
+    /// After a split brain, a side without topics is not worth keeping, however many votes it had.
+    is_worth_keeping: bool,
     /// Its nodes, if a majority of the voters has records that another history lacks.
     committed_on: usize,
 }
@@ -45,12 +47,17 @@ impl Cluster {
         let last_fork = self.fork_offsets(history).max();
         let is_committed = history.commit_proof == Some(CommitProof::Majority)
             && last_fork.is_some_and(|fork| history.committed_below > fork);
+        let is_split = self.forks.iter().any(|fork| {
+            fork.kind == ForkKind::SplitBrain && fork.newest_per_side.contains(&history.nodes[0])
+        });
+        let has_topics = !self.nodes[history.nodes[0]].state().image().topics().is_empty();
         HistoryRank {
             has_intact_copy: history.nodes.iter().any(|&node| self.has_intact_records(node)),
             is_legitimate: self
                 .forks
                 .iter()
                 .all(|fork| fork.node_to_discard != Some(history.nodes[0])),
+            is_worth_keeping: has_topics || !is_split,
             committed_on: if is_committed { history.nodes.len() } else { 0 },
         }
     }

@@ -6,6 +6,7 @@ mod commit_point;
 pub(super) mod copy_identity;
 mod current_copy;
 mod joined_history;
+pub(super) mod new_voter_list;
 pub(super) mod node_names;
 pub(super) mod opener;
 pub(super) mod placement;

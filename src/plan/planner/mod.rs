@@ -9,6 +9,7 @@ mod advice;
 mod guard;
 mod identity;
 mod late_brokers;
+mod new_voters;
 mod replica_repair;
 mod restart;
 mod unsafe_start;
@@ -19,7 +20,7 @@ use super::node_repair::{
 use super::{Action, Condition, FileEdit, Plan, Safety, Simulation, Step};
 use crate::base::problem::{Code, DefectSpecialCase, FixAction};
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
-use crate::evidence::{Cluster, ForkKind, NodeIndex, Voters, state_changing_records};
+use crate::evidence::{Cluster, ForkKind, NewVoterList, NodeIndex, Voters, state_changing_records};
 use crate::predict::{
     AbsentVoters, Loss, Outcome, QuorumElection, Scenario, Unknown, Verdict, verdict,
 };
@@ -30,7 +31,8 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
     let mut planner = Planner {
         cluster,
         diagnosis,
-        voters: cluster.voters(),
+        voters: cluster.voters_at_start(),
+        new_list: new_voters::find_list_to_plan(cluster),
         present_nodes: cluster.one_copy_per_node(),
         simulation: Simulation::new(cluster),
         nodes_covered_by_steps: Vec::new(),
@@ -52,6 +54,8 @@ struct Planner<'a> {
     cluster: &'a Cluster,
     diagnosis: &'a Diagnosis,
     voters: Voters,
+    /// Set if these are not the log's voters, and the controllers have to change over together.
+    new_list: Option<NewVoterList>,
     /// The nodes whose files were passed, with one copy of each.
     present_nodes: Vec<NodeIndex>,
     simulation: Simulation,
@@ -72,10 +76,13 @@ impl Planner<'_> {
             return self.add_steps_to_finish_apply();
         }
 
-        if matches!(as_they_are, Verdict::Unknown(Unknown::NoSegments) | Verdict::ForeignVoter) {
+        if matches!(as_they_are, Verdict::Unknown(Unknown::NoSegments) | Verdict::ForeignVoter)
+            || self.awaits_new_list()
+        {
             // There is nothing to repair: either the data is gone, or only a setting is wrong.
             self.verdict = Some(as_they_are);
         } else {
+            self.pass_new_list_to_absent_brokers();
             self.plan_start();
         }
         self.replace_lost_voters();
@@ -171,6 +178,9 @@ impl Planner<'_> {
             return self.judge(&self.predict_start(&election, AbsentVoters::AreAffected));
         }
         self.judge(outcome);
+        if self.new_list.is_some() {
+            return self.start_with_new_list();
+        }
 
         let is_stopped = matches!(self.diagnosis.situation, Situation::Stopped { .. });
         let comes_back = outcome.is_intact() && outcome.quorum.has_majority == Some(true);
@@ -255,6 +265,7 @@ impl Planner<'_> {
                 self.simulation = next;
             }
         }
+        self.forget_old_list();
         for node in self.nodes_with_problem(Code::TwoMetadataLogs) {
             self.simulate_edit(node, self.drop_log_edit(node));
         }

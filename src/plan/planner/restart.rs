@@ -48,7 +48,8 @@ impl Planner<'_> {
         let mut with_vote = intact.clone();
         with_vote.retain(|&node| !self.loses_quorum_state(node));
         with_vote.retain(|&node| election.forgotten_followers(node).is_empty());
-        let mut first = [with_vote, intact]
+        let with_newcomers = self.fill_with_newcomers(intact);
+        let mut first = [with_vote, with_newcomers]
             .into_iter()
             .find(|voters| voters.len() >= majority && voters.iter().any(is_complete))?;
 
@@ -241,7 +242,7 @@ impl Planner<'_> {
     }
 
     /// The brokers in `image` that are not voters, and whose files were not passed.
-    fn absent_brokers(&self, image: &Image) -> Vec<NodeId> {
+    pub(super) fn absent_brokers(&self, image: &Image) -> Vec<NodeId> {
         let mut ids: Vec<NodeId> = image.cluster().brokers().keys().copied().map(NodeId).collect();
         ids.retain(|id| !self.voters.ids.contains(id));
         ids.retain(|&id| self.cluster.nodes.iter().all(|node| node.id() != Some(id)));

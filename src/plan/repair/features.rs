@@ -31,7 +31,7 @@ impl FeatureLevels {
                 return Err(Reason::InvalidOption.refuse(message, "remove --release"));
             }
             (None, None) if options.source_copy.is_some() => {
-                let message = if copies.is_metadata_lost() {
+                let message = if copies.is_source_new() {
                     "the copy passed to --source has none of the topics on disk, so its \
                      metadata.version may not be the cluster's"
                 } else {
@@ -110,7 +110,7 @@ fn image_with_levels<'a>(
     copies: &MetadataCopies<'a>,
     options: &RecoverOptions,
 ) -> Option<&'a Image> {
-    if copies.is_metadata_lost() {
+    if copies.is_source_new() {
         return None;
     }
     // Clients may have created topics in such a log, and then only the operator knows.

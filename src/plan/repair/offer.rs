@@ -33,6 +33,7 @@ pub(in crate::plan) fn offer_repair(assessment: &mut Assessment) {
         || assessment.diagnosis.worst_severity().is_none()
         || cluster.has_unfinished_recovery()
         || !cluster.foreign_voters.is_empty()
+        || cluster.new_voter_list().is_some_and(|list| !list.is_on_all_nodes)
         || cluster.log_dirs().next().is_none()
     {
         return;
@@ -46,23 +47,17 @@ pub(in crate::plan) fn offer_repair(assessment: &mut Assessment) {
     if !other_sides.is_empty() {
         options.source_copy = Some(cluster.best_node().path().to_owned());
     }
-    let mut result = try_repair(cluster, &options);
-    if result.as_ref().is_err_and(|refusal| refusal.reason == Reason::NeedsOption) {
-        // The operator knows the release. Any will show whether that is all that is missing.
-        let latest = levels::latest_level_by_release().last();
-        options.fallback_release = latest.map(|(release, _)| release.to_string());
-        result = try_repair(cluster, &options);
-    }
 
-    match result {
+    match try_repair(cluster, &mut options) {
         // It would only create an empty cluster, as a start does.
         Ok(repair) if repair.source.is_none() && repair.topics.is_empty() => {}
         Ok(repair) => {
             let steps = &mut assessment.plan.steps;
             let index = insert_step(steps, &options, repair);
             for nodes in other_sides.into_iter().rev() {
-                let step = step_for_other_side(&steps[index], &options, cluster, nodes);
-                steps.insert(index + 1, step);
+                if let Some(step) = step_for_other_side(&options, cluster, &nodes) {
+                    steps.insert(index + 1, step);
+                }
             }
         }
         Err(Refusal { reason: Reason::MissingNodeOrDisk, .. }) => {
@@ -97,22 +92,21 @@ fn other_sides_of_split_brain(cluster: &Cluster) -> Vec<Vec<NodeIndex>> {
     sides.into_iter().unique().collect()
 }
 
-/// The step `repair` again, with the metadata of these nodes as its source.
+/// The repair with the metadata of these nodes as its source. `None` if `recover` would refuse.
 fn step_for_other_side(
-    repair: &Step,
     options: &RecoverOptions,
     cluster: &Cluster,
-    nodes: Vec<NodeIndex>,
-) -> Step {
+    nodes: &[NodeIndex],
+) -> Option<Step> {
+    // One side may need a release that the other must not be given.
     let source_copy = Some(cluster.nodes[nodes[0]].path().to_owned());
-    let mut action = repair.action.clone();
-    if let Action::Recover { options: args, .. } = &mut action {
-        *args = to_arguments(&RecoverOptions { source_copy, ..options.clone() });
-    }
+    let mut options = RecoverOptions { source_copy, fallback_release: None, ..options.clone() };
+    let repair = try_repair(cluster, &mut options).ok()?;
 
-    let mut ids = cluster.node_ids(&nodes);
+    let mut ids = cluster.node_ids(nodes);
     ids.sort_unstable();
-    Step { action, only_if: Some(Condition::KeepsOtherSide { nodes: ids }) }
+    let only_if = Some(Condition::KeepsOtherSide { nodes: ids });
+    Some(Step { action: to_action(&options, repair), only_if })
 }
 
 /// Whether no start mends a problem, although none makes it worse.
@@ -123,16 +117,35 @@ fn needs_new_metadata(cause: &Cause) -> bool {
     has_strayed_data || cause.fatal_config().is_some()
 }
 
-fn try_repair<'a>(cluster: &'a Cluster, options: &RecoverOptions) -> Result<Repair<'a>, Refusal> {
-    choose_repair_after_preparations(std::slice::from_ref(cluster), &[], options)
+/// Adds a release to `options` if the repair needs one.
+fn try_repair<'a>(
+    cluster: &'a Cluster,
+    options: &mut RecoverOptions,
+) -> Result<Repair<'a>, Refusal> {
+    let clusters = std::slice::from_ref(cluster);
+    let result = choose_repair_after_preparations(clusters, &[], options);
+    if !result.as_ref().is_err_and(|refusal| refusal.reason == Reason::NeedsOption) {
+        return result;
+    }
+
+    // The operator knows the release. Any will show whether that is all that is missing.
+    let latest = levels::latest_level_by_release().last();
+    options.fallback_release = latest.map(|(release, _)| release.to_string());
+    choose_repair_after_preparations(clusters, &[], options)
+}
+
+fn to_action(options: &RecoverOptions, repair: Repair<'_>) -> Action {
+    let Repair { notes, preparations, .. } = repair;
+    let is_lossless = notes.finish().iter().all(|note| note.section != NoteSection::Lost);
+    let command = Command::needing_no_cluster(["kraftlens", "recover", "PATH..."]);
+    Action::Recover { preparations, command, options: to_arguments(options), is_lossless }
 }
 
 /// The step comes before anything that changes a file or starts a node. Returns its index.
 fn insert_step(steps: &mut Vec<Step>, options: &RecoverOptions, repair: Repair<'_>) -> usize {
-    let Repair { notes, preparations, .. } = repair;
-    let is_lossless = notes.finish().iter().all(|note| note.section != NoteSection::Lost);
+    let action = to_action(options, repair);
     // No other copy could do better.
-    if is_lossless {
+    if matches!(action, Action::Recover { is_lossless: true, .. }) {
         steps.retain(|step| step.action != Action::FindCopy);
     }
 
@@ -152,9 +165,6 @@ fn insert_step(steps: &mut Vec<Step>, options: &RecoverOptions, repair: Repair<'
         }
     }
 
-    let command = Command::needing_no_cluster(["kraftlens", "recover", "PATH..."]);
-    let options = to_arguments(options);
-    let action = Action::Recover { preparations, command, options, is_lossless };
     let clause = "if the deletion was a mistake";
     let only_if = action.undeletes().then_some(Condition::Other { clause });
     steps.insert(index, Step { action, only_if });

@@ -139,11 +139,12 @@ impl Loss {
                 continue;
             }
 
-            // A log that diverges loses its records from there on, not only those past the end.
+            // A log that diverges loses its records from there on, not only those past the end. That
+            // can be the log to keep too, if another history wins the election.
             let has_damaged_header = cluster.damaged_headers.contains_key(&index);
             let mut from = end;
             if !has_damaged_header
-                && !cluster.agrees_with_best(index)
+                && cluster.lineages.len() > 1
                 && let Some(fork) = first_difference(surviving.image().log(), &node.log)
             {
                 from = fork.min(end);

@@ -8,6 +8,7 @@ mod directories;
 mod distributions;
 mod joined_clusters;
 mod migration;
+mod new_voters;
 mod nodes;
 mod old_formats;
 mod overlapping_segments;

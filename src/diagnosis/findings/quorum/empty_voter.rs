@@ -13,7 +13,10 @@ pub struct EmptyVoter {
 
 impl QuorumCheck for EmptyVoter {
     fn find(ClusterFacts { cluster, voters, election, .. }: &ClusterFacts<'_>) -> Vec<Self> {
+        // A voter that is only being added has no log to lose.
+        let logged = cluster.voters();
         let mut nodes = election.voting_nodes();
+        nodes.retain(|&index| logged.contains(&cluster.nodes[index]));
         nodes.retain(|&index| {
             let node = &cluster.nodes[index];
             !node.has_records() && node.log.find_record_loss_defect().is_none()

@@ -2,7 +2,8 @@ use crate::base::offset_set::OffsetSet;
 use crate::base::problem::{DataLoss, Note};
 use crate::diagnosis::describe_objects;
 use crate::diagnosis::findings::framework::*;
-use crate::evidence::ForkKind;
+use crate::evidence::{ForkKind, NewVoterList};
+use crate::log::STATIC_VOTERS_KEY;
 use crate::predict::{AdminObject, admin_changes_since};
 
 /// Records that a majority of the voters lacks. They are lost if that majority elects a leader.
@@ -18,6 +19,8 @@ pub struct RecordsAtRisk {
     pub last: Offset,
     /// What those records change.
     pub objects: Vec<AdminObject>,
+    /// Whether they are a majority of a new list of voters, which the log does not have yet.
+    pub is_of_new_list: bool,
 }
 
 impl QuorumCheck for RecordsAtRisk {
@@ -65,6 +68,7 @@ fn find_records_at_risk(facts: &ClusterFacts<'_>) -> Option<RecordsAtRisk> {
         first,
         last: end.plus(-1),
         objects: Vec::from_iter(admin_changes_since(&cluster.nodes[source], first, None)),
+        is_of_new_list: cluster.new_voter_list().is_some(),
     })
 }
 
@@ -97,7 +101,7 @@ impl Report for RecordsAtRisk {
 
         // A holder may be the backup of a voter.
         let mut holders = cluster.node_names(&self.holders);
-        let voters = cluster.voters();
+        let voters = cluster.voters_at_start();
         if !self.holders.iter().any(|&node| voters.contains(&cluster.nodes[node])) {
             holders += singular_or_plural(&self.holders, " (not a voter)", " (not voters)");
         }
@@ -112,11 +116,35 @@ impl Report for RecordsAtRisk {
             let objects = describe_objects(&self.objects);
             problem.notes.push(Note::AtRisk(format!("You could lose changes to {objects}.")));
         }
+        if let Some(list) = cluster.new_voter_list()
+            && !list.is_on_all_nodes
+        {
+            problem = problem.fix(advise_on_newcomers(cluster, &list));
+        }
         problem
     }
 
     fn explains(&self, symptom: &Symptom<'_>) -> bool {
         symptom.code == Code::ForgottenElection
             || symptom.is_local(&[Code::EmptyVoter, Code::NoMetaProperties])
+            || (self.is_of_new_list && symptom.code == Code::STATIC_VOTERS)
     }
+}
+
+/// For a new list for which no startup can be planned yet.
+fn advise_on_newcomers(cluster: &Cluster, list: &NewVoterList) -> Fix {
+    let names = cluster.node_names(&list.newcomers);
+    if cluster.node_with_voter_set().state().image().quorum().voters().is_some() {
+        let advice = format!(
+            "give {names} an empty log directory, format it with --no-initial-controllers and \
+             without {STATIC_VOTERS_KEY}, and add one voter at a time with \
+             kafka-metadata-quorum.sh add-controller"
+        );
+        return Fix::new(advice).when("if you are adding voters to this quorum");
+    }
+    Fix::new(format!(
+        "keep {names} down. Set the same {STATIC_VOTERS_KEY} on every node, and run `kraftlens \
+         audit` on the log directories and server.properties of all controllers, for the order in \
+         which to start them"
+    ))
 }

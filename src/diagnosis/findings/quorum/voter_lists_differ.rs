@@ -1,7 +1,6 @@
 use crate::diagnosis::findings::framework::*;
-use crate::diagnosis::voter_changes::{VoterChanges, have_overlapping_majorities};
-use crate::predict::upgrade::{ClusterFeatures, ClusterOverrides};
-use std::collections::{BTreeMap, BTreeSet};
+use crate::diagnosis::voter_changes::{VoterChanges, is_rolling_change};
+use std::collections::BTreeMap;
 
 /// Controllers of a static quorum that were started with voters that do not go together.
 // Kafka: QuorumState of 3.x refuses to start with other voters in its configuration than in
@@ -30,20 +29,12 @@ impl QuorumCheck for VoterListsDiffer {
                 lists.entry(ids).or_default().push(node);
             }
         }
-        if lists.len() < 2 || is_rolling_change(cluster, &lists) {
+        let image = cluster.best_node().state().image();
+        if lists.len() < 2 || is_rolling_change(image, &Vec::from_iter(lists.keys())) {
             return Vec::new();
         }
         vec![Self { lists }]
     }
-}
-
-/// Whether the lists are those of a quorum that gains or loses one voter, one node at a time.
-fn is_rolling_change(cluster: &Cluster, lists: &BTreeMap<Vec<NodeId>, Vec<NodeIndex>>) -> bool {
-    let image = cluster.best_node().state().image();
-    let features = ClusterFeatures::from_image(image, &ClusterOverrides::default());
-    let mut pairs = lists.keys().map(BTreeSet::from_iter).tuple_combinations();
-    pairs.all(|(one, other)| have_overlapping_majorities(&one, &other))
-        && VoterChanges { image, cluster: &features, files: &[] }.accepts_new_list()
 }
 
 impl Report for VoterListsDiffer {

@@ -64,6 +64,8 @@ pub struct Context<'a> {
     pub(crate) given_nodes: &'a [NodeId],
     /// The nodes that are listed as voters and have the log of another cluster, each with its path.
     pub(crate) foreign_voters: Option<&'a BTreeMap<NodeId, PathBuf>>,
+    /// The new static voters, if all nodes list them and no `quorum-state` has the old ones.
+    pub(crate) complete_voter_list: &'a [NodeId],
     /// The state that each node would start with, and its ID. `state` stands for its own node
     /// unless that is listed too.
     pub node_states: &'a [(Option<NodeId>, State)],
@@ -156,6 +158,7 @@ impl<'a> Context<'a> {
             nodes_without_broker: &[],
             given_nodes: &[],
             foreign_voters: None,
+            complete_voter_list: &[],
             node_states: &[],
             formatted_credentials: &[],
             now,

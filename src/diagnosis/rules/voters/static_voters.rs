@@ -56,6 +56,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         ));
         if let Some((id, path)) = find_foreign_voter(context, &list.ids) {
             report_foreign_voter(id, path, &voters, violations);
+        } else if awaits_only_startup(context, &list.ids, &voters) {
+            violations.identify_by((&list.ids, &voters, is_of_broker));
+            report_complete_change(&voters, violations);
         } else if is_of_broker {
             report_list_of_broker(context, &list, &voters, violations);
         } else {
@@ -66,7 +69,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let nodes = context.cluster_features();
     for id in list.ids.difference(&voters) {
         let blocks_upgrades = !is_of_broker
-            && node_id(context) != Some(*id)
+            && !(node_id(context) == Some(*id)
+                && allows_rolling_change(context, &list.ids, &voters))
             && nodes.checks_controller_ranges()
             && !nodes.controllers.contains_key(id);
         let detail = if blocks_upgrades {
@@ -79,6 +83,18 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     for id in voters.difference(&list.ids) {
         violations.add(Id::Voter(*id), record, "a voter, but not listed");
     }
+}
+
+/// Whether the quorum can change over to this list one node at a time.
+fn allows_rolling_change(
+    context: &Context<'_>,
+    listed: &BTreeSet<i32>,
+    voters: &BTreeSet<i32>,
+) -> bool {
+    let is_dynamic = context.image().quorum().voters().is_some();
+    is_dynamic
+        || (have_overlapping_majorities(listed, voters)
+            && context.voter_changes().accepts_new_list())
 }
 
 /// The configured list or, if that is right or unknown, the one that the node runs with.
@@ -190,6 +206,27 @@ fn report_foreign_voter(
     );
 }
 
+/// Whether every node has this list, and all steps of the change but the startup are done.
+fn awaits_only_startup(
+    context: &Context<'_>,
+    listed: &BTreeSet<i32>,
+    voters: &BTreeSet<i32>,
+) -> bool {
+    let complete = context.complete_voter_list.iter().map(|id| &id.0);
+    complete.eq(listed) && !allows_rolling_change(context, listed, voters)
+}
+
+/// The startup is simulated with the new list, so any risk in it is a problem of its own.
+fn report_complete_change(voters: &BTreeSet<i32>, violations: &mut Violations<'_>) {
+    violations.set_severity(Severity::Info);
+    violations.set_kafka_behavior("The new list takes effect when the controllers start.");
+    violations.add_fix_when("if you want to undo the change", describe_undo(voters));
+}
+
+fn describe_undo(voters: &BTreeSet<i32>) -> String {
+    format!("list only {} in controller.quorum.voters on every node", join_all(voters))
+}
+
 // Checked with Kafka 4.3.1: the broker follows the log, but is fenced once an unlisted voter leads.
 fn report_list_of_broker(
     context: &Context<'_>,
@@ -244,8 +281,9 @@ fn report_list_of_controller(
     violations: &mut Violations<'_>,
 ) {
     let changes = context.voter_changes();
+    let is_rolling = allows_rolling_change(context, listed, voters);
     let added = listed.difference(voters).next();
-    let only_adds_itself = added.is_some() && added.copied() == node_id(context);
+    let only_adds_itself = is_rolling && added.is_some() && added.copied() == node_id(context);
     violations.identify_by((listed, voters, only_adds_itself));
 
     // Nothing shows where the new voters have run before, unless their directories were passed.
@@ -253,12 +291,15 @@ fn report_list_of_controller(
     unseen.retain(|id| !context.given_nodes.contains(&NodeId(*id)));
     let check_logs = VoterChanges::check_logs_of_new_voters(&unseen);
 
-    let undo = format!("list only {} in controller.quorum.voters on every node", join_all(voters));
-    if !have_overlapping_majorities(listed, voters) || !changes.accepts_new_list() {
+    let undo = describe_undo(voters);
+    if !is_rolling {
         set_unsafe_to_start(violations);
         violations.set_kafka_behavior(
             "Older releases would refuse to start, and newer ones could elect two leaders.",
         );
+        if added.is_some() {
+            violations.add_note("A node that is only a broker need not be among the voters.");
+        }
         violations.add_fix_when("if you want to undo the change", undo);
         for step in check_logs.into_iter().chain([VoterChanges::replace_list()]) {
             violations.add_fix_when("if you want to change the voters", step);

@@ -139,6 +139,11 @@ impl<'a> MetadataCopies<'a> {
 
     /// Whether no copy is from the cluster that wrote the partitions, as after formatting.
     pub(super) fn is_metadata_lost(&self) -> bool {
+        self.is_source_new() && self.branch_tips.iter().all(|tip| tip.known_disk_topic_count == 0)
+    }
+
+    /// Like [`Self::is_metadata_lost`], for the source alone. `--source` may choose such a copy.
+    pub(super) fn is_source_new(&self) -> bool {
         let Some(source) = self.source() else { return true };
         source.known_disk_topic_count == 0 && self.may_be_begun_after_loss
     }
