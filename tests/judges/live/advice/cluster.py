@@ -65,8 +65,16 @@ class Servers:
         addresses = ",".join(f"localhost:910{node}" for node in BROKERS)
         self.tools = Tools(addresses, ".", "work/tools.log")
         self.old_nodes = set()
-        self.nodes = Nodes(lambda it: self.OLD_RELEASE if it in self.old_nodes else self.RELEASE)
+        # These get a JVM that can be killed without the other nodes.
+        self.crashing_nodes = set()
+        self.nodes = Nodes(self.release_of, self.jvm_key)
         self.nodes.ignore_halts(1)
+
+    def release_of(self, node):
+        return self.OLD_RELEASE if node in self.old_nodes else self.RELEASE
+
+    def jvm_key(self, node):
+        return self.release_of(node), node in self.crashing_nodes
 
     def replace_jvm_of_nodes(self):
         self.nodes.kill_all()
@@ -88,6 +96,8 @@ class Cluster(Clients):
 
     def end(self):
         has_stopped = self.stop(*self.running_brokers()) and self.stop(*self.running)
+        self.servers.nodes.kill(*self.servers.crashing_nodes)
+        self.servers.crashing_nodes.clear()
         self.servers.old_nodes.clear()
         shutil.copy(KAFKA_LOG, self.folder)
         # Such a node may still hold its ports.
@@ -147,17 +157,25 @@ class Cluster(Clients):
         `brokers`, `every` and `each[NODE]` are further settings. `flags[NODE]` is for kafka-storage.
         """
         for node in (1, *nodes):
-            settings = SETTINGS | {"node.id": node, "log.dirs": f"/srv/live/node-{node}/data"}
-            if node in BROKERS:
-                listeners = f"PLAINTEXT://localhost:910{node},SASL_PLAINTEXT://localhost:920{node}"
-                settings |= {"process.roles": "broker", "listeners": listeners}
-                settings |= BROKER_SETTINGS | (brokers or {})
-            else:
-                listeners = f"CONTROLLER://localhost:930{node}"
-                settings |= {"process.roles": "controller", "listeners": listeners}
-            self.edit([node], settings | (every or {}) | (each or {}).get(node, {}))
-            self.given("formatted", self.format(node, (flags or {}).get(node, "")))
+            of_role = (brokers or {}) if node in BROKERS else {}
+            settings = of_role | (every or {}) | (each or {}).get(node, {})
+            self.add(node, settings, (flags or {}).get(node, ""))
         self.given("started", self.start(1, *(nodes if start is None else start)))
+
+    def add(self, node, more, flags=""):
+        """Writes a node's server.properties with these further settings, and formats it."""
+        settings = SETTINGS | {"node.id": node, "log.dirs": f"/srv/live/node-{node}/data"}
+        if node in BROKERS:
+            listeners = f"PLAINTEXT://localhost:910{node},SASL_PLAINTEXT://localhost:920{node}"
+            settings |= {"process.roles": "broker", "listeners": listeners} | BROKER_SETTINGS
+        else:
+            listeners = f"CONTROLLER://localhost:930{node}"
+            settings |= {"process.roles": "controller", "listeners": listeners}
+        self.edit([node], settings | more)
+        self.given("formatted", self.format(node, flags))
+
+    def is_controller(self, node):
+        return "controller" in self.settings_by_node[node]["process.roles"]
 
     def format(self, node, flags):
         return self.attempt(self.servers.nodes.format, node, flags)
@@ -173,6 +191,12 @@ class Cluster(Clients):
         self.note(f"stop {nodes}")
         self.running.difference_update(nodes)
         return self.attempt(self.servers.nodes.stop, *nodes, seconds=15)
+
+    def kill(self, *nodes):
+        """Kills the JVM of `Servers.crashing_nodes`, with these nodes in it."""
+        self.note(f"kill {nodes}")
+        self.running.difference_update(nodes)
+        self.servers.nodes.kill(*nodes)
 
     def restart(self, *nodes):
         """Restarts them one at a time. Returns whether all came back."""
@@ -239,7 +263,9 @@ class Cluster(Clients):
 
     # kraftlens.
 
-    def audit(self, label, path="live"):
+    def audit(self, label, *args):
+        """`args` are paths and options. By default, it audits all nodes."""
+        args = args or ["live"]
         time.sleep(PAUSE_SECONDS)
         self.audit_count += 1
         name = f"{self.audit_count}-{label}"
@@ -247,9 +273,9 @@ class Cluster(Clients):
         copy = ["cp", "-a", "--sparse=always", "live", self.folder / name]
         subprocess.run(copy, stderr=subprocess.DEVNULL)
 
-        page = kraftlens.run(self.binary, "audit", path, "-v")
+        page = kraftlens.run(self.binary, "audit", *args, "-v")
         self.note(f"audit {name}: status {page.returncode}\n{page.stdout}{page.stderr}")
-        answer = kraftlens.run(self.binary, "audit", path, "-v", "-o", "json")
+        answer = kraftlens.run(self.binary, "audit", *args, "-v", "-o", "json")
         return Audit(json.loads(answer.stdout))
 
     def preflight(self, target):

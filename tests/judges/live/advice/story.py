@@ -18,7 +18,11 @@ class AdviceChanged(Exception):
 class Audit:
     def __init__(self, answer):
         self.problems = []
+        self.steps = []
+        self.verdict = None
         for cluster in answer["clusters"]:
+            self.steps += cluster["plan"]["steps"]
+            self.verdict = cluster["start"]["verdict"]
             for problem in cluster["problems"]:
                 self.problems += [problem, *problem["symptoms"]]
         self.codes = {problem["code"] for problem in self.problems}
