@@ -104,10 +104,43 @@ fn steps_for_an_empty_minority_end_with_a_start() {
     let half = assess_changed(&three_to_five(), |root| delete_quorum_state(root, &[2, 3]));
     assert!(starts(&half).is_empty());
 
-    let after = assess_changed(&three_to_five(), |root| delete_quorum_state(root, &[1, 2, 3]));
+    let temp = tempfile::tempdir().unwrap();
+    copy_dir(&three_to_five(), temp.path());
+    delete_quorum_state(temp.path(), &[1, 2, 3]);
+    let after = assess_path(temp.path());
     assert_eq!(after.diagnosis.verdict, Verdict::Safe);
     assert_eq!(after.plan.steps.len(), 1);
     assert_eq!(starts(&after), [[1, 2, 3, 4, 5]]);
+    insta::assert_snapshot!(kraftlens(["audit", arg(temp.path())]).out);
+}
+
+/// Until it has fetched the log, a new node goes by its own list of voters.
+#[test]
+fn empty_nodes_can_outvote_a_dynamic_quorum_too() {
+    let with_new_nodes = |ids: &[i32]| {
+        assess_changed(&case("quorum/only-voter-to-retire"), |root| {
+            let config = fs::read_to_string(root.join("n1/server.properties")).unwrap();
+            let voters = "1@k1.prod.example:9093,2@k2.prod.example:9093,3@k3.prod.example:9093";
+            for id in ids {
+                let node = root.join(format!("n{id}"));
+                fs::create_dir_all(node.join("data")).unwrap();
+                let meta = format!("version=1\nnode.id={id}\ncluster.id=MkU3OEVBNTcwNTJENDM2Qg\n");
+                fs::write(node.join("data/meta.properties"), meta).unwrap();
+
+                let own = format!(
+                    "{config}node.id={id}\nlog.dirs=/srv/n{id}/data\n\
+                     listeners=CONTROLLER://k{id}.prod.example:9093\n\
+                     controller.quorum.voters={voters}\n"
+                );
+                fs::write(node.join("server.properties"), own).unwrap();
+            }
+        })
+    };
+
+    let answer = with_new_nodes(&[2, 3]);
+    assert_eq!(answer.diagnosis.verdict, Verdict::LosesMetadata);
+    assert!(starts(&answer).is_empty() && !answer.offers_recover());
+    assert!(!with_new_nodes(&[2]).diagnosis.verdict.forbids_start());
 }
 
 /// Of three voters, one with an empty disk is no majority. Of five, it is one with the two new ones.

@@ -257,7 +257,10 @@ fn add_check_page(
     let compares_copies = command == CheckCommand::Verify && assessment.cluster.nodes.len() > 1;
     // Intact brokers do not suggest that the voters are gone, so the way back from that takes -v.
     let wants_steps_for_copies = compares_copies && (verbose || !assessment.plan.replaces_voters());
-    let is_wanted = !problems.is_empty() || !hidden.is_empty() || wants_steps_for_copies;
+    // The steps that change the voters end with this audit, and the startup is the next one.
+    let has_new_voters = assessment.cluster.new_voter_list().is_some();
+    let is_wanted =
+        !problems.is_empty() || !hidden.is_empty() || wants_steps_for_copies || has_new_voters;
     let is_shown = |index| shown.iter().any(|(shown_index, _)| *shown_index == index);
     if is_wanted && !assessment.plan.has_only_advice_steps() {
         page.blank_line();

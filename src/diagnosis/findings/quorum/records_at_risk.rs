@@ -137,8 +137,7 @@ fn advise_on_newcomers(cluster: &Cluster, list: &NewVoterList) -> Fix {
     if cluster.node_with_voter_set().state().image().quorum().voters().is_some() {
         let advice = format!(
             "give {names} an empty log directory, format it with --no-initial-controllers and \
-             without {STATIC_VOTERS_KEY}, and add one voter at a time with \
-             kafka-metadata-quorum.sh add-controller"
+             without {STATIC_VOTERS_KEY}, and add one voter at a time"
         );
         return Fix::new(advice).when("if you are adding voters to this quorum");
     }
