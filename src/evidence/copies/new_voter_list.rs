@@ -1,6 +1,6 @@
 //! The voters of the next election, where they are not those of the last one.
-// Kafka: KRaftControlRecordStateMachine.lastVoterSet. A node takes the voters from its own snapshot
-// or configuration, so a node without records never learns that the log has others.
+// Kafka: KRaftControlRecordStateMachine.lastVoterSet. A node without records goes by the snapshot
+// that formatting wrote, or by its configuration, whichever voters the others' logs have.
 
 use crate::base::ids::NodeId;
 use crate::evidence::{Cluster, Node, NodeIndex, Voters};
