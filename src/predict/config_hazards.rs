@@ -17,6 +17,7 @@ use crate::model::nodes::possible_releases;
 use crate::record::record;
 use itertools::Itertools as _;
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// A harm that a change would do. `Display` gives a clause that can follow "because".
@@ -131,7 +132,8 @@ impl<'a> ConfiguredCluster<'a> {
         }
         let mut edited = self.clone();
         edited.apply(edits);
-        let change = Change { before: self.configs(), after: edited.configs() };
+        let change =
+            Change { brokers: self.brokers(), before: self.configs(), after: edited.configs() };
 
         let mut hazards = Vec::new();
         hazards.extend(edits.iter().find_map(|edit| change.check_thread_count(edit)));
@@ -178,6 +180,14 @@ impl<'a> ConfiguredCluster<'a> {
         }
     }
 
+    /// A broker that has only a file gets the dynamic configs as soon as it starts.
+    fn brokers(&self) -> BTreeSet<i32> {
+        let mut ids = BTreeSet::from_iter(self.state.image().cluster().brokers().keys().copied());
+        let of_brokers = self.files.iter().filter(|file| file.is_broker());
+        ids.extend(of_brokers.filter_map(ServerProperties::node_id));
+        ids
+    }
+
     fn configs(&self) -> EffectiveConfigs<'_> {
         EffectiveConfigs::from_files(self.state.image(), &self.files)
     }
@@ -195,22 +205,19 @@ impl<'a> ConfiguredCluster<'a> {
 }
 
 struct Change<'a> {
+    brokers: BTreeSet<i32>,
     before: EffectiveConfigs<'a>,
     after: EffectiveConfigs<'a>,
 }
 
 impl Change<'_> {
-    fn brokers(&self) -> impl Iterator<Item = i32> {
-        self.before.image.cluster().brokers().keys().copied()
-    }
-
     fn check_thread_count(&self, edit: &ConfigEdit) -> Option<Hazard> {
         let key = edit.key.as_str();
         if !THREAD_COUNT_KEYS.contains(&key) {
             return None;
         }
         let brokers = match edit.scope {
-            ConfigScope::ClusterDefault => self.brokers().collect(),
+            ConfigScope::ClusterDefault => self.brokers.iter().copied().collect(),
             ConfigScope::Broker(id) | ConfigScope::File(id) => vec![id],
         };
 
@@ -236,12 +243,12 @@ impl Change<'_> {
     }
 
     fn check_durations(&self) -> Option<Hazard> {
-        for broker in self.brokers() {
+        for &broker in &self.brokers {
             for (key, _) in FORGETTABLE_KEYS {
-                if let Some(forgotten) = self.after.forgotten_setting(broker, key)
-                    && self.before.forgotten_setting(broker, key).is_none()
+                if let Some(forgotten) = self.after.possibly_forgotten_setting(broker, key)
+                    && self.before.possibly_forgotten_setting(broker, key).is_none()
                 {
-                    return Some(Hazard::ForgottenDuration { broker, key: forgotten.setting.key });
+                    return Some(Hazard::ForgottenDuration { broker, key: forgotten.key });
                 }
             }
         }

@@ -47,10 +47,9 @@ pub(crate) fn update_mode(key: &str, releases: ReleaseRange) -> Option<&'static 
     }
 }
 
-/// Whether running brokers of all these releases are known to apply this cluster-wide default.
-pub(crate) fn applies_cluster_wide(key: &str, value: &str, releases: ReleaseRange) -> bool {
+/// Whether brokers of all these releases are known to accept a cluster-wide default for a key.
+pub(crate) fn is_cluster_wide(key: &str, releases: ReleaseRange) -> bool {
     update_mode(key, releases) == Some(CLUSTER_WIDE)
-        && why_broker_ignores(key, value, true, releases).is_none()
 }
 
 /// The sizes of thread pools.

@@ -15,7 +15,7 @@ mod valid_values;
 
 pub(crate) use dangerous::{DangerousConfig, risk_rank};
 pub(crate) use dynamic::{
-    THREAD_COUNT_KEYS, UPDATE_MODES, applies_cluster_wide, can_resize_thread_pool, update_mode,
+    THREAD_COUNT_KEYS, UPDATE_MODES, can_resize_thread_pool, is_cluster_wide, update_mode,
     why_broker_ignores,
 };
 pub(crate) use reported::parse_reported_value;

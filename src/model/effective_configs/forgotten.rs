@@ -5,7 +5,7 @@ use super::chain::{Certainty, ConfigChain};
 use super::resolution::{NodeStatics, broker_synonyms, setting_name};
 use super::{ConfigSource, EffectiveConfigs, Setting};
 use crate::kafka::configs;
-use crate::kafka::releases::Release;
+use crate::kafka::releases::{Release, ReleaseRange};
 
 /// All patch releases up to this one have the bug.
 const LAST_WITHOUT_FIX: Release = Release::new(3, 6);
@@ -49,6 +49,18 @@ impl EffectiveConfigs<'_> {
         let name = broker_synonyms(key).first()?;
         self.with_statics(broker, name, |node| {
             self.find_forgotten(node, &self.configured(node, name))
+        })
+    }
+
+    /// Like [`Self::forgotten_setting`], on the oldest release that the broker may run. Advice must
+    /// be safe on that one too.
+    pub(crate) fn possibly_forgotten_setting(&self, broker: i32, key: &str) -> Option<Setting> {
+        let name = broker_synonyms(key).first()?;
+        self.with_statics(broker, name, |node| {
+            let oldest =
+                NodeStatics { releases: ReleaseRange::only(node.releases.oldest), ..*node };
+            let forgotten = self.find_forgotten(&oldest, &self.configured(&oldest, name))?;
+            Some(forgotten.setting)
         })
     }
 

@@ -320,13 +320,15 @@ impl Adviser<'_> {
     /// The step that keeps the brokers' min.insync.replicas from being replaced.
     pub(super) fn keep_min_isr(&self, rewrite: &MinIsrRewrite) -> Option<Fix> {
         let (&value, _) = rewrite.replaced_values().next()?;
+        let change = ConfigChange::set("brokers", None, MIN_ISR_KEY, &value.to_string());
         if rewrite.brokers_by_present_value.len() > 1 {
-            return Some(Fix::new(format!(
+            let action = format!(
                 "choose one {MIN_ISR_KEY} for all brokers, and set it as the cluster-wide default"
-            )));
+            );
+            // One of the values stands for the choice, so that its hazards are checked.
+            return Some(Fix { config_edits: change.broker_edits(), ..Fix::new(action) });
         }
 
-        let change = ConfigChange::set("brokers", None, MIN_ISR_KEY, &value.to_string());
         let action = format!("keep {MIN_ISR_KEY} at {value} by setting a cluster-wide default");
         Some(change.into_fix(action, self.endpoints))
     }

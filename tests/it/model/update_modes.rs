@@ -2,7 +2,8 @@
 //! all keys with Kafka's jars.
 
 use super::applied_configs::{Cluster, KAFKA_4_4};
-use crate::cli::{items, run_json};
+use crate::cli::{arg, items, kraftlens, run_json};
+use crate::support::builder::{config, feature};
 use serde_json::{Value, json};
 
 /// The highest metadata.version of each release.
@@ -21,21 +22,20 @@ fn drifted(release: i16, key: &str, values: [&str; 2], common: &str) -> Cluster 
     Cluster::new(release, &[&one, &other], &[])
 }
 
-/// The fix that gives all brokers the same value.
-fn aligning_fix(cluster: &Cluster) -> Value {
-    let answer = ask(cluster, "audit", &["--only", "static-config-drift"]);
-    let fixes = items(&answer["clusters"][0]["problems"][0]["fixes"]);
-    fixes.last().unwrap().clone()
+fn drift_problem(cluster: &Cluster) -> Value {
+    ask(cluster, "audit", &["--only", "static-config-drift"])["clusters"][0]["problems"][0].clone()
 }
 
-fn promises_no_restart(cluster: &Cluster) -> bool {
-    let fix = aligning_fix(cluster).to_string();
-    assert!(fix.contains("restart"), "{fix}");
-    fix.contains("kafka-configs.sh")
+/// Checks that the help is to restart, and returns whether a note points to the guide.
+#[track_caller]
+fn points_to_guide(problem: &Value) -> bool {
+    let fixes = problem["fixes"].to_string();
+    assert!(fixes.contains("restart") && !fixes.contains("kafka-configs.sh"), "{fixes}");
+    problem.to_string().contains("docs/static-configs.md")
 }
 
 #[test]
-fn the_release_decides_the_mode_and_the_advice() {
+fn the_release_decides_the_mode_and_the_note() {
     for (release, key, mode) in [
         (KAFKA_4_4, "num.io.threads", json!("cluster-wide")),
         (KAFKA_4_4, "queued.max.requests", json!("read-only")),
@@ -51,39 +51,52 @@ fn the_release_decides_the_mode_and_the_advice() {
             assert_eq!(answer["rows"][0]["name"], key);
             assert_eq!(answer["rows"][0]["updateMode"], mode, "{key} in {table} at {release}");
         }
-        assert_eq!(promises_no_restart(&cluster), mode == "cluster-wide", "{key} at {release}");
+        assert_eq!(
+            points_to_guide(&drift_problem(&cluster)),
+            mode == "cluster-wide",
+            "{key} at {release}"
+        );
     }
 }
 
 #[test]
-fn a_dynamic_change_comes_with_its_limits() {
-    // A broker can at most double a thread count.
-    for (counts, is_accepted) in
-        [(["10", "20"], true), (["10", "21"], false), (["40", "10"], false)]
-    {
-        let cluster = drifted(KAFKA_4_4, "background.threads", counts, "");
-        assert_eq!(promises_no_restart(&cluster), is_accepted, "{counts:?}");
-
-        let of_files = run_json(&["audit", &cluster.files[0], &cluster.files[1]]).to_string();
-        assert_eq!(of_files.contains("needs no restart"), is_accepted, "{of_files}");
-    }
-
-    let retention = aligning_fix(&drifted(KAFKA_4_4, "log.retention.hours", ["1", "24"], ""));
-    assert_eq!(retention["onlyIf"]["kind"], "dangerous");
-    assert!(retention.to_string().contains("kafka-configs.sh"), "{retention}");
-    assert!(retention.to_string().contains("server.properties"), "{retention}");
+fn aligning_the_retention_comes_with_a_warning() {
+    let problem = drift_problem(&drifted(KAFKA_4_4, "log.retention.hours", ["1", "24"], ""));
+    assert!(points_to_guide(&problem));
+    assert_eq!(items(&problem["fixes"]).last().unwrap()["onlyIf"]["kind"], "dangerous");
 }
 
-// KAFKA-17584: the dynamic config would cut the retention from 30 days to 7.
+// KAFKA-17584: on Kafka 3.7.1, a cluster-wide message.max.bytes cut this retention to 7 days.
 #[test]
-fn no_dynamic_change_is_advised_that_makes_a_broker_forget_its_retention() {
+fn files_alone_get_no_advice_to_set_a_default() {
     let sizes = ["1000000", "2000000"];
-    for (release, retention, is_safe) in [
+    let cluster = drifted(KAFKA_3_6, "message.max.bytes", sizes, "log.retention.hours=720");
+    let audit = ["audit", &cluster.files[0], &cluster.files[1]];
+    for release in [&["--release=3.7"][..], &["--release=4.4"], &[]] {
+        let answer = run_json(&[&audit, release].concat());
+        assert!(points_to_guide(&answer["configFiles"]["problems"][0]), "{answer}");
+    }
+}
+
+#[test]
+fn broker_of_an_unknown_release_may_forget_its_retention() {
+    const KEY: &str = "message.max.bytes";
+    for (level, retention, is_advised) in [
         (KAFKA_3_6, "log.retention.hours=720", false),
         (KAFKA_3_6, "log.retention.ms=2592000000", true),
-        (KAFKA_3_9, "log.retention.hours=720", true),
+        (KAFKA_3_9_OR_4_0, "log.retention.hours=720", true),
     ] {
-        let cluster = drifted(release, "message.max.bytes", sizes, retention);
-        assert_eq!(promises_no_restart(&cluster), is_safe, "{retention} at {release}");
+        // The registered broker runs Kafka 4.4. Of the other, there is only a file.
+        let version = feature("metadata.version", level);
+        let default = config(4, "", KEY, Some("2000000"));
+        let deletion = config(4, "", KEY, None);
+        let mut before = Cluster::new(KAFKA_4_4, &[""], &[version.clone(), default.clone()]);
+        let after = Cluster::new(KAFKA_4_4, &[""], &[version, default, deletion]);
+        let joining = Cluster::new(KAFKA_4_4, &["", retention], &[]);
+        before.files.clone_from(&joining.files);
+
+        let script = kraftlens(before.args("diff", &[arg(&after.log()), "-o", "commands"])).out;
+        assert_eq!(script.contains("--add-config"), is_advised, "{script}");
+        assert_eq!(script.contains("KAFKA-17584"), !is_advised, "{script}");
     }
 }

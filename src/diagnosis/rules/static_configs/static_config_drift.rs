@@ -2,13 +2,12 @@ use super::client_push_policy::{CLIENT_CONFIGS_MAX_BYTES_KEY, CLIENT_CONFIGS_POL
 use super::config_mismatch::{AUTHORIZER_KEY, find_misplaced};
 use super::pending_config_change::{find_corrected_brokers, restart_fix};
 use super::tiered_storage_mismatch;
-use crate::base::problem::{ConfigEdit, ConfigScope};
 use crate::base::sort::sorted_by_key;
 use crate::diagnosis::rules::framework::*;
 use crate::diagnosis::subjects;
 use crate::kafka::configs::{
-    ALLOW_EVERYONE_KEY, ConfigReader, SUPER_USERS_KEY, THREAD_COUNT_KEYS, applies_cluster_wide,
-    can_resize_thread_pool, definition, must_match, reader_of, risk_rank,
+    ALLOW_EVERYONE_KEY, ConfigReader, SUPER_USERS_KEY, definition, is_cluster_wide, must_match,
+    reader_of, risk_rank,
 };
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::model::availability::MIN_ISR_KEY;
@@ -16,7 +15,6 @@ use crate::model::effective_configs::{
     BrokersWithValue, ConfigValue, KeyComparison, RACK_KEY, describe_value, synonyms_of,
 };
 use crate::model::nodes::NodeHistory;
-use crate::predict::config_hazards::{ConfiguredCluster, Hazard};
 use std::cell::OnceCell;
 
 pub(crate) const RULE: Rule = rule!("static-config-drift", Severity::Warning, Check::State(check), {
@@ -262,26 +260,36 @@ fn add_fixes(context: &Context<'_>, drifts: &[Drift<'_>], violations: &mut Viola
     violations.add_general_advice();
 
     // The harmless keys come first.
-    let mut keys_by_fix: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
+    let mut keys_by_warning: BTreeMap<_, BTreeSet<&str>> = BTreeMap::new();
+    let mut dynamic_keys = Vec::new();
     let mut overrides = Vec::new();
     let mut restarted = Vec::new();
     for drift in &undecided {
         let key = drift.key();
         let differs_in_files = drift.groups_without_override().count() > 1;
         if differs_in_files && key != AUTHORIZER_KEY {
-            let needs_restart = !can_change_without_restart(context, drift);
-            keys_by_fix.entry((broker_config_warning(key), needs_restart)).or_default().insert(key);
-            if needs_restart {
-                restarted.extend(drift.nodes());
+            keys_by_warning.entry(broker_config_warning(key)).or_default().insert(key);
+            restarted.extend(drift.nodes());
+            if can_change_at_run_time(context, drift) {
+                dynamic_keys.push(key);
             }
         }
         overrides.extend(drift.odd_overrides().into_iter().map(|broker| (broker, key)));
         note_overrides(drift, violations);
     }
 
+    // A cluster-wide default would save the restart, but it is never advised. On real clusters,
+    // both setting and deleting one have cost messages.
+    if !dynamic_keys.is_empty() {
+        violations.add_note(format!(
+            "Kafka can also change {} at run time, but that has risks: see docs/static-configs.md.",
+            join_and(dynamic_keys)
+        ));
+    }
+
     add_restart_preparations(context, violations, &restarted);
-    for ((warning, needs_restart), keys) in keys_by_fix {
-        violations.add_fix(align_fix(&keys, needs_restart, warning));
+    for (warning, keys) in keys_by_warning {
+        violations.add_fix(align_fix(&keys, warning));
     }
     if undecided.iter().any(|drift| drift.key() == AUTHORIZER_KEY) {
         violations.add_fix(enable_authorizer_fix());
@@ -291,61 +299,25 @@ fn add_fixes(context: &Context<'_>, drifts: &[Drift<'_>], violations: &mut Viola
     }
 }
 
-fn align_fix(keys: &BTreeSet<&str>, needs_restart: bool, warning: Option<&'static str>) -> Fix {
-    let mut action = format!("set the same {} ", join_all(keys));
-    if needs_restart {
-        action += "on all of these nodes, and restart the changed nodes one at a time";
-    } else {
-        action += "as a cluster-wide default with kafka-configs.sh, which needs no restart. \
-                   Correct server.properties too, because the dynamic value only hides it";
-    }
-
+fn align_fix(keys: &BTreeSet<&str>, warning: Option<&'static str>) -> Fix {
+    let action = format!(
+        "set the same {} in server.properties on all of these nodes, and restart the changed nodes \
+         one at a time",
+        join_all(keys)
+    );
     if warning.is_none() && !keys.iter().any(|key| must_match(key)) {
         return Fix::new(action).when("if the difference is unintended");
     }
     Fix::new(action).dangerous(warning)
 }
 
-/// Whether a cluster-wide default can give all of these nodes the value of any of them.
 // Kafka: the per-broker configs do not count. DynamicListenerConfig refuses most changes to a
 // listener that exists.
-fn can_change_without_restart(context: &Context<'_>, drift: &Drift<'_>) -> bool {
+fn can_change_at_run_time(context: &Context<'_>, drift: &Drift<'_>) -> bool {
     let configs = &context.broker_configs;
-    if drift.nodes().any(|id| configs.role(id) != NodeRole::Broker)
-        || has_distant_thread_counts(drift)
-    {
-        return false;
-    }
-
-    let mut edits = Vec::new();
-    for group in &drift.groups {
-        let ConfigValue::Text(value) = &group.value else { return false };
-        if !applies_cluster_wide(drift.key(), value, configs.broker_releases) {
-            return false;
-        }
-        let value = Some(value.to_string());
-        edits.push(ConfigEdit {
-            scope: ConfigScope::ClusterDefault,
-            key: drift.key().into(),
-            value,
-        });
-    }
-
-    // Of any two values, one is a change for each broker. The fix itself warns of refused writes.
-    let cluster = ConfiguredCluster::new(context.state, context.node_configs);
-    let mut hazards = edits.chunks(1).take(2).flat_map(|edit| cluster.find_hazards(edit));
-    hazards.all(|it| matches!(it, Hazard::RefusedWrites { .. }))
-}
-
-/// Whether a broker would refuse the thread count of another. Unlike the hazards, this also covers
-/// brokers that have only a file.
-fn has_distant_thread_counts(drift: &Drift<'_>) -> bool {
-    if !THREAD_COUNT_KEYS.contains(&drift.key()) {
-        return false;
-    }
-    let counts = drift.groups.iter().filter_map(|it| it.value.to_string().parse::<u32>().ok());
-    let Some((fewest, most)) = counts.minmax().into_option() else { return false };
-    !can_resize_thread_pool(fewest, most)
+    drift.nodes().all(|id| {
+        configs.role(id) == NodeRole::Broker && is_cluster_wide(drift.key(), configs.releases(id))
+    })
 }
 
 fn note_overrides(drift: &Drift<'_>, violations: &mut Violations<'_>) {
