@@ -2,6 +2,10 @@
 
 use serde::Serialize;
 
+/// What an answer assumes if it takes a value from a file. Kafka reads that only on startup.
+pub(crate) const FILES_ARE_IN_USE: &str =
+    "each node runs with the server.properties that was passed";
+
 /// Something that the reader of an answer must know about its limits.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
@@ -61,5 +65,14 @@ impl Caveat {
     /// A limit or an assumption that never changes the exit status. `summary` is unescaped.
     pub(crate) fn remark(code: CaveatCode, summary: impl Into<String>) -> Self {
         Self { code, summary: summary.into(), is_doubt: false }
+    }
+
+    /// For an answer in which a file takes the place of a dynamic config.
+    pub(crate) fn files_are_in_use() -> Self {
+        let summary = format!(
+            "this assumes that {FILES_ARE_IN_USE}; until it restarts, a broker may still use an \
+             older one"
+        );
+        Self::remark(CaveatCode::AssumedUnchanged, summary)
     }
 }

@@ -18,7 +18,7 @@ use super::{
     Action, AssessedDifference, Difference, RiskCode, RiskLevel, Selection, compare_pair,
     for_each_difference, server_properties_differences,
 };
-use crate::image::{Image, State};
+use crate::image::{ConfigResource, Image, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::{is_masked_value, is_redacted_by_hand, is_secret_config};
 use crate::log::ServerProperties;
@@ -27,6 +27,7 @@ use crate::model::{Id, Kind, Object, RecordSubject, compare_secrets};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::convert::Infallible;
+use std::sync::Arc;
 
 /// The counts of a comparison. A change is one object that differs, however many of its fields do.
 /// A topic that was created or deleted is one change, with its partitions and configs. So are the
@@ -529,6 +530,32 @@ impl<'a> Comparison<'a> {
             count_and_emit((None, outcome))?;
         }
         Ok(totals)
+    }
+
+    /// The selected dynamic configs that were added or removed, as `action` says. Those that came
+    /// or went with their topic do not count. Partitions are not compared, so this is quick.
+    pub(crate) fn dynamic_configs(&self, action: Action) -> Vec<(ConfigResource, Arc<str>)> {
+        let judge = |difference: Difference, object: &Object<'_>| {
+            let Id::Config(resource, key) = difference.id.clone() else { return None };
+            let images = [self.images.before, self.images.after];
+            if difference.action != action || images.iter().any(|it| it.lacks_topic_of(&resource)) {
+                return None;
+            }
+            self.select(difference, object).map(|_| (resource, key))
+        };
+
+        let mut configs = Vec::new();
+        let Ok(()) = for_each_difference::<_, Infallible>(
+            self.images,
+            self.selection.is_cross_cluster,
+            |kind| kind == Kind::Config,
+            judge,
+            &mut |config| {
+                configs.push(config);
+                Ok(())
+            },
+        );
+        configs
     }
 
     /// The configs whose static values are assumed in rating the selected changes, and the totals

@@ -15,7 +15,7 @@ use crate::source::RecordRef;
 use serde::Serialize;
 use std::borrow::Cow;
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 
 named! {
     /// Where a config is set, highest precedence first.
@@ -272,6 +272,51 @@ impl<'a> EffectiveConfigs<'a> {
             chain.links.extend(default_link(ConfigResourceType::TOPIC, key, key, releases));
         }
         chain
+    }
+
+    /// Whether only a `server.properties` shows what some broker would use without this dynamic
+    /// config. A default counts too, since it rests on what the file does not set.
+    pub(crate) fn falls_back_to_file(&self, resource: &ConfigResource, key: &str) -> bool {
+        let mut brokers = Vec::from_iter(self.image.cluster().brokers().keys().copied());
+        let source = match (ConfigResourceType(resource.kind), resource.name.parse()) {
+            (ConfigResourceType::TOPIC, _) => ConfigSource::Topic,
+            (ConfigResourceType::BROKER, Ok(id)) => {
+                brokers = vec![id];
+                ConfigSource::Broker
+            }
+            (ConfigResourceType::BROKER, Err(_)) => ConfigSource::ClusterDefault,
+            _ => return false,
+        };
+
+        brokers.retain(|id| self.file(*id).is_some());
+        brokers.into_iter().any(|id| {
+            let chain = match source {
+                ConfigSource::Topic => self.inherited_chain(id, key),
+                _ => self.chain(id, key).without(source, key),
+            };
+            chain.winner().is_some_and(|link| {
+                link.setting.source >= ConfigSource::File
+                    && reported_setting(self.image, id, &link.setting.key).is_none()
+            })
+        })
+    }
+
+    /// Whether [`Self::falls_back_to_file`] holds for any of these dynamic configs.
+    pub(crate) fn any_falls_back_to_file<'c>(
+        &self,
+        configs: impl IntoIterator<Item = (&'c ConfigResource, &'c str)>,
+    ) -> bool {
+        // There can be a million topics, and all have the same fallbacks.
+        let mut topic_keys = HashSet::new();
+        for (resource, key) in configs {
+            if resource.kind == ConfigResourceType::TOPIC.0 && !topic_keys.insert(key) {
+                continue;
+            }
+            if self.falls_back_to_file(resource, key) {
+                return true;
+            }
+        }
+        false
     }
 
     /// Whether the value that topics inherit from a broker is not known for sure.

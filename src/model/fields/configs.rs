@@ -130,7 +130,7 @@ pub(super) static CONFIG: &[Field] = &[
             to.put(!configs::survives_kafka_replay(ConfigResourceType(resource.kind), key));
         },
     ),
-    Field::text("withoutIt", "what would apply if it were deleted, and where that is set")
+    Field::text("withoutIt", "what would apply if it were deleted, and where that is set; assumes that each broker runs with the file that was passed")
         .default_column()
         .derive_from_state(|o, d, to| {
             let Id::Config(resource, key) = o.id() else { return to.null() };

@@ -17,6 +17,7 @@ pub use readiness::Readiness;
 pub use service::ServingCluster;
 
 use crate::base::broker_map::BrokerMap;
+use crate::base::caveat::FILES_ARE_IN_USE;
 use crate::base::text::{join_and, join_with_noun};
 use crate::image::{Partition, Topic};
 use crate::model::availability::LeaderCandidates;
@@ -251,7 +252,7 @@ impl<'a> Outage<'a> {
 
         let mut clauses = Vec::new();
         if has_files {
-            clauses.push("each node runs with the server.properties that was passed".to_owned());
+            clauses.push(FILES_ARE_IN_USE.to_owned());
         }
         clauses.push("the other voters are healthy".to_owned());
 

@@ -19,11 +19,12 @@ use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::Console;
 use crate::diff::{
-    AssessedDifference, Comparison, RiskFilter, RiskLevel, Selection, SelectionTerm, SummaryRow,
-    Totals, is_reversed, server_properties_differences,
+    Action, AssessedDifference, Comparison, RiskFilter, RiskLevel, Selection, SelectionTerm,
+    SummaryRow, Totals, is_reversed, server_properties_differences,
 };
 use crate::evidence::describe_lost_records;
 use crate::model::Kind;
+use crate::model::effective_configs::EffectiveConfigs;
 use crate::render::formats::caveats::Caveats;
 use crate::render::formats::csv::CsvWriter;
 use crate::render::formats::rows::{RowFormat, RowWriter};
@@ -180,6 +181,7 @@ pub(crate) fn run(args: &DiffArgs, ctx: &Context, console: &mut Console<'_>) -> 
         caveats.extend(unknown_defaults(&inputs, &comparison));
     }
     caveats.extend(assumed_defaults(args, &comparison, ctx));
+    caveats.extend(assumed_fallbacks(args, &inputs, &comparison, ctx));
 
     let undated = undated_config_changes(args, &inputs, &selection, &risks)?;
 
@@ -300,6 +302,26 @@ fn assumed_defaults(args: &DiffArgs, comparison: &Comparison<'_>, ctx: &Context)
     let summary = format!("some risks rest on an assumed default for {}", join_and(keys));
     let is_doubt = gate::Doubts::find(args, comparison, &totals).first_unrated.is_some();
     Some(Caveat { code: CaveatCode::AssumedConfigs, summary, is_doubt })
+}
+
+/// Set if a value from a file takes the place of a dynamic config.
+fn assumed_fallbacks(
+    args: &DiffArgs,
+    inputs: &DiffInputs<'_>,
+    comparison: &Comparison<'_>,
+    ctx: &Context,
+) -> Option<Caveat> {
+    let files = &inputs.after.server_properties;
+    if files.is_empty() || ctx.flags.quiet {
+        return None;
+    }
+
+    // A revert script deletes the configs that are new.
+    let action = if args.format == DiffFormat::Commands { Action::Added } else { Action::Removed };
+    let deleted = comparison.dynamic_configs(action);
+    let configs = deleted.iter().map(|(resource, key)| (resource, &**key));
+    let effective = EffectiveConfigs::from_files(inputs.after.state.image(), files);
+    effective.any_falls_back_to_file(configs).then(Caveat::files_are_in_use)
 }
 
 fn note_what_is_missing(inputs: &DiffInputs<'_>, totals: &Totals, ctx: &Context) {
@@ -553,6 +575,8 @@ fn print(
         DiffFormat::Markdown => {
             markdown::write(args, inputs, comparison, caveats, reveal, console.out)
         }
-        DiffFormat::Commands => script::write_script(inputs, comparison, &ctx.flags, console.out),
+        DiffFormat::Commands => {
+            script::write_script(inputs, comparison, caveats.others, &ctx.flags, console.out)
+        }
     }
 }

@@ -1,7 +1,8 @@
 //! A bash script that restores the settings of the first state.
 
 use super::inputs::DiffInputs;
-use crate::base::text::{escape, shell_comment, shell_quote};
+use crate::base::caveat::{Caveat, CaveatCode};
+use crate::base::text::{escape, shell_comment, shell_quote, to_sentence};
 use crate::cli::args::global::GlobalArgs;
 use crate::diff::{Action, AssessedDifference, Comparison, Totals};
 use crate::kafka::releases::NEWEST_RELEASE;
@@ -79,6 +80,7 @@ fi"#;
 pub(super) fn write_script(
     inputs: &DiffInputs<'_>,
     comparison: &Comparison<'_>,
+    caveats: &[Caveat],
     flags: &GlobalArgs,
     out: &mut dyn Write,
 ) -> io::Result<Totals> {
@@ -119,6 +121,10 @@ pub(super) fn write_script(
     }
 
     write_header(inputs, &revert.commands, out)?;
+    // Whoever reviews the script does not see the notes on stderr.
+    for caveat in caveats.iter().filter(|it| it.code == CaveatCode::AssumedUnchanged) {
+        writeln!(out, "\n{}", shell_comment(&to_sentence(&caveat.summary)))?;
+    }
     for command in &revert.commands {
         write_command(command, out)?;
     }

@@ -10,7 +10,7 @@ use crate::history::ObjectName;
 use crate::image::State;
 use crate::log::{Log, ServerProperties};
 use crate::model::access::Principal;
-use crate::model::effective_configs::MAIN_TOPIC_KEYS;
+use crate::model::effective_configs::{EffectiveConfigs, MAIN_TOPIC_KEYS};
 use crate::model::{DerivedState, Doubt, Id, Kind, Replica, Selector};
 use crate::query::table::{Filter, RowIndex, Table};
 use crate::render::formats::caveats::Caveats;
@@ -167,6 +167,7 @@ pub(super) fn find_remarks(
             remarks.extend(refused_thread_count(table.state(), derived.server_properties()));
             remarks.extend(missing_static_configs(derived));
         }
+        Kind::Config => remarks.extend(assumed_fallbacks(table, request)),
         Kind::StaticConfig => remarks.extend(missing_static_configs(derived)),
         Kind::Acl | Kind::User
             if row_count > 0 && !derived.authorizer().settings.has_any_authorizer() =>
@@ -342,6 +343,23 @@ fn assumed_min_isr(table: &Table<'_>, request: &ListRequest, shows_table: bool) 
         join_with_noun("broker", &brokers)
     );
     Some(Caveat::remark(CaveatCode::AssumedConfigs, summary))
+}
+
+/// Set if `withoutIt` is shown or tested, and takes a value from a file.
+fn assumed_fallbacks(table: &Table<'_>, request: &ListRequest) -> Option<Caveat> {
+    const COLUMN: &str = "withoutIt";
+    let files = table.derived().server_properties();
+    let is_shown = request.columns.iter().any(|field| field.name == COLUMN);
+    if files.is_empty() || !(is_shown || is_tested(table, request, &[COLUMN])) {
+        return None;
+    }
+
+    let image = table.state().image();
+    let resources = image.configs().iter();
+    let configs =
+        resources.flat_map(|(resource, all)| all.keys().map(move |key| (resource, &**key)));
+    let is_assumed = EffectiveConfigs::from_files(image, files).any_falls_back_to_file(configs);
+    is_assumed.then(Caveat::files_are_in_use)
 }
 
 /// Says which dynamic configs are no longer in force after a restart. Only thread counts depend on

@@ -242,8 +242,11 @@ fn add_subjects(context: &Context<'_>, drift: &Drift<'_>, violations: &mut Viola
 }
 
 fn override_id(broker: i32, key: &str) -> Id {
-    let kind = ConfigResourceType::BROKER.0;
-    Id::Config(ConfigResource { kind, name: broker.to_string().into() }, key.into())
+    Id::Config(broker_resource(broker), key.into())
+}
+
+fn broker_resource(broker: i32) -> ConfigResource {
+    ConfigResource { kind: ConfigResourceType::BROKER.0, name: broker.to_string().into() }
 }
 
 fn add_fixes(context: &Context<'_>, drifts: &[Drift<'_>], violations: &mut Violations<'_>) {
@@ -351,8 +354,11 @@ fn add_override_fixes(
     let current = configs.winning_value(broker, &configs.chain(broker, key));
     let warning = warning_for_change(key, &current, &next);
     let next = describe_value(key, &next, &[]);
-    let action =
+    let mut action =
         format!("delete the dynamic {key} of broker {broker}, which would then use {next}");
+    if context.configs.falls_back_to_file(&broker_resource(broker), key) {
+        action += " if it has restarted since its server.properties last changed";
+    }
     let change = ConfigChange::delete("brokers", Some(&broker.to_string()), key);
     for fix in config_change_fixes(context.image(), action, change) {
         violations.add_fix(fix.dangerous(warning));
