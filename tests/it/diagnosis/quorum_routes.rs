@@ -45,6 +45,10 @@ impl Saved {
         only_cluster(&["verify", self.path()])["start"]["verdict"].clone()
     }
 
+    fn reason(&self) -> Value {
+        only_cluster(&["verify", self.path()])["start"]["reason"].clone()
+    }
+
     /// The severity of the problem `server-properties`, or null.
     fn severity(&self) -> Value {
         let answer = only_cluster(&["audit", self.path(), "-v"]);
@@ -322,7 +326,7 @@ fn quorum_behind_a_load_balancer_has_no_problem() {
     assert_eq!(only_cluster(&["verify", cluster.path()])["start"]["reason"], "controller-address");
 
     cluster.set(1, "advertised.listeners", "CONTROLLER://k1.new.example:9191");
-    assert_eq!(cluster.severity(), "error");
+    assert_eq!([cluster.severity(), cluster.reason()], ["warning", "problems"]);
 }
 
 #[test]

@@ -300,6 +300,8 @@ def start_rewritten_clusters():
     for kind, *pair in [
         ("dynamic", rewrites.load_balancer, rewrites.wildcard_listeners),
         ("dynamic", rewrites.short_names, rewrites.advertised_wildcard_listeners),
+        ("dynamic", rewrites.own_short_names, rewrites.load_balancer),
+        ("dynamic", rewrites.own_ip_addresses, rewrites.advertised_wildcard_listeners),
         ("static-combined", rewrites.ip_addresses, rewrites.wildcard_listeners),
         ("static-combined", rewrites.forwarded_ports, rewrites.load_balancer),
     ]:

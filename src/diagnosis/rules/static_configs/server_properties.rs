@@ -23,7 +23,7 @@ pub(crate) const RULE: Rule = rule!("server-properties", Severity::Error, Check:
          The file is checked as Kafka checks it, with Kafka's defaults \
          and without `--override` options, and is compared with the metadata. This is a warning if \
          only a setting is lost, or if the outcome depends on something else, such as a JAAS file, \
-         a plugin, a forwarded port or the exact release. It is a note if a broker lists only some of the voters.",
+         a plugin, a forwarded port, a host name or the exact release. It is a note if a broker lists only some of the voters.",
     advice: "Correct the file. Do not format anything, and do not delete quorum-state.",
     kafka_references: "KafkaConfig.validateValues, QuorumConfig, KIP-853",
 });
@@ -327,23 +327,24 @@ fn find_voter_address(context: &Context<'_>, voter: i32) -> Option<String> {
 }
 
 /// Voters of a dynamic quorum look for each other at the addresses in the log.
+// Checked with Kafka 4.3.1: aliases, IP addresses and short names all elect a leader.
 fn check_voter_hosts_in_file(
     context: &Context<'_>,
     file: &ServerProperties,
 ) -> Option<Misconfiguration> {
     let hosts = find_renamed_hosts(context.image(), file)?;
-    Some(Misconfiguration::new(
+    let mistake = Misconfiguration::new(
         BOOTSTRAP_SERVERS_KEY,
         format!(
-            "the voters look for each other at hosts that the file no longer has, and that are \
-             assumed not to resolve: {}",
+            "the file has new host names, but the voters can only elect a leader if the old ones \
+             still resolve: {}",
             hosts.join(", ")
         ),
-        "make these names resolve to the controllers (DNS or /etc/hosts) until there is a \
-             leader: then each controller writes its new address by itself. If that is \
-             impossible, use `kraftlens recover`",
+        "keep the old names resolving to the controllers (DNS or /etc/hosts) until there is a \
+         leader and all controllers have restarted. Each then updates its address by itself",
         &hosts,
-    ))
+    );
+    Some(Misconfiguration { severity: Severity::Warning, ..mistake })
 }
 
 /// SCRAM users are in the metadata log, which a controller reads only once there is a leader.

@@ -243,7 +243,7 @@ impl<'a> QuorumRoutes<'a> {
     /// machine. The files cannot tell an alias, a proxy or a move from a mistake.
     pub(crate) fn is_in_doubt(&self, file: &ServerProperties) -> bool {
         if voter_set::find_unmentioned_hosts(self.image, file).is_some() {
-            // With a new name of its own, a voter has an error instead.
+            // With a new name of its own, a voter has a warning instead.
             return voter_set::find_renamed_hosts(self.image, file).is_none();
         }
 

@@ -91,6 +91,19 @@ def advertised_wildcard_listeners(cluster, changed, rng):
         set_line(node, "advertised.listeners", listeners)
 
 
+def own_short_names(cluster, changed, rng):
+    """The controllers no longer have the names that the log has, which still resolve."""
+    short_names(cluster, changed, rng)
+    for node in changed:
+        rebind([node], node.name)
+
+
+def own_ip_addresses(cluster, changed, rng):
+    ip_addresses(cluster, changed, rng)
+    for node in changed:
+        rebind([node], f"10.0.0.{setting(node, 'node.id')}")
+
+
 def retired_node(cluster, changed, rng):
     """Node 9 was a broker, or the only controller."""
     kinds = [("broker", "PLAINTEXT", 8), ("controller", "CONTROLLER", 9)]
@@ -116,7 +129,14 @@ def unused_example(cluster, changed, rng):
 
 
 # A node gets at most one rewrite of each of the first two groups.
-ADDRESSES = [short_names, ip_addresses, forwarded_ports, load_balancer]
+ADDRESSES = [
+    short_names,
+    ip_addresses,
+    forwarded_ports,
+    load_balancer,
+    own_short_names,
+    own_ip_addresses,
+]
 LISTENERS = [wildcard_listeners, advertised_wildcard_listeners]
 LEFTOVERS = [retired_node, unused_example]
 
