@@ -2,7 +2,7 @@
 
 use crate::image::Image;
 use crate::kafka::configs::{CONTROLLER_NAMES_KEY, PROTOCOL_MAP_KEY};
-use crate::kafka::hosts::is_loopback;
+use crate::kafka::hosts::{is_loopback, is_wildcard};
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::model::effective_configs::configured_listeners;
@@ -44,6 +44,7 @@ pub(in crate::diagnosis) fn find_conflicts(
         }
     }
     conflicts.extend(check_voter_hosts(routes, files));
+    conflicts.extend(check_controller_listeners(files));
 
     let addresses: Vec<_> = files.iter().filter_map(|file| inter_broker_address(*file)).collect();
     for (index, address) in addresses.iter().enumerate() {
@@ -154,6 +155,36 @@ fn check_voter_hosts(routes: &QuorumRoutes<'_>, files: &[NodeFile<'_>]) -> Vec<C
         }
     }
     conflicts.into_values().collect()
+}
+
+/// Finds the controllers that bind the address of another, as when a file was copied.
+// Checked with Kafka 4.3.1: on its own host, the second one cannot bind that address, and exits.
+fn check_controller_listeners(files: &[NodeFile<'_>]) -> Vec<Conflict> {
+    const KEY: &str = "listeners";
+    let mut owners = BTreeMap::new();
+    let mut conflicts = Vec::new();
+    for &(id, file) in files.iter().filter(|(_, it)| it.is_controller() && !is_hidden(it, KEY)) {
+        let names = file.get_list(CONTROLLER_NAMES_KEY).unwrap_or_default();
+        let mut listeners = file.addresses(KEY);
+        let listener = listeners.find(|(name, ..)| name.is_some_and(|it| names.contains(&it)));
+        let Some((_, host, port)) = listener else { continue };
+        // Every machine has these.
+        if is_wildcard(host) || is_loopback(host) || port == 0 {
+            continue;
+        }
+
+        let owner = *owners.entry((host.to_lowercase(), port)).or_insert(id);
+        if owner != id {
+            conflicts.push(Conflict {
+                node: id,
+                key: KEY,
+                summary: format!("controllers {owner} and {id} both listen on {host}:{port}"),
+                effect: "only one of them could bind that address",
+                fix: "give each controller its own address in listeners",
+            });
+        }
+    }
+    conflicts
 }
 
 /// Finds the brokers that lack a listener which most brokers advertise. One that only a few have

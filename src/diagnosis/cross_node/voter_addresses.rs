@@ -8,7 +8,9 @@ use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Image;
 use crate::kafka::configs::CONTROLLER_NAMES_KEY;
 use crate::log::ServerProperties;
-use crate::model::nodes::quorum_routes::{AddressList, Destination, QuorumRoutes, Reach, Route};
+use crate::model::nodes::quorum_routes::{
+    AddressList, Destination, Loopback, QuorumRoutes, Reach, Route,
+};
 
 /// At most one problem for each node. Files in which `known` has an error are skipped.
 pub(in crate::diagnosis) fn check_voter_addresses(
@@ -67,6 +69,45 @@ pub(in crate::diagnosis) fn check_addresses(
 ) -> Option<Problem> {
     // Today's files need not fit the voters of an earlier time.
     let is_current = image.log().cutoff_offset().is_none();
+    let problem = check_routes(routes, file, is_current);
+    if !is_current || problem.as_ref().is_some_and(|it| it.severity == Severity::Error) {
+        return problem;
+    }
+    check_loopback(routes, file).or(problem)
+}
+
+/// A warning, since a sidecar may forward the connections.
+fn check_loopback(routes: &QuorumRoutes<'_>, file: &ServerProperties) -> Option<Problem> {
+    let loopback = routes.loopback(file)?;
+    let key = loopback.key();
+    let (behavior, fix) = match loopback {
+        Loopback::Bound | Loopback::Advertised => (
+            "Nodes on other hosts would not reach this controller.",
+            format!("give the controller listener an address in {key} that all nodes can reach"),
+        ),
+        Loopback::Bootstrap(_) => (
+            "The node could only find the quorum through a voter on its own host.",
+            format!("list the address of each voter's controller listener in {key}"),
+        ),
+    };
+
+    let location = Location::file(&*file.path);
+    let mut problem = Problem::new(Code::SERVER_PROPERTIES, location, loopback.describe())
+        .identified_by(loopback)
+        .about_setting(key)
+        .severity(Severity::Warning)
+        .kafka_behavior(behavior)
+        .fix(Fix::new(fix).when("unless a sidecar or proxy forwards these connections"));
+    // It counts even if the directory of its node was not passed.
+    problem.casts_doubt_on_start = true;
+    Some(problem)
+}
+
+fn check_routes(
+    routes: &QuorumRoutes<'_>,
+    file: &ServerProperties,
+    is_current: bool,
+) -> Option<Problem> {
     if is_current && let Some(problem) = check_listener_name(routes, file) {
         return Some(problem);
     }

@@ -498,7 +498,7 @@ fn codes_with_lines(lines: [&str; 3]) -> [BTreeSet<String>; 2] {
     for (id, line) in (1..).zip(lines) {
         // Broker 1 has a dynamic retention of one day.
         let text = format!(
-            "{template}node.id={id}\nlisteners=PLAINTEXT://broker-{id}:9092\n\
+            "{template}node.id={id}\nlisteners=PLAINTEXT://localhost:1900{id}\n\
              log.retention.hours=24\n{line}"
         );
         files.push(write(temp.path(), &format!("{id}.properties"), &text));

@@ -7,7 +7,7 @@ use crate::diff::risk::{RiskAssessor, RiskCode as R, RiskList};
 use crate::kafka::configs::{BOOTSTRAP_SERVERS_KEY, CONTROLLER_NAMES_KEY, PROTOCOL_MAP_KEY};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::model::known::Known;
-use crate::model::nodes::quorum_routes::{Obstacle, ObstacleKind};
+use crate::model::nodes::quorum_routes::{Loopback, Obstacle, ObstacleKind};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
@@ -45,6 +45,9 @@ fn keys_for(kind: ObstacleKind) -> (&'static [&'static str], &'static [&'static 
     match kind {
         ObstacleKind::NoVoter | ObstacleKind::WrongAddress(_) => (&ADDRESS_KEYS, &ENDPOINT_KEYS),
         ObstacleKind::UnservedEndpoint => (&ENDPOINT_KEYS, &[]),
+        ObstacleKind::Loopback(Loopback::Bootstrap(_)) => (&ADDRESS_KEYS, &[]),
+        ObstacleKind::Loopback(Loopback::Bound) => (&["listeners"], &[]),
+        ObstacleKind::Loopback(Loopback::Advertised) => (&["advertised.listeners"], &[]),
         ObstacleKind::ListenerName(_) => (&[CONTROLLER_NAMES_KEY], &[CONTROLLER_NAMES_KEY]),
         ObstacleKind::Protocol(_) => (&PROTOCOL_KEYS, &PROTOCOL_KEYS),
     }

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 /// A real log has a few, but one record can list so many that comparing them would never end.
-const MAX_LOGGED_ADDRESSES: usize = 1000;
+pub(super) const MAX_LOGGED_ADDRESSES: usize = 1000;
 
 type NodesByAddress = BTreeMap<(String, u16), i32>;
 
@@ -170,13 +170,13 @@ fn find_listener<'a>(
 
 /// The host and the port of each bound or advertised listener.
 #[derive(Default)]
-struct Listeners<'a> {
-    of_controller: Vec<(&'a str, u16)>,
-    of_broker: Vec<(&'a str, u16)>,
+pub(super) struct Listeners<'a> {
+    pub of_controller: Vec<(&'a str, u16)>,
+    pub of_broker: Vec<(&'a str, u16)>,
 }
 
 impl<'a> Listeners<'a> {
-    fn read(file: &'a ServerProperties) -> Self {
+    pub(super) fn read(file: &'a ServerProperties) -> Self {
         let controller_names = file.get_list("controller.listener.names").unwrap_or_default();
         let all = file.addresses("listeners").chain(file.addresses("advertised.listeners"));
 

@@ -5,11 +5,13 @@
 
 mod address_book;
 mod address_list;
+mod loopback;
 mod obstacles;
 mod protocols;
 pub(crate) mod voter_set;
 
 pub(crate) use address_list::{AddressList, Destination, Reach, Route};
+pub(crate) use loopback::Loopback;
 pub(crate) use obstacles::{Obstacle, ObstacleKind};
 pub(crate) use protocols::ProtocolConflict;
 
@@ -21,6 +23,7 @@ use address_book::AddressBook;
 use itertools::Itertools as _;
 use protocols::ControllerProtocols;
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::OnceLock;
 
 type FilesByNode<'a> = BTreeMap<i32, &'a ServerProperties>;
 
@@ -45,6 +48,7 @@ pub(crate) struct QuorumRoutes<'a> {
     voters: BTreeSet<i32>,
     addresses: AddressBook<'a>,
     protocols: ControllerProtocols,
+    has_several_hosts: OnceLock<bool>,
 }
 
 impl<'a> QuorumRoutes<'a> {
@@ -72,6 +76,7 @@ impl<'a> QuorumRoutes<'a> {
             image,
             addresses: AddressBook::new(image, &by_node),
             protocols: ControllerProtocols::new(image, &by_node, &voters),
+            has_several_hosts: OnceLock::new(),
             files: by_node,
             voters,
         }

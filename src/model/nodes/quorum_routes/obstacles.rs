@@ -1,8 +1,9 @@
 //! What is sure to keep a node from the quorum, at once or as soon as a certain voter leads. An
-//! unknown address is no obstacle, but the wrong machine for a static voter is.
+//! unknown address is no obstacle, but loopback between hosts and the wrong machine for a static
+//! voter are.
 
 use super::voter_set::{is_unreachable, lacks_static_voters};
-use super::{QuorumRoutes, Reach, Route};
+use super::{Loopback, QuorumRoutes, Reach, Route};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 
 /// One reason why a node does not reach the quorum.
@@ -28,6 +29,7 @@ pub(crate) enum ObstacleKind {
     ListenerName(i32),
     /// This voter does not offer its security protocol.
     Protocol(i32),
+    Loopback(Loopback),
 }
 
 impl Obstacle {
@@ -44,6 +46,9 @@ impl QuorumRoutes<'_> {
         if is_unreachable(self.image, file, self.files.values().copied()) {
             let reason = "the other voters know it by another listener".to_owned();
             all.push(Obstacle::new(ObstacleKind::UnservedEndpoint, [], reason));
+        }
+        if let Some(loopback) = self.loopback(file) {
+            all.push(Obstacle::new(ObstacleKind::Loopback(loopback), [], loopback.describe()));
         }
         for voter in self.voters_without_listener(file) {
             let reason = format!("voter {voter} has no controller listener of the same name");
