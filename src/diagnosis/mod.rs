@@ -55,7 +55,9 @@ use findings::{
 pub(crate) use headline::{Impact, count_by_severity, count_strayed_messages};
 use node_files::{liveness, metadata_files};
 pub use not_checked::NotChecked;
-pub(crate) use not_checked::{describe_assumptions, without_older_records};
+pub(crate) use not_checked::{
+    describe_assumptions, find_nodes_with_absent_log_dirs, without_older_records,
+};
 use rule_runner::operations::{Operation, Operations};
 use rule_runner::{Audit, AuditOptions, UnknownPriorState};
 use std::borrow::Cow;
@@ -173,6 +175,7 @@ pub fn diagnose(
         check_nodes(&election, &outcome, &audit, replayed.as_ref(), too_new.as_ref(), options);
     let mut situation = Situation::new(&audit, lacks_log_end(&of_nodes, cluster.best_node_index));
     situation.add_nodes_left_running(cluster);
+    situation.add_signs_of_earlier_runs(cluster);
     of_nodes.extend(to_causes(too_new, cluster));
     of_nodes.extend(of_rules);
     of_cluster.extend(of_restarts);
@@ -204,7 +207,7 @@ pub fn diagnose(
         running_nodes_summary: describe_running_nodes(cluster),
         causes,
         disproved: Vec::new(),
-        not_checked: not_checked::find_not_checked(cluster, &audit, &outcome, options),
+        not_checked: not_checked::find_not_checked(cluster, &audit, &outcome, &verdict, options),
         unchecked_data_lines: not_checked::describe_unchecked_data(cluster),
         assumed_join: cluster.describe_assumed_join(),
         outcome,

@@ -14,7 +14,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::Settings;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_config};
 use crate::log::{ReadDepth, ServerProperties, file_name};
-use crate::predict::Outcome;
+use crate::predict::{Outcome, Verdict};
 use itertools::Itertools as _;
 use serde::{Serialize, Serializer};
 use std::collections::BTreeSet;
@@ -29,6 +29,8 @@ const CHECKS_SKIPPED_IF_MASKED: [&str; 6] = [
     "snapshots-disagree",
     "split-brain",
 ];
+
+const KEY_STORES: &str = "key stores";
 
 /// One entry under "Not checked". Text and JSON both have its phrase.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -79,6 +81,7 @@ pub(super) fn find_not_checked(
     cluster: &Cluster,
     audit: &Audit,
     outcome: &Outcome,
+    verdict: &Verdict,
     options: &DiagnoseOptions,
 ) -> Vec<NotChecked> {
     let mut phrases = find_open_questions(cluster, outcome);
@@ -100,6 +103,14 @@ pub(super) fn find_not_checked(
     }
     if !cluster.nodes.iter().all(|node| options.reads_every_record(node)) {
         entries.push(NotChecked::OlderRecords);
+    }
+
+    // "Safe" must not be taken for a promise about what no file can show.
+    if *verdict == Verdict::Safe {
+        entries.retain(|entry| entry.phrase() != KEY_STORES);
+        for phrase in ["the network", KEY_STORES, "plugins"] {
+            entries.push(NotChecked::Other(phrase.to_owned()));
+        }
     }
     entries
 }
@@ -231,7 +242,7 @@ fn find_unseen_values(cluster: &Cluster, audit: &Audit) -> Vec<String> {
 
     let mut configs = cluster.nodes.iter().filter_map(|node| node.config.as_ref());
     if configs.clone().any(has_tls_listener) {
-        phrases.push("key stores".to_owned());
+        phrases.push(KEY_STORES.to_owned());
     }
     if configs.any(ServerProperties::is_broker_with_tiered_storage) {
         phrases.push("tiered storage".to_owned());
@@ -372,23 +383,27 @@ fn unseen_nodes_and_log_dirs(cluster: &Cluster, audit: &Audit, outcome: &Outcome
         }
     }
 
-    let lacks_dirs = |index: &NodeIndex| {
-        let node = &cluster.nodes[*index];
-        outcome.nodes[*index].may_have_more_disks
-            || node
-                .config
-                .as_ref()
-                .is_some_and(|file| file.metadata_and_log_dirs().len() > node.log_dirs.len().max(1))
-    };
-    let partial = cluster
-        .node_indexes()
-        .filter(lacks_dirs)
-        .filter_map(|node| Some(cluster.nodes[node].id()?.0));
+    let partial = find_nodes_with_absent_log_dirs(cluster, outcome).into_iter();
+    let partial = partial.filter_map(|node| Some(cluster.nodes[node].id()?.0));
     let partial: Vec<i32> = partial.filter(|id| !brokers.contains(id)).dedup().collect();
     if !partial.is_empty() {
         phrases.push(format!("some log directories of {}", join_with_noun("node", &partial)));
     }
     phrases
+}
+
+/// The nodes that have configured or registered a log directory which was not passed.
+pub(crate) fn find_nodes_with_absent_log_dirs(
+    cluster: &Cluster,
+    outcome: &Outcome,
+) -> Vec<NodeIndex> {
+    let mut nodes = cluster.one_copy_per_node();
+    nodes.retain(|&index| {
+        let node = &cluster.nodes[index];
+        let configured = node.config.as_ref().map_or(0, |file| file.metadata_and_log_dirs().len());
+        outcome.nodes[index].may_have_more_disks || configured > node.log_dirs.len().max(1)
+    });
+    nodes
 }
 
 /// Names the directories that were taken for the current ones, where no `log.dirs` shows it.
@@ -513,6 +528,10 @@ fn names_other_dirs(config: &ServerProperties, node: &Node) -> bool {
     }
 
     node.log_dirs.iter().any(|dir| {
+        // An archive without a top folder does not have the directory's name.
+        if dir.storage.archive().is_some_and(|archive| *archive.path() == dir.path) {
+            return false;
+        }
         let place = dir.storage.canonical(&dir.path);
         !configured.iter().any(|named| {
             is_masked_or_from_provider(named.to_str())

@@ -157,6 +157,13 @@ impl Situation {
         }
     }
 
+    /// The other files of a node can show that it has run, even if its log is gone.
+    pub(super) fn add_signs_of_earlier_runs(&mut self, cluster: &Cluster) {
+        if *self == Self::NeverStarted && cluster.nodes.iter().any(|it| it.lacks_metadata_log()) {
+            *self = Self::LogMissing;
+        }
+    }
+
     /// The last nodes of a cluster cannot record their own shutdown, so their files must show it.
     pub(super) fn add_nodes_left_running(&mut self, cluster: &Cluster) {
         let Self::Stopped { how, left_running, .. } = self else { return };

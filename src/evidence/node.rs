@@ -6,7 +6,7 @@ use crate::base::error::Result;
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::lazy::get_or_init_racing;
 use crate::base::problem::{Code, Defects, Severity};
-use crate::evidence::log_dirs::{DirName, LogDir, PartitionDir};
+use crate::evidence::log_dirs::{DirName, LogDir, OFFSET_CHECKPOINTS, PartitionDir};
 use crate::evidence::snapshots_and_epochs::{ContradictingLog, check_epochs, check_startup_files};
 use crate::history::shutdown::{NodeExit, has_outlived_its_broker};
 use crate::image::State;
@@ -48,8 +48,8 @@ pub struct Node {
     pub log_dirs: Vec<LogDir>,
     /// Its `server.properties`, if one was given or lies beside a log directory.
     pub config: Option<ServerProperties>,
-    /// The only file that came with it, if that has another node.id. It is either the file of that
-    /// node, or this node's with a mistake.
+    /// A file with another node.id that came with it or has its address. It is either the file of
+    /// that node, or this node's with a mistake.
     pub(crate) unmatched_config: Option<ServerProperties>,
     /// Directories with partitions beside or around its log directories, which that file does not
     /// name.
@@ -276,6 +276,24 @@ impl Node {
             && self.partition_dirs().next().is_some()
             && !self.has_all_configured_disks()
             && !self.uses_zookeeper()
+    }
+
+    /// Whether it has run in KRaft mode, and its metadata log is not here.
+    pub(crate) fn lacks_metadata_log(&self) -> bool {
+        let has_log = self.has_records()
+            || !self.log.segments().is_empty()
+            || self.log.side_files().quorum_state.is_some();
+        if has_log || self.uses_zookeeper() {
+            return false;
+        }
+
+        // Formatting writes none of these.
+        self.log_dirs.iter().any(|dir| {
+            dir.has_clean_shutdown_file
+                || dir.has_lock_file
+                || !dir.partitions.is_empty()
+                || OFFSET_CHECKPOINTS.iter().any(|name| dir.storage.is_file(&dir.path.join(name)))
+        })
     }
 
     /// Its further log directories that have no identity, if its first has one.

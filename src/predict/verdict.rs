@@ -137,6 +137,12 @@ pub enum Unknown {
     ControllerAddress,
     /// Nothing would be lost on these files, but the `log.dirs` of a node name other directories.
     LogDirs,
+    /// Nothing would be lost on these files, but a node has a log directory that was not passed.
+    AbsentLogDirs,
+    /// Nothing would be lost on these files, but a node that has run has no metadata log.
+    AbsentMetadataLog,
+    /// Nothing would be lost, but a node may run with a `server.properties` that was not used.
+    IgnoredConfigs,
 }
 
 /// What has to be given too, before a start of the cluster can be called safe.
@@ -200,6 +206,9 @@ impl Verdict {
                     | Unknown::Problems
                     | Unknown::ControllerAddress
                     | Unknown::LogDirs
+                    | Unknown::AbsentLogDirs
+                    | Unknown::AbsentMetadataLog
+                    | Unknown::IgnoredConfigs
             )
         )
     }
@@ -258,6 +267,13 @@ impl Unknown {
             Self::Problems => ("problems", "the files have problems"),
             Self::ControllerAddress => ("controller-address", "a node may not reach the quorum"),
             Self::LogDirs => ("log-dirs", "log.dirs may not point to these files"),
+            Self::AbsentLogDirs => ("absent-log-dirs", "some log directories were not passed"),
+            Self::AbsentMetadataLog => {
+                ("absent-metadata-log", "a node that has run has no metadata log")
+            }
+            Self::IgnoredConfigs => {
+                ("ignored-configs", "a node's server.properties may have been ignored")
+            }
             Self::AlreadyRunning => {
                 ("already-running", "a broker with an incomplete replica is already running")
             }

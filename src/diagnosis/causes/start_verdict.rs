@@ -5,7 +5,9 @@ use crate::base::problem::{Code, Severity};
 use crate::diagnosis::Diagnosis;
 use crate::diagnosis::cross_node::voter_addresses::find_nodes_with_unknown_addresses;
 use crate::diagnosis::findings::Finding;
-use crate::diagnosis::not_checked::find_nodes_with_other_log_dirs;
+use crate::diagnosis::not_checked::{
+    find_nodes_with_absent_log_dirs, find_nodes_with_other_log_dirs,
+};
 use crate::diagnosis::rules::static_configs::config_mismatch;
 use crate::evidence::{Cluster, NodeIndex};
 use crate::predict::{
@@ -37,7 +39,7 @@ pub(in crate::diagnosis) fn judge(
 }
 
 /// The final verdict. Missing evidence is no good evidence, so a start stays safe only if the whole
-/// cluster is here, and `verify` has nothing against it.
+/// cluster is here, all of its files were used, and `verify` has nothing against it.
 pub(in crate::diagnosis) fn confirm(
     verdict: Verdict,
     cluster: &Cluster,
@@ -56,8 +58,17 @@ pub(in crate::diagnosis) fn confirm(
     if causes.iter().any(casts_doubt_on_start) {
         return Verdict::Unknown(Unknown::Problems);
     }
+    if !find_nodes_with_absent_log_dirs(cluster, outcome).is_empty() {
+        return Verdict::Unknown(Unknown::AbsentLogDirs);
+    }
+    if cluster.one_copy_per_node().iter().any(|&node| cluster.nodes[node].lacks_metadata_log()) {
+        return Verdict::Unknown(Unknown::AbsentMetadataLog);
+    }
     if !find_nodes_with_other_log_dirs(cluster).is_empty() {
         return Verdict::Unknown(Unknown::LogDirs);
+    }
+    if !cluster.ignored_configs.is_empty() {
+        return Verdict::Unknown(Unknown::IgnoredConfigs);
     }
     // This comes last, so that someone who uses a proxy can accept this one reason.
     if !find_nodes_with_unknown_addresses(cluster).is_empty() {

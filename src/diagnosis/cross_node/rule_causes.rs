@@ -4,7 +4,7 @@
 use super::config_files::{check_files_without_nodes, check_voters_without_nodes};
 use super::mistyped_log_dirs::check_log_dirs_exist;
 use super::undeleted_topic::explain_failed_starts;
-use super::unmatched_config::check_unmatched_config;
+use super::unmatched_config::check_unmatched_configs;
 use super::voter_addresses::check_voter_addresses;
 use crate::base::problem::{Code, Note, Problem, Severity};
 use crate::base::text::join_and;
@@ -44,7 +44,7 @@ pub(in crate::diagnosis) fn check_rules(
     let misaddressed = check_voter_addresses(cluster, &causes);
     causes.extend(misaddressed);
     causes.extend(check_log_dirs_exist(cluster));
-    causes.extend(check_unmatched_config(cluster));
+    causes.extend(check_unmatched_configs(cluster));
     merge_ignored_voter_lists(cluster, &mut causes);
     causes
 }

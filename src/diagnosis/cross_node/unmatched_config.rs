@@ -1,13 +1,23 @@
-//! Reports a `server.properties` that came with a node, but names another one.
+//! Reports a `server.properties` that may be a node's own, but names another one.
 
 use crate::base::error::Location;
 use crate::base::problem::{Code, Fix, Problem, Severity};
+use crate::base::text::join_and;
 use crate::diagnosis::{Cause, Scope};
-use crate::evidence::Cluster;
+use crate::evidence::{Cluster, NodeIndex};
+use crate::log::ServerProperties;
+use itertools::Itertools as _;
+
+pub(super) fn check_unmatched_configs(cluster: &Cluster) -> Vec<Cause> {
+    let mut causes =
+        Vec::from_iter(cluster.node_indexes().filter_map(|it| check_node(cluster, it)));
+    causes.extend(check_shared_id(cluster));
+    causes
+}
 
 /// The files do not show which of the two readings is true, so this advises no edit.
-pub(super) fn check_unmatched_config(cluster: &Cluster) -> Option<Cause> {
-    let node = cluster.best_node();
+fn check_node(cluster: &Cluster, index: NodeIndex) -> Option<Cause> {
+    let node = &cluster.nodes[index];
     let file = node.unmatched_config.as_ref()?;
     let named = file.node_id()?;
     let owner = node.id()?;
@@ -25,5 +35,31 @@ pub(super) fn check_unmatched_config(cluster: &Cluster) -> Option<Cause> {
              would refuse to start."
         ));
     let problem = problem.about_setting("node.id").fix(fix);
-    Some(Cause::new(problem, Scope::Node, [cluster.best_node_index]))
+    Some(Cause::new(problem, Scope::Node, [index]))
+}
+
+/// Two files with one ID may just be a file and its backup, unless another node has none.
+fn check_shared_id(cluster: &Cluster) -> Option<Cause> {
+    let files = &cluster.ignored_configs;
+    let ids = Vec::from_iter(files.iter().filter_map(ServerProperties::node_id));
+    let shared = *ids.iter().duplicates().next()?;
+
+    let mut lacking = cluster.one_copy_per_node();
+    lacking.retain(|&index| {
+        let node = &cluster.nodes[index];
+        node.config.is_none() && node.id().is_some_and(|id| !ids.contains(&id.0))
+    });
+    if lacking.is_empty() {
+        return None;
+    }
+
+    let sharing = Vec::from_iter(files.iter().filter(|file| file.node_id() == Some(shared)));
+    let location = Location::file(&*sharing.last()?.path);
+    let paths = join_and(sharing.iter().map(|file| file.path.display()));
+    let summary = format!("no file has the node's ID, but node.id is {shared} in {paths}");
+    let fix = Fix::new("check which host each file is from, and pass one file per node");
+    let problem = Problem::new(Code::SERVER_PROPERTIES, location, summary)
+        .severity(Severity::Warning)
+        .note("Kafka would refuse to start a node whose file has the ID of another.");
+    Some(Cause::new(problem.about_setting("node.id").fix(fix), Scope::Node, lacking))
 }

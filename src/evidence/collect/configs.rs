@@ -10,6 +10,7 @@ use crate::evidence::{Cluster, Node};
 use crate::image::Image;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::definition;
+use crate::kafka::hosts::is_wildcard;
 use crate::kafka::secrets::{is_masked_or_from_provider, redact_free_text};
 use crate::log::{
     BUNDLED_SERVER_PROPERTIES, BUNDLED_UNMATCHED_PROPERTIES, LogOptions, METADATA_DIR,
@@ -17,7 +18,7 @@ use crate::log::{
 };
 use crate::source::{Storage, default_to_current_dir};
 use itertools::Itertools as _;
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
@@ -171,10 +172,20 @@ impl Collector<'_> {
             }
         }
 
-        if usable.iter().map(ServerProperties::node_id).all_unique() {
-            configs.append(&mut usable);
+        // Of several files with one ID, any may be a leftover. That says nothing against the rest.
+        for (_, mut rivals) in group_by_id(usable) {
+            if rivals.len() > 1 {
+                unused.extend(rivals.extract_if(.., |file| is_unused_example(file, nodes)));
+            }
+            if rivals.len() == 1 {
+                configs.append(&mut rivals);
+            } else {
+                unused.append(&mut rivals);
+            }
         }
-        self.note_unused_configs(&[usable, unused].concat());
+        self.note_unused_configs(&unused);
+        unused.retain(|file| !is_unused_example(file, nodes));
+        self.unused_configs = unused;
         configs
     }
 
@@ -390,6 +401,27 @@ fn config_by_path(node: &Node, found: &[PathBuf]) -> Option<ServerProperties> {
     files.filter(|file| file.node_id() == Some(id.0) && names_dir(file)).exactly_one().ok()
 }
 
+fn group_by_id(files: Vec<ServerProperties>) -> BTreeMap<Option<i32>, Vec<ServerProperties>> {
+    let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for file in files {
+        groups.entry(file.node_id()).or_default().push(file);
+    }
+    groups
+}
+
+/// Whether a file still has the log directory of one of Kafka's examples, and no node here has.
+fn is_unused_example(file: &ServerProperties, nodes: &[Node]) -> bool {
+    const EXAMPLE_DIRS: [&str; 4] = [
+        "/tmp/kafka-logs",
+        "/tmp/kraft-broker-logs",
+        "/tmp/kraft-combined-logs",
+        "/tmp/kraft-controller-logs",
+    ];
+    let [dir] = file.metadata_and_log_dirs()[..] else { return false };
+    EXAMPLE_DIRS.map(Path::new).contains(&dir)
+        && nodes.iter().all(|node| node.path().file_name() != dir.file_name())
+}
+
 /// Whether a file is in the same folder as the archive of a node that came without its config.
 fn is_beside_archive(file: &ServerProperties, node: &Node) -> bool {
     let archive = node.log.storage().archive();
@@ -449,13 +481,41 @@ pub(super) fn assign_configs(nodes: &mut [Node], configs: &[ServerProperties]) {
         return;
     }
 
+    let ids: HashSet<_> = nodes.iter().map(|node| node.id().map(|id| id.0)).collect();
+    let strays = Vec::from_iter(configs.iter().filter(|it| !ids.contains(&it.node_id())));
     for node in nodes {
         let id = node.id().map(|id| id.0);
         let config = configs.iter().find(|it| it.node_id().is_none() || it.node_id() == id);
         if let Some(config) = config {
             node.config = Some(config.clone());
+        } else if node.config.is_none() {
+            node.unmatched_config =
+                strays.iter().copied().find(|it| is_addressed_like(it, node)).cloned();
         }
     }
+}
+
+/// Whether a file has a node's address, and not that of the node which it names.
+fn is_addressed_like(file: &ServerProperties, node: &Node) -> bool {
+    let image = node.state().image();
+    node.id().is_some_and(|id| has_registered_address(file, image, id.0))
+        && file.node_id().is_some_and(|named| !has_registered_address(file, image, named))
+}
+
+/// Whether a file has a listener at an address that a node has registered.
+fn has_registered_address(file: &ServerProperties, image: &Image, id: i32) -> bool {
+    let broker = image.cluster().brokers().get(&id).map(|it| it.registration);
+    let controller = image.cluster().controllers().get(&id).map(|it| it.registration);
+    let records = broker.into_iter().chain(controller);
+    let mut registered = records.flat_map(|it| image.records().listener_addresses(it));
+
+    registered.any(|(known_host, known_port)| {
+        let mut listeners =
+            file.addresses("listeners").chain(file.addresses("advertised.listeners"));
+        !is_wildcard(&known_host)
+            && listeners
+                .any(|(_, host, port)| port == known_port && host.eq_ignore_ascii_case(&known_host))
+    })
 }
 
 /// Whose the only file is, if there is only one node.
@@ -488,7 +548,8 @@ fn find_owner(config: &ServerProperties, node: &Node) -> Owner {
     }
 
     // --server-properties is how the files of other nodes are checked against this node's log.
-    if config.is_attachment && node.config.is_none() { Owner::Either } else { Owner::OtherNode }
+    let may_be_its_own = config.is_attachment || is_addressed_like(config, node);
+    if may_be_its_own && node.config.is_none() { Owner::Either } else { Owner::OtherNode }
 }
 
 /// Whether the metadata has the node of a file, in the role that the file gives it.
@@ -516,4 +577,32 @@ pub(super) fn assign_other_configs(clusters: &mut [Cluster], configs: &[ServerPr
             }
         }
     }
+}
+
+/// Those of the `unused` files that a node of the cluster may run with. Only a node that came
+/// without a file can.
+pub(super) fn find_ignored_configs(
+    cluster: &Cluster,
+    unused: &[ServerProperties],
+) -> Vec<ServerProperties> {
+    if unused.is_empty() {
+        return Vec::new();
+    }
+    let current = cluster.one_copy_per_node();
+    let ids = cluster.node_ids(&current);
+    let mut lacking = Vec::from_iter(current.iter().map(|&index| &cluster.nodes[index]));
+    lacking.retain(|node| node.config.is_none());
+
+    let may_run_with = |node: &Node, file: &ServerProperties| {
+        let Some(named) = file.node_id() else { return file.has_roles() };
+        let image = cluster.best_node().state().image();
+        // A file with the ID of a peer may have been copied from it. One with any other ID is that
+        // of a retired node, unless it has this node's address.
+        node.id() == Some(NodeId(named))
+            || (ids.contains(&NodeId(named)) && !has_registered_address(file, image, named))
+            || is_addressed_like(file, node)
+    };
+    let mut ignored = unused.to_vec();
+    ignored.retain(|file| lacking.iter().any(|node| may_run_with(node, file)));
+    ignored
 }

@@ -122,6 +122,7 @@ fn collect_with(
         discovery,
         equal_logs,
         unopened_archives: Vec::new(),
+        unused_configs: Vec::new(),
         evidence: Evidence::default(),
     };
     collector.preload_archives(paths);
@@ -182,6 +183,7 @@ fn collect_with(
         cluster.has_unreadable_input = !evidence.read_errors.iter().all(is_archive_in_log_dir);
         cluster.has_unread_archive = evidence.read_errors.iter().any(is_archive_in_log_dir);
         cluster.unopened_archives.clone_from(&unopened_archives);
+        cluster.ignored_configs = configs::find_ignored_configs(cluster, &collector.unused_configs);
         cluster.denied_paths.clone_from(&denied_paths);
         for node in &cluster.nodes {
             cluster.denied_paths.extend(denied::find_denied_files(node));
@@ -209,6 +211,8 @@ struct Collector<'a> {
     equal_logs: Option<EqualLogs>,
     /// Those in the log directories of running nodes.
     unopened_archives: Vec<PathBuf>,
+    /// The configs that were found and given to no node, except for Kafka's examples.
+    unused_configs: Vec<ServerProperties>,
     evidence: Evidence,
 }
 

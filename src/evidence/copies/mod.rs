@@ -56,6 +56,8 @@ pub struct Cluster {
     pub superseded_copy_count: usize,
     /// The `server.properties` that were given for nodes whose directories are not here.
     pub other_configs: Vec<ServerProperties>,
+    /// Those that were found and not used, although one of its nodes may run with them.
+    pub(crate) ignored_configs: Vec<ServerProperties>,
     /// The nodes that have only such copies, each with the last record and the path of its newest.
     pub superseded_nodes: BTreeMap<NodeId, (Timestamp, PathBuf)>,
     /// What this user may not read of it.
@@ -156,6 +158,7 @@ impl Cluster {
             preferred_copies: Vec::new(),
             superseded_copy_count: 0,
             other_configs: Vec::new(),
+            ignored_configs: Vec::new(),
             superseded_nodes: BTreeMap::new(),
             denied_paths: BTreeMap::new(),
             has_unreadable_input: false,

@@ -2,8 +2,8 @@
 
 use crate::base::ids::NodeId;
 use crate::base::problem::Code;
-use crate::base::text::{Thousands, counted, join_with_noun, to_sentence};
-use crate::diagnosis::NotChecked;
+use crate::base::text::{Thousands, counted, join_and, join_with_noun, to_sentence};
+use crate::diagnosis::{NotChecked, find_nodes_with_absent_log_dirs};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::plan::Assessment;
 use crate::predict::{ConditionStatus, Outcome, StartCondition, StartFailure, Unknown, Verdict};
@@ -95,7 +95,11 @@ impl Page {
 fn describe_doubt(Assessment { cluster, diagnosis, .. }: &Assessment, unknown: Unknown) -> String {
     const DOUBT: &str = "Cannot tell whether a start is safe";
     if !matches!(unknown, Unknown::AbsentVoters | Unknown::PartOfCluster(_)) {
-        return format!("{DOUBT}, because {}.", unknown.code_and_clause().1);
+        let mut text = format!("{DOUBT}, because {}.", unknown.code_and_clause().1);
+        if let Some(advice) = advise_on_input(cluster, &diagnosis.outcome, unknown) {
+            text += &format!(" {advice}");
+        }
+        return text;
     }
 
     // Asking for only the voters would lead to the same line about the brokers.
@@ -110,6 +114,33 @@ fn describe_doubt(Assessment { cluster, diagnosis, .. }: &Assessment, unknown: U
         return format!("{DOUBT}. Pass all log directories of all nodes, with their partitions.");
     }
     format!("{DOUBT}. Also pass the log directories of {}.", join_with_noun("node", &absent))
+}
+
+/// What to pass or remove to settle a doubt, as sentences.
+fn advise_on_input(cluster: &Cluster, outcome: &Outcome, unknown: Unknown) -> Option<String> {
+    match unknown {
+        Unknown::AbsentLogDirs => {
+            let nodes = cluster.node_names(&find_nodes_with_absent_log_dirs(cluster, outcome));
+            Some(format!("Pass every directory in log.dirs and metadata.log.dir of {nodes}."))
+        }
+        Unknown::AbsentMetadataLog => {
+            let mut nodes = cluster.one_copy_per_node();
+            nodes.retain(|&index| cluster.nodes[index].lacks_metadata_log());
+            let nodes = cluster.node_names(&nodes);
+            Some(format!("Also pass the directory with the __cluster_metadata-0 of {nodes}."))
+        }
+        Unknown::IgnoredConfigs => {
+            let paths = join_and(cluster.ignored_configs.iter().map(|file| file.path.display()));
+            Some(format!(
+                "Pass each node's file with --server-properties, or leave out those that no node \
+                 uses: {paths}."
+            ))
+        }
+        Unknown::LogDirs => {
+            Some("Pass the directories under the names that log.dirs has.".to_owned())
+        }
+        _ => None,
+    }
 }
 
 /// What a successful startup also depends on, but the files of some node cannot show. Leaves out

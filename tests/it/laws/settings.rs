@@ -306,7 +306,8 @@ fn key_stores_are_listed_as_not_checked_only_if_a_listener_uses_tls() {
     let map = "listener.security.protocol.map=CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,SSL:SSL";
     for (protocol, is_listed) in [("SASL_SSL", true), ("SASL_PLAINTEXT", false)] {
         let dir = cluster_with(1, &[&format!("{map},SASL_PLAINTEXT:{protocol}")]);
-        let phrases = assess_path(dir.path()).diagnosis.not_checked;
+        // The verdict `safe` always names them, so this takes one node.
+        let phrases = assess_path(&dir.path().join("node-1")).diagnosis.not_checked;
         assert_eq!(
             phrases.iter().any(|it| it.phrase().contains("key store")),
             is_listed,

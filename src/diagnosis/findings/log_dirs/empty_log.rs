@@ -1,7 +1,7 @@
 use crate::diagnosis::findings::framework::*;
 
-/// Disks with nothing but `meta.properties`. A new data disk looks the same, but as a backup this
-/// is worthless.
+/// Log directories without a metadata log, of a node that has run or with nothing but
+/// `meta.properties`. A new data disk looks like the latter, but as a backup this is worthless.
 #[derive(Clone, Debug, PartialEq)]
 pub struct EmptyLog {
     /// The node that has them.
@@ -13,7 +13,7 @@ impl EmptyLog {
         facts.node.meta_properties()?;
         let mut logs = facts.cluster.nodes.iter().map(|node| &node.log);
         let are_all_bare = logs.all(|log| log.dir().is_none() && log.files().is_empty());
-        are_all_bare.then_some(Self { node: facts.index })
+        (are_all_bare || facts.node.lacks_metadata_log()).then_some(Self { node: facts.index })
     }
 }
 
@@ -25,13 +25,16 @@ impl Report for EmptyLog {
     }
 
     fn describe(&self, cluster: &Cluster) -> Problem {
-        let summary = "there is no metadata log here".to_owned();
-        problem_of_nodes(Code::EmptyLog, cluster, &[self.node], summary)
-            .identified_by(())
+        let has_run = cluster.nodes[self.node].lacks_metadata_log();
+        let mut fix = Fix::new("look for __cluster_metadata-0 in its other log directories");
+        let mut summary = "this node has run, but its metadata log is not here";
+        if !has_run {
+            summary = "there is no metadata log here";
+            fix = fix.when("unless the node is new");
+        }
+        problem_of_nodes(Code::EmptyLog, cluster, &[self.node], summary.to_owned())
+            .identified_by(has_run)
             .severity(Severity::Warning)
-            .fix(
-                Fix::new("look for __cluster_metadata-0 in its other log directories")
-                    .when("unless the node is new"),
-            )
+            .fix(fix)
     }
 }

@@ -68,9 +68,11 @@ fn option_adds_the_file_of_another_broker_only_if_that_is_registered() {
     let file = temp.path().join("configs/server.properties");
     let args = ["verify", arg(&archive), "--server-properties", arg(&file)];
 
-    // Broker 4 is registered, and 8 is not.
-    for (line, status) in [("node.id=4", 0), ("node.id=8", 1)] {
-        write_file(&file, text.replace("node.id=5", line));
+    // Broker 4 is registered, and 8 is not. A file with the address of 5 may be that broker's own.
+    for (line, host, status) in
+        [("node.id=4", "broker-4", 0), ("node.id=4", "broker-5", 1), ("node.id=8", "broker-8", 1)]
+    {
+        write_file(&file, text.replace("node.id=5", line).replace("broker-5", host));
         assert_eq!(kraftlens(args).status, status, "{line}");
         assert_eq!(only_cluster(&args)["start"]["verdict"], "unknown", "{line}");
     }
