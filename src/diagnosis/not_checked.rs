@@ -414,7 +414,8 @@ fn describe_choice_of_copies(cluster: &Cluster) -> Option<String> {
             let copy = &cluster.nodes[other];
             let is_possible = !cluster.unused_copies.contains(&other)
                 || (!node.has_records() && copy.has_configured_name());
-            other != index && copy.id() == node.id() && copy.config.is_some() && is_possible
+            let is_copy = copy.id() == node.id() && !copy.has_other_role_than(node);
+            other != index && is_copy && copy.config.is_some() && is_possible
         });
         node.config.is_some()
             && !node.is_in_place()

@@ -417,6 +417,16 @@ impl Node {
             .is_some_and(|id| self.id() != Some(NodeId(id)))
     }
 
+    /// Whether the files of two nodes give them no role in common. One is then no copy of the other.
+    pub(crate) fn has_other_role_than(&self, other: &Self) -> bool {
+        let Some((file, other_file)) = self.config.as_ref().zip(other.config.as_ref()) else {
+            return false;
+        };
+        let is_only_controller = |it: &ServerProperties| it.is_controller() && !it.is_broker();
+        (file.is_only_broker() && is_only_controller(other_file))
+            || (is_only_controller(file) && other_file.is_only_broker())
+    }
+
     /// The user that Kafka seems to run as, unless that is root.
     pub(crate) fn kafka_user(&self) -> Option<FilePermissions> {
         let owner = self.log.dir().and_then(|dir| self.log.storage().permissions(dir));

@@ -74,6 +74,7 @@ impl<'a> Placement<'a> {
     fn may_have_replaced(&self, other: &Self) -> bool {
         !self.node.has_records()
             && other.node.has_records()
+            && !self.node.has_other_role_than(other.node)
             && self.path_match >= other.path_match.max(PathMatch::Name)
     }
 

@@ -21,7 +21,7 @@ impl QuorumCheck for DuplicateNodeId {
         let absent = cluster.absent_voters();
         let voting = cluster.nodes.iter().filter(|node| voters.contains(node)).count();
 
-        let mut all = Vec::new();
+        let mut all = find_new_nodes_with_taken_ids(cluster);
         for (id, copies) in pairs_with_one_id(cluster) {
             let [older, newer] = copies.map(|node| &cluster.nodes[node]);
             let is_second_broker = cluster.has_taken_id(copies[0]);
@@ -48,6 +48,29 @@ impl QuorumCheck for DuplicateNodeId {
         }
         all
     }
+}
+
+/// The nodes that have no records yet, and the ID of a node with the other role.
+fn find_new_nodes_with_taken_ids(cluster: &Cluster) -> Vec<DuplicateNodeId> {
+    let mut all = Vec::new();
+    for owner in cluster.one_copy_per_node() {
+        let Some(id) = cluster.nodes[owner].id() else { continue };
+        for (index, node) in cluster.nodes.iter().enumerate() {
+            if node.id() == Some(id)
+                && !node.has_records()
+                && node.has_other_role_than(&cluster.nodes[owner])
+            {
+                all.push(DuplicateNodeId {
+                    id,
+                    copies: [index, owner],
+                    missing_voter: None,
+                    is_clone: false,
+                    is_second_broker: false,
+                });
+            }
+        }
+    }
+    all
 }
 
 /// Each copy that is not taken for its node, with the one that is. Both have a directory.id.
@@ -102,6 +125,20 @@ impl Report for DuplicateNodeId {
             return problem(format!("two brokers have the node ID {id}: {labels}"))
                 .kafka_behavior(behavior)
                 .fix(Fix::new(fix).when("if the rejected broker is the new one"));
+        }
+
+        let [new, _] = self.copies;
+        if !cluster.nodes[new].has_records() {
+            let fix = format!(
+                "give the node that uses {} an unused node.id, and format a new, empty log directory \
+                 for it",
+                cluster.path_label(new)
+            );
+            return problem(format!(
+                "a broker and a controller both have the node ID {id}: {labels}"
+            ))
+            .severity(Severity::Warning)
+            .fix(Fix::new(fix).when("if it is the new one"));
         }
 
         let Some(voter) = self.missing_voter else {
