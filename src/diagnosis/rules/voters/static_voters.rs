@@ -267,7 +267,8 @@ fn report_list_of_broker(
         action +=
             ". Before Kafka 3.9, it only starts if its quorum-state is absent or has that list";
     }
-    if list.is_in_use {
+    // While the voters are being changed, a working broker runs with a list that the log lacks.
+    if list.is_in_use && is_cut_off {
         violations.add_fix(action);
     } else {
         violations.add_fix_when("unless you are in the middle of changing the voters", action);
