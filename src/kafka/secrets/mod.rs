@@ -66,8 +66,17 @@ pub(crate) fn is_masked_or_from_provider(value: Option<&str>) -> bool {
 
 /// Whether somebody replaced a value, or a part of it, before sharing a `server.properties`.
 pub(crate) fn is_redacted_by_hand(value: &str) -> bool {
-    const PLACEHOLDERS: [&str; 7] =
-        ["***", "REDACTED", "<redacted>", "[hidden]", "<hidden>", "<removed>", "<masked>"];
+    const PLACEHOLDERS: [&str; 9] = [
+        "***",
+        "REDACTED",
+        "<redacted>",
+        "[hidden]",
+        "<hidden>",
+        "<removed>",
+        "<masked>",
+        "XXXXX",
+        "x.x.x.x",
+    ];
     let text = value.trim();
     let is_crossed_out = text.len() >= 3 && text.chars().all(|c| c.eq_ignore_ascii_case(&'x'));
     is_crossed_out || text == "redacted" || PLACEHOLDERS.iter().any(|it| text.contains(it))
