@@ -78,6 +78,9 @@ pub(super) fn check(checker: &mut Checker<'_>, roles: Roles) -> Listeners {
         check_inter_broker(checker, roles, &listeners, names);
     }
     check_protocols(checker, roles, &listeners);
+    if roles.is_only_broker() {
+        check_case_of_controller_name(checker, &listeners);
+    }
     check_prefixed_settings(checker, &listeners);
     listeners
 }
@@ -467,6 +470,20 @@ fn check_protocols(checker: &mut Checker<'_>, roles: Roles, listeners: &Listener
                 .identified_by((name, key));
         }
     }
+}
+
+// Checked with Kafka 3.9.2 and 4.4.0: KafkaConfig accepts this. KafkaRaftManager then looks the name
+// up as it is written, takes it for a security protocol instead, and throws.
+fn check_case_of_controller_name(checker: &mut Checker<'_>, listeners: &Listeners) {
+    let Some(name) = listeners.controller_names.iter().flatten().next() else { return };
+    let upper = name.to_uppercase();
+    let is_mapped = listeners.protocols.as_ref().is_some_and(|it| it.contains_key(&upper));
+    if *name == upper || !is_mapped || PROTOCOLS.contains(&upper.as_str()) {
+        return;
+    }
+    let fault = format!("{name} in {CONTROLLER_NAMES} is not in upper case");
+    let fix = format!("write {upper} in {CONTROLLER_NAMES}");
+    checker.refuse(Check::ControllerNames, CONTROLLER_NAMES, fault, fix).identified_by(name);
 }
 
 /// Kafka reads `listener.name.NAME.KEY` only for the listeners that the node uses.
