@@ -1,6 +1,8 @@
 //! The problems that are found in a cluster, and their causes.
 
 #[cfg(feature = "cli")]
+mod config_claims;
+#[cfg(feature = "cli")]
 mod config_effects;
 mod everyday;
 pub(crate) mod expected_answers;

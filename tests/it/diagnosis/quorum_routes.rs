@@ -7,13 +7,13 @@ use std::fs;
 use std::path::PathBuf;
 use tempfile::TempDir;
 
-const BOOTSTRAP: &str = "controller.quorum.bootstrap.servers";
-const NAMES: &str = "controller.listener.names";
-const VOTERS: &str = "controller.quorum.voters";
+pub(super) const BOOTSTRAP: &str = "controller.quorum.bootstrap.servers";
+pub(super) const NAMES: &str = "controller.listener.names";
+pub(super) const VOTERS: &str = "controller.quorum.voters";
 
-struct Saved {
+pub(super) struct Saved {
     _temp: TempDir,
-    dir: PathBuf,
+    pub(super) dir: PathBuf,
 }
 
 impl Saved {
@@ -21,36 +21,36 @@ impl Saved {
         Self::from_archive("quorum", name)
     }
 
-    fn from_archive(archive: &str, name: &str) -> Self {
+    pub(super) fn from_archive(archive: &str, name: &str) -> Self {
         let temp = tempfile::tempdir().unwrap();
         let archive = project().join(format!("tests/data/answers/{archive}.tar.zst"));
         let dir = unpack(&archive, name, temp.path());
         Self { _temp: temp, dir }
     }
 
-    fn path(&self) -> &str {
+    pub(super) fn path(&self) -> &str {
         arg(&self.dir)
     }
 
-    fn file(&self, node: i32) -> PathBuf {
+    pub(super) fn file(&self, node: i32) -> PathBuf {
         self.dir.join(format!("n{node}/server.properties"))
     }
 
-    fn set(&self, node: i32, key: &str, value: &str) {
+    pub(super) fn set(&self, node: i32, key: &str, value: &str) {
         let text = fs::read_to_string(self.file(node)).unwrap();
         fs::write(self.file(node), format!("{text}\n{key}={value}\n")).unwrap();
     }
 
-    fn verdict(&self) -> Value {
+    pub(super) fn verdict(&self) -> Value {
         only_cluster(&["verify", self.path()])["start"]["verdict"].clone()
     }
 
-    fn reason(&self) -> Value {
+    pub(super) fn reason(&self) -> Value {
         only_cluster(&["verify", self.path()])["start"]["reason"].clone()
     }
 
     /// The severity of the problem `server-properties`, or null.
-    fn severity(&self) -> Value {
+    pub(super) fn severity(&self) -> Value {
         let answer = only_cluster(&["audit", self.path(), "-v"]);
         let found = items(&answer["problems"]).iter().find(|it| it["code"] == "server-properties");
         found.map_or(Value::Null, |problem| problem["severity"].clone())
@@ -68,7 +68,7 @@ impl Saved {
     }
 
     /// The objects whose changes have the risk `nodes-cut-off`.
-    fn cut_off_since(&self, before: &Self) -> Value {
+    pub(super) fn cut_off_since(&self, before: &Self) -> Value {
         let answer = run_json(&["diff", before.path(), self.path(), "--only", "nodes-cut-off"]);
         items(&answer["changes"]).iter().map(|change| change["object"].clone()).collect()
     }
