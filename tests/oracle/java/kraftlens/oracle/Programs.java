@@ -2,8 +2,6 @@ package kraftlens.oracle;
 
 import java.io.*;
 import java.lang.reflect.InvocationTargetException;
-import java.time.LocalDateTime;
-import java.time.format.DateTimeFormatter;
 import java.util.*;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.common.utils.internals.Exit;
@@ -17,7 +15,6 @@ import org.slf4j.impl.StaticLoggerBinder;
 public final class Programs {
   private Programs() {}
 
-  static final DateTimeFormatter TIME = DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss,SSS");
   static final InheritableThreadLocal<Program> CURRENT = new InheritableThreadLocal<>();
 
   static final class Program {
@@ -58,15 +55,10 @@ public final class Programs {
     }
   }
 
-  /** Writes an entry in the layout of Kafka's config/log4j2.yaml. */
   static void log(String level, String logger, String text, Throwable error) {
     Program program = CURRENT.get();
     if (program == null) return;
-    StringWriter trace = new StringWriter();
-    if (error != null) error.printStackTrace(new PrintWriter(trace));
-    String time = TIME.format(LocalDateTime.now());
-    program.out.print(
-        "[%s] %s %s (%s)\n%s".formatted(time, level.toUpperCase(), text, logger, trace));
+    program.out.print(LoggingServer.entry(level, logger, text, error));
   }
 
   static void exit(int status, String text) {
