@@ -109,8 +109,8 @@ pub(crate) fn wait_for_snapshot(release: Release) -> Fix {
     Fix::new(format!(
         "before you install Kafka {release}, wait until every node has written a snapshot \
          (*.checkpoint) since the last feature update. That can take \
-         metadata.log.max.snapshot.interval.ms (1 hour by default). Until then, Kafka {release} \
-         would stop at the old level in the log"
+         metadata.log.max.snapshot.interval.ms (1 hour by default). Until then, a controller on \
+         Kafka {release} would stop at the old level in the log"
     ))
 }
 
