@@ -75,10 +75,21 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.set_summary_if_one(format!(
             "the broker on combined node {node} failed to register in {count} startup attempts"
         ));
-        violations.add_fix(
-            "check that the address in controller.quorum.voters points to the controller listener",
-        );
+        violations.add_fix(advise_on_registration(context, last));
     }
+}
+
+/// A controller registers at the same address as its broker, so its record shows that this works.
+fn advise_on_registration(context: &Context<'_>, last: &LeaderElection) -> &'static str {
+    let nodes = context.activity().registrations.iter();
+    let controllers = nodes.filter(|node| node.role == NodeRole::Controller);
+    let mut registrations = controllers.filter_map(|node| node.registrations.last());
+    if registrations.any(|registration| registration.offset > last.offset) {
+        return "look for the first error in the node's server log. If there is none, or only \
+                DUPLICATE_BROKER_REGISTRATION, something else ends the process too early, such as \
+                a memory limit or a health check. Let it run longer, and do not delete anything";
+    }
+    "check that the address in controller.quorum.voters points to the controller listener"
 }
 
 /// Reports combined nodes that keep dying before the controller has even fenced their brokers.
