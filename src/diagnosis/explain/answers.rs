@@ -3,13 +3,15 @@
 //! The log is evidence too: it shows which user Kafka runs as, and that its release rejects a
 //! setting. No cause is ever ruled out: a check that is silent may want more than the cause.
 
-use super::catalog::MessageKind;
+use super::catalog::{MessageKind, PossibleCause};
 use super::confirmation::{is_about_setting, may_be_node};
 use super::incidents::LogHistory;
+use super::named_values::{look_up_level, look_up_topic_config};
 use super::server_log::{LoggedFailure, Timing};
 use crate::base::error::Location;
+use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Command, Fix, Problem, Severity};
-use crate::base::text::join_all_with_noun;
+use crate::base::text::{join_all_with_noun, join_with_noun, to_sentence};
 use crate::diagnosis::config_files::hidden_keys;
 use crate::diagnosis::node_files::liveness::find_leaderless_nodes;
 use crate::diagnosis::rules::quorum::failed_elections::{check_connections_fix, run_together_fix};
@@ -23,6 +25,7 @@ use crate::kafka::releases::{NEWEST_RELEASE, Release};
 use crate::log::{ServerProperties, file_name};
 use crate::source::FilePermissions;
 use serde::Serialize;
+use std::collections::BTreeSet;
 use std::path::Path;
 
 /// What the files say about one possible cause of a message.
@@ -38,9 +41,36 @@ pub(crate) enum CauseAnswer {
     NotChecked,
 }
 
+/// An explanation that takes both the log and the files, so the diagnosis does not have it.
+pub(crate) struct Witnessed {
+    /// For the headline.
+    pub sentence: String,
+    /// `None` if no problem code stands for it, or nothing is left to do.
+    pub problem: Option<Problem>,
+    pub status: Status,
+}
+
+/// Whether the cause of a failure is still in the files.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Status {
+    Holds,
+    /// It has changed, but the files do not show that this was enough.
+    Changed,
+    /// What the message asks for is the case now.
+    Over,
+}
+
+impl From<Problem> for Witnessed {
+    fn from(problem: Problem) -> Self {
+        let sentence = to_sentence(&problem.summary);
+        Self { sentence, problem: Some(problem), status: Status::Holds }
+    }
+}
+
 /// A logged failure, and the files that may be those of the node that logged it.
 pub(crate) struct LogWitness<'a> {
     failure: &'a LoggedFailure,
+    clusters: Vec<&'a Cluster>,
     nodes: Vec<(&'a Cluster, &'a Node)>,
     /// Each with the oldest release that may have read it.
     files: Vec<(&'a ServerProperties, Release)>,
@@ -52,12 +82,12 @@ impl<'a> LogWitness<'a> {
     /// `lone_files` were given without a log directory.
     pub(crate) fn new(
         failure: &'a LoggedFailure,
-        clusters: impl Iterator<Item = &'a Cluster>,
+        clusters: Vec<&'a Cluster>,
         lone_files: &'a [ServerProperties],
     ) -> Self {
         let mut nodes = Vec::new();
         let mut files = Vec::new();
-        for cluster in clusters {
+        for &cluster in &clusters {
             for node in &cluster.nodes {
                 if failure.logged_by.is_none_or(|id| may_be_node(node, id)) {
                     nodes.push((cluster, &**node));
@@ -71,7 +101,7 @@ impl<'a> LogWitness<'a> {
                 files.push((file, OLDEST_CHECKED_RELEASE));
             }
         }
-        Self { failure, nodes, files, was_looked_up: false }
+        Self { failure, clusters, nodes, files, was_looked_up: false }
     }
 
     /// Notes that the history was searched for the failure's subject, at its time.
@@ -79,9 +109,24 @@ impl<'a> LogWitness<'a> {
         self.was_looked_up = true;
     }
 
+    /// Compares the level or the topic config that the message names with the last state.
+    pub(crate) fn look_up_named_value(&self) -> Option<Witnessed> {
+        // Of several clusters, nothing shows which one the message is about.
+        let [cluster] = self.clusters[..] else { return None };
+        let best = cluster.best_node();
+        if !best.has_reliable_records() {
+            return None;
+        }
+        look_up_level(self.failure, best.state().image())
+            .or_else(|| look_up_topic_config(self.failure, cluster))
+    }
+
     /// A mistake for which `release` logs this message. Without a release, any that the node may
     /// have been upgraded to counts.
     pub(crate) fn find_rejected_setting(&self, release: Option<Release>) -> Option<Problem> {
+        if self.failure.message.is_some_and(|message| message.checks.is_empty()) {
+            return None;
+        }
         for &(file, oldest) in &self.files {
             let releases = match release {
                 Some(release) => vec![release],
@@ -181,12 +226,52 @@ impl<'a> LogWitness<'a> {
     /// The answer for each possible cause of the message. `shown` is the problem that explains it.
     pub(crate) fn answers(&self, shown: &[Code]) -> Vec<CauseAnswer> {
         let Some(message) = self.failure.message else { return Vec::new() };
-        let answer = |code| match code {
+        let answer = |cause: &PossibleCause| match cause.code {
             Some(code) if shown.contains(&code) => CauseAnswer::Confirmed,
             Some(code) if self.was_checked(code) => CauseAnswer::NotFound,
+            None if cause.is_named_config => match self.look_up_named_value() {
+                Some(found) if found.status == Status::Holds => CauseAnswer::Confirmed,
+                Some(_) => CauseAnswer::NotFound,
+                None => CauseAnswer::NotChecked,
+            },
             _ => CauseAnswer::NotChecked,
         };
-        message.causes.iter().map(|cause| answer(cause.code)).collect()
+        message.causes.iter().map(answer).collect()
+    }
+
+    /// The files that were not passed, and that the checks for this message need.
+    pub(crate) fn describe_missing_files(&self) -> Vec<String> {
+        let mut without_directory = BTreeSet::new();
+        if self.nodes.is_empty() {
+            without_directory.extend(self.failure.logged_by);
+        }
+
+        let mut without_config: BTreeSet<NodeId> = BTreeSet::new();
+        for (_, node) in self.nodes.iter().filter(|(_, node)| node.config.is_none()) {
+            without_config.extend(node.id());
+        }
+
+        if self.involves_other_nodes() {
+            for cluster in &self.clusters {
+                without_directory.extend(cluster.absent_voters());
+            }
+        }
+
+        let mut missing = Vec::new();
+        for (files, ids) in
+            [("log directories", without_directory), ("server.properties", without_config)]
+        {
+            if !ids.is_empty() {
+                let nodes = join_with_noun("node", &Vec::from_iter(ids));
+                missing.push(format!("the {files} of {nodes}"));
+            }
+        }
+        missing
+    }
+
+    fn involves_other_nodes(&self) -> bool {
+        use MessageKind::{Peer, Refusal, Waiting};
+        self.failure.message.is_some_and(|it| matches!(it.kind, Peer | Refusal | Waiting))
     }
 
     fn was_checked(&self, code: Code) -> bool {
@@ -215,10 +300,7 @@ impl<'a> LogWitness<'a> {
     }
 
     fn was_checked_on(&self, cluster: &Cluster, node: &Node, code: Code) -> bool {
-        use MessageKind::{Peer, Refusal, Waiting};
-        let involves_others =
-            self.failure.message.is_some_and(|it| matches!(it.kind, Peer | Refusal | Waiting));
-        if involves_others && !cluster.absent_voters().is_empty() {
+        if self.involves_other_nodes() && !cluster.absent_voters().is_empty() {
             return false;
         }
 

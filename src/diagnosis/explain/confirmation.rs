@@ -3,7 +3,7 @@
 //! The same code is not enough: a problem on another node, in another file, of another topic or
 //! from a later time does not explain a message.
 
-use super::catalog::{Condition, KnownMessage, MessageKind};
+use super::catalog::{KnownMessage, MessageKind};
 use super::incidents::{Incident, LogHistory};
 use super::server_log::{LoggedFailure, Subjects, partition_dir};
 use crate::base::ids::{NodeId, Timestamp};
@@ -16,6 +16,7 @@ use crate::diagnosis::rules::static_configs::{
 };
 use crate::diagnosis::rules::topics::no_offsets_topic;
 use crate::diagnosis::{Cause, Diagnosis, Scope};
+use crate::evidence::log_dirs::METADATA_TOPIC;
 use crate::evidence::{Cluster, Node};
 use crate::history::silence::MAX_FENCING_DELAY_MS;
 use crate::image::Image;
@@ -59,7 +60,8 @@ pub(crate) fn find_confirming_cause(
             let Some(likelihood) = message.codes().position(|code| has_code(problem, code)) else {
                 continue;
             };
-            if is_in_other_file(problem, subjects)
+            if is_fault_of_other_node(problem, failure)
+                || is_in_other_file(problem, subjects)
                 || is_about_other_objects(problem, subjects, image)
                 || is_about_other_config(problem, message, subjects)
             {
@@ -110,16 +112,16 @@ fn find_certainty(problem: &Problem, failure: &LoggedFailure, timing: TimeMatch)
 
 /// The index of the cause in `diagnosis` that reports an incident.
 pub(crate) fn find_cause_of_incident(incident: &Incident, diagnosis: &Diagnosis) -> Option<usize> {
-    let is_lasting_loss = incident.condition() == Condition::UncleanElection;
-    if incident.period.until.is_some() && !is_lasting_loss {
+    if !incident.is_lasting() {
         return None;
     }
 
-    let codes = incident.condition().codes();
+    let codes = incident.codes();
     let subjects = incident.subjects();
     let is_its_subject = |id: &SubjectId| match id {
         SubjectId::Node(node) => incident.absences().iter().any(|it| it.broker == node.0),
         SubjectId::Partition(topic, number) => subjects.contains(&*format!("{topic}-{number}")),
+        SubjectId::Principal(name) => incident.unmatched_principals().contains(name),
         _ => false,
     };
     diagnosis.causes.iter().position(|cause| {
@@ -128,6 +130,54 @@ pub(crate) fn find_cause_of_incident(incident: &Incident, diagnosis: &Diagnosis)
                 && problem.subjects.ids().any(is_its_subject)
         })
     })
+}
+
+/// Whether a cause is about a file, topic, config or offset that a failure names. It need not
+/// explain the failure.
+pub(crate) fn is_about_named_object(
+    cause: &Cause,
+    failure: &LoggedFailure,
+    cluster: &Cluster,
+) -> bool {
+    !is_on_other_node(cause, failure, cluster)
+        && cause.problems().any(|problem| has_named_object(problem, &failure.subjects))
+}
+
+fn has_named_object(problem: &Problem, named: &Subjects) -> bool {
+    if let (Some(logged), Some(found)) = (&named.path, &problem.location.file)
+        && logged.rsplit(['/', '\\']).next() == Some(&*file_name(found))
+        && !is_in_other_file(problem, named)
+    {
+        return true;
+    }
+
+    let is_in_metadata_log = named.topic.as_deref().is_none_or(|topic| topic == METADATA_TOPIC);
+    if is_in_metadata_log && named.offset.is_some() && problem.location.offset == named.offset {
+        return true;
+    }
+
+    problem.subjects.ids().any(|id| {
+        let is_config = named.config.is_some() && id.config_key() == named.config.as_deref();
+        is_config || is_named_topic(id, named)
+    })
+}
+
+/// If both have a partition, that has to agree too.
+fn is_named_topic(id: &SubjectId, named: &Subjects) -> bool {
+    let numbers = id.partition().zip(named.partition);
+    named.topic.is_some()
+        && id.topic() == named.topic.as_deref()
+        && numbers.is_none_or(|((_, found), logged)| found == logged)
+}
+
+/// Whether a cause is about the node that logged a failure, or the one that it names.
+pub(crate) fn is_about_its_node(cause: &Cause, failure: &LoggedFailure, cluster: &Cluster) -> bool {
+    let mut ids = cluster.node_ids(&cause.nodes);
+    for problem in cause.problems() {
+        ids.extend(&problem.faulty_nodes);
+        ids.extend(problem.subjects.ids().flat_map(SubjectId::nodes));
+    }
+    [failure.logged_by, failure.subjects.node].iter().flatten().any(|id| ids.contains(id))
 }
 
 /// Whether the message is about a partition, and the problem only about other nodes.
@@ -169,8 +219,12 @@ fn compare_times(
         return TimeMatch::Other;
     }
 
+    // A node logs a fault of its own before the controller hears of it.
+    let max_delay_ms = if is_own_fault(failure) { MAX_FENCING_DELAY_MS } else { 0 };
+    let had_begun = recorded.millis_since(logged) <= max_delay_ms;
+
     // If the history could have explained this message, it would have.
-    if recorded <= logged && history.covers(logged) && failure.conditions().is_empty() {
+    if had_begun && history.covers(logged) && failure.conditions().is_empty() {
         return TimeMatch::Same;
     }
     TimeMatch::Unknown
@@ -200,7 +254,7 @@ struct Candidate {
 }
 
 /// Whether these may be the files of the node that logs under this id.
-pub(crate) fn may_be_node(node: &Node, id: NodeId) -> bool {
+pub(super) fn may_be_node(node: &Node, id: NodeId) -> bool {
     let configured = node.config.as_ref().and_then(|file| file.node_id());
     configured == Some(id.0) || node.id().is_none_or(|stored| stored == id)
 }
@@ -218,6 +272,20 @@ fn is_on_other_node(cause: &Cause, failure: &LoggedFailure, cluster: &Cluster) -
         return false;
     }
     !cause.nodes.iter().any(|&index| may_be_node(&cluster.nodes[index], id))
+}
+
+/// Whether the message says what is wrong with the node that logs it.
+fn is_own_fault(failure: &LoggedFailure) -> bool {
+    use MessageKind::{Failure, General};
+    failure.message.is_some_and(|known| matches!(known.kind, Failure | General))
+}
+
+/// A problem of the cluster's state is on no node, but may blame some.
+fn is_fault_of_other_node(problem: &Problem, failure: &LoggedFailure) -> bool {
+    let blamed = &problem.faulty_nodes;
+    is_own_fault(failure)
+        && !blamed.is_empty()
+        && failure.logged_by.is_some_and(|id| !blamed.contains(&id))
 }
 
 /// The files may be copies, so only the last names of the paths are compared.
@@ -246,6 +314,10 @@ fn is_in_other_file(problem: &Problem, subjects: &Subjects) -> bool {
 }
 
 fn is_about_other_objects(problem: &Problem, subjects: &Subjects, image: &Image) -> bool {
+    // Each such directory is a problem of its own.
+    if problem.code == Code::OrphanDirectory && subjects.partition.is_some() {
+        return !problem.subjects.ids().any(|id| is_named_topic(id, subjects));
+    }
     if !problem.has_itemized_subjects() {
         return false;
     }

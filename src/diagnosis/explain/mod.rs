@@ -5,18 +5,21 @@ mod answers;
 mod catalog;
 mod confirmation;
 mod incidents;
+mod named_values;
 mod server_log;
 
-pub(crate) use answers::{CauseAnswer, LogWitness};
+pub(crate) use answers::{CauseAnswer, LogWitness, Status, Witnessed};
 pub(crate) use catalog::Condition;
 pub use catalog::{KnownMessage, MessageKind, PossibleCause, known_messages};
 pub(crate) use confirmation::{
     Certainty, Confirmation, find_cause_of_incident, find_confirming_cause, find_named_setting,
-    may_be_node,
+    is_about_its_node, is_about_named_object,
 };
-pub(crate) use incidents::{Entries, Incident, LogHistory, Obstacle, Zone, describe_span};
+pub(crate) use incidents::{Ending, Entries, Incident, LogHistory, Obstacle, Zone, describe_span};
 pub(crate) use server_log::ServerLogReader;
-pub use server_log::{LogLine, LogTime, LoggedFailure, ServerLog, Subjects, Timing, UtcOffset};
+pub use server_log::{
+    LogLine, LogTime, LoggedFailure, ServerLog, Strength, Subjects, Timing, UtcOffset,
+};
 
 use crate::base::problem::Code;
 use crate::diagnosis::rules::find_rule;

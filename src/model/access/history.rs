@@ -2,7 +2,7 @@
 
 use super::past_settings::{PastSettings, RolePeriods};
 use super::settings::AUTHORIZER_KEY;
-use super::{Acl, AclSet, Authorizer, Deciders, Period, Resources, Scope};
+use super::{Acl, AclSet, Authorizer, Deciders, Period, Scope};
 use crate::base::ids::{Offset, Timestamp, Uuid};
 use crate::image::rewind::{Key, removals_of_unknown_in_state};
 use crate::image::{
@@ -341,12 +341,6 @@ impl AccessHistory {
             self.period_with_known_acls().without(decided).into_iter().map(|it| (it, None)),
         );
         denials
-    }
-
-    /// When no ACL allowed anybody anything on a resource.
-    pub(crate) fn periods_without_grant(&self, resources: &Resources) -> Vec<Period> {
-        let grants = self.all_acls.for_resources(resources).filter(|acl| acl.is_allow());
-        self.period_with_known_acls().without(grants.map(|acl| acl.period).collect())
     }
 
     /// Whether any known value of `super.users` has this principal.

@@ -143,6 +143,18 @@ impl AccessHistory {
         rights
     }
 
+    /// When no ACL gave anybody a right on a resource.
+    pub(crate) fn periods_without_grant(&self, resources: &Resources) -> Vec<Period> {
+        let filter = AccessFilter { scope: Scope::from(resources.clone()), operation: None };
+        let mut rights = Vec::new();
+        for acl in self.all_acls.for_resources(resources).filter(|acl| acl.is_allow()) {
+            if let Some(scope) = acl.scope.intersection(&filter.scope) {
+                self.add_acl_rights(acl, &scope, &filter, &mut rights);
+            }
+        }
+        self.period_with_known_acls().without(rights.iter().map(|right| right.period).collect())
+    }
+
     /// The rights on the cluster that allow what the filter asks about topics.
     fn rights_from_cluster(&self, filter: &AccessFilter) -> Vec<Right<'_>> {
         let mut operations = Vec::new();

@@ -35,9 +35,21 @@ impl Page {
     }
 
     /// What a message can mean. `answers` has one entry for each cause, or none without files.
-    pub(crate) fn add_possible_causes(&mut self, message: &KnownMessage, answers: &[CauseAnswer]) {
+    /// Those that were not found are left out unless `is_verbose`.
+    pub(crate) fn add_possible_causes(
+        &mut self,
+        message: &KnownMessage,
+        answers: &[CauseAnswer],
+        is_verbose: bool,
+    ) {
         let mut rows = Vec::new();
+        let mut hidden_count = 0_u64;
         for (index, cause) in message.causes.iter().enumerate() {
+            if answers.get(index) == Some(&CauseAnswer::NotFound) && !is_verbose {
+                hidden_count += 1;
+                continue;
+            }
+
             let is_confirmed = answers.get(index) == Some(&CauseAnswer::Confirmed);
             let label = if is_confirmed { "Likely cause" } else { "Possible cause" };
             let answer = answers.get(index).map(|answer| match answer {
@@ -52,6 +64,10 @@ impl Page {
                 text += &format!(" ({})", remarks.join(", "));
             }
             rows.push(Row::new(label, text));
+        }
+        if hidden_count > 0 {
+            let causes = counted(hidden_count, "cause that was", "causes that were");
+            rows.push(Row::note(&format!("Use -v to see {causes} not found in the files.")));
         }
         self.paragraph(rows);
     }
@@ -133,7 +149,7 @@ fn incident_rows(history: &LogHistory, leading: &LoggedFailure) -> Vec<Row> {
         let first = &incident.entries[0];
         let count: u64 = incident.entries.iter().map(|it| it.failure.count).sum();
         let mut remarks = vec![counted(count, "entry", "entries")];
-        remarks.extend(incident.describe_ending().map(str::to_owned));
+        remarks.extend(incident.ending().map(|ending| ending.remark().to_owned()));
         match first.zone {
             _ if first.wall.is_none() => remarks.push("if logged at that time".to_owned()),
             Zone::Assumed(zone) => remarks.push(format!("if logged in {zone}")),
@@ -209,6 +225,9 @@ fn describe_subjects(subjects: &Subjects) -> Vec<String> {
     }
     if let Some(offset) = subjects.offset {
         names.push(format!("offset {offset}"));
+    }
+    if let Some(level) = subjects.level {
+        names.push(format!("level {level}"));
     }
     names.extend(subjects.config.clone());
     names.extend(subjects.path.clone());

@@ -31,4 +31,6 @@ mod static_configs;
 #[cfg(feature = "cli")]
 mod unread_configs;
 #[cfg(feature = "cli")]
+mod whole_logs;
+#[cfg(feature = "cli")]
 mod working_cluster;

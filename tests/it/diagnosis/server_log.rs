@@ -214,10 +214,39 @@ fn the_last_launch_that_failed_decides() {
     assert_eq!(read(&(full + &healthy))[0].timing, Timing::BeforeSuccessfulStart);
 }
 
+const DIRECTORY_FAILED: &str =
+    "[2026-01-01 12:00:00,000] ERROR Shutdown broker because all log dirs in /data have failed";
+
 #[test]
 fn a_failure_long_before_a_stop_is_not_its_cause() {
-    for (time, expected) in [("11:59:58", "too-many-files"), ("09:00:00", "disk-full")] {
-        let log = format!("[2026-01-01 {time},000] ERROR Too many open files\n{WRAPPER}\n{FULL}");
+    for (time, expected) in [("11:59:58", "too-many-files"), ("09:00:00", "log-directory-failed")] {
+        let log = format!("[2026-01-01 {time},000] ERROR Too many open files\n{DIRECTORY_FAILED}");
+        assert_eq!(first_id(&log), expected);
+    }
+}
+
+#[test]
+fn a_fatal_error_with_its_own_cause_leads() {
+    let earlier = "[2026-01-01 11:59:58,000] ERROR Too many open files";
+    let failures = read(&format!("{earlier}\n{WRAPPER}\n{FULL}"));
+    let found = Vec::from_iter(failures.iter().map(|failure| (id(failure), failure.timing)));
+    assert_eq!(found, [("disk-full", Timing::Latest), ("too-many-files", Timing::Earlier)]);
+}
+
+fn refused_connection(clock: &str) -> String {
+    format!("[2026-01-01 {clock},000] WARN Connection to node 2 could not be established.\n")
+}
+
+#[test]
+fn retries_lead_only_if_there_is_nothing_else() {
+    let retries = refused_connection("11:59:59").repeat(50);
+    assert_eq!(first_id(&retries), "no-connection");
+    assert_eq!(first_id(&format!("{retries}[2026-01-01 12:00:00,000] ERROR new")), "unknown");
+
+    // The next launch of a crash loop begins with retries. One that keeps retrying got further.
+    let launch = "[2026-01-01 12:00:10,000] INFO Registered signal handlers";
+    for (clock, expected) in [("12:00:15", "disk-full"), ("12:05:00", "no-connection")] {
+        let log = format!("{WRAPPER}\n{FULL}\n{launch}\n{}", refused_connection(clock));
         assert_eq!(first_id(&log), expected);
     }
 }
@@ -255,7 +284,8 @@ fn subjects_are_named() {
     assert_eq!(full.subjects.partition, Some(0));
     assert!(full.subjects.path.unwrap().ends_with("/data"));
 
-    let refused = read(&recording("no-connection")).remove(0);
+    let refused = read(&recording("no-quorum-leader")).remove(1);
+    assert_eq!(id(&refused), "no-connection");
     assert_eq!(refused.logged_by, Some(NodeId(5)));
     assert_eq!(refused.subjects.node, Some(NodeId(1)));
     assert_eq!(refused.subjects.path, None);

@@ -352,6 +352,26 @@ fn refused_writes_are_over_before_a_separate_outage() {
     );
 }
 
+#[test]
+fn an_outage_is_over_only_if_the_same_write_would_succeed_now() {
+    let shrink = || partition_change(0).set("Isr", vec![1]);
+    for (last_record, is_over) in [
+        (partition_change(0).set("Leader", 2), true),
+        (shrink(), false),
+        (partition_change(0).set("Leader", -1), false),
+        (record("RemoveTopicRecord", 0).set("TopicId", T), false),
+    ] {
+        let expand = partition_change(0).set("Isr", vec![1, 2]);
+        let dir = log_with(vec![(1, shrink()), (3, expand), (5, last_record)]);
+        let file = tempfile::NamedTempFile::new().unwrap();
+        fs::write(&file, REFUSAL_AT_MINUTE_2).unwrap();
+
+        let answer = run_json(&["audit", arg(dir.path()), "--server-log", arg(file.path())]);
+        assert_eq!(incidents(&answer["serverLog"]), ["under-min-isr [] [t-0] 00:01:00-00:03:00"]);
+        assert_eq!(answer["serverLog"]["incidents"][0]["over"], is_over);
+    }
+}
+
 /// alerts-0 was offline at the time of the first error, which names no partition.
 #[test]
 fn an_outage_is_not_denied_unless_it_was_looked_up() {
@@ -359,7 +379,7 @@ fn an_outage_is_not_denied_unless_it_was_looked_up() {
     let answer_for = |entry: &str| {
         fs::write(files.path("edited.log"), entry).unwrap();
         let args = ["audit", &files.path("healed"), "--server-log", &files.path("edited.log")];
-        let answer = kraftlens(args).out;
+        let answer = kraftlens([&args[..], &["-v"]].concat()).out;
         let line = answer.lines().find(|line| line.contains("(offline-partition, "));
         line.expect(&answer).rsplit(", ").next().unwrap().to_owned()
     };

@@ -156,7 +156,7 @@ fn failures_page(failures: &[LoggedFailure], file: &str) -> Page {
     page.line(first.message.map_or(unknown, |message| message.meaning), Tone::Heading);
     page.add_logged_failure(first, Vec::new());
     if let Some(message) = first.message {
-        page.add_possible_causes(message, &[]);
+        page.add_possible_causes(message, &[], false);
     }
     page.add_other_failures(failures, first, &LogHistory::default());
 

@@ -24,6 +24,15 @@ const FILES: [&str; 6] = [
     include_str!("cluster.txt"),
 ];
 
+/// The parts of a message that a `names` line can mark, each with the text that it takes.
+const NAMED_PARTS: [(&str, &str); 5] = [
+    ("topic", r"[\w.-]+"),
+    ("partition", r"\d+"),
+    ("config", r"[\w.]+"),
+    ("required", r"[\w.,-]+"),
+    ("level", r"\d+"),
+];
+
 pub(super) static CATALOG: LazyLock<Catalog> =
     LazyLock::new(|| Catalog::parse().expect("the catalog is a valid constant"));
 
@@ -53,6 +62,9 @@ pub struct KnownMessage {
     /// If there are any, one of these patterns must be somewhere in the entry or its frames.
     #[serde(skip)]
     pub contexts: Vec<String>,
+    /// Where it names its subjects, as groups with the names in [`NAMED_PARTS`].
+    #[serde(skip)]
+    pub(super) names: Vec<Regex>,
     /// A mistake in a server.properties explains it only if it is about one of these keys. A
     /// leading `*` is any text.
     #[serde(skip)]
@@ -122,6 +134,9 @@ pub struct PossibleCause {
     /// For people.
     #[serde(rename = "summary")]
     pub text: String,
+    /// Whether it holds if the named topic lacks the required value of the named config.
+    #[serde(skip)]
+    pub(super) is_named_config: bool,
 }
 
 pub(super) struct Catalog {
@@ -180,8 +195,11 @@ impl Catalog {
             for message in self.candidates(&text).filter(|known| known.matches(&text, &entry)) {
                 let found = Some(Identified { message, depth });
                 match message.kind {
-                    MessageKind::General | MessageKind::Waiting | MessageKind::Harmless => {
-                        general = general.or(found)
+                    MessageKind::General | MessageKind::Waiting => general = general.or(found),
+                    // It is an exception to the later messages that match this text.
+                    MessageKind::Harmless => {
+                        general = general.or(found);
+                        break;
                     }
                     MessageKind::Wrapper if depth == 0 => wrapper = found,
                     // A wrapper around an unknown cause is an unknown error.
@@ -228,6 +246,7 @@ impl KnownMessage {
             causes: Vec::new(),
             patterns: Vec::new(),
             contexts: Vec::new(),
+            names: Vec::new(),
             settings: Vec::new(),
             checks: Vec::new(),
             conditions: Vec::new(),
@@ -239,6 +258,7 @@ impl KnownMessage {
             match key {
                 "text" => message.patterns.push(value.to_ascii_lowercase()),
                 "with" => message.contexts.push(value.to_ascii_lowercase()),
+                "names" => message.names.push(compile_names(value)?),
                 "about" => message.settings.extend(value.split(' ')),
                 "check" => {
                     for name in value.split(' ') {
@@ -253,7 +273,11 @@ impl KnownMessage {
                 }
                 "means" => message.meaning = value,
                 "code" => message.causes.push(PossibleCause::parse_problem(value)?),
-                "cause" => message.causes.push(PossibleCause { code: None, text: value.into() }),
+                "cause" | "value" => message.causes.push(PossibleCause {
+                    code: None,
+                    text: value.into(),
+                    is_named_config: key == "value",
+                }),
                 "" => message.causes.last_mut()?.text.extend([" ", value]),
                 _ => return None,
             }
@@ -304,8 +328,20 @@ impl PossibleCause {
             Some(rule) => format!("{}.", rule.title),
             None => code.description().to_owned(),
         };
-        Some(Self { code: Some(code), text })
+        Some(Self { code: Some(code), text, is_named_config: false })
     }
+}
+
+/// Compiles a wording in which `*` is any text, and `{topic}` one of [`NAMED_PARTS`].
+fn compile_names(wording: &str) -> Option<Regex> {
+    let mut pattern = regex::escape(wording).replace(r"\*", "[ -~]*?");
+    for (name, text) in NAMED_PARTS {
+        pattern = pattern.replace(&format!(r"\{{{name}\}}"), &format!("(?<{name}>{text})"));
+    }
+    if pattern.contains(r"\{") {
+        return None;
+    }
+    Some(compile(&pattern))
 }
 
 fn contains_any(text: &str, patterns: &[String]) -> bool {

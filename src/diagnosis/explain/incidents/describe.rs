@@ -3,13 +3,47 @@
 use super::episodes::{Absence, Blame};
 use super::{Circumstance, Incident};
 use crate::base::ids::Timestamp;
+use crate::base::problem::Code;
 use crate::base::text::{BareTime, HumanTime, WallTime, join_and, join_with_noun, to_sentence};
 use crate::diagnosis::explain::catalog::Condition;
+use crate::diagnosis::rules::security::unmatched_acl_host;
 use crate::history::BrokerPhase;
 use crate::model::access::Period;
 use crate::model::availability::ElectionLoss;
 use crate::model::nodes::EventTime;
 use std::collections::BTreeSet;
+
+/// Whether an incident still matters in the last state.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Ending {
+    NotOver,
+    /// It has ended, but one of its subjects is in trouble again.
+    TroubleRemains,
+    /// Somebody has access now, but the entries do not say who was denied.
+    OverForSome,
+    Over,
+}
+
+impl Ending {
+    pub(crate) fn sentence(self) -> &'static str {
+        match self {
+            Self::NotOver => "It is not over.",
+            Self::TroubleRemains => "That has ended, but such requests would still fail.",
+            Self::OverForSome => "It is over for the clients that have an ACL now.",
+            Self::Over => "It is over.",
+        }
+    }
+
+    /// The same in a few words.
+    pub(crate) fn remark(self) -> &'static str {
+        match self {
+            Self::NotOver => "not over",
+            Self::TroubleRemains => "ended, but such requests would still fail",
+            Self::OverForSome => "over for clients with an ACL",
+            Self::Over => "over",
+        }
+    }
+}
 
 impl Incident {
     pub(crate) fn condition(&self) -> Condition {
@@ -22,6 +56,28 @@ impl Incident {
             Circumstance::UncleanElection { .. } => Condition::UncleanElection,
             Circumstance::NoTopic { .. } => Condition::NoTopic,
             Circumstance::Denied { .. } => Condition::Denied,
+        }
+    }
+
+    /// Whether it has not ended, or has lost messages, which its end does not bring back.
+    pub(crate) fn is_lasting(&self) -> bool {
+        self.period.is_current() || self.condition() == Condition::UncleanElection
+    }
+
+    /// The problems under which `audit` reports it.
+    pub(crate) fn codes(&self) -> Vec<Code> {
+        let mut codes = self.condition().codes();
+        if !self.unmatched_principals().is_empty() {
+            codes.push(unmatched_acl_host::RULE.code());
+        }
+        codes
+    }
+
+    /// The principals whose ACLs would end a denial, but for a host that never matches.
+    pub(crate) fn unmatched_principals(&self) -> &[String] {
+        match &self.circumstance {
+            Circumstance::Denied { unmatched_principals, .. } => unmatched_principals,
+            _ => &[],
         }
     }
 
@@ -101,27 +157,33 @@ impl Incident {
             Circumstance::NoTopic { name, was_deleted_offline } => {
                 describe_missing_topic(name, *was_deleted_offline, self.period)
             }
-            Circumstance::Denied { request, denying_acl } => {
+            Circumstance::Denied { request, denying_acl, unmatched_principals, .. } => {
                 let has = if is_over { "" } else { "has " };
-                to_sentence(
-                    match denying_acl {
-                        Some(id) => format!("ACL {id} {has}denied {request} {when}"),
-                        None => format!("no ACL {has}allowed {request} {when}"),
-                    }
-                    .trim_end(),
-                )
+                let clause = match denying_acl {
+                    Some(id) => format!("ACL {id} {has}denied {request} {when}"),
+                    None => format!("no ACL {has}allowed {request} {when}"),
+                };
+                let mut text = to_sentence(clause.trim_end());
+                if !unmatched_principals.is_empty() {
+                    let principals = join_and(unmatched_principals);
+                    text += &format!(" The ACLs for {principals} have a host that never matches.");
+                }
+                text
             }
         }
     }
 
-    /// `over` or `not over`. `None` if its end is in a gap, and for a deletion, which is not
-    /// expected to end.
-    pub(crate) fn describe_ending(&self) -> Option<&'static str> {
+    /// `None` if its end is in a gap, and for a deletion, which is not expected to end.
+    pub(crate) fn ending(&self) -> Option<Ending> {
+        let is_for_unknown_client =
+            matches!(self.circumstance, Circumstance::Denied { has_principal: false, .. });
         match self.period.until {
             Some(until) if until.after.is_some() => None,
-            Some(_) => Some("over"),
+            Some(_) if self.can_still_occur => Some(Ending::TroubleRemains),
+            Some(_) if is_for_unknown_client => Some(Ending::OverForSome),
+            Some(_) => Some(Ending::Over),
             None if self.condition() == Condition::NoTopic => None,
-            None => Some("not over"),
+            None => Some(Ending::NotOver),
         }
     }
 

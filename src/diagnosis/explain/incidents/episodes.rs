@@ -40,6 +40,10 @@ pub(super) enum Circumstance {
         request: String,
         /// The ID of the DENY, if there was one.
         denying_acl: Option<String>,
+        /// The principals whose ACLs would allow it now, but for a host that never matches.
+        unmatched_principals: Vec<String>,
+        /// Whether the entries say who was denied.
+        has_principal: bool,
     },
 }
 
@@ -242,10 +246,19 @@ impl Past {
 
         let verb = operation.display_name();
         let request = format!("{} {verb} on {}", scope.principal, scope.resources);
+        let access = self.access.as_ref()?;
         let mut episodes = Vec::new();
-        for (period, acl) in self.access.as_ref()?.denials(&scope, operation) {
-            let denying_acl = acl.map(|acl| acl.id.to_string());
-            let circumstance = Circumstance::Denied { request: request.clone(), denying_acl };
+        for (period, acl) in access.denials(&scope, operation) {
+            let mut unmatched_principals = Vec::new();
+            if period.is_current() && acl.is_none() {
+                unmatched_principals = find_unmatched_principals(access, &scope);
+            }
+            let circumstance = Circumstance::Denied {
+                request: request.clone(),
+                denying_acl: acl.map(|acl| acl.id.to_string()),
+                unmatched_principals,
+                has_principal: true,
+            };
             episodes.push(Episode::new(circumstance, period));
         }
         Some(episodes)
@@ -256,10 +269,23 @@ impl Past {
         let Some(access) = &self.access else { return Vec::new() };
         let resources = Resources::single(AclResourceType::TOPIC, topic);
         let request = format!("any access to {resources}");
-        let circumstance = Circumstance::Denied { request, denying_acl: None };
+        let scope = Scope::from(resources);
 
-        let periods = access.periods_without_grant(&resources).into_iter();
-        periods.map(|period| Episode::new(circumstance.clone(), period)).collect()
+        let mut episodes = Vec::new();
+        for period in access.periods_without_grant(&scope.resources) {
+            let mut unmatched_principals = Vec::new();
+            if period.is_current() {
+                unmatched_principals = find_unmatched_principals(access, &scope);
+            }
+            let circumstance = Circumstance::Denied {
+                request: request.clone(),
+                denying_acl: None,
+                unmatched_principals,
+                has_principal: false,
+            };
+            episodes.push(Episode::new(circumstance, period));
+        }
+        episodes
     }
 
     fn of_partition(&self, condition: Condition, topic: &str, number: i32) -> Vec<Episode> {
@@ -388,6 +414,19 @@ impl Past {
         }
         episodes
     }
+}
+
+/// The principals in a scope that have an ALLOW on its resources with a host that never matches.
+fn find_unmatched_principals(access: &AccessHistory, scope: &Scope) -> Vec<String> {
+    let mut principals = BTreeSet::new();
+    for acl in access.authorizer.acls.for_resources(&scope.resources) {
+        let is_in_scope = scope.principal == Principal::Everyone
+            || [&scope.principal, &Principal::Everyone].contains(&&acl.scope.principal);
+        if is_in_scope && acl.is_allow() && acl.scope.hosts == Hosts::Nobody {
+            principals.insert(acl.binding.principal.to_string());
+        }
+    }
+    Vec::from_iter(principals)
 }
 
 /// The states of a partition from the start of a period to its end.

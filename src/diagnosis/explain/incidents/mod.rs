@@ -4,7 +4,7 @@ mod describe;
 mod episodes;
 mod zones;
 
-pub(crate) use describe::describe_span;
+pub(crate) use describe::{Ending, describe_span};
 
 use super::catalog::{Condition, MessageKind};
 use super::server_log::{
@@ -55,6 +55,8 @@ pub(crate) struct Incident {
     pub period: Period,
     /// One for each message and process. Never empty.
     pub entries: Vec<Entries>,
+    /// Whether the last state would give one of its subjects the same error, for any reason.
+    can_still_occur: bool,
 }
 
 /// Some entries with the same message.
@@ -134,6 +136,22 @@ impl LogHistory {
         let explained = self.incidents.iter().flat_map(|incident| &incident.entries);
         let mut all = explained.chain(self.unexplained.iter().map(|(_, entries)| entries));
         all.any(|entries| entries.failure.has_message_of(failure))
+    }
+
+    /// The newest entries with the message of a failure that no incident explains.
+    pub(crate) fn find_unexplained(&self, failure: &LoggedFailure) -> Option<&(Obstacle, Entries)> {
+        let all = self.unexplained.iter();
+        let alike = all.filter(|(_, entries)| entries.failure.has_message_of(failure));
+        alike.max_by_key(|(obstacle, entries)| {
+            (*obstacle != Obstacle::NoSubject, entries.last_wall_time())
+        })
+    }
+
+    /// Whether a failure was last logged after the last record. An unknown zone is taken for UTC.
+    pub(crate) fn ends_before(&self, failure: &LoggedFailure) -> bool {
+        let logged = self.last_time_of(failure).or(failure.last_time.map(|time| time.wall));
+        let times = logged.zip(self.covered.last());
+        times.is_some_and(|(logged, (_, end))| logged.millis_since(*end) > MAX_SKEW_MS)
     }
 
     /// When a failure was last logged, if the log shows its zone.
@@ -253,7 +271,7 @@ impl LogHistory {
                     _ => Obstacle::NotFound,
                 };
                 let group = match episode {
-                    Some(episode) => grouper.entries_of_incident(episode),
+                    Some(episode) => grouper.entries_of_incident(episode, lookup),
                     None => grouper.unexplained.entry(obstacle).or_default(),
                 };
                 Entries::add_run(group, lookup, run, zone);
@@ -317,6 +335,8 @@ struct Lookup<'a> {
     subject: Option<String>,
     /// In the order of the message's conditions.
     episodes_by_condition: Vec<Vec<Episode>>,
+    /// Whether the last state would give its target the same error, or a worse one.
+    can_still_occur: bool,
 }
 
 impl<'a> Lookup<'a> {
@@ -328,7 +348,16 @@ impl<'a> Lookup<'a> {
             }
         }
         let subject = series.target.as_ref().map(|target| past.describe(target));
-        Self { series, subject, episodes_by_condition }
+
+        let is_current = |episode: &Episode| episode.period.is_current();
+        let mut can_still_occur = episodes_by_condition.iter().flatten().any(is_current);
+        if let Some(partition @ Target::Partition(..)) = &series.target {
+            // Its trouble also ends when it loses its leader, or is deleted.
+            for condition in [Condition::Offline, Condition::NoTopic] {
+                can_still_occur |= past.episodes(condition, partition).iter().any(is_current);
+            }
+        }
+        Self { series, subject, episodes_by_condition, can_still_occur }
     }
 
     fn lacks_subject(&self) -> bool {
@@ -366,7 +395,7 @@ struct Grouper {
 
 impl Grouper {
     /// Partitions that had the same trouble for the same reason at the same time share an incident.
-    fn entries_of_incident(&mut self, episode: &Episode) -> &mut Vec<Entries> {
+    fn entries_of_incident(&mut self, episode: &Episode, lookup: &Lookup<'_>) -> &mut Vec<Entries> {
         let Episode { circumstance, period, .. } = episode;
         let indexes = self.indexes.entry(circumstance.clone()).or_default();
         let overlapping = indexes.iter().rfind(|it| self.incidents[**it].period.overlaps(*period));
@@ -374,12 +403,17 @@ impl Grouper {
         let index = overlapping.copied().unwrap_or(self.incidents.len());
         if index == self.incidents.len() {
             indexes.push(index);
-            let circumstance = circumstance.clone();
-            self.incidents.push(Incident { circumstance, period: *period, entries: Vec::new() });
+            self.incidents.push(Incident {
+                circumstance: circumstance.clone(),
+                period: *period,
+                entries: Vec::new(),
+                can_still_occur: false,
+            });
         }
 
         let incident = &mut self.incidents[index];
         incident.period = incident.period.spanning(*period);
+        incident.can_still_occur |= lookup.can_still_occur;
         &mut incident.entries
     }
 }
@@ -431,6 +465,10 @@ impl Entries {
     /// The least says most.
     fn rank(&self) -> (Option<MessageKind>, super::LogLine) {
         (self.failure.message.map(|message| message.kind), self.failure.line)
+    }
+
+    pub(crate) fn last_wall_time(&self) -> Option<Timestamp> {
+        self.wall.map(|(_, last)| last)
     }
 
     /// Whether both the time and the subject are known to match.

@@ -36,8 +36,8 @@ const HEAD_BYTES: u64 = 256 << 10;
 /// The failures in a text.
 #[derive(Debug)]
 pub struct ServerLog {
-    /// The one to look at first leads: the earliest of the most specific failures in the last
-    /// launch that failed.
+    /// The one to look at first leads: the most specific failure in the last launch that failed,
+    /// and of equals the earliest.
     pub failures: Vec<LoggedFailure>,
     /// Whether any line has a level such as INFO. If not, the text may be anything.
     pub has_log_entries: bool,
@@ -73,6 +73,9 @@ pub struct LoggedFailure {
     pub subjects: Subjects,
     /// Whether it still matters at the end of the log.
     pub timing: Timing,
+    /// How much it says about the cause.
+    #[serde(skip)]
+    pub strength: Strength,
     /// Which of the containers or units in the log wrote it.
     #[serde(skip)]
     pub process: usize,
@@ -117,6 +120,21 @@ pub enum Timing {
     Earlier,
     /// The node was restarted afterwards, and came up.
     BeforeSuccessfulStart,
+}
+
+/// How much an entry says about the cause, most first.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Strength {
+    /// A known message, or an unknown error that ended the process.
+    Known(MessageKind),
+    /// An unknown error that the process survived.
+    UnknownError,
+    /// A warning that another node has not answered. Kafka tries again.
+    Retry,
+    /// Harmless, or logged as INFO. Healthy clusters log it too.
+    Routine,
+    /// The line before an exception, without that exception.
+    WrapperOnly,
 }
 
 impl LoggedFailure {

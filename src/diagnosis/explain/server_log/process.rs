@@ -4,9 +4,9 @@ use super::clock::{Anchor, collect_anchor};
 use super::entry::{Entry, Level, head, parse_header_time, reports_death};
 use super::occurrences::{Occurrences, SeriesKey};
 use super::subjects::{Subjects, Target, find_logging_node};
-use super::{LogLine, LoggedFailure, Timing, compile};
+use super::{LogLine, LoggedFailure, Strength, Timing, compile};
 use crate::base::ids::{NodeId, Timestamp};
-use crate::diagnosis::explain::catalog::{CATALOG, Identified, MessageKind};
+use crate::diagnosis::explain::catalog::{CATALOG, Identified, KnownMessage, MessageKind};
 use crate::kafka::secrets::redact_log_message;
 use regex::Regex;
 use std::cmp::Reverse;
@@ -20,6 +20,8 @@ pub(super) const MAX_QUOTE_BYTES: usize = 400;
 const MAX_MS_FROM_CAUSE_TO_STOP: i64 = 10 * 60 * 1000;
 /// Kafka retries a connection at least every 30 seconds. After a longer silence it has succeeded.
 const MAX_MS_BETWEEN_RETRIES: i64 = 45 * 1000;
+/// Kafka: the default of initial.broker.registration.timeout.ms.
+const MAX_MS_OF_STARTUP_RETRIES: i64 = 60 * 1000;
 /// Threads write their entries slightly out of order.
 const MAX_MS_OUT_OF_ORDER: i64 = 60 * 1000;
 /// Every healthy start logs such messages until the other nodes answer.
@@ -44,16 +46,6 @@ static FATAL: LazyLock<Regex> = LazyLock::new(|| {
     )
 });
 
-/// How much a message says about the cause, most first.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Strength {
-    Known(MessageKind),
-    UnknownError,
-    /// Harmless, or logged as INFO. Healthy clusters log it too.
-    Routine,
-    WrapperOnly,
-}
-
 /// Sorts the failure to look at first to the front.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Rank {
@@ -73,7 +65,6 @@ struct Launch {
 
 struct Tracked {
     failure: LoggedFailure,
-    strength: Strength,
     /// The launch in which it was last logged.
     launch: Launch,
 }
@@ -81,6 +72,20 @@ struct Tracked {
 impl Tracked {
     fn is_kind(&self, kinds: &[MessageKind]) -> bool {
         self.failure.message.is_some_and(|message| kinds.contains(&message.kind))
+    }
+
+    /// Whether it shows that its launch is in trouble, and not just waiting for the other nodes.
+    fn is_serious(&self) -> bool {
+        match self.failure.strength {
+            Strength::Routine => false,
+            Strength::Retry => {
+                let times = self.failure.last_time.zip(self.launch.time);
+                times.is_none_or(|(last, launch)| {
+                    last.wall.millis_since(launch) > MAX_MS_OF_STARTUP_RETRIES
+                })
+            }
+            Strength::Known(_) | Strength::UnknownError | Strength::WrapperOnly => true,
+        }
     }
 }
 
@@ -178,9 +183,7 @@ impl Process {
             && entry.level != Level::Info
             && (FATAL.is_match(&entry.text) || reports_death(&entry.text));
         if is_fatal {
-            self.set_aside_survived_failures(
-                entry.time().or_else(|| parse_header_time(&self.last_header)),
-            );
+            self.set_aside_survived_failures(entry);
         }
         if may_be_failure {
             self.add_failure(entry, is_fatal, occurrences);
@@ -255,16 +258,34 @@ impl Process {
     }
 
     /// At a fatal error, marks what cannot have led to it.
-    fn set_aside_survived_failures(&mut self, stop: Option<Timestamp>) {
+    fn set_aside_survived_failures(&mut self, fatal: &Entry) {
+        use MessageKind::{Failure, Notice, Refusal, Waiting};
+        let stop = fatal.time().or_else(|| parse_header_time(&self.last_header));
+        let fatal_message = identify(fatal);
+        let fatal_kind = fatal_message.map(|message| message.kind);
+
+        // A general error or a timeout may be the consequence of an earlier error. So may an
+        // unknown one during a startup, which ends at its first error.
+        let has_own_cause =
+            fatal_kind == Some(Failure) || (fatal_kind.is_none() && self.is_started);
+        // Trouble with other nodes can end a startup, but a running node only keeps trying.
+        let has_survived_retries = self.is_started && fatal_kind != Some(Waiting);
+
         for tracked in self.failures.iter_mut().filter(|tracked| tracked.launch <= self.launch) {
             let age = stop.zip(tracked.failure.last_time).map(|(stop, last)| stop.0 - last.wall.0);
-            let max_age = if tracked.is_kind(&RETRIED) {
-                MAX_MS_BETWEEN_RETRIES
-            } else {
-                MAX_MS_FROM_CAUSE_TO_STOP
-            };
+            let is_retried = tracked.is_kind(&RETRIED);
+            let max_age =
+                if is_retried { MAX_MS_BETWEEN_RETRIES } else { MAX_MS_FROM_CAUSE_TO_STOP };
             let is_old = age.is_some_and(|ms| ms > max_age);
-            if is_old || tracked.is_kind(&[MessageKind::Notice, MessageKind::Refusal]) {
+
+            let is_other_message =
+                tracked.failure.message.map(|it| it.id) != fatal_message.map(|it| it.id);
+
+            if is_old
+                || (has_own_cause && is_other_message)
+                || (is_retried && has_survived_retries)
+                || tracked.is_kind(&[Notice, Refusal])
+            {
                 tracked.failure.timing = tracked.failure.timing.max(Timing::Earlier);
             }
         }
@@ -276,13 +297,13 @@ impl Process {
         let errors = self.failures.iter_mut().filter(|tracked| {
             tracked.launch == self.launch
                 && tracked.failure.timing == Timing::Latest
-                && tracked.strength <= Strength::UnknownError
+                && tracked.failure.strength <= Strength::UnknownError
                 && !tracked.is_kind(&[MessageKind::Waiting, MessageKind::Wrapper])
         });
         if let Some(earliest) = errors.min_by_key(|tracked| tracked.failure.line)
             && earliest.failure.message.is_none()
         {
-            earliest.strength = Strength::Known(MessageKind::Failure);
+            earliest.failure.strength = Strength::Known(MessageKind::Failure);
         }
     }
 
@@ -302,7 +323,8 @@ impl Process {
         {
             let target = Target::find(message, &chain);
             let key = SeriesKey { process: self.index, message: message.id, target };
-            occurrences.add(key, entry.line, time, || self.describe(entry, &chain, found));
+            let describe = || self.describe(entry, &chain, found, strength);
+            occurrences.add(key, entry.line, time, describe);
         }
 
         // A repetition is only counted, unless it is the first of a new launch or incident.
@@ -320,14 +342,14 @@ impl Process {
             tracked.failure.last_time = time;
             let is_current =
                 tracked.launch == self.launch && tracked.failure.timing == Timing::Latest;
-            if is_current && tracked.strength <= strength {
+            if is_current && tracked.failure.strength <= strength {
                 return;
             }
             count = self.failures.remove(index).failure.count;
         }
 
-        let failure = LoggedFailure { count, ..self.describe(entry, &chain, found) };
-        self.failures.push(Tracked { failure, strength, launch: self.launch });
+        let failure = LoggedFailure { count, ..self.describe(entry, &chain, found, strength) };
+        self.failures.push(Tracked { failure, launch: self.launch });
         self.limit_unknown_errors();
     }
 
@@ -342,6 +364,7 @@ impl Process {
         entry: &Entry,
         chain: &[String],
         found: Option<Identified<'static>>,
+        strength: Strength,
     ) -> LoggedFailure {
         use MessageKind::{Failure, General, Peer};
         let message = found.map(|found| found.message);
@@ -367,8 +390,9 @@ impl Process {
             line: entry.line,
             count: 1,
             logged_by: self.node,
-            subjects: Subjects::find(&redacted),
+            subjects: Subjects::find(message, &redacted),
             timing: Timing::Latest,
+            strength,
             process: self.index,
             last_time: entry.zoned_time(),
             is_of_startup: is_starting && !has_cause_in_history,
@@ -393,6 +417,7 @@ impl Process {
             Some(kind @ (Peer | Notice)) => Some(Strength::Known(kind)),
             Some(Harmless) => Some(Strength::Routine),
             Some(_) if entry.level == Level::Info => Some(Strength::Routine),
+            Some(Waiting) if entry.level == Level::Warn => Some(Strength::Retry),
             Some(kind) => Some(Strength::Known(kind)),
         }
     }
@@ -404,7 +429,8 @@ impl Process {
         if unknown.clone().count() <= MAX_UNKNOWN_ERRORS {
             return;
         }
-        let least = unknown.max_by_key(|(_, tracked)| (Reverse(tracked.launch), tracked.strength));
+        let least =
+            unknown.max_by_key(|(_, tracked)| (Reverse(tracked.launch), tracked.failure.strength));
         if let Some((index, _)) = least {
             self.failures.remove(index);
         }
@@ -421,17 +447,21 @@ impl Process {
         }
 
         // The log of a crash loop often ends in a launch that has not failed yet.
-        let serious = self.failures.iter().filter(|tracked| tracked.strength != Strength::Routine);
+        let serious = self.failures.iter().filter(|tracked| tracked.is_serious());
         let last_failed_launch = serious.map(|tracked| tracked.launch).max().unwrap_or_default();
 
         let mut ranked = Vec::new();
-        for Tracked { mut failure, strength, launch } in self.failures {
+        for Tracked { mut failure, launch } in self.failures {
             if launch < last_failed_launch {
                 failure.timing = failure.timing.max(Timing::Earlier);
             }
             failure.logged_by = failure.logged_by.or(self.node);
-            let is_harmless = failure.is_harmless();
-            let rank = Rank { is_harmless, timing: failure.timing, strength, line: failure.line };
+            let rank = Rank {
+                is_harmless: failure.is_harmless(),
+                timing: failure.timing,
+                strength: failure.strength,
+                line: failure.line,
+            };
             ranked.push((rank, failure));
         }
         ranked
@@ -440,8 +470,11 @@ impl Process {
 
 /// Whether a fatal entry reports a timeout. The start then outlived the errors before it.
 fn has_given_up_waiting(entry: &Entry) -> bool {
-    let found = CATALOG.identify(&entry.cause_chain(), &[&entry.text, &entry.frames]);
-    found.is_some_and(|found| found.message.kind == MessageKind::Waiting)
+    identify(entry).is_some_and(|message| message.kind == MessageKind::Waiting)
+}
+
+fn identify(entry: &Entry) -> Option<&'static KnownMessage> {
+    Some(CATALOG.identify(&entry.cause_chain(), &[&entry.text, &entry.frames])?.message)
 }
 
 /// Compares the beginnings of two messages.

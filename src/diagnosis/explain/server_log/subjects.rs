@@ -25,6 +25,10 @@ pub struct Subjects {
     pub offset: Option<Offset>,
     /// The key of a config.
     pub config: Option<String>,
+    /// The value that this config must have.
+    pub required: Option<String>,
+    /// A level of metadata.version.
+    pub level: Option<i16>,
 }
 
 /// What to look up in the history of a cluster for an entry.
@@ -103,7 +107,38 @@ static PATTERNS: LazyLock<Patterns> = LazyLock::new(|| {
 
 impl Subjects {
     /// `chain` has the innermost cause first.
-    pub(super) fn find(chain: &[String]) -> Self {
+    pub(super) fn find(message: Option<&KnownMessage>, chain: &[String]) -> Self {
+        let mut subjects = Self::find_by_usual_wording(chain);
+        for pattern in message.iter().flat_map(|message| &message.names) {
+            if let Some(found) = first_match(pattern, chain) {
+                subjects.set_named(&found);
+            }
+        }
+        subjects
+    }
+
+    /// Takes the parts that a `names` line of the catalog has marked.
+    fn set_named(&mut self, found: &regex::Captures<'_>) {
+        let part = |name| Some(found.name(name)?.as_str());
+        if let Some(topic) = part("topic") {
+            self.topic = Some(topic.to_owned());
+        }
+        if let Some(partition) = part("partition") {
+            self.partition = partition.parse().ok();
+        }
+        if let Some(config) = part("config") {
+            self.config = Some(config.to_owned());
+        }
+        if let Some(required) = part("required") {
+            self.required = Some(required.to_owned());
+        }
+        if let Some(level) = part("level") {
+            self.level = level.parse().ok();
+        }
+    }
+
+    /// Most messages name their objects in one of a few ways.
+    fn find_by_usual_wording(chain: &[String]) -> Self {
         let path = first_capture(&PATTERNS.path, chain).map(|path| path.trim_end_matches('.'));
         let partition = find_partition(chain).or_else(|| split_partition(partition_dir(path?)?));
         let topic = match partition {
@@ -118,6 +153,7 @@ impl Subjects {
             partition: partition.map(|(_, index)| index),
             offset: first_number(&PATTERNS.offset, chain).map(Offset),
             config: first_capture(&PATTERNS.config, chain).map(str::to_owned),
+            ..Self::default()
         }
     }
 }

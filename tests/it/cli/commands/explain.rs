@@ -141,7 +141,7 @@ fn the_same_problem_in_another_place_explains_nothing() {
 fn a_broker_that_is_down_explains_only_its_own_trouble() {
     // Brokers 100 to 102 are down, and 0 to 2 are up.
     let node = case("brokers/retired-with-their-partitions/not-moved");
-    let log = recording("no-connection");
+    let log = recording("no-quorum-leader");
     let to_stopped = log.replace("to node 1 ", "to node 101 ");
     assert_eq!(confirmed_code(&node, &to_stopped).as_deref(), Some("broker-down"));
     assert_eq!(confirmed_code(&node, &log), None);

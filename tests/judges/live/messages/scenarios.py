@@ -281,7 +281,7 @@ def failed_registrations(first, second):
 
     addresses = [
         ("unknown-host", "gone.invalid:9093"),
-        ("no-connection", "localhost:1"),
+        ("no-quorum-leader", "localhost:1"),
     ]
     for expected, address in addresses:
         node = Node(5, first, controller_quorum_voters=f"1@{address}", **impatient)

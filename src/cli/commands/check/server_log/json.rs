@@ -2,7 +2,7 @@
 
 use crate::base::ids::{NodeId, Timestamp};
 use crate::diagnosis::explain::{
-    Condition, Entries, Incident, LogHistory, LogLine, Obstacle, Zone,
+    Condition, Ending, Entries, Incident, LogHistory, LogLine, Obstacle, Zone,
 };
 use crate::model::nodes::EventTime;
 use serde::Serialize;
@@ -27,8 +27,10 @@ struct IncidentEntry {
     summary: String,
     /// Null if it was so from the beginning.
     since: Option<EventTime>,
-    /// Null if it is not over.
+    /// Null if it has not ended.
     until: Option<EventTime>,
+    /// Whether it has ended, and the last state shows that the same request would succeed.
+    over: bool,
     /// The brokers that were not up, and caused it.
     brokers: Vec<i32>,
     /// One for each message and process.
@@ -94,6 +96,7 @@ impl IncidentEntry {
             summary: incident.describe(),
             since: incident.period.since,
             until: incident.period.until,
+            over: incident.ending() == Some(Ending::Over),
             brokers: incident.absences().iter().map(|absence| absence.broker).collect(),
             entries: incident.entries.iter().map(LoggedEntries::new).collect(),
         }

@@ -1,13 +1,14 @@
 //! `audit --server-log`: whether the files explain what Kafka logged.
 
+mod inquiry;
 mod json;
 
-use crate::base::problem::{Code, Problem, Severity};
+use crate::base::problem::{Code, Problem};
 use crate::base::text::{join_and, to_sentence};
 use crate::diagnosis::explain::{
-    CauseAnswer, Certainty, Confirmation, Entries, Incident, LogHistory, LogWitness, LoggedFailure,
-    MessageKind, Obstacle, ServerLog, Timing, Zone, describe_span, find_cause_of_incident,
-    find_confirming_cause, find_named_setting, may_be_node,
+    CauseAnswer, Certainty, Confirmation, Entries, Incident, LogHistory, LoggedFailure,
+    MessageKind, ServerLog, Status, Timing, Witnessed, Zone, describe_span, find_cause_of_incident,
+    find_named_setting, is_about_its_node, is_about_named_object,
 };
 use crate::diagnosis::rules::Property;
 use crate::diagnosis::{Cause, Scope};
@@ -17,10 +18,13 @@ use crate::log::ServerProperties;
 use crate::plan::Assessment;
 use crate::render::pages::server_log::logged_row;
 use crate::render::{Page, Row, Tone};
+use inquiry::{Inquiry, Reason};
 use json::HistoryEntry;
 use serde::{Serialize, Serializer};
 use std::cmp::Reverse;
 use std::path::Path;
+
+const MAX_RELATED_PROBLEMS: usize = 5;
 
 /// A server log, compared with the files.
 #[derive(Serialize)]
@@ -36,7 +40,10 @@ pub(super) struct ServerLogAnswer {
     cluster: Option<usize>,
     /// For each of the first failure's possible causes, in their order.
     answers: Vec<CauseAnswer>,
-    /// As `explain` lists them.
+    /// The audit's other problems about what the first failure names. If nothing explains that
+    /// failure, also the errors and warnings about its node.
+    related: Vec<RelatedProblem>,
+    /// As `explain` lists them, but the one that this answer is about comes first.
     failures: Vec<LoggedFailure>,
     /// Whether the log ends with a failure, explained or not. A text that is no log counts as one.
     #[serde(rename = "failed")]
@@ -50,6 +57,18 @@ pub(super) struct ServerLogAnswer {
     /// The incident that explains the first failure, and which of its entries that is.
     #[serde(skip)]
     incident: Option<(Incident, Entries)>,
+    /// What to do if nothing explains the first failure.
+    #[serde(skip)]
+    next_step: Option<String>,
+}
+
+/// A problem that need not explain the failure.
+#[derive(Serialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
+struct RelatedProblem {
+    code: Code,
+    /// For people.
+    summary: String,
 }
 
 fn serialize_history<S: Serializer>(history: &LogHistory, to: S) -> Result<S::Ok, S::Error> {
@@ -94,40 +113,57 @@ impl ServerLogAnswer {
         let best = histories.enumerate().min_by_key(|(_, it)| Reverse(it.explained_count()));
         let (index_of_history, history) = best.unwrap_or_default();
 
+        let inquiry = Inquiry { clusters, lone_files, release, user: log.user, history: &history };
+        let (position, mut reason) = inquiry.find_lead(&log.failures);
+
+        // A start ends the errors that are normal during one, but not those of an earlier outage.
+        if log.failures.iter().all(LoggedFailure::is_harmless)
+            && let Some(incident) = history.incidents.first()
+        {
+            reason = Some(Reason::Incident(incident.clone(), incident.entries[0].clone()));
+        }
+
         let mut answer = Self {
             headline: headline.into(),
             cause: None,
             cluster: None,
             answers: Vec::new(),
+            related: Vec::new(),
             failures: log.failures,
             has_open_failure,
             is_explained: false,
-            history,
+            history: LogHistory::default(),
             incident: None,
+            next_step: None,
         };
 
-        for position in 0..answer.failures.len() {
-            if answer.may_lead(position) && answer.try_to_explain(position, clusters) {
-                answer.failures[..=position].rotate_right(1);
-                break;
+        // What explains this error need not explain one that would otherwise have come first.
+        let mut error = "the error in the server log".to_owned();
+        if position > 0 {
+            answer.failures[..=position].rotate_right(1);
+            error = format!("the error at {}", answer.failures[0].line);
+        }
+
+        let has_reason = reason.is_some();
+        match reason {
+            Some(Reason::Incident(incident, entries)) => {
+                answer.link_incident(&incident, clusters, index_of_history);
+                answer.lead_with_incident(incident, entries, &history);
             }
+            Some(Reason::Diagnosed { cluster, confirmation, failure }) => {
+                answer.lead_with_cause(&clusters[cluster], confirmation, failure, &error);
+                answer.cluster = Some(cluster);
+            }
+            Some(Reason::Witnessed(witnessed)) => answer.lead_with_witnessed(witnessed, &error),
+            None => {}
         }
 
-        // A start ends the errors that are normal during one, but not those of an earlier outage.
-        if answer.failures.iter().all(LoggedFailure::is_harmless)
-            && let Some(incident) = answer.history.incidents.first()
-        {
-            answer.lead_with_incident(incident.clone(), incident.entries[0].clone());
+        answer.answer_possible_causes(&inquiry);
+        answer.find_related_problems(clusters, has_reason);
+        if !has_reason {
+            answer.lead_without_reason(&inquiry);
         }
-        if let Some((incident, _)) = &answer.incident
-            && let Some(Assessment { diagnosis, .. }) = clusters.get(index_of_history)
-            && let Some(found) = find_cause_of_incident(incident, diagnosis)
-        {
-            answer.cause = Some(diagnosis.causes[found].clone());
-            answer.cluster = Some(index_of_history);
-        }
-
-        answer.examine_first_failure(clusters, lone_files, release, log.user);
+        answer.history = history;
 
         // That is no problem by itself: it is how a volume should be mounted for an audit.
         if let Some(disk) = answer.failures.first().and_then(|it| find_read_only_disk(it, clusters))
@@ -141,56 +177,52 @@ impl ServerLogAnswer {
         answer
     }
 
-    /// Looks for a cause that only the log and the files together show, and answers for each.
-    fn examine_first_failure(
-        &mut self,
-        clusters: &[Assessment],
-        lone_files: &[ServerProperties],
-        release: Option<Release>,
-        user: Option<(u32, u32)>,
-    ) {
+    fn answer_possible_causes(&mut self, inquiry: &Inquiry<'_>) {
         let Some(failure) = self.failures.first() else { return };
-        // Otherwise only the plan may say which voters to start.
-        let can_all_start =
-            clusters.iter().all(|it| it.diagnosis.worst_severity() < Some(Severity::Error));
-        let clusters = clusters.iter().map(|assessment| &assessment.cluster);
-        let mut witness = LogWitness::new(failure, clusters, lone_files);
-        if let Some((Obstacle::NotFound, entries)) = self.find_unexplained(failure)
-            && entries.zone != Zone::Unknown
-        {
-            witness.mark_as_looked_up();
-        }
+        let shown = match &self.incident {
+            Some((incident, _)) => incident.codes(),
+            None => self.cause.iter().flat_map(Cause::problems).flat_map(codes_of).collect(),
+        };
+        self.answers = inquiry.witness(failure).answers(&shown);
+    }
 
-        if let Some((incident, _)) = &self.incident {
-            self.answers = witness.answers(&incident.condition().codes());
+    fn find_related_problems(&mut self, clusters: &[Assessment], has_reason: bool) {
+        let Some(failure) = self.failures.first() else { return };
+        // An incident has its own subjects, and its own time.
+        if self.incident.is_some() || !self.has_open_failure {
             return;
         }
 
-        let mut found =
-            witness.find_rejected_setting(release).or_else(|| witness.find_unwritable_dir(user?));
-        if found.is_none() && can_all_start {
-            found = witness.find_missing_leader(&self.history);
-        }
-        if self.cause.is_none()
-            && let Some(problem) = found
-        {
-            self.headline = explained_headline(&to_sentence(&problem.summary));
-            self.cause = Some(Cause::new(problem, Scope::Node, []));
-            self.is_explained = true;
-        }
-
-        let shown = self.cause.iter().flat_map(Cause::problems).flat_map(codes_of);
-        self.answers = witness.answers(&shown.collect::<Vec<_>>());
-        if self.cause.is_some() {
-            return;
+        let mut by_object = Vec::new();
+        let mut by_node = Vec::new();
+        for Assessment { cluster, diagnosis, .. } in clusters {
+            for cause in diagnosis.causes.iter().filter(|it| self.cause.as_ref() != Some(it)) {
+                if is_about_named_object(cause, failure, cluster) {
+                    by_object.push((cause, cluster));
+                } else if !has_reason
+                    && cause.needs_action()
+                    && is_about_its_node(cause, failure, cluster)
+                {
+                    by_node.push((cause, cluster));
+                }
+            }
         }
 
-        if self.is_beyond_metadata(failure) {
+        for (cause, cluster) in by_object.into_iter().chain(by_node).take(MAX_RELATED_PROBLEMS) {
+            let summary = to_sentence(&cause.standalone_title(cluster));
+            self.related.push(RelatedProblem { code: cause.problem.code, summary });
+        }
+    }
+
+    /// Says why nothing explains the first failure, and what to do next.
+    fn lead_without_reason(&mut self, inquiry: &Inquiry<'_>) {
+        let Some(failure) = self.failures.first() else { return };
+        if is_beyond_metadata(failure, inquiry.history) {
             self.answers.fill(CauseAnswer::NotChecked);
             self.headline = format!(
                 "The metadata does not cover the time of the error in the server log. It covers \
                  {}.",
-                self.describe_coverage()
+                describe_coverage(inquiry.history)
             );
         } else if !self.answers.is_empty()
             && self.answers.iter().all(|answer| *answer == CauseAnswer::NotFound)
@@ -198,74 +230,22 @@ impl ServerLogAnswer {
             self.headline =
                 "The cause of the error in the server log was not found in the files.".to_owned();
         }
+        self.next_step = self.describe_next_step(failure, inquiry);
     }
 
-    /// Whether a running node or a client logged it at a time of which there are no records.
-    fn is_beyond_metadata(&self, failure: &LoggedFailure) -> bool {
-        !failure.is_of_startup
-            && failure.message.is_some_and(|message| message.codes().next().is_some())
-            && !self.history.covered.is_empty()
-            && self.history.misses_time_of(failure)
-    }
-
-    fn describe_coverage(&self) -> String {
-        join_and(self.history.covered.iter().map(|(from, to)| describe_span(*from, *to)))
-    }
-
-    /// The newest entries with the message of a failure that no incident explains.
-    fn find_unexplained(&self, failure: &LoggedFailure) -> Option<&(Obstacle, Entries)> {
-        let all = self.history.unexplained.iter();
-        let alike = all.filter(|(_, entries)| entries.failure.has_message_of(failure));
-        alike.max_by_key(|(obstacle, entries)| {
-            (*obstacle != Obstacle::NoSubject, entries.wall.map(|(_, last)| last))
-        })
-    }
-
-    /// Looks for what explains a failure. What is still wrong matters more than what is over.
-    fn try_to_explain(&mut self, position: usize, clusters: &[Assessment]) -> bool {
-        let failure = self.failures[position].clone();
-        let mut alike = Vec::new();
-        for incident in &self.history.incidents {
-            for entries in incident.entries.iter().filter(|it| it.failure.has_message_of(&failure))
-            {
-                alike.push((incident, entries));
-            }
-        }
-
-        let last_explained = alike.iter().filter_map(|(_, it)| it.wall).map(|(_, last)| last).max();
-        let first = alike.into_iter().min_by_key(|(incident, entries)| {
-            (incident.period.until.is_some(), entries.failure.line)
-        });
-        let first = first.map(|(incident, entries)| (incident.clone(), entries.clone()));
-        let is_ongoing = first.as_ref().is_some_and(|(incident, _)| incident.period.is_current());
-
-        // The last state may explain the entries that came after all incidents.
-        let mut open_failure = Some(failure.clone());
-        if self.history.has_entries_like(&failure) && !failure.is_of_startup {
-            let newest = self.find_unexplained(&failure).map(|(_, entries)| entries);
-            let later = newest.filter(|it| it.wall.map(|(_, last)| last) >= last_explained);
-            open_failure = later.map(|entries| entries.newest.clone());
-        }
-        if (!is_ongoing || failure.is_of_startup)
-            && let Some(open_failure) = open_failure
-            && self.try_to_confirm(&open_failure, clusters)
+    /// Finds the problem under which the audit reports an incident that is not over.
+    fn link_incident(&mut self, incident: &Incident, clusters: &[Assessment], index: usize) {
+        if let Some(Assessment { diagnosis, .. }) = clusters.get(index)
+            && let Some(found) = find_cause_of_incident(incident, diagnosis)
         {
-            self.failures[position] = LoggedFailure { timing: failure.timing, ..open_failure };
-            return true;
+            self.cause = Some(diagnosis.causes[found].clone());
+            self.cluster = Some(index);
         }
-
-        // An earlier outage does not explain why a node cannot start.
-        if failure.is_of_startup {
-            return false;
-        }
-        let Some((incident, entries)) = first else { return false };
-        self.lead_with_incident(incident, entries);
-        true
     }
 
-    fn lead_with_incident(&mut self, incident: Incident, entries: Entries) {
-        let has_other_entries = self.history.incidents.len() + self.history.unexplained.len() > 1
-            || self.failures.len() > 1;
+    fn lead_with_incident(&mut self, incident: Incident, entries: Entries, history: &LogHistory) {
+        let has_other_entries =
+            history.incidents.len() + history.unexplained.len() > 1 || self.failures.len() > 1;
         let mut error = "the error".to_owned();
         if has_other_entries {
             error += &format!(" at {}", entries.failure.line);
@@ -281,8 +261,8 @@ impl ServerLogAnswer {
             }
             Zone::Known(_) | Zone::Unknown => format!("This {explains} {error}."),
         };
-        if let Some(ending) = incident.describe_ending() {
-            verdict += &format!(" It is {ending}.");
+        if let Some(ending) = incident.ending() {
+            verdict += &format!(" {}", ending.sentence());
         }
 
         self.headline = format!("{} {verdict}", incident.describe());
@@ -290,60 +270,42 @@ impl ServerLogAnswer {
         self.incident = Some((incident, entries));
     }
 
-    /// Looks for a problem of the last state or of the files that explains a failure.
-    fn try_to_confirm(&mut self, failure: &LoggedFailure, clusters: &[Assessment]) -> bool {
-        for (index, Assessment { cluster, diagnosis, .. }) in clusters.iter().enumerate() {
-            let Some(Confirmation { index: found, certainty }) =
-                find_confirming_cause(failure, cluster, diagnosis, &self.history)
-            else {
-                continue;
-            };
+    fn lead_with_cause(
+        &mut self,
+        Assessment { cluster, diagnosis, .. }: &Assessment,
+        Confirmation { index, certainty }: Confirmation,
+        failure: LoggedFailure,
+        error: &str,
+    ) {
+        let cause = &diagnosis.causes[index];
+        let sentence = describe_one_of_several_mistakes(cause, &failure)
+            .unwrap_or_else(|| cause.headline_lines(cluster, diagnosis).join(" "));
+        self.headline = match certainty {
+            Certainty::Certain => format!("{sentence} This explains {error}."),
+            Certainty::IfCurrent => {
+                format!("{sentence} If the error still occurs, this explains it.")
+            }
+            Certainty::Possible => format!("{sentence} This may explain {error}."),
+        };
+        self.cause = Some(cause.clone());
+        self.is_explained = certainty == Certainty::Certain;
 
-            let cause = &diagnosis.causes[found];
-            let sentence = describe_one_of_several_mistakes(cause, failure)
-                .unwrap_or_else(|| cause.headline_lines(cluster, diagnosis).join(" "));
-            self.headline = match certainty {
-                Certainty::Certain => explained_headline(&sentence),
-                Certainty::IfCurrent => {
-                    format!("{sentence} If the error still occurs, this explains it.")
-                }
-                Certainty::Possible => {
-                    format!("{sentence} This may explain the error in the server log.")
-                }
-            };
-            self.cause = Some(cause.clone());
-            self.cluster = Some(index);
-            self.is_explained = certainty == Certainty::Certain;
-            return true;
-        }
-        false
-    }
-
-    /// Whether a failure comes first if the files confirm it. One that the node got past does not,
-    /// and what explains a consequence does not explain the failure before it.
-    fn may_lead(&self, position: usize) -> bool {
-        use MessageKind::{Failure, General, Harmless, Notice, Peer, Refusal, Waiting, Wrapper};
-        if position == 0 {
-            return true;
-        }
-        let failure = &self.failures[position];
-        if failure.timing != Timing::Latest {
-            return false;
-        }
-
-        let kind = |failure: &LoggedFailure| failure.message.map(|known| known.kind);
-        let mut earlier = self.failures[..position].iter().map(kind);
-        match kind(failure) {
-            Some(Failure) => true,
-            Some(General | Peer) => earlier.all(|it| it != Some(Failure)),
-            Some(Notice | Refusal) => earlier.all(|it| matches!(it, Some(Notice | Refusal))),
-            // A node says in several ways that it is waiting.
-            Some(Waiting) => earlier.all(|it| matches!(it, Some(Notice | Refusal | Waiting))),
-            Some(Harmless | Wrapper) | None => false,
+        if let Some(first) = self.failures.first_mut() {
+            *first = LoggedFailure { timing: first.timing, ..failure };
         }
     }
 
-    pub(super) fn add_to_page(&self, clusters: &[Assessment], page: &mut Page) {
+    fn lead_with_witnessed(&mut self, witnessed: Witnessed, error: &str) {
+        let Witnessed { sentence, problem, status } = witnessed;
+        self.headline = match status {
+            Status::Holds | Status::Changed => format!("{sentence} This explains {error}."),
+            Status::Over => format!("{sentence} So {error} is over."),
+        };
+        self.cause = problem.map(|problem| Cause::new(problem, Scope::Node, []));
+        self.is_explained = true;
+    }
+
+    pub(super) fn add_to_page(&self, clusters: &[Assessment], is_verbose: bool, page: &mut Page) {
         let tone = if self.has_open_failure { Tone::Error } else { Tone::Heading };
         page.line(&self.headline, tone);
 
@@ -353,61 +315,74 @@ impl ServerLogAnswer {
             page.optional_line(fault.map(|it| it.meaning.to_owned()), None);
             page.add_incident(incident, entries);
             if let Some(message) = fault {
-                page.add_possible_causes(message, &[]);
+                page.add_possible_causes(message, &[], is_verbose);
             }
             page.add_other_failures(&self.failures, &entries.failure, &self.history);
         } else if let Some(failure) = self.failures.first() {
-            self.add_failure_to_page(failure, clusters, page);
+            self.add_failure_to_page(failure, clusters, is_verbose, page);
         }
         page.blank_line();
     }
 
-    fn add_failure_to_page(&self, first: &LoggedFailure, clusters: &[Assessment], page: &mut Page) {
+    fn add_failure_to_page(
+        &self,
+        first: &LoggedFailure,
+        clusters: &[Assessment],
+        is_verbose: bool,
+        page: &mut Page,
+    ) {
         let mut failure = first;
         let mut times = Vec::new();
         if !first.is_of_startup
-            && let Some((_, entries)) = self.find_unexplained(first)
+            && let Some((_, entries)) = self.history.find_unexplained(first)
         {
             failure = &entries.failure;
             times.extend(logged_row(entries));
         }
         if !self.is_explained && !first.is_of_startup && !self.history.covered.is_empty() {
-            times.push(Row::new("Metadata", self.describe_coverage()));
+            times.push(Row::new("Metadata", describe_coverage(&self.history)));
         }
 
-        if let Some(cause) = &self.cause {
-            page.add_logged_failure(failure, times);
-            // No cluster's page shows it.
-            if self.cluster.is_none() && !clusters.is_empty() {
-                page.blank_line();
-                page.add_lone_problem(&cause.problem, false);
-            }
-        } else {
-            page.optional_line(failure.message.map(|it| it.meaning.to_owned()), None);
-            page.add_logged_failure(failure, times);
-            if let Some(message) = failure.message {
-                page.add_possible_causes(message, &self.answers);
-            }
-            let help = self.describe_next_step(first, clusters);
-            page.paragraph(Vec::from_iter(help.map(|text| Row::prose("help:", text))));
+        // An error or a warning has its own advice. Otherwise only the catalog has any.
+        let needs_catalog = match &self.cause {
+            Some(cause) => !cause.needs_action(),
+            None => !self.is_explained || self.answers.contains(&CauseAnswer::Confirmed),
+        };
+        let message = if needs_catalog { failure.message } else { None };
+        page.optional_line(message.map(|it| it.meaning.to_owned()), None);
+        page.add_logged_failure(failure, times);
+
+        let related = self.related.iter();
+        let rows = related.map(|it| Row::new("Related", format!("{} ({})", it.summary, it.code)));
+        page.paragraph(rows.collect());
+
+        if let Some(message) = message {
+            page.add_possible_causes(message, &self.answers, is_verbose);
+        }
+        page.paragraph(self.next_step.iter().map(|text| Row::prose("help:", text)).collect());
+
+        // No cluster's page shows it.
+        if let Some(cause) = &self.cause
+            && self.cluster.is_none()
+            && !clusters.is_empty()
+        {
+            page.blank_line();
+            page.add_lone_problem(&cause.problem, false);
         }
         page.add_other_failures(&self.failures, failure, &self.history);
     }
 
     /// For a failure that nothing explains.
-    fn describe_next_step(
-        &self,
-        failure: &LoggedFailure,
-        clusters: &[Assessment],
-    ) -> Option<String> {
+    fn describe_next_step(&self, failure: &LoggedFailure, inquiry: &Inquiry<'_>) -> Option<String> {
         let message = failure.message?;
-        if self.is_beyond_metadata(failure) {
+        if is_beyond_metadata(failure, inquiry.history) {
             return Some(
                 "Add a copy of the metadata that covers that time, and audit again.".into(),
             );
         }
         // The metadata is the same on every node, and it has been searched.
-        let was_searched = !failure.is_of_startup && self.find_unexplained(failure).is_some();
+        let was_searched =
+            !failure.is_of_startup && inquiry.history.find_unexplained(failure).is_some();
         if was_searched || message.codes().next().is_none() {
             return None;
         }
@@ -417,33 +392,38 @@ impl ServerLogAnswer {
             return Some("To see the cluster at the time of the error, audit it with --at.".into());
         }
 
-        let mut nodes = clusters.iter().flat_map(|assessment| &assessment.cluster.nodes);
         // More files do not help with a cause for which there is no check.
-        let mut checks =
-            message.causes.iter().zip(&self.answers).filter(|(cause, _)| cause.code.is_some());
-        let lacks_files = checks.any(|(_, answer)| *answer == CauseAnswer::NotChecked);
-        Some(match failure.logged_by {
-            _ if !lacks_files => {
-                "Check that these are the files that the node had at the time of the error. A \
-                 start script or a container can override server.properties."
-                    .to_owned()
-            }
-            Some(id) if !nodes.any(|node| may_be_node(node, id)) => {
-                format!(
-                    "Add the log directories of node {id}, which wrote this log, and audit again."
-                )
-            }
-            _ => {
-                "Check that you passed the files of all nodes, with their server.properties, from \
-                 the time of the error. A copy does not show free space or file owners."
-                    .to_owned()
-            }
-        })
+        let mut has_open_check = false;
+        let mut has_sound_settings = false;
+        for (cause, answer) in message.causes.iter().zip(&self.answers) {
+            has_open_check |= cause.code.is_some() && *answer == CauseAnswer::NotChecked;
+            has_sound_settings |=
+                cause.code == Some(Code::SERVER_PROPERTIES) && *answer == CauseAnswer::NotFound;
+        }
+
+        let missing = inquiry.witness(failure).describe_missing_files();
+        if has_open_check && !missing.is_empty() {
+            return Some(format!("Add {}, and audit again.", join_and(missing)));
+        }
+        if has_sound_settings {
+            return Some(
+                "Check whether a start script or a container overrides server.properties.".into(),
+            );
+        }
+        None
     }
 }
 
-fn explained_headline(sentence: &str) -> String {
-    format!("{sentence} This explains the error in the server log.")
+/// Whether a running node or a client logged it at a time of which there are no records.
+fn is_beyond_metadata(failure: &LoggedFailure, history: &LogHistory) -> bool {
+    !failure.is_of_startup
+        && failure.message.is_some_and(|message| message.codes().next().is_some())
+        && !history.covered.is_empty()
+        && history.misses_time_of(failure)
+}
+
+fn describe_coverage(history: &LogHistory) -> String {
+    join_and(history.covered.iter().map(|(from, to)| describe_span(*from, *to)))
 }
 
 fn codes_of(problem: &Problem) -> impl Iterator<Item = Code> {

@@ -1,0 +1,205 @@
+//! Looks for the explanation of each failure in a server log, and decides which failure leads.
+
+use crate::base::problem::Severity;
+use crate::diagnosis::Scope;
+use crate::diagnosis::explain::{
+    Certainty, Confirmation, Entries, Incident, LogHistory, LogWitness, LoggedFailure, MessageKind,
+    Obstacle, Status, Strength, Timing, Witnessed, Zone, find_confirming_cause,
+};
+use crate::kafka::releases::Release;
+use crate::log::ServerProperties;
+use crate::plan::Assessment;
+
+/// Everything that was passed beside the log.
+pub(super) struct Inquiry<'a> {
+    pub clusters: &'a [Assessment],
+    /// Those that were given without a log directory.
+    pub lone_files: &'a [ServerProperties],
+    /// From `--release`.
+    pub release: Option<Release>,
+    /// The user and group ID that Kafka runs as, if the log shows them.
+    pub user: Option<(u32, u32)>,
+    pub history: &'a LogHistory,
+}
+
+/// Why a failure was logged.
+pub(super) enum Reason {
+    /// Something that held at its time, and the entries of the failure that it explains.
+    Incident(Incident, Entries),
+    /// A cause in the diagnosis of a cluster.
+    Diagnosed {
+        cluster: usize,
+        confirmation: Confirmation,
+        /// The entry that it explains, which may be a later one with the same message.
+        failure: LoggedFailure,
+    },
+    Witnessed(Witnessed),
+}
+
+impl Reason {
+    fn still_holds(&self) -> bool {
+        match self {
+            Self::Incident(incident, _) => incident.is_lasting(),
+            Self::Diagnosed { confirmation, .. } => confirmation.certainty != Certainty::Possible,
+            Self::Witnessed(witnessed) => witnessed.status == Status::Holds,
+        }
+    }
+}
+
+/// The claim of a failure to lead the answer, the best first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Claim {
+    /// The files explain this error, and it is not over.
+    Explained,
+    /// It says what is wrong with a node, and a problem in the last state may explain that.
+    ProbablyExplainedFault,
+    /// It says what is wrong with a node, or what Kafka has dropped.
+    Fault,
+    /// The files explain this error, but it is over, or they may not.
+    PartlyExplained,
+    /// It is no error, but the files show a lasting reason for it.
+    ExplainedRetry,
+    Other,
+}
+
+impl Claim {
+    fn new(failure: &LoggedFailure, reason: Option<&Reason>) -> Self {
+        use MessageKind::{Failure, General, Notice, Peer};
+        let still_holds = reason.is_some_and(Reason::still_holds);
+        let is_diagnosed = matches!(reason, Some(Reason::Diagnosed { .. }));
+        match failure.strength {
+            Strength::Known(_) | Strength::UnknownError if still_holds => Self::Explained,
+            Strength::Known(Failure | General) if is_diagnosed => Self::ProbablyExplainedFault,
+            Strength::Known(Failure | General | Peer | Notice) => Self::Fault,
+            Strength::Known(_) if reason.is_some() => Self::PartlyExplained,
+            Strength::Retry | Strength::Routine if still_holds => Self::ExplainedRetry,
+            _ => Self::Other,
+        }
+    }
+}
+
+impl<'a> Inquiry<'a> {
+    /// The position of the failure that leads, and its reason. `failures` are in the order of
+    /// [`crate::diagnosis::explain::ServerLog`], which decides between equals.
+    pub(super) fn find_lead(&self, failures: &[LoggedFailure]) -> (usize, Option<Reason>) {
+        let mut candidates = Vec::new();
+        let mut has_specific_failure = false;
+        for (position, failure) in failures.iter().enumerate() {
+            // The node got past such an error, or a different one ended the process.
+            let is_set_aside = failure.timing != Timing::Latest || failure.is_harmless();
+            if position > 0 && is_set_aside {
+                break;
+            }
+
+            let mut reason = self.find_reason(failure);
+
+            // A general message only repeats the specific one, which has the file and the error.
+            // So a problem in the files that does not explain that one explains neither.
+            let is_general = failure.strength == Strength::Known(MessageKind::General);
+            if is_general && has_specific_failure {
+                reason = reason.filter(|reason| !self.is_in_files(reason));
+            }
+            has_specific_failure |= failure.strength == Strength::Known(MessageKind::Failure);
+
+            let claim = Claim::new(failure, reason.as_ref());
+            if claim == Claim::Explained {
+                return (position, reason);
+            }
+            candidates.push(((claim, failure.strength, reason.is_none()), position, reason));
+        }
+
+        let best = candidates.into_iter().min_by_key(|(rank, ..)| *rank);
+        best.map_or((0, None), |(_, position, reason)| (position, reason))
+    }
+
+    fn is_in_files(&self, reason: &Reason) -> bool {
+        let Reason::Diagnosed { cluster, confirmation, .. } = reason else { return false };
+        let cause = &self.clusters[*cluster].diagnosis.causes[confirmation.index];
+        matches!(cause.scope, Scope::Files | Scope::Node)
+    }
+
+    /// What is still wrong matters more than what is over.
+    fn find_reason(&self, failure: &LoggedFailure) -> Option<Reason> {
+        let mut explained = Vec::new();
+        // An earlier outage does not explain why a node cannot start.
+        if !failure.is_of_startup {
+            explained = self.find_incidents(failure);
+        }
+        let first = explained.iter().min_by_key(|(incident, entries)| {
+            (incident.period.until.is_some(), entries.failure.line)
+        });
+        let incident =
+            first.map(|&(incident, entries)| Reason::Incident(incident.clone(), entries.clone()));
+        if first.is_some_and(|(incident, _)| incident.period.is_current()) {
+            return incident;
+        }
+
+        // The last state may explain the entries that came after all incidents.
+        let mut open_failure = Some(failure);
+        if self.history.has_entries_like(failure) && !failure.is_of_startup {
+            let last_explained = explained.iter().filter_map(|(_, it)| it.last_wall_time()).max();
+            let newest = self.history.find_unexplained(failure).map(|(_, entries)| entries);
+            let later = newest.filter(|entries| entries.last_wall_time() >= last_explained);
+            open_failure = later.map(|entries| &entries.newest);
+        }
+
+        let diagnosed = open_failure.and_then(|open_failure| self.find_diagnosed(open_failure));
+        diagnosed.or(incident).or_else(|| self.find_witnessed(failure).map(Reason::Witnessed))
+    }
+
+    /// The incidents that explain entries with the message of a failure, and those entries.
+    fn find_incidents(&self, failure: &LoggedFailure) -> Vec<(&'a Incident, &'a Entries)> {
+        let mut found = Vec::new();
+        for incident in &self.history.incidents {
+            for entries in incident.entries.iter().filter(|it| it.failure.has_message_of(failure)) {
+                found.push((incident, entries));
+            }
+        }
+        found
+    }
+
+    fn find_diagnosed(&self, failure: &LoggedFailure) -> Option<Reason> {
+        for (index, Assessment { cluster, diagnosis, .. }) in self.clusters.iter().enumerate() {
+            let found = find_confirming_cause(failure, cluster, diagnosis, self.history);
+            if let Some(confirmation) = found {
+                let failure = failure.clone();
+                return Some(Reason::Diagnosed { cluster: index, confirmation, failure });
+            }
+        }
+        None
+    }
+
+    fn find_witnessed(&self, failure: &LoggedFailure) -> Option<Witnessed> {
+        let witness = self.witness(failure);
+        if let Some(found) = witness.look_up_named_value() {
+            // Files from before an error cannot show that it is over.
+            let is_outdated = found.status != Status::Holds && self.history.ends_before(failure);
+            return if is_outdated { None } else { Some(found) };
+        }
+
+        let mut problem = witness.find_rejected_setting(self.release);
+        problem = problem.or_else(|| witness.find_unwritable_dir(self.user?));
+
+        // Otherwise only the plan may say which voters to start.
+        let can_all_start =
+            self.clusters.iter().all(|it| it.diagnosis.worst_severity() < Some(Severity::Error));
+        if problem.is_none() && can_all_start {
+            problem = witness.find_missing_leader(self.history);
+        }
+        problem.map(Witnessed::from)
+    }
+
+    pub(super) fn witness<'f>(&self, failure: &'f LoggedFailure) -> LogWitness<'f>
+    where
+        'a: 'f,
+    {
+        let clusters = self.clusters.iter().map(|assessment| &assessment.cluster).collect();
+        let mut witness = LogWitness::new(failure, clusters, self.lone_files);
+        if let Some((Obstacle::NotFound, entries)) = self.history.find_unexplained(failure)
+            && entries.zone != Zone::Unknown
+        {
+            witness.mark_as_looked_up();
+        }
+        witness
+    }
+}

@@ -1,0 +1,277 @@
+//! `audit --server-log` with whole logs, and with errors that name an object.
+//! tests/data/messages/README.md says what was done to each cluster.
+
+use crate::cli::{arg, items, kraftlens, run_json};
+use crate::support::{project, unpack};
+use serde_json::{Value, json};
+use std::fmt::Write as _;
+use std::fs;
+use std::path::PathBuf;
+use tempfile::TempDir;
+
+struct Story {
+    dir: PathBuf,
+    _temp: TempDir,
+}
+
+impl Story {
+    fn unpack(archive: &str, name: &str) -> Self {
+        let temp = tempfile::tempdir().unwrap();
+        let dir = unpack(&project().join("tests/data/messages").join(archive), name, temp.path());
+        Self { dir, _temp: temp }
+    }
+
+    fn recorded(name: &str) -> Self {
+        Self::unpack("whole-logs.tar.zst", name)
+    }
+
+    fn reported(name: &str) -> Self {
+        Self::unpack("reports.tar.zst", name)
+    }
+
+    fn read(&self, log: &str) -> String {
+        fs::read_to_string(self.dir.join(log)).unwrap()
+    }
+
+    fn audit(&self, files: &str, log: &str) -> Value {
+        let files = self.dir.join(files);
+        let log = self.dir.join(log);
+        run_json(&["audit", arg(&files), "--server-log", arg(&log)])["serverLog"].take()
+    }
+
+    fn audit_text(&self, files: &str, text: &str) -> Value {
+        fs::write(self.dir.join("edited.log"), text).unwrap();
+        self.audit(files, "edited.log")
+    }
+
+    fn page(&self, files: &str, log: &str, options: &[&str]) -> String {
+        let files = self.dir.join(files);
+        let log = self.dir.join(log);
+        let args = [&["audit", arg(&files), "--server-log", arg(&log)], options].concat();
+        kraftlens(args).out.replace(arg(&self.dir), "DIR")
+    }
+}
+
+/// The message that leads, and the problem that explains it.
+fn lead(answer: &Value) -> Value {
+    json!([answer["failures"][0]["known"]["code"], answer["cause"]["code"]])
+}
+
+/// The last entry whose first line has a text, with its stack trace.
+fn last_entry_with(log: &str, text: &str) -> String {
+    let mut entries = log.rsplit("\n[20");
+    let entry = entries.find(|entry| entry.lines().next().unwrap().contains(text)).unwrap();
+    format!("[20{entry}\n")
+}
+
+const GAVE_UP: &str = "Shutting down because we were unable to register";
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn a_whole_log_gets_the_cause_of_its_fatal_entry() {
+    for (name, log, fatal, cause) in [
+        ("failed-disk", "node-1.log", "Stopping serving replicas", "failed-directory"),
+        ("lost-and-found", "node-1.log", "Encountered fatal fault", "unexpected-directory"),
+        ("other-cluster-id", "node-2.log", GAVE_UP, "cluster-id-mismatch"),
+        ("rolled-back", "node-1.log", "Exiting Kafka", "unsupported-feature"),
+        ("unreachable-voter", "node-1.log", GAVE_UP, "no-registrations"),
+    ] {
+        let story = Story::recorded(name);
+        let whole = story.audit("cluster", log);
+        assert_eq!(whole["cause"]["code"], cause, "{name}");
+        assert_eq!(whole["explained"], true, "{name}");
+
+        let alone = story.audit_text("cluster", &last_entry_with(&story.read(log), fatal));
+        assert_eq!(alone["cause"]["code"], cause, "{name}");
+    }
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn no_cause_holds_after_a_healthy_start_or_restart() {
+    for (name, node_count) in [
+        ("first-start", 1),
+        ("restart-after-kill", 1),
+        ("broker-before-controller", 2),
+        ("rolling-restart", 3),
+        ("rolling-upgrade", 3),
+    ] {
+        let story = Story::recorded(name);
+        for node in 1..=node_count {
+            let answer = story.audit("cluster", &format!("node-{node}.log"));
+            assert_eq!(answer["cause"], Value::Null, "{name} {node}");
+            assert!(items(&answer["incidents"]).iter().all(|it| it["over"] == true), "{answer}");
+            assert!(answer["failed"] == false || answer["explained"] == true, "{answer}");
+        }
+    }
+}
+
+#[test]
+fn refused_connections_do_not_hide_the_error_that_ended_a_start() {
+    let story = Story::reported("grown-disks");
+    for log in ["server.log", "excerpt.log"] {
+        assert_eq!(
+            lead(&story.audit("grown", log)),
+            json!(["no-quorum-leader", "failed-elections"])
+        );
+    }
+    assert_eq!(story.audit("near-miss", "server.log")["cause"], Value::Null);
+}
+
+#[test]
+fn an_explained_error_leads_unless_another_one_ended_the_process() {
+    let story = Story::recorded("failed-disk");
+    let log = story.read("node-1.log");
+    let answer = story.audit("cluster", "node-1.log");
+    assert_eq!(lead(&answer), json!(["log-directory-failed", "failed-directory"]));
+    assert_eq!(answer["failures"][1]["known"]["code"], "read-only-disk");
+
+    let (time, _) = log.lines().last().unwrap().split_once(']').unwrap();
+    for (exception, message) in [
+        ("java.lang.OutOfMemoryError", json!("out-of-memory")),
+        ("java.lang.IllegalStateException: new", Value::Null),
+    ] {
+        let crashed = format!("{log}{time}] ERROR Encountered fatal fault\n{exception}");
+        let answer = story.audit_text("cluster", &crashed);
+        assert_eq!(lead(&answer), json!([message, null]));
+        assert_eq!(answer["related"][0]["code"], "failed-directory");
+    }
+}
+
+#[test]
+fn a_failed_directory_explains_only_the_errors_of_its_own_broker() {
+    let story = Story::recorded("failed-disk");
+    let entry = last_entry_with(&story.read("node-1.log"), "Stopping serving replicas");
+    assert_eq!(story.audit_text("cluster", &entry)["cause"]["code"], "failed-directory");
+
+    let answer = story.audit_text("cluster", &entry.replace("broker=1", "broker=2"));
+    assert_eq!(answer["cause"], Value::Null);
+    assert_eq!(answer["related"], json!([]));
+}
+
+#[test]
+fn a_rejected_level_is_looked_up() {
+    let story = Story::reported("rolled-back-broker");
+    let answer = story.audit("back", "server.log");
+    assert_eq!(lead(&answer), json!(["unsupported-level", "unsupported-feature"]));
+    assert_eq!(answer["failures"][0]["subjects"]["level"], 27);
+
+    let lowered = story.audit("near-miss", "server.log");
+    assert_eq!([&lowered["cause"], &lowered["explained"]], [&Value::Null, &json!(true)]);
+
+    // The cluster has never had this level.
+    let other = story.audit_text("back", &story.read("server.log").replace("level 27", "level 28"));
+    assert_eq!([&other["cause"], &other["explained"]], [&Value::Null, &json!(false)]);
+    assert_eq!(other["related"][0]["code"], "broker-down");
+}
+
+#[test]
+fn a_path_is_looked_up_among_the_notes() {
+    let story = Story::reported("rename-refused");
+    let log = story.read("server.log");
+    assert_eq!(
+        lead(&story.audit("loop", "server.log")),
+        json!(["rename-refused", "orphan-directory"])
+    );
+    assert_eq!(story.audit("near-miss", "server.log")["cause"], Value::Null);
+    assert_eq!(story.audit_text("loop", &log.replace("scratch", "other"))["cause"], Value::Null);
+
+    // The catalog does not list that note as a cause of this error.
+    let answer =
+        story.audit_text("loop", "java.io.IOException: /mnt/data/scratch-0: Stale file handle");
+    assert_eq!(lead(&answer), json!(["io-error", null]));
+    assert_eq!(answer["related"][0]["code"], "orphan-directory");
+}
+
+#[test]
+fn a_topic_config_is_looked_up() {
+    let story = Story::reported("connect-topics");
+    assert_eq!(story.audit("node", "connect.txt")["answers"], json!(["confirmed"]));
+    assert_eq!(story.audit("near-miss", "connect.txt")["answers"], json!(["not-found"]));
+
+    let log = story.read("connect.txt");
+    let answer = story.audit_text("node", &log.replace("connect-cluster", "other"));
+    assert_eq!(
+        [&answer["answers"][0], &answer["explained"]],
+        [&json!("not-checked"), &json!(false)]
+    );
+
+    // The config may have been changed again after this copy was made.
+    let later = format!("[2028-01-01 00:00:00,000] ERROR Uncaught exception\n{log}");
+    assert_eq!(story.audit_text("near-miss", &later)["explained"], false);
+}
+
+#[test]
+fn an_acl_that_never_matches_ends_no_denial() {
+    let story = Story::reported("acl-with-hostname");
+    for (files, log) in [("denied", "client.txt"), ("later", "before.txt"), ("later", "after.txt")]
+    {
+        let answer = story.audit(files, log);
+        assert_eq!(answer["incidents"][0]["condition"], "denied", "{log}");
+        assert_eq!(answer["incidents"][0]["until"], Value::Null, "{log}");
+        assert_eq!(answer["cause"]["code"], "unmatched-acl-host", "{log}");
+    }
+
+    // The first ACLs were added at 12:42:09, and those with an address at 12:42:13.
+    let answer = story.audit("near-miss", "client.txt");
+    assert_eq!(answer["incidents"][0]["until"]["time"].as_str().unwrap()[11..19], *"12:42:13");
+    assert_eq!(answer["cause"], Value::Null);
+}
+
+#[test]
+fn a_node_that_is_killed_early_is_not_told_to_check_its_address() {
+    let story = Story::reported("killed-early");
+    let answer = story.audit("loop", "server.log");
+    assert_eq!(lead(&answer), json!(["duplicate-registration", "failed-starts"]));
+    assert!(!answer["cause"]["fixes"].to_string().contains("controller.quorum.voters"));
+    assert_eq!(story.audit("near-miss", "server.log")["cause"], Value::Null);
+}
+
+#[test]
+fn errors_of_tools_and_clients_are_told_apart() {
+    let missing = |name| format!("Topic 'Optional[{name}]' does not exist as expected");
+    let timeout = "org.apache.kafka.common.errors.TimeoutException: Timeout expired after 12000ms \
+         while awaiting InitProducerId. InitTransactions timed out";
+    for (text, code) in [
+        (missing("__cluster_metadata"), "metadata-log-as-topic"),
+        (missing("refunds"), "no-such-topic"),
+        (timeout.to_owned(), "no-producer-id"),
+    ] {
+        assert_eq!(run_json(&["explain", &text])["failures"][0]["known"]["code"], code);
+    }
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn an_unknown_cause_hides_what_was_not_found_and_asks_only_for_missing_files() {
+    let story = Story::recorded("lone-voter");
+    let page = story.page("cluster", "node-1.log", &[]);
+    assert!(!page.contains("cluster-id-mismatch") && !page.contains("audit again"), "{page}");
+    assert!(story.page("cluster", "node-1.log", &["-v"]).contains("cluster-id-mismatch"));
+
+    let alone = story.page("cluster/node-1", "node-1.log", &[]);
+    assert!(alone.contains("the log directories of nodes 2 and 3, and audit again"), "{alone}");
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn answers_read_well() {
+    let mut all = String::new();
+    for (story, files, log) in [
+        (Story::recorded("failed-disk"), "cluster", "node-1.log"),
+        (Story::recorded("lone-voter"), "cluster", "node-1.log"),
+        (Story::reported("rolled-back-broker"), "back", "server.log"),
+        (Story::reported("rolled-back-broker"), "near-miss", "server.log"),
+        (Story::reported("rename-refused"), "loop", "server.log"),
+        (Story::reported("connect-topics"), "node", "connect.txt"),
+        (Story::reported("connect-topics"), "near-miss", "connect.txt"),
+        (Story::reported("acl-with-hostname"), "denied", "client.txt"),
+        (Story::reported("acl-with-hostname"), "near-miss", "client.txt"),
+    ] {
+        let page = story.page(files, log, &[]);
+        // The rest is the audit's own answer.
+        let ends = ["\nFound ", "\nNot checked"].map(|text| page.find(text).unwrap_or(page.len()));
+        writeln!(all, "=== {log} on {files}\n{}", &page[..ends[0].min(ends[1])]).unwrap();
+    }
+    insta::assert_snapshot!(all);
+}
