@@ -160,6 +160,9 @@ fn count_lagging_replicas(assessment: &Assessment) -> Option<usize> {
 /// Whether a replica was copied before the others, or the controller knows that it is behind.
 fn only_lags(replica: &IncompleteReplica, outcome: &PartitionOutcome, image: &Image) -> bool {
     use ReplicaFault::{Diverged, NoDirectory, NoDisk, ShortLog};
+    if outcome.is_complete_only_on_fenced(image) {
+        return false;
+    }
     if replica.may_be_earlier_copy {
         return true;
     }

@@ -130,15 +130,9 @@ fn is_earlier_replica(
     cluster: &Cluster,
 ) -> bool {
     // A broker that is down may really have to start on these files.
-    let brokers = cluster.best_node().state().image().cluster().brokers();
-    let is_down = |id: &i32| brokers.get(id).is_none_or(|broker| broker.fenced);
-    if is_down(&replica.broker) {
-        return false;
-    }
-
-    // A running replica can only have caught up since with a broker that is up.
-    let complete = &partition.complete_replicas;
-    if !complete.is_empty() && complete.iter().all(|(id, _)| is_down(id)) {
+    let image = cluster.best_node().state().image();
+    let is_down = image.cluster().brokers().get(&replica.broker).is_none_or(|it| it.fenced);
+    if is_down || partition.is_complete_only_on_fenced(image) {
         return false;
     }
     if replica.may_be_earlier_copy {

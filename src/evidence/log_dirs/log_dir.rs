@@ -68,6 +68,11 @@ pub struct LogDir {
 }
 
 impl LogDir {
+    /// Whether it has any of the files in which a broker checkpoints its offsets, even an empty one.
+    pub(crate) fn has_checkpoint_files(&self) -> bool {
+        super::OFFSET_CHECKPOINTS.iter().any(|name| self.storage.is_file(&self.path.join(name)))
+    }
+
     /// Reads a log directory. Symlinks in it are reported, not followed.
     ///
     /// # Errors

@@ -11,12 +11,13 @@ mod steps;
 mod wording;
 
 use crate::base::ids::NodeId;
-use crate::base::problem::{BrokerReturn, Fix, FixAction, Precaution};
+use crate::base::problem::{BrokerReturn, Fix, FixAction, Precaution, When};
 use crate::diagnosis::Diagnosis;
 use crate::evidence::Cluster;
 use order::StartOrder;
 use proof::{Check, NeedsByBroker, Occasion, Prover};
 use std::collections::BTreeSet;
+use std::rc::Rc;
 
 pub(super) use steps::decide_starts;
 pub(super) use wording::wait_for_topics;
@@ -79,7 +80,13 @@ impl<'a> StartAdvisor<'a> {
             earlier.has_backup = true;
         }
 
+        // A last resort, for when the other replicas are lost, has a warning instead.
         let when = fix.when;
+        if matches!(when, Some(When::Dangerous(_))) {
+            steps.push(fix);
+            return steps;
+        }
+
         let mut start = Vec::new();
         if let FixAction::BringBack { how, .. } = fix.action {
             start = self.bring_back(&brokers, how, earlier);
@@ -98,6 +105,17 @@ impl<'a> StartAdvisor<'a> {
         steps
     }
 
+    /// The check before a step that starts these nodes without saying so, as an upgrade does.
+    pub(crate) fn check_first(
+        &mut self,
+        nodes: &[NodeId],
+        earlier: &mut EarlierSteps,
+    ) -> Option<Fix> {
+        let check = self.check_together(nodes, Occasion::Advice, earlier);
+        earlier.checked.extend(nodes);
+        check
+    }
+
     /// The check before nodes that have to start together, as voters do. They cannot wait for the
     /// leader of a partition, since there may be no controller without them.
     fn check_together(
@@ -106,9 +124,16 @@ impl<'a> StartAdvisor<'a> {
         occasion: Occasion,
         earlier: &EarlierSteps,
     ) -> Option<Fix> {
-        let needs = self.prover.find_needs(nodes, occasion);
+        let needs = self.needs_of_stopped(nodes, occasion);
         let brokers: Vec<NodeId> = needs.keys().copied().collect();
         one_check(&brokers, &needs, earlier)
+    }
+
+    /// A node that runs is only restarted, and needs nothing.
+    fn needs_of_stopped(&mut self, nodes: &[NodeId], occasion: Occasion) -> Rc<NeedsByBroker<'a>> {
+        let mut stopped = nodes.to_vec();
+        stopped.retain(|id| !self.prover.running.contains(id));
+        self.prover.find_needs(&stopped, occasion)
     }
 
     /// Starts each broker as early as it can: those that need nothing, then those that wait for a

@@ -7,6 +7,7 @@ use crate::base::ids::NodeId;
 use crate::diagnosis::Diagnosis;
 use crate::evidence::Cluster;
 use crate::evidence::inventory::Inventory;
+use crate::evidence::log_dirs::LogDir;
 use crate::image::{BrokerList, Image, Partition, Topic};
 use crate::model::availability::{
     PartitionKey, ReplicaKey, UncleanElectionPolicy, find_continuously_led,
@@ -80,6 +81,8 @@ pub(super) type NeedsByBroker<'a> = BTreeMap<NodeId, Needs<'a>>;
 pub(super) struct Prover<'a> {
     cluster: &'a Cluster,
     diagnosis: &'a Diagnosis,
+    /// The nodes that were seen to run. An old bundle does not count.
+    pub(super) running: Vec<NodeId>,
     // Most answers start no broker, so these are only computed on demand.
     unclean_policy: OnceCell<UncleanElectionPolicy<'a>>,
     inventory: OnceCell<Inventory<'a>>,
@@ -106,9 +109,12 @@ impl Candidate<'_> {
 
 impl<'a> Prover<'a> {
     pub(super) fn new(cluster: &'a Cluster, diagnosis: &'a Diagnosis) -> Self {
+        let mut running = cluster.one_copy_per_node();
+        running.retain(|&index| cluster.nodes[index].is_running());
         Self {
             cluster,
             diagnosis,
+            running: cluster.node_ids(&running),
             unclean_policy: OnceCell::new(),
             inventory: OnceCell::new(),
             answers: BTreeMap::new(),
@@ -131,7 +137,7 @@ impl<'a> Prover<'a> {
         self.inventory.get_or_init(|| take_inventory(self.cluster))
     }
 
-    /// What the stopped brokers among `nodes` need before they start.
+    /// What the brokers among these stopped `nodes` need before they start.
     pub(super) fn find_needs(
         &mut self,
         nodes: &[NodeId],
@@ -142,8 +148,7 @@ impl<'a> Prover<'a> {
             return Rc::clone(known);
         }
 
-        let mut stopped: BTreeSet<i32> = nodes.iter().map(|id| id.0).collect();
-        stopped.retain(|&id| !self.is_running(id));
+        let stopped: BTreeSet<i32> = nodes.iter().map(|id| id.0).collect();
         let mut needs = self.judge(&stopped, occasion);
         if occasion == Occasion::AllNodes {
             self.add_unseen_brokers(&stopped, &mut needs);
@@ -299,18 +304,16 @@ impl<'a> Prover<'a> {
         let is_electable = view.isr.contains(&candidate.broker)
             || view.elr.contains(&candidate.broker)
             || self.allows_unclean_election(candidate.topic);
-        is_electable && !self.is_running(candidate.partition.leader().0)
-    }
-
-    fn is_running(&self, id: i32) -> bool {
-        let mut running = self.cluster.nodes.iter().filter(|node| node.is_running());
-        running.any(|node| node.id() == Some(NodeId(id)))
+        is_electable && !self.running.contains(&candidate.partition.leader())
     }
 
     /// Whether there is more to pass of a broker. A check never asks for the same files again.
     fn can_be_passed(&self, id: i32) -> bool {
         if let Some(broker) = self.inventory().brokers.get(&id) {
-            return !broker.shows_replicas() || broker.may_have_more_disks(self.image());
+            // People often copy only the metadata. A broker's checkpoints show that this is all.
+            let is_whole = broker.shows_replicas()
+                || broker.node.log_dirs.iter().any(LogDir::has_checkpoint_files);
+            return !is_whole || broker.may_have_more_disks(self.image());
         }
 
         let current = self.cluster.one_copy_per_node().into_iter();

@@ -73,13 +73,15 @@ impl StartAdvisor<'_> {
                         insert_check(&mut steps, check, &start);
                         earlier.checked.extend(&ids);
                     }
-                    if !self.prover.find_needs(&ids, occasion).is_empty() {
+                    if !self.needs_of_stopped(&ids, occasion).is_empty() {
                         start.only_if.get_or_insert(Condition::Checked);
                     }
                     steps.push(start);
                 }
                 Action::AuditWithVoters { voters: ids }
-                | Action::AuditWithBrokers { brokers: ids } => {
+                | Action::AuditWithBrokers { brokers: ids }
+                    if step.only_if.is_none() =>
+                {
                     earlier.passed.extend(ids);
                     steps.push(step.clone());
                 }
@@ -94,13 +96,16 @@ impl StartAdvisor<'_> {
 
         // The step has the condition of the fix. What it asks for must not count for later steps.
         let fixes = match step.only_if {
+            Some(Condition::Dangerous { clause }) => {
+                self.advise(fix.clone().dangerous(clause), &mut earlier.clone())
+            }
             Some(_) => self.advise(fix.clone(), &mut earlier.clone()),
             None => self.advise(fix.clone(), earlier),
         };
 
         let mut steps = Vec::new();
         for decided in fixes {
-            let is_added = decided != *fix && decided.is_precaution();
+            let is_added = decided.is_precaution() && decided.action != fix.action;
             let nodes = if is_added { Vec::new() } else { nodes.clone() };
             let mut decided = Step::for_cause(*cause_index, nodes, decided);
             if decided.only_if.is_none() {

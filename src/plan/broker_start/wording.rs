@@ -3,7 +3,7 @@
 use super::proof::Check;
 use crate::base::ids::NodeId;
 use crate::base::problem::{BrokerReturn, Fix, Precaution};
-use crate::base::text::{join_all_with_noun, join_with_noun};
+use crate::base::text::join_all_with_noun;
 use crate::diagnosis::name_backup_contents;
 use std::collections::BTreeSet;
 
@@ -107,7 +107,7 @@ pub(super) fn disable_unclean_elections(topics: &[&str]) -> Fix {
     let text = format!(
         "set unclean.leader.election.enable=false for {}, or a replica that is behind could be \
          elected",
-        join_with_noun("topic", topics)
+        join_all_with_noun("topic", topics)
     );
     Fix::precaution(Precaution::DisableUncleanElections, text)
 }

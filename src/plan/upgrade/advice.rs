@@ -194,9 +194,10 @@ impl Adviser<'_> {
                 }
                 RemedyAction::FinishMigration => {
                     fixes.extend(cluster.zk_brokers_after_migration.iter().map(|id| {
-                        Fix::new(format!(
+                        let restart = format!(
                             "restart broker {id} in KRaft mode, or unregister it if it is gone"
-                        ))
+                        );
+                        Fix::start([NodeId(*id)], restart)
                     }))
                 }
                 RemedyAction::IntermediateUpgrade { release, needs_node_upgrade } => {

@@ -163,11 +163,17 @@ impl Preflight {
             self.steps.insert(0, backup.fix.clone().into());
         }
 
+        let upgraded = self.find_stopped_nodes_to_upgrade(assessment);
         let mut advisor = StartAdvisor::new(cluster, diagnosis);
         let of_variants = self.variant_verdicts.iter_mut().map(|verdict| &mut verdict.fixes);
         for steps in of_variants.chain([&mut self.steps]) {
             let mut earlier = EarlierSteps::default();
-            for step in std::mem::take(steps) {
+            let undecided = std::mem::take(steps);
+            if !undecided.is_empty() {
+                steps.extend(advisor.check_first(&upgraded, &mut earlier).map(UpgradeStep::from));
+            }
+
+            for step in undecided {
                 if step.file.is_some() || !step.steps.is_empty() {
                     steps.push(step);
                     continue;
@@ -176,6 +182,23 @@ impl Preflight {
                 steps.extend(fixes.into_iter().map(UpgradeStep::from));
             }
         }
+    }
+
+    /// The nodes whose broker is down, and starts as part of their upgrade.
+    fn find_stopped_nodes_to_upgrade(&self, assessment: &Assessment) -> Vec<NodeId> {
+        let brokers = assessment.cluster.best_node().state().image().cluster().brokers();
+        let is_shut_down = assessment.diagnosis.shutdown.is_some();
+
+        let mut ids = Vec::new();
+        for action in self.variant_verdicts.iter().flat_map(VariantVerdict::remedy_actions) {
+            if let RemedyAction::RunRelease { node, .. } = action
+                && let Some(broker) = node.id().and_then(|id| brokers.get(&id))
+                && (broker.fenced || is_shut_down)
+            {
+                ids.push(NodeId(broker.id));
+            }
+        }
+        ids
     }
 
     fn is_blocked_by_any(&self, brokers: &[NodeId]) -> bool {

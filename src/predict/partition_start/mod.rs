@@ -18,7 +18,7 @@ use crate::evidence::log_dirs::{
 };
 use crate::evidence::partition_assessment::{PartitionAssessment, ReplicaCopy};
 use crate::evidence::{Assumed, Cluster, NodeIndex};
-use crate::image::{Partition, State, Topic};
+use crate::image::{Image, Partition, State, Topic};
 use election::LeaderElection;
 use rayon::prelude::*;
 use serde::Serialize;
@@ -62,6 +62,14 @@ impl PartitionOutcome {
     /// `orders-0`.
     pub fn name(&self) -> String {
         format!("{}-{}", self.topic, self.partition)
+    }
+
+    /// Whether it has complete replicas, but only on brokers that are down. A running replica
+    /// cannot have caught up with those since it was copied.
+    pub(crate) fn is_complete_only_on_fenced(&self, image: &Image) -> bool {
+        let brokers = image.cluster().brokers();
+        let mut holders = self.complete_replicas.iter().map(|(id, _)| brokers.get(id));
+        !self.complete_replicas.is_empty() && holders.all(|it| it.is_none_or(|it| it.fenced))
     }
 
     pub(super) fn message_loss(&self) -> Option<MessageLoss> {

@@ -58,6 +58,42 @@ fn offline_partition_gets_a_check_that_asks_only_for_what_is_missing() {
 }
 
 #[test]
+fn check_does_not_ask_for_a_directory_again() {
+    let temp = tempfile::tempdir().unwrap();
+    copy_dir(&case(EMPTY_LEADER), temp.path());
+
+    // Broker 6 has died before it created its replica.
+    let data = temp.path().join("node-6/data");
+    fs::remove_dir_all(data.join("orders-0")).unwrap();
+    let checkpoints = ["replication", "recovery-point", "log-start"]
+        .map(|name| data.join(format!("{name}-offset-checkpoint")));
+    for file in &checkpoints {
+        fs::write(file, "0\n0\n").unwrap();
+    }
+    assert_eq!(broker_down_fixes(&audit(temp.path(), &["."])), ["backup [4,5,6]", "start [4,5]"]);
+
+    // Without a broker's files, this may be a copy of only the metadata.
+    for file in &checkpoints {
+        fs::remove_file(file).unwrap();
+    }
+    assert_eq!(broker_down_fixes(&audit(temp.path(), &["."])), ["check [6]", "start [4,5]"]);
+}
+
+#[test]
+fn preflight_does_not_blame_the_copy_for_an_empty_leader() {
+    let answer = run_json(&["preflight", arg(&case(EMPTY_LEADER)), "4.4"]);
+    assert!(!answer["premises"]["unsafeBecause"].is_null(), "{answer}");
+}
+
+#[test]
+fn upgrade_of_a_stopped_broker_gets_the_check() {
+    let controller = case("copies/controllers-from-a-backup/kafka-1");
+    let first = &run_json(&["preflight", arg(&controller), "4.0"])["steps"][0];
+    assert_eq!(first["kind"], "check");
+    assert_eq!(first["nodes"].to_string(), "[4]");
+}
+
+#[test]
 fn no_problem_starts_a_broker_that_the_verdict_keeps_down() {
     for name in [EMPTY_LEADER, STALE_BROKER] {
         let answer = audit(&case(name), &["."]);

@@ -136,7 +136,7 @@ fn advise_on_newcomers(cluster: &Cluster, list: &NewVoterList) -> Fix {
     let names = cluster.node_names(&list.newcomers);
     if cluster.node_with_voter_set().state().image().quorum().voters().is_some() {
         let advice = format!(
-            "give {names} an empty log directory, format it with --no-initial-controllers and \
+            "give {names} an empty metadata log directory, format it with --no-initial-controllers and \
              without {STATIC_VOTERS_KEY}, and add one voter at a time"
         );
         return Fix::new(advice).when("if you are adding voters to this quorum");
