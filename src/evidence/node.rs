@@ -6,13 +6,15 @@ use crate::base::error::Result;
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::lazy::get_or_init_racing;
 use crate::base::problem::{Code, Defects, Severity};
-use crate::evidence::log_dirs::{DirName, LogDir, OFFSET_CHECKPOINTS, PartitionDir};
+use crate::evidence::NodeProfile;
+use crate::evidence::log_dirs::{DirName, LogDir, PartitionDir};
 use crate::evidence::snapshots_and_epochs::{ContradictingLog, check_epochs, check_startup_files};
 use crate::history::shutdown::{NodeExit, has_outlived_its_broker};
 use crate::image::State;
 use crate::log::{
     Log, LogOptions, METADATA_DIR, MetaProperties, ReadDepth, Record, ServerProperties,
 };
+use crate::model::nodes::NodeRole;
 use crate::source::FilePermissions;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
@@ -292,7 +294,7 @@ impl Node {
             dir.has_clean_shutdown_file
                 || dir.has_lock_file
                 || !dir.partitions.is_empty()
-                || OFFSET_CHECKPOINTS.iter().any(|name| dir.storage.is_file(&dir.path.join(name)))
+                || dir.has_checkpoint_files()
         })
     }
 
@@ -417,14 +419,28 @@ impl Node {
             .is_some_and(|id| self.id() != Some(NodeId(id)))
     }
 
-    /// Whether the files of two nodes give them no role in common. One is then no copy of the other.
+    /// Whether two nodes have no role in common. One is then no copy of the other.
     pub(crate) fn has_other_role_than(&self, other: &Self) -> bool {
-        let Some((file, other_file)) = self.config.as_ref().zip(other.config.as_ref()) else {
-            return false;
+        let roles = self.only_role().zip(other.only_role());
+        roles.is_some_and(|(role, other_role)| role != other_role)
+    }
+
+    /// According to its `server.properties`, or else to its log. `None` if it has both, or if that
+    /// is unknown.
+    fn only_role(&self) -> Option<NodeRole> {
+        let (is_broker, is_controller) = match &self.config {
+            Some(file) => (file.is_broker(), file.is_controller()),
+            None if self.has_records() => {
+                let profile = NodeProfile::from_metadata(self.state().image(), self.id()?);
+                (profile.is_broker, profile.is_controller)
+            }
+            None => return None,
         };
-        let is_only_controller = |it: &ServerProperties| it.is_controller() && !it.is_broker();
-        (file.is_only_broker() && is_only_controller(other_file))
-            || (is_only_controller(file) && other_file.is_only_broker())
+        match (is_broker, is_controller) {
+            (true, false) => Some(NodeRole::Broker),
+            (false, true) => Some(NodeRole::Controller),
+            _ => None,
+        }
     }
 
     /// The user that Kafka seems to run as, unless that is root.

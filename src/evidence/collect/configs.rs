@@ -470,15 +470,19 @@ fn redact_nonexistent_suffix(storage: &Storage, path: &Path) -> PathBuf {
 }
 
 /// Gives each file to the nodes that it names, and the only file to the only node if it is that
-/// node's.
-pub(super) fn assign_configs(nodes: &mut [Node], configs: &[ServerProperties]) {
+/// node's. Returns the files that have taken the place of another, which came with the node.
+pub(super) fn assign_configs(
+    nodes: &mut [Node],
+    configs: &[ServerProperties],
+) -> Vec<ServerProperties> {
+    let mut replacements = Vec::new();
     if let ([node], [config]) = (&mut *nodes, configs) {
         match find_owner(config, node) {
             Owner::ThisNode => node.config = Some(config.clone()),
             Owner::OtherNode => {}
             Owner::Either => node.unmatched_config = Some(config.clone()),
         }
-        return;
+        return replacements;
     }
 
     let ids: HashSet<_> = nodes.iter().map(|node| node.id().map(|id| id.0)).collect();
@@ -487,12 +491,18 @@ pub(super) fn assign_configs(nodes: &mut [Node], configs: &[ServerProperties]) {
         let id = node.id().map(|id| id.0);
         let config = configs.iter().find(|it| it.node_id().is_none() || it.node_id() == id);
         if let Some(config) = config {
-            node.config = Some(config.clone());
+            let storage = node.log.storage();
+            if let Some(replaced) = node.config.replace(config.clone())
+                && storage.canonical(&replaced.path) != storage.canonical(&config.path)
+            {
+                replacements.push(config.clone());
+            }
         } else if node.config.is_none() {
             node.unmatched_config =
                 strays.iter().copied().find(|it| is_addressed_like(it, node)).cloned();
         }
     }
+    replacements
 }
 
 /// Whether a file has a node's address, and not that of the node which it names.
@@ -579,30 +589,40 @@ pub(super) fn assign_other_configs(clusters: &mut [Cluster], configs: &[ServerPr
     }
 }
 
-/// Those of the `unused` files that a node of the cluster may run with. Only a node that came
-/// without a file can.
+/// The files that a node of the cluster may run with, although they were not used for it. Only a
+/// node that came without a file can. The `doubtful` ones were not used, or replace another.
 pub(super) fn find_ignored_configs(
     cluster: &Cluster,
-    unused: &[ServerProperties],
+    doubtful: &[ServerProperties],
 ) -> Vec<ServerProperties> {
-    if unused.is_empty() {
-        return Vec::new();
-    }
     let current = cluster.one_copy_per_node();
-    let ids = cluster.node_ids(&current);
     let mut lacking = Vec::from_iter(current.iter().map(|&index| &cluster.nodes[index]));
     lacking.retain(|node| node.config.is_none());
 
-    let may_run_with = |node: &Node, file: &ServerProperties| {
-        let Some(named) = file.node_id() else { return file.has_roles() };
-        let image = cluster.best_node().state().image();
-        // A file with the ID of a peer may have been copied from it. One with any other ID is that
-        // of a retired node, unless it has this node's address.
-        node.id() == Some(NodeId(named))
-            || (ids.contains(&NodeId(named)) && !has_registered_address(file, image, named))
-            || is_addressed_like(file, node)
-    };
-    let mut ignored = unused.to_vec();
-    ignored.retain(|file| lacking.iter().any(|node| may_run_with(node, file)));
+    let mut ignored = Vec::new();
+    for file in doubtful.iter().chain(&cluster.other_configs) {
+        if lacking.iter().any(|node| may_run_with(cluster, node, file)) {
+            ignored.push(file.clone());
+        }
+    }
     ignored
+}
+
+fn may_run_with(cluster: &Cluster, node: &Node, file: &ServerProperties) -> bool {
+    let Some(named) = file.node_id() else { return file.has_roles() };
+    if node.id() == Some(NodeId(named)) || is_addressed_like(file, node) {
+        return true;
+    }
+
+    // A file with the ID of a peer may have been copied from it.
+    let image = cluster.best_node().state().image();
+    if cluster.nodes.iter().any(|peer| peer.id() == Some(NodeId(named))) {
+        return !has_registered_address(file, image, named);
+    }
+
+    // Any other ID is that of another or a retired node, or a typo. Only a host can tell.
+    let mut voters = image.quorum().voter_history().iter().flat_map(|set| &set.voters);
+    let is_known = is_registered(file, image) || voters.any(|voter| voter.id.0 == named);
+    let mut listeners = file.addresses("listeners").chain(file.addresses("advertised.listeners"));
+    !is_known && listeners.all(|(_, host, _)| is_wildcard(host))
 }

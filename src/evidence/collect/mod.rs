@@ -147,7 +147,8 @@ fn collect_with(
     if let [node] = nodes.as_mut_slice() {
         collector.add_given_empty_disks(node, paths);
     }
-    configs::assign_configs(&mut nodes, configs);
+    let mut doubtful_configs = configs::assign_configs(&mut nodes, configs);
+    doubtful_configs.append(&mut collector.unused_configs);
     for node in &mut nodes {
         collector.add_configured_disks(node);
         node.rule_out_partial_copy();
@@ -183,7 +184,7 @@ fn collect_with(
         cluster.has_unreadable_input = !evidence.read_errors.iter().all(is_archive_in_log_dir);
         cluster.has_unread_archive = evidence.read_errors.iter().any(is_archive_in_log_dir);
         cluster.unopened_archives.clone_from(&unopened_archives);
-        cluster.ignored_configs = configs::find_ignored_configs(cluster, &collector.unused_configs);
+        cluster.ignored_configs = configs::find_ignored_configs(cluster, &doubtful_configs);
         cluster.denied_paths.clone_from(&denied_paths);
         for node in &cluster.nodes {
             cluster.denied_paths.extend(denied::find_denied_files(node));

@@ -92,6 +92,7 @@ fn ignored_file_counts_only_if_a_node_may_run_with_it() {
         (text.clone(), true),
         (format!("{text}node.id=19\n"), true),
         (format!("{text}node.id=12\nlisteners=PLAINTEXT://:9092\n"), true),
+        (format!("{text}node.id=111\nlisteners=PLAINTEXT://:9092\n"), true),
         (text.replace("11", "12"), false),
         (retired, false),
         (EXAMPLE.to_owned(), false),
@@ -120,6 +121,21 @@ fn given_file_with_the_address_of_another_node_is_reported() {
         fs::write(&file, &content).unwrap();
         let answer = only_cluster(&["verify", input, "--server-properties", arg(&file)]);
         assert_eq!(codes(&answer), expected, "{input}: {content}");
+    }
+}
+
+#[test]
+fn given_file_without_a_host_may_be_that_of_a_node_without_one() {
+    let cluster = saved("six-hosts");
+    let text = fs::read_to_string(cluster.file(11)).unwrap();
+    fs::remove_file(cluster.file(11)).unwrap();
+    let temp = tempfile::tempdir().unwrap();
+    let file = temp.path().join("server.properties");
+
+    for (id, verdict) in [(11, "safe"), (12, "unknown"), (111, "unknown")] {
+        fs::write(&file, format!("{text}node.id={id}\nlisteners=PLAINTEXT://:9092\n")).unwrap();
+        let answer = only_cluster(&["verify", cluster.path(), "--server-properties", arg(&file)]);
+        assert_eq!(answer["start"]["verdict"], verdict, "{id}");
     }
 }
 
@@ -278,15 +294,21 @@ fn new_controller_with_the_id_of_a_broker_is_no_lost_disk() {
     let cluster = saved("controller-with-broker-id");
     assert_eq!(codes(&only_cluster(&["audit", cluster.path()])), ["duplicate-node-id"]);
 
+    // Without its file, the broker's log shows its role.
+    let of_broker = fs::read_to_string(cluster.file(12)).unwrap();
+    fs::remove_file(cluster.file(12)).unwrap();
+    assert_eq!(codes(&only_cluster(&["audit", cluster.path()])), ["duplicate-node-id"]);
+
     // With the broker's own file, the empty directory may have taken the place of its old one.
-    fs::copy(cluster.file(12), cluster.dir.join("new-controller/server.properties")).unwrap();
+    fs::write(cluster.file(12), &of_broker).unwrap();
+    fs::write(cluster.dir.join("new-controller/server.properties"), of_broker).unwrap();
     assert_eq!(only_cluster(&["audit", cluster.path()])["problems"][0]["severity"], "error");
 }
 
 #[test]
 fn redacted_hosts_are_not_one_address() {
     let cluster = saved("static-on-loopback");
-    for host in ["x.x.x.x", "XXXXX"] {
+    for host in ["x.x.x.x", "XXXXX", "<host>"] {
         cluster.set(11, VOTERS, &format!("1@{host}:9093,2@{host}:9093,3@{host}:9093"));
         cluster.set(1, VOTERS, &format!("1@{host}:9093,2@{host}:9093,3@{host}:9093"));
         cluster.set(1, "listeners", &format!("CONTROLLER://{host}:9093"));

@@ -357,7 +357,11 @@ fn add_override_fixes(
     let mut action =
         format!("delete the dynamic {key} of broker {broker}, which would then use {next}");
     if context.configs.falls_back_to_file(&broker_resource(broker), key) {
-        action += " if it has restarted since its server.properties last changed";
+        // Until then, it would fall back to the file that it started with.
+        action = format!(
+            "make sure that broker {broker} has restarted since its server.properties last \
+             changed. Only then {action}"
+        );
     }
     let change = ConfigChange::delete("brokers", Some(&broker.to_string()), key);
     for fix in config_change_fixes(context.image(), action, change) {
