@@ -144,6 +144,8 @@ pub(crate) struct DiscoveredPaths {
     pub loose_files: Vec<PathBuf>,
     /// Segments and snapshots that lie directly in a log directory. They are not read.
     pub stray_files: Vec<PathBuf>,
+    /// Each `meta.properties` that lies beside the folders of nodes, and so identifies nothing.
+    pub loose_meta_properties: Vec<PathBuf>,
     /// Archives that may have files of Kafka's. They were not searched.
     pub archives: Vec<PathBuf>,
     /// What looks like an archive at the top level of a log directory. These are never searched.
@@ -162,13 +164,14 @@ pub(crate) struct DiscoveredPaths {
 }
 
 impl DiscoveredPaths {
-    fn lists_mut(&mut self) -> [&mut Vec<PathBuf>; 11] {
+    fn lists_mut(&mut self) -> [&mut Vec<PathBuf>; 12] {
         [
             &mut self.metadata_dirs,
             &mut self.empty_metadata_dirs,
             &mut self.log_dirs,
             &mut self.loose_files,
             &mut self.stray_files,
+            &mut self.loose_meta_properties,
             &mut self.archives,
             &mut self.archives_in_log_dirs,
             &mut self.server_logs,
@@ -267,6 +270,11 @@ impl DiscoveredPaths {
         let markers = ["lost+found", ".lock"].into_iter().filter(|name| has(name)).count();
         let is_new_disk = markers > 0 && markers == files.len().saturating_add(dirs.len());
         let has_own_files = LOG_DIR_ONLY_FILES.iter().any(|name| has(name));
+        let has_metadata_dir = dirs.iter().any(|entry| has_metadata_dir_name(&entry.path));
+        let has_only_meta_properties = has_own_files
+            && !has_metadata_dir
+            && !files.iter().any(|path| shows_use_by_kafka(path))
+            && !dirs.iter().any(|entry| is_data_partition(storage, &entry.path));
         let has_quorum_state = has("quorum-state");
         dirs.retain(|entry| !is_skipped_dir(&entry.path));
 
@@ -299,9 +307,11 @@ impl DiscoveredPaths {
         }
 
         let count = dirs.len();
-        dirs.retain(|entry| !is_partition_data(storage, &entry.path, has_own_files));
+        dirs.retain(|entry| {
+            !is_partition_data(storage, &entry.path, has_own_files)
+                || (has_only_meta_properties && may_hold_node(storage, &entry.path))
+        });
         let has_partitions = dirs.len() < count;
-        let has_metadata_dir = dirs.iter().any(|entry| has_metadata_dir_name(&entry.path));
         let loose_files = find_loose_files(storage, dir, &files);
 
         // Small files beside loose ones do not make a log directory.
@@ -333,20 +343,58 @@ impl DiscoveredPaths {
         dirs
     }
 
-    /// A `meta.properties` above the folders of loose files does not make a log directory either.
-    fn remove_log_dirs_above_loose_files(&mut self, storage: &Storage) {
-        let above: HashSet<&Path> = self.loose_files.iter().flat_map(|it| it.ancestors()).collect();
+    /// A `meta.properties` above the folders of loose files or of nodes does not make a log
+    /// directory either.
+    fn remove_false_log_dirs(&mut self, storage: &Storage) {
+        let above_loose_files: HashSet<&Path> =
+            self.loose_files.iter().flat_map(|it| it.ancestors()).collect();
+        let metadata_dirs = self.metadata_dirs.iter().chain(&self.empty_metadata_dirs);
+        let node_dirs = metadata_dirs.filter_map(|dir| dir.parent());
+        let node_dirs = node_dirs.chain(self.log_dirs.iter().map(PathBuf::as_path));
+        let above_nodes: HashSet<&Path> = node_dirs.flat_map(|it| it.ancestors().skip(1)).collect();
+
         let shows_log_dir = |path: &PathBuf| {
-            let is_own_file = LOG_DIR_ONLY_FILES.contains(&&*file_name(path));
-            (is_own_file && !path.ends_with("meta.properties"))
+            shows_use_by_kafka(path)
                 || has_metadata_dir_name(path)
                 || is_partition_data(storage, path, false)
         };
-        self.log_dirs.retain(|dir| {
-            !above.contains(dir.as_path())
-                || storage.list(dir).unwrap_or_default().iter().any(shows_log_dir)
-        });
+        let mut removed = HashSet::new();
+        for dir in &self.log_dirs {
+            let is_above_loose_files = above_loose_files.contains(dir.as_path());
+            if !is_above_loose_files && !above_nodes.contains(dir.as_path()) {
+                continue;
+            }
+            if storage.list(dir).unwrap_or_default().iter().any(shows_log_dir) {
+                continue;
+            }
+
+            // Above loose files, it says whose they are.
+            let identity = dir.join("meta.properties");
+            if !is_above_loose_files && storage.is_file(&identity) {
+                self.loose_meta_properties.push(identity);
+            }
+            removed.insert(dir.clone());
+        }
+
+        self.log_dirs.retain(|dir| !removed.contains(dir));
+        let is_in_removed =
+            |path: &mut PathBuf| path.parent().is_some_and(|it| removed.contains(it));
+        self.archives.extend(self.archives_in_log_dirs.extract_if(.., is_in_removed));
     }
+}
+
+/// Whether a file shows that its folder is a log directory. A `meta.properties` does not, because
+/// people send that file by itself.
+fn shows_use_by_kafka(path: &Path) -> bool {
+    let name = file_name(path);
+    name == ".lock" || (name != "meta.properties" && LOG_DIR_ONLY_FILES.contains(&&*name))
+}
+
+/// Whether a folder that is named like a partition, as `node-1` is, may have a node further down.
+/// A partition has no subdirectories.
+fn may_hold_node(storage: &Storage, dir: &Path) -> bool {
+    !storage.is_file(&dir.join("partition.metadata"))
+        && storage.list(dir).unwrap_or_default().iter().any(|path| storage.is_dir(path))
 }
 
 /// The segments and snapshots among the `files` of a folder.
@@ -433,7 +481,7 @@ pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredPaths
             Err(error) => _ = found.unread.insert(dir, UnreadFile::Unusable(without_errno(&error))),
         }
     }
-    found.remove_log_dirs_above_loose_files(storage);
+    found.remove_false_log_dirs(storage);
     let log_dirs: HashSet<&Path> = found.log_dirs.iter().map(PathBuf::as_path).collect();
     let is_in_log_dir = |path: &Path| path.ancestors().any(|dir| log_dirs.contains(dir));
     found.unread.retain(|path, _| !is_in_log_dir(path));

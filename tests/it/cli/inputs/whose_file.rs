@@ -280,3 +280,26 @@ fn segment_that_may_have_been_cut_in_copying_is_named_with_its_size() {
         assert!(first_lines.contains(&format!(" {size} bytes")), "{text}");
     }
 }
+
+#[test]
+fn a_meta_properties_beside_nodes_makes_no_log_directory() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/chaos/incident-moments.tar.zst");
+    let ticket = unpack(&archive, "busy/calm", temp.path());
+    let audit = ["audit", arg(&ticket), "-v"];
+    let expected = only_cluster(&audit);
+
+    // The nodes' folders are named like partitions, and have their log directories further down.
+    let mut files = walk(&ticket.join("broker-4")).into_iter();
+    let identity = files.find(|path| path.ends_with("meta.properties")).unwrap();
+    fs::copy(identity, ticket.join("meta.properties")).unwrap();
+    let found = only_cluster(&audit);
+    assert_eq!(found["copies"], expected["copies"]);
+    assert_eq!(codes(&found), codes(&expected));
+    assert!(kraftlens(audit).err.contains(arg(&ticket.join("meta.properties"))));
+
+    // Kafka has run here, and would take those folders for partitions.
+    fs::write(ticket.join("replication-offset-checkpoint"), "0\n0\n").unwrap();
+    assert!(!kraftlens(audit).err.contains(arg(&ticket.join("meta.properties"))));
+    assert_ne!(only_cluster(&audit)["copies"], expected["copies"]);
+}
