@@ -97,7 +97,13 @@ impl Context {
         self.note_caveats(&unread);
 
         let is_about_past = period != HistoryBounds::of_state(None);
-        let mut found = self.catalog(paths, input).contradictions(log, is_about_past);
+        let catalog = self.catalog(paths, input);
+        let mut found = catalog.contradictions(log, is_about_past);
+        if selects(Kind::Config)
+            && let Some(summary) = catalog.describe_leftover_configs(log)
+        {
+            self.queue_remark(CaveatCode::NotCompared, summary);
+        }
 
         if [period.from, period.to].iter().any(|bound| matches!(bound, Some(Moment::Time(_)))) {
             for step in Contradiction::find_clock_steps(log) {

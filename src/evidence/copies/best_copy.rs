@@ -3,6 +3,7 @@
 
 use crate::base::ids::Offset;
 use crate::evidence::copies::{Cluster, CommitProof, LogLineage, NodeIndex, Voters};
+use crate::evidence::snapshots_and_epochs::find_configs_of_only_one;
 use crate::evidence::{ForkKind, LogEnd};
 use std::cmp::Reverse;
 
@@ -41,6 +42,30 @@ impl Cluster {
         let voters = Voters::from_node(&self.nodes[history.nodes[0]]);
         let copies = history.nodes.iter().rev().copied();
         copies.max_by_key(|&index| self.rank_copy(index, &voters)).unwrap_or(0)
+    }
+
+    /// The best copy, unless it has configs of a deleted topic that another node lacks. Then it is
+    /// an intact copy without them that reaches as far, if there is one. This reads every state.
+    pub(crate) fn best_copy_without_leftover_configs(&self) -> Option<NodeIndex> {
+        let best = self.best_node_index;
+        let is_as_good = |index: &NodeIndex| {
+            self.nodes[*index].log_end() == self.nodes[best].log_end()
+                && self.has_intact_records(*index)
+                && !self.is_damaged(*index)
+        };
+        let others = self.lineage_of(best).nodes.iter().copied().filter(is_as_good);
+        std::iter::once(best).chain(others).find(|index| !self.has_leftover_configs(*index))
+    }
+
+    fn has_leftover_configs(&self, index: NodeIndex) -> bool {
+        let state = self.nodes[index].state();
+        let configs = state.image().configs();
+        self.lineage_of(index).nodes.iter().any(|other| {
+            let differing = find_configs_of_only_one(state, self.nodes[*other].state());
+            differing.iter().any(|(resource, key)| {
+                configs.get(resource).is_some_and(|configs| configs.contains_key(key))
+            })
+        })
     }
 
     fn rank_history(&self, history: &LogLineage) -> HistoryRank {

@@ -60,6 +60,22 @@ impl Catalog {
         lock(&series.findings).contradictions.clone()
     }
 
+    /// A clause about the configs that Kafka has left in the snapshots of some nodes. Call it after
+    /// [`Self::contradictions`], which finds them.
+    pub(crate) fn describe_leftover_configs(&self, log: &Log) -> Option<String> {
+        let series = self.series.iter().find(|series| series.contains(log.path()))?;
+        let check = lock(&series.snapshot_check);
+        let (config, file) = check.leftover_configs.first_key_value()?;
+
+        let mut text = format!("{} has {config}, which other nodes lack", file.display());
+        if let more @ 1.. = check.leftover_configs.len() - 1 {
+            text += &format!(" (the nodes differ in {more} more)");
+        }
+        text += ". A bug in Kafka can keep the configs of a deleted topic; see `kraftlens explain \
+                 orphan-topic-config`";
+        Some(text)
+    }
+
     /// Compares all copies of each cluster that is here at several times, unless that was done.
     /// Each result has the cluster's id.
     pub(crate) fn compare_all_copies(&self) -> Vec<(Option<&str>, Findings)> {

@@ -4,16 +4,19 @@
 //! records have not been seen before.
 
 use super::join::{is_intact_snapshot, is_no_op};
-use crate::base::ids::{Offset, Timestamp};
+use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::diff::Difference;
 use crate::evidence::divergence::altered::version_of;
-use crate::evidence::snapshots_and_epochs::find_unexplained_differences;
+use crate::evidence::snapshots_and_epochs::{
+    find_configs_of_only_one, find_unexplained_differences, topic_with_extra_config,
+};
 use crate::history::{Contradiction, ContradictionKind, PointInTime, Version};
 use crate::image::State;
 use crate::log::{BatchSource, FileKind, JoinedBatch, JoinedParts, Log, LogFile};
+use crate::model::Id;
 use crate::source::RecordRef;
 use itertools::Itertools as _;
-use std::collections::HashSet;
+use std::collections::{BTreeMap, HashSet};
 use std::hash::BuildHasher as _;
 use std::path::Path;
 use std::sync::Arc;
@@ -27,11 +30,14 @@ pub(super) struct SnapshotCheck {
     compared: HashSet<(Option<u64>, u64)>,
     /// Those of the copy that was checked last.
     recent: Vec<Snapshot>,
+    /// The topic configs that only some nodes have, each with a snapshot that has it.
+    pub(super) leftover_configs: BTreeMap<String, Arc<Path>>,
 }
 
 #[derive(Debug)]
 struct Snapshot {
     file: LogFile,
+    node: Option<NodeId>,
     /// Its last record.
     last: PointInTime,
     /// Of its end and its records, in any order: nodes write them in different orders.
@@ -55,7 +61,10 @@ impl SnapshotCheck {
                 && let Some(batches) = batches_between(log, base, snapshot)
             {
                 self.compared.insert(pair);
-                found.extend(compare(&replay(log, base, batches), snapshot, log));
+                let expected = replay(log, base, batches);
+                let loaded = replay(log, Some(snapshot), Vec::new());
+                let differences = find_differences(&expected, &loaded);
+                found.extend(to_contradiction(differences, [&expected, &loaded], snapshot));
             }
 
             // A snapshot id can recur after a restore, but not with the same time.
@@ -63,7 +72,7 @@ impl SnapshotCheck {
                 && twin.fingerprint != snapshot.fingerprint
                 && self.compared.insert((Some(twin.fingerprint), snapshot.fingerprint))
             {
-                found.extend(compare(&replay(log, Some(twin), Vec::new()), snapshot, log));
+                found.extend(compare_twins([twin, snapshot], log, &mut self.leftover_configs));
             }
             base = Some(snapshot);
         }
@@ -74,6 +83,7 @@ impl SnapshotCheck {
     /// `None` for a damaged snapshot, which is reported as such.
     fn open(&self, log: &Log, path: &Path) -> Option<Snapshot> {
         let end = FileKind::from_finished_snapshot_path(path)?.snapshot_end()?;
+        let node = log.side_files().meta_properties.as_ref().and_then(|file| file.node_id);
         let opened;
         let mut log = log;
         if log.snapshot().is_none_or(|file| *file.path != *path) {
@@ -92,7 +102,7 @@ impl SnapshotCheck {
             }
         }
         let last = PointInTime { offset: end.plus(-1), time: file.last_contained_time? };
-        Some(Snapshot { file: file.clone(), last, fingerprint })
+        Some(Snapshot { file: file.clone(), node, last, fingerprint })
     }
 }
 
@@ -127,20 +137,49 @@ fn replay(log: &Log, base: Option<&Snapshot>, batches: Vec<JoinedBatch>) -> Stat
     State::read(Arc::new(log.join(JoinedParts { snapshot, batches, ..JoinedParts::default() })))
 }
 
-fn compare(expected: &State, snapshot: &Snapshot, log: &Log) -> Option<Contradiction> {
-    let loaded = replay(log, Some(snapshot), Vec::new());
+/// Compares two snapshots with the same ID. Between two nodes, a topic config that only one has is
+/// what the rule `orphan-topic-config` reports, so it goes to `leftover_configs` instead.
+fn compare_twins(
+    [twin, snapshot]: [&Snapshot; 2],
+    log: &Log,
+    leftover_configs: &mut BTreeMap<String, Arc<Path>>,
+) -> Option<Contradiction> {
+    let [expected, loaded] = [twin, snapshot].map(|it| replay(log, Some(it), Vec::new()));
+    let mut differences = find_differences(&expected, &loaded);
+
+    if twin.node.is_some() && snapshot.node.is_some() && twin.node != snapshot.node {
+        differences.retain(|difference| topic_with_extra_config(difference).is_none());
+        for (resource, key) in find_configs_of_only_one(&expected, &loaded) {
+            let configs = expected.image().configs().get(&resource);
+            let is_in_twin = configs.is_some_and(|configs| configs.contains_key(&key));
+            let holder = if is_in_twin { twin } else { snapshot };
+            let config = Id::Config(resource, key).describe(None);
+            leftover_configs.entry(config).or_insert_with(|| Arc::clone(&holder.file.path));
+        }
+    }
+    to_contradiction(differences, [&expected, &loaded], snapshot)
+}
+
+/// Empty if either state is incomplete.
+fn find_differences(expected: &State, loaded: &State) -> Vec<Difference> {
     let is_incomplete = |state: &State| {
         state.defects().has_damage_errors() || state.newer_kafka_records().count > 0
     };
-    if is_incomplete(expected) || is_incomplete(&loaded) {
-        return None;
+    if is_incomplete(expected) || is_incomplete(loaded) {
+        return Vec::new();
     }
+    find_unexplained_differences(expected, loaded)
+}
 
-    let differences = find_unexplained_differences(expected, &loaded);
+fn to_contradiction(
+    differences: Vec<Difference>,
+    [expected, loaded]: [&State; 2],
+    snapshot: &Snapshot,
+) -> Option<Contradiction> {
     let first = differences.first()?;
     let start = differences.iter().map(|it| start_of_doubt(it, expected)).min()?;
     let versions = [
-        describe(first, first.after_record, &loaded),
+        describe(first, first.after_record, loaded),
         describe(first, first.before_record, expected),
     ];
     Some(Contradiction {

@@ -1,7 +1,7 @@
 //! The nodes of a cluster side by side: their logs, their files and their log directories.
 
 use super::node_start::{Startup, describe_shared_startup, describe_startup};
-use crate::base::problem::Severity;
+use crate::base::problem::{Code, Severity};
 use crate::base::text::{ByteSize, HumanTime, Thousands, capitalize, counted, join_and};
 use crate::evidence::snapshots_and_epochs::log_and_snapshots_size;
 use crate::evidence::{Cluster, CommitProof, ForkKind, Node, NodeIndex, state_changing_records};
@@ -49,13 +49,25 @@ pub(crate) fn describe_agreement(cluster: &Cluster) -> String {
     }
 }
 
+/// `None` if each of the newest copies has configs that Kafka should have deleted.
+pub(crate) fn copy_to_keep(assessment: &Assessment) -> Option<NodeIndex> {
+    let cluster = &assessment.cluster;
+    let mut problems = assessment.diagnosis.causes.iter().map(|cause| &cause.problem);
+    if problems.any(|problem| problem.code == Code::ORPHAN_TOPIC_CONFIG) {
+        return cluster.best_copy_without_leftover_configs();
+    }
+    Some(cluster.best_node_index)
+}
+
 /// Names the copy that has all that the others have. Between copies that have diverged, or if
 /// a damaged one goes further, the choice loses something and is left to the plan.
-pub(crate) fn describe_copy_to_keep(cluster: &Cluster) -> Option<String> {
-    let best = cluster.best_node();
+pub(crate) fn describe_copy_to_keep(assessment: &Assessment) -> Option<String> {
+    let cluster = &assessment.cluster;
+    let index = copy_to_keep(assessment)?;
+    let best = &cluster.nodes[index];
     let has_diverged = cluster.forks.iter().any(|fork| fork.kind != ForkKind::UncommittedTail);
     let is_newest = cluster.nodes.iter().all(|node| node.log_end() <= best.log_end());
-    let is_intact = best.has_records() && !cluster.is_damaged(cluster.best_node_index);
+    let is_intact = best.has_records() && !cluster.is_damaged(index);
     // A lone segment may be the newest, but it lacks everything older.
     let is_whole = !best.state().image().is_incomplete();
     // If a folder has several logs, it is only a guess which files belong to each.
@@ -64,7 +76,7 @@ pub(crate) fn describe_copy_to_keep(cluster: &Cluster) -> Option<String> {
         return None;
     }
 
-    let copy = cluster.path_label(cluster.best_node_index);
+    let copy = cluster.path_label(index);
     Some(format!("If you keep only one copy of the metadata, keep {copy}."))
 }
 

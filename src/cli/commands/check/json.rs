@@ -19,6 +19,7 @@ use crate::predict::{PartitionOutcome, QuorumOutcome, StartCondition, Verdict};
 use crate::render::formats::caveats::{Caveats, Envelope};
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
+use crate::render::pages::verify::copy_to_keep;
 use crate::render::roles;
 use serde::Serialize;
 use std::io::{self, Write};
@@ -90,7 +91,7 @@ struct ClusterEntry<'a> {
     #[serde(rename = "notSeen")]
     #[cfg_attr(test, schemars(with = "Vec<String>"))]
     not_checked: &'a [NotChecked],
-    /// The index of the copy to keep. The state of the cluster is read from it.
+    /// The index of the copy to keep.
     best_copy: NodeIndex,
     /// How many older copies were given too, and were not judged.
     superseded_copies: usize,
@@ -340,7 +341,7 @@ impl<'a> ClusterEntry<'a> {
                 steps,
             },
             not_checked: &diagnosis.not_checked,
-            best_copy: cluster.best_node_index,
+            best_copy: copy_to_keep(assessment).unwrap_or(cluster.best_node_index),
             superseded_copies: cluster.superseded_copy_count,
             voters: cluster.voters().ids,
             absent_voters: cluster.absent_voters(),

@@ -406,7 +406,7 @@ fn add_footer(report: &CheckReport<'_>, assessment: &Assessment, page: &mut Page
     let mut copy_to_keep = None;
     // A copy that could not be read may be newer.
     if is_verify && assessment.cluster.nodes.len() > 1 && report.read_errors.is_empty() {
-        copy_to_keep = describe_copy_to_keep(&assessment.cluster);
+        copy_to_keep = describe_copy_to_keep(assessment);
     }
 
     if copy_to_keep.is_some() || !left_out.is_empty() || !problems.is_empty() {

@@ -1,11 +1,11 @@
 //! Random trails with a restore, a wipe, a forgery or a wrong clock, against what really happened.
 
-use super::{ask, run};
+use super::{ask, run, text};
 use crate::cli::{arg, codes, items};
 use crate::support::builder::{acl, batch_bytes, feature, remove_acl, snapshot};
 use crate::support::large::nights::time;
 use crate::support::random_history::random::Random;
-use crate::support::sweep;
+use crate::support::{project, sweep, unpack};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::base::text::Rfc3339;
 use kraftlens::internal::log::writer::{segment_name, snapshot_name};
@@ -519,4 +519,24 @@ fn each_server_properties_counts_for_its_own_time() {
     let statuses =
         [2, 4].map(|day| run(dir, &gate(day).replace("--only static-configs ", "")).status);
     assert_eq!(statuses, [2, 0]);
+}
+
+/// Real Kafka 3.9.2: on startup, node 4 kept a config of `clicks`, which had been deleted.
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn a_config_that_kafka_left_on_one_node_is_no_contradiction() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/operations/walks.tar.zst");
+    let cluster = unpack(&archive, "3.9-28/10-edit-6", temp.path());
+
+    for question in ["history", "diff --from 100"] {
+        let answer = ask(&cluster, question);
+        assert_eq!(answer["contradictions"], json!([]), "{question}");
+        assert!(answer["caveats"].to_string().contains("orphan-topic-config"), "{question}");
+    }
+
+    let verified = &ask(&cluster, "verify")["clusters"][0];
+    let to_keep = &verified["copies"][verified["bestCopy"].as_u64().unwrap() as usize];
+    assert_eq!(to_keep["nodeId"], 5);
+    assert!(text(&cluster, "verify").contains("keep node-5"));
 }
