@@ -350,13 +350,24 @@ impl Selection {
 
     /// Whether it may include a topic that one of the images has only by its ID, or a part of one.
     pub(super) fn may_select_nameless_topic(&self, images: [&Image; 2]) -> bool {
-        let names_something_else = |term: &SelectionTerm| {
-            let SelectionTerm::Objects(selector) = term else { return false };
+        self.may_select_topic_unless(|selector| {
             let is_named_in = |image: &Image| {
                 KnownImage::new(image).require_topic_names().is_ok() || selector.exists_in(image)
             };
+            images.into_iter().all(is_named_in)
+        })
+    }
+
+    /// Whether it may include the partitions or configs of a topic of which only the name is known.
+    pub(super) fn may_select_part_of_topic(&self, topic: &RecordSubject<'_>) -> bool {
+        self.may_select_topic_unless(|selector| !selector.matches(topic))
+    }
+
+    fn may_select_topic_unless(&self, names_other_topic: impl Fn(&Selector) -> bool) -> bool {
+        let names_something_else = |term: &SelectionTerm| {
+            let SelectionTerm::Objects(selector) = term else { return false };
             selector.names_topic_or_node()
-                && (!selector.can_match(Kind::Partition) || images.into_iter().all(is_named_in))
+                && (!selector.can_match(Kind::Partition) || names_other_topic(selector))
         };
         let may_match =
             |terms: &[SelectionTerm]| terms.is_empty() || !terms.iter().all(names_something_else);

@@ -8,6 +8,7 @@ use crate::base::text::HumanTime;
 use crate::image::rewind::initial_unknowns;
 use crate::kafka::timing::MAX_LAG_MS;
 use crate::log::{Log, Moment, Reset};
+use crate::model::Kind;
 use serde::Serialize;
 use std::fmt;
 
@@ -291,6 +292,17 @@ impl Gap {
             last_offset: (has_offsets && gap.first_offset <= gap.last_offset)
                 .then_some(gap.last_offset),
         })
+    }
+
+    /// The gaps that may hide rows of a table about the past, which is read from `log`. Empty for
+    /// a kind whose objects are in every snapshot.
+    pub(crate) fn in_table(kind: Kind, log: &Log) -> Vec<Self> {
+        if !matches!(kind, Kind::EpochLeader | Kind::Transaction) {
+            return Vec::new();
+        }
+        let mut gaps = Coverage::of_records(log).gaps(HistoryBounds::default());
+        gaps.retain(|gap| gap.first_offset.is_some() && gap.last_offset.is_some());
+        gaps
     }
 
     /// The gap that `moment` is in, for a `log` that was opened for it: between two copies, or

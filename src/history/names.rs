@@ -3,11 +3,12 @@
 use super::{HistoryBounds, ObjectEvent, ObjectEventKind, ObjectHistory};
 use crate::base::text::{HumanTime, Rfc3339};
 use crate::image::Image;
-use crate::image::rewind::{Key, longest_log, removals_of_unknown_in_state};
+use crate::image::rewind::{Key, longest_log, removals_of_unknown};
 use crate::log::Log;
-use crate::model::known::KnownImage;
 use crate::model::nodes::EventTime;
+use crate::model::{Id, RecordSubject};
 use crate::model::{Kind, NameHint, Selector, suggest_names};
+use crate::record::Text;
 use std::str::FromStr;
 use std::sync::Arc;
 
@@ -77,8 +78,13 @@ impl ObjectName {
     }
 
     fn may_be_nameless_topic(&self, image: &Image) -> bool {
-        self.selector.can_match(Kind::Partition)
-            && KnownImage::new(image).require_topic_names().is_err()
+        let Some(unknowns) = image.unknowns() else { return false };
+        let may_match = |id| {
+            let Some(name) = unknowns.topic_name(id) else { return true };
+            let topic = Some(Text::new(name.as_bytes()));
+            self.selector.matches(&RecordSubject { topic, ..RecordSubject::of(Id::Topic(id)) })
+        };
+        self.selector.can_match(Kind::Partition) && unknowns.topics().any(may_match)
     }
 
     /// Looks it up in `image`. Only if that lacks it, the whole log is searched, including the
@@ -281,7 +287,7 @@ impl ResolvedName {
 /// A topic that is older than the files and was deleted in them has left only its ID.
 fn describe_nameless_deletions(log: &Log) -> Option<String> {
     let history = longest_log(&Arc::new(log.clone()), None);
-    let deletions = removals_of_unknown_in_state(log, &history, Key::is_topic);
+    let deletions = removals_of_unknown(&history, Key::is_topic);
     let time = HumanTime(deletions.last()?.time);
     Some(match deletions.len() {
         1 => format!("a topic of unknown name was deleted at {time}"),

@@ -105,7 +105,10 @@ impl Id {
     /// The topic's name, if that name resolves to this topic. Two topics can share a name.
     #[doc(hidden)]
     pub fn topic_name_unless_taken<'a>(&self, image: &'a Image) -> Option<&'a str> {
-        let topic = image.topics().by_id(self.topic()?)?;
+        let id = self.topic()?;
+        let Some(topic) = image.topics().by_id(id) else {
+            return Some(image.unknowns()?.topic_name(id)?);
+        };
         image.topics().is_reachable_by_name(topic).then(|| &**topic.name())
     }
 

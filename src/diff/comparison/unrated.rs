@@ -17,6 +17,7 @@ use crate::model::{
     Field, FieldChange, Id, Kind, Object, ObjectData, RecordSubject, Value, diff_fields,
     ids_in_image,
 };
+use crate::record::Text;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -46,7 +47,10 @@ impl<'a> Comparison<'a> {
 
     /// Whether both states precede the same snapshot. What is unknown in both has then not changed.
     fn has_common_unknowns(&self) -> bool {
-        let span = |image: &Image| image.log().rewind().map(|it| (it.first_time, it.snapshot_end));
+        let span = |image: &Image| {
+            let rewind = image.log().rewound_log_at_cutoff().rewind();
+            rewind.map(|it| (it.first_time, it.snapshot_end))
+        };
         !self.selection.is_cross_cluster && span(self.images.before) == span(self.images.after)
     }
 
@@ -210,7 +214,7 @@ impl<'a> Comparison<'a> {
         let difference = Difference {
             id: Id::Topic(id),
             former_id: None,
-            topic_name: None,
+            topic_name: self.name_of_topic(id).map(str::to_owned),
             action: Action::Set,
             before_record: None,
             after_record: None,
@@ -218,6 +222,14 @@ impl<'a> Comparison<'a> {
         };
         let (difference, _) = self.select_by_id(difference)?;
         Some(unrated(difference, false))
+    }
+
+    /// A state that has only the ID of a topic may get its name from the other one.
+    fn name_of_topic(&self, id: Uuid) -> Option<&'a str> {
+        [self.images.after, self.images.before].into_iter().find_map(|image| {
+            let name = image.topics().by_id(id).map(|topic| topic.name());
+            Some(&**name.or_else(|| image.unknowns()?.topic_name(id))?)
+        })
     }
 
     fn judge_unknown(&self, id: Id) -> Option<DifferenceOutcome> {
@@ -237,7 +249,7 @@ impl<'a> Comparison<'a> {
 
         let object = new.as_ref().or(old.as_ref())?;
         let difference = Difference {
-            topic_name: object.topic().map(|topic| topic.name().to_string()),
+            topic_name: id.topic().and_then(|id| self.name_of_topic(id)).map(str::to_owned),
             id,
             former_id: None,
             action,
@@ -305,16 +317,21 @@ impl<'a> Comparison<'a> {
         })
     }
 
-    /// For an object that is selected by a name, and of which only the ID is known.
+    /// For an object that is selected by a name, and of which at most that and the ID are known.
     fn select_by_id(&self, difference: Difference) -> Option<(Difference, Known<Reach>)> {
         let selection = self.selection;
         let kind = difference.kind();
-        let subject = RecordSubject::of(difference.id.clone());
+        let name = difference.id.topic().and_then(|id| self.name_of_topic(id));
+        let subject = RecordSubject {
+            topic: name.map(|name| Text::new(name.as_bytes())),
+            ..RecordSubject::of(difference.id.clone())
+        };
         let is_ignored = selection.ignore.iter().any(|term| {
             let SelectionTerm::Objects(selector) = term else { return false };
             selector.names_specific_objects() && selector.owns(&subject)
         });
         let may_be_selected = match kind {
+            Kind::Topic if name.is_some() => selection.may_select_part_of_topic(&subject),
             Kind::Topic => selection.may_select_nameless_topic(self.states.map(State::image)),
             _ => selection.can_select(kind),
         };

@@ -12,10 +12,15 @@ impl Describer<'_> {
 
     pub(super) fn describe_unrated(self, difference: &Difference) -> String {
         let action = difference.action;
+        let about_name =
+            if difference.topic_name.is_none() { "; its name is not in these files" } else { "" };
         match (&difference.id, action) {
-            (Id::Topic(_), Action::Removed) => "deleted; its name is not in these files".to_owned(),
+            (Id::Topic(_), Action::Removed) => format!("deleted{about_name}"),
             (Id::Topic(_), Action::Set) if difference.field("partitions").is_some() => {
-                "its partitions were updated; its name is not in these files".to_owned()
+                format!("its partitions were updated{about_name}")
+            }
+            (Id::Topic(_), Action::Set) if difference.topic_name.is_some() => {
+                "its partitions and configs are unknown in one of the states".to_owned()
             }
             (Id::Acl(id), _) => format!("{id} {}; its rule is not in these files", action.name()),
             (Id::Broker(_), Action::Set) if difference.field("rack").is_some() => {

@@ -15,7 +15,8 @@ use crate::image::rewind::{ids_known_before, rewind};
 use crate::image::{Image, State};
 use crate::log::{
     Batch, BatchHeader, BatchSource, BridgedGap, DatedProperties, FileKind, FormerLog, JoinedBatch,
-    JoinedParts, Log, LogFile, Moment, MomentRange, Reset, Resumption, ServerProperties,
+    JoinedParts, Log, LogFile, MIN_PAUSE_MS, Moment, MomentRange, Reset, Resumption,
+    ServerProperties,
 };
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::Path;
@@ -75,17 +76,28 @@ struct Harvest {
 impl Series {
     /// Joins the copy at index `newest` and the older ones, as far as `period` needs them.
     pub(super) fn join(&self, newest: usize, period: MomentRange) -> Result<JoinedHistory> {
-        // One copy beyond the period shows whether its last records were overwritten.
-        let later_count =
-            self.copies.iter().take_while(|copy| copy.begins_after(period.to)).count();
-        let first = later_count.saturating_sub(1).max(newest);
-
+        let first = self.newest_index_needed_until(period.to).max(newest);
         let mut harvest = self.harvest(first, period, &mut |_, _| {});
         if first > newest && (harvest.has_unreadable_copy || !harvest.unrelated.is_empty()) {
             // Only the way back from the newest copy shows which side of a fork is history.
             harvest = self.harvest(newest, period, &mut |_, _| {});
         }
         self.assemble(harvest)
+    }
+
+    /// The newest copy that adds to the history up to a moment.
+    fn newest_index_needed_until(&self, to: Option<Moment>) -> usize {
+        let later_count = self.copies.iter().take_while(|copy| copy.begins_after(to)).count();
+        let later = &self.copies[..later_count];
+
+        // The next copy shows whether the last records were overwritten. Any node of that night
+        // may have the oldest records, and any later copy the next snapshot to rewind them from.
+        let Some(next) = later.last() else { return 0 };
+        let next_snapshot = next.period.start().offset;
+        let is_needed = |copy: &LogCopy| {
+            !copy.period.ends_long_after(&next.period) || copy.period.start().offset < next_snapshot
+        };
+        later.iter().position(is_needed).unwrap_or(0)
     }
 
     /// Joins all copies, and shows each that can be read to `inspect`.
@@ -286,8 +298,12 @@ impl Harvest {
         while let Some(batch) = wanted.next() {
             let header = &batch.header;
             let next = wanted.peek().filter(|next| next.header.base_offset == header.next_offset());
-            let is_before_no_op =
-                next.is_some_and(|next| is_no_op(next) && !is_between(&batch, moment, next));
+            // Both sides of a pause are kept, so that what is left out never hides one.
+            let is_before_no_op = next.is_some_and(|next| {
+                is_no_op(next)
+                    && next.header.max_timestamp.millis_since(header.max_timestamp) < MIN_PAUSE_MS
+                    && !is_between(&batch, moment, next)
+            });
             let is_due = taken.last().is_none_or(|last| {
                 header.max_timestamp.millis_since(last.time) >= KEPT_NO_OP_INTERVAL_MS
             });

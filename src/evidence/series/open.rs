@@ -33,12 +33,10 @@ impl CopySeries for Catalog {
         Some(series.open_past_state(index, at, options.base))
     }
 
-    fn open_copy_after(&self, path: &Path, at: Moment) -> Option<Log> {
+    fn open_history_around(&self, path: &Path, at: Moment) -> Option<Log> {
         let (series, index) = self.locate(path)?;
         let history = series.join(index, MomentRange { from: Some(at), to: Some(at) }).ok()?;
-        let ancestors = history.at(Some(at)).0.ancestors.iter();
-        let oldest = ancestors.filter(|it| series.copies[**it].period.end().is_after(at)).max()?;
-        series.reader.open_at(&series.copies[*oldest].path, None, BaseSnapshot::Earliest).ok()
+        Some(history.at(Some(at)).0.log.clone().into_past_state(None))
     }
 
     fn extends(&self, path: &Path) -> bool {

@@ -113,7 +113,7 @@ pub(super) fn add_to_buckets(
     shares: &BTreeMap<RecordType, TypeTally>,
 ) {
     let begun = buckets.partition_point(|bucket| bucket.start <= batch.header.max_timestamp);
-    let mut remaining = batch.count_with_folded();
+    let mut remaining = batch.idle_count_before().saturating_add(1);
     for bucket in buckets[..begun].iter_mut().rev() {
         let earlier = batch.folded_count_before(bucket.start) as u64;
         let count = remaining - earlier;

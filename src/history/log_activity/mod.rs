@@ -124,11 +124,16 @@ impl LogActivity {
     pub(super) const MIN_CONTROLLER_GAP_MS: i64 = 60_000;
     const UNUSUAL_GAP_FACTOR: i64 = 10;
 
-    /// Collects the statistics up to the offset or time at which the log was opened.
+    /// Collects the statistics up to the offset or time at which the log was opened. If it is
+    /// joined from several copies, they begin after the last gap between those.
     pub fn from_log(log: &Log) -> Self {
+        let gap_ends = log.bridged_gaps().iter().map(|gap| gap.last_offset);
+        let last_gap_end = gap_ends.filter(|end| log.is_within_cutoff(*end)).max();
         let valid_batches = || {
-            log.folded_applicable_batches()
-                .filter(|batch| log.is_within_cutoff(batch.header.base_offset))
+            log.folded_applicable_batches().filter(|batch| {
+                let offset = batch.header.base_offset;
+                log.is_within_cutoff(offset) && Some(offset) > last_gap_end
+            })
         };
         let span = span(valid_batches());
         let (buckets, bucket_ms) = span.map(empty_buckets).unwrap_or_default();
@@ -144,7 +149,7 @@ impl LogActivity {
             match before {
                 None => activity.first_batch_bytes = header.length.into(),
                 // An idle run has no pause, however long it lasts.
-                Some(_) if batch.folded_count > 0 => {}
+                Some(_) if batch.idle_count_before() > 0 => {}
                 Some((after, from)) if time.millis_since(from) >= Self::MIN_CONTROLLER_GAP_MS => {
                     activity.controller_gaps.push(ControllerGap { after, from, to: time });
                 }
@@ -153,9 +158,10 @@ impl LogActivity {
             // A new leader's clock may be behind the previous leader's.
             let latest = before.map_or(time, |(_, latest)| latest.max(time));
             before = Some((last, latest));
-            activity.batch_count += batch.count_with_folded();
+            let count = batch.idle_count_before().saturating_add(1);
+            activity.batch_count += count;
             let shares = tally_batch(&batch);
-            add_tallies(&mut activity.tallies_by_type, &shares, batch.count_with_folded());
+            add_tallies(&mut activity.tallies_by_type, &shares, count);
             add_to_buckets(&mut activity.buckets, &batch, &shares);
             activity.collect_node_records(&batch, &mut collector);
             stall_detector.add(&batch);

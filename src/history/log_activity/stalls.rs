@@ -24,6 +24,10 @@ pub(super) struct StallDetector {
 
 impl StallDetector {
     pub(super) fn add(&mut self, batch: &Batch<'_>) {
+        if batch.idle_count_before() > batch.folded_count as u64 {
+            return self.add_after_omitted_batches(batch);
+        }
+
         // An idle run has no stall, so it matters only until it has shown the usual pace.
         for folded in batch.folded() {
             if self.usual_pauses >= MIN_USUAL_PAUSES {
@@ -31,6 +35,18 @@ impl StallDetector {
                 break;
             }
             self.add_header(&folded.header);
+        }
+        self.add_header(&batch.header);
+    }
+
+    /// A joined log has only a few batches of an idle run, and so only its average pace.
+    fn add_after_omitted_batches(&mut self, batch: &Batch<'_>) {
+        if let Some((_, after, from)) = self.previous.take() {
+            let count = batch.header.base_offset.0.saturating_sub(after.0).max(1);
+            if USUAL_PAUSE_MS.contains(&(batch.header.max_timestamp.millis_since(from) / count)) {
+                let count = u32::try_from(count).unwrap_or(u32::MAX);
+                self.usual_pauses = self.usual_pauses.saturating_add(count);
+            }
         }
         self.add_header(&batch.header);
     }

@@ -370,13 +370,13 @@ fn read_log_tail(log: &Log) -> LogTail {
     let batches = log.folded_batches_in(scanned).rev();
     let batches = batches
         .filter(|batch| batch.may_be_applied() && log.is_within_cutoff(batch.header.base_offset));
-    'log: for batch in batches.take_while(|batch| !batch.in_snapshot()) {
+    'log: for batch in batches.take_while(|batch| !batch.in_snapshot() && !batch.is_inferred()) {
         let batch_index = batch.index;
         let time = batch.header.max_timestamp;
         if let Some(later) = next_batch {
             let gap = later.header.max_timestamp.millis_since(time).max(0);
             let silent = gap >= LogActivity::MIN_CONTROLLER_GAP_MS
-                && later.folded_count == 0
+                && later.idle_count_before() == 0
                 && (has_seen_no_op || later.header.epoch > batch.header.epoch);
             uptime_ms_to_log_end =
                 uptime_ms_to_log_end.saturating_add(if silent { 0 } else { gap });

@@ -277,10 +277,6 @@ impl ImageBuilder {
         if self.open_transaction.is_some() || self.transaction_aborted_in_batch.is_some() {
             return partitions;
         }
-        // After a gap, a topic that is known only by its name looks empty, but is not.
-        if self.image.unknowns().is_some_and(|unknowns| unknowns.is_nameless(topic)) {
-            return partitions;
-        }
         self.image.topics.try_fill_empty_topic(topic, partitions, counts, |filled| {
             context.observer.on_new_partitions(topic, filled)
         })

@@ -73,25 +73,6 @@ pub(crate) fn removals_of_unknown(log: &Log, is_wanted: fn(&Key) -> bool) -> Vec
     sorted_by_key(removals, |origin| origin.offset)
 }
 
-/// Like [`removals_of_unknown`] of `history`, for an answer about the state at the cutoff of `log`.
-/// After a gap, that state is rewound from the later copy alone, and so it lacks even the objects
-/// that `history` knows from before the gap.
-pub(crate) fn removals_of_unknown_in_state(
-    log: &Log,
-    history: &Log,
-    is_wanted: fn(&Key) -> bool,
-) -> Vec<Origin> {
-    let mut removals = removals_of_unknown(history, is_wanted);
-    if let Some(cutoff) = log.cutoff_offset() {
-        let own = removals_of_unknown(log, is_wanted);
-        removals.extend(own.into_iter().filter(|origin| origin.offset > cutoff));
-    }
-
-    let mut removals = sorted_by_key(removals, |origin| origin.offset);
-    removals.dedup_by_key(|origin| origin.offset);
-    removals
-}
-
 /// Says what the history of `log` cannot show of the time before its oldest snapshot.
 /// `None` if nothing is unknown.
 pub(crate) fn describe_unknown_past(log: &Arc<Log>) -> Option<String> {
@@ -123,9 +104,11 @@ pub(crate) struct FirstKnownState {
 type FirstKnownStates = [(Needs, FirstKnownState); Needs::ALL.len()];
 
 impl FirstKnownState {
-    /// `None` unless the log is rewound. The first call replays it.
+    /// For the rewound records that lead to the cutoff of `log`. `None` if it has none. The first
+    /// call replays the log.
     pub(crate) fn of(log: &Log, needs: Needs) -> Option<Self> {
-        let rewind = log.rewind()?;
+        let rewound = log.rewound_log_at_cutoff();
+        let rewind = rewound.rewind()?;
         let find = || {
             let log = Arc::new(log.with_cutoff(Some(rewind.snapshot_end.plus(-1))));
             let start = Self { offset: rewind.first_offset.plus(-1), time: rewind.first_time };
@@ -136,7 +119,7 @@ impl FirstKnownState {
         };
 
         // The replay uses the thread pool, so it must not run while the cell is locked.
-        let cell = &Base::of(log)?.first_known;
+        let cell = &Base::of(rewound)?.first_known;
         let found = cell.get().copied().unwrap_or_else(find);
         let (_, first) = cell.get_or_init(|| found).iter().find(|(it, _)| *it == needs)?;
         Some(*first)
@@ -167,7 +150,9 @@ impl Observer for LastPartialBatch {
 
     fn on_batch(&mut self, batch: &Batch<'_>) {
         for (needs, last) in &mut self.last {
-            if self.unmet.contains(needs) && batch.is_applied() {
+            // A joined log may also have partial states before its gap.
+            let is_later = batch.header.last_offset() > last.offset;
+            if is_later && self.unmet.contains(needs) && batch.is_applied() {
                 last.offset = batch.header.last_offset();
                 last.time = batch.header.max_timestamp;
             }
@@ -200,8 +185,7 @@ impl PastLog {
 /// Fails if the state at the cutoff of `log` lacks something that a question needs.
 pub(crate) fn require_known(log: &Log, needs: Needs) -> Result<()> {
     let Some(cutoff) = log.cutoff_offset() else { return Ok(()) };
-    let log = log.resumed_log_at(cutoff).unwrap_or(log);
-    let Some(rewind) = log.rewind() else { return Ok(()) };
+    let Some(rewind) = log.rewound_log_at_cutoff().rewind() else { return Ok(()) };
     if needs == Needs::Nothing || cutoff >= rewind.snapshot_end {
         return Ok(());
     }
@@ -227,9 +211,6 @@ pub fn open_log(path: &Path, options: &LogOptions) -> Result<PastLog> {
         Ok(log) if options.base == BaseSnapshot::EarliestWithDeleted => {
             return Ok(PastLog(rewind(log)));
         }
-        Ok(log) if log.gap_after_cutoff().is_some() => {
-            return Ok(rewind_into_gap(path, options).unwrap_or(PastLog(log)));
-        }
         Ok(log) => return Ok(PastLog(log)),
         Err(error) => error,
     };
@@ -237,38 +218,36 @@ pub fn open_log(path: &Path, options: &LogOptions) -> Result<PastLog> {
         return Err(error);
     };
 
-    let in_gap = |error| rewind_into_gap(path, options).ok_or(error);
-
     let base = BaseSnapshot::EarliestWithDeleted;
     let options = LogOptions { at: None, base, follow: false, ..options.clone() };
-    let Ok(log) = Log::open(path, &options).map(rewind) else { return Err(error) };
-    let offset = log.last_offset_at(moment);
-    if let Some(resumed) = offset.and_then(|offset| log.resumed_log_at(offset)) {
-        // One copy may have the records, and only another the snapshot that they lead to.
-        return Ok(in_gap(error).unwrap_or_else(|_| PastLog(resumed.with_cutoff(offset))));
+    if let Some(series) = options.usable_series()
+        && let Some(history) = series.open_history_around(path, moment)
+        && let Some(past) = cut_before_snapshot(&rewind(history), moment)
+    {
+        return Ok(past);
     }
-    let Some(rewind) = log.rewind() else { return in_gap(error) };
 
-    let first = rewind.first_offset.plus(-1);
-    match offset {
-        Some(offset) if offset >= rewind.snapshot_end => in_gap(error),
-        Some(offset) if offset >= first => Ok(PastLog(log.with_cutoff(Some(offset)))),
-        _ => {
+    let Ok(log) = Log::open(path, &options).map(rewind) else { return Err(error) };
+    if let Some(past) = cut_before_snapshot(&log, moment) {
+        return Ok(past);
+    }
+    match log.rewind() {
+        Some(rewind) if log.last_offset_at(moment) < Some(rewind.first_offset) => {
+            let first = rewind.first_offset.plus(-1);
             let message = moment.describe_as_too_early(first, Some(rewind.first_time));
             Err(Error::new(ErrorKind::MomentUnavailable(message), error.location().clone()))
         }
+        _ => Err(error),
     }
 }
 
-/// Between two copies, the later one may have records from before its own snapshots.
-fn rewind_into_gap(path: &Path, options: &LogOptions) -> Option<PastLog> {
-    let moment = options.at?;
-    let log = rewind(options.internal.series.as_ref()?.open_copy_after(path, moment)?);
-    let rewind = log.rewind()?;
+/// `None` unless the state at the moment is one that the replay of `log` reconstructs.
+fn cut_before_snapshot(log: &Log, moment: Moment) -> Option<PastLog> {
     let offset = log.last_offset_at(moment)?;
-    (rewind.first_offset..rewind.snapshot_end)
-        .contains(&offset)
-        .then(|| PastLog(log.with_cutoff(Some(offset))))
+    let past = log.with_cutoff(Some(offset));
+    let rewind = past.rewound_log_at_cutoff().rewind()?;
+    let is_rewound = (rewind.first_offset.plus(-1)..rewind.snapshot_end).contains(&offset);
+    is_rewound.then_some(PastLog(past))
 }
 
 /// The files of `log`, for the state at another offset.

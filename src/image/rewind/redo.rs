@@ -295,14 +295,12 @@ impl Redo<'_> {
         }
 
         if removes_object(record) {
+            if let Key::Topic(id) = key
+                && let Some(creation) = self.unknowns.topic_names.remove(*id)
+            {
+                return self.delete_topic_with_name(creation, record);
+            }
             match key {
-                // Its name is known from before a gap.
-                Key::Topic(id) if self.image.topics.by_id(*id).is_some() => {
-                    let (change, _) = self.image.apply(self.handle, record)?;
-                    self.delete_configs_of_nameless_topic();
-                    self.observer.on_change(self.handle, &change);
-                    return Ok(true);
-                }
                 Key::Topic(_) => self.delete_configs_of_nameless_topic(),
                 Key::Broker(id) => _ = self.image.cluster.take_broker(*id),
                 _ => {}
@@ -319,12 +317,31 @@ impl Redo<'_> {
         self.report(PartialChange::Set(&change))
     }
 
+    /// Puts a topic back that is known from before a gap, so that its deletion has the name.
+    fn delete_topic_with_name(
+        &mut self,
+        creation: RecordRef,
+        deletion: &MetadataRecord<'_>,
+    ) -> Redone {
+        let log = Arc::clone(&self.image.log);
+        if let Some(record) = RecordResolver::from_log(&log).read(creation) {
+            self.image.apply(creation, &record)?;
+        }
+
+        let (change, _) = self.image.apply(self.handle, deletion)?;
+        self.delete_configs_of_nameless_topic();
+        self.observer.on_change(self.handle, &change);
+        Ok(true)
+    }
+
     /// A topic is deleted by its ID, but its configs go by its name. While other nameless topics
     /// remain, it is unknown whose configs are gone.
     fn delete_configs_of_nameless_topic(&mut self) {
         let mut in_doubt = Vec::new();
         for (resource, configs) in self.image.configs.iter() {
-            if self.image.lacks_topic_of(resource) {
+            if self.image.lacks_topic_of(resource)
+                && self.unknowns.topic_id(&resource.name).is_none()
+            {
                 // What the snapshot still has was not deleted.
                 let records = self.image.records();
                 let logged = configs.iter().filter(|(_, it)| !records.is_in_snapshot(**it));

@@ -3,11 +3,53 @@
 //!
 //! Anything may have changed in the gap, so whatever those records overwrite becomes unknown again.
 //! Only the name of a topic and the rule of an ACL stay known, since Kafka never uses an ID twice.
+//! The ACL stays in the image. The topic does not, because it would look empty there.
 
 use super::Key;
 use crate::base::ids::Uuid;
-use crate::image::{EventFilter, Image, KRAFT_VERSION, Observer, Partition, Unknowns};
-use foldhash::HashSet;
+use crate::image::{EventFilter, Image, KRAFT_VERSION, Observer, Partition, Topic, Unknowns};
+use crate::source::RecordRef;
+use foldhash::{HashMap, HashSet};
+use std::sync::Arc;
+
+/// The names of the topics that exist on both sides of a gap, and whose state is unknown after it.
+#[derive(Clone, Debug, Default)]
+pub(super) struct TopicNames {
+    /// Each with the TopicRecord that has it.
+    by_id: HashMap<Uuid, (Arc<str>, RecordRef)>,
+    ids_by_name: HashMap<Arc<str>, Uuid>,
+}
+
+impl TopicNames {
+    fn insert(&mut self, topic: &Topic) {
+        self.by_id.insert(topic.id(), (Arc::clone(topic.name()), topic.record()));
+        self.ids_by_name.insert(Arc::clone(topic.name()), topic.id());
+    }
+
+    /// Returns the topic's TopicRecord.
+    pub(super) fn remove(&mut self, id: Uuid) -> Option<RecordRef> {
+        let (name, record) = self.by_id.remove(&id)?;
+        self.ids_by_name.remove(&name);
+        Some(record)
+    }
+}
+
+impl Unknowns {
+    /// The name of an unknown topic, if the files have it from before a gap.
+    pub(crate) fn topic_name(&self, id: Uuid) -> Option<&Arc<str>> {
+        self.topic_names.by_id.get(&id).map(|(name, _)| name)
+    }
+
+    /// The inverse of [`Self::topic_name`].
+    pub(crate) fn topic_id(&self, name: &str) -> Option<Uuid> {
+        self.topic_names.ids_by_name.get(name).copied()
+    }
+
+    /// Whether an unknown topic has this name, or may have it.
+    pub(crate) fn may_have_topic_named(&self, name: &str) -> bool {
+        self.topic_id(name).is_some() || self.topics().any(|id| self.topic_name(id).is_none())
+    }
+}
 
 /// The topics and ACLs that `base` knows only by ID, and that the state before the gap has.
 pub(crate) fn ids_known_before(base: &Image, before: &Image) -> HashSet<Uuid> {
@@ -29,7 +71,7 @@ impl Image {
             .objects
             .retain(|key, _| !matches!(key, Key::Acl(id) if self.acls.contains_key(id)));
         for key in unknowns.objects.keys() {
-            self.forget(key);
+            self.forget(key, &mut unknowns.topic_names);
         }
 
         for id in unknowns.brokers.keys() {
@@ -60,9 +102,14 @@ impl Image {
         }
     }
 
-    fn forget(&mut self, key: &Key) {
+    fn forget(&mut self, key: &Key, topic_names: &mut TopicNames) {
         match key {
-            Key::Topic(id) => self.forget_contents_of_topic(*id),
+            Key::Topic(id) => {
+                if let Some(topic) = self.topics.take(*id) {
+                    self.configs.remove_topic(topic.name());
+                    topic_names.insert(&topic);
+                }
+            }
             Key::Feature(name) if **name == *KRAFT_VERSION => _ = self.quorum.take_kraft_version(),
             Key::Feature(name) => _ = self.features.take(name),
             Key::Broker(id) => _ = self.cluster.take_broker(*id),
@@ -74,15 +121,6 @@ impl Image {
             Key::Voters => _ = self.quorum.take_voters(),
             Key::Quota(entity, name) => _ = self.quotas.replace(entity, name, None),
             Key::Scram(mechanism, user) => _ = self.scram.remove(&(*mechanism, user.clone())),
-        }
-    }
-
-    /// Keeps only the name of a topic, for the record that deletes it.
-    fn forget_contents_of_topic(&mut self, id: Uuid) {
-        let Some(topic) = self.topics.by_id(id).cloned() else { return };
-        self.configs.remove_topic(topic.name());
-        for partition in topic.partitions().iter().rev() {
-            self.topics.take_partition(id, partition.id());
         }
     }
 }

@@ -1,5 +1,6 @@
 //! What the files do not show about a state before the oldest snapshot.
 
+use super::resume::TopicNames;
 use crate::base::ids::{Offset, Uuid};
 use crate::image::state_machine::broker_lists::list_set_by_change;
 use crate::image::{BrokerList, ConfigResource, Image, KRAFT_VERSION, QuotaEntity};
@@ -147,7 +148,7 @@ impl BrokerUpdate {
 /// An object that one record sets or removes as a whole.
 ///
 /// The order of the variants matters, because lookups by kind are ranges of these keys:
-/// `has_nameless_topic` needs topics first, and `Needs::Health` needs quotas and credentials last.
+/// `topics` needs topics first, and `Needs::Health` needs quotas and credentials last.
 /// `knows_nodes`, `has_any_acl` and `has_any_token` each rely on the neighbors of their variants.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Key {
@@ -239,6 +240,7 @@ pub(crate) struct SkippedRecord {
 pub(crate) struct Unknowns {
     /// These are not in the image. A topic stands for its partitions and configs too.
     pub(super) objects: BTreeMap<Key, UnknownObject>,
+    pub(super) topic_names: TopicNames,
     /// These brokers and partitions are in the image, with placeholders in the given fields.
     pub(super) brokers: BTreeMap<i32, FieldSet>,
     pub(super) partitions: Arc<foldhash::HashMap<(Uuid, i32), FieldSet>>,
@@ -258,10 +260,19 @@ impl Unknowns {
         &self.objects
     }
 
-    /// Whether a topic exists of which only the ID is known, because it is deleted later.
-    pub(crate) fn has_nameless_topic(&self) -> bool {
+    /// The topics that the image lacks because they are deleted later, by their IDs. Their records
+    /// have no name either, though [`Self::topic_name`] may.
+    pub(crate) fn topics(&self) -> impl Iterator<Item = Uuid> {
         // Topics are the first keys.
-        matches!(self.objects.keys().next(), Some(Key::Topic(_)))
+        self.objects.keys().map_while(|key| match key {
+            Key::Topic(id) => Some(*id),
+            _ => None,
+        })
+    }
+
+    /// Whether there is any of [`Self::topics`].
+    pub(crate) fn has_nameless_topic(&self) -> bool {
+        self.topics().next().is_some()
     }
 
     /// Those of the whole log, before and after this state.

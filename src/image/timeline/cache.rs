@@ -34,7 +34,7 @@ pub(super) struct ReplayCache {
 impl ReplayCache {
     /// Creates an empty cache for a log that was opened for a moment, or for the end.
     pub(super) fn new(log: Arc<Log>, requested: Option<Offset>) -> Self {
-        let (base_state_offset, first_offset) = match log.snapshot() {
+        let (base_state_offset, mut first_offset) = match log.snapshot() {
             Some(file) => {
                 let base = file.kind.snapshot_end().map(|end| end.plus(-1));
                 (base.unwrap_or(Offset(-1)), base)
@@ -44,9 +44,13 @@ impl ReplayCache {
                 (first.map_or(Offset(-1), |first| first.plus(-1)), first)
             }
         };
+        let rewound = requested.and_then(|offset| log.resumed_log_at(offset)).unwrap_or(&log);
+        if let Some(rewind) = rewound.rewind() {
+            first_offset = Some(rewind.first_offset.plus(-1));
+        }
         let last_offset = requested.map(|requested| {
             // From the snapshot on, states are read from it.
-            if let Some(rewind) = log.rewind() {
+            if let Some(rewind) = rewound.rewind() {
                 return rewind.snapshot_end.plus(-2).max(requested);
             }
 
@@ -69,6 +73,7 @@ impl ReplayCache {
     pub(super) fn contains(&self, offset: Offset) -> bool {
         self.first_offset.is_none_or(|first| first <= offset)
             && self.last_offset.is_none_or(|last| offset <= last)
+            && !self.log.omits_record_at(offset)
     }
 
     /// Returns the state at `until` or at the end, with the changes after `since`; `None` if

@@ -27,8 +27,9 @@ pub trait CopySeries: Debug + Send + Sync {
     /// is enough.
     fn open(&self, path: &Path, options: &LogOptions) -> Option<Result<Log>>;
 
-    /// Opens the oldest copy that ends after a moment, from its oldest snapshot on.
-    fn open_copy_after(&self, path: &Path, at: Moment) -> Option<Log>;
+    /// Opens the history of the period that is only this moment. It has the last record up to then,
+    /// even if that is an idle one, and continues to the next snapshot.
+    fn open_history_around(&self, path: &Path, at: Moment) -> Option<Log>;
 
     /// Whether other copies may add to the history of the one at `path`.
     fn extends(&self, path: &Path) -> bool;
@@ -229,6 +230,13 @@ impl Log {
         self.join_index.is_some()
     }
 
+    /// Whether the record at this offset is one of the idle ones that a joined log leaves out.
+    pub(crate) fn omits_record_at(&self, offset: Offset) -> bool {
+        self.is_joined()
+            && offset >= self.first_applied_offset
+            && self.trusted_batch_at(offset).is_none()
+    }
+
     /// The gaps that inferred records lead across, in log order.
     pub(crate) fn bridged_gaps(&self) -> &[BridgedGap] {
         self.join_index.as_ref().map_or(&[], |index| &index.gaps)
@@ -305,6 +313,13 @@ impl Batch<'_> {
     pub(crate) fn first_covered_offset(&self) -> Offset {
         let first = self.source().map_or(self.header.base_offset, |source| source.first_offset);
         first.plus(-(self.folded_count as i64))
+    }
+
+    /// How many idle records were folded or left out right before it. They were written without a
+    /// pause, so the time since the previous batch is no silence.
+    pub(crate) fn idle_count_before(&self) -> u64 {
+        let count = self.header.base_offset.0.saturating_sub(self.first_covered_offset().0);
+        u64::try_from(count).unwrap_or(0)
     }
 
     /// Whether no leader wrote it, and it only shows how two states differ.

@@ -56,6 +56,12 @@ impl Log {
         logs
     }
 
+    /// The log whose rewind has the state at the cutoff, if any has: the one that follows a gap
+    /// there, or else this one.
+    pub(crate) fn rewound_log_at_cutoff(&self) -> &Self {
+        self.cutoff.and_then(|cutoff| self.resumed_log_at(cutoff)).unwrap_or(self)
+    }
+
     /// Whether a record may only repeat a value that the files do not have.
     pub(crate) fn may_be_repeat(&self, record: RecordRef) -> bool {
         self.rewind().is_some_and(|rewind| rewind.possible_repeats.contains(&record))

@@ -4,7 +4,7 @@ use super::past_settings::{PastSettings, RolePeriods};
 use super::settings::AUTHORIZER_KEY;
 use super::{Acl, AclSet, Authorizer, Deciders, Period, Scope};
 use crate::base::ids::{Offset, Timestamp, Uuid};
-use crate::image::rewind::{Key, removals_of_unknown_in_state};
+use crate::image::rewind::{Key, removals_of_unknown};
 use crate::image::{
     Broker, Change, EventFilter, FieldSet, Image, Observer, PartialChange, RecordResolver,
     ReplayPass, State,
@@ -125,7 +125,7 @@ impl AccessHistory {
             periods.brokers = reported;
         }
 
-        let removals = removals_of_unknown_in_state(image.log(), recorder.log, Key::is_acl);
+        let removals = removals_of_unknown(recorder.log, Key::is_acl);
         Self {
             authorizer,
             unknown_acl_removals: removals.iter().map(EventTime::from).collect(),

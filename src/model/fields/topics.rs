@@ -9,9 +9,7 @@ use crate::model::{DerivedState, Object, ObjectData, PossibleValues, ValueSink};
 use std::borrow::Cow;
 
 pub(super) static TOPIC: &[Field] = &[
-    Field::text("name", "its name")
-        .default_column()
-        .read(|o, to| to.put(o.topic().map(|t| &**t.name()))),
+    Field::text("name", "its name").default_column().read(|o, to| to.put(o.topic_name())),
     Field::new("id", T::Uuid, "", "its ID").default_column().read(|o, to| to.put(o.id().topic())),
     Field::text("mirrorName", "the cluster mirror that it is in; a draft of Kafka 4.5")
         .read(|o, to| to.put(mirror_name_and_state(o).map(|(name, _)| name))),

@@ -4,7 +4,6 @@ use super::{Known, KnownImage, Unknown, is_any_true};
 use crate::base::ids::{Offset, Uuid};
 use crate::image::rewind::Key;
 use crate::image::{BrokerList, Directories, FieldSet, Partition, Topic, Unknowns};
-use crate::kafka::features::ELR_VERSION;
 use crate::model::availability::{
     DirectoryHistory, ElectionLoss, OfflineCause, brokers_awaited_by_reassignment,
     required_isr_count,
@@ -40,13 +39,21 @@ impl<'a> KnownImage<'a> {
         if let Some(topic) = self.image.topics().by_name(name) {
             return Ok(Some(KnownTopic { view: self, topic }));
         }
-        self.require_topic_names()?;
+        self.unknown_if(|unknowns| unknowns.may_have_topic_named(name))?;
         Ok(None)
     }
 
     /// Fails if any topic is known only by its ID.
     pub(crate) fn require_topic_names(self) -> Known<()> {
         self.unknown_if(Unknowns::has_nameless_topic)
+    }
+
+    /// The ID and the name of a topic whose state is unknown, if the files have both from before a
+    /// gap. Either of them finds it.
+    pub(crate) fn topic_from_before_gap(self, name_or_id: &str) -> Option<(Uuid, &'a str)> {
+        let unknowns = self.image.unknowns()?;
+        let id = unknowns.topic_id(name_or_id).or_else(|| name_or_id.parse().ok())?;
+        Some((id, unknowns.topic_name(id)?))
     }
 
     /// The topics in no order, and then one `Err` if there are any whose names are unknown.
@@ -221,11 +228,8 @@ impl<'a> KnownPartition<'a> {
         }
 
         let mut complete = self.list(BrokerList::Isr)?;
-        if complete.is_empty() {
-            view.require_object(|| Key::Feature(ELR_VERSION.into()))?;
-            if view.image.features().level(ELR_VERSION) > 0 {
-                complete = self.list(BrokerList::Elr)?;
-            }
+        if complete.is_empty() && view.has_elr()? {
+            complete = self.list(BrokerList::Elr)?;
         }
 
         // Usually the replicas with all records are away, and then nothing else matters.

@@ -206,6 +206,14 @@ impl<'a> Object<'a> {
         }
     }
 
+    /// The name of its topic, which may be all that is known of that.
+    pub(crate) fn topic_name(&self) -> Option<&'a str> {
+        match self.topic() {
+            Some(topic) => Some(topic.name()),
+            None => Some(self.partial_image?.unknowns()?.topic_name(self.id.topic()?)?),
+        }
+    }
+
     #[inline]
     pub(crate) fn partition(&self) -> Option<&'a Partition> {
         match self.data {

@@ -221,6 +221,7 @@ impl Partial<'_> {
     ) -> Option<Value> {
         let is_known = match object.data() {
             _ if field.is_identity => true,
+            ObjectData::Unknown if field.is_topic_name() => object.topic_name().is_some(),
             // These follow from the ID.
             ObjectData::Unknown => {
                 matches!(field.name, "id" | "user" | "clientId" | "ip" | "defaultFor")

@@ -186,7 +186,7 @@ impl Object<'_> {
                 .unwrap_or_default(),
             _ => RecordSubject::default(),
         };
-        let topic = self.topic().map(|topic| Text::new(topic.name().as_bytes()));
+        let topic = self.topic_name().map(|name| Text::new(name.as_bytes()));
         RecordSubject {
             kind: Some(id.kind()),
             topic,

@@ -35,7 +35,7 @@ impl Tree<'_> {
         let may_lack_children = match node {
             Node::TopicsBy(_) | Node::Configs => unknowns.has_nameless_topic(),
             Node::ConfigResource(resource) => {
-                unknowns.has_nameless_topic() && image.lacks_topic_of(resource)
+                image.lacks_topic_of(resource) && unknowns.may_have_topic_named(&resource.name)
             }
             Node::StaticConfigs => unknowns.may_hide(Kind::StaticConfig),
             Node::Decommissioned => unknowns.ids(Kind::Controller).next().is_some(),

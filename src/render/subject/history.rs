@@ -71,7 +71,8 @@ impl Subject {
         Some(match self {
             Self::Topic(name) => {
                 let Some(topic) = find_topic(image, name) else {
-                    let id = name.parse().ok()?;
+                    let named = KnownImage::new(image).topic_from_before_gap(name);
+                    let id = named.map(|(id, _)| id).or_else(|| name.parse().ok())?;
                     let is_nameless = KnownImage::new(image).topic(id).is_err()
                         || index.deletion_of_nameless_topic(id).is_some();
                     return is_nameless.then(|| index.of_nameless_topic(id));

@@ -210,6 +210,10 @@ impl<'a> PageBuilder<'_, 'a> {
     fn find_removal(&self) -> Option<(String, EventTime)> {
         match self.subject {
             Subject::Topic(name) | Subject::Partition(name, _) => {
+                // The name has been used again.
+                if self.view().topic_from_before_gap(name).is_some() {
+                    return None;
+                }
                 let deletions = self.derived.deleted_topics().filter_map(|(id, topic)| {
                     let time = EventTime::from(topic.deletion_origin.as_ref()?);
                     (topic.name == *name || name.parse() == Ok(*id)).then_some((topic, time))

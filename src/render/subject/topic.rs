@@ -48,7 +48,8 @@ impl<'a> PageBuilder<'_, 'a> {
     // Kafka: only TopicRecord has both the name and the ID.
     pub(super) fn nameless_topic_page(&self) -> Option<Page> {
         let Subject::Topic(name) = self.subject else { return None };
-        let id = name.parse().ok()?;
+        let named = self.view().topic_from_before_gap(name);
+        let id = named.map(|(id, _)| id).or_else(|| name.parse().ok())?;
 
         let mut page = Page::default();
         if self.known(self.view().topic(id)).is_none() {
@@ -62,7 +63,8 @@ impl<'a> PageBuilder<'_, 'a> {
         }
         self.add_caveat(&mut page);
 
-        let name = Row::new("Name", "? (only a snapshot from before the deletion has it)");
+        let unknown_name = "? (only a snapshot from before the deletion has it)";
+        let name = Row::new("Name", named.map_or(unknown_name, |(_, name)| name));
         page.section("Topic", vec![Row::new("ID", id.to_string()), name].into());
         if let Some(history) = self.read_history() {
             self.add_history(&history, Vec::new(), &mut page);

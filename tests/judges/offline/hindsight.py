@@ -25,8 +25,11 @@ useful  Such a gate does not exit with 2 if nothing is unknown at either end. No
 copies  Another log is cut into three copies or snapshots, with and without gaps between them.
         Adding one to `history` removes no event of a record, counted before grouping, though it
         may make one more exact. It invents none that the whole lacks, and no gap has records.
+moments With such copies of a log that is often idle, `audit --at` judges the same record as in the
+        whole log, and reports no problem or note about the cluster that the whole lacks there.
 
-The exit status is 1 if any law is broken, or if less than a third of the gates are decided.
+The exit status is 1 if any law is broken, or if less than a third of the gates are decided, or of
+those moments audited.
 
 A later record can reveal the past: what is removed existed, and a new leader was in the ISR. So
 both futures create and remove the same objects, and their first change to each field of a broker or
@@ -45,6 +48,7 @@ from functools import partial
 
 from judges.offline.futures.copies import more_files
 from judges.offline.futures.laws import LAWS
+from judges.offline.futures.moments import past_audits
 from judges.offline.futures.twins import real, written
 from judges.offline.rewind.twins import SOURCES, whole_logs
 from judges.support import kraftlens
@@ -68,29 +72,41 @@ def holds(law, twins, seed):
     return not seen
 
 
-def copies(binary, seed):
+def report(faults, seed, law, command):
     """Prints the first fault of each kind, and returns whether there is none."""
-    faults = list(more_files(binary, seed, is_real=False))
-    if seed % REAL_EVERY == 0:
-        faults += more_files(binary, seed, is_real=True)
-
     seen = set()
-    for paths, name, details in faults:
+    for args, name, details in faults:
         if name not in seen:
             seen.add(name)
-            print(f"seed {seed}, copies: {name}: {details}")
-            print("   ", shlex.join(["kraftlens", "history", *map(str, paths)]), flush=True)
+            print(f"seed {seed}, {law.__name__}: {name}: {details}")
+            print("   ", shlex.join(["kraftlens", command, *map(str, args)]), flush=True)
     return not seen
 
 
+def copies(binary, seed):
+    faults = list(more_files(binary, seed, is_real=False))
+    if seed % REAL_EVERY == 0:
+        faults += more_files(binary, seed, is_real=True)
+    return report(faults, seed, copies, "history")
+
+
+def moments(binary, seed, tally):
+    faults = list(past_audits(binary, seed, is_real=False, tally=tally))
+    if seed % REAL_EVERY == 0:
+        faults += past_audits(binary, seed, is_real=True, tally=tally)
+    return report(faults, seed, moments, "audit")
+
+
 def judge(binary, seed):
-    """Returns the laws that a seed breaks, and the tally of its gates."""
+    """Returns the laws that a seed breaks, and the tally of its gates and moments."""
     all_twins = [written(binary, seed)]
     if seed % REAL_EVERY == 0:
         all_twins.append(real(binary, seed))
 
     broken = set() if copies(binary, seed) else {copies}
     tally = collections.Counter()
+    if not moments(binary, seed, tally):
+        broken.add(moments)
     for twins in all_twins:
         broken |= {law for law in LAWS if not holds(law, twins, seed)}
         for it in twins.ask_gates():
@@ -120,12 +136,16 @@ def main():
             broken.update(laws)
             tally.update(gates)
 
+    audited = tally.pop("audited moments", 0)
+    moment_count = audited + tally.pop("refused moments", 0)
+    print(f"{audited} of {moment_count} moments are audited")
     others = f"{tally['wrong']} are wrong, and {tally['undecided']} exit with 2"
     print(f"{tally['right']} of {tally.total()} gates are decided and right; {others}")
     count = len(args.seeds)
-    held = [f"{law.__name__} {count - broken[law]}" for law in [*LAWS, copies]]
+    held = [f"{law.__name__} {count - broken[law]}" for law in [*LAWS, copies, moments]]
     print(", ".join(held), f"of {count} hold")
-    sys.exit(1 if broken or tally["right"] < tally.total() * MIN_DECIDED_SHARE else 0)
+    decided_share = min(tally["right"] / max(tally.total(), 1), audited / max(moment_count, 1))
+    sys.exit(1 if broken or decided_share < MIN_DECIDED_SHARE else 0)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ use crate::cli::args::object_name::absence_error;
 use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, Failure, Outcome, usage_error};
 use crate::cli::output::console::{Console, Tone};
-use crate::history::{ObjectName, Presence};
+use crate::history::{Gap, ObjectName, Presence};
 use crate::image::{Needs, State};
 use crate::kafka::codes::AclResourceType;
 use crate::log::{Log, Origin, ReadDepth, ServerProperties};
@@ -170,8 +170,14 @@ fn list_table(
         caveats.extend(caveats::of_replicas(&state, &replicas, ctx));
     }
 
-    let envelope = Envelope::new(&state, Caveats { others: &caveats, ..of_state.as_caveats() });
-    print(&table, listing, request, &envelope, args, console)?;
+    let inner_gaps = Gap::in_table(kind, table.state().image().log());
+    for gap in &inner_gaps {
+        ctx.queue_note(gap.to_string());
+    }
+    let gaps = [&inner_gaps, of_state.as_caveats().gaps].concat();
+
+    let all_caveats = Caveats { gaps: &gaps, others: &caveats, ..of_state.as_caveats() };
+    print(&table, listing, request, &Envelope::new(&state, all_caveats), args, console)?;
     console.out.flush()?;
 
     match kind {
@@ -190,7 +196,8 @@ fn list_table(
 
     let is_in_doubt = is_diagnosis_in_doubt || of_state.doubts.any();
     if args.fail_on_match {
-        let may_match = caveats::may_hide_match(&table, &name.selector, request, &replicas);
+        let may_match = !inner_gaps.is_empty()
+            || caveats::may_hide_match(&table, &name.selector, request, &replicas);
         return Ok(Outcome { is_in_doubt, ..gate_outcome(has_match, may_match, &table, &caveats) });
     }
     let has_failed = replicas.iter().any(|replica| replica.is_unreadable);

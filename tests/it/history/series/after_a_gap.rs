@@ -91,7 +91,7 @@ fn the_records_may_come_from_a_newer_copy_than_their_snapshot() {
     let gaps = facts(all.path(), "history", "gaps", &["firstOffset", "lastOffset"]);
     assert_eq!(gaps, [json!([null, 662]), json!([663, 678])]);
 
-    let question = "list topics --columns id,name,partitions --at 700";
+    let question = "list topics --columns id,partitions --at 700";
     assert_eq!(ask(all.path(), question)["rows"], ask(&aged("kept"), question)["rows"]);
 }
 
@@ -132,6 +132,66 @@ fn a_topic_keeps_its_name_across_the_gap() {
     assert!(page.out.contains("(offset 662)"), "{}", page.out);
 }
 
+/// `invoices` is deleted between the offsets 700 and 800.
+#[test]
+fn a_moment_after_the_gap_has_the_names_that_the_history_has() {
+    let both = kept_with(BEFORE_THE_GAP);
+    let topics = |path: &Path| {
+        let mut rows = facts(path, "list topics --at 700", "rows", &["id", "name"]);
+        rows.sort_by_key(Value::to_string);
+        rows
+    };
+    assert_eq!(topics(both.path()), topics(&aged("whole")));
+    assert_ne!(topics(&aged("kept")), topics(&aged("whole")));
+
+    // Its partitions may have changed in the gap, so it must not look empty.
+    let invoices = facts(both.path(), "list topic:invoices --at 700", "rows", &["partitions"]);
+    assert_eq!(invoices, [json!([null])]);
+    assert!(text(both.path(), "cat topic:invoices --at 700").contains("still exists"));
+
+    let period = "--from 700 --to 800";
+    for selection in ["topic:invoices", "acls"] {
+        let question = format!("diff {period} --only {selection}");
+        let changes = |path: &Path| facts(path, &question, "changes", &["object", "action"]);
+        assert!(!changes(both.path()).is_empty(), "{selection}");
+        assert_eq!(changes(both.path())[0], changes(&aged("whole"))[0], "{selection}");
+    }
+    assert!(!text(both.path(), &format!("diff {period}")).contains("not in these files"));
+    let gate = format!("diff {period} --only topic:archive --fail-on topic-removed");
+    assert_eq!(run(both.path(), &gate).status, 0);
+}
+
+/// The cluster is idle from 03:34:02 on, and its controller writes a record twice a second.
+#[test]
+fn a_moment_in_an_idle_time_has_the_idle_records() {
+    let audit = |paths: &[&str]| {
+        only_cluster(&[&["audit"], paths, &["--at", "2027-01-01T03:36:20Z", "-v"]].concat())
+    };
+    let [whole, kept, after_roll] = ["whole", "kept", "after-roll"].map(aged);
+    let expected = audit(&[arg(&whole)]);
+
+    for other in [after_roll, snapshot(BEFORE_THE_GAP), snapshot(AMONG_THE_RECORDS)] {
+        let found = audit(&[arg(&kept), arg(&other)]);
+        assert_eq!(found["last"], expected["last"], "{other:?}");
+        assert_eq!(codes(&found), codes(&expected), "{other:?}");
+    }
+}
+
+#[test]
+fn a_table_of_past_elections_names_its_gaps() {
+    let both = kept_with(BEFORE_THE_GAP);
+    let gaps = |path: &Path, table: &str| {
+        facts(path, &format!("list {table}"), "gaps", &["firstOffset", "lastOffset"])
+    };
+    assert_eq!(gaps(both.path(), "epoch-leaders"), [json!([663, 678])]);
+    assert!(gaps(both.path(), "topics").is_empty());
+    assert!(gaps(&aged("whole"), "epoch-leaders").is_empty());
+
+    let gate = "list epoch-leaders --where epoch>2 --fail-on-match";
+    assert_eq!(run(both.path(), gate).status, 2);
+    assert_eq!(run(&aged("whole"), gate).status, 0);
+}
+
 #[test]
 fn a_page_from_before_the_gap_does_not_claim_to_be_the_last_state() {
     // The config of `drafts` changed after the snapshot.
@@ -149,15 +209,18 @@ fn a_page_from_before_the_gap_does_not_claim_to_be_the_last_state() {
 
 /// The ACL that lets bob write is older than `kept`, which removes it soon after offset 720.
 #[test]
-fn an_acl_that_the_state_after_the_gap_lacks_is_unknown() {
+fn an_acl_keeps_its_rule_across_the_gap() {
     let both = kept_with(BEFORE_THE_GAP);
     let status = |path: &Path, when: &str| {
         run(path, &format!("access User:bob topic:ledger --operation write {when}")).status
     };
     assert_eq!(status(&aged("whole"), "--at 700"), 0);
-    assert_eq!(status(both.path(), "--at 700"), 2);
+    assert_eq!(status(&aged("kept"), "--at 700"), 2);
+    assert_eq!(status(both.path(), "--at 700"), 0);
 
-    // The history knows the ACL, and after its removal nothing is in doubt.
+    let acls = |path: &Path| facts(path, "list acls --at 700", "rows", &["id", "principal"]);
+    assert_eq!(acls(both.path()), acls(&aged("whole")));
+
     assert_eq!(status(both.path(), "--from 690 --to 700"), 0);
     assert_eq!(status(both.path(), "--at 800"), 1);
 }

@@ -7,7 +7,7 @@ import shutil
 from pathlib import Path
 
 from judges.offline.futures.cluster import KAFKA_3_6, KAFKA_4_3, STEPS, THEMES, Cluster, wander
-from judges.offline.futures.stories import begin_segment, idle, save
+from judges.offline.futures.stories import MILLIS_PER_OFFSET, begin_segment, idle, save
 from judges.offline.rewind.logs import METADATA, batches, offset, segments, snapshots
 from judges.offline.rewind.twins import SOURCES, copy, has_ghosts, run, whole_logs
 
@@ -18,7 +18,7 @@ FOLDS = {"group", "restart", "rolling-restart"}
 Part = collections.namedtuple("Part", "path start stop")
 
 
-def written_log(seed, rng):
+def written_log(seed, rng, whole, idle_count=3, millis_per_offset=MILLIS_PER_OFFSET):
     """A story with a snapshot after every few steps."""
     cluster = Cluster(seed, rng.choice([KAFKA_3_6, KAFKA_4_3]))
     cluster.create_topic("t")
@@ -31,21 +31,20 @@ def written_log(seed, rng):
     for _ in range(10):
         cluster = wander(cluster, steps, rng.randint(2, 8))
         # Most snapshots are written while the cluster is idle.
-        for _ in range(3):
+        for _ in range(idle_count):
             idle(cluster)
         states.append(cluster.fork())
-        for _ in range(rng.choice([0, 3])):
+        for _ in range(rng.choice([0, idle_count])):
             idle(cluster)
-    whole = Path(f"copies/{seed}/written/whole")
-    save(whole, cluster, first, states[:-1])
+    save(whole, cluster, first, states[:-1], millis_per_offset)
     return whole
 
 
-def real_log(seed, rng):
+def real_log(rng, whole):
     while True:
         log = rng.choice(whole_logs(rng.choice(SOURCES)))
         if len(snapshots(log)) >= PART_COUNT and not has_ghosts(log):
-            return copy(log, Path(f"copies/{seed}/real/whole"), 0, 0)
+            return copy(log, whole, 0, 0)
 
 
 def cut_parts(whole, rng):
@@ -138,7 +137,10 @@ def faults_of_combination(binary, parts, true):
 def more_files(binary, seed, is_real):
     """Yields the paths that show a fault, a short name for the fault, and details."""
     rng = random.Random(seed)
-    whole = real_log(seed, rng) if is_real else written_log(seed, rng)
+    if is_real:
+        whole = real_log(rng, Path(f"copies/{seed}/real/whole"))
+    else:
+        whole = written_log(seed, rng, Path(f"copies/{seed}/written/whole"))
     parts = cut_parts(whole, rng)
     true, _ = history(binary, [whole])
     for count in range(2, len(parts) + 1):

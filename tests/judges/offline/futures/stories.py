@@ -170,14 +170,13 @@ def tell_at_random(seed, rng):
     return first, moments, ends
 
 
-def time_of(offset):
-    return FIRST_TIME + (offset - FIRST_OFFSET) * MILLIS_PER_OFFSET
-
-
-def save(folder, cluster, first=None, between=()):
+def save(folder, cluster, first=None, between=(), millis_per_offset=MILLIS_PER_OFFSET):
     """Writes the segment and a snapshot of its end. `first` has the objects of one at its start,
     and `between` the earlier states of the cluster that get one too.
     """
+
+    def time_of(offset):
+        return FIRST_TIME + (offset - FIRST_OFFSET) * millis_per_offset
 
     def encode(kind, fields):
         return record(f"{kind}Record", RECORD_VERSIONS[cluster.level].get(kind, 0), **fields)

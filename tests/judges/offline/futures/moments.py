@@ -1,0 +1,74 @@
+"""Audits past moments in copies from different times, and in the whole log."""
+
+import random
+import struct
+from datetime import datetime, timedelta, timezone
+from pathlib import Path
+
+from judges.offline.futures.copies import cut_parts, real_log, written_log
+from judges.offline.rewind.logs import METADATA, batches, segments
+from judges.offline.rewind.twins import run
+
+# Kafka's pace. Such an idle time lasts more than the minute that counts as an outage.
+IDLE_MILLIS = 500
+IDLE_COUNT = 150
+MOMENT_COUNT = 4  # for each choice of copies
+MAX_TIMESTAMP_POSITION = 35
+EPOCH = datetime.fromtimestamp(0, timezone.utc)
+
+
+def time_of(batch):
+    (millis,) = struct.unpack_from(">q", batch.bytes, MAX_TIMESTAMP_POSITION)
+    return (EPOCH + timedelta(milliseconds=millis)).isoformat(timespec="milliseconds")
+
+
+def audit(binary, paths, moment):
+    """`None` if it refuses, or does not judge the cluster."""
+    answer = run(binary, paths[0], "audit", *paths[1:], f"--at={moment}", "-v")
+    clusters = answer.get("clusters")
+    return clusters[0] if clusters and answer["status"] != 2 else None
+
+
+def codes(problems):
+    """Which problem is listed under which depends on how much of the past is known."""
+    found = set()
+    for it in problems:
+        found |= {it["code"]} | codes(it.get("symptoms", []))
+    return found
+
+
+def faults_at(binary, paths, whole, moment, tally):
+    said = audit(binary, paths, moment)
+    true = audit(binary, [whole], moment)
+    if not said or not true:
+        tally["refused moments"] += 1
+        return
+
+    tally["audited moments"] += 1
+    about_cluster = [it for it in said["problems"] if it["scope"] == "state"]
+    for code in sorted(codes(about_cluster) - codes(true["problems"])):
+        yield f"{code} is invented", said["headline"]
+    if said["last"] != true["last"]:
+        yield "another moment is judged", f"{said['last']} instead of {true['last']}"
+
+
+def past_audits(binary, seed, is_real, tally):
+    """Yields the arguments that show a fault, a short name for the fault, and details."""
+    rng = random.Random(seed)
+    if is_real:
+        whole = real_log(rng, Path(f"moments/{seed}/real/whole"))
+    else:
+        whole = Path(f"moments/{seed}/written/whole")
+        written_log(seed, rng, whole, IDLE_COUNT, IDLE_MILLIS)
+    parts = cut_parts(whole, rng)
+    all_batches = list(batches(segments(whole / METADATA)))
+
+    for some in (parts, rng.sample(parts, 2)):
+        paths = [it.path for it in some]
+        kept = [it for it in all_batches if any(x.start <= it.first < x.stop for x in some)]
+        for batch in rng.sample(kept, min(MOMENT_COUNT, len(kept))):
+            # Several batches may have one time, and the copy may end before the last of them.
+            is_unique = sum(time_of(it) == time_of(batch) for it in all_batches) == 1
+            moment = time_of(batch) if is_unique and rng.random() < 1 / 2 else batch.last
+            for name, details in faults_at(binary, paths, whole, moment, tally):
+                yield [*paths, f"--at={moment}", "-v"], name, details
