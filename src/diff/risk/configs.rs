@@ -93,7 +93,7 @@ impl Transition {
     }
 
     /// Whether a min ISR of 1 takes the place of an unknown one. It can only stay or fall.
-    fn may_lower_min_isr(&self) -> bool {
+    pub(super) fn may_lower_min_isr(&self) -> bool {
         self.config == MIN_ISR_KEY
             && self.is_old_assumed
             && !self.is_new_assumed
@@ -102,7 +102,13 @@ impl Transition {
 
     /// Adds a node to the transition with the same values, or else starts one.
     fn add_to(mut self, all: &mut Vec<Self>, node: i32) {
-        match all.iter_mut().find(|other| other.old == self.old && other.new == self.new) {
+        // A known min ISR of 1 must not pass for an assumed one on another node.
+        let is_same = |other: &&mut Self| {
+            other.old == self.old
+                && other.new == self.new
+                && other.may_lower_min_isr() == self.may_lower_min_isr()
+        };
+        match all.iter_mut().find(is_same) {
             Some(same) => {
                 same.nodes.push(node);
                 same.is_old_assumed |= self.is_old_assumed;
@@ -438,7 +444,7 @@ fn is_rated_on_new_topic(key: &str) -> bool {
     matches!(key, MIN_ISR_KEY | UNCLEAN_ELECTION_KEY)
 }
 
-fn is_replicated(topic: KnownTopic<'_>) -> Known<bool> {
+pub(super) fn is_replicated(topic: KnownTopic<'_>) -> Known<bool> {
     is_any_true(topic.partitions().map(|partition| Ok(partition.replication_factor()? > 1)))
 }
 

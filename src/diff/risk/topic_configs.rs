@@ -1,6 +1,6 @@
 //! What a new value of a topic config means for the topics that get it.
 
-use super::configs::Transition;
+use super::configs::{Transition, is_replicated};
 use super::values::ValueChange;
 use super::{Reach, Risk, RiskAssessor, RiskCode, RiskCode as R, RiskList};
 use crate::base::text::{Thousands, counted};
@@ -39,18 +39,14 @@ impl RiskAssessor<'_> {
 
     fn visit_heirs(&self, transition: &Transition, reach: Reach) -> InheritedEffect {
         let values = transition.values();
-        let Some(code) = values.rate() else {
-            return InheritedEffect {
-                risks: Vec::new(),
-                reaches_a_topic: Ok(false),
-                rated: Ok(()),
-            };
-        };
         let nodes = &transition.nodes;
         let is_everywhere = nodes.iter().any(|it| self.decides_for_all_topics(*it, values.name))
             || self.broker_ids().iter().all(|broker| nodes.contains(broker));
 
-        let is_reached = |topic: KnownTopic<'_>| {
+        let is_heir = |topic: KnownTopic<'_>| {
+            if !self.inherits(topic, values.name)? {
+                return Ok(false);
+            }
             if transition.is_by_name
                 && let Some(config) = exact_definition(Scope::Topic, transition.config)
             {
@@ -59,11 +55,24 @@ impl RiskAssessor<'_> {
             if is_everywhere { Ok(true) } else { topic.has_replica_on(nodes) }
         };
 
+        let Some(code) = values.rate() else {
+            let mut rated = Ok(());
+            if transition.may_lower_min_isr() && !self.is_default_min_isr_from_enabling_elr() {
+                let topics = self.topics_within(reach);
+                let weakened = topics.map(|topic| Ok(is_heir(topic?)? && is_replicated(topic?)?));
+                if is_any_true(weakened) != Ok(false) {
+                    rated = Err(Unknown);
+                }
+            }
+            let reaches_a_topic = rated.and(Ok(false));
+            return InheritedEffect { risks: Vec::new(), reaches_a_topic, rated };
+        };
+
         let mut topics_by_code = BTreeMap::<RiskCode, u64>::new();
         let mut rated = Ok(());
         let mut has_heir = false;
         let mut visit = |topic: KnownTopic<'_>, codes: &mut BTreeSet<RiskCode>| {
-            if self.inherits(topic, values.name)? && is_reached(topic)? {
+            if is_heir(topic)? {
                 has_heir = true;
                 self.rate_for_topic(&TopicChange { topic, values: &values, nodes }, code, codes)?;
             }
@@ -94,6 +103,12 @@ impl RiskAssessor<'_> {
             });
         }
         InheritedEffect { risks: found.0, reaches_a_topic, rated }
+    }
+
+    /// The controller then writes the value from its own file, so that is no decision to lower it.
+    // Kafka: ConfigurationControlManager.maybeGenerateElrSafetyRecords.
+    fn is_default_min_isr_from_enabling_elr(&self) -> bool {
+        self.before.has_elr() == Ok(false) && self.after.may_have_set_min_isr_with_elr()
     }
 
     fn is_dedicated_controller(&self, node: i32) -> bool {

@@ -7,7 +7,7 @@ use super::{Action, Difference, RiskAssessor, Side};
 use crate::diff::cross_cluster::topic_default_id;
 use crate::kafka::configs::{self, ConfigKey};
 use crate::kafka::secrets::is_secret_property;
-use crate::model::effective_configs::{MAIN_TOPIC_KEYS, NO_NODE, POLICY_KEY};
+use crate::model::effective_configs::{MAIN_TOPIC_KEYS, NO_NODE};
 use crate::model::known::{Known, KnownTopic, Unknown};
 use crate::model::{FieldChange, Value};
 use itertools::{Itertools as _, iproduct};
@@ -38,7 +38,7 @@ impl ConfigView<'_> {
         let mut groups: Vec<DefaultGroup> = Vec::new();
         for node in self.deciding_nodes(config)? {
             let mut default = Resolved::clone(&*self.inherited(config, node)?);
-            default.value = default.value.map(|value| canonical(config, &value));
+            default.value = default.value.map(|value| config.canonical(&value));
             let same = groups.iter_mut().find(|it| {
                 it.default.value == default.value && it.default.is_guessed == default.is_guessed
             });
@@ -91,7 +91,7 @@ impl ConfigView<'_> {
         if let Some(topic) = topic
             && let Some(value) = self.topic_override(topic, config.name)?
         {
-            let default = Arc::unwrap_or_clone(Resolved::of_topic(canonical(config, &value)));
+            let default = Arc::unwrap_or_clone(Resolved::of_topic(config.canonical(&value)));
             return Ok(vec![DefaultGroup { default, nodes: self.image.possible_broker_ids() }]);
         }
         if is_default_unknown {
@@ -118,11 +118,6 @@ impl ConfigView<'_> {
         }
         Ok(groups.into_iter().cloned().collect())
     }
-}
-
-fn canonical(config: &ConfigKey, value: &str) -> String {
-    let value = config.normalize(value);
-    if config.name == POLICY_KEY { value.split(',').sorted().dedup().join(",") } else { value }
 }
 
 /// The groups whose value is not among `others`, or all if there is no such group.

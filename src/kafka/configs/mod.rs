@@ -256,6 +256,15 @@ impl ConfigKey {
         parsed.unwrap_or_else(|| value.to_owned())
     }
 
+    /// Like [`Self::normalize`], but also sorts the cleanup policies, whose order means nothing.
+    pub(crate) fn canonical(&self, value: &str) -> String {
+        let value = self.normalize(value);
+        if self.name.ends_with("cleanup.policy") {
+            return value.split(',').sorted().dedup().join(",");
+        }
+        value
+    }
+
     /// Whether the newest known release has this config.
     pub fn is_in_latest_release(&self) -> bool {
         self.last_release.parse().is_ok_and(|last: Release| last >= NEWEST_RELEASE)

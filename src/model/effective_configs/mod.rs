@@ -28,4 +28,4 @@ pub(crate) use resolution::{
     DynamicEdits, fallback_of_listener_key, reported_setting, scale, setting_name, synonyms_of,
     topic_config_override, unit_factor,
 };
-pub(crate) use topic_values::{MAIN_TOPIC_KEYS, POLICY_KEY, TopicDefaults, TopicValues};
+pub(crate) use topic_values::{MAIN_TOPIC_KEYS, TopicDefaults, TopicValues};

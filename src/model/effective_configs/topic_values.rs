@@ -14,7 +14,7 @@ use crate::source::RecordRef;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
-pub(crate) const POLICY_KEY: &str = "cleanup.policy";
+const POLICY_KEY: &str = "cleanup.policy";
 const UNLIMITED: i64 = -1;
 
 /// The topic configs that are columns of the table of topics.

@@ -147,9 +147,15 @@ impl<'a> Table<'a> {
         RowCursor { table: self, object: None, topic_rows: 0..0 }
     }
 
-    /// A value normalized for comparing, counting and searching: secrets as displayed,
-    /// subfields as text, and sets in ascending order.
+    /// A value normalized for comparing and counting: that of a config as Kafka reads it, and
+    /// otherwise as [`Self::searchable_value`].
     pub(crate) fn comparable_value(&self, field: &Field, object: &Object<'a>) -> Value {
+        value_order::as_kafka_reads(field, object.id(), self.searchable_value(field, object))
+    }
+
+    /// A value as it is spelled: secrets as displayed, subfields as text, and sets in ascending
+    /// order.
+    pub(super) fn searchable_value(&self, field: &Field, object: &Object<'a>) -> Value {
         let value = field.value(object, Some(&self.derived));
         // The record may repeat an older value, so no filter may take it for a change.
         if let Value::SetAt(_) = value {
@@ -170,6 +176,7 @@ impl<'a> Table<'a> {
     /// The value that a row is sorted by.
     pub(super) fn sort_value(&self, field: &Field, object: &Object<'a>) -> Value {
         let value = self.normalize(field, field.value(object, Some(&self.derived)));
+        let value = value_order::as_kafka_reads(field, object.id(), value);
         if field.has_unit_of_key {
             return value_order::with_no_limit_as_infinity(field, object.id(), value);
         }

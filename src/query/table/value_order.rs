@@ -1,6 +1,8 @@
 //! Ordering of values.
 
 use crate::base::text::java_cmp;
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::{self, ALLOW_EVERYONE_KEY};
 use crate::kafka::secrets::REDACTED;
 use crate::model::{Field, Id, NamedValue, Value, ValueFormat};
 use std::cmp::Ordering;
@@ -84,6 +86,29 @@ impl KeyUnit {
             _ => field.name,
         };
         BY_END_OF_KEY.into_iter().find(|(end, _)| key.ends_with(end)).map(|(_, unit)| unit)
+    }
+}
+
+/// The value of the config `id`, or one that it is compared with, in one spelling for all that
+/// Kafka reads alike. Any other value is unchanged, and so is that of a key without a known type.
+// Kafka: ConfigDef.parseType.
+pub(super) fn as_kafka_reads(field: &Field, id: &Id, value: Value) -> Value {
+    let Value::Text(text) = &value else { return value };
+    let (resource_type, key) = match id {
+        Id::Topic(_) if field.is_named_after_config() => (ConfigResourceType::TOPIC, field.name),
+        _ if !field.has_unit_of_key => return value,
+        Id::Config(resource, key) => (ConfigResourceType(resource.kind), &**key),
+        Id::StaticConfig(_, key) | Id::EffectiveConfig(_, key) => {
+            (ConfigResourceType::BROKER, &**key)
+        }
+        _ => return value,
+    };
+
+    match configs::definition(resource_type, key) {
+        Some(definition) => Value::Text(definition.canonical(text)),
+        // Kafka: StandardAuthorizer.getDefaultResult parses its own key.
+        None if key == ALLOW_EVERYONE_KEY => Value::Text(text.trim().to_ascii_lowercase()),
+        None => value,
     }
 }
 

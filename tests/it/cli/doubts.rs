@@ -2,8 +2,12 @@
 //! has its caveats. The README of `sample-snapshots/aged` says what happened in that cluster.
 
 use super::{arg, items, kraftlens, run_json, shows};
-use crate::support::builder::{T, U, broker, config, feature, partition, topic, write};
+use crate::support::builder::{
+    T, U, WRITE_TIME, batch_bytes, broker, config, feature, partition, topic, write,
+};
 use crate::support::{project, unpack};
+use kraftlens::internal::base::ids::{Epoch, Offset};
+use kraftlens::internal::log::writer::segment_name;
 use serde_json::{Value, json};
 
 const WHOLE: &str = "sample-snapshots/aged/whole";
@@ -104,6 +108,81 @@ fn a_min_isr_of_1_is_a_doubt_if_the_topic_inherited_an_unknown_one() {
         let args = [&gate[..], &["--server-properties", arg(&file)]].concat();
         assert_eq!(kraftlens(&args).status, status);
         assert!(!has_caveat(&run_json(&args), "assumed-configs"));
+    }
+}
+
+#[test]
+fn a_default_min_isr_of_1_is_a_doubt_if_a_replicated_topic_inherits_it() {
+    let temp = tempfile::tempdir().unwrap();
+    let [before, after] = ["before", "after"].map(|it| temp.path().join(it));
+    let min_isr = |kind, name, value| config(kind, name, "min.insync.replicas", Some(value));
+    let mut records = vec![feature("metadata.version", 29)];
+    records.extend([1, 2, 3].map(|id| broker(id, 3, 33, "a", &[])));
+    records.extend([topic("replicated", T), partition(T, 0, &[1, 2])]);
+    records.extend([topic("single", U), partition(U, 0, &[3])]);
+    let gate = ["diff", arg(&before), arg(&after), "--only=settings", "--fail-on=high"];
+
+    for (topic_config, broker, status) in [
+        (None, "", 2),
+        (None, "1", 2),
+        (None, "3", 0),
+        (Some(min_isr(2, "replicated", "2")), "", 0),
+    ] {
+        let records = [&records[..], topic_config.as_slice()].concat();
+        write(&before, &records);
+        write(&after, &[&records[..], &[min_isr(4, broker, "1")]].concat());
+        assert_eq!(kraftlens(gate).status, status, "broker '{broker}'");
+        assert_eq!(doubts(&run_json(&gate)).is_empty(), status == 0, "broker '{broker}'");
+    }
+
+    // The controller writes the default itself, in the batch that enables ELR.
+    write(&before, &records);
+    let enabling = [feature("eligible.leader.replicas.version", 1), min_isr(4, "", "1")];
+    write(&after, &[&records[..], &enabling].concat());
+    assert_eq!(kraftlens(gate).status, 2);
+
+    write(&after, &records);
+    let segment = after.join(segment_name(Offset(0)));
+    let batch = batch_bytes(Offset(records.len() as i64), Epoch(1), WRITE_TIME, &enabling);
+    std::fs::write(&segment, [std::fs::read(&segment).unwrap(), batch].concat()).unwrap();
+    assert_eq!(kraftlens(gate).status, 0);
+}
+
+/// Kafka 4.4.0's ConfigDef parses `True` as true, and real nodes started with that line.
+#[test]
+fn a_condition_reads_the_value_of_a_config_as_kafka_does() {
+    const UNCLEAN: &str = "unclean.leader.election.enable";
+    let temp = tempfile::tempdir().unwrap();
+    let [log, file] = ["log", "1.properties"].map(|it| temp.path().join(it));
+    let mut records = vec![feature("metadata.version", 29), broker(1, 3, 33, "a", &[])];
+    records.extend([topic("orders", T), partition(T, 0, &[1])]);
+    records.push(config(2, "orders", UNCLEAN, Some("True")));
+    records.push(config(2, "orders", "preallocate", Some("False")));
+    records.push(config(2, "orders", "cleanup.policy", Some("delete, compact")));
+    write(&log, &records);
+    let lines = "node.id=1\nprocess.roles=broker\nunclean.leader.election.enable=True\n\
+        allow.everyone.if.no.acl.found=True\nsuper.users=User:Admin\n";
+    std::fs::write(&file, lines).unwrap();
+
+    for (table, key, test, matches) in [
+        ("configs", UNCLEAN, "value = true", true),
+        ("configs", UNCLEAN, "value in (TRUE, 1)", true),
+        ("configs", UNCLEAN, "value ~ Tr*", true),
+        ("configs", "preallocate", "value != false", false),
+        ("configs", "preallocate", "value !~ false", false),
+        ("configs", "cleanup.policy", "value = 'compact,delete'", true),
+        ("configs", "cleanup.policy", "value = compact", false),
+        ("topics", "orders", "cleanup.policy = 'delete,compact'", true),
+        ("static-configs", UNCLEAN, "value = true", true),
+        ("effective-configs", UNCLEAN, "value = true and static = true", true),
+        ("effective-configs", "allow.everyone.if.no.acl.found", "value = true", true),
+        ("effective-configs", "super.users", "value = User:Admin", true),
+        ("effective-configs", "super.users", "value = user:admin", false),
+    ] {
+        let condition = format!("name = {key} and {test}");
+        let list = ["list", arg(&log), table, "--server-properties", arg(&file)];
+        let gate = kraftlens([&list[..], &["--where", &condition, "--fail-on-match"]].concat());
+        assert_eq!(gate.status, i32::from(matches), "{table}: {condition}: {}", gate.err);
     }
 }
 

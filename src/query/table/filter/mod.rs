@@ -18,6 +18,7 @@
 //!
 //! Values compare as they sort (`value_order`), except that a number is neither less nor greater
 //! than a text. The value of a config or quota can be compared with an amount such as `7d` or `1G`.
+//! That of a config is compared as Kafka reads it, and a pattern matches either spelling.
 
 mod amount;
 mod broad_values;
@@ -33,9 +34,9 @@ mod unlisted;
 pub(crate) use {error::FilterError, lexer::quote_value};
 
 use super::rows::Table;
-use super::value_order::{as_set, is_number, value_order};
+use super::value_order::{as_kafka_reads, as_set, is_number, value_order};
 use crate::base::text::GlobPattern;
-use crate::model::{Field, Kind, Object, Value, ValueFormat};
+use crate::model::{Field, Id, Kind, Object, Value, ValueFormat};
 use amount::Amount;
 use std::cmp::Ordering;
 
@@ -357,7 +358,10 @@ impl Predicate {
                         &left.ordered_value(table, object),
                         &right.ordered_value(table, object),
                     ),
-                    _ => comparison.eval(&left.value(table, object), &right.value(table, object)),
+                    _ => comparison.eval(
+                        &right.normalize(object.id(), left.value(table, object)),
+                        &left.normalize(object.id(), right.value(table, object)),
+                    ),
                 }
             }
             Self::CompareAmount(field, comparison, amount) => {
@@ -368,7 +372,7 @@ impl Predicate {
             }
             Self::OneOf(operand, values) => {
                 let value = operand.value(table, object);
-                values.iter().any(|v| equal(v, &value))
+                values.iter().any(|it| equal(&operand.normalize(object.id(), it.clone()), &value))
             }
             Self::Contains(field, operand) => {
                 if let Some(Some(number)) = operand.read_int_without_decoding(object)
@@ -379,16 +383,22 @@ impl Predicate {
                 let value = operand.value(table, object);
                 match (table.comparable_value(field, object), &value) {
                     (Value::List(list), value) => list.iter().any(|v| equal(v, value)),
-                    (Value::Text(text), Value::Text(part)) => text.contains(part.as_str()),
+                    (Value::Text(text), Value::Text(part)) => {
+                        text.contains(part.as_str())
+                            || is_written_as(field, table, object, |it| it.contains(part.as_str()))
+                    }
                     _ => false,
                 }
             }
             Self::Matches(field, matcher) => match table.comparable_value(field, object) {
                 Value::List(list) => list.iter().any(|value| matcher.matches(value)),
-                value => matcher.matches(&value),
+                value => {
+                    matcher.matches(&value)
+                        || is_written_as(field, table, object, |it| matcher.matches_text(it))
+                }
             },
             Self::Search(fields, part) => {
-                fields.iter().any(|field| match table.comparable_value(field, object) {
+                fields.iter().any(|field| match table.searchable_value(field, object) {
                     Value::Text(text) => part.occurs_in(&text),
                     value => part.occurs_in(&value.format(ValueFormat::Cell)),
                 })
@@ -397,7 +407,25 @@ impl Predicate {
     }
 }
 
+/// Tests the spelling of a config's value, which is what the table shows. False for other fields.
+fn is_written_as<'a>(
+    field: &Field,
+    table: &Table<'a>,
+    object: &Object<'a>,
+    test: impl Fn(&str) -> bool,
+) -> bool {
+    field.has_unit_of_key && table.searchable_value(field, object).as_text().is_some_and(test)
+}
+
 impl Operand {
+    /// Reads a value that this operand is compared with in the row `id`, by the same rules.
+    fn normalize(&self, id: &Id, value: Value) -> Value {
+        match self {
+            Self::Field(field) => as_kafka_reads(field, id, value),
+            Self::Length(_) | Self::Literal(_) => value,
+        }
+    }
+
     fn field(&self) -> Option<&'static Field> {
         match self {
             Self::Field(field) | Self::Length(field) => Some(field),

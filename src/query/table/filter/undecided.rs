@@ -4,7 +4,7 @@
 use super::{Comparison, Filter, Operand, Predicate, three_valued_and};
 use crate::model::{Field, Id, Object, PossibleValues, Value};
 use crate::query::table::rows::Table;
-use crate::query::table::value_order::{is_number, value_order};
+use crate::query::table::value_order::{as_kafka_reads, is_number, value_order};
 use itertools::Itertools as _;
 use std::cmp::Ordering;
 
@@ -84,26 +84,34 @@ impl Predicate {
 
     /// The result if its only field is at least `low` and at most `high`.
     fn decide_between(&self, id: &Id, low: &Value, high: &Value) -> Option<bool> {
+        let field = self.fields().next()?;
+        let read = |value: &Value| as_kafka_reads(field, id, value.clone());
+        let decide = |comparison: Comparison, literal: &Value| {
+            comparison.decide_range(&read(low), &read(high), &read(literal))
+        };
+
         match self {
             Self::Compare(Operand::Field(_), comparison, Operand::Literal(literal)) => {
-                comparison.decide_range(low, high, literal)
+                decide(*comparison, literal)
             }
             Self::Compare(Operand::Literal(literal), comparison, Operand::Field(_)) => {
-                comparison.mirrored().decide_range(low, high, literal)
+                decide(comparison.mirrored(), literal)
             }
             Self::CompareAmount(field, comparison, amount) => comparison.decide_orders(
                 amount.compare(field, id, low.clone())?,
                 amount.compare(field, id, high.clone())?,
             ),
             Self::OneOf(Operand::Field(_), listed) => {
-                let differs =
-                    listed.iter().map(|it| Comparison::NotEqual.decide_range(low, high, it));
+                let differs = listed.iter().map(|it| decide(Comparison::NotEqual, it));
                 three_valued_and(differs).map(|is_unlisted| !is_unlisted)
             }
             Self::Contains(_, Operand::Literal(part)) if low == high => {
-                Some(low.as_text()?.contains(part.as_text()?))
+                let part = part.as_text()?;
+                Some(low.as_text()?.contains(part) || read(low).as_text()?.contains(part))
             }
-            Self::Matches(_, matcher) if low == high => Some(matcher.matches(low)),
+            Self::Matches(_, matcher) if low == high => {
+                Some(matcher.matches(low) || matcher.matches(&read(low)))
+            }
             _ => None,
         }
     }
