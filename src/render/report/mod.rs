@@ -323,7 +323,7 @@ impl ClusterReport<'_> {
                         @if count > 0 { " · " (counted(count, name, &format!("{name}s"))) }
                     }
                 }
-                p.headline { (prose_to_html(&self.assessment.headline())) }
+                p.headline { (prose_to_html(&self.assessment.headline_lines().join(" "))) }
                 @if let Some(step) = self.assessment.next_step() { p { (prose_to_html(&step)) } }
                 @for caveat in caveats.iter().take(3) { p { strong { (prose_to_html(caveat)) } } }
             }
