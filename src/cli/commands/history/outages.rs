@@ -120,5 +120,11 @@ pub(super) fn describe_total(
 ) -> String {
     let state = kinds.iter().unique().map(|kind| kind.describe()).join(" or ");
     let period = if bounds == HistoryBounds::default() { "" } else { " in this period" };
-    format!("In total, partitions were {state} {total}{period}. Overlapping intervals count once.")
+    let mut text = format!(
+        "In total, partitions were {state} {total}{period}. Overlapping intervals count once."
+    );
+    if kinds.contains(&OutageKind::WritesRefused) && !kinds.contains(&OutageKind::Offline) {
+        text += " Time spent offline is not included; to count it, add --only offline.";
+    }
+    text
 }
