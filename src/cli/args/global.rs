@@ -118,10 +118,16 @@ impl GlobalArgs {
         merged
     }
 
-    /// The flags that decide how files are read, whatever the moment and the secrets.
+    /// The flags that decide how files and times are read, whatever the moment and the secrets.
     pub(crate) fn file_reading_flags(&self) -> Vec<String> {
-        Self { reveal: false, properties_paths: Vec::new(), ..self.clone() }
-            .inherited_flags(&[], &InputRequest::default())
+        let mut flags = Self { reveal: false, properties_paths: Vec::new(), ..self.clone() }
+            .inherited_flags(&[], &InputRequest::default());
+
+        // It decides what a time in a condition means.
+        if let Some(zone) = &self.time_zone {
+            flags.extend(["--time-zone".to_owned(), zone.name().to_owned()]);
+        }
+        flags
     }
 
     /// The flags that another command needs to see the same state, unless `tokens` has them

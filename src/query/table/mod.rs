@@ -14,4 +14,4 @@ pub(crate) use filter::{FilterError, quote_value};
 pub(crate) use rows::RowIndex;
 pub use rows::Table;
 pub use select::select;
-pub(crate) use select::{count_by_field, sort};
+pub(crate) use select::{MatchCounts, count_by_field, count_matches, sort};

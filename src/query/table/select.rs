@@ -92,6 +92,39 @@ fn filter_uncertain_rows(
     selected
 }
 
+/// How many rows pass some filters.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct MatchCounts {
+    /// Those that pass, whatever the unknown values are.
+    pub certain: usize,
+    /// Those for which that depends on an unknown value.
+    pub possible: usize,
+}
+
+/// Returns `None` if cancelled.
+pub(crate) fn count_matches(
+    table: &Table<'_>,
+    rows: Range<RowIndex>,
+    filters: &[Filter],
+    progress: ProgressFn<'_>,
+) -> Option<MatchCounts> {
+    let chunks = rows.into_par_iter().chunks(CHUNK_ROWS).map(|chunk| {
+        let mut counts = MatchCounts::default();
+        let mut cursor = table.cursor();
+        for row in chunk {
+            match cursor.seek(row).map(|object| Filter::decide_all(filters, table, object)) {
+                Some(Some(true)) => counts.certain += 1,
+                Some(None) => counts.possible += 1,
+                Some(Some(false)) | None => {}
+            }
+        }
+        progress(0).then_some(counts)
+    });
+    chunks.try_reduce(MatchCounts::default, |a, b| {
+        Some(MatchCounts { certain: a.certain + b.certain, possible: a.possible + b.possible })
+    })
+}
+
 /// Stably sorts rows by (field, descending) pairs, most significant first. Nulls sort last in both
 /// directions. Returns `None` if cancelled.
 pub(crate) fn sort(

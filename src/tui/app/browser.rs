@@ -21,7 +21,7 @@ use crate::tui::views::records::record_at;
 use crate::tui::views::table::TableView;
 use crate::tui::views::{
     Response, ScreenId, Selection, Target, View, access, broker_configs, diff, effective_configs,
-    find_results, outages, overview, problems, subject,
+    find_results, outages, overview, problems, set_typed_filter, subject,
 };
 use crate::tui::widgets::layout::{DetailPlacement, Layout, LayoutRequest, content_area};
 use ratatui::buffer::Buffer;
@@ -431,7 +431,7 @@ impl Browser {
         if previous != index && !text.is_empty() {
             screen.panels[previous].begin_filter();
             screen.panels[previous].end_filter(false);
-            screen.panels[index].set_filter(&text);
+            set_typed_filter(screen.panels[index].as_mut(), &text);
         }
     }
 
@@ -827,19 +827,23 @@ impl Browser {
         let ctx = &self.ctx;
         let detail = if self.focus == Focus::Detail { self.detail.as_ref() } else { None };
         let of_detail = detail.and_then(|detail| detail.command_args(ctx));
-        let lacks_filter = of_detail.is_none()
-            && !self.filter_text().is_empty()
-            && !self.active_view().has_filter_in_command_line();
+        let has_filter = self.active_view().has_filter_in_command_line();
+        let lacks_filter = of_detail.is_none() && !self.filter_text().is_empty() && !has_filter;
         let mut arguments = match of_detail {
             Some(arguments) => arguments,
-            None if self.shows_main_screen(ScreenId::Overview) => vec!["info".to_owned()],
+            None if self.shows_main_screen(ScreenId::Overview) && !has_filter => {
+                vec!["info".to_owned()]
+            }
             None => self.active_view().command_line(ctx),
         };
         let command = arguments.first().cloned().unwrap_or_default();
-        // Of several copies, most commands read only the one that is open.
-        let is_default_copy = ctx.input.paths.len() == 1 && ctx.current_copy_index() == Some(0);
+        // The other copies add their history and their server.properties. They are left out only
+        // if the command would then read another one than is open.
+        let is_default_copy = ctx.current_copy_index() == Some(0);
         let reads_all = matches!(&*command, "info" | "audit" | "verify")
-            || (command == "cat" && is_default_copy)
+            || (command == "list" && arguments.get(1).is_some_and(|kind| kind == "problems"))
+            || (matches!(&*command, "list" | "access" | "history") && is_default_copy)
+            || (command == "cat" && is_default_copy && ctx.input.paths.len() == 1)
             || ctx.input.copies_if_several.is_empty();
         let open_copy = [ctx.state.image().log().path().to_owned()];
         let paths = if reads_all && !ctx.input.paths.is_empty() {
@@ -858,7 +862,7 @@ impl Browser {
         {
             arguments.extend(["--at".to_owned(), ctx.log_position.offset.to_string()]);
         }
-        if !matches!(&*command, "diff" | "records" | "history") {
+        if command != "records" {
             for file in &ctx.input.options.server_properties {
                 arguments.push("--server-properties".to_owned());
                 arguments.push(file.path.to_string_lossy().into_owned());

@@ -13,7 +13,9 @@ use crate::tui::data::time_travel::Destination;
 use crate::tui::keymap::Command;
 use crate::tui::views::subject::search::LineMeaning;
 use crate::tui::views::table::TableView;
-use crate::tui::views::{ScreenId, Target, View, diff, find_results};
+use crate::tui::views::{
+    CONDITION_REFUSED, ScreenId, Target, View, diff, find_results, set_typed_filter,
+};
 use std::path::PathBuf;
 
 /// The commands that take an argument.
@@ -148,8 +150,8 @@ impl Browser {
             }
             ("history", text) => {
                 self.show_main_screen(ScreenId::Timeline);
-                self.active_view_mut().0.set_filter(text);
-                None
+                let is_accepted = set_typed_filter(self.active_view_mut().0, text);
+                (!is_accepted).then(|| CONDITION_REFUSED.to_owned())
             }
             _ if Kind::from_table_name(line.trim_start_matches("list ")) == Some(Kind::Replica) => {
                 return PromptOutcome::Failed(

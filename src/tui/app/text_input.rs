@@ -3,6 +3,7 @@
 use super::prompt_commands::PromptOutcome;
 use super::{Effect, Mode, Model};
 use crate::tui::keymap::Command;
+use crate::tui::views::{CONDITION_REFUSED, Response, set_typed_filter};
 use tui_input::{Input, InputRequest};
 
 const PROMPT_EXAMPLES: &str =
@@ -33,20 +34,24 @@ impl Model {
 
             let (view, _) = browser.active_view_mut();
             view.begin_filter();
-            view.set_filter(line.value());
+            set_typed_filter(view, line.value());
             return;
         }
 
         let (view, ctx) = browser.active_view_mut();
         match command {
             _ if command == Command::Accept || cancels_input(command, line) => {
-                let response = view.end_filter(command == Command::Accept);
+                let is_accepted = command == Command::Accept;
+                let mut response = view.end_filter(is_accepted);
+                if is_accepted && view.refuses_filter(line.value()) {
+                    response = Response::Message(CONDITION_REFUSED.to_owned());
+                }
                 self.status_message = browser.apply_response(response);
                 self.mode = Mode::Panes;
             }
             Command::Edit(request) => {
                 line.handle(request);
-                view.set_filter(line.value());
+                set_typed_filter(view, line.value());
             }
             _ => {
                 view.handle(command, ctx, 1);

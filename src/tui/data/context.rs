@@ -400,6 +400,13 @@ impl Context {
         }
         self.tables[kind as usize].get_or_init(build).clone()
     }
+
+    /// The table of `list problems`, which has those of the diagnosis. None if canceled.
+    pub(crate) fn problem_table(&self, progress: &TaskProgress) -> Option<Arc<OwnedTable>> {
+        let diagnosis = DiagnosisSummary::get_or_diagnose(self, progress)?;
+        let state = Arc::new(self.state.with_defects_from(diagnosis.table_rows.clone()));
+        Some(Arc::new(OwnedTable::of_state(state, self, Kind::Problem, &[])))
+    }
 }
 
 struct DerivedStates<'a> {
@@ -442,6 +449,10 @@ impl OwnedTable {
     fn build(ctx: &Context, kind: Kind, filters: &[Filter]) -> Self {
         let state =
             state_with_elections(&ctx.state, kind).map_or_else(|| ctx.state.clone(), Arc::new);
+        Self::of_state(state, ctx, kind, filters)
+    }
+
+    fn of_state(state: Arc<State>, ctx: &Context, kind: Kind, filters: &[Filter]) -> Self {
         let owned = Self::new((state, ctx.input.clone()), |(state, input)| {
             let derived = DerivedState::with_server_properties(state, &input.server_properties);
             Table::for_listing(derived, kind, ctx.secrets == Secrets::Revealed, filters)

@@ -2,7 +2,7 @@
 //! diagnosis.
 
 use super::context::Context;
-use crate::base::problem::{Code, Severity, Subjects};
+use crate::base::problem::{Code, Problems, Severity, Subjects};
 use crate::base::text::{Thousands, capitalize, counted, join_with_noun};
 use crate::diagnosis::rule_runner::find_rule;
 use crate::diagnosis::{
@@ -40,6 +40,10 @@ pub(crate) struct DiagnosisSummary {
     pub(crate) next_step: String,
     /// The most urgent first, including those that need no action.
     pub(crate) problems: Vec<ProblemSummary>,
+    /// The same problems as `list problems` has them, which may leave some out.
+    pub(crate) table_rows: Problems,
+    /// For each of those, its index in `problems`.
+    indexes_of_table_rows: Vec<usize>,
     /// A line for each operation in progress.
     pub(crate) operations: Vec<String>,
     /// Whether the cluster was shut down, so that offline partitions are expected.
@@ -95,7 +99,17 @@ impl DiagnosisSummary {
         let premises = Premises::new(&assessment, &ctx.input.server_properties);
         let operations = assessment.diagnosis.operations_in_progress();
         let causes = assessment.diagnosis.causes.iter().enumerate();
+
+        let table_rows: Problems = causes.clone().map(|(_, cause)| cause.problem.clone()).collect();
+        let mut remaining = causes.clone();
+        let mut indexes_of_table_rows = Vec::new();
+        for row in table_rows.stored() {
+            let found = remaining.find(|(_, cause)| cause.problem == *row);
+            indexes_of_table_rows.extend(found.map(|(index, _)| index));
+        }
         Some(Self {
+            table_rows,
+            indexes_of_table_rows,
             is_node_running: is_node_running(&assessment, ctx),
             lacks_newer_kafka_records: incomplete.is_some(),
             verdict,
@@ -116,6 +130,11 @@ impl DiagnosisSummary {
     /// For a task that may have begun before the diagnosis was ready. None if canceled.
     pub(crate) fn get_or_diagnose(ctx: &Context, progress: &TaskProgress) -> Option<Arc<Self>> {
         ctx.diagnosis.clone().or_else(|| Self::diagnose(ctx, progress).map(Arc::new))
+    }
+
+    /// The problem with this index in [`Self::table_rows`].
+    pub(crate) fn problem_in_table(&self, row: usize) -> Option<&ProblemSummary> {
+        self.problems.get(*self.indexes_of_table_rows.get(row)?)
     }
 
     /// The number of problems of a severity.

@@ -6,7 +6,7 @@ use crate::tui::app::browser::Browser;
 use crate::tui::app::{Focus, Mode, Model};
 use crate::tui::keymap::{Command, non_typing_binding};
 use crate::tui::theme;
-use crate::tui::views::ScreenId;
+use crate::tui::views::{CONDITION_REFUSED, ScreenId};
 use crate::tui::widgets::canvas::LineWriter;
 use crate::tui::widgets::layout::Layout;
 use ratatui::buffer::Buffer;
@@ -28,6 +28,9 @@ pub(super) fn draw(
     buffer: &mut Buffer,
 ) -> Option<u16> {
     let (prompt, message) = match &model.mode {
+        Mode::Filter { line } if browser.active_view().refuses_filter(line.value()) => {
+            (Some(("/", line)), Some(CONDITION_REFUSED.to_owned()))
+        }
         Mode::Filter { line } => (Some(("/", line)), Some(browser.active_view().filter_hint())),
         Mode::Prompt { line, hint, .. } => (Some((":", line)), hint.clone()),
         Mode::Panes | Mode::Help { .. } | Mode::SortMenu { .. } | Mode::CopyMenu(_) => {

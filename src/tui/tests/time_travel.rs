@@ -468,7 +468,7 @@ fn a_change_to_something_unknown_is_still_a_change() {
 fn a_count_is_a_lower_bound_only_if_rows_may_be_missing() {
     let mut model = open_overview("sample-snapshots/aged/kept", (120, 36));
     keys(&mut model, ":03:32:20<Enter>:urp<Enter>");
-    assert!(summary(&model).starts_with("at least"), "{}", text(&model));
+    assert!(summary(&model).starts_with("18 certain and at least 3 possible"), "{}", text(&model));
     keys(&mut model, ":03:33:30<Enter>");
-    assert!(!summary(&model).starts_with("at least"), "{}", text(&model));
+    assert!(summary(&model).parse::<usize>().is_ok(), "{}", text(&model));
 }

@@ -7,14 +7,15 @@
 //! ```
 
 use super::list_view::{ListRow, ListView, Listing, SortOrder};
+use super::table::TableView;
 use super::{Target, View};
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{Thousands, counted};
 use crate::history::is_short_lived_acl;
 use crate::kafka::codes::AclResourceType;
-use crate::model::Id;
 use crate::model::access::{AccessHistory, Reason, Right};
 use crate::model::nodes::EventTime;
+use crate::model::{Id, Kind};
 use crate::query::tree::Node;
 use crate::render::pages::access::{
     access_caveats, describe_resources, describe_rule, summarize_rights,
@@ -40,11 +41,15 @@ pub(crate) fn open(subject: Option<Subject>) -> Box<dyn View> {
     columns.extend(["since", "until"].map(Column::whole));
     columns.push(Column::text("granted by"));
     let commands = &[Command::Sort, Command::ToggleShowAll];
-    ListView::open("Access", columns, commands, move |ctx, shows_all, progress| {
+    let is_of_one_subject = subject.is_some();
+    let list = ListView::open("Access", columns, commands, move |ctx, shows_all, progress| {
         let history = ctx.with_derived_state(progress, |derived| derived.access_history())?;
         load(subject.as_ref(), shows_all, history, ctx, progress)
     })
-    .accepting_unknowns()
+    .accepting_unknowns();
+
+    // No condition selects the ACLs that affect a subject.
+    if is_of_one_subject { list } else { list.with_conditions_on(TableView::new(Kind::Acl)) }
 }
 
 fn load(

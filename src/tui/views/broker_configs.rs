@@ -9,18 +9,20 @@
 
 use super::View;
 use super::list_view::{ListRow, ListView, Listing};
+use super::table::TableView;
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{
     counted, display_width, escape, humanize_config_value, join_and, truncate_middle,
 };
 use crate::image::{ConfigResource, Needs};
 use crate::kafka::codes::ConfigResourceType;
-use crate::model::Id;
 use crate::model::effective_configs::{
     BrokerConfigs, ConfigLink, ConfigSource, ConfigValue, KeyComparison, NOT_READ, Setting,
     setting_name, synonyms_of,
 };
 use crate::model::nodes::{EventTime, NodeHistory};
+use crate::model::{Id, Kind};
+use crate::query::table::quote_value;
 use crate::query::tree::Node;
 use crate::render::config_grid::{
     ConfigCell, ConfigGrid, ConfigRow, MAX_GRID_WIDTH, format_id_ranges,
@@ -52,10 +54,13 @@ const MIN_VALUE_WIDTH: usize = 10;
 pub(super) fn open() -> Box<dyn View> {
     ListView::open("Broker configs", vec![Column::key("key")], &[Command::ToggleShowAll], load)
         .needing(Needs::BrokerConfigs)
+        .with_conditions_on(TableView::new(Kind::EffectiveConfig))
 }
 
 /// Only the row of one key.
 pub(crate) fn open_key(name: String) -> Box<dyn View> {
+    let condition = format!("name = {}", quote_value(&name));
+    let table = TableView::new_where(Kind::EffectiveConfig, &name, condition);
     ListView::open("Broker config", vec![Column::key("key")], &[], move |ctx, _, progress| {
         let layer_renderer = ConfigLayerRenderer::new(ctx, progress)?;
         let keys = [layer_renderer.configs.compare(&name)];
@@ -64,6 +69,7 @@ pub(crate) fn open_key(name: String) -> Box<dyn View> {
         Some(listing.with_summary(&name).with_command_line("list effective-configs"))
     })
     .needing(Needs::BrokerConfigs)
+    .with_conditions_on(table)
 }
 
 /// None if canceled.

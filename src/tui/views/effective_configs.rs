@@ -10,6 +10,7 @@
 use super::View;
 use super::broker_configs::{ConfigLayerRenderer, setting_node, with_unit};
 use super::list_view::{ListRow, ListView, Listing};
+use super::table::TableView;
 use crate::base::sort::sort_by_key;
 use crate::base::text::join_with_noun;
 use crate::image::{ConfigResource, Needs};
@@ -21,7 +22,7 @@ use crate::model::effective_configs::{
     BrokerConfigs, ConfigSource, EffectiveConfigs, NO_NODE, NOT_READ, Setting, setting_name,
     synonyms_of,
 };
-use crate::model::{Id, Value};
+use crate::model::{Id, Kind, Value};
 use crate::query::table::quote_value;
 use crate::query::tree::Node;
 use crate::render::{self, Page};
@@ -39,20 +40,19 @@ pub(crate) fn open(node: &Node, ctx: &Context) -> Option<Box<dyn View>> {
     let columns = vec![Column::key("name"), Column::text("value"), Column::text("source")];
     Some(match *node {
         Node::Object(Id::Broker(id) | Id::StaticConfig(id, _)) | Node::BrokerStaticConfigs(id) => {
-            ListView::open(
-                &format!("Configs of broker {id}"),
-                columns,
-                &[],
-                move |ctx, _, progress| {
-                    let layer_renderer = ConfigLayerRenderer::new(ctx, progress)?;
-                    let keys = layer_renderer.configs.keys(id);
-                    let names: BTreeSet<&str> = keys.iter().map(|key| setting_name(key)).collect();
-                    let rows =
-                        names.iter().map(|key| broker_row(id, key, &layer_renderer, ctx)).collect();
-                    Some(listing(rows, "effective-configs", &format!("broker = {id}")))
-                },
-            )
+            let title = format!("Configs of broker {id}");
+            let condition = format!("broker = {id}");
+            let table = TableView::new_where(Kind::EffectiveConfig, &title, condition.clone());
+            ListView::open(&title, columns, &[], move |ctx, _, progress| {
+                let layer_renderer = ConfigLayerRenderer::new(ctx, progress)?;
+                let keys = layer_renderer.configs.keys(id);
+                let names: BTreeSet<&str> = keys.iter().map(|key| setting_name(key)).collect();
+                let rows =
+                    names.iter().map(|key| broker_row(id, key, &layer_renderer, ctx)).collect();
+                Some(listing(rows, "effective-configs", &condition))
+            })
             .needing(Needs::BrokerConfigs)
+            .with_conditions_on(table)
         }
         Node::Topic(_, id) | Node::Partition(_, id, _) => {
             let topic = ctx.state.image().topics().by_id(id)?.name().clone();

@@ -3,6 +3,7 @@
 
 use super::View;
 use super::list_view::{ListRow, ListView, Listing};
+use super::table::TableView;
 use crate::image::Needs;
 use crate::image::Progress as _;
 use crate::kafka::levels;
@@ -27,6 +28,7 @@ pub(super) fn open() -> Box<dyn View> {
         Some(Listing::new(load(ctx, progress)?, "none").with_command_line("list features"))
     })
     .needing(Needs::Health)
+    .with_conditions_on(TableView::new(model::Kind::Feature))
 }
 
 fn load(ctx: &Context, progress: &TaskProgress) -> Option<Vec<ListRow>> {

@@ -26,7 +26,7 @@ use super::data::table_file::RowSource;
 use super::data::time_travel::Destination;
 use super::widgets::canvas::Canvas;
 use super::widgets::cursor::ListCursor;
-use super::widgets::text_filter::Matcher;
+use super::widgets::text_filter::{Matcher, looks_like_condition};
 use crate::base::ids::Offset;
 use crate::base::text::HumanDuration;
 use crate::base::text::Thousands;
@@ -453,6 +453,12 @@ pub(super) trait View {
         None
     }
 
+    /// Whether a text is a condition that it cannot evaluate. A search for it would find nothing,
+    /// which would read as "none", so [`set_typed_filter`] keeps it from the view.
+    fn refuses_filter(&self, text: &str) -> bool {
+        looks_like_condition(text)
+    }
+
     /// Remembers the position before a filter is typed.
     fn begin_filter(&mut self) {}
 
@@ -477,6 +483,17 @@ pub(super) trait View {
 
     /// Selects a node, a record or an event, as soon as its row is there.
     fn select_target(&mut self, _target: &Target, _ctx: &Context) {}
+}
+
+/// What the browser says if a view refuses a filter.
+pub(super) const CONDITION_REFUSED: &str =
+    "this view cannot evaluate conditions; to search for this text, quote it";
+
+/// Gives a view what the user typed. Returns false, and leaves it unfiltered, if it refuses that.
+pub(super) fn set_typed_filter(view: &mut dyn View, text: &str) -> bool {
+    let is_accepted = !view.refuses_filter(text);
+    view.set_filter(if is_accepted { text } else { "" });
+    is_accepted
 }
 
 /// Splits a command that has no spaces inside its arguments.

@@ -2,6 +2,7 @@
 
 use super::list_view::{ListRow, ListView, Listing};
 use super::nodes::{broker_grid, error_cell, error_column};
+use super::table::TableView;
 use super::{
     ScreenId, Target, View, controllers, missing, problems, render_bar, round_duration, timeline,
 };
@@ -50,13 +51,16 @@ fn open_brokers() -> Box<dyn View> {
         Column::number("leaders"),
     ];
     columns.extend([Column::bar(), Column::text("rack")]);
-    ListView::open("Brokers", columns, &[], list_brokers).accepting_unknowns()
+    ListView::open("Brokers", columns, &[], list_brokers)
+        .accepting_unknowns()
+        .with_conditions_on(TableView::new(Kind::Broker))
 }
 
 fn open_topics() -> Box<dyn View> {
     let columns = [Column::name("topic"), Column::text("state").with_status_color()];
     ListView::open("Topics", columns.map(Column::with_hidden_title).into(), &[], list_topics)
         .accepting_unknowns()
+        .with_conditions_on(TableView::new(Kind::Topic))
 }
 
 fn open_cluster_facts() -> Box<dyn View> {

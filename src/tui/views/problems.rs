@@ -1,10 +1,12 @@
 //! The problems, a line each. The details have their consequences, fixes and objects.
 
 use super::list_view::{ListRow, ListView, Listing, MAX_ROWS};
+use super::table::TableView;
 use super::{Target, View};
 use crate::base::problem::Severity;
 use crate::base::text::{capitalize, counted};
 use crate::image::Needs;
+use crate::model::Kind;
 use crate::render::open_outages::OpenOutages;
 use crate::tui::data::context::Context;
 use crate::tui::data::copy_items::CopyItem;
@@ -24,6 +26,7 @@ pub(super) fn open() -> Box<dyn View> {
         |ctx, shows_notes, _| Some(load(ctx, shows_notes).with_command_line("audit")),
     )
     .accepting_unknowns()
+    .with_conditions_on(TableView::new(Kind::Problem))
 }
 
 fn load(ctx: &Context, shows_notes: bool) -> Listing {

@@ -1,5 +1,6 @@
 //! The text typed at `/`. It is searched for as it was typed, except that a leading `!` negates it,
-//! `|` separates alternatives, and `^` and `$` tie one to the start and the end of a value.
+//! `|` separates alternatives, and `^` and `$` tie one to the start and the end of a value. Quotes
+//! make a text of what would be a condition.
 
 use itertools::Itertools as _;
 use regex::{Regex, RegexBuilder};
@@ -7,6 +8,8 @@ use std::ops::Range;
 
 /// The limit on a compiled expression, in bytes.
 const COMPILED_REGEX_LIMIT: usize = 1 << 20;
+
+pub(crate) const QUOTES: [char; 2] = ['"', '\''];
 
 /// Ignores case unless the text has an uppercase letter. The empty text matches everything.
 #[derive(Clone, Debug, Default)]
@@ -22,7 +25,7 @@ pub(crate) enum Syntax {
     Empty,
     /// A substring, and the expression that finds it.
     Literal(Regex),
-    /// Alternatives, anchors, or `field = value`.
+    /// Alternatives or anchors.
     Regex(Regex),
 }
 
@@ -59,10 +62,14 @@ impl Matcher {
         &self.text
     }
 
-    /// The text without its `!`.
+    /// The text without its `!` and its quotes.
     pub(crate) fn pattern(&self) -> &str {
         let text = self.text.trim();
-        text.strip_prefix('!').unwrap_or(text)
+        let text = text.strip_prefix('!').unwrap_or(text);
+        match text.strip_prefix(QUOTES) {
+            Some(rest) => rest.strip_suffix(QUOTES).unwrap_or(rest),
+            None => text,
+        }
     }
 
     pub(crate) fn is_empty(&self) -> bool {
@@ -94,27 +101,49 @@ impl Matcher {
 }
 
 fn alternative_regex(text: &str) -> String {
-    if let Some(regex) = field_equals_regex(text) {
-        return regex;
-    }
-
     let (start, text) = text.strip_prefix('^').map_or(("", text), |rest| ("^", rest));
     let (text, end) = text.strip_suffix('$').map_or((text, ""), |rest| (rest, "$"));
     format!("{start}{}{end}", regex::escape(text))
 }
 
-/// For `leader = 3`, an expression that finds it in rows that are only text, such as `leader=3`.
-fn field_equals_regex(pattern: &str) -> Option<String> {
-    let (field, value) = pattern.split_once(" = ")?;
-    let is_field = !field.is_empty() && field.chars().all(|c| c.is_alphanumeric() || c == '.');
-    let end = if value.ends_with(char::is_alphanumeric) { r"\b" } else { "" };
-    let [field, value] = [field, value].map(regex::escape);
-    is_field.then(|| format!(r"\b{field}[ =:]+{value}{end}"))
+/// Whether a text begins as a condition of `--where` does, whatever the columns are. `leader=3`
+/// does not count, because that is also how records and configs are written.
+pub(crate) fn looks_like_condition(text: &str) -> bool {
+    const OPERATORS: [&str; 6] = ["!=", "!~", "=~", "<", ">", "~"];
+    const SPACED_OPERATORS: [&str; 6] =
+        [" =", " in (", " not in (", " is null", " is not null", " contains "];
+
+    let mut text = text.trim();
+    while let Some(rest) = ["(", "not ", "len("].iter().find_map(|it| text.strip_prefix(it)) {
+        text = rest.trim_start();
+    }
+
+    let (name, rest) = split_after_name(text);
+    let rest = rest.trim_start_matches(')');
+    name.ends_with(char::is_alphanumeric)
+        && (OPERATORS.iter().any(|operator| rest.trim_start().starts_with(operator))
+            || SPACED_OPERATORS.iter().any(|operator| rest.starts_with(operator)))
+}
+
+/// The first word of a text, which may be the name of a column, and what follows it.
+pub(crate) fn split_after_name(text: &str) -> (&str, &str) {
+    let is_name_char = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '.');
+    text.split_at(text.find(|c| !is_name_char(c)).unwrap_or(text.len()))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::Matcher;
+    use super::{Matcher, looks_like_condition};
+
+    #[test]
+    fn conditions_differ_from_texts_by_their_operators() {
+        for text in ["id = 3", "id =", "id>3", "not (len(isr) < 2)", "a.b != 1", "id in (1, 2)"] {
+            assert!(looks_like_condition(text), "{text}");
+        }
+        for text in ["leader=3", "'id = 3'", "not a voter", "user=<default>", "a->b", "<"] {
+            assert!(!looks_like_condition(text), "{text}");
+        }
+    }
 
     #[test]
     fn text_is_searched_for_as_it_was_typed() {
@@ -134,6 +163,7 @@ mod tests {
             ("a.b", "a.b"),
             ("a(", "a(b"),
             ("[ab]", ""),
+            ("'a(b'", "a(b"),
         ] {
             let matcher = Matcher::new(text);
             let kept: Vec<&str> =

@@ -129,6 +129,43 @@ fn a_condition_on_any_column_gives_the_rows_of_list() {
 }
 
 #[test]
+fn a_list_for_people_gives_the_rows_of_list_for_a_condition() {
+    let marked = "sample-snapshots/decommissioned-by-fork/marked";
+    for (path, keys, condition, table, count) in [
+        (KEPT, "6", "principal = User:contractor", "acls", 1),
+        (KEPT, "6", "principal=User:nobody", "acls", 0),
+        (marked, "4<Tab>", "state = decommissioned", "controllers", 1),
+        (DEMO, ":features", "name = metadata.version", "features", 1),
+        (DEMO, "1", "code = broker-down", "problems", 1),
+        (DEMO, "5", "name = num.io.threads and value < 8", "effective-configs", 1),
+    ] {
+        let mut browser = open(path, None);
+        browser.press(keys).wait_for_screen();
+        if keys.starts_with(':') {
+            browser.press("<Enter>").wait_for_screen();
+        }
+        enter(&mut browser, &format!("/{condition}"));
+
+        let command = browser.command_line().unwrap();
+        assert!(command.contains(&format!("{table} --where")), "{command}");
+        assert_eq!(rows_of_command(&browser).len(), count, "{command}");
+        assert_eq!(parse_rows(&browser.saved_rows().unwrap()).len(), count, "{command}");
+    }
+}
+
+/// Three topics were created after the records begin, and the others at any time before that.
+#[test]
+fn a_count_in_doubt_has_the_certain_and_the_possible_rows() {
+    let mut browser = open(KEPT, None);
+    browser.press("3").wait_for_screen();
+
+    let screen = enter(&mut browser, "/created > 2027-01-01T03:30:00Z");
+    assert!(screen.contains("3 certain and 7 possible of 10"), "{screen}");
+    let screen = enter(&mut browser, "/created > 2027-01-01T03:31:50Z");
+    assert!(screen.contains("3 of 10"), "{screen}");
+}
+
+#[test]
 fn a_condition_on_a_hidden_time_waits_for_the_history() {
     let mut browser = open(WHOLE, None);
     browser.press("3").wait_for_screen();

@@ -44,6 +44,11 @@ impl FromStr for TimeZone {
 }
 
 impl TimeZone {
+    /// A name that parses as this zone again.
+    pub(crate) fn name(&self) -> &str {
+        &self.name
+    }
+
     /// Makes it the zone of this process. Returns false if that has one already.
     pub(crate) fn activate(&self) -> bool {
         ZONE.set(self.clone()).is_ok()

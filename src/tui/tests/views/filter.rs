@@ -1,11 +1,14 @@
 //! `/` finds what is there.
 
+use crate::model::Kind;
 use crate::query::tree::Secrets;
 use crate::tui::app::{Action, LoadingState, Mode, Model};
 use crate::tui::tests::{
     DEMO, DYNAMIC, breadcrumbs, browser, keys, line_with, open_overview, sample, settings, text,
 };
+use crate::tui::views::{CONDITION_REFUSED, SCREENS};
 use crate::tui::widgets::layout::content_area;
+use std::collections::BTreeSet;
 
 /// The first rows that are tried in each list.
 const MAX_ROWS: usize = 4;
@@ -76,6 +79,64 @@ fn words_of_a_row_find_it_again() {
     }
 }
 
+/// Types a condition into the active view. Returns the table of `list` that it was evaluated on, if
+/// that has rows. A view that evaluates none must say so, and stay unfiltered.
+fn check_condition(model: &mut Model) -> Option<Kind> {
+    let place = breadcrumbs(model);
+    let view = browser(model).active_view();
+    view.filter()?;
+    let command = view.command_line(&browser(model).ctx);
+    let count_before = row_count(model);
+
+    keys(model, "/nonesuch = 1");
+    if text(model).contains(CONDITION_REFUSED) {
+        assert_ne!(command.first().map(String::as_str), Some("list"), "{place}");
+        keys(model, "<Enter>");
+        line_with(model, &[CONDITION_REFUSED]);
+        assert!(browser(model).active_view().filter()?.is_empty(), "{place}");
+        return None;
+    }
+
+    line_with(model, &["have no field nonesuch"]);
+    let command = browser(model).active_view().command_line(&browser(model).ctx);
+    let kind = Kind::from_table_name(&command[1]).unwrap();
+    let all_count = row_count(model);
+
+    let column = kind.fields().next().unwrap().name;
+    let counts = ["is not null", "is null"].map(|test| {
+        keys(model, &format!("<Esc>/{column} {test}"));
+        row_count(model)
+    });
+    keys(model, "<Esc>");
+    assert_eq!(counts[0] + counts[1], all_count, "{place}");
+    assert_eq!(row_count(model), count_before, "{place}");
+    (counts[0] > 0).then_some(kind)
+}
+
+#[test]
+fn every_table_evaluates_a_condition_or_says_that_it_cannot() {
+    let screens = SCREENS.iter().map(|screen| screen.name.to_lowercase());
+    // Replicas are not in the metadata.
+    let kinds = BTreeSet::from_iter(Kind::tables().filter(|kind| *kind != Kind::Replica));
+    let lines =
+        Vec::from_iter(screens.chain(kinds.iter().map(|it| format!("list {}", it.plural()))));
+
+    let mut evaluated = BTreeSet::new();
+    let tokens = "tests/data/cases/security/tokens-and-secrets";
+    let migration = "tests/data/cases/migration/broker-left-in-zookeeper-mode";
+    for path in [DEMO, DYNAMIC, tokens, migration] {
+        let mut model = open_overview(path, (200, 60));
+        for line in &lines {
+            keys(&mut model, &format!(":{line}<Enter>"));
+            for _ in 0..browser(&model).screen().panels.len() {
+                evaluated.extend(check_condition(&mut model));
+                keys(&mut model, "<Tab>");
+            }
+        }
+    }
+    assert_eq!(evaluated, kinds);
+}
+
 #[test]
 fn filter_follows_tab_and_an_empty_result_says_so() {
     for typed in ["4/3001<Enter>", "4/3001"] {
@@ -116,7 +177,7 @@ fn offline_finds_the_topic_and_its_place_in_the_tree() {
 #[test]
 fn a_record_is_found_by_its_key_and_value() {
     let mut model = open_overview(DEMO, (160, 40));
-    keys(&mut model, "8/cleanup.policy = compact<Enter>");
+    keys(&mut model, "8/'cleanup.policy = compact'<Enter>");
     assert!(row_count(&model) > 0, "{}", text(&model));
 }
 

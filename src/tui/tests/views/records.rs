@@ -79,9 +79,9 @@ fn a_snapshot_stands_where_it_was_taken() {
 }
 
 #[test]
-fn the_condition_in_the_help_finds_records() {
+fn a_field_with_its_value_finds_records() {
     let mut model = open_tree(DYNAMIC, (200, 40));
-    keys(&mut model, "8/leader = 3<Enter>");
+    keys(&mut model, "8/leader=3<Enter>");
     line_with(&model, &[" 34 ", "orders-0", "leader=3"]);
     assert!(!text(&model).contains("leader=2"));
 }

@@ -13,6 +13,7 @@ use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use crate::tui::views::list_view::{ListRow, ListView, Listing};
+use crate::tui::views::table::TableView;
 use crate::tui::views::{View, missing};
 use crate::tui::widgets::grid::Column;
 use std::collections::BTreeSet;
@@ -20,15 +21,14 @@ use std::collections::BTreeSet;
 /// The brief list is for the overview, and has fewer columns.
 pub(crate) fn open(is_overview_panel: bool) -> Box<dyn View> {
     let columns = columns(is_overview_panel);
-    if is_overview_panel {
+    let list = if is_overview_panel {
         ListView::open_with_verdict("Controllers", columns, &[], |ctx, _, progress| {
             load(true, ctx, progress)
         })
-        .accepting_unknowns()
     } else {
         ListView::open("Controllers", columns, &[], |ctx, _, progress| load(false, ctx, progress))
-            .accepting_unknowns()
-    }
+    };
+    list.accepting_unknowns().with_conditions_on(TableView::new(Kind::Controller))
 }
 
 fn columns(is_overview_panel: bool) -> Vec<Column> {
@@ -111,7 +111,8 @@ fn row(lifecycle: &ControllerLifecycle, is_overview_panel: bool, ctx: &Context) 
     let mark = ctx.subject_mark(subject.clone());
     let mut status = match lifecycle.state {
         ControllerState::Leader => Status::Leader,
-        ControllerState::Voter | ControllerState::RoleUnknown => Status::Good,
+        // A follower writes no records, so the files do not show whether it runs.
+        ControllerState::Voter | ControllerState::RoleUnknown => Status::Plain,
         ControllerState::NotAVoter => Status::Warning,
         ControllerState::DecommissionedVoter => Status::Error,
         ControllerState::Decommissioned => Status::Decommissioned,
@@ -122,9 +123,9 @@ fn row(lifecycle: &ControllerLifecycle, is_overview_panel: bool, ctx: &Context) 
     if is_down == Ok(true) {
         state += ", down";
         status = Status::Error;
-    } else if is_down.is_err() && status == Status::Good {
+    } else if is_down.is_err() && status == Status::Plain {
         status = Status::LastSeen;
-    } else if matches!(status, Status::Leader | Status::Good) && ctx.is_state_outdated() {
+    } else if matches!(status, Status::Leader | Status::Plain) && ctx.is_state_outdated() {
         // The time beside it is when it took that role, not when it was last seen.
         if status == Status::Leader {
             "last leader".clone_into(&mut state);

@@ -354,7 +354,9 @@ impl View for RecordsView {
     fn filter_hint(&self) -> String {
         match &self.task {
             Some(task) => format!("{}%", task.percent()),
-            None => "a type, a name or a value; !text excludes, a|b finds either".to_owned(),
+            None => {
+                "a type, a name, a value or leader=3; !text excludes, a|b finds either".to_owned()
+            }
         }
     }
 

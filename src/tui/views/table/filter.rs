@@ -4,7 +4,9 @@ use super::column_title;
 use crate::base::text::escape;
 use crate::model::{Field, FieldType, Kind};
 use crate::query::table::{Filter, quote_value};
-use crate::tui::widgets::text_filter::{Matcher, Syntax};
+use crate::tui::widgets::text_filter::{
+    Matcher, QUOTES, Syntax, looks_like_condition, split_after_name,
+};
 
 /// A filter that is being typed or stays.
 #[derive(Debug, Default)]
@@ -143,14 +145,23 @@ pub(super) fn hint(kind: Kind) -> &'static str {
     }
 }
 
+/// Whether a text has a column and an operator. Other words and phrases, such as `decommissioned`
+/// and `not a voter`, are more likely to be searched for, unless they are a valid condition.
+pub(super) fn is_comparison(text: &str, kind: Kind) -> bool {
+    let (_, rest) = split_after_name(text);
+    match classify(text, kind) {
+        ParsedFilter::Condition(_) => !rest.is_empty(),
+        ParsedFilter::Invalid(_) => rest.starts_with('=') || looks_like_condition(text),
+        ParsedFilter::Empty | ParsedFilter::Text(_) => false,
+    }
+}
+
 fn classify(text: &str, kind: Kind) -> ParsedFilter {
     if text.is_empty() {
         return ParsedFilter::Empty;
     }
-    // Quotes make a text of what would be a condition.
-    if let Some(rest) = text.strip_prefix(['"', '\'']) {
-        let inner = rest.strip_suffix(['"', '\'']).unwrap_or(rest);
-        return ParsedFilter::Text(inner.to_owned());
+    if text.starts_with(QUOTES) {
+        return ParsedFilter::Text(Matcher::new(text).pattern().to_owned());
     }
     if kind == Kind::Topic && counts_partitions_with_flag(text) {
         return ParsedFilter::Condition(format!("{text} > 0"));
@@ -159,16 +170,14 @@ fn classify(text: &str, kind: Kind) -> ParsedFilter {
     let Err(error) = Filter::parse(text, kind) else {
         return ParsedFilter::Condition(text.clone());
     };
-    let is_name_char = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-');
-    let first = text.split(|c| !is_name_char(c)).next().unwrap_or_default();
-    let rest = text.get(first.len()..).unwrap_or_default();
-    // A column's name alone is a word like any other, as in `default.replication.factor` or
-    // the entity `user=<default>`.
-    let column = kind.field(first).is_ok() && rest.starts_with(' ');
+    let (first, rest) = split_after_name(text);
+    // A column's name alone is a word like any other, and `user=<default>` is a quota's entity.
+    let has_operator = rest.starts_with([' ', '=']) && !rest.starts_with("=<");
+    let column = kind.field(first).is_ok() && has_operator;
     let keyword = ["not", "len"].contains(&first) && rest.starts_with([' ', '(']);
     if column
         || keyword
-        || starts_with_comparison(rest)
+        || looks_like_condition(text)
         || text.starts_with('(') && text.contains(' ')
     {
         let hint = error.hint.map(|hint| format!(": {hint}")).unwrap_or_default();
@@ -228,7 +237,9 @@ mod tests {
             assert_eq!(classify(typed, Kind::Partition), parsed, "{typed}");
         }
         assert_eq!(classify("RF = 1", Kind::Topic), Condition("RF = 1".to_owned()));
-        for typed in ["leader =", "leader = x", "(leader = 3", "not lead = 3", "boss = 3"] {
+        for typed in
+            ["leader=x", "leader =", "leader = x", "(leader = 3", "not lead = 3", "boss = 3"]
+        {
             let classify = classify(typed, Kind::Partition);
             assert!(matches!(classify, ParsedFilter::Invalid(_)), "{typed}: {classify:?}");
         }

@@ -6,11 +6,11 @@ mod filter;
 mod rows;
 
 use super::overview::describe_broker_state;
-use super::{Response, Selection, Target, TitleSummary, View};
+use super::{CustomDetails, Response, Selection, Target, TitleSummary, View};
 use crate::base::ids::Uuid;
 use crate::base::text::{Thousands, capitalize, escape};
 use crate::model::{Field, FieldType, Id, Kind};
-use crate::query::table::RowIndex;
+use crate::query::table::{MatchCounts, RowIndex};
 use crate::query::tree::{Node, quote};
 use crate::render::formats::fit::is_name_column;
 use crate::render::subject::Subject;
@@ -25,8 +25,9 @@ use crate::tui::widgets::grid::{Column, Grid, GridRow};
 use crate::tui::widgets::text_filter::Matcher;
 use filter::FilterInput;
 use rows::QueryResult;
+use std::sync::Arc;
 
-const READING_HISTORY: &str = "reading the history of the log …";
+const READING_HISTORY: &str = "reading the history of the log … (Esc cancels)";
 
 /// The part of a table that was drilled into.
 #[derive(Clone, Debug)]
@@ -79,16 +80,22 @@ pub(crate) struct TableView {
 }
 
 impl TableView {
+    pub(crate) fn new(kind: Kind) -> Self {
+        Self::with_scope(kind, None)
+    }
+
     pub(crate) fn open(kind: Kind) -> Box<dyn View> {
-        Self::open_scope(kind, None)
+        Box::new(Self::new(kind))
     }
 
     /// The rows that meet a condition, under a title of their own.
+    pub(crate) fn new_where(kind: Kind, title: &str, condition: String) -> Self {
+        let title = escape(title).into_owned();
+        Self::with_scope(kind, Some(DrillDownScope { title, condition, topic: None }))
+    }
+
     pub(crate) fn open_where(kind: Kind, title: &str, condition: String) -> Box<dyn View> {
-        Self::open_scope(
-            kind,
-            Some(DrillDownScope { title: escape(title).into_owned(), condition, topic: None }),
-        )
+        Box::new(Self::new_where(kind, title, condition))
     }
 
     /// The partitions of a topic.
@@ -96,13 +103,11 @@ impl TableView {
         let name = ctx.state.image().topics().by_id(id).map_or("", |topic| topic.name());
         let title = escape(&quote(name)).into_owned();
         let condition = format!("topicId = {id}");
-        Self::open_scope(
-            Kind::Partition,
-            Some(DrillDownScope { title, condition, topic: Some(id) }),
-        )
+        let scope = DrillDownScope { title, condition, topic: Some(id) };
+        Box::new(Self::with_scope(Kind::Partition, Some(scope)))
     }
 
-    fn open_scope(kind: Kind, scope: Option<DrillDownScope>) -> Box<dyn View> {
+    fn with_scope(kind: Kind, scope: Option<DrillDownScope>) -> Self {
         let mut view = Self {
             kind,
             scope,
@@ -126,7 +131,12 @@ impl TableView {
             visible_rows: Vec::new(),
         };
         view.set_columns();
-        Box::new(view)
+        view
+    }
+
+    /// Whether a text tests one of its columns with an operator, even if it is still incomplete.
+    pub(super) fn is_comparison(&self, text: &str) -> bool {
+        filter::is_comparison(text.trim(), self.kind)
     }
 
     fn set_columns(&mut self) {
@@ -201,6 +211,9 @@ impl TableView {
                         .get(id)
                         .map_or(Status::LastSeen, |broker| describe_broker_state(broker, ctx).0)
                         .with_mark(ctx.node_mark(&node)),
+                    Node::Object(Id::Problem(index)) => {
+                        table.state().defects().stored().get(*index)?.severity.into()
+                    }
                     _ => ctx.node_status(&node, &tree.annotation(&node)),
                 };
                 let style = if ctx.step_changes.contains(&node) {
@@ -281,10 +294,14 @@ impl View for TableView {
             return None;
         }
         let result = self.result.as_ref()?;
-        let shown = if result.may_lack_rows {
-            TitleSummary::AtLeast(self.len())
-        } else {
-            TitleSummary::Count(self.len())
+        let shown = match result.undecided {
+            Some(MatchCounts { certain, possible }) => {
+                let bound = if result.may_have_unlisted_rows { "at least " } else { "" };
+                let [certain, possible] = [certain, possible].map(|it| Thousands(it as u64));
+                TitleSummary::Text(format!("{certain} certain and {bound}{possible} possible"))
+            }
+            None if result.may_have_unlisted_rows => TitleSummary::AtLeast(self.len()),
+            None => TitleSummary::Count(self.len()),
         };
         if !self.filter_input.is_active() {
             return Some(shown);
@@ -318,6 +335,16 @@ impl View for TableView {
         Some(match self.node_at_line(self.list.cursor(), ctx)? {
             // A user has no place in the tree.
             Node::Object(Id::User(principal)) => Selection::Subject(Subject::User(principal)),
+            // The state on the screen has only the problems of its files.
+            Node::Object(Id::Problem(index)) => {
+                let problem = ctx.diagnosis.as_ref()?.problem_in_table(index)?;
+                Selection::Custom(Arc::new(CustomDetails {
+                    title: problem.code.to_owned(),
+                    path_or_selector: String::new(),
+                    record: None,
+                    page: problem.details.clone(),
+                }))
+            }
             node => Selection::Node(node),
         })
     }
@@ -409,7 +436,9 @@ impl View for TableView {
     }
 
     fn may_lack_rows(&self) -> bool {
-        self.result.as_ref().is_some_and(|result| result.may_lack_rows)
+        self.result
+            .as_ref()
+            .is_some_and(|result| result.may_have_unlisted_rows || result.undecided.is_some())
     }
 
     fn click(&mut self, (column, line): (usize, usize), double: bool, ctx: &Context) -> Response {
@@ -432,6 +461,10 @@ impl View for TableView {
 
     fn filter(&self) -> Option<&Matcher> {
         Some(&self.filter_input.matcher)
+    }
+
+    fn refuses_filter(&self, _: &str) -> bool {
+        false
     }
 
     fn begin_filter(&mut self) {
@@ -470,7 +503,13 @@ impl View for TableView {
             {
                 "nothing matches; try a condition: leader = 3, 2 in isr".to_owned()
             }
-            (None, true) => format!("{} found", Thousands(self.len() as u64)),
+            (None, true) => match self.result.as_ref().and_then(|result| result.undecided) {
+                Some(MatchCounts { certain, possible }) => {
+                    let [certain, possible] = [certain, possible].map(|it| Thousands(it as u64));
+                    format!("{certain} found, and {possible} more may match")
+                }
+                None => format!("{} found", Thousands(self.len() as u64)),
+            },
         }
     }
 

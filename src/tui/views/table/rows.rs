@@ -2,9 +2,10 @@
 
 use super::cells::{Health, cell, health_with_problems};
 use super::{SavedSelection, TableView};
+use crate::history::Gap;
 use crate::image::Progress as _;
 use crate::model::{Field, Id, Kind};
-use crate::query::table::{Filter, RowIndex, Table, select, sort};
+use crate::query::table::{Filter, MatchCounts, RowIndex, Table, count_matches, select, sort};
 use crate::query::tree::{Node, Tree};
 use crate::tui::data::context::{Context, OwnedTable};
 use crate::tui::data::table_file::RowSource;
@@ -25,8 +26,10 @@ pub(super) struct QueryResult {
     matching_rows: Option<Vec<RowIndex>>,
     /// How many there would be without the typed filter.
     pub(super) unfiltered_count: usize,
-    /// Whether unknown values may keep rows out of it.
-    pub(super) may_lack_rows: bool,
+    /// Set if unknown values leave the condition undecided for some rows, shown or not.
+    pub(super) undecided: Option<MatchCounts>,
+    /// Whether rows may be missing that cannot even be counted.
+    pub(super) may_have_unlisted_rows: bool,
     /// Whether the log has been replayed for its table, so that no cell has to wait for that.
     has_history: bool,
 }
@@ -114,7 +117,10 @@ impl TableView {
         self.is_reading_history = needs_history && !had_history;
 
         self.task = ctx.spawn(move |ctx, progress| {
-            let owned_table = ctx.table(kind, &filters);
+            let owned_table = match kind {
+                Kind::Problem => ctx.problem_table(progress)?,
+                _ => ctx.table(kind, &filters),
+            };
             if needs_history {
                 // This waits for other replays, and starts none for a query that was canceled.
                 ctx.with_derived_state(progress, |_| {
@@ -162,17 +168,26 @@ impl TableView {
                     let is_natural = !is_filtered && ordered == rows;
                     matching_rows = if is_natural { None } else { Some(ordered) };
                 }
-                let unknowns = ctx.state.image().unknowns();
-                let may_lack_rows = is_refused
-                    || table.undecided_row_count() > undecided_before
-                    || (topic.is_none() && unknowns.is_some_and(|it| it.may_hide(kind)));
+                let mut may_have_unlisted_rows =
+                    is_refused || (topic.is_none() && may_have_unlisted_rows(table, &filters));
+                let mut undecided = None;
+                if table.undecided_row_count() > undecided_before {
+                    if cell_matcher.is_some() {
+                        // A text may be in any cell that is unknown.
+                        may_have_unlisted_rows = true;
+                    } else {
+                        let counts = count_matches(table, range.clone(), &filters, &advance)?;
+                        undecided = Some(counts).filter(|counts| counts.possible > 0);
+                    }
+                }
                 let owned_table = owned_table.clone();
                 Some(QueryResult {
                     owned_table,
                     searched_range: range,
                     matching_rows,
                     unfiltered_count,
-                    may_lack_rows,
+                    undecided,
+                    may_have_unlisted_rows,
                     has_history: needs_history,
                 })
             })
@@ -232,6 +247,14 @@ impl TableView {
         let path = tree.path(&tree.node_for_object(self.object_id_at_line(fallback_line)?));
         Some(SavedSelection { path, fallback_line })
     }
+}
+
+/// Whether the files may lack rows that would pass the filters, for any reason that `list` gives.
+fn may_have_unlisted_rows(table: &Table<'_>, filters: &[Filter]) -> bool {
+    let image = table.state().image();
+    image.unknowns().is_some_and(|unknowns| unknowns.may_hide(table.kind))
+        || !Gap::in_table(table.kind, image.log()).is_empty()
+        || (!filters.is_empty() && Filter::may_match_unlisted_row(filters, table))
 }
 
 /// The rows that have a text in a cell, as it is shown or in its full value. Secrets are searched

@@ -1,6 +1,9 @@
 //! A list of computed rows. A function that computes the rows gets columns, filtering, details and
 //! navigation.
 
+mod or_table;
+
+use super::table::TableView;
 use super::{CustomDetails, Response, Selection, Target, TitleSummary, View, split_args};
 use crate::base::text::{Rfc3339, Thousands, escape};
 use crate::image::Needs;
@@ -18,7 +21,8 @@ use crate::tui::theme::Status;
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::{Column, Grid, GridRow};
-use crate::tui::widgets::text_filter::Matcher;
+use crate::tui::widgets::text_filter::{Matcher, looks_like_condition, split_after_name};
+use or_table::ListOrTable;
 use ratatui::text::Line;
 use std::sync::Arc;
 
@@ -284,6 +288,11 @@ impl ListView {
     pub(super) fn needing(mut self: Box<Self>, needs: Needs) -> Box<Self> {
         self.needs = needs;
         self
+    }
+
+    /// For a list whose objects `kraftlens list` has too: `table` takes its place for a condition.
+    pub(super) fn with_conditions_on(self: Box<Self>, table: TableView) -> Box<dyn View> {
+        Box::new(ListOrTable::new(*self, table))
     }
 
     fn new(
@@ -613,6 +622,12 @@ impl View for ListView {
 
     fn filter(&self) -> Option<&Matcher> {
         Some(&self.matcher)
+    }
+
+    fn refuses_filter(&self, text: &str) -> bool {
+        let (name, rest) = split_after_name(text.trim());
+        let is_column = self.grid.columns.iter().any(|column| column.name == name);
+        looks_like_condition(text) || (is_column && rest.starts_with('='))
     }
 
     fn set_filter(&mut self, text: &str) {

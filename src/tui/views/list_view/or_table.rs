@@ -1,0 +1,167 @@
+//! A list that shows a table of `kraftlens list` in its place while the filter is a condition.
+//!
+//! The list's own cells are worded for people, and its rows are not always the objects. With the
+//! table, the rows, their count and the command line are those of `list --where`.
+
+use super::ListView;
+use crate::tui::data::context::Context;
+use crate::tui::data::copy_items::CopyItem;
+use crate::tui::data::table_file::RowSource;
+use crate::tui::keymap::Command;
+use crate::tui::views::table::TableView;
+use crate::tui::views::{Response, Selection, Target, TitleSummary, View};
+use crate::tui::widgets::canvas::Canvas;
+use crate::tui::widgets::cursor::ListCursor;
+use crate::tui::widgets::text_filter::Matcher;
+
+pub(super) struct ListOrTable {
+    list: ListView,
+    table: TableView,
+    shows_table: bool,
+}
+
+impl ListOrTable {
+    pub(super) fn new(list: ListView, table: TableView) -> Self {
+        Self { list, table, shows_table: false }
+    }
+
+    fn shown(&self) -> &dyn View {
+        if self.shows_table { &self.table } else { &self.list }
+    }
+
+    fn shown_mut(&mut self) -> &mut dyn View {
+        if self.shows_table { &mut self.table } else { &mut self.list }
+    }
+}
+
+impl View for ListOrTable {
+    fn refuses_filter(&self, _: &str) -> bool {
+        false
+    }
+
+    fn set_filter(&mut self, text: &str) {
+        self.shows_table = self.list.refuses_filter(text) || self.table.is_comparison(text);
+        if self.shows_table {
+            self.list.set_filter("");
+        }
+        self.shown_mut().set_filter(text);
+    }
+
+    fn end_filter(&mut self, keep: bool) -> Response {
+        let response = self.shown_mut().end_filter(keep);
+        if self.table.filter().is_none_or(Matcher::is_empty) {
+            self.shows_table = false;
+        }
+        response
+    }
+
+    fn select_target(&mut self, target: &Target, ctx: &Context) {
+        self.shows_table = false;
+        self.list.select_target(target, ctx);
+    }
+
+    fn on_state_changed(&mut self, ctx: &Context) {
+        self.list.on_state_changed(ctx);
+        self.table.on_state_changed(ctx);
+    }
+
+    fn unfiltered_height(&self) -> usize {
+        self.list.unfiltered_height().max(self.shown().unfiltered_height())
+    }
+
+    fn is_known_empty(&self, ctx: &Context) -> bool {
+        self.list.is_known_empty(ctx)
+    }
+
+    fn title(&self) -> String {
+        self.shown().title()
+    }
+
+    fn summary(&self, ctx: &Context) -> Option<TitleSummary> {
+        self.shown().summary(ctx)
+    }
+
+    fn selected(&self, ctx: &Context) -> Option<Selection> {
+        self.shown().selected(ctx)
+    }
+
+    fn handle(&mut self, command: Command, ctx: &Context, height: usize) -> Response {
+        self.shown_mut().handle(command, ctx, height)
+    }
+
+    fn update(&mut self, ctx: &Context, size: (usize, usize)) {
+        self.shown_mut().update(ctx, size);
+    }
+
+    fn draw(&self, ctx: &Context, canvas: &mut Canvas<'_>) {
+        self.shown().draw(ctx, canvas);
+    }
+
+    fn command_line(&self, ctx: &Context) -> Vec<String> {
+        self.shown().command_line(ctx)
+    }
+
+    fn may_lack_rows(&self) -> bool {
+        self.shown().may_lack_rows()
+    }
+
+    fn has_filter_in_command_line(&self) -> bool {
+        self.shown().has_filter_in_command_line()
+    }
+
+    fn rows_to_save(&self) -> Option<RowSource> {
+        self.shown().rows_to_save()
+    }
+
+    fn list_cursor(&self) -> &ListCursor {
+        self.shown().list_cursor()
+    }
+
+    fn list_cursor_mut(&mut self) -> &mut ListCursor {
+        self.shown_mut().list_cursor_mut()
+    }
+
+    fn own_commands(&self) -> &'static [Command] {
+        self.shown().own_commands()
+    }
+
+    fn copy_items(&self) -> Vec<CopyItem> {
+        self.shown().copy_items()
+    }
+
+    fn wanted_width(&self) -> Option<usize> {
+        self.shown().wanted_width()
+    }
+
+    fn legend(&self) -> &str {
+        self.shown().legend()
+    }
+
+    fn sort_columns_and_current(&self) -> (Vec<String>, usize) {
+        self.shown().sort_columns_and_current()
+    }
+
+    fn sort(&mut self, column: usize) {
+        self.shown_mut().sort(column);
+    }
+
+    fn is_loaded(&self) -> bool {
+        self.shown().is_loaded()
+    }
+
+    fn progress_percent(&self) -> Option<usize> {
+        self.shown().progress_percent()
+    }
+
+    fn click(&mut self, position: (usize, usize), double: bool, ctx: &Context) -> Response {
+        self.shown_mut().click(position, double, ctx)
+    }
+
+    fn filter(&self) -> Option<&Matcher> {
+        self.shown().filter()
+    }
+
+    fn filter_hint(&self) -> String {
+        self.shown().filter_hint()
+    }
+}
