@@ -24,8 +24,10 @@ impl Log {
     /// [`LogOptions::at`](super::LogOptions::at). Reads the first and last bytes of unused
     /// snapshots.
     pub fn available_offsets(&self) -> Vec<OffsetRange> {
-        // Loose segments give a partial state even without a snapshot.
-        self.find_offsets(self.dir.is_none())
+        // Loose segments give a partial state even without a snapshot. The records before the
+        // snapshot of a joined log give none until they are rewound.
+        let has_joined_snapshot = self.is_joined() && self.snapshot().is_some();
+        self.find_offsets(self.dir.is_none() && !has_joined_snapshot)
     }
 
     /// Like [`Self::available_offsets`], but only where the state is complete.

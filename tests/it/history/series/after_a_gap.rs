@@ -178,6 +178,13 @@ fn a_moment_in_an_idle_time_has_the_idle_records() {
 }
 
 #[test]
+fn a_later_loose_snapshot_does_not_move_a_moment() {
+    let later = aged("after-roll/__cluster_metadata-0/00000000000000001603-0000000002.checkpoint");
+    let cluster = only_cluster(&["audit", arg(&aged("kept")), arg(&later), "--at", "1300"]);
+    assert_eq!(cluster["last"]["offset"], 1300);
+}
+
+#[test]
 fn a_table_of_past_elections_names_its_gaps() {
     let both = kept_with(BEFORE_THE_GAP);
     let gaps = |path: &Path, table: &str| {
