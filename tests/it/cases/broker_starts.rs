@@ -82,7 +82,7 @@ fn check_does_not_ask_for_a_directory_again() {
 #[test]
 fn preflight_does_not_blame_the_copy_for_an_empty_leader() {
     let answer = run_json(&["preflight", arg(&case(EMPTY_LEADER)), "4.4"]);
-    assert!(!answer["premises"]["unsafeBecause"].is_null(), "{answer}");
+    assert!(!answer["unsafeBecause"].is_null(), "{answer}");
 }
 
 #[test]
