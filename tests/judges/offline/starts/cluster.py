@@ -214,9 +214,7 @@ class Cluster:
         return NO_LEADER, False
 
     def state(self):
-        return PartitionState(
-            self.leader, self.isr, self.elr, self.last_known_elr, self.recovering
-        )
+        return PartitionState(self.leader, self.isr, self.elr, self.last_known_elr, self.recovering)
 
     def next_state(self, isr, crashed, is_forced):
         elr = []
