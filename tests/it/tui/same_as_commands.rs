@@ -136,7 +136,7 @@ fn a_list_for_people_gives_the_rows_of_list_for_a_condition() {
         (KEPT, "6", "principal=User:nobody", "acls", 0),
         (marked, "4<Tab>", "state = decommissioned", "controllers", 1),
         (DEMO, ":features", "name = metadata.version", "features", 1),
-        (DEMO, "1", "code = broker-down", "problems", 1),
+        (DEMO, "", "code = broker-down", "problems", 1),
         (DEMO, "5", "name = num.io.threads and value < 8", "effective-configs", 1),
     ] {
         let mut browser = open(path, None);

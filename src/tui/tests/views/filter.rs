@@ -114,6 +114,7 @@ fn check_condition(model: &mut Model) -> Option<Kind> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_table_evaluates_a_condition_or_says_that_it_cannot() {
     let screens = SCREENS.iter().map(|screen| screen.name.to_lowercase());
     // Replicas are not in the metadata.
