@@ -57,14 +57,15 @@ impl RiskAssessor<'_> {
 
         let Some(code) = values.rate() else {
             let mut rated = Ok(());
+            let mut reaches_a_topic = Ok(false);
             if transition.may_lower_min_isr() && !self.is_default_min_isr_from_enabling_elr() {
                 let topics = self.topics_within(reach);
                 let weakened = topics.map(|topic| Ok(is_heir(topic?)? && is_replicated(topic?)?));
                 if is_any_true(weakened) != Ok(false) {
                     rated = Err(Unknown);
+                    reaches_a_topic = Err(Unknown);
                 }
             }
-            let reaches_a_topic = rated.and(Ok(false));
             return InheritedEffect { risks: Vec::new(), reaches_a_topic, rated };
         };
 

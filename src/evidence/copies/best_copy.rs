@@ -45,7 +45,7 @@ impl Cluster {
     }
 
     /// The best copy, unless it has configs of a deleted topic that another node lacks. Then it is
-    /// an intact copy without them that reaches as far, if there is one. This reads every state.
+    /// an intact copy that reaches as far, if most copies lack them. This reads every state.
     pub(crate) fn best_copy_without_leftover_configs(&self) -> Option<NodeIndex> {
         let best = self.best_node_index;
         let is_as_good = |index: &NodeIndex| {
@@ -53,8 +53,19 @@ impl Cluster {
                 && self.has_intact_records(*index)
                 && !self.is_damaged(*index)
         };
-        let others = self.lineage_of(best).nodes.iter().copied().filter(is_as_good);
-        std::iter::once(best).chain(others).find(|index| !self.has_leftover_configs(*index))
+        if !self.has_leftover_configs(best) {
+            return Some(best);
+        }
+
+        // If most copies have a config, it may be the others that are wrong.
+        let copies = &self.lineage_of(best).nodes;
+        let mut without = copies.clone();
+        without
+            .retain(|index| self.nodes[*index].has_records() && !self.has_leftover_configs(*index));
+        if without.len() * 2 <= copies.len() {
+            return None;
+        }
+        without.into_iter().find(is_as_good)
     }
 
     fn has_leftover_configs(&self, index: NodeIndex) -> bool {

@@ -11,6 +11,7 @@ use crate::model::access::{
     AccessFilter, AccessHistory, Answer, Authorization, Authorizer, Deciders, Hosts, Principal,
     Reason, Resources, Right, Scope, find_users,
 };
+use crate::model::known::KnownImage;
 use crate::model::{Kind, Selector, suggest_names};
 use crate::render::time_axis::format_event_time;
 use itertools::Itertools as _;
@@ -367,6 +368,9 @@ pub(crate) fn access_caveats(
 fn missing_topic_note(image: &Image, resources: &Resources) -> Option<String> {
     let is_topic = resources.resource_type == AclResourceType::TOPIC && resources.is_single;
     if !is_topic || image.is_incomplete() || image.topics().by_name(&resources.name).is_some() {
+        return None;
+    }
+    if KnownImage::new(image).topic_from_before_gap(&resources.name).is_some() {
         return None;
     }
 

@@ -114,12 +114,16 @@ pub(crate) fn looks_like_condition(text: &str) -> bool {
         [" =", " in (", " not in (", " is null", " is not null", " contains "];
 
     let mut text = text.trim();
-    while let Some(rest) = ["(", "not ", "len("].iter().find_map(|it| text.strip_prefix(it)) {
+    while let Some(rest) = ["(", "!", "not ", "len("].iter().find_map(|it| text.strip_prefix(it)) {
         text = rest.trim_start();
     }
 
     let (name, rest) = split_after_name(text);
     let rest = rest.trim_start_matches(')');
+    // As in `2 in isr`.
+    if name.parse::<i64>().is_ok() && (rest.starts_with(" in ") || rest.starts_with(" not in ")) {
+        return true;
+    }
     name.ends_with(char::is_alphanumeric)
         && (OPERATORS.iter().any(|operator| rest.trim_start().starts_with(operator))
             || SPACED_OPERATORS.iter().any(|operator| rest.starts_with(operator)))
@@ -140,7 +144,12 @@ mod tests {
         for text in ["id = 3", "id =", "id>3", "not (len(isr) < 2)", "a.b != 1", "id in (1, 2)"] {
             assert!(looks_like_condition(text), "{text}");
         }
-        for text in ["leader=3", "'id = 3'", "not a voter", "user=<default>", "a->b", "<"] {
+        for text in ["2 in isr", "2 not in isr", "!id = 3"] {
+            assert!(looks_like_condition(text), "{text}");
+        }
+        for text in
+            ["leader=3", "is in sync", "'id = 3'", "not a voter", "user=<default>", "a->b", "<"]
+        {
             assert!(!looks_like_condition(text), "{text}");
         }
     }

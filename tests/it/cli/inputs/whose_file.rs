@@ -303,3 +303,22 @@ fn a_meta_properties_beside_nodes_makes_no_log_directory() {
     assert!(!kraftlens(audit).err.contains(arg(&ticket.join("meta.properties"))));
     assert_ne!(only_cluster(&audit)["copies"], expected["copies"]);
 }
+
+#[test]
+fn a_meta_properties_beside_archives_of_nodes_makes_no_log_directory() {
+    let temp = tempfile::tempdir().unwrap();
+    let nodes = real_node("calm", temp.path());
+    let ticket = temp.path().join("ticket");
+    for name in ["controller-1", "controller-2", "broker-4"] {
+        write_file(&ticket.join(format!("{name}.tar.gz")), &tar_gz(&nodes.join(name)));
+    }
+    let audit = ["audit", arg(&ticket), "-v"];
+    let expected = only_cluster(&audit);
+
+    let mut files = walk(&nodes.join("broker-4")).into_iter();
+    let identity = files.find(|path| path.ends_with("meta.properties")).unwrap();
+    fs::copy(identity, ticket.join("meta.properties")).unwrap();
+    let found = only_cluster(&audit);
+    assert_eq!(found["copies"], expected["copies"]);
+    assert_eq!(codes(&found), codes(&expected));
+}
