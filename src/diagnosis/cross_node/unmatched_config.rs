@@ -4,7 +4,7 @@ use crate::base::error::Location;
 use crate::base::problem::{Code, Fix, Problem, Severity};
 use crate::base::text::join_and;
 use crate::diagnosis::{Cause, Scope};
-use crate::evidence::{Cluster, NodeIndex};
+use crate::evidence::{Cluster, NodeIndex, is_addressed_like};
 use crate::log::ServerProperties;
 use itertools::Itertools as _;
 
@@ -38,22 +38,25 @@ fn check_node(cluster: &Cluster, index: NodeIndex) -> Option<Cause> {
     Some(Cause::new(problem, Scope::Node, [index]))
 }
 
-/// Two files with one ID may just be a file and its backup, unless another node has none.
+/// Two files with one ID may just be a file and its backup, unless one of them has the address of
+/// a node that has no file.
 fn check_shared_id(cluster: &Cluster) -> Option<Cause> {
     let files = &cluster.ignored_configs;
     let ids = Vec::from_iter(files.iter().filter_map(ServerProperties::node_id));
     let shared = *ids.iter().duplicates().next()?;
 
+    let sharing = Vec::from_iter(files.iter().filter(|file| file.node_id() == Some(shared)));
     let mut lacking = cluster.one_copy_per_node();
     lacking.retain(|&index| {
         let node = &cluster.nodes[index];
-        node.config.is_none() && node.id().is_some_and(|id| !ids.contains(&id.0))
+        node.config.is_none()
+            && node.id().is_some_and(|id| !ids.contains(&id.0))
+            && sharing.iter().any(|file| is_addressed_like(file, node))
     });
     if lacking.is_empty() {
         return None;
     }
 
-    let sharing = Vec::from_iter(files.iter().filter(|file| file.node_id() == Some(shared)));
     let location = Location::file(&*sharing.last()?.path);
     let paths = join_and(sharing.iter().map(|file| file.path.display()));
     let summary = format!("no file has the node's ID, but node.id is {shared} in {paths}");

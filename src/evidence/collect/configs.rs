@@ -506,7 +506,7 @@ pub(super) fn assign_configs(
 }
 
 /// Whether a file has a node's address, and not that of the node which it names.
-fn is_addressed_like(file: &ServerProperties, node: &Node) -> bool {
+pub(crate) fn is_addressed_like(file: &ServerProperties, node: &Node) -> bool {
     let image = node.state().image();
     node.id().is_some_and(|id| has_registered_address(file, image, id.0))
         && file.node_id().is_some_and(|named| !has_registered_address(file, image, named))
