@@ -45,6 +45,13 @@ static FATAL: LazyLock<Regex> = LazyLock::new(|| {
          error|Shutdown broker because|Shutting down because|Exception in thread \"main\"",
     )
 });
+// Kafka: ControllerServer.startup reports its errors as "caught exception".
+static STARTUP_FAILED: LazyLock<Regex> = LazyLock::new(|| {
+    compile(
+        "Exiting Kafka|Fatal error during \\w+ startup|Received a fatal error|Exception in thread \
+         \"main\"|fatal fault: (?:caught exception|Error starting)",
+    )
+});
 
 /// Sorts the failure to look at first to the front.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -264,12 +271,15 @@ impl Process {
         let fatal_message = identify(fatal);
         let fatal_kind = fatal_message.map(|message| message.kind);
 
+        // A rolled log lacks the startup, so there the fatal entry has to tell.
+        let was_running =
+            self.is_started || (!self.has_seen_launch && !STARTUP_FAILED.is_match(&fatal.text));
+
         // A general error or a timeout may be the consequence of an earlier error. So may an
         // unknown one during a startup, which ends at its first error.
-        let has_own_cause =
-            fatal_kind == Some(Failure) || (fatal_kind.is_none() && self.is_started);
+        let has_own_cause = fatal_kind == Some(Failure) || (fatal_kind.is_none() && was_running);
         // Trouble with other nodes can end a startup, but a running node only keeps trying.
-        let has_survived_retries = self.is_started && fatal_kind != Some(Waiting);
+        let has_survived_retries = was_running && fatal_kind != Some(Waiting);
 
         for tracked in self.failures.iter_mut().filter(|tracked| tracked.launch <= self.launch) {
             let age = stop.zip(tracked.failure.last_time).map(|(stop, last)| stop.0 - last.wall.0);
