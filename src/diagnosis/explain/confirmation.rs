@@ -170,14 +170,20 @@ fn is_named_topic(id: &SubjectId, named: &Subjects) -> bool {
         && numbers.is_none_or(|((_, found), logged)| found == logged)
 }
 
-/// Whether a cause is about the node that logged a failure, or the one that it names.
+/// Whether a cause is about the node that logged a failure, or the one that it names. A log
+/// that names no node is taken to be from the only one that was passed.
 pub(crate) fn is_about_its_node(cause: &Cause, failure: &LoggedFailure, cluster: &Cluster) -> bool {
     let mut ids = cluster.node_ids(&cause.nodes);
     for problem in cause.problems() {
         ids.extend(&problem.faulty_nodes);
         ids.extend(problem.subjects.ids().flat_map(SubjectId::nodes));
     }
-    [failure.logged_by, failure.subjects.node].iter().flatten().any(|id| ids.contains(id))
+
+    let mut logged_by = failure.logged_by;
+    if let [only_node] = &cluster.nodes[..] {
+        logged_by = logged_by.or(only_node.id());
+    }
+    [logged_by, failure.subjects.node].iter().flatten().any(|id| ids.contains(id))
 }
 
 /// Whether the message is about a partition, and the problem only about other nodes.
