@@ -48,6 +48,14 @@ pub(crate) struct Witnessed {
     /// `None` if no problem code stands for it, or nothing is left to do.
     pub problem: Option<Problem>,
     pub status: Status,
+    /// Advice that belongs to no problem.
+    pub next_step: Option<&'static str>,
+}
+
+impl Witnessed {
+    pub(super) fn new(sentence: String, status: Status) -> Self {
+        Self { sentence, problem: None, status, next_step: None }
+    }
 }
 
 /// Whether the cause of a failure is still in the files.
@@ -63,7 +71,7 @@ pub(crate) enum Status {
 impl From<Problem> for Witnessed {
     fn from(problem: Problem) -> Self {
         let sentence = to_sentence(&problem.summary);
-        Self { sentence, problem: Some(problem), status: Status::Holds }
+        Self { problem: Some(problem), ..Self::new(sentence, Status::Holds) }
     }
 }
 
@@ -110,15 +118,19 @@ impl<'a> LogWitness<'a> {
     }
 
     /// Compares the level or the topic config that the message names with the last state.
-    pub(crate) fn look_up_named_value(&self) -> Option<Witnessed> {
+    pub(crate) fn look_up_named_value(&self, history: &LogHistory) -> Option<Witnessed> {
+        let image = self.reliable_cluster()?.best_node().state().image();
+        look_up_level(self.failure, image, history).or_else(|| self.look_up_named_config())
+    }
+
+    fn look_up_named_config(&self) -> Option<Witnessed> {
+        look_up_topic_config(self.failure, self.reliable_cluster()?)
+    }
+
+    fn reliable_cluster(&self) -> Option<&'a Cluster> {
         // Of several clusters, nothing shows which one the message is about.
         let [cluster] = self.clusters[..] else { return None };
-        let best = cluster.best_node();
-        if !best.has_reliable_records() {
-            return None;
-        }
-        look_up_level(self.failure, best.state().image())
-            .or_else(|| look_up_topic_config(self.failure, cluster))
+        cluster.best_node().has_reliable_records().then_some(cluster)
     }
 
     /// A mistake for which `release` logs this message. Without a release, any that the node may
@@ -229,7 +241,7 @@ impl<'a> LogWitness<'a> {
         let answer = |cause: &PossibleCause| match cause.code {
             Some(code) if shown.contains(&code) => CauseAnswer::Confirmed,
             Some(code) if self.was_checked(code) => CauseAnswer::NotFound,
-            None if cause.is_named_config => match self.look_up_named_value() {
+            None if cause.is_named_config => match self.look_up_named_config() {
                 Some(found) if found.status == Status::Holds => CauseAnswer::Confirmed,
                 Some(_) => CauseAnswer::NotFound,
                 None => CauseAnswer::NotChecked,

@@ -1,7 +1,9 @@
 //! Compares the values that a message names with those in the metadata.
 
 use super::answers::{Status, Witnessed};
+use super::incidents::LogHistory;
 use super::server_log::{LoggedFailure, Timing};
+use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Fix, Problem, Severity};
 use crate::diagnosis::rules::features::unsupported_feature;
 use crate::evidence::Cluster;
@@ -10,13 +12,20 @@ use crate::kafka::levels::{self, MetadataVersionText};
 use crate::kafka::releases::NEWEST_RELEASE;
 use crate::model::Value;
 use crate::model::effective_configs::TopicDefaults;
-use crate::model::nodes::EventTime;
+use crate::model::nodes::{EventTime, registered_max_level};
 use crate::source::RecordRef;
 
 const UNSUPPORTED_FEATURE: Code = unsupported_feature::RULE.code();
+const WAIT_FOR_SNAPSHOT: &str = "If the error recurs, run the node on the newer release until it \
+    has written a snapshot (*.checkpoint) since that change. Until then, a controller on the older \
+    release stops at the old level in the log.";
 
 /// Whether the cluster has, or had, the metadata.version that a release has rejected.
-pub(super) fn look_up_level(failure: &LoggedFailure, image: &Image) -> Option<Witnessed> {
+pub(super) fn look_up_level(
+    failure: &LoggedFailure,
+    image: &Image,
+    history: &LogHistory,
+) -> Option<Witnessed> {
     let level = failure.subjects.level?;
     if !failure.message?.codes().any(|code| code == UNSUPPORTED_FEATURE) {
         return None;
@@ -26,26 +35,37 @@ pub(super) fn look_up_level(failure: &LoggedFailure, image: &Image) -> Option<Wi
         return None;
     }
 
-    let version = format!("metadata.version {}", MetadataVersionText(level));
     let (current_level, record) = image.features().metadata_version()?;
-    if current_level != level {
-        let mut superseded = image.features().superseded_levels();
-        let (.., change) = superseded.find(|it| it.0 == METADATA_VERSION && it.1 == level)?;
-        let when = describe_time(image, change)?;
-        let sentence = format!("The cluster had {version}, which was changed {when}.");
-        // A controller still stops at the old record, until it has a snapshot.
-        return Some(Witnessed { sentence, problem: None, status: Status::Changed });
+    let mut superseded = image.features().superseded_levels();
+    if current_level != level && !superseded.any(|it| it.0 == METADATA_VERSION && it.1 == level) {
+        return None;
     }
 
-    if failure.timing == Timing::BeforeSuccessfulStart {
+    let when = describe_time(image, record)?;
+    if current_level < level {
+        let sentence = format!(
+            "The cluster had metadata.version {}, which was lowered to {} {when}.",
+            MetadataVersionText(level),
+            MetadataVersionText(current_level)
+        );
+        let next_step = Some(WAIT_FOR_SNAPSHOT);
+        return Some(Witnessed { next_step, ..Witnessed::new(sentence, Status::Changed) });
+    }
+
+    // A release that rejects a level also rejects all higher ones.
+    let version = format!("metadata.version {}", MetadataVersionText(current_level));
+
+    // Files from before the error still have the registration from before the rollback.
+    let has_rejoined = !history.ends_before(failure)
+        && failure.logged_by.is_some_and(|id| is_up_with_level(image, id, current_level));
+    if has_rejoined || failure.timing == Timing::BeforeSuccessfulStart {
         let sentence = format!("The cluster has {version}, which the node did not support then.");
-        return Some(Witnessed { sentence, problem: None, status: Status::Changed });
+        return Some(Witnessed::new(sentence, Status::Changed));
     }
 
     let node = failure.logged_by.map_or("the node".to_owned(), |id| format!("node {id}"));
-    let when = describe_time(image, record)?;
     let summary = format!("the release on {node} does not support {version}, which was set {when}");
-    let release = match levels::first_production_release(level) {
+    let release = match levels::first_production_release(current_level) {
         Some(release) => format!("Kafka {release} or later"),
         None => "the release of the other nodes".to_owned(),
     };
@@ -59,6 +79,12 @@ pub(super) fn look_up_level(failure: &LoggedFailure, image: &Image) -> Option<Wi
         .fix(Fix::new(format!("install {release} on {node} before you start it")))
         .fix(downgrade.when("if it has to stay on its release"));
     Some(problem.into())
+}
+
+/// Whether a broker is unfenced, and has registered with a release that supports `level`.
+fn is_up_with_level(image: &Image, id: NodeId, level: i16) -> bool {
+    let is_up = image.cluster().brokers().get(&id.0).is_some_and(|broker| !broker.fenced);
+    is_up && registered_max_level(image, id.0) >= Some(level)
 }
 
 /// `at TIME (offset 158)`. A snapshot shows only an upper bound.
@@ -91,11 +117,11 @@ pub(super) fn look_up_topic_config(
 
     if value != *required {
         let sentence = format!("Topic {name} has {key}={value}, not {required}.");
-        return Some(Witnessed { sentence, problem: None, status: Status::Holds });
+        return Some(Witnessed::new(sentence, Status::Holds));
     }
     if effective.differs || effective.has_unknown_broker {
         return None;
     }
     let sentence = format!("Topic {name} now has {key}={value}, as required.");
-    Some(Witnessed { sentence, problem: None, status: Status::Over })
+    Some(Witnessed::new(sentence, Status::Over))
 }

@@ -19,5 +19,5 @@ pub use controllers::{ControllerLifecycle, ControllerState, FeatureRangeRewrite}
 pub use node_history::EventTime;
 pub(crate) use node_history::max_metadata_version;
 pub use node_history::{ControllerEvent, NodeHistory};
-pub(crate) use releases::possible_releases;
+pub(crate) use releases::{possible_releases, registered_max_level};
 pub use role::NodeRole;

@@ -21,7 +21,8 @@ pub(crate) fn possible_releases(image: &Image, node: i32) -> ReleaseRange {
     ReleaseRange::new(oldest.unwrap_or(OLDEST_RELEASE), NEWEST_RELEASE)
 }
 
-fn registered_max_level(image: &Image, node: i32) -> Option<i16> {
+/// The highest metadata.version that a node supported when it last registered.
+pub(crate) fn registered_max_level(image: &Image, node: i32) -> Option<i16> {
     let records = image.records();
     if let Some(broker) = image.cluster().brokers().get(&node) {
         let features = records.broker_record(broker.registration)?.features;

@@ -135,7 +135,17 @@ fn an_explained_error_leads_unless_another_one_ended_the_process() {
         let answer = story.audit_text("cluster", &crashed);
         assert_eq!(lead(&answer), json!([message, null]));
         assert_eq!(answer["related"][0]["code"], "failed-directory");
+
+        let (_, rolled) = crashed.split_once("Kafka Server started").unwrap();
+        assert_eq!(lead(&story.audit_text("cluster", rolled)), json!([message, null]));
     }
+}
+
+#[test]
+fn a_log_that_names_no_node_is_from_the_only_one() {
+    let crash = "[2027-01-03 14:58:20,000] ERROR Encountered fatal fault: new";
+    let answer = Story::recorded("failed-disk").audit_text("cluster", crash);
+    assert_eq!(answer["related"][0]["code"], "failed-directory");
 }
 
 #[test]
@@ -163,6 +173,56 @@ fn a_rejected_level_is_looked_up() {
     let other = story.audit_text("back", &story.read("server.log").replace("level 27", "level 28"));
     assert_eq!([&other["cause"], &other["explained"]], [&Value::Null, &json!(false)]);
     assert_eq!(other["related"][0]["code"], "broker-down");
+}
+
+#[test]
+fn a_level_that_was_raised_further_is_still_rejected() {
+    let story = Story::reported("rolled-back-broker");
+    let log = story.read("server.log").replace("level 27", "level 25");
+    let answer = story.audit_text("back", &log);
+    assert_eq!(lead(&answer), json!(["unsupported-level", "unsupported-feature"]));
+    assert!(answer["cause"]["fixes"].to_string().contains("Kafka 4.1 "), "{answer}");
+}
+
+#[test]
+fn a_broker_that_is_up_with_the_level_needs_no_other_release() {
+    let story = Story::reported("rolled-back-broker");
+    let log = story.read("server.log").replace("id=3", "id=2");
+    let answer = story.audit_text("back", &log);
+    assert_eq!([&answer["cause"], &answer["explained"]], [&Value::Null, &json!(true)]);
+
+    // Broker 2 may have been rolled back after this copy was made.
+    let later = story.audit_text("back", &log.replace("[2027-", "[2028-"));
+    assert_eq!(later["cause"]["code"], "unsupported-feature");
+}
+
+#[cfg(unix)]
+#[test]
+fn a_note_does_not_hide_a_wrong_owner() {
+    use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
+
+    let story = Story::reported("rename-refused");
+    let data = story.dir.join("loop/data");
+    fs::set_permissions(&data, fs::Permissions::from_mode(0o755)).unwrap();
+    let id = fs::metadata(&data).unwrap().uid() + 1;
+
+    let log = format!("uid={id}(kafka) gid={id}(kafka)\n{}", story.read("server.log"));
+    assert_eq!(lead(&story.audit_text("loop", &log)), json!(["rename-refused", "wrong-owner"]));
+}
+
+#[test]
+fn a_segment_is_not_taken_for_a_partition_directory() {
+    let segment = "/data/user-deleted-0/00000000000000000000.log";
+    let text = format!("java.nio.file.AccessDeniedException: {segment} -> {segment}.deleted");
+    assert_eq!(run_json(&["explain", &text])["failures"][0]["known"]["code"], "permission-denied");
+}
+
+#[test]
+fn a_default_that_is_unknown_needs_server_properties() {
+    let story = Story::reported("connect-topics");
+    fs::remove_file(story.dir.join("node/server.properties")).unwrap();
+    let page = story.page("node", "connect.txt", &[]);
+    assert!(page.contains("Add the server.properties of node 1"), "{page}");
 }
 
 #[test]

@@ -112,6 +112,16 @@ fn a_broker_that_is_still_down_is_the_problem_of_the_audit() {
 }
 
 #[test]
+fn refused_connections_do_not_hide_an_error_during_the_outage() {
+    let answer = audit_edited(&unpack("outages"), "logs/broker-3.log", |text| {
+        format!("{text}[2026-12-31 21:35:55,301] ERROR new\njava.lang.NullPointerException\n")
+    });
+    assert_eq!(answer["failures"][0]["summary"], "java.lang.NullPointerException");
+    assert_eq!(answer["cause"], Value::Null);
+    assert_eq!(incidents(&answer), ["node-down [2] [node 2] 16:05:54-"]);
+}
+
+#[test]
 fn each_excerpt_gets_its_own_cause_in_an_assumed_zone() {
     let files = unpack("outages");
     let election = "unclean-election [] [alerts-0] 16:04:47-16:05:05";

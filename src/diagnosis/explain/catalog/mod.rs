@@ -319,6 +319,11 @@ impl MessageKind {
 }
 
 impl PossibleCause {
+    /// Whether `audit` can look for it, given the right files.
+    pub(crate) fn has_check(&self) -> bool {
+        self.code.is_some() || self.is_named_config
+    }
+
     /// Parses `CODE: SENTENCE`, or `CODE` alone where the title of the problem says enough.
     fn parse_problem(value: &str) -> Option<Self> {
         let (name, sentence) = value.split_once(": ").unwrap_or((value, ""));

@@ -57,7 +57,7 @@ enum Claim {
     Fault,
     /// The files explain this error, but it is over, or they may not.
     PartlyExplained,
-    /// It is no error, but the files show a lasting reason for it.
+    /// It is no error, but the files show a lasting reason for it, and no error came with it.
     ExplainedRetry,
     Other,
 }
@@ -76,6 +76,24 @@ impl Claim {
             _ => Self::Other,
         }
     }
+}
+
+/// Whether the log has an error besides the retries that `reason` explains. One that had ceased
+/// before their outage was first logged does not count.
+fn has_concurrent_error(failures: &[LoggedFailure], reason: Option<&Reason>) -> bool {
+    let first_retry = match reason {
+        Some(Reason::Incident(_, entries)) => entries.failure.last_time,
+        _ => None,
+    };
+    failures.iter().any(|failure| {
+        let is_error = matches!(
+            failure.strength,
+            Strength::UnknownError | Strength::Known(MessageKind::Refusal)
+        );
+        let times = failure.last_time.zip(first_retry);
+        let had_ceased = times.is_some_and(|(error, retry)| error.wall < retry.wall);
+        is_error && failure.timing == Timing::Latest && !had_ceased
+    })
 }
 
 impl<'a> Inquiry<'a> {
@@ -101,7 +119,10 @@ impl<'a> Inquiry<'a> {
             }
             has_specific_failure |= failure.strength == Strength::Known(MessageKind::Failure);
 
-            let claim = Claim::new(failure, reason.as_ref());
+            let mut claim = Claim::new(failure, reason.as_ref());
+            if claim == Claim::ExplainedRetry && has_concurrent_error(failures, reason.as_ref()) {
+                claim = Claim::Other;
+            }
             if claim == Claim::Explained {
                 return (position, reason);
             }
@@ -116,6 +137,11 @@ impl<'a> Inquiry<'a> {
         let Reason::Diagnosed { cluster, confirmation, .. } = reason else { return false };
         let cause = &self.clusters[*cluster].diagnosis.causes[confirmation.index];
         matches!(cause.scope, Scope::Files | Scope::Node)
+    }
+
+    fn is_note(&self, reason: &Reason) -> bool {
+        let Reason::Diagnosed { cluster, confirmation, .. } = reason else { return false };
+        !self.clusters[*cluster].diagnosis.causes[confirmation.index].needs_action()
     }
 
     /// What is still wrong matters more than what is over.
@@ -144,6 +170,14 @@ impl<'a> Inquiry<'a> {
         }
 
         let diagnosed = open_failure.and_then(|open_failure| self.find_diagnosed(open_failure));
+
+        // A note is no fault, so it must not hide one that the log and the files prove together.
+        if diagnosed.as_ref().is_some_and(|reason| self.is_note(reason))
+            && let Some(witnessed) = self.find_witnessed(failure)
+            && witnessed.status == Status::Holds
+        {
+            return Some(Reason::Witnessed(witnessed));
+        }
         diagnosed.or(incident).or_else(|| self.find_witnessed(failure).map(Reason::Witnessed))
     }
 
@@ -171,7 +205,7 @@ impl<'a> Inquiry<'a> {
 
     fn find_witnessed(&self, failure: &LoggedFailure) -> Option<Witnessed> {
         let witness = self.witness(failure);
-        if let Some(found) = witness.look_up_named_value() {
+        if let Some(found) = witness.look_up_named_value(self.history) {
             // Files from before an error cannot show that it is over.
             let is_outdated = found.status != Status::Holds && self.history.ends_before(failure);
             return if is_outdated { None } else { Some(found) };

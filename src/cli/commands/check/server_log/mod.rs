@@ -57,7 +57,7 @@ pub(super) struct ServerLogAnswer {
     /// The incident that explains the first failure, and which of its entries that is.
     #[serde(skip)]
     incident: Option<(Incident, Entries)>,
-    /// What to do if nothing explains the first failure.
+    /// What to do about the first failure, if no problem says so.
     #[serde(skip)]
     next_step: Option<String>,
 }
@@ -296,12 +296,13 @@ impl ServerLogAnswer {
     }
 
     fn lead_with_witnessed(&mut self, witnessed: Witnessed, error: &str) {
-        let Witnessed { sentence, problem, status } = witnessed;
+        let Witnessed { sentence, problem, status, next_step } = witnessed;
         self.headline = match status {
             Status::Holds | Status::Changed => format!("{sentence} This explains {error}."),
             Status::Over => format!("{sentence} So {error} is over."),
         };
         self.cause = problem.map(|problem| Cause::new(problem, Scope::Node, []));
+        self.next_step = next_step.map(str::to_owned);
         self.is_explained = true;
     }
 
@@ -383,7 +384,7 @@ impl ServerLogAnswer {
         // The metadata is the same on every node, and it has been searched.
         let was_searched =
             !failure.is_of_startup && inquiry.history.find_unexplained(failure).is_some();
-        if was_searched || message.codes().next().is_none() {
+        if was_searched {
             return None;
         }
 
@@ -396,7 +397,7 @@ impl ServerLogAnswer {
         let mut has_open_check = false;
         let mut has_sound_settings = false;
         for (cause, answer) in message.causes.iter().zip(&self.answers) {
-            has_open_check |= cause.code.is_some() && *answer == CauseAnswer::NotChecked;
+            has_open_check |= cause.has_check() && *answer == CauseAnswer::NotChecked;
             has_sound_settings |=
                 cause.code == Some(Code::SERVER_PROPERTIES) && *answer == CauseAnswer::NotFound;
         }
