@@ -66,7 +66,7 @@ pub(crate) fn is_masked_or_from_provider(value: Option<&str>) -> bool {
 
 /// Whether somebody replaced a value, or a part of it, before sharing a `server.properties`.
 pub(crate) fn is_redacted_by_hand(value: &str) -> bool {
-    const PLACEHOLDERS: [&str; 10] = [
+    const PLACEHOLDERS: [&str; 9] = [
         "***",
         "REDACTED",
         "<redacted>",
@@ -74,7 +74,6 @@ pub(crate) fn is_redacted_by_hand(value: &str) -> bool {
         "<hidden>",
         "<removed>",
         "<masked>",
-        "<host>",
         "XXXXX",
         "x.x.x.x",
     ];

@@ -308,7 +308,7 @@ fn new_controller_with_the_id_of_a_broker_is_no_lost_disk() {
 #[test]
 fn redacted_hosts_are_not_one_address() {
     let cluster = saved("static-on-loopback");
-    for host in ["x.x.x.x", "XXXXX", "<host>"] {
+    for host in ["x.x.x.x", "XXXXX"] {
         cluster.set(11, VOTERS, &format!("1@{host}:9093,2@{host}:9093,3@{host}:9093"));
         cluster.set(1, VOTERS, &format!("1@{host}:9093,2@{host}:9093,3@{host}:9093"));
         cluster.set(1, "listeners", &format!("CONTROLLER://{host}:9093"));

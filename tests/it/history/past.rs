@@ -75,7 +75,8 @@ fn a_replica_that_has_truncated_its_log_needs_no_backup() {
     for (at, needs_backup) in [("02:54:39", true), ("02:55:14", false)] {
         let stopped = files.path("stopped");
         let cluster = only_cluster(&["audit", &stopped, "--at", at]);
-        assert_eq!(cluster["problems"].to_string().contains("back up"), needs_backup, "{at}");
+        let mut fixes = items(&cluster["problems"]).iter().flat_map(|it| items(&it["fixes"]));
+        assert_eq!(fixes.any(|fix| fix["kind"] == "backup"), needs_backup, "{at}");
     }
 }
 

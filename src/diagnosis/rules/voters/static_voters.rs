@@ -68,9 +68,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
     let nodes = context.cluster_features();
     for id in list.ids.difference(&voters) {
+        let is_joining =
+            node_id(context) == Some(*id) && allows_rolling_change(context, &list.ids, &voters);
         let blocks_upgrades = !is_of_broker
-            && !(node_id(context) == Some(*id)
-                && allows_rolling_change(context, &list.ids, &voters))
+            && !is_joining
             && nodes.checks_controller_ranges()
             && !nodes.controllers.contains_key(id);
         let detail = if blocks_upgrades {
