@@ -310,7 +310,7 @@ fn a_meta_properties_beside_archives_of_nodes_makes_no_log_directory() {
     let nodes = real_node("calm", temp.path());
     let ticket = temp.path().join("ticket");
     for name in ["controller-1", "controller-2", "broker-4"] {
-        write_file(&ticket.join(format!("{name}.tar.gz")), &tar_gz(&nodes.join(name)));
+        write_file(&ticket.join(format!("{name}.tar.gz")), tar_gz(&nodes.join(name)));
     }
     let audit = ["audit", arg(&ticket), "-v"];
     let expected = only_cluster(&audit);
