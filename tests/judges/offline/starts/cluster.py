@@ -295,6 +295,9 @@ class Cluster:
         was_leader = self.leader == id
         broker.is_up = False
         broker.stopped_cleanly = cleanly
+
+        # It has fetched the idle records so far. Without them, its disk would look like a backup.
+        self.append(IDLE)
         broker.metadata_end = len(self.batches)
         if cleanly:
             broker.high_watermark = len(broker.messages)
