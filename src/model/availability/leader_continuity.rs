@@ -33,8 +33,7 @@ pub(crate) fn find_continuously_led(
     }
 
     // A node keeps records from before its oldest snapshot, so that is read where it belongs.
-    let snapshot_end = log.snapshot().and_then(|file| file.kind.snapshot_end());
-    let mut snapshot_end = snapshot_end.filter(|end| *end <= last.plus(1));
+    let mut snapshot_end = real_snapshot_end(log).filter(|end| *end <= last.plus(1));
     let mut read_from = last.plus(1);
 
     for batch in log.folded_batches_in(log.segment_batch_indexes()).rev() {
@@ -58,6 +57,14 @@ pub(crate) fn find_continuously_led(
         search.read_snapshot(log);
     }
     search.finish()
+}
+
+/// A rewound log dates its snapshot back, although the records in it are those of the later state.
+fn real_snapshot_end(log: &Log) -> Option<Offset> {
+    match log.rewind() {
+        Some(rewind) => Some(rewind.snapshot_end),
+        None => log.snapshot()?.kind.snapshot_end(),
+    }
 }
 
 /// A replica that is not in the ISR of any record that has been read so far.

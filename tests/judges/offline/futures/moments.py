@@ -48,8 +48,8 @@ def faults_at(binary, paths, whole, moment, tally):
     about_cluster = [it for it in said["problems"] if it["scope"] == "state"]
     for code in sorted(codes(about_cluster) - codes(true["problems"])):
         yield f"{code} is invented", said["headline"]
-    if said["last"] != true["last"]:
-        yield "another moment is judged", f"{said['last']} instead of {true['last']}"
+    if said.get("last") != true.get("last"):
+        yield "another moment is judged", f"{said.get('last')} instead of {true.get('last')}"
 
 
 def past_audits(binary, seed, is_real, tally):
