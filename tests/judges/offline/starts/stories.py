@@ -20,6 +20,7 @@ WRITTEN = [
     (Setup(2, 1, True, False), "stop 2, stop 1, delete-folder 1, start 1, wait, snapshot"),
     (Setup(2, 1, True, True), "stop 2, wait, snapshot, power-cut"),
     (Setup(3, 1, True, False), CRASH_LOOP, 2),
+    (Setup(2, 1, False, False), "kill 1, snapshot"),
 ]
 ENDINGS = [[], ["wait"], ["wait", "shutdown"], ["wait", "power-cut"]]
 
