@@ -78,7 +78,10 @@ fn startup_blocker_comes_first_with_repair() {
             let edit = &step["action"]["edit"];
             // The text gives the condition of a guarded step once, before all steps.
             let summary = step["summary"].as_str().unwrap();
-            let instruction = summary.rsplit("after it stopped, ").next().unwrap().into();
+            let instruction = summary.rsplit("after it stopped, ").next().unwrap();
+            // A check before the step may have had the other conditions.
+            let start = instruction.find("as the Kafka user").unwrap_or_default();
+            let instruction = instruction[start..].into();
             if command == "verify" && moved.is_some() {
                 // The paths of an edit are in the shell line below the step.
                 let target = edit.get("to").unwrap_or(&edit["paths"][0]);

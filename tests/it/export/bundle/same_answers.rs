@@ -122,11 +122,11 @@ fn masked_copy_agrees_with_an_original_of_another_node() {
 fn no_plan_copies_masked_metadata() {
     let copies = |answer: &Assessment| {
         let mut actions = answer.plan.steps.iter().map(|step| &step.action);
-        actions.any(|step| {
-            matches!(
-                step,
-                Action::ReplaceVoter { .. } | Action::Edit { edit: FileEdit::CopyLog { .. }, .. }
-            )
+        actions.any(|action| match action {
+            Action::Edit { edit: FileEdit::CopyLog { to, .. }, .. } => {
+                to.ends_with("__cluster_metadata-0")
+            }
+            _ => matches!(action, Action::ReplaceVoter { .. }),
         })
     };
     let inputs: Vec<_> =
