@@ -343,16 +343,15 @@ impl DiscoveredPaths {
         dirs
     }
 
-    /// A `meta.properties` above loose files, or beside the folders or archives of nodes, does not
-    /// make a log directory either.
+    /// A `meta.properties` above loose files, or beside the folders of nodes, does not make a log
+    /// directory either. A newly formatted data disk has only that file too, so an archive or a
+    /// copy of partitions beside it is not enough: it could pass for the disk's contents.
     fn remove_false_log_dirs(&mut self, storage: &Storage) {
         let above_loose_files: HashSet<&Path> =
             self.loose_files.iter().flat_map(|it| it.ancestors()).collect();
         let metadata_dirs = self.metadata_dirs.iter().chain(&self.empty_metadata_dirs);
         let node_dirs = metadata_dirs.filter_map(|dir| dir.parent());
-        let node_dirs = node_dirs.chain(self.log_dirs.iter().map(PathBuf::as_path));
-        let nodes = node_dirs.chain(self.archives_in_log_dirs.iter().map(PathBuf::as_path));
-        let above_nodes: HashSet<&Path> = nodes.flat_map(|it| it.ancestors().skip(1)).collect();
+        let above_nodes: HashSet<&Path> = node_dirs.flat_map(|it| it.ancestors().skip(1)).collect();
 
         let shows_log_dir = |path: &PathBuf| {
             shows_use_by_kafka(path)

@@ -304,21 +304,22 @@ fn a_meta_properties_beside_nodes_makes_no_log_directory() {
     assert_ne!(only_cluster(&audit)["copies"], expected["copies"]);
 }
 
+/// A new disk has only a meta.properties too. Kafka would start with an empty partition on it.
 #[test]
-fn a_meta_properties_beside_archives_of_nodes_makes_no_log_directory() {
-    let temp = tempfile::tempdir().unwrap();
-    let nodes = real_node("calm", temp.path());
-    let ticket = temp.path().join("ticket");
-    for name in ["controller-1", "controller-2", "broker-4"] {
-        write_file(&ticket.join(format!("{name}.tar.gz")), tar_gz(&nodes.join(name)));
-    }
-    let audit = ["audit", arg(&ticket), "-v"];
-    let expected = only_cluster(&audit);
+fn a_backup_on_a_new_disk_does_not_pass_for_that_disk() {
+    let disks = case("disks/new-data-disk-beside-the-metadata");
+    let old_disk = disks.join("same-disk/disk-2");
 
-    let mut files = walk(&nodes.join("broker-4")).into_iter();
-    let identity = files.find(|path| path.ends_with("meta.properties")).unwrap();
-    fs::copy(identity, ticket.join("meta.properties")).unwrap();
-    let found = only_cluster(&audit);
-    assert_eq!(found["copies"], expected["copies"]);
-    assert_eq!(codes(&found), codes(&expected));
+    for is_packed in [true, false] {
+        let temp = tempfile::tempdir().unwrap();
+        copy_dir(&disks.join("one-node"), temp.path());
+        if is_packed {
+            write_file(&temp.path().join("disk-2/backup.tar.gz"), tar_gz(&old_disk));
+        } else {
+            copy_dir(&old_disk, &temp.path().join("disk-2/old"));
+        }
+
+        let answer = only_cluster(&["verify", arg(temp.path())]);
+        assert_ne!(answer["start"]["verdict"], "safe", "packed: {is_packed}");
+    }
 }
