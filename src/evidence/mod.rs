@@ -21,7 +21,7 @@ pub mod snapshots_and_epochs;
 
 pub(crate) use bundle_manifest::{Manifest, open_unless_damaged_bundle, sha256_hex};
 pub use cluster_membership::{ClusterRelation, IdCollision};
-pub(crate) use collect::configs::{has_node_configs, is_addressed_like};
+pub(crate) use collect::configs::{has_node_configs, has_registered_address, is_addressed_like};
 pub(crate) use collect::denied::find_denied_partitions;
 pub(crate) use collect::disks::is_packed_twice;
 pub(crate) use collect::is_archive_in_log_dir;

@@ -4,7 +4,7 @@ use crate::base::error::Location;
 use crate::base::problem::{Code, Fix, Problem, Severity};
 use crate::base::text::join_and;
 use crate::diagnosis::{Cause, Scope};
-use crate::evidence::{Cluster, NodeIndex, is_addressed_like};
+use crate::evidence::{Cluster, Node, NodeIndex, has_registered_address, is_addressed_like};
 use crate::log::ServerProperties;
 use itertools::Itertools as _;
 
@@ -18,7 +18,7 @@ pub(super) fn check_unmatched_configs(cluster: &Cluster) -> Vec<Cause> {
 /// The files do not show which of the two readings is true, so this advises no edit.
 fn check_node(cluster: &Cluster, index: NodeIndex) -> Option<Cause> {
     let node = &cluster.nodes[index];
-    let file = node.unmatched_config.as_ref()?;
+    let file = node.unmatched_config.as_ref().or_else(|| find_file_given_to_peer(cluster, node))?;
     let named = file.node_id()?;
     let owner = node.id()?;
 
@@ -38,6 +38,23 @@ fn check_node(cluster: &Cluster, index: NodeIndex) -> Option<Cause> {
     Some(Cause::new(problem, Scope::Node, [index]))
 }
 
+/// A file that a peer got by its ID, although it has this node's address and this node has no
+/// other file that does.
+fn find_file_given_to_peer<'a>(cluster: &'a Cluster, node: &Node) -> Option<&'a ServerProperties> {
+    let id = node.id()?;
+    let image = cluster.best_node().state().image();
+    if node.config.as_ref().is_some_and(|own| has_registered_address(own, image, id.0)) {
+        return None;
+    }
+
+    let mut files = cluster.nodes.iter().filter_map(|peer| peer.config.as_ref());
+    files.find(|file| {
+        // `check_shared_id` reports those.
+        let is_ignored = cluster.ignored_configs.iter().any(|it| it.path == file.path);
+        !is_ignored && is_addressed_like(file, id, image)
+    })
+}
+
 /// Two files with one ID may just be a file and its backup, unless one of them has the address of
 /// a node that has no file.
 fn check_shared_id(cluster: &Cluster) -> Option<Cause> {
@@ -46,12 +63,14 @@ fn check_shared_id(cluster: &Cluster) -> Option<Cause> {
     let shared = *ids.iter().duplicates().next()?;
 
     let sharing = Vec::from_iter(files.iter().filter(|file| file.node_id() == Some(shared)));
+    let image = cluster.best_node().state().image();
     let mut lacking = cluster.one_copy_per_node();
     lacking.retain(|&index| {
         let node = &cluster.nodes[index];
+        let Some(id) = node.id() else { return false };
         node.config.is_none()
-            && node.id().is_some_and(|id| !ids.contains(&id.0))
-            && sharing.iter().any(|file| is_addressed_like(file, node))
+            && !ids.contains(&id.0)
+            && sharing.iter().any(|file| is_addressed_like(file, id, image))
     });
     if lacking.is_empty() {
         return None;

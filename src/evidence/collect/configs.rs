@@ -497,23 +497,24 @@ pub(super) fn assign_configs(
             {
                 replacements.push(config.clone());
             }
-        } else if node.config.is_none() {
-            node.unmatched_config =
-                strays.iter().copied().find(|it| is_addressed_like(it, node)).cloned();
+        } else if node.config.is_none()
+            && let Some(id) = node.id()
+        {
+            let stray = strays.iter().find(|it| is_addressed_like(it, id, node.state().image()));
+            node.unmatched_config = stray.copied().cloned();
         }
     }
     replacements
 }
 
 /// Whether a file has a node's address, and not that of the node which it names.
-pub(crate) fn is_addressed_like(file: &ServerProperties, node: &Node) -> bool {
-    let image = node.state().image();
-    node.id().is_some_and(|id| has_registered_address(file, image, id.0))
+pub(crate) fn is_addressed_like(file: &ServerProperties, id: NodeId, image: &Image) -> bool {
+    has_registered_address(file, image, id.0)
         && file.node_id().is_some_and(|named| !has_registered_address(file, image, named))
 }
 
 /// Whether a file has a listener at an address that a node has registered.
-fn has_registered_address(file: &ServerProperties, image: &Image, id: i32) -> bool {
+pub(crate) fn has_registered_address(file: &ServerProperties, image: &Image, id: i32) -> bool {
     let broker = image.cluster().brokers().get(&id).map(|it| it.registration);
     let controller = image.cluster().controllers().get(&id).map(|it| it.registration);
     let records = broker.into_iter().chain(controller);
@@ -558,7 +559,7 @@ fn find_owner(config: &ServerProperties, node: &Node) -> Owner {
     }
 
     // --server-properties is how the files of other nodes are checked against this node's log.
-    let may_be_its_own = config.is_attachment || is_addressed_like(config, node);
+    let may_be_its_own = config.is_attachment || is_addressed_like(config, id, image);
     if may_be_its_own && node.config.is_none() { Owner::Either } else { Owner::OtherNode }
 }
 
@@ -610,12 +611,12 @@ pub(super) fn find_ignored_configs(
 
 fn may_run_with(cluster: &Cluster, node: &Node, file: &ServerProperties) -> bool {
     let Some(named) = file.node_id() else { return file.has_roles() };
-    if node.id() == Some(NodeId(named)) || is_addressed_like(file, node) {
+    let image = cluster.best_node().state().image();
+    if node.id().is_some_and(|id| id.0 == named || is_addressed_like(file, id, image)) {
         return true;
     }
 
     // A file with the ID of a peer may have been copied from it.
-    let image = cluster.best_node().state().image();
     if cluster.nodes.iter().any(|peer| peer.id() == Some(NodeId(named))) {
         return !has_registered_address(file, image, named);
     }

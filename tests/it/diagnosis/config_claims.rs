@@ -79,6 +79,18 @@ fn two_files_with_one_id_do_not_pass() {
 }
 
 #[test]
+fn file_with_the_id_of_a_peer_and_the_address_of_a_node_does_not_pass() {
+    let cluster = saved("copied-id");
+    fs::remove_file(cluster.dir.join("node-2.properties")).unwrap();
+    assert_eq!(codes(&only_cluster(&["audit", cluster.path()])), ["server-properties"]);
+    assert_eq!(gate(&cluster), json!([1, "problems"]));
+
+    let third = cluster.dir.join("node-3.properties");
+    fs::write(&third, fs::read_to_string(&third).unwrap() + "node.id=3\n").unwrap();
+    assert_eq!(gate(&cluster), json!([0, null]));
+}
+
+#[test]
 fn ignored_file_counts_only_if_a_node_may_run_with_it() {
     let cluster = saved("six-hosts");
     let text = fs::read_to_string(cluster.file(11)).unwrap();
