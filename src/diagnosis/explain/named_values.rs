@@ -56,7 +56,8 @@ pub(super) fn look_up_level(
     let version = format!("metadata.version {}", MetadataVersionText(current_level));
 
     // Files from before the error still have the registration from before the rollback.
-    let has_rejoined = !history.ends_before(failure)
+    let reaches_error = history.last_time_of(failure).is_some() && !history.ends_before(failure);
+    let has_rejoined = reaches_error
         && failure.logged_by.is_some_and(|id| is_up_with_level(image, id, current_level));
     if has_rejoined || failure.timing == Timing::BeforeSuccessfulStart {
         let sentence = format!("The cluster has {version}, which the node did not support then.");

@@ -187,13 +187,29 @@ fn a_level_that_was_raised_further_is_still_rejected() {
 #[test]
 fn a_broker_that_is_up_with_the_level_needs_no_other_release() {
     let story = Story::reported("rolled-back-broker");
-    let log = story.read("server.log").replace("id=3", "id=2");
+    let local = story.read("server.log").replace("id=3", "id=2");
+    let log = local.replace("] ERROR", "Z] ERROR");
     let answer = story.audit_text("back", &log);
     assert_eq!([&answer["cause"], &answer["explained"]], [&Value::Null, &json!(true)]);
 
     // Broker 2 may have been rolled back after this copy was made.
     let later = story.audit_text("back", &log.replace("[2027-", "[2028-"));
     assert_eq!(later["cause"]["code"], "unsupported-feature");
+
+    // That is also possible if the time zone of the log is unknown.
+    assert_eq!(story.audit_text("back", &local)["cause"]["code"], "unsupported-feature");
+}
+
+#[test]
+fn an_error_that_a_node_survived_does_not_lead_in_a_rolled_log() {
+    let rolled = "\
+        [2027-01-02 22:25:00,000] ERROR Unexpected error handling a request\n\
+        java.lang.IllegalStateException: survived\n\
+        [2027-01-02 22:28:32,899] ERROR Error while renaming dir for scratch-0 in log dir /mnt/data\n\
+        java.nio.file.AccessDeniedException: /mnt/data/scratch-0 -> /mnt/data/scratch-0.f30c-delete\n\
+        [2027-01-02 22:28:33,194] ERROR Shutdown broker because all log dirs in /mnt/data have failed";
+    let answer = Story::reported("rename-refused").audit_text("near-miss", rolled);
+    assert_eq!(lead(&answer), json!(["rename-refused", null]));
 }
 
 #[cfg(unix)]

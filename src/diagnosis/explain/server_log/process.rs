@@ -196,7 +196,7 @@ impl Process {
             self.add_failure(entry, is_fatal, occurrences);
         }
         if is_fatal {
-            if !self.is_started && !has_given_up_waiting(entry) {
+            if !self.was_running(entry) && !has_given_up_waiting(entry) {
                 self.promote_earliest_error();
             }
             self.phase = Phase::Failed;
@@ -264,16 +264,19 @@ impl Process {
         self.failures.retain(|tracked| tracked.launch > self.launch || !tracked.is_kind(kinds));
     }
 
+    /// Whether the node had started when a fatal error ended it. A rolled log lacks the startup, so
+    /// there the error has to tell.
+    fn was_running(&self, fatal: &Entry) -> bool {
+        self.is_started || (!self.has_seen_launch && !STARTUP_FAILED.is_match(&fatal.text))
+    }
+
     /// At a fatal error, marks what cannot have led to it.
     fn set_aside_survived_failures(&mut self, fatal: &Entry) {
         use MessageKind::{Failure, Notice, Refusal, Waiting};
         let stop = fatal.time().or_else(|| parse_header_time(&self.last_header));
         let fatal_message = identify(fatal);
         let fatal_kind = fatal_message.map(|message| message.kind);
-
-        // A rolled log lacks the startup, so there the fatal entry has to tell.
-        let was_running =
-            self.is_started || (!self.has_seen_launch && !STARTUP_FAILED.is_match(&fatal.text));
+        let was_running = self.was_running(fatal);
 
         // A general error or a timeout may be the consequence of an earlier error. So may an
         // unknown one during a startup, which ends at its first error.
