@@ -510,6 +510,11 @@ impl Node {
         (errors, warnings)
     }
 
+    /// Whether its log or snapshot has the voters of a dynamic quorum (KIP-853).
+    pub(crate) fn has_voter_set(&self) -> bool {
+        self.state().image().quorum().voters().is_some()
+    }
+
     /// The voters that it knows of: from its log or quorum-state, or else from its configuration.
     pub fn voter_ids(&self) -> Vec<NodeId> {
         let mut ids = self.state().image().quorum().voter_ids();

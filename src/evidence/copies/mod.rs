@@ -248,8 +248,7 @@ impl Cluster {
         let history = self.lineage_of(self.best_node_index).nodes.iter();
         let others = history.map(|&index| &*self.nodes[index]);
         let mut nodes = std::iter::once(self.best_node()).chain(others);
-        let dynamic = nodes
-            .find(|node| node.has_records() && node.state().image().quorum().voters().is_some());
+        let dynamic = nodes.find(|node| node.has_records() && node.has_voter_set());
         dynamic.unwrap_or_else(|| self.best_node())
     }
 

@@ -85,7 +85,7 @@ impl Cluster {
             own == voters.ids || (own.is_empty() && !listed.contains(index))
         });
         let are_all_here = listed.len() == voters.ids.len() && self.absent_voters().is_empty();
-        let is_static = !present.iter().any(|&index| has_voter_set(&self.nodes[index]));
+        let is_static = !present.iter().any(|&index| self.nodes[index].has_voter_set());
         let is_on_all_nodes = is_static && are_all_here && all_agree;
 
         let mut stale_nodes = present;
@@ -97,14 +97,10 @@ impl Cluster {
     }
 }
 
-fn has_voter_set(node: &Node) -> bool {
-    node.state().image().quorum().voters().is_some()
-}
-
 /// The voters that a node would start with, sorted. Without its `server.properties`, those that it
 /// last ran with. Empty if they are unknown.
 fn listed_voters(node: &Node) -> Vec<NodeId> {
-    if has_voter_set(node) {
+    if node.has_voter_set() {
         return node.voter_ids();
     }
     let Some(file) = &node.config else { return voters_in_quorum_state(node) };

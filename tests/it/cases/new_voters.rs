@@ -140,6 +140,7 @@ fn empty_nodes_can_outvote_a_dynamic_quorum_too() {
     let answer = with_new_nodes(&[2, 3]);
     assert_eq!(answer.diagnosis.verdict, Verdict::LosesMetadata);
     assert!(starts(&answer).is_empty() && !answer.offers_recover());
+    insta::assert_snapshot!(find(&answer, "records-at-risk").unwrap().fixes[0].text());
     assert!(!with_new_nodes(&[2]).diagnosis.verdict.forbids_start());
 }
 

@@ -3,7 +3,8 @@ use crate::base::problem::{DataLoss, Note};
 use crate::diagnosis::describe_objects;
 use crate::diagnosis::findings::framework::*;
 use crate::evidence::{ForkKind, NewVoterList};
-use crate::log::STATIC_VOTERS_KEY;
+use crate::kafka::configs::BOOTSTRAP_SERVERS_KEY;
+use crate::log::{METADATA_DIR, STATIC_VOTERS_KEY};
 use crate::predict::{AdminObject, admin_changes_since};
 
 /// Records that a majority of the voters lacks. They are lost if that majority elects a leader.
@@ -134,16 +135,26 @@ impl Report for RecordsAtRisk {
 /// For a new list for which no startup can be planned yet.
 fn advise_on_newcomers(cluster: &Cluster, list: &NewVoterList) -> Fix {
     let names = cluster.node_names(&list.newcomers);
-    if cluster.node_with_voter_set().state().image().quorum().voters().is_some() {
+    // Their log directories may have partitions, so those must not be formatted again.
+    let clear = format!("move only {METADATA_DIR} out of the log directories");
+    if cluster.node_with_voter_set().has_voter_set() {
         let advice = format!(
-            "give {names} an empty metadata log directory, format it with --no-initial-controllers and \
-             without {STATIC_VOTERS_KEY}, and add one voter at a time"
+            "on {names}, {clear}, and replace {STATIC_VOTERS_KEY} with {BOOTSTRAP_SERVERS_KEY}. \
+             Then add one voter at a time"
         );
         return Fix::new(advice).when("if you are adding voters to this quorum");
     }
+
+    let mut advice = format!("keep {names} down. ");
+    let mut dynamic = list.newcomers.clone();
+    dynamic.retain(|&index| cluster.nodes[index].has_voter_set());
+    if !dynamic.is_empty() {
+        let names = cluster.node_names(&dynamic);
+        advice += &format!("On {names}, which you formatted for a dynamic quorum, {clear}. ");
+    }
     Fix::new(format!(
-        "keep {names} down. Set the same {STATIC_VOTERS_KEY} on every node, and run `kraftlens \
-         audit` on the log directories and server.properties of all controllers, for the order in \
-         which to start them"
+        "{advice}Set the same {STATIC_VOTERS_KEY} on every node, and run `kraftlens audit` on the \
+         log directories and server.properties of all controllers, for the order in which to \
+         start them"
     ))
 }
