@@ -75,16 +75,18 @@ pub(crate) fn lost_data_fix(
             join_with_noun("broker", &behind)
         );
         return Some(Fix::start(behind, start).dangerous(
-            "if all complete replicas are lost, and you accept losing the messages that only they had",
+            "if all complete replicas are lost, and you accept losing the messages that the new \
+             leader lacks",
         ));
     }
 
-    // With several ELR members, other complete replicas are down as well.
+    // With several ELR members, other complete replicas are down as well. Kafka does not elect the
+    // longest log, so replicas that survived can lose messages too.
     let warning = if view.eligible_replicas().count() < 2 {
-        "if a broker's data is lost, and you accept losing the messages that only it had"
+        "if a broker's data is lost, and you accept losing the messages that the new leader lacks"
     } else {
-        "if the data of all these brokers is lost, and you accept losing the messages that only \
-         they had"
+        "if the data of all these brokers is lost, and you accept losing the messages that the \
+         new leader lacks"
     };
     let mut action = "run an unclean election".to_owned();
     if let count @ 2.. = offline_count {
