@@ -191,14 +191,16 @@ impl Preflight {
 
         let mut ids = Vec::new();
         for action in self.variant_verdicts.iter().flat_map(VariantVerdict::remedy_actions) {
-            if let RemedyAction::RunRelease { node, .. } = action
-                && let Some(broker) = node.id().and_then(|id| brokers.get(&id))
-                && (broker.fenced || is_shut_down)
-            {
-                ids.push(NodeId(broker.id));
+            match action {
+                RemedyAction::RunRelease { node, .. } => ids.extend(node.id()),
+                RemedyAction::IntermediateUpgrade { needs_node_upgrade: true, .. } => {
+                    ids.extend(brokers.keys())
+                }
+                _ => {}
             }
         }
-        ids
+        ids.retain(|id| brokers.get(id).is_some_and(|broker| broker.fenced || is_shut_down));
+        ids.into_iter().map(NodeId).collect()
     }
 
     fn is_blocked_by_any(&self, brokers: &[NodeId]) -> bool {
