@@ -1,7 +1,7 @@
 //! Random trails with a restore, a wipe, a forgery or a wrong clock, against what really happened.
 
 use super::{ask, run, text};
-use crate::cli::{arg, codes, items};
+use crate::cli::{arg, codes, items, only_cluster, steps};
 use crate::support::builder::{acl, batch_bytes, feature, remove_acl, snapshot};
 use crate::support::large::nights::time;
 use crate::support::random_history::random::Random;
@@ -539,4 +539,10 @@ fn a_config_that_kafka_left_on_one_node_is_no_contradiction() {
     let to_keep = &verified["copies"][verified["bestCopy"].as_u64().unwrap() as usize];
     assert_eq!(to_keep["nodeId"], 5);
     assert!(text(&cluster, "verify").contains("keep node-5"));
+
+    // Of only two copies, the one without the config is kept, and a lost voter is rebuilt from it.
+    let [with, without] = ["node-4", "node-5"].map(|name| cluster.join(name));
+    let pair = only_cluster(&["audit", arg(&with), arg(&without)]);
+    assert_eq!(pair["copies"][pair["bestCopy"].as_u64().unwrap() as usize]["nodeId"], 5);
+    assert_eq!(steps(&pair, "replace-voter")[0]["action"]["sourceCopy"], pair["bestCopy"]);
 }
