@@ -145,12 +145,12 @@ pub(super) fn hint(kind: Kind) -> &'static str {
     }
 }
 
-/// Whether a text has a column and an operator. Other words and phrases, such as `decommissioned`
-/// and `not a voter`, are more likely to be searched for, unless they are a valid condition.
+/// Whether a text is a valid condition, or has a column and an operator. Other words and phrases,
+/// such as `not a voter`, are more likely to be searched for.
 pub(super) fn is_comparison(text: &str, kind: Kind) -> bool {
     let (_, rest) = split_after_name(text);
     match classify(text, kind) {
-        ParsedFilter::Condition(_) => !rest.is_empty(),
+        ParsedFilter::Condition(_) => true,
         ParsedFilter::Invalid(_) => rest.starts_with('=') || looks_like_condition(text),
         ParsedFilter::Empty | ParsedFilter::Text(_) => false,
     }
