@@ -27,6 +27,8 @@ copies  Another log is cut into three copies or snapshots, with and without gaps
         may make one more exact. It invents none that the whole lacks, and no gap has records.
 moments With such copies of a log that is often idle, `audit --at` judges the same record as in the
         whole log, and reports no problem or note about the cluster that the whole lacks there.
+        It may report a true state that the whole excuses by a record which no copy has: that a
+        broker has just come up, or that a controller has just registered. Those are counted.
 
 The exit status is 1 if any law is broken, or if less than a third of the gates are decided, or of
 those moments audited.
@@ -138,7 +140,8 @@ def main():
 
     audited = tally.pop("audited moments", 0)
     moment_count = audited + tally.pop("refused moments", 0)
-    print(f"{audited} of {moment_count} moments are audited")
+    excused = tally.pop("excused problems", 0)
+    print(f"{audited} of {moment_count} moments are audited; {excused} true states are excused")
     others = f"{tally['wrong']} are wrong, and {tally['undecided']} exit with 2"
     print(f"{tally['right']} of {tally.total()} gates are decided and right; {others}")
     count = len(args.seeds)
