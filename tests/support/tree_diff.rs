@@ -109,6 +109,11 @@ fn assert_exact_comparison_lists(states: (&State, &State), expected: &[Differenc
         listed.insert((difference.id.clone(), difference.former_id.clone()), difference);
         Ok::<_, Infallible>(())
     });
+    // The command also lists the changes whose risk is unknown.
+    for unrated in totals.unrated.into_iter().filter(|it| it.is_certain) {
+        let difference = unrated.change.difference;
+        listed.insert((difference.id.clone(), difference.former_id.clone()), difference);
+    }
 
     let is_listed =
         |it: &Difference| listed.get(&(it.id.clone(), it.former_id.clone())) == Some(it);
