@@ -70,9 +70,8 @@ def has_unseen_restart(problem, true, kept, list_whole):
 
     now = datetime.fromisoformat(true["last"]["time"])
     seen = {datetime.fromisoformat(time_of(it)) for it in kept}
-    starts = [
-        datetime.fromisoformat(it["since"]) for it in list_whole("brokers") if not it["fenced"]
-    ]
+    brokers = [it for it in list_whole("brokers") if it["since"] and not it["fenced"]]
+    starts = [datetime.fromisoformat(it["since"]) for it in brokers]
     return any(now - start < CATCH_UP and start not in seen for start in starts)
 
 
