@@ -120,6 +120,11 @@ impl<'a> RecordResolver<'a> {
         Some(self.0.origin(handle)?.offset)
     }
 
+    /// Whether a leader wrote the record to the log: it is neither in a snapshot nor inferred.
+    pub(crate) fn is_logged(self, handle: RecordRef) -> bool {
+        !self.is_in_snapshot(handle) && !self.is_inferred(handle)
+    }
+
     /// Whether no leader wrote the record, and it only shows what changed in a gap between copies.
     pub(crate) fn is_inferred(self, handle: RecordRef) -> bool {
         self.0.batch_of_record(handle).is_some_and(|batch| batch.is_inferred())

@@ -392,6 +392,12 @@ pub struct Origin {
 }
 
 impl Origin {
+    /// Whether a leader wrote the record at this offset and time. For one that is in a snapshot, or
+    /// inferred for a gap, they are only upper bounds.
+    pub(crate) fn is_logged(&self) -> bool {
+        !self.in_snapshot && self.after.is_none()
+    }
+
     /// Whether two records are in the same snapshot.
     #[inline]
     pub(crate) fn are_in_same_snapshot(one: Option<&Self>, other: Option<&Self>) -> bool {

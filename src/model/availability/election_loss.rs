@@ -30,7 +30,7 @@ impl ElectionLoss {
         }
 
         let election = partition.leader_record();
-        if records.is_in_snapshot(election) || records.is_inferred(election) {
+        if !records.is_logged(election) {
             return Some(Self::Unknown);
         }
         Some(Self::Possible)

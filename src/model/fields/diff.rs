@@ -156,7 +156,7 @@ pub(crate) fn compare_secrets(
     // A value holds from its origin to the end of its state.
     let old_end = last_offset(old_log)?;
     let new_end = last_offset(new_log)?;
-    let are_exact = [&old, &new].iter().all(|it| !it.in_snapshot && it.after.is_none());
+    let are_exact = [&old, &new].iter().all(|it| it.is_logged());
     if have_same_batch(old_log, new_log, old_end.min(new.offset)) == Some(false) {
         return are_exact.then_some(SecretChange::SET_AGAIN);
     }

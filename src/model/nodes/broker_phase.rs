@@ -30,9 +30,9 @@ impl BrokerPhase {
             (false, false) => Self::Up,
             (false, true) => Self::ShuttingDown,
             (true, true) => Self::StoppedCleanly,
-            // A snapshot does not show whether a fenced broker has been up since it registered.
+            // Neither a snapshot nor a gap shows whether it has been up since it registered.
             (true, false) => match broker.start_record {
-                Some(record) if !records.is_in_snapshot(record) => Self::Starting,
+                Some(record) if records.is_logged(record) => Self::Starting,
                 _ => Self::Down,
             },
         }

@@ -42,10 +42,7 @@ impl From<&Origin> for EventTime {
         Self {
             offset: origin.offset,
             time: origin.time,
-            is_exact: !origin.in_snapshot
-                && origin.after.is_none()
-                && !origin.is_migrated
-                && !origin.may_be_repeat,
+            is_exact: origin.is_logged() && !origin.is_migrated && !origin.may_be_repeat,
             after: origin.after,
         }
     }

@@ -211,10 +211,10 @@ impl<'a> Context<'a> {
     }
 
     /// Formats a record's time as `since 2026-01-01 00:00:00 UTC`, or with `since at least` if it
-    /// is in a snapshot.
+    /// is in a snapshot or a gap.
     pub(crate) fn format_since(&self, record: RecordRef) -> String {
         match self.log().origin(record) {
-            Some(origin) if origin.in_snapshot || origin.may_be_repeat => {
+            Some(origin) if !origin.is_logged() || origin.may_be_repeat => {
                 format!("since at least {}", HumanTime(origin.time))
             }
             Some(origin) => format!("since {}", HumanTime(origin.time)),
@@ -260,7 +260,7 @@ impl<'a> Context<'a> {
     pub(crate) fn describe_decommission(&self, decommission: &DecommissionPeriod) -> String {
         let text = format!("decommissioned {}", self.format_at(decommission.first_record));
         let Some(origin) =
-            self.log().origin(decommission.first_record).filter(|origin| !origin.in_snapshot)
+            self.log().origin(decommission.first_record).filter(|origin| origin.is_logged())
         else {
             return text;
         };

@@ -22,7 +22,7 @@ const CHECK: Check = Check::Log {
 /// `kept` has the first migration state in the log.
 fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violations<'_>) {
     let image = context.image();
-    let in_log = |record| context.log().origin(record).is_some_and(|origin| !origin.in_snapshot);
+    let in_log = |record| context.log().origin(record).is_some_and(|origin| origin.is_logged());
     if let Some(&(record, Change::ZkMigration { after: (state, _), .. })) = kept.changes.first()
         && in_log(record)
         && state == ZkMigrationState::POST_MIGRATION

@@ -7,6 +7,7 @@ use crate::support::builder::{self, WRITE_TIME, batch_bytes, feature, producer_i
 use crate::support::{copy_dir, project};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
 use kraftlens::internal::log::writer::{segment_name, snapshot_name};
+use kraftlens::internal::record::record;
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -256,6 +257,38 @@ fn a_broker_that_restarted_in_a_gap_has_not_been_up_since_before_it() {
     }
     assert!(since(&early)[1].is_string());
     assert_eq!(since(temp.path()), json!([4, null]));
+}
+
+#[test]
+fn a_broker_that_registered_in_a_gap_may_have_stopped_again() {
+    let temp = tempfile::tempdir().unwrap();
+    let broker = || builder::broker(1, 0, 33, "a", &[]);
+    let no_op = || record("NoOpRecord", 0);
+    let restarted = || broker().set("BrokerEpoch", 20i64).set("Fenced", true);
+    let write_snapshot = |dir: &Path, end: i64, broker| {
+        let records = [feature("metadata.version", 29), broker];
+        let time = Timestamp(WRITE_TIME.0 + end);
+        let bytes = builder::snapshot(Epoch(1), time, time, &records).finish();
+        fs::write(dir.join(snapshot_name(Offset(end), Epoch(1))), bytes).unwrap();
+    };
+    let state = || facts(temp.path(), "list brokers --at 30", "rows", &["state"]);
+
+    let log = temp.path().join("later/__cluster_metadata-0");
+    fs::create_dir_all(&log).unwrap();
+    write_snapshot(temp.path(), 15, broker());
+    write_snapshot(&log, 32, restarted());
+    let write_segment = |first| {
+        let time = Timestamp(WRITE_TIME.0 + 30);
+        let mut bytes = batch_bytes(Offset(30), Epoch(1), time, &[first]);
+        bytes.extend(batch_bytes(Offset(31), Epoch(1), time, &[no_op()]));
+        fs::write(log.join(segment_name(Offset(30))), bytes).unwrap();
+    };
+
+    write_segment(no_op());
+    assert_eq!(state(), [json!(["down"])]);
+
+    write_segment(restarted());
+    assert_eq!(state(), [json!(["starting"])]);
 }
 
 #[test]
