@@ -70,8 +70,9 @@ def has_unseen_restart(problem, true, kept, list_whole):
 
     now = datetime.fromisoformat(true["last"]["time"])
     seen = {datetime.fromisoformat(time_of(it)) for it in kept}
-    brokers = [it for it in list_whole("brokers") if it["since"] and not it["fenced"]]
-    starts = [datetime.fromisoformat(it["since"]) for it in brokers]
+    lagging = {broker for it in rows for broker in it["replicas"] if broker not in it["isr"]}
+    brokers = [it for it in list_whole("brokers") if it["id"] in lagging and not it["fenced"]]
+    starts = [datetime.fromisoformat(it["since"]) for it in brokers if it["since"]]
     return any(now - start < CATCH_UP and start not in seen for start in starts)
 
 
