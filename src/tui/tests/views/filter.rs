@@ -66,10 +66,13 @@ fn words_of_a_row_find_it_again() {
                 let filter = browser(&model).active_view().filter();
                 assert!(filter.is_none_or(|it| !it.is_empty()), "{word} in list {list}");
                 // An event that is found in a restart unfolds it, which shortens its text. Fewer
-                // rows may leave room for more columns.
+                // rows may leave room for more columns. A word that is a condition, such as
+                // `decommissioned`, shows the row as `list` has it.
+                let is_condition = text(&model).contains(&format!(" where {word} "));
+                let is_reworded = list == "2" || is_condition;
                 let found = rows(&model);
                 let is_found =
-                    found.iter().any(|it| it.starts_with(row) || list == "2" && it.contains(word));
+                    found.iter().any(|it| it.starts_with(row) || is_reworded && it.contains(word));
                 assert!(is_found, "{word} of {row} in list {list}:\n{}", text(&model));
                 keys(&mut model, "<Esc>");
                 searches += 1;
