@@ -43,7 +43,9 @@ fn check_node(cluster: &Cluster, index: NodeIndex) -> Option<Cause> {
 fn find_file_given_to_peer<'a>(cluster: &'a Cluster, node: &Node) -> Option<&'a ServerProperties> {
     let id = node.id()?;
     let image = cluster.best_node().state().image();
-    if node.config.as_ref().is_some_and(|own| has_registered_address(own, image, id.0)) {
+    if let Some(own) = &node.config
+        && has_registered_address(own, image, id.0)
+    {
         return None;
     }
 
