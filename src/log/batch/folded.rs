@@ -5,7 +5,7 @@
 //! was visited before, in the same epoch, and with neither a missing offset nor a pause.
 
 use super::entry::{Batch, BatchEntry};
-use super::table::partition_point;
+use super::table::{EntryCursor, partition_point};
 use crate::base::ids::{Offset, Timestamp};
 use crate::log::Log;
 use crate::record::NoOpRecord;
@@ -44,6 +44,7 @@ impl Log {
             log: self,
             first_index: indexes.start,
             remaining: indexes.start..end,
+            front: self.batch_table.cursor_at(indexes.start),
             // With a schema from the user, each of these records may be a defect.
             knows_no_op: self.uses_only_builtin_schemas()
                 || self.schemas().uses_builtin_layout(NoOpRecord::API_KEY, 0),
@@ -62,19 +63,24 @@ pub(crate) struct FoldedBatches<'a> {
     log: &'a Log,
     first_index: usize,
     remaining: Range<usize>,
+    front: EntryCursor,
     knows_no_op: bool,
 }
 
 impl<'a> FoldedBatches<'a> {
     /// The remaining batches that are visited as one with the batch at `index`, and the last of
-    /// them if its header can be read.
+    /// them if its header can be read. `entry` has that batch, among those at `run`.
     #[inline]
-    fn visit(&self, index: usize) -> (Range<usize>, Option<Batch<'a>>) {
+    fn visit(
+        &self,
+        entry: &BatchEntry,
+        run: &Range<usize>,
+        index: usize,
+    ) -> (Range<usize>, Option<Batch<'a>>) {
         let mut group = index..index.saturating_add(1);
-        let Some((entry, run)) = self.log.batch_table.entry_of(index) else { return (group, None) };
         // The records of a batch that is not applied are reported one by one.
         if entry.is_idle_run && entry.may_be_applied() && self.knows_no_op {
-            group = self.part_of_run(entry, &run, index);
+            group = self.part_of_run(entry, run, index);
         }
 
         let last = group.end.saturating_sub(1);
@@ -116,7 +122,9 @@ impl<'a> Iterator for FoldedBatches<'a> {
 
     fn next(&mut self) -> Option<Batch<'a>> {
         loop {
-            let (group, batch) = self.visit(self.remaining.clone().next()?);
+            let index = self.remaining.clone().next()?;
+            let (entry, run) = self.log.batch_table.advance_to(&mut self.front, index)?;
+            let (group, batch) = self.visit(entry, &run, index);
             self.remaining.start = group.end;
             if batch.is_some() {
                 return batch;
@@ -128,7 +136,9 @@ impl<'a> Iterator for FoldedBatches<'a> {
 impl DoubleEndedIterator for FoldedBatches<'_> {
     fn next_back(&mut self) -> Option<Self::Item> {
         loop {
-            let (group, batch) = self.visit(self.remaining.clone().next_back()?);
+            let index = self.remaining.clone().next_back()?;
+            let (entry, run) = self.log.batch_table.entry_of(index)?;
+            let (group, batch) = self.visit(entry, &run, index);
             self.remaining.end = group.start;
             if batch.is_some() {
                 return batch;

@@ -27,6 +27,13 @@ struct RunIndexes {
     batch_indexes: Range<usize>,
 }
 
+/// The entry that a forward walk has reached. It saves a binary search for each batch.
+#[derive(Clone, Copy)]
+pub(super) struct EntryCursor {
+    entry_index: usize,
+    first_batch_index: usize,
+}
+
 impl BatchTable {
     pub(crate) fn new() -> Self {
         Self { entries: ChunkedList::new(), runs: ChunkedList::new(), migration: OnceLock::new() }
@@ -83,6 +90,31 @@ impl BatchTable {
     pub(crate) fn entry_of(&self, index: usize) -> Option<(&BatchEntry, Range<usize>)> {
         let (entry_index, batch_indexes) = self.locate(index);
         Some((self.entries.get(entry_index)?, batch_indexes))
+    }
+
+    /// A cursor at the entry that has a batch.
+    pub(super) fn cursor_at(&self, index: usize) -> EntryCursor {
+        let (entry_index, batch_indexes) = self.locate(index);
+        EntryCursor { entry_index, first_batch_index: batch_indexes.start }
+    }
+
+    /// Like [`Self::entry_of`], for a batch that is not before the cursor. The cursor moves there.
+    #[inline]
+    pub(super) fn advance_to(
+        &self,
+        cursor: &mut EntryCursor,
+        index: usize,
+    ) -> Option<(&BatchEntry, Range<usize>)> {
+        loop {
+            let entry = self.entries.get(cursor.entry_index)?;
+            let end = cursor.first_batch_index.saturating_add(entry.batch_count());
+            if index < end {
+                return Some((entry, cursor.first_batch_index..end));
+            }
+
+            cursor.entry_index = cursor.entry_index.saturating_add(1);
+            cursor.first_batch_index = end;
+        }
     }
 
     /// The entries that have any of these batches.
