@@ -45,7 +45,7 @@ impl Cluster {
     }
 
     /// The best copy, unless it has configs of a deleted topic that another node lacks. Then it is
-    /// an intact copy that reaches as far, unless most copies have them. This reads every state.
+    /// an intact copy that reaches as far, if most copies lack them. This reads every state.
     pub(crate) fn best_copy_without_leftover_configs(&self) -> Option<NodeIndex> {
         let best = self.best_node_index;
         let is_as_good = |index: &NodeIndex| {
@@ -58,11 +58,11 @@ impl Cluster {
         }
 
         // If most copies have a config, it may be the others that are wrong.
-        let mut copies = self.lineage_of(best).nodes.clone();
-        copies.retain(|index| self.nodes[*index].has_records());
+        let copies = &self.lineage_of(best).nodes;
         let mut without = copies.clone();
-        without.retain(|index| !self.has_leftover_configs(*index));
-        if without.len() * 2 < copies.len() {
+        without
+            .retain(|index| self.nodes[*index].has_records() && !self.has_leftover_configs(*index));
+        if without.len() * 2 <= copies.len() {
             return None;
         }
         without.into_iter().find(is_as_good)

@@ -128,13 +128,9 @@ impl Planner<'_> {
             return;
         }
 
-        // A new voter would take configs that its source has left over for its own.
-        let best = self.cluster.best_node_index;
-        let source = self.cluster.best_copy_without_leftover_configs().unwrap_or(best);
-
         // Back up the log first, because it may be the only copy that is left.
         if !self.plan.steps.iter().any(|step| matches!(step.action, Action::Backup { .. })) {
-            self.push_backup(&[source]);
+            self.push_backup(&[self.cluster.best_node_index]);
         }
 
         let absent = self.cluster.absent_voters();
@@ -143,7 +139,9 @@ impl Planner<'_> {
         let (replaced, others) = absent.split_at(missing.min(absent.len()));
         for &voter in replaced {
             let directory_id = self.voters.directory_ids.get(&voter).copied();
-            self.push(Action::ReplaceVoter { voter, directory_id, source }, if_lost.clone());
+            let action =
+                Action::ReplaceVoter { voter, directory_id, source: self.cluster.best_node_index };
+            self.push(action, if_lost.clone());
         }
         if !replaced.is_empty() {
             self.push_steps_after_replacement(others, if_lost);

@@ -1,7 +1,7 @@
 //! Random trails with a restore, a wipe, a forgery or a wrong clock, against what really happened.
 
 use super::{ask, run, text};
-use crate::cli::{arg, codes, items, only_cluster, steps};
+use crate::cli::{arg, codes, items, kraftlens, only_cluster, steps};
 use crate::support::builder::{acl, batch_bytes, feature, remove_acl, snapshot};
 use crate::support::large::nights::time;
 use crate::support::random_history::random::Random;
@@ -540,9 +540,10 @@ fn a_config_that_kafka_left_on_one_node_is_no_contradiction() {
     assert_eq!(to_keep["nodeId"], 5);
     assert!(text(&cluster, "verify").contains("keep node-5"));
 
-    // Of only two copies, the one without the config is kept, and a lost voter is rebuilt from it.
+    // Two copies do not show which is right. The one without the config may have lost it.
     let [with, without] = ["node-4", "node-5"].map(|name| cluster.join(name));
     let pair = only_cluster(&["audit", arg(&with), arg(&without)]);
-    assert_eq!(pair["copies"][pair["bestCopy"].as_u64().unwrap() as usize]["nodeId"], 5);
-    assert_eq!(steps(&pair, "replace-voter")[0]["action"]["sourceCopy"], pair["bestCopy"]);
+    let source = steps(&pair, "replace-voter")[0]["action"]["sourceCopy"].as_u64().unwrap();
+    assert_eq!(pair["copies"][source as usize]["nodeId"], 4);
+    assert!(!kraftlens(["verify", arg(&with), arg(&without)]).out.contains("keep only one copy"));
 }
