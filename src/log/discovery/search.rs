@@ -13,9 +13,9 @@ use crate::base::text::without_errno;
 use crate::log::file::{
     METADATA_DIR, describe_leftover, file_name, has_metadata_dir_name, has_partition_dir_name,
 };
-use crate::log::side_files::{has_metadata_topic_id, is_data_partition};
+use crate::log::side_files::{MetaProperties, has_metadata_topic_id, is_data_partition};
 use crate::source::{DirEntry, EntryKind, LiveProbe, Storage, is_apple_double};
-use std::collections::{BTreeMap, HashSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashSet, VecDeque};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
@@ -344,14 +344,14 @@ impl DiscoveredPaths {
     }
 
     /// A `meta.properties` above loose files, or beside the folders of nodes, does not make a log
-    /// directory either. A newly formatted data disk has only that file too, so an archive or a
-    /// copy of partitions beside it is not enough: it could pass for the disk's contents.
+    /// directory either.
     fn remove_false_log_dirs(&mut self, storage: &Storage) {
         let above_loose_files: HashSet<&Path> =
             self.loose_files.iter().flat_map(|it| it.ancestors()).collect();
         let metadata_dirs = self.metadata_dirs.iter().chain(&self.empty_metadata_dirs);
         let node_dirs = metadata_dirs.filter_map(|dir| dir.parent());
         let above_nodes: HashSet<&Path> = node_dirs.flat_map(|it| it.ancestors().skip(1)).collect();
+        let log_dirs: BTreeSet<&Path> = self.log_dirs.iter().map(PathBuf::as_path).collect();
 
         let shows_log_dir = |path: &PathBuf| {
             shows_use_by_kafka(path)
@@ -369,9 +369,11 @@ impl DiscoveredPaths {
             }
 
             // Above loose files, it says whose they are.
-            let identity = dir.join("meta.properties");
-            if !is_above_loose_files && storage.is_file(&identity) {
-                self.loose_meta_properties.push(identity);
+            if !is_above_loose_files {
+                if may_be_new_disk(storage, dir, &log_dirs) {
+                    continue;
+                }
+                self.loose_meta_properties.push(dir.join("meta.properties"));
             }
             removed.insert(dir.clone());
         }
@@ -381,6 +383,23 @@ impl DiscoveredPaths {
             |path: &mut PathBuf| path.parent().is_some_and(|it| removed.contains(it));
         self.archives.extend(self.archives_in_log_dirs.extract_if(.., is_in_removed));
     }
+}
+
+/// Whether a folder with a `meta.properties` may be a newly formatted disk that has a backup on it.
+/// If we took it for a folder of nodes, the backup would pass for the disk's contents.
+fn may_be_new_disk(storage: &Storage, dir: &Path, log_dirs: &BTreeSet<&Path>) -> bool {
+    let load = |dir: &Path| MetaProperties::load(storage, &dir.join("meta.properties")).ok()?;
+    let Some(own) = load(dir) else { return true };
+
+    let nested = log_dirs.range(dir..).skip(1).take_while(|it| it.starts_with(dir));
+    let (of_same_node, of_other_nodes): (Vec<_>, Vec<_>) =
+        nested.filter_map(|it| load(it)).partition(|it| it.node_id == own.node_id);
+    if of_other_nodes.is_empty() {
+        return true;
+    }
+
+    // Among other nodes too, it may be a further disk of its own node.
+    !of_same_node.is_empty() && of_same_node.iter().all(|it| it.directory_id != own.directory_id)
 }
 
 /// Whether a file shows that its folder is a log directory. A `meta.properties` does not, because

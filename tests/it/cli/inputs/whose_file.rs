@@ -308,18 +308,25 @@ fn a_meta_properties_beside_nodes_makes_no_log_directory() {
 #[test]
 fn a_backup_on_a_new_disk_does_not_pass_for_that_disk() {
     let disks = case("disks/new-data-disk-beside-the-metadata");
-    let old_disk = disks.join("same-disk/disk-2");
-
-    for is_packed in [true, false] {
+    let old_node = disks.join("same-disk");
+    let old_disk = old_node.join("disk-2");
+    let assert_not_safe = |name: &str, add_backup: &dyn Fn(&Path)| {
         let temp = tempfile::tempdir().unwrap();
         copy_dir(&disks.join("one-node"), temp.path());
-        if is_packed {
-            write_file(&temp.path().join("disk-2/backup.tar.gz"), tar_gz(&old_disk));
-        } else {
-            copy_dir(&old_disk, &temp.path().join("disk-2/old"));
-        }
-
+        add_backup(&temp.path().join("disk-2"));
         let answer = only_cluster(&["verify", arg(temp.path())]);
-        assert_ne!(answer["start"]["verdict"], "safe", "packed: {is_packed}");
-    }
+        assert_ne!(answer["start"]["verdict"], "safe", "{name}");
+    };
+
+    assert_not_safe("packed", &|disk| write_file(&disk.join("backup.tar.gz"), tar_gz(&old_disk)));
+    assert_not_safe("the old disk", &|disk| copy_dir(&old_disk, &disk.join("old")));
+    assert_not_safe("the whole node", &|disk| copy_dir(&old_node, &disk.join("old")));
+    assert_not_safe("with the old identity", &|disk| {
+        copy_dir(&old_node, &disk.join("old"));
+        fs::copy(old_disk.join("meta.properties"), disk.join("meta.properties")).unwrap();
+    });
+    assert_not_safe("beside a nested metadata.log.dir", &|disk| {
+        copy_dir(&old_disk, &disk.join("old"));
+        fs::rename(disk.with_file_name("disk-1"), disk.join("metadata")).unwrap();
+    });
 }
