@@ -114,7 +114,13 @@ impl Action {
             Self::Recover { preparations, options, .. } => {
                 describe_recover(cluster, preparations, options)
             }
-            Self::Edit { edit, .. } => format!("as {}, {}", edit.user(), edit.describe()),
+            Self::Edit { edit, .. } => {
+                let mut text = format!("as {}, {}", edit.user(), edit.describe());
+                if edit.copies_partitions_from_bundle(cluster) {
+                    text += ". Copy from the original directory, because a bundle has no messages";
+                }
+                text
+            }
             Self::Start { nodes } if starts_all_nodes(cluster, nodes) => {
                 "start all nodes".to_owned()
             }

@@ -38,6 +38,7 @@ use crate::base::text::{serialize_path, serialize_paths, to_sentence};
 use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, diagnose};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Progress;
+use crate::log::has_metadata_dir_name;
 use crate::predict::{Loss, MissingInput, choose_worst_copies};
 use crate::source::is_apple_double;
 use serde::Serialize;
@@ -298,6 +299,16 @@ impl FileEdit {
             | Self::DeleteAppleDoubles { .. }
             | Self::ChangeOwner { .. } => false,
         }
+    }
+
+    /// Whether its source is in a bundle, which has only a summary of each partition.
+    fn copies_partitions_from_bundle(&self, cluster: &Cluster) -> bool {
+        let log_dir = match self {
+            Self::CopyLog { from, .. } if !has_metadata_dir_name(from) => from.parent(),
+            Self::RestoreLogDir { from, .. } => Some(from.as_path()),
+            _ => None,
+        };
+        cluster.log_dirs().any(|disk| disk.has_only_summaries && log_dir == Some(&disk.path))
     }
 
     fn removes(&self, file: &std::path::Path) -> bool {

@@ -12,9 +12,9 @@ const NEW_FILE: &str = r#""$(mktemp "${SAVE_DIR:?}/tar.XXXXXX")""#;
 
 impl Action {
     /// The line that carries out a backup or an edit. There is none if the files are in an archive,
-    /// whose paths are not those on the nodes.
+    /// whose paths are not those on the nodes, or if it would copy partitions from a bundle.
     pub fn shell_line(&self, cluster: &Cluster) -> Option<String> {
-        if has_archive(cluster) {
+        if self.needs_other_paths(cluster) {
             return None;
         }
         match self {
@@ -45,7 +45,7 @@ impl Action {
 
     /// Whether its [`Self::shell_line`] or its [`Self::preparation_lines`] write into SAVE_DIR.
     pub(super) fn uses_save_dir(&self, cluster: &Cluster) -> bool {
-        if has_archive(cluster) {
+        if self.needs_other_paths(cluster) {
             return false;
         }
         match self {
@@ -56,6 +56,11 @@ impl Action {
             }
             _ => false,
         }
+    }
+
+    fn needs_other_paths(&self, cluster: &Cluster) -> bool {
+        has_archive(cluster)
+            || matches!(self, Self::Edit { edit, .. } if edit.copies_partitions_from_bundle(cluster))
     }
 }
 

@@ -142,6 +142,32 @@ fn no_plan_copies_masked_metadata() {
     }
 }
 
+/// The command would move the replica away, and then find nothing to copy.
+#[test]
+fn no_command_copies_a_partition_from_an_unpacked_bundle() {
+    let nodes = case("partitions/empty-last-leader");
+    let describe_copy = |source: PathBuf| {
+        let mut paths = Vec::from_iter(["node-1", "node-5", "node-6"].map(|it| nodes.join(it)));
+        paths.push(source);
+        let answer = assess_paths(&paths);
+        let mut steps = answer.plan.steps.iter().enumerate();
+        let is_copy =
+            |action: &Action| matches!(action, Action::Edit { edit: FileEdit::CopyLog { .. }, .. });
+        let (index, copy) = steps.find(|(_, step)| is_copy(&step.action)).unwrap();
+        (copy.action.shell_line(&answer.cluster), answer.plan.describe_step(index, &answer.cluster))
+    };
+
+    let (command, text) = describe_copy(nodes.join("node-4"));
+    assert!(command.is_some());
+    assert!(!text.contains("original"), "{text}");
+
+    let temp = tempfile::tempdir().unwrap();
+    unpack(&pack(&nodes.join("node-4"), &temp.path().join("b.tar.gz"), true), temp.path());
+    let (command, text) = describe_copy(temp.path().join("b"));
+    assert_eq!(command, None);
+    assert!(text.contains("original"), "{text}");
+}
+
 #[test]
 fn summaries_beside_real_partitions_do_not_count() {
     let temp = tempfile::tempdir().unwrap();
