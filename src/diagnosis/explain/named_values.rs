@@ -65,7 +65,7 @@ pub(super) fn look_up_level(
     }
 
     let node = failure.logged_by.map_or("the node".to_owned(), |id| format!("node {id}"));
-    let summary = format!("the release on {node} does not support {version}, which was set {when}");
+    let summary = format!("the release on {node} did not support {version}, which was set {when}");
     let release = match levels::first_production_release(current_level) {
         Some(release) => format!("Kafka {release} or later"),
         None => "the release of the other nodes".to_owned(),

@@ -139,8 +139,8 @@ fn advise_on_newcomers(cluster: &Cluster, list: &NewVoterList) -> Fix {
     let clear = format!("move only {METADATA_DIR} out of the log directories");
     if cluster.node_with_voter_set().has_voter_set() {
         let advice = format!(
-            "on {names}, {clear}, and replace {STATIC_VOTERS_KEY} with {BOOTSTRAP_SERVERS_KEY}. \
-             Then add one voter at a time"
+            "on {names}, stop Kafka, {clear}, and replace {STATIC_VOTERS_KEY} with \
+             {BOOTSTRAP_SERVERS_KEY}. Then add one voter at a time"
         );
         return Fix::new(advice).when("if you are adding voters to this quorum");
     }
