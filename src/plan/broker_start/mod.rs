@@ -15,8 +15,8 @@ use crate::base::problem::{BrokerReturn, Fix, FixAction, Precaution, When};
 use crate::diagnosis::Diagnosis;
 use crate::evidence::Cluster;
 use order::StartOrder;
-use proof::{Check, NeedsByBroker, Occasion, Prover};
-use std::collections::BTreeSet;
+use proof::{Check, Needs, NeedsByBroker, Occasion, Prover};
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 pub(super) use steps::decide_starts;
@@ -49,8 +49,9 @@ impl EarlierSteps {
         }
     }
 
-    fn cover(&self, broker: NodeId, check: &Check<'_>) -> bool {
-        let is_asked_for = !check.to_pass.is_empty() && check.to_pass.is_subset(&self.passed);
+    fn cover(&self, broker: NodeId, needs: &Needs<'_>) -> bool {
+        let mut to_pass = needs.to_pass().peekable();
+        let is_asked_for = to_pass.peek().is_some() && to_pass.all(|id| self.passed.contains(&id));
         is_asked_for || self.checked.contains(&broker)
     }
 }
@@ -153,12 +154,10 @@ impl<'a> StartAdvisor<'a> {
         for &id in brokers {
             let is_late = order.late.contains(&id);
             match needs.get(&id) {
-                Some(it) if !it.check.is_empty() || (is_late && it.must_wait()) => {
-                    unproven.push(id)
-                }
-                Some(it) if it.must_wait() => waiting.push(id),
-                _ if is_late => {}
-                _ => plain.push(id),
+                Some(it) if it.can_wait() && !is_late => waiting.push(id),
+                Some(_) => unproven.push(id),
+                None if is_late => {}
+                None => plain.push(id),
             }
         }
 
@@ -168,12 +167,9 @@ impl<'a> StartAdvisor<'a> {
         }
 
         if !waiting.is_empty() {
-            let mut leaders = BTreeSet::new();
-            let mut check = Check::default();
-            for needs in waiting.iter().filter_map(|id| needs.get(id)) {
-                leaders.extend(&needs.awaited_leaders);
-                check.add(&needs.check_without_leader);
-            }
+            let of_waiting = waiting.iter().filter_map(|id| needs.get(id));
+            let leaders = of_waiting.clone().flat_map(Needs::awaited_leaders).collect();
+            let check = Check::new(of_waiting);
             steps.push(wording::wait_for_leaders(&waiting, &leaders, &check));
             steps.push(wording::start_afterwards(&waiting, how));
             steps.push(wording::check(&waiting, &check).when(wording::if_leader_is_down(&leaders)));
@@ -187,14 +183,18 @@ impl<'a> StartAdvisor<'a> {
 
 /// One step for all that these brokers need. `None` if the earlier steps have asked for it.
 fn one_check(brokers: &[NodeId], needs: &NeedsByBroker<'_>, earlier: &EarlierSteps) -> Option<Fix> {
-    let mut unchecked = Vec::new();
-    let mut check = Check::default();
-    for (&id, needs) in needs.iter().filter(|(id, _)| brokers.contains(id)) {
-        let of_broker = needs.without_waiting();
-        if !earlier.cover(id, &of_broker) {
-            unchecked.push(id);
-            check.add(&of_broker);
+    let mut unchecked = BTreeMap::new();
+    for &id in brokers {
+        if let Some(of_broker) = needs.get(&id)
+            && !earlier.cover(id, of_broker)
+        {
+            unchecked.insert(id, of_broker);
         }
     }
-    if unchecked.is_empty() { None } else { Some(wording::check(&unchecked, &check)) }
+    if unchecked.is_empty() {
+        return None;
+    }
+
+    let ids = Vec::from_iter(unchecked.keys().copied());
+    Some(wording::check(&ids, &Check::new(unchecked.into_values())))
 }

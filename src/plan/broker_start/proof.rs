@@ -8,11 +8,12 @@ use crate::diagnosis::Diagnosis;
 use crate::evidence::Cluster;
 use crate::evidence::inventory::Inventory;
 use crate::evidence::log_dirs::LogDir;
-use crate::image::{BrokerList, Image, Partition, Topic};
+use crate::image::{Image, Partition, Topic};
 use crate::model::availability::{
     PartitionKey, ReplicaKey, UncleanElectionPolicy, find_continuously_led,
 };
 use crate::predict::{ReplicaRecovery, take_inventory};
+use crate::record::Array;
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -29,7 +30,7 @@ pub(super) enum Occasion {
 }
 
 /// The log directories that would decide a start, and the backup that can take their place.
-#[derive(Clone, Debug, Default)]
+#[derive(Debug, Default)]
 pub(super) struct Check<'a> {
     /// Empty if there is nothing more to pass. Only the backup helps then.
     pub(super) to_pass: BTreeSet<NodeId>,
@@ -39,39 +40,60 @@ pub(super) struct Check<'a> {
     pub(super) partitions: BTreeSet<(&'a str, i32)>,
 }
 
-impl Check<'_> {
-    pub(super) fn is_empty(&self) -> bool {
-        self.to_back_up.is_empty()
-    }
+impl<'a> Check<'a> {
+    /// The check after which none of these brokers has to wait.
+    pub(super) fn new<'n>(all: impl IntoIterator<Item = &'n Needs<'a>>) -> Self
+    where
+        'a: 'n,
+    {
+        let mut check = Self::default();
+        let mut backed_up_everywhere = BTreeSet::new();
+        for needs in all {
+            check.to_pass.extend(needs.unseen_broker);
+            check.to_back_up.extend(needs.unseen_broker);
 
-    pub(super) fn add(&mut self, other: &Self) {
-        self.to_pass.extend(&other.to_pass);
-        self.to_back_up.extend(&other.to_back_up);
-        self.partitions.extend(&other.partitions);
+            for replica in &needs.replicas {
+                let unproven = &replica.unproven;
+                let name: (&str, i32) = (unproven.topic.name(), unproven.partition.id());
+                check.to_back_up.insert(replica.broker);
+
+                // Many brokers may share a partition, so its lists are added only once.
+                if check.partitions.insert(name) {
+                    check.to_pass.extend(&unproven.to_pass);
+                }
+                if replica.could_lead && backed_up_everywhere.insert(name) {
+                    check.to_back_up.extend(unproven.replicas.iter().map(NodeId));
+                }
+            }
+        }
+        check
     }
 }
 
 /// What has to happen before one broker starts.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(super) struct Needs<'a> {
-    /// For the partitions without a proof.
-    pub(super) check: Check<'a>,
-    /// The leaders that it could replace. A failure leaves no record if the controllers fail too.
-    pub(super) awaited_leaders: BTreeSet<NodeId>,
-    /// For the partitions of those leaders, if they stay down.
-    pub(super) check_without_leader: Check<'a>,
+    replicas: Vec<UnprovenReplica<'a>>,
+    /// The broker itself, if it was not passed and may have topics that this metadata lacks.
+    unseen_broker: Option<NodeId>,
 }
 
-impl<'a> Needs<'a> {
-    pub(super) fn must_wait(&self) -> bool {
-        !self.awaited_leaders.is_empty()
+impl Needs<'_> {
+    /// Whether it is enough to wait for [`Self::awaited_leaders`], unless they stay down.
+    pub(super) fn can_wait(&self) -> bool {
+        self.unseen_broker.is_none() && self.replicas.iter().all(|replica| replica.may_follow)
     }
 
-    /// The check after which the broker need not wait.
-    pub(super) fn without_waiting(&self) -> Check<'a> {
-        let mut check = self.check.clone();
-        check.add(&self.check_without_leader);
-        check
+    /// The leaders that it could replace. A failure leaves no record if the controllers fail too.
+    pub(super) fn awaited_leaders(&self) -> impl Iterator<Item = NodeId> {
+        let followers = self.replicas.iter().filter(|replica| replica.may_follow);
+        followers.map(|replica| replica.unproven.partition.leader())
+    }
+
+    /// The brokers whose log directories would decide. An ID may repeat.
+    pub(super) fn to_pass(&self) -> impl Iterator<Item = NodeId> {
+        let holders = self.replicas.iter().flat_map(|replica| &replica.unproven.to_pass);
+        holders.copied().chain(self.unseen_broker)
     }
 }
 
@@ -90,20 +112,36 @@ pub(super) struct Prover<'a> {
     answers: BTreeMap<(Vec<NodeId>, Occasion), Rc<NeedsByBroker<'a>>>,
 }
 
-/// A replica on a broker that is to start, for which the simulation is no proof.
-struct Candidate<'a> {
+/// A partition for which the simulation is no proof.
+struct UnprovenPartition<'a> {
     topic: &'a Topic,
     partition: &'a Partition,
-    broker: i32,
-    /// The brokers whose replica was not read.
-    unread: Vec<i32>,
+    replicas: Array<'a, i32>,
+    /// The brokers whose replica was not read, and of which there is more to pass.
+    to_pass: Vec<NodeId>,
     /// Whether the simulation has found that the partition could lose messages.
     is_at_risk: bool,
 }
 
+/// A replica of such a partition, on a broker that is to start.
+struct Candidate<'a> {
+    unproven: Rc<UnprovenPartition<'a>>,
+    broker: i32,
+}
+
+/// A [`Candidate`] whose start the metadata does not prove harmless either.
+struct UnprovenReplica<'a> {
+    unproven: Rc<UnprovenPartition<'a>>,
+    broker: NodeId,
+    /// Whether it loses nothing as long as its leader is up.
+    may_follow: bool,
+    /// Whether it could be elected, and have the other replicas truncated.
+    could_lead: bool,
+}
+
 impl Candidate<'_> {
     fn key(&self) -> ReplicaKey {
-        (self.topic.id(), self.partition.id(), self.broker)
+        (self.unproven.topic.id(), self.unproven.partition.id(), self.broker)
     }
 }
 
@@ -168,16 +206,18 @@ impl<'a> Prover<'a> {
             && self.diagnosis.shutdown.is_none()
             && self.cluster.best_node().state().unbroken().is_some();
         if trusts_metadata {
-            candidates.retain(|it| it.is_at_risk || it.partition.replica_count() > 1);
+            candidates
+                .retain(|it| it.unproven.is_at_risk || it.unproven.partition.replica_count() > 1);
         }
         let has_leader = |candidate: &Candidate<'_>| {
-            trusts_metadata && !candidate.is_at_risk && self.is_led_by_other(candidate, stopped)
+            trusts_metadata
+                && !candidate.unproven.is_at_risk
+                && self.is_led_by_other(candidate, stopped)
         };
         let proven = self.prove_by_metadata(candidates.iter().filter(|it| has_leader(it)));
 
         let backup = self.diagnosis.backup_before_start.as_ref();
         let mut all = NeedsByBroker::new();
-        let mut can_be_passed = BTreeMap::new();
         for candidate in &candidates {
             // A replica that the known backup covers is free to follow its leader.
             let key = candidate.key();
@@ -188,24 +228,10 @@ impl<'a> Prover<'a> {
                 continue;
             }
 
-            let needs = all.entry(NodeId(candidate.broker)).or_default();
-            let mut check = &mut needs.check;
-            if may_follow {
-                needs.awaited_leaders.insert(candidate.partition.leader());
-                check = &mut needs.check_without_leader;
-            }
-
-            check.partitions.insert((candidate.topic.name(), candidate.partition.id()));
-            check.to_back_up.insert(NodeId(candidate.broker));
-            if could_lead {
-                let replicas = self.image().partition_view(candidate.partition).replicas;
-                check.to_back_up.extend(replicas.iter().map(NodeId));
-            }
-            for &id in &candidate.unread {
-                if *can_be_passed.entry(id).or_insert_with(|| self.can_be_passed(id)) {
-                    check.to_pass.insert(NodeId(id));
-                }
-            }
+            let broker = NodeId(candidate.broker);
+            let unproven = Rc::clone(&candidate.unproven);
+            let replica = UnprovenReplica { unproven, broker, may_follow, could_lead };
+            all.entry(broker).or_default().replicas.push(replica);
         }
         all
     }
@@ -219,23 +245,31 @@ impl<'a> Prover<'a> {
             return candidates;
         }
 
-        let records = self.image().records();
         let mut shown = BTreeSet::new();
         for broker in self.inventory().brokers.values().filter(|it| it.shows_replicas()) {
             shown.insert(broker.id);
         }
 
+        let mut passable = BTreeMap::new();
         for topic in self.image().topics().iter() {
             for partition in topic.partitions() {
-                for &broker in stopped {
-                    if !records.is_broker_in_list(partition, BrokerList::Replicas, broker) {
-                        continue;
-                    }
-                    let unread = self.unread_replicas(topic, partition, &shown);
-                    let is_at_risk = at_risk.contains(&(topic.id(), partition.id()));
-                    if is_at_risk || !unread.is_empty() {
-                        candidates.push(Candidate { topic, partition, broker, unread, is_at_risk });
-                    }
+                let replicas = self.image().partition_view(partition).replicas;
+                if !replicas.iter().any(|id| stopped.contains(&id)) {
+                    continue;
+                }
+
+                let mut unread = self.unread_replicas(topic, partition, &shown);
+                let is_at_risk = at_risk.contains(&(topic.id(), partition.id()));
+                if !is_at_risk && unread.is_empty() {
+                    continue;
+                }
+
+                unread.retain(|&id| *passable.entry(id).or_insert_with(|| self.can_be_passed(id)));
+                let to_pass = unread.into_iter().map(NodeId).collect();
+                let unproven =
+                    Rc::new(UnprovenPartition { topic, partition, replicas, to_pass, is_at_risk });
+                for broker in replicas.iter().filter(|id| stopped.contains(id)) {
+                    candidates.push(Candidate { unproven: Rc::clone(&unproven), broker });
                 }
             }
         }
@@ -275,7 +309,7 @@ impl<'a> Prover<'a> {
 
     /// Whether a partition has a leader that is not known to be down.
     fn is_led_by_other(&self, candidate: &Candidate<'_>, stopped: &BTreeSet<i32>) -> bool {
-        let leader = candidate.partition.leader().0;
+        let leader = candidate.unproven.partition.leader().0;
         let registration = self.image().cluster().brokers().get(&leader);
         registration.is_some_and(|broker| !broker.fenced) && !stopped.contains(&leader)
     }
@@ -291,7 +325,9 @@ impl<'a> Prover<'a> {
         let author = self.cluster.best_node().id();
         let mut replicas = Vec::new();
         for candidate in candidates {
-            if !candidate.partition.is_recovering() && author != Some(NodeId(candidate.broker)) {
+            if !candidate.unproven.partition.is_recovering()
+                && author != Some(NodeId(candidate.broker))
+            {
                 replicas.push(candidate.key());
             }
         }
@@ -300,11 +336,11 @@ impl<'a> Prover<'a> {
 
     /// Whether the broker would be elected if the leader turned out to be down.
     fn could_replace_leader(&self, candidate: &Candidate<'_>) -> bool {
-        let view = self.image().partition_view(candidate.partition);
+        let view = self.image().partition_view(candidate.unproven.partition);
         let is_electable = view.isr.contains(&candidate.broker)
             || view.elr.contains(&candidate.broker)
-            || self.allows_unclean_election(candidate.topic);
-        is_electable && !self.running.contains(&candidate.partition.leader())
+            || self.allows_unclean_election(candidate.unproven.topic);
+        is_electable && !self.running.contains(&candidate.unproven.partition.leader())
     }
 
     /// Whether there is more to pass of a broker. A check never asks for the same files again.
@@ -325,9 +361,7 @@ impl<'a> Prover<'a> {
     fn add_unseen_brokers(&self, stopped: &BTreeSet<i32>, needs: &mut NeedsByBroker<'a>) {
         for id in stopped.iter().copied().map(NodeId) {
             if self.cluster.nodes.iter().all(|node| node.id() != Some(id)) {
-                let check = &mut needs.entry(id).or_default().check;
-                check.to_pass.insert(id);
-                check.to_back_up.insert(id);
+                needs.entry(id).or_default().unseen_broker = Some(id);
             }
         }
     }
