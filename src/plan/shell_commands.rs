@@ -11,10 +11,10 @@ const NEW_DIR: &str = r#""$(mktemp -d "${SAVE_DIR:?}/XXXXXX")""#;
 const NEW_FILE: &str = r#""$(mktemp "${SAVE_DIR:?}/tar.XXXXXX")""#;
 
 impl Action {
-    /// The line that carries out a backup or an edit. There is none if the files are in an archive,
-    /// whose paths are not those on the nodes, or if it would copy partitions from a bundle.
+    /// The line that carries out a backup or an edit. There is none if the files are in an archive
+    /// or a bundle, whose paths are not those on the nodes.
     pub fn shell_line(&self, cluster: &Cluster) -> Option<String> {
-        if self.needs_other_paths(cluster) {
+        if has_archive_or_bundle(cluster) {
             return None;
         }
         match self {
@@ -36,7 +36,7 @@ impl Action {
     /// The lines that have to be run before [`Self::tool_line`].
     pub(super) fn preparation_lines(&self, cluster: &Cluster) -> Vec<String> {
         match self {
-            Self::Recover { preparations, .. } if !has_archive(cluster) => {
+            Self::Recover { preparations, .. } if !has_archive_or_bundle(cluster) => {
                 preparations.iter().map(Preparation::shell_line).collect()
             }
             _ => Vec::new(),
@@ -45,7 +45,7 @@ impl Action {
 
     /// Whether its [`Self::shell_line`] or its [`Self::preparation_lines`] write into SAVE_DIR.
     pub(super) fn uses_save_dir(&self, cluster: &Cluster) -> bool {
-        if self.needs_other_paths(cluster) {
+        if has_archive_or_bundle(cluster) {
             return false;
         }
         match self {
@@ -56,11 +56,6 @@ impl Action {
             }
             _ => false,
         }
-    }
-
-    fn needs_other_paths(&self, cluster: &Cluster) -> bool {
-        has_archive(cluster)
-            || matches!(self, Self::Edit { edit, .. } if edit.copies_partitions_from_bundle(cluster))
     }
 }
 
@@ -140,8 +135,10 @@ fn is_only_lost_and_found(paths: &[PathBuf]) -> bool {
     matches!(paths, [path] if path.ends_with("lost+found"))
 }
 
-fn has_archive(cluster: &Cluster) -> bool {
+/// An unpacked bundle counts if it has summaries, which a command would copy in place of messages.
+fn has_archive_or_bundle(cluster: &Cluster) -> bool {
     cluster.nodes.iter().any(|node| node.log.storage().archive().is_some())
+        || cluster.log_dirs().any(|disk| disk.has_only_summaries)
 }
 
 /// A path as one argument, which no program takes for an option.

@@ -146,13 +146,13 @@ fn no_plan_copies_masked_metadata() {
 #[test]
 fn no_command_copies_a_partition_from_an_unpacked_bundle() {
     let nodes = case("partitions/empty-last-leader");
+    let is_copy =
+        |action: &Action| matches!(action, Action::Edit { edit: FileEdit::CopyLog { .. }, .. });
     let describe_copy = |source: PathBuf| {
         let mut paths = Vec::from_iter(["node-1", "node-5", "node-6"].map(|it| nodes.join(it)));
         paths.push(source);
         let answer = assess_paths(&paths);
         let mut steps = answer.plan.steps.iter().enumerate();
-        let is_copy =
-            |action: &Action| matches!(action, Action::Edit { edit: FileEdit::CopyLog { .. }, .. });
         let (index, copy) = steps.find(|(_, step)| is_copy(&step.action)).unwrap();
         (copy.action.shell_line(&answer.cluster), answer.plan.describe_step(index, &answer.cluster))
     };
@@ -166,6 +166,15 @@ fn no_command_copies_a_partition_from_an_unpacked_bundle() {
     let (command, text) = describe_copy(temp.path().join("b"));
     assert_eq!(command, None);
     assert!(text.contains("original"), "{text}");
+
+    // Nor does one copy into a bundle, which would leave the broker as it is.
+    let temp = tempfile::tempdir().unwrap();
+    unpack(&pack(&nodes.join("node-6"), &temp.path().join("b.tar.gz"), true), temp.path());
+    let mut paths = Vec::from_iter(["node-1", "node-4", "node-5"].map(|it| nodes.join(it)));
+    paths.push(temp.path().join("b"));
+    let answer = assess_paths(&paths);
+    let copy = answer.plan.steps.iter().find(|step| is_copy(&step.action)).unwrap();
+    assert_eq!(copy.action.shell_line(&answer.cluster), None);
 }
 
 #[test]
