@@ -47,6 +47,7 @@ impl<'a> Check<'a> {
         'a: 'n,
     {
         let mut check = Self::default();
+        let mut added = BTreeSet::new();
         let mut backed_up_everywhere = BTreeSet::new();
         for needs in all {
             check.to_pass.extend(needs.unseen_broker);
@@ -54,14 +55,15 @@ impl<'a> Check<'a> {
 
             for replica in &needs.replicas {
                 let unproven = &replica.unproven;
-                let name: (&str, i32) = (unproven.topic.name(), unproven.partition.id());
+                let key = (unproven.topic.id(), unproven.partition.id());
                 check.to_back_up.insert(replica.broker);
 
                 // Many brokers may share a partition, so its lists are added only once.
-                if check.partitions.insert(name) {
+                if added.insert(key) {
+                    check.partitions.insert((unproven.topic.name(), unproven.partition.id()));
                     check.to_pass.extend(&unproven.to_pass);
                 }
-                if replica.could_lead && backed_up_everywhere.insert(name) {
+                if replica.could_lead && backed_up_everywhere.insert(key) {
                     check.to_back_up.extend(unproven.replicas.iter().map(NodeId));
                 }
             }
