@@ -143,6 +143,8 @@ pub enum Unknown {
     AbsentMetadataLog,
     /// Nothing would be lost, but a node may run with a `server.properties` that was not used.
     IgnoredConfigs,
+    /// Nothing would be lost, unless a folder of nodes is really a new disk with backups on it.
+    LooseMetaProperties,
 }
 
 /// What has to be given too, before a start of the cluster can be called safe.
@@ -209,6 +211,7 @@ impl Verdict {
                     | Unknown::AbsentLogDirs
                     | Unknown::AbsentMetadataLog
                     | Unknown::IgnoredConfigs
+                    | Unknown::LooseMetaProperties
             )
         )
     }
@@ -274,6 +277,7 @@ impl Unknown {
             Self::IgnoredConfigs => {
                 ("ignored-configs", "a node's server.properties may have been ignored")
             }
+            Self::LooseMetaProperties => ("loose-meta-properties", "a meta.properties was ignored"),
             Self::AlreadyRunning => {
                 ("already-running", "a broker with an incomplete replica is already running")
             }

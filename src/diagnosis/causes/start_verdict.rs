@@ -70,6 +70,9 @@ pub(in crate::diagnosis) fn confirm(
     if !cluster.ignored_configs.is_empty() {
         return Verdict::Unknown(Unknown::IgnoredConfigs);
     }
+    if !cluster.loose_meta_properties.is_empty() {
+        return Verdict::Unknown(Unknown::LooseMetaProperties);
+    }
     // This comes last, so that someone who uses a proxy can accept this one reason.
     if !find_nodes_with_unknown_addresses(cluster).is_empty() {
         return Verdict::Unknown(Unknown::ControllerAddress);

@@ -135,6 +135,7 @@ fn collect_with(
 
     let mut manifests = std::mem::take(&mut collector.discovery.manifests);
     let properties_files = collector.discovery.properties_files.clone();
+    let loose_meta_properties = collector.discovery.loose_meta_properties.clone();
     let mut nodes = collector.load_nodes();
     let configs = &collector.add_unclaimed_configs(configs, &properties_files, &nodes);
     for config in configs {
@@ -185,6 +186,7 @@ fn collect_with(
         cluster.has_unread_archive = evidence.read_errors.iter().any(is_archive_in_log_dir);
         cluster.unopened_archives.clone_from(&unopened_archives);
         cluster.ignored_configs = configs::find_ignored_configs(cluster, &doubtful_configs);
+        cluster.loose_meta_properties.clone_from(&loose_meta_properties);
         cluster.denied_paths.clone_from(&denied_paths);
         for node in &cluster.nodes {
             cluster.denied_paths.extend(denied::find_denied_files(node));

@@ -58,6 +58,8 @@ pub struct Cluster {
     pub other_configs: Vec<ServerProperties>,
     /// Those that were found and not used, although one of its nodes may run with them.
     pub(crate) ignored_configs: Vec<ServerProperties>,
+    /// Each `meta.properties` that was ignored because it lies beside the folders of nodes.
+    pub(crate) loose_meta_properties: Vec<PathBuf>,
     /// The nodes that have only such copies, each with the last record and the path of its newest.
     pub superseded_nodes: BTreeMap<NodeId, (Timestamp, PathBuf)>,
     /// What this user may not read of it.
@@ -159,6 +161,7 @@ impl Cluster {
             superseded_copy_count: 0,
             other_configs: Vec::new(),
             ignored_configs: Vec::new(),
+            loose_meta_properties: Vec::new(),
             superseded_nodes: BTreeMap::new(),
             denied_paths: BTreeMap::new(),
             has_unreadable_input: false,

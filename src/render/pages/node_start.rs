@@ -136,6 +136,13 @@ fn advise_on_input(cluster: &Cluster, outcome: &Outcome, unknown: Unknown) -> Op
                  uses: {paths}."
             ))
         }
+        Unknown::LooseMetaProperties => {
+            let dir = cluster.loose_meta_properties.first()?.parent()?.display();
+            Some(format!(
+                "If Kafka uses {dir} as a log directory, move the backups out of it. Otherwise, \
+                 pass only the folders in it."
+            ))
+        }
         Unknown::LogDirs => {
             Some("Pass the directories under the names that log.dirs has.".to_owned())
         }

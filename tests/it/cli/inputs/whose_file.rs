@@ -304,6 +304,24 @@ fn a_meta_properties_beside_nodes_makes_no_log_directory() {
     assert_ne!(only_cluster(&audit)["copies"], expected["copies"]);
 }
 
+#[test]
+fn backups_of_several_nodes_on_a_new_disk_do_not_make_a_start_safe() {
+    let temp = tempfile::tempdir().unwrap();
+    let cluster = real_node("calm", temp.path());
+    let verdict = || only_cluster(&["verify", arg(&cluster)])["start"].clone();
+    fs::remove_file(cluster.join("broker-5/server.properties")).unwrap();
+    assert_eq!(verdict()["verdict"], "safe");
+
+    // Someone has unpacked a backup one level too deep, and has put the old identity back.
+    let disk = cluster.join("broker-5/data");
+    let old_disk = temp.path().join("old");
+    fs::rename(&disk, &old_disk).unwrap();
+    copy_dir(&old_disk, &disk.join("backup/broker-5"));
+    copy_dir(&cluster.join("controller-1/data"), &disk.join("backup/controller-1"));
+    fs::copy(old_disk.join("meta.properties"), disk.join("meta.properties")).unwrap();
+    assert_eq!(verdict()["reason"], "loose-meta-properties");
+}
+
 /// A new disk has only a meta.properties too. Kafka would start with an empty partition on it.
 #[test]
 fn a_backup_on_a_new_disk_does_not_pass_for_that_disk() {
