@@ -61,7 +61,7 @@ pub struct Node {
     /// What it was still creating when it was killed or copied.
     pub(crate) new_partitions: Arc<NewPartitions>,
     /// When the bundle that it came in was made.
-    pub(super) bundled_at: Option<Timestamp>,
+    pub(crate) bundled_at: Option<Timestamp>,
     /// Whether `log` has the files of another node. Its own were checked, and found equal.
     pub(crate) has_shared_log: bool,
     state: OnceLock<State>,

@@ -135,10 +135,13 @@ fn is_only_lost_and_found(paths: &[PathBuf]) -> bool {
     matches!(paths, [path] if path.ends_with("lost+found"))
 }
 
-/// An unpacked bundle counts if it has summaries, which a command would copy in place of messages.
 fn has_archive_or_bundle(cluster: &Cluster) -> bool {
-    cluster.nodes.iter().any(|node| node.log.storage().archive().is_some())
-        || cluster.log_dirs().any(|disk| disk.has_only_summaries)
+    let has_archive = cluster.nodes.iter().any(|node| node.log.storage().archive().is_some());
+    let has_bundle = cluster.nodes.iter().any(|node| node.bundled_at.is_some());
+    // Only these give away a bundle whose manifest was deleted.
+    let has_summaries = cluster.log_dirs().any(|disk| disk.has_only_summaries);
+
+    has_archive || has_bundle || has_summaries
 }
 
 /// A path as one argument, which no program takes for an option.

@@ -10,6 +10,7 @@ use kraftlens::internal::evidence::collect;
 use kraftlens::internal::evidence::log_dirs::PartitionSummary;
 use kraftlens::internal::plan::{Action, Assessment, FileEdit};
 use rayon::prelude::*;
+use std::fs;
 use std::path::{Path, PathBuf};
 
 fn assess(path: &Path) -> Vec<Assessment> {
@@ -146,8 +147,6 @@ fn no_plan_copies_masked_metadata() {
 #[test]
 fn no_command_copies_a_partition_from_an_unpacked_bundle() {
     let nodes = case("partitions/empty-last-leader");
-    let is_copy =
-        |action: &Action| matches!(action, Action::Edit { edit: FileEdit::CopyLog { .. }, .. });
     let describe_copy = |source: PathBuf| {
         let mut paths = Vec::from_iter(["node-1", "node-5", "node-6"].map(|it| nodes.join(it)));
         paths.push(source);
@@ -166,15 +165,33 @@ fn no_command_copies_a_partition_from_an_unpacked_bundle() {
     let (command, text) = describe_copy(temp.path().join("b"));
     assert_eq!(command, None);
     assert!(text.contains("original"), "{text}");
+}
 
-    // Nor does one copy into a bundle, which would leave the broker as it is.
-    let temp = tempfile::tempdir().unwrap();
-    unpack(&pack(&nodes.join("node-6"), &temp.path().join("b.tar.gz"), true), temp.path());
-    let mut paths = Vec::from_iter(["node-1", "node-4", "node-5"].map(|it| nodes.join(it)));
-    paths.push(temp.path().join("b"));
-    let answer = assess_paths(&paths);
-    let copy = answer.plan.steps.iter().find(|step| is_copy(&step.action)).unwrap();
-    assert_eq!(copy.action.shell_line(&answer.cluster), None);
+/// The command would succeed, and leave the broker as it is.
+#[test]
+fn no_command_copies_a_partition_into_an_unpacked_bundle() {
+    let nodes = case("partitions/empty-last-leader");
+
+    // The bundle of a broker without partitions has no summaries.
+    for has_partition in [true, false] {
+        let temp = tempfile::tempdir().unwrap();
+        let broker = temp.path().join("node-6");
+        copy_dir(&nodes.join("node-6"), &broker);
+        if !has_partition {
+            fs::remove_dir_all(broker.join("data/orders-0")).unwrap();
+        }
+        unpack(&pack(&broker, &temp.path().join("b.tar.gz"), true), temp.path());
+
+        let mut paths = Vec::from_iter(["node-1", "node-4", "node-5"].map(|it| nodes.join(it)));
+        paths.push(temp.path().join("b"));
+        let answer = assess_paths(&paths);
+        let copy = answer.plan.steps.iter().find(|step| is_copy(&step.action)).unwrap();
+        assert_eq!(copy.action.shell_line(&answer.cluster), None, "{has_partition}");
+    }
+}
+
+fn is_copy(action: &Action) -> bool {
+    matches!(action, Action::Edit { edit: FileEdit::CopyLog { .. }, .. })
 }
 
 #[test]
@@ -187,7 +204,7 @@ fn summaries_beside_real_partitions_do_not_count() {
     let data = temp.path().join("b/data");
     super::remove_manifest(&temp.path().join("b"));
     assert_eq!(codes(&assess_path(&data)), ["no-topic-id"]);
-    std::fs::create_dir(data.join("orders-0")).unwrap();
+    fs::create_dir(data.join("orders-0")).unwrap();
     let answer = assess_path(&data);
     let dir = &answer.cluster.nodes[0].log_dirs[0];
     assert_eq!(
@@ -205,11 +222,11 @@ fn unformatted_disk_on_another_mount_is_kept() {
         let [root, data, blank] =
             ["node", "node/disk1/kafka", "node/disk2/kafka"].map(|dir| temp.path().join(dir));
         copy_dir(&case("disks/partition-without-topic-id/data"), &data);
-        std::fs::create_dir_all(blank.join(content)).unwrap();
+        fs::create_dir_all(blank.join(content)).unwrap();
         if is_configured {
             let id = assess_path(&data).cluster.nodes[0].id().unwrap();
             let config = format!("node.id={id}\nlog.dirs={},{}\n", data.display(), blank.display());
-            std::fs::write(root.join("disk1/server.properties"), config).unwrap();
+            fs::write(root.join("disk1/server.properties"), config).unwrap();
         }
         let expected = assess(&root);
         let node_count: usize = expected.iter().map(|answer| answer.cluster.nodes.len()).sum();
@@ -228,7 +245,7 @@ fn malformed_identity_stays_malformed() {
     let temp = tempfile::tempdir().unwrap();
     let data = temp.path().join("data");
     copy_dir(&case("disks/partition-without-topic-id/data"), &data);
-    std::fs::write(data.join("meta.properties"), "version=1\nx=\\u12").unwrap();
+    fs::write(data.join("meta.properties"), "version=1\nx=\\u12").unwrap();
     let packed = assess(&pack(&data, &temp.path().join("b.tar.gz"), false));
     assert!(packed[0].cluster.nodes[0].log_dirs[0].meta_properties.is_err());
     assert_eq!(facts(&packed), facts(&assess(&data)));
@@ -240,7 +257,7 @@ fn files_that_were_given_one_by_one_stay_apart() {
     let segment = samples().join("every-record/00000000000000000000.log");
     let paths = ["00000000000000000000.log", "monday"].map(|name| temp.path().join(name));
     for path in &paths {
-        std::fs::copy(&segment, path).unwrap();
+        fs::copy(&segment, path).unwrap();
     }
     let out = tempfile::tempdir().unwrap();
     let bundle = out.path().join("b.tgz");
@@ -281,7 +298,7 @@ fn file_that_is_given_beside_a_metadata_directory_is_kept() {
     let [data, file, bundle] =
         ["data", "data/monday.log", "b.tgz"].map(|name| temp.path().join(name));
     copy_dir(&case("disks/partition-without-topic-id/data"), &data);
-    std::fs::copy(segment, &file).unwrap();
+    fs::copy(segment, &file).unwrap();
     assert_eq!(kraftlens(["bundle", arg(&data), arg(&file), "--out", arg(&bundle)]).status, 0);
     assert_eq!(assess(&bundle).iter().map(|answer| answer.cluster.nodes.len()).sum::<usize>(), 2);
 }
@@ -327,11 +344,11 @@ fn masked_snapshot_keeps_a_footer_in_a_damaged_batch() {
         let node = temp.path().join("node");
         copy_dir(&samples().join("kafka-4.4.0-dynamic/controller-3001"), &node);
         let path = node.join("__cluster_metadata-0/00000000000000000158-0000000001.checkpoint");
-        let mut bytes = std::fs::read(&path).unwrap();
+        let mut bytes = fs::read(&path).unwrap();
         let footer_start = bytes.len() - FOOTER_BATCH_BYTES;
         bytes[footer_start + field] ^= 4;
         bytes.resize(bytes.len() + zeros_after, 0);
-        std::fs::write(&path, bytes).unwrap();
+        fs::write(&path, bytes).unwrap();
 
         let masked = pack(&node, &temp.path().join("b.tar.gz"), false);
         let damage = format!("byte {field}, and {zeros_after} zeros");
@@ -349,9 +366,9 @@ fn masked_snapshot_keeps_a_batch_of_another_magic() {
     copy_dir(&samples().join("marked-controllers/option-a-and-g"), &dir);
     for path in crate::support::walk(&dir) {
         if path.extension().is_some_and(|extension| extension == "checkpoint") {
-            let mut bytes = std::fs::read(&path).unwrap();
+            let mut bytes = fs::read(&path).unwrap();
             bytes.insert(LAST_BYTE_OF_LENGTH, 0);
-            std::fs::write(&path, bytes).unwrap();
+            fs::write(&path, bytes).unwrap();
         }
     }
 
