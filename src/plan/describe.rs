@@ -219,7 +219,8 @@ impl FileEdit {
             }
             Self::CopyLog { from, to } => {
                 format!(
-                    "replace {} with a copy of {}, keeping none of the old files",
+                    "move any existing {} out of the log directory, and put a copy of {} in its \
+                     place",
                     quote(to),
                     quote(from)
                 )
