@@ -9,7 +9,6 @@
 mod broker_start;
 mod describe;
 mod findings;
-mod instructions;
 mod node_repair;
 mod planner;
 mod premises;
@@ -17,14 +16,13 @@ mod recover_argument;
 pub(crate) mod repair;
 pub mod revert;
 mod running;
-mod shell_commands;
 mod simulation;
 pub(crate) mod upgrade;
 
 pub use crate::predict::Safety;
 pub(crate) use broker_start::{EarlierSteps, StartAdvisor};
-pub(crate) use describe::with_condition;
-pub(crate) use instructions::{Instruction, InstructionOptions};
+pub(crate) use describe::instructions::{Instruction, InstructionOptions};
+pub(crate) use describe::{describe_fix, with_condition};
 pub use planner::plan;
 pub(crate) use premises::Premises;
 pub use recover_argument::RecoverArgument;
@@ -205,6 +203,7 @@ impl Action {
         let copies = match self {
             Self::Fix { fix, .. } if !fix.nodes().is_empty() => return fix.nodes().to_vec(),
             Self::ReplaceVoter { voter, .. } => return vec![*voter],
+            Self::Backup { paths } => &cluster.owners_of(paths),
             Self::Stop { nodes } | Self::Start { nodes } | Self::Fix { nodes, .. } => nodes,
             Self::UseOriginal { node } | Self::Edit { node, .. } => std::slice::from_ref(node),
             _ => &[],
@@ -263,7 +262,8 @@ pub enum FileEdit {
         #[serde(serialize_with = "serialize_path")]
         to: PathBuf,
     },
-    /// Write a `meta.properties` or a `partition.metadata` with these lines.
+    /// Write a `meta.properties` or a `partition.metadata` with these lines. An existing one is
+    /// moved away first.
     #[serde(rename = "write-identity")]
     WriteMetaProperties {
         /// The file.

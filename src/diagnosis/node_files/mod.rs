@@ -124,7 +124,7 @@ impl NodeCheck<'_> {
             } else if let Some(duplicate) = DuplicateDirectory::find(facts, defect) {
                 self.add([duplicate]);
             } else {
-                self.add_problem(obstacles::describe_obstacle(defect, facts.node));
+                self.add_problem(obstacles::describe_obstacle(defect, facts.node, facts.cluster));
             }
         }
     }

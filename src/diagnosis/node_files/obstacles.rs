@@ -2,26 +2,28 @@
 
 use crate::base::problem::{Code, Command, Defect, Fix, Problem};
 use crate::base::text::{join_and, join_with_noun};
-use crate::evidence::Node;
 use crate::evidence::log_dirs::{DirName, LogDir, METADATA_TOPIC};
+use crate::evidence::{Cluster, Node};
 use crate::log::file_name;
 use std::collections::BTreeSet;
 use std::path::Path;
 
 /// For an obstacle that is no finding of its own.
-pub(super) fn describe_obstacle(defect: &Defect, node: &Node) -> Problem {
+pub(super) fn describe_obstacle(defect: &Defect, node: &Node, cluster: &Cluster) -> Problem {
     let problem = Problem::without_advice(defect.clone());
     let Some(path) = defect.location.file.as_deref() else { return problem };
 
     match (defect.code, node.find_partition_dir(path)) {
         (Code::WrongMode, _) => {
+            let fix = Fix::new("give the owner read and write access to the log directory");
+            if cluster.has_archive_or_bundle() {
+                return problem.fix(fix);
+            }
+
             let disk = node.log_dirs.iter().find(|disk| path.starts_with(&disk.path));
             let dir = disk.map_or(path, |disk| &disk.path).to_string_lossy();
             let chmod = Command::needing_no_cluster(["chmod", "-R", "u+rwX", &dir]);
-            problem.fix(
-                Fix::new("give the owner read and write access to the log directory")
-                    .command(chmod),
-            )
+            problem.fix(fix.command(chmod))
         }
         (Code::BadSideFile, Some(_)) => problem.fix(Fix::edit_files(
             "restore the file from another partition of the same topic. Without it, Kafka would \
@@ -38,7 +40,7 @@ pub(super) fn describe_obstacle(defect: &Defect, node: &Node) -> Problem {
         }
         (Code::MisplacedLogDir, _) => {
             match node.log_dirs.iter().find(|disk| path.parent() == Some(&disk.path)) {
-                Some(outer) => advise_on_nested_dir(problem, path, outer),
+                Some(outer) => advise_on_nested_dir(problem, path, outer, cluster),
                 None => problem,
             }
         }
@@ -51,11 +53,16 @@ pub(super) fn describe_obstacle(defect: &Defect, node: &Node) -> Problem {
 }
 
 /// For a log directory inside the configured one, as when a container image expects another layout.
-fn advise_on_nested_dir(problem: Problem, nested: &Path, outer: &LogDir) -> Problem {
+fn advise_on_nested_dir(
+    problem: Problem,
+    nested: &Path,
+    outer: &LogDir,
+    cluster: &Cluster,
+) -> Problem {
     let use_it = format!(
         "set log.dirs to {}, or mount that directory in place of {}. Nothing has to be moved",
-        nested.display(),
-        outer.path.display()
+        cluster.path_on_node(nested).display(),
+        cluster.path_on_node(&outer.path).display()
     );
 
     let mut topics = BTreeSet::new();

@@ -6,6 +6,27 @@ use crate::evidence::{Cluster, NodeIndex};
 use std::path::Path;
 
 impl Cluster {
+    /// Whether some of its files are in an archive or a bundle, whether packed or unpacked.
+    pub(crate) fn has_archive_or_bundle(&self) -> bool {
+        let has_archive = self.nodes.iter().any(|node| node.log.storage().archive().is_some());
+        let has_bundle = self.nodes.iter().any(|node| node.bundled_at.is_some());
+        // Only these give away a bundle whose manifest was deleted.
+        let has_summaries = self.log_dirs().any(|disk| disk.has_only_summaries);
+
+        has_archive || has_bundle || has_summaries
+    }
+
+    /// A path for an instruction. One in an archive or a bundle exists on no node, so it is cut to
+    /// begin with the name of its log directory.
+    pub(crate) fn path_on_node<'a>(&self, path: &'a Path) -> &'a Path {
+        if !self.has_archive_or_bundle() {
+            return path;
+        }
+        let disk = self.log_dirs().find(|disk| path.starts_with(&disk.path));
+        let outside = disk.and_then(|disk| disk.path.parent());
+        outside.and_then(|outside| path.strip_prefix(outside).ok()).unwrap_or(path)
+    }
+
     /// A node's path, without the directories that all nodes have in common.
     pub(crate) fn path_label(&self, node: NodeIndex) -> String {
         strip_common_prefix(self.nodes[node].path(), self.nodes.iter().map(|node| node.path()))

@@ -4,7 +4,8 @@
 //! while `recover` refuses until they are taken.
 
 use super::{Reason, Refusal};
-use crate::base::text::{serialize_path, shell_quote};
+use crate::base::text::serialize_path;
+use crate::plan::describe::path_names::PathNames;
 use serde::Serialize;
 use std::path::PathBuf;
 
@@ -54,16 +55,15 @@ impl Preparation {
     }
 
     /// An instruction without a capital or a full stop.
-    pub(in crate::plan) fn describe(&self) -> String {
+    pub(in crate::plan) fn describe(&self, names: &PathNames<'_>) -> String {
         match self {
             Self::CreateLogDir { path, .. } => {
-                format!("create the empty directory {}", shell_quote(&path.to_string_lossy()))
+                format!("create {} as an empty directory", names.with_node(path))
             }
-            Self::MoveAway { path, .. } => {
-                let path = path.to_string_lossy();
-                let path = shell_quote(&path);
-                format!("move {path} out of the log directory unless it is a partition's only copy")
-            }
+            Self::MoveAway { path, .. } => format!(
+                "move {} out of the log directory unless it is a partition's only copy",
+                names.with_node(path)
+            ),
         }
     }
 }

@@ -1,7 +1,9 @@
 //! A plan as people read it: what it loses, then its steps.
 
 use crate::base::problem::{Fix, FixAction};
-use crate::plan::{Assessment, Condition, Instruction, InstructionOptions, Safety, with_condition};
+use crate::plan::{
+    Assessment, Condition, Instruction, InstructionOptions, Safety, describe_fix, with_condition,
+};
 use crate::render::{Row, Tone};
 
 /// What starting the nodes could lose, as a list of its own.
@@ -96,14 +98,15 @@ pub(super) fn help_rows<'a>(
             rows.push(original_files_row());
         }
 
+        let instruction = describe_fix(fix, &assessment.cluster);
         let text = match condition {
-            Some(condition) => with_condition(&condition.describe(), &fix.text()),
+            Some(condition) => with_condition(&condition.describe(), &instruction),
             None => match fix.action {
                 // The heading has just named it.
                 FixAction::Retire { verb, stop_first: None, .. } if has_one_subject => {
                     format!("{verb} it")
                 }
-                _ => fix.text(),
+                _ => instruction,
             },
         };
         let commands = fix.command_to_run().iter().map(ToString::to_string).collect();

@@ -1,5 +1,6 @@
 //! One answer for the whole cluster, and a plan that is safe.
 
+mod backups;
 mod cases;
 mod exceptions;
 mod fault_pairs;

@@ -60,8 +60,8 @@ impl Report for SnapshotsDisagree {
             let wrong = cluster.node_name(wrong);
             let summary = format!("the snapshot of {wrong} lacks the voters");
             let replace = format!(
-                "replace that file with the one of the same name from {right}, while {wrong} is \
-                 stopped"
+                "while {wrong} is stopped, move that file out of the log directory, and copy the \
+                 one of the same name from {right}"
             );
             return Problem::new(Code::SnapshotsDisagree, Location::file(&*self.path), summary)
                 .kafka_behavior("A node that loads it would take the quorum for a static one.")

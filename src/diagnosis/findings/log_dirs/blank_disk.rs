@@ -46,7 +46,7 @@ fn format_command(facts: &NodeFacts<'_>, is_controller: bool) -> Option<Command>
     let config = facts.node.config.as_ref()?;
     let cluster_id = facts.image()?.log().side_files().cluster_id()?;
     // A path in an archive does not exist on the node.
-    if facts.node.log.storage().archive().is_some() {
+    if facts.cluster.has_archive_or_bundle() {
         return None;
     }
 
@@ -70,7 +70,7 @@ impl Report for BlankDisk {
         );
         let format = Fix::from(FixAction::Format {
             node: node.id(),
-            disk: self.path.clone(),
+            disk: cluster.path_on_node(&self.path).into(),
             command: self.command.clone(),
             // Without an identity the broker's replicas are not judged, and it may be their leader.
             needs_second_audit: self.is_controller == Some(false) && !node.has_records(),

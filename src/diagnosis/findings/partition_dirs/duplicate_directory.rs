@@ -70,11 +70,11 @@ impl Report for DuplicateDirectory {
         vec![self.node]
     }
 
-    fn describe(&self, _: &Cluster) -> Problem {
+    fn describe(&self, cluster: &Cluster) -> Problem {
         let choice = match &self.complete_copy {
             Some(path) => format!(
                 "keep {}, unless kafka-dump-log finds an invalid batch or a jump in its offsets",
-                path.display()
+                cluster.path_on_node(path).display()
             ),
             None => format!(
                 "compare the directories of {} with kafka-dump-log and keep one (each may have \

@@ -1,8 +1,8 @@
 //! The steps that change files, as lines for a POSIX shell. None deletes a file of Kafka's.
 
-use super::{Action, FileEdit, Preparation};
 use crate::base::text::shell_quote;
 use crate::evidence::{Cluster, Node};
+use crate::plan::{Action, FileEdit, Preparation};
 use itertools::Itertools as _;
 use std::path::{Path, PathBuf};
 
@@ -14,20 +14,26 @@ impl Action {
     /// The line that carries out a backup or an edit. There is none if the files are in an archive
     /// or a bundle, whose paths are not those on the nodes.
     pub fn shell_line(&self, cluster: &Cluster) -> Option<String> {
-        if has_archive_or_bundle(cluster) {
+        if cluster.has_archive_or_bundle() {
             return None;
         }
         match self {
             Self::Backup { paths } => {
                 let paths = paths.iter().map(|path| quote(path)).join(" ");
-                Some(format!("tar -cSf {NEW_FILE} {paths}"))
+                // Without -h, tar stores a log directory that is a link as just that link.
+                Some(format!("tar -chSf {NEW_FILE} {paths}"))
             }
             Self::Edit { node, edit } => {
-                let line = edit.shell_line();
-                match edit.absent_log_dir(&cluster.nodes[*node]) {
-                    Some(dir) => Some(format!("mkdir -p {} && {line}", quote(dir))),
-                    None => Some(line),
+                let node = &cluster.nodes[*node];
+                let mut commands = Vec::new();
+                if let Some(dir) = edit.absent_log_dir(node) {
+                    commands.push(format!("mkdir -p {}", quote(dir)));
                 }
+                if let Some(file) = edit.overwritten_file(node) {
+                    commands.push(format!("mv {} {NEW_DIR}", quote(file)));
+                }
+                commands.push(edit.shell_line());
+                Some(commands.join(" && "))
             }
             _ => None,
         }
@@ -36,7 +42,7 @@ impl Action {
     /// The lines that have to be run before [`Self::tool_line`].
     pub(super) fn preparation_lines(&self, cluster: &Cluster) -> Vec<String> {
         match self {
-            Self::Recover { preparations, .. } if !has_archive_or_bundle(cluster) => {
+            Self::Recover { preparations, .. } if !cluster.has_archive_or_bundle() => {
                 preparations.iter().map(Preparation::shell_line).collect()
             }
             _ => Vec::new(),
@@ -45,12 +51,14 @@ impl Action {
 
     /// Whether its [`Self::shell_line`] or its [`Self::preparation_lines`] write into SAVE_DIR.
     pub(super) fn uses_save_dir(&self, cluster: &Cluster) -> bool {
-        if has_archive_or_bundle(cluster) {
+        if cluster.has_archive_or_bundle() {
             return false;
         }
         match self {
             Self::Backup { .. } => true,
-            Self::Edit { edit, .. } => edit.uses_save_dir(),
+            Self::Edit { node, edit } => {
+                edit.uses_save_dir() || edit.overwritten_file(&cluster.nodes[*node]).is_some()
+            }
             Self::Recover { preparations, .. } => {
                 preparations.iter().any(Preparation::uses_save_dir)
             }
@@ -65,6 +73,13 @@ impl FileEdit {
         let Self::WriteMetaProperties { path, .. } = self else { return None };
         let disk = node.log_dirs.iter().find(|disk| path.parent() == Some(&disk.path))?;
         if disk.exists { None } else { Some(&disk.path) }
+    }
+
+    /// The existing file in whose place it writes another.
+    pub(super) fn overwritten_file(&self, node: &Node) -> Option<&Path> {
+        let Self::WriteMetaProperties { path, .. } = self else { return None };
+        let disk = node.log_dirs.iter().find(|disk| path.starts_with(&disk.path))?;
+        if disk.storage.is_file(path) { Some(path) } else { None }
     }
 
     fn uses_save_dir(&self) -> bool {
@@ -83,15 +98,16 @@ impl FileEdit {
             Self::MoveAway { paths } => move_away_line(paths),
             Self::Rename { from, to } => format!("mv -n {} {}", quote(from), quote(to)),
             Self::CopyLog { from, to } => {
+                // Without -L, the copy of a link would share the files of its source.
                 let to = quote(to);
-                format!("mkdir -p {to} && mv {to} {NEW_DIR} && cp -a {} {to}", quote(from))
+                format!("mkdir -p {to} && mv {to} {NEW_DIR} && cp -aL {} {to}", quote(from))
             }
             Self::RestoreLogDir { from, to } => {
                 // Unlike `*`, this includes .kafka_cleanshutdown. Only root may move lost+found.
                 let to = quote(to);
                 let entries = format!("find {to}/. ! -name . -prune ! -name lost+found");
                 let moved = format!(r#"{entries} -exec sh -c 'mv "$@" "$0"' {NEW_DIR} {{}} +"#);
-                format!("{moved} && cp -a {}/. {to}", quote(from))
+                format!("{moved} && cp -aL {}/. {to}", quote(from))
             }
             Self::WriteMetaProperties { path, lines } => {
                 let lines = lines.iter().map(|line| shell_quote(line)).join(" ");
@@ -133,15 +149,6 @@ fn move_away_line(paths: &[PathBuf]) -> String {
 
 fn is_only_lost_and_found(paths: &[PathBuf]) -> bool {
     matches!(paths, [path] if path.ends_with("lost+found"))
-}
-
-fn has_archive_or_bundle(cluster: &Cluster) -> bool {
-    let has_archive = cluster.nodes.iter().any(|node| node.log.storage().archive().is_some());
-    let has_bundle = cluster.nodes.iter().any(|node| node.bundled_at.is_some());
-    // Only these give away a bundle whose manifest was deleted.
-    let has_summaries = cluster.log_dirs().any(|disk| disk.has_only_summaries);
-
-    has_archive || has_bundle || has_summaries
 }
 
 /// A path as one argument, which no program takes for an option.

@@ -1,29 +1,26 @@
 //! Steps, conditions and losses in English. Text is output only: nothing reads it back.
 
+pub(super) mod instructions;
+pub(super) mod path_names;
+mod shell_commands;
+
 use super::{
     Action, Assessment, Condition, FileEdit, Plan, Preparation, RecoverArgument, Safety, Step,
 };
 use crate::base::problem::{Code, Command, Fix, FixAction, When};
 use crate::base::text::{
-    Thousands, counted, join_all, join_all_with_noun, join_and, sentence_to_clause, shell_quote,
+    Thousands, counted, join_all, join_all_with_noun, join_and, sentence_to_clause,
 };
 use crate::diagnosis::{Cause, count_strayed_messages, describe_objects};
 use crate::evidence::{Cluster, NodeIndex};
+use crate::log::file_name;
 use crate::predict::{Loss, MessageLoss, ReplicaFate, Verdict};
 use itertools::Itertools as _;
+use path_names::{PathNames, USE_OWN_FILES, quote};
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 const KAFKA_USER: &str = "the Kafka user";
-
-fn quote(path: &Path) -> String {
-    shell_quote(&path.to_string_lossy()).into_owned()
-}
-
-/// Quotes all paths. The list is never shortened, because the operator needs each of them.
-fn quote_all(paths: &[PathBuf]) -> String {
-    join_all(paths.iter().map(|path| quote(path)))
-}
 
 /// `if it never comes back, unregister broker 2`. The instruction may be a full sentence.
 pub(crate) fn with_condition(condition: &str, instruction: &str) -> String {
@@ -81,7 +78,7 @@ impl Action {
             Self::Stop { nodes } => {
                 format!("stop {} and disable automatic restarts", format_node_ids(cluster, nodes))
             }
-            Self::Backup { paths } => format!("back up {}", quote_all(paths)),
+            Self::Backup { paths } => PathNames::new(cluster).describe_backup(paths),
             Self::AuditWithVoters { voters } if voters.is_empty() => {
                 "run `kraftlens audit` on the log directories of all controllers together"
                     .to_owned()
@@ -114,13 +111,7 @@ impl Action {
             Self::Recover { preparations, options, .. } => {
                 describe_recover(cluster, preparations, options)
             }
-            Self::Edit { edit, .. } => {
-                let mut text = format!("as {}, {}", edit.user(), edit.describe());
-                if edit.copies_partitions_from_bundle(cluster) {
-                    text += ". Copy from the original directory, because a bundle has no messages";
-                }
-                text
-            }
+            Self::Edit { node, edit } => describe_edit(cluster, *node, edit),
             Self::Start { nodes } if starts_all_nodes(cluster, nodes) => {
                 "start all nodes".to_owned()
             }
@@ -139,17 +130,18 @@ impl Action {
                     "copy {} and the meta.properties next to it to a new log directory, and set \
                      node.id={voter}{directory} there. Do both as {KAFKA_USER}. Start that node \
                      before any broker",
-                    quote(&log)
+                    PathNames::new(cluster).with_node(&log)
                 )
             }
             Self::Fix { fix, nodes, .. } if nodes.is_empty() || cluster.nodes.len() == 1 => {
-                fix.text()
+                describe_fix(fix, cluster)
             }
             Self::Fix { fix: Fix { action: FixAction::Mount(volume), .. }, nodes, .. } => {
                 volume.describe_mount(&format!("it on {}", cluster.all_node_names(nodes)))
             }
             Self::Fix { fix, nodes, .. } => {
-                with_condition(&format!("on {}", cluster.all_node_names(nodes)), &fix.text())
+                let on_nodes = format!("on {}", cluster.all_node_names(nodes));
+                with_condition(&on_nodes, &describe_fix(fix, cluster))
             }
         }
     }
@@ -176,6 +168,29 @@ impl Action {
     }
 }
 
+/// A fix without its condition and its command.
+pub(crate) fn describe_fix(fix: &Fix, cluster: &Cluster) -> String {
+    let changes_files = matches!(fix.action, FixAction::EditFiles(_) | FixAction::Format { .. });
+    if changes_files && cluster.has_archive_or_bundle() {
+        return format!("{}. {USE_OWN_FILES}", fix.text());
+    }
+    fix.text()
+}
+
+fn describe_edit(cluster: &Cluster, node: NodeIndex, edit: &FileEdit) -> String {
+    let names = PathNames::new(cluster);
+    let mut text = format!("as {}, ", edit.user());
+    if let Some(file) = edit.overwritten_file(&cluster.nodes[node]) {
+        text += &format!("move the old {} out of the log directory, and ", file_name(file));
+    }
+    text += &edit.describe(&names);
+
+    if edit.copies_partitions_from_bundle(cluster) {
+        text += ". Copy from the original directory, because a bundle has no messages";
+    }
+    names.on_node(node, text)
+}
+
 fn describe_recover(
     cluster: &Cluster,
     preparations: &[Preparation],
@@ -184,7 +199,8 @@ fn describe_recover(
     let mut text = "with all nodes stopped, ".to_owned();
     if !preparations.is_empty() {
         text += &format!("as {KAFKA_USER}, ");
-        text += &preparations.iter().map(Preparation::describe).join(", ");
+        let names = PathNames::new(cluster);
+        text += &preparations.iter().map(|it| it.describe(&names)).join(", ");
         text += ", then ";
     }
     text += "create a recovery plan";
@@ -205,15 +221,15 @@ impl FileEdit {
         if matches!(self, Self::ChangeOwner { .. }) { "root" } else { KAFKA_USER }
     }
 
-    fn describe(&self) -> String {
+    fn describe(&self, names: &PathNames<'_>) -> String {
         match self {
             Self::MoveAway { paths } => {
-                format!("move {} out of the log directory", quote_all(paths))
+                format!("move {} out of the log directory", names.all_local(paths))
             }
             Self::Rename { from, to } => {
                 format!(
                     "rename {} to {}",
-                    quote(from),
+                    names.local(from),
                     quote(Path::new(to.file_name().unwrap_or_default()))
                 )
             }
@@ -221,25 +237,28 @@ impl FileEdit {
                 format!(
                     "move any existing {} out of the log directory, and put a copy of {} in its \
                      place",
-                    quote(to),
-                    quote(from)
+                    names.local(to),
+                    names.with_node(from)
                 )
             }
             Self::RestoreLogDir { from, to } => {
                 format!(
                     "move everything out of {}, and copy the contents of {} into it",
-                    quote(to),
-                    quote(from)
+                    names.local(to),
+                    names.with_node(from)
                 )
             }
             Self::WriteMetaProperties { path, lines } => {
-                format!("write {} with one line each for {}", quote(path), join_all(lines))
+                format!("write {} with one line each for {}", names.local(path), join_all(lines))
             }
             Self::DeleteAppleDoubles { path } => {
-                format!("delete all ._* files in and below {}", quote(path))
+                format!("delete all ._* files in and below {}", names.local(path))
             }
             Self::ChangeOwner { path, uid } => {
-                format!("make the Kafka user the owner again with `chown -R {uid} {}`", quote(path))
+                format!(
+                    "make the Kafka user the owner of {} again with `chown -R {uid}`",
+                    names.local(path)
+                )
             }
         }
     }

@@ -1,10 +1,10 @@
 //! Turns a plan into instructions for an operator: the main sequence of steps, and alternatives
 //! that apply under a condition.
 
-use super::describe::{format_node_ids, with_condition};
-use super::{Action, Assessment, Condition, FileEdit, Step};
+use super::{format_node_ids, with_condition};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::log::file_name;
+use crate::plan::{Action, Assessment, Condition, FileEdit, Step};
 use itertools::Itertools as _;
 use std::borrow::Cow;
 

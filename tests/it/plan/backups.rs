@@ -1,0 +1,142 @@
+//! A backup that is printed has the messages. The clusters are those of
+//! `tests/data/chaos/last-copies.tar.zst`.
+
+use crate::assessed::{assess_path, assess_paths};
+use crate::cli::{arg, kraftlens};
+use crate::support::{case, copy_dir, project, unpack, walk};
+use kraftlens::internal::plan::{Action, Assessment, FileEdit};
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use tempfile::TempDir;
+
+const FIRST_SEGMENT: &str = "00000000000000000000.log";
+
+pub(crate) fn saved_cluster(name: &str) -> (TempDir, PathBuf) {
+    let temp = tempfile::tempdir().unwrap();
+    let dir = unpack(&project().join("tests/data/chaos/last-copies.tar.zst"), name, temp.path());
+    (temp, dir)
+}
+
+/// Pastes the commands of these steps into a shell. Returns SAVE_DIR, with each tar unpacked.
+fn run_steps(answer: &Assessment, is_wanted: impl Fn(&Action) -> bool) -> TempDir {
+    let saved = tempfile::tempdir().unwrap();
+    for step in answer.plan.steps.iter().filter(|step| is_wanted(&step.action)) {
+        let line = step.action.shell_line(&answer.cluster).unwrap();
+        let ran = Command::new("sh").args(["-c", &line]).env("SAVE_DIR", saved.path()).output();
+        assert!(ran.unwrap().status.success(), "{line}");
+    }
+
+    for file in walk(saved.path()) {
+        if file.file_name().unwrap().to_string_lossy().starts_with("tar.") {
+            tar::Archive::new(fs::File::open(&file).unwrap()).unpack(saved.path()).unwrap();
+        }
+    }
+    saved
+}
+
+/// Asserts that the printed backups have the bytes of these files, and not just links to them.
+#[track_caller]
+fn assert_backed_up(answer: &Assessment, files: &[PathBuf]) {
+    let saved = run_steps(answer, |action| matches!(action, Action::Backup { .. }));
+    for file in files {
+        let copy = saved.path().join(file.strip_prefix("/").unwrap());
+        let is_in_backup = copy
+            .canonicalize()
+            .is_ok_and(|it| it.starts_with(saved.path().canonicalize().unwrap()));
+        assert!(is_in_backup, "{file:?}");
+
+        let bytes = fs::read(file).unwrap();
+        assert!(!bytes.is_empty() && fs::read(&copy).unwrap() == bytes, "{file:?}");
+    }
+}
+
+/// Moves a file or directory to `volume`, and leaves a link in its place.
+fn replace_with_link(path: &Path, volume: &Path) {
+    fs::rename(path, volume).unwrap();
+    symlink(volume, path).unwrap();
+}
+
+fn nodes_in(dir: &Path, ids: &[i32]) -> Vec<PathBuf> {
+    ids.iter().map(|id| dir.join(format!("node-{id}"))).collect()
+}
+
+#[test]
+fn backup_of_linked_log_directories_has_the_messages() {
+    let (_temp, dir) = saved_cluster("linked-dirs");
+    assert!(dir.join("node-4/data").is_symlink());
+
+    let files = [
+        dir.join("node-4/data/orders-0").join(FIRST_SEGMENT),
+        dir.join("node-5/data/orders-0").join(FIRST_SEGMENT),
+        dir.join("node-1/data/__cluster_metadata-0").join(FIRST_SEGMENT),
+    ];
+    assert_backed_up(&assess_paths(&nodes_in(&dir, &[1, 4, 5])), &files);
+}
+
+#[test]
+fn backup_follows_links_inside_a_log_directory() {
+    let (temp, dir) = saved_cluster("linked-dirs");
+    let answer = assess_paths(&nodes_in(&dir, &[1, 4, 5]));
+
+    let partition = dir.join("node-4/data/orders-0");
+    let metadata = dir.join("node-1/data/__cluster_metadata-0");
+    replace_with_link(&partition, &temp.path().join("partition"));
+    replace_with_link(&metadata, &temp.path().join("metadata"));
+    assert_backed_up(&answer, &[partition.join(FIRST_SEGMENT), metadata.join(FIRST_SEGMENT)]);
+}
+
+#[test]
+fn copy_of_a_linked_replica_does_not_share_its_files() {
+    let temp = tempfile::tempdir().unwrap();
+    let dir = temp.path().join("cluster");
+    copy_dir(&case("partitions/empty-last-leader"), &dir);
+    let answer = assess_path(&dir);
+
+    for node in ["node-4", "node-5"] {
+        replace_with_link(&dir.join(node).join("data/orders-0"), &temp.path().join(node));
+    }
+    run_steps(&answer, |it| matches!(it, Action::Edit { edit: FileEdit::CopyLog { .. }, .. }));
+
+    let copy = dir.join("node-6/data/orders-0");
+    assert!(!copy.is_symlink());
+    assert!(fs::metadata(copy.join(FIRST_SEGMENT)).unwrap().len() > 0);
+}
+
+#[test]
+fn file_that_a_step_overwrites_is_saved_first() {
+    let drill = crate::predict::premises::sound_cluster();
+    fs::write(drill.path("broker-4/data/orders-0/partition.metadata"), "versi").unwrap();
+
+    let answer = assess_path(drill.root());
+    let saved = run_steps(&answer, |action| matches!(action, Action::Edit { .. }));
+    let contents = walk(saved.path()).into_iter().filter_map(|file| fs::read(file).ok());
+    assert_eq!(Vec::from_iter(contents), [b"versi"]);
+}
+
+#[test]
+fn steps_for_archives_and_bundles_name_the_node_and_no_path_in_the_copy() {
+    let temp = tempfile::tempdir().unwrap();
+    let nodes = case("partitions/empty-last-leader");
+    let bundle = temp.path().join("copy.tar.gz");
+    assert_eq!(kraftlens(["bundle", arg(&nodes), "--out", arg(&bundle)]).status, 0);
+    let archive = temp.path().join("copy.tar");
+    let mut builder = tar::Builder::new(fs::File::create(&archive).unwrap());
+    builder.append_dir_all("copy", &nodes).unwrap();
+    builder.finish().unwrap();
+
+    for input in [bundle, archive] {
+        let answer = assess_path(&input);
+        let mut texts = Vec::new();
+        for (index, step) in answer.plan.steps.iter().enumerate() {
+            if matches!(step.action, Action::Backup { .. } | Action::Edit { .. }) {
+                assert!(!step.action.node_ids(&answer.cluster).is_empty(), "{step:?}");
+                texts.push(answer.plan.describe_step(index, &answer.cluster));
+            }
+        }
+        let text = texts.join("\n");
+        assert!(!text.contains("copy.tar"), "{text}");
+        insta::allow_duplicates! { insta::assert_snapshot!(text) }
+    }
+}
