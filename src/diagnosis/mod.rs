@@ -20,7 +20,9 @@ mod situation;
 pub(crate) mod voter_changes;
 
 pub use backup::BackupStatus;
-pub(crate) use causes::backup_before_start::{BackupBeforeStart, name_backup_contents};
+pub(crate) use causes::backup_before_start::{
+    BackupBeforeStart, MAX_NAMED_PARTITIONS, backup_fix, name_backup_contents,
+};
 pub use causes::cause::{Cause, Scope};
 pub use causes::disproved::{Disproof, Disproved};
 pub(crate) use causes::filter::{CauseFilter, to_baseline};
@@ -39,7 +41,7 @@ use crate::history::PointInTime;
 use crate::image::rewind::rewind;
 use crate::image::{Progress, State};
 use crate::log::{Break, Log};
-use crate::model::availability::AvailabilityCounts;
+use crate::model::availability::{AvailabilityCounts, ReplacedReplica, ReplicaKey};
 use crate::predict::{Outcome, QuorumElection, Scenario, Verdict};
 pub(crate) use causes::start_verdict::needs_absent_votes;
 use causes::{cause, disproved, severity_ranking, start_verdict, subjects};
@@ -62,6 +64,7 @@ use rule_runner::operations::{Operation, Operations};
 use rule_runner::{Audit, AuditOptions, UnknownPriorState};
 use std::borrow::Cow;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// What a diagnosis takes besides the evidence.
@@ -121,6 +124,8 @@ pub struct Diagnosis {
     pub verdict: Verdict,
     /// Set if a broker that is down may have messages that its partitions' leaders lack.
     pub(crate) backup_before_start: Option<BackupBeforeStart>,
+    /// The replicas that came back in a new log directory, and are not known to have been copied.
+    pub(crate) replaced_replicas: BTreeMap<ReplicaKey, ReplacedReplica>,
     /// The records of all copies that lead up to the copy to keep, as far back as they reach.
     pub(crate) history: Arc<Log>,
     /// The state that the rules judged. After a shutdown, its brokers and partitions are as they
@@ -213,6 +218,7 @@ pub fn diagnose(
         outcome,
         verdict,
         backup_before_start,
+        replaced_replicas: audit.replaced_replicas.clone(),
         history: Arc::clone(&audit.history),
         audited_state: audit.audited_state().clone(),
         unknown_prior_state: audit.unknown_prior_state.clone(),

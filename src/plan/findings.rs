@@ -1,6 +1,7 @@
-//! Changes to the problems of a finished assessment. Its steps stay as they are.
+//! Changes to a finished assessment, which call for no new steps.
 
 use super::{Action, Assessment};
+use crate::diagnosis::Cause;
 use crate::evidence::series::Findings;
 
 impl Assessment {
@@ -22,6 +23,16 @@ impl Assessment {
             }
             causes.insert(index, cause);
         }
+    }
+
+    /// Removes all advice, for an answer about a past moment. What was safe then may lose messages
+    /// now.
+    pub(super) fn remove_steps(&mut self) {
+        self.plan.steps.clear();
+        for problem in self.diagnosis.causes.iter_mut().flat_map(Cause::problems_mut) {
+            problem.fixes.clear();
+        }
+        self.diagnosis.backup_before_start = None;
     }
 
     /// If the plan keeps nodes stopped because of a warning, raises that warning to an error. A

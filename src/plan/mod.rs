@@ -6,6 +6,7 @@
 //! tools. If these cannot save the partition data, the advice is not to start, and `repair` chooses
 //! new metadata that can.
 
+mod backup_first;
 mod broker_start;
 mod describe;
 mod findings;
@@ -21,7 +22,9 @@ pub(crate) mod upgrade;
 
 pub use crate::predict::Safety;
 pub(crate) use broker_start::{EarlierSteps, StartAdvisor};
-pub(crate) use describe::instructions::{Instruction, InstructionOptions};
+pub(crate) use describe::instructions::{
+    IF_DATA_IS_LOST, Instruction, InstructionOptions, SEE_LAST_RESORTS,
+};
 pub(crate) use describe::{describe_fix, with_condition};
 pub use planner::plan;
 pub(crate) use premises::Premises;
@@ -31,7 +34,7 @@ pub use running::assess_until_confirmed;
 pub(crate) use simulation::Simulation;
 
 use crate::base::ids::{NodeId, Offset, Uuid};
-use crate::base::problem::{Command, Fix, When};
+use crate::base::problem::{Command, Fix, FixAction, When};
 use crate::base::text::{serialize_path, serialize_paths, to_sentence};
 use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, diagnose};
 use crate::evidence::{Cluster, NodeIndex};
@@ -51,6 +54,9 @@ pub struct Plan {
     pub missing_input: Option<MissingInput>,
     /// Empty if there is nothing to do.
     pub steps: Vec<Step>,
+    /// The backup that comes first if a partition is in danger. It may be in several lists, or in
+    /// none.
+    pub(crate) backup: Option<Fix>,
     /// What the steps would lose. If the plan is not to start, this is the loss of the best
     /// startup.
     pub loss: Loss,
@@ -77,12 +83,20 @@ impl Step {
         Self::for_cause(0, Vec::new(), fix)
     }
 
-    /// Whether the step is part of a startup that loses data. An unclean election in a running
-    /// cluster also loses data, but does not count.
+    /// Whether the step is part of a startup that loses data.
     fn starts_with_loss(&self) -> bool {
-        let is_election = matches!(&self.action, Action::Fix { fix, .. }
-            if fix.command_to_run().is_some_and(|command| command.needs_leader));
-        self.only_if == Some(Condition::LossAccepted) && !is_election
+        self.only_if == Some(Condition::LossAccepted)
+    }
+
+    /// Whether it is the advice to run `recover`, in words.
+    fn advises_recover(&self) -> bool {
+        let Action::Fix { fix, .. } = &self.action else { return false };
+        matches!(fix.action, FixAction::Recover(_))
+    }
+
+    /// Whether the step is only for the case that voters are permanently lost.
+    fn is_for_lost_voters(&self) -> bool {
+        matches!(self.only_if, Some(Condition::VotersLost { .. }))
     }
 
     /// Whether the step has a condition that only the operator can check.
@@ -209,6 +223,17 @@ impl Action {
             _ => &[],
         };
         cluster.node_ids(copies)
+    }
+
+    /// Whether it backs up every log directory of this broker.
+    fn backs_up(&self, broker: NodeId, cluster: &Cluster) -> bool {
+        let Self::Backup { paths } = self else { return false };
+        let current = cluster.one_copy_per_node().into_iter();
+        let mut nodes = current.map(|index| &cluster.nodes[index]);
+        let Some(node) = nodes.find(|node| node.id() == Some(broker)) else { return false };
+
+        !node.log_dirs.is_empty()
+            && node.log_dirs.iter().all(|disk| paths.iter().any(|path| **path == *disk.path))
     }
 
     /// See [`Fix::backup_instead`].
@@ -359,6 +384,9 @@ pub enum Condition {
         /// Such as `if you accept that this could delete messages`.
         #[serde(skip)]
         clause: &'static str,
+        /// See [`When::LastResort`].
+        #[serde(skip)]
+        is_last_resort: bool,
     },
     /// Something else that only the operator knows.
     Other {
@@ -372,10 +400,28 @@ impl From<When> for Condition {
     fn from(when: When) -> Self {
         match when {
             When::NoLeader => Self::NoLeader,
-            When::LossAccepted => Self::LossAccepted,
             When::Clause(clause) => Self::Other { clause },
-            When::Dangerous(clause) => Self::Dangerous { clause },
+            When::Dangerous(clause) => Self::Dangerous { clause, is_last_resort: false },
+            When::LastResort(clause) => Self::Dangerous { clause, is_last_resort: true },
         }
+    }
+}
+
+impl Condition {
+    /// The same condition for a fix. `None` if only the steps of a plan can have it.
+    fn to_when(&self) -> Option<When> {
+        match *self {
+            Self::NoLeader => Some(When::NoLeader),
+            Self::Other { clause } => Some(When::Clause(clause)),
+            Self::Dangerous { clause, is_last_resort: false } => Some(When::Dangerous(clause)),
+            Self::Dangerous { clause, is_last_resort: true } => Some(When::LastResort(clause)),
+            _ => None,
+        }
+    }
+
+    /// Whether its steps give up messages, or prepare for that.
+    pub(crate) fn is_last_resort(&self) -> bool {
+        matches!(self, Self::Dangerous { is_last_resort: true, .. })
     }
 }
 
@@ -412,7 +458,12 @@ impl Plan {
 
     /// Whether it has steps for the case that voters are permanently lost.
     pub(crate) fn replaces_voters(&self) -> bool {
-        self.steps.iter().any(|step| matches!(step.action, Action::ReplaceVoter { .. }))
+        self.steps.iter().any(|step| {
+            let rebuilds_quorum =
+                matches!(step.action, Action::ReplaceVoter { .. } | Action::Recover { .. })
+                    || step.advises_recover();
+            rebuilds_quorum && step.is_for_lost_voters()
+        })
     }
 
     /// Whether every step is the advice for one problem, and can be shown under that problem.
@@ -440,6 +491,12 @@ pub fn assess(
 ) -> Option<Assessment> {
     let mut assessment = assess_by_hand(cluster, options, progress)?;
     revise_plan(&mut assessment);
+
+    let is_past = options.audit_options.overrides.is_past_state
+        || assessment.cluster.best_node().log.cutoff_offset().is_some();
+    if is_past {
+        assessment.remove_steps();
+    }
     Some(assessment)
 }
 
@@ -456,6 +513,8 @@ fn revise_plan(assessment: &mut Assessment) {
     assessment.grade_reason_not_to_start();
     // All starts are known now.
     broker_start::decide_starts(assessment);
+    // All steps are known now.
+    backup_first::insert_backups(assessment);
 
     // The simulated startup does not have Kafka's replay bugs. They have cures of their own, so
     // this comes last, where it cannot lead to further steps.

@@ -12,6 +12,8 @@ pub enum RecoverArgument {
     DropConfig(String),
     /// Bring back this deleted topic.
     Undelete(String),
+    /// Go on without this node.
+    LostNode(i32),
     /// The Kafka release, which the operator has to fill in.
     Release,
 }
@@ -22,6 +24,7 @@ impl fmt::Display for RecoverArgument {
             Self::Source(path) => write!(f, "--source={}", path.display()),
             Self::DropConfig(key) => write!(f, "--drop-config={key}"),
             Self::Undelete(topic) => write!(f, "--undelete={topic}"),
+            Self::LostNode(id) => write!(f, "--lost-node={id}"),
             Self::Release => f.write_str("--release=VERSION"),
         }
     }

@@ -89,7 +89,8 @@ fn running_nodes_to_stop(steps: &[Step], running: &[NodeIndex]) -> Vec<NodeIndex
     nodes.retain(|node| {
         steps.iter().any(|step| match &step.action {
             Action::Stop { nodes } => nodes.contains(node),
-            Action::Recover { .. } => true,
+            // Then there is no quorum to keep.
+            Action::Recover { .. } => !step.is_for_lost_voters(),
             _ => false,
         })
     });
@@ -161,9 +162,9 @@ fn avoid_outage(
     });
 
     let names = whatif.cluster.node_names(to_stop);
-    let keep = Fix::new(format!("keep {names} running, or {cost}"));
-    let repair =
-        Fix::new(format!("stop {names}, and run `kraftlens audit` again for the next steps"));
+    let keep = Fix::wait(format!("keep {names} running, or {cost}"));
+    let stop = format!("stop {names}, and run `kraftlens audit` again for the next steps");
+    let repair = Fix::stop(whatif.cluster.node_ids(to_stop), stop);
     steps.insert(0, Step::advice(keep));
     steps.push(Step::advice(repair.when(Fix::IN_AN_OUTAGE)));
     plan.steps = steps;
@@ -199,7 +200,7 @@ fn plan_rolling_repair(whatif: &WhatIf<'_>, steps: &[Step]) -> Option<Vec<Step>>
         return None;
     }
 
-    let wait = Fix::new("wait until it has caught up and all of its replicas are back in the ISR");
+    let wait = Fix::wait("wait until it has caught up and all of its replicas are back in the ISR");
     for node in edits.iter().map(|(node, _)| *node).unique() {
         if whatif.cost_of_stopping(&[node]).is_some() {
             return None;

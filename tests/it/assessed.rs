@@ -1,5 +1,6 @@
 //! Runs the whole pipeline on paths, and extracts the parts of the assessment that tests compare.
 
+use crate::plan::backup_first::assert_backup_comes_first;
 use crate::support::copy_dir;
 use kraftlens::internal::base::problem::{FixAction, Problem, Severity};
 use kraftlens::internal::diagnosis::DiagnoseOptions;
@@ -22,6 +23,7 @@ pub(crate) fn assess_all(evidence: Evidence, options: &DiagnoseOptions) -> Vec<A
     for cluster in evidence.clusters {
         let answer = assess(cluster, options, &()).unwrap();
         assert_shared_texts_are_true(&answer);
+        assert_backup_comes_first(&answer);
         for cause in &answer.diagnosis.causes {
             cause.problems().for_each(assert_drastic_advice_has_condition);
         }

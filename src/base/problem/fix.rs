@@ -54,8 +54,25 @@ pub enum ConfigScope {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum FixAction {
-    /// Look at something, or change a setting. No tool does it, and it starts no node.
+    /// Anything in words that no other kind covers, such as changing a setting. If a partition is
+    /// in danger, a backup comes first.
     Manual(String),
+    /// Look at something, and change nothing.
+    Inspect {
+        /// What to look for.
+        purpose: String,
+        /// A command that only reads.
+        command: Option<Command>,
+    },
+    /// Leave the nodes as they are for now.
+    Wait(String),
+    /// Stop nodes, and do nothing else.
+    Stop {
+        /// Their IDs.
+        nodes: Vec<NodeId>,
+        /// How to stop them.
+        instruction: String,
+    },
     /// Change files in a log directory by hand. Root would follow any link that Kafka's user has
     /// planted there, and could leave files that Kafka cannot read.
     EditFiles(String),
@@ -143,13 +160,15 @@ pub enum BrokerReturn {
     OnNewRelease,
 }
 
-/// What comes before the start of a broker, unless that is proven harmless.
+/// What comes before a step that is not proven harmless.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Precaution {
     /// Back up replicas that may be truncated.
     Backup {
-        /// The brokers that have them.
+        /// The brokers that have them. Empty for a backup of other files.
         brokers: Vec<NodeId>,
+        /// Such as `orders-0`. Empty if the whole log directories are backed up.
+        partitions: Vec<String>,
     },
     /// Audit again with more log directories, or else take a backup.
     Check {
@@ -192,13 +211,13 @@ impl MissingVolume {
 pub enum When {
     /// The quorum has no leader, so a node that starts takes part in the election.
     NoLeader,
-    /// It may lose messages, and the operator accepts that.
-    LossAccepted,
     /// Something that only the operator knows, as a clause such as `if the disk is new`.
     Clause(&'static str),
     /// The fix can delete messages, open access or cut off a node. The clause says which, as in
     /// `if you accept that this could delete messages`.
     Dangerous(&'static str),
+    /// Like [`Self::Dangerous`], for a fix that gives up messages. Pages show it only with `-v`.
+    LastResort(&'static str),
 }
 
 impl When {
@@ -206,18 +225,21 @@ impl When {
     pub fn clause(self) -> &'static str {
         match self {
             Self::NoLeader => "if there is no leader yet",
-            Self::LossAccepted => "if you accept the loss",
-            Self::Clause(clause) | Self::Dangerous(clause) => clause,
+            Self::Clause(clause) | Self::Dangerous(clause) | Self::LastResort(clause) => clause,
         }
+    }
+
+    /// Whether the clause is a warning.
+    pub fn is_dangerous(self) -> bool {
+        matches!(self, Self::Dangerous(_) | Self::LastResort(_))
     }
 
     /// The name of the variant in JSON.
     pub(crate) fn kind(self) -> &'static str {
         match self {
             Self::NoLeader => "no-leader",
-            Self::LossAccepted => "loss-accepted",
             Self::Clause(_) => "other",
-            Self::Dangerous(_) => "dangerous",
+            Self::Dangerous(_) | Self::LastResort(_) => "dangerous",
         }
     }
 }
@@ -244,6 +266,25 @@ impl Fix {
         FixAction::Manual(instruction.into()).into()
     }
 
+    /// Creates a fix that only looks at something. A command that it gets must only read.
+    pub(crate) fn inspect(purpose: impl Into<String>) -> Self {
+        FixAction::Inspect { purpose: purpose.into(), command: None }.into()
+    }
+
+    /// Creates a fix that leaves the nodes as they are.
+    pub(crate) fn wait(instruction: impl Into<String>) -> Self {
+        FixAction::Wait(instruction.into()).into()
+    }
+
+    /// Creates a fix that only stops nodes.
+    pub(crate) fn stop(
+        nodes: impl IntoIterator<Item = NodeId>,
+        instruction: impl Into<String>,
+    ) -> Self {
+        let nodes = nodes.into_iter().collect();
+        FixAction::Stop { nodes, instruction: instruction.into() }.into()
+    }
+
     /// Creates a fix that changes files in a log directory.
     pub(crate) fn edit_files(instruction: impl Into<String>) -> Self {
         FixAction::EditFiles(instruction.into()).into()
@@ -254,14 +295,40 @@ impl Fix {
         FixAction::BringBack { brokers: brokers.into_iter().collect(), how }.into()
     }
 
-    /// Creates a fix that has to precede the start of a broker.
+    /// Creates a fix that has to precede another.
     pub(crate) fn precaution(kind: Precaution, instruction: String) -> Self {
         FixAction::Precaution { kind, instruction }.into()
     }
 
-    /// Whether it has to precede the start of a broker.
+    /// Creates a backup of files that are not the replicas of a broker, such as an old disk.
+    pub(crate) fn back_up_files(instruction: &str) -> Self {
+        let kind = Precaution::Backup { brokers: Vec::new(), partitions: Vec::new() };
+        Self::precaution(kind, instruction.to_owned())
+    }
+
+    /// Whether it has to precede another fix.
     pub(crate) fn is_precaution(&self) -> bool {
         matches!(self.action, FixAction::Precaution { .. })
+    }
+
+    /// Whether both are backups, and this one has all the replicas of the other.
+    pub(crate) fn includes_backup(&self, other: &Self) -> bool {
+        let Some((brokers, partitions)) = self.backup_contents() else { return false };
+        let Some((wanted_brokers, wanted)) = other.backup_contents() else { return false };
+
+        let has_partitions = partitions.is_empty()
+            || (!wanted.is_empty() && wanted.iter().all(|name| partitions.contains(name)));
+        has_partitions && wanted_brokers.iter().all(|id| brokers.contains(id))
+    }
+
+    /// The fields of [`Precaution::Backup`], if it is one.
+    pub fn backup_contents(&self) -> Option<(&[NodeId], &[String])> {
+        match &self.action {
+            FixAction::Precaution { kind: Precaution::Backup { brokers, partitions }, .. } => {
+                Some((brokers, partitions))
+            }
+            _ => None,
+        }
     }
 
     /// Creates a fix that starts or restarts nodes. If one is a broker that is down, the plan puts
@@ -313,9 +380,9 @@ impl Fix {
         Self { when: Some(When::NoLeader), ..self }
     }
 
-    /// Limits it to an operator who accepts that it may lose messages.
-    pub(crate) fn when_loss_accepted(self) -> Self {
-        Self { when: Some(When::LossAccepted), ..self }
+    /// Marks it as a way to give up messages. See [`When::LastResort`].
+    pub(crate) fn last_resort(self, warning: &'static str) -> Self {
+        Self { when: Some(When::LastResort(warning)), ..self }
     }
 
     /// Gives a manual fix the command that carries it out, or a start the one that follows it.
@@ -323,6 +390,9 @@ impl Fix {
         let Some(command) = command.into() else { return self };
         let action = match self.action {
             FixAction::Manual(purpose) => FixAction::Run { purpose, command },
+            FixAction::Inspect { purpose, .. } => {
+                FixAction::Inspect { purpose, command: Some(command) }
+            }
             FixAction::Start { nodes, instruction, .. } => {
                 FixAction::Start { nodes, instruction, then_run: Some(command) }
             }
@@ -335,9 +405,9 @@ impl Fix {
     pub fn command_to_run(&self) -> Option<&Command> {
         match &self.action {
             FixAction::Run { command, .. } | FixAction::Retire { command, .. } => Some(command),
-            FixAction::Start { then_run: command, .. } | FixAction::Format { command, .. } => {
-                command.as_ref()
-            }
+            FixAction::Start { then_run: command, .. }
+            | FixAction::Inspect { command, .. }
+            | FixAction::Format { command, .. } => command.as_ref(),
             _ => None,
         }
     }
@@ -350,13 +420,15 @@ impl Fix {
         }
     }
 
-    /// The nodes that it starts, backs up, holds back, or asks for the log directories of.
+    /// The nodes that it starts, stops, backs up, holds back, or asks for the log directories of.
     pub fn nodes(&self) -> &[NodeId] {
-        let FixAction::Precaution { kind, .. } = &self.action else {
-            return self.nodes_to_start();
+        let kind = match &self.action {
+            FixAction::Precaution { kind, .. } => kind,
+            FixAction::Stop { nodes, .. } => return nodes,
+            _ => return self.nodes_to_start(),
         };
         match kind {
-            Precaution::Backup { brokers } | Precaution::WaitForLeaders { brokers } => brokers,
+            Precaution::Backup { brokers, .. } | Precaution::WaitForLeaders { brokers } => brokers,
             Precaution::Check { to_pass, .. } => to_pass,
             Precaution::DisableUncleanElections => &[],
         }
@@ -428,6 +500,9 @@ impl FixAction {
                 Precaution::WaitForLeaders { .. } => "wait-for-leaders",
                 Precaution::DisableUncleanElections => "disable-unclean-elections",
             },
+            Self::Inspect { .. } => "inspect",
+            Self::Wait(_) => "wait",
+            Self::Stop { .. } => "stop",
             Self::EditFiles(_) => "edit-files",
             Self::Run { .. } => "run",
             Self::Retire { .. } => "retire",
@@ -443,6 +518,9 @@ impl FixAction {
     fn describe(&self) -> String {
         match self {
             Self::Manual(text)
+            | Self::Inspect { purpose: text, .. }
+            | Self::Wait(text)
+            | Self::Stop { instruction: text, .. }
             | Self::Run { purpose: text, .. }
             | Self::Precaution { instruction: text, .. }
             | Self::Start { instruction: text, .. }

@@ -37,30 +37,56 @@ impl BackupBeforeStart {
             return None;
         }
 
-        let what = name_backup_contents(&partitions);
         let brokers = brokers.into_iter().collect_vec();
-        let names = join_all_with_noun("broker", &brokers);
         let (them, they) = if brokers.len() == 1 { ("it", "It") } else { ("them", "They") };
-        let instruction = format!(
-            "back up {what} on {names} before you start {them}. {they} would truncate any messages \
-             that the new leader lacks"
+        let reason = format!(
+            " before you start {them}. {they} would truncate any messages that the new leader lacks"
         );
-        let fix = Fix::precaution(Precaution::Backup { brokers: brokers.clone() }, instruction);
+        let fix = backup_fix(&partitions, brokers.clone(), &reason);
         Some(Self { brokers, fix, replicas })
     }
 
     pub(crate) fn includes(&self, replica: ReplicaKey) -> bool {
         self.replicas.contains(&replica)
     }
+
+    pub(crate) fn replicas(&self) -> impl Iterator<Item = ReplicaKey> {
+        self.replicas.iter().copied()
+    }
+}
+
+/// An instruction cannot end in "and 9 more". Beyond this many partitions, a backup takes the whole
+/// log directories.
+pub(crate) const MAX_NAMED_PARTITIONS: usize = 20;
+
+/// The step that backs up partitions, which are given by topic name and number, on these brokers.
+/// `ending` continues its sentence.
+pub(crate) fn backup_fix(
+    partitions: &BTreeSet<(&str, i32)>,
+    brokers: Vec<NodeId>,
+    ending: &str,
+) -> Fix {
+    let instruction = format!(
+        "back up {} on {}{ending}",
+        name_backup_contents(partitions),
+        join_all_with_noun("broker", &brokers)
+    );
+    let partitions = list_backup_contents(partitions);
+    Fix::precaution(Precaution::Backup { brokers, partitions }, instruction)
 }
 
 /// What to back up of these partitions, which are given by topic name and number.
 pub(crate) fn name_backup_contents(partitions: &BTreeSet<(&str, i32)>) -> String {
-    /// An instruction cannot end in "and 9 more".
-    const MAX_NAMED_PARTITIONS: usize = 5;
-
-    if partitions.is_empty() || partitions.len() > MAX_NAMED_PARTITIONS {
+    let names = list_backup_contents(partitions);
+    if names.is_empty() {
         return "the log directories".to_owned();
     }
-    join_all(partitions.iter().map(|(topic, number)| format!("{topic}-{number}")))
+    join_all(names)
+}
+
+fn list_backup_contents(partitions: &BTreeSet<(&str, i32)>) -> Vec<String> {
+    if partitions.len() > MAX_NAMED_PARTITIONS {
+        return Vec::new();
+    }
+    partitions.iter().map(|(topic, number)| format!("{topic}-{number}")).collect()
 }

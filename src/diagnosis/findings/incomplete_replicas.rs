@@ -3,8 +3,9 @@
 //! It decides nothing about data. One kind of fault is one cause, however many replicas have it.
 
 use crate::base::offset_set::OffsetSet;
-use crate::base::problem::{MissingVolume, Note, Precaution, Subjects};
+use crate::base::problem::{MissingVolume, Note, Subjects};
 use crate::base::sort::sort_by_key;
+use crate::diagnosis::backup_fix;
 use crate::diagnosis::findings::framework::*;
 use crate::diagnosis::rule_runner::operations::Operations;
 use crate::evidence::Assumption;
@@ -17,6 +18,13 @@ const MAX_LISTED_PARTITIONS: usize = 100;
 const HANGING_TRANSACTIONS: &str = "__transaction_state is affected, so open transactions could \
     hang and block read_committed consumers. After the startup, check with \
     `kafka-transactions.sh find-hanging`.";
+
+/// A backup may be older than the replica, so a restore replaces no directory.
+// Checked with Kafka 3.9.2: a compacted topic regained deleted keys, overlapping segments hid
+// messages, and the indexes of a running broker made retention delete the restored segment.
+const RESTORE: &str = "with the broker stopped, add only the .log files whose offsets the replica \
+    lacks, without their index files. First move any files with the same offset in their name to \
+    SAVE_DIR, a directory outside log.dirs. Run `kraftlens audit` again before you start the broker";
 
 /// The replicas with the same fault and the same harm.
 #[derive(Clone, Debug, PartialEq)]
@@ -143,7 +151,9 @@ impl Report for IncompleteReplicas {
              copied from a running broker.",
                 "The broker creates an empty replica and fetches the data from the leader. If \
              this was the only complete replica, its messages are lost.",
-                "Restore the directory or its segments before starting the broker.",
+                "Back up the partition on every broker. Then, unless the topic is compacted, add only \
+             the .log files whose offsets the replica lacks, without their index files. Run \
+             `kraftlens audit` again before you start the broker.",
             )
             .editing_files(),
         ),
@@ -155,8 +165,9 @@ impl Report for IncompleteReplicas {
                 "Kafka does not notice, and never fetches them again. While this replica is the \
              leader, consumers skip those messages, and followers delete everything before \
              its first segment.",
-                "Check whether the topic used to be compacted. If not, restore the segments from \
-                 a backup or from another replica.",
+                "Check whether the topic is or was compacted. If not, back up the replica, and add \
+             only the missing .log files from a backup or another replica, without their index \
+             files. Run `kraftlens audit` again before you start the broker.",
             )
             .editing_files(),
         ),
@@ -200,8 +211,9 @@ impl Report for IncompleteReplicas {
              damaged on disk.",
                 "After an unclean shutdown, the broker truncates the log at that batch. \
              Otherwise, consumers fail when they reach it.",
-                "Back up the directory, then restore the segment from a backup or from another \
-             replica.",
+                "Back up the directory. Then, unless the topic is compacted, move the segment and its \
+             index files elsewhere, and add only its .log file from a backup or another replica. \
+             Run `kraftlens audit` again before you start the broker.",
             )
             .editing_files(),
         ),
@@ -523,31 +535,31 @@ impl IncompleteReplicas {
     /// What only a person can do. The plan has the repairs that these files allow.
     fn fixes(&self) -> Vec<Fix> {
         if self.harm == Harm::Loss && self.replicas().any(|it| it.newer_backup.is_some()) {
-            return vec![Fix::edit_files(
-                "with the broker stopped, replace these partition directories with those of the \
-                 copy that has the missing messages. Then run `kraftlens audit` again without \
-                 that copy",
-            )];
+            return vec![Fix::edit_files(RESTORE).when("if the topic is not compacted")];
         }
 
         let fix = match self.harm {
             Harm::None if self.are_being_refilled => return Vec::new(),
-            Harm::None => Fix::new("find out how the files were lost"),
-            Harm::PossibleLoss(Assumption::OthersMayRun) => Fix::new(
+            Harm::None => Fix::inspect("find out how the files were lost"),
+            Harm::PossibleLoss(Assumption::OthersMayRun) => Fix::inspect(
                 "run `kraftlens audit` on all brokers together before starting any of them",
             )
             .when("if the other brokers are down too"),
             Harm::PossibleLoss(Assumption::CopiedWhileRunning | Assumption::LeftOutOfCopy) => {
-                Fix::edit_files("restore the missing files before starting the broker")
-                    .when("if these are the original log directories")
+                Fix::edit_files(RESTORE).when(
+                    "if these are the original log directories, a backup has the missing \
+                     messages, and the topic is not compacted",
+                )
             }
             Harm::PossibleLoss(Assumption::MayBeCompacted) => {
-                Fix::new("run this again with --server-properties")
+                Fix::inspect("run this again with --server-properties")
             }
-            Harm::PossibleLoss(_) if self.fault == ReplicaFault::WrongEpoch => {
-                Fix::edit_files("replace these replicas while the broker is stopped")
-                    .when("if another broker has an intact replica")
-            }
+            Harm::PossibleLoss(_) if self.fault == ReplicaFault::WrongEpoch => Fix::edit_files(
+                "with the broker stopped, move these replicas to SAVE_DIR, a directory outside \
+                     log.dirs, and copy the intact ones. Run `kraftlens audit` again before you \
+                     start the broker",
+            )
+            .when("if another broker has an intact replica"),
             Harm::Loss | Harm::PossibleLoss(_) => self.fix_for_loss(),
         };
         let mut fixes = vec![fix];
@@ -584,11 +596,12 @@ impl IncompleteReplicas {
             ReplicaFault::Diverged => {
                 let brokers =
                     self.replicas().map(|it| NodeId(it.broker)).sorted().dedup().collect();
-                let instruction = "back up these replicas before starting the broker".to_owned();
-                Fix::precaution(Precaution::Backup { brokers }, instruction)
+                let partitions = self.partitions.iter().map(|it| (&*it.topic, it.partition));
+                backup_fix(&partitions.collect(), brokers, " before any broker starts")
             }
-            _ => Fix::edit_files("restore these replicas while the broker is stopped")
-                .when("if a backup or another broker has the messages"),
+            _ => Fix::edit_files(RESTORE).when(
+                "if a backup or another broker has the messages, and the topic is not compacted",
+            ),
         }
     }
 }

@@ -7,6 +7,14 @@ use crate::base::problem::{Code, Defect, DefectSpecialCase, Fix, Problem, Severi
 
 impl From<Defect> for Problem {
     fn from(defect: Defect) -> Self {
+        // An answer about a past moment has no fixes.
+        if defect.special_case == Some(DefectSpecialCase::AffectsOnlyPastState) {
+            return Self::without_advice(defect).note(
+                "The files do not contain the full state at this point. Choose a later time or \
+                 offset.",
+            );
+        }
+
         let fix = match &defect.special_case {
             Some(detail) => advise_on_detail(detail, &defect),
             None => advise_on_code(&defect),
@@ -36,9 +44,6 @@ fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> Option<Fix> 
              node together with the others before you start it",
             size_with_tail(defect)?
         )),
-        DefectSpecialCase::AffectsOnlyPastState => Fix::new(
-            "choose a later time or offset. The files do not contain the full state at this point",
-        ),
         DefectSpecialCase::MayBeInDeletedSnapshot(name) => Fix::new(format!(
             "copy the directory and remove .deleted from the name of {name}, which may contain \
              the missing state"
@@ -51,7 +56,9 @@ fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> Option<Fix> 
         DefectSpecialCase::SnapshotLacksController => {
             Fix::new("before the next upgrade, restart any of these controllers that still exist")
         }
-        DefectSpecialCase::SnapshotLacksUser(_) | DefectSpecialCase::AppleDouble => return None,
+        DefectSpecialCase::SnapshotLacksUser(_)
+        | DefectSpecialCase::AppleDouble
+        | DefectSpecialCase::AffectsOnlyPastState => return None,
     })
 }
 

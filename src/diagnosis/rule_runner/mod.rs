@@ -41,7 +41,7 @@ use crate::model::availability::{
     ReplicaKey, find_pending_truncations, is_unclean_election,
 };
 use crate::source::RecordRef;
-use operations::{EarlierRegistrations, Operation, Operations};
+use operations::{EarlierRegistrations, Operation, Operations, find_crashed_leaders};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -61,7 +61,8 @@ pub struct Audit {
     unaudited_shutdown: Option<Shutdown>,
     /// The partitions of the audited state. `None` if the files do not show them.
     pub(crate) partition_counts: Option<AvailabilityCounts>,
-    /// The replicas whose right to lead is older than their log directory.
+    /// The replicas whose right to lead is older than their log directory, unless the partition
+    /// data shows that they were copied.
     pub(crate) replaced_replicas: BTreeMap<ReplicaKey, ReplacedReplica>,
     /// The replicas of stopped brokers that may have messages which their leader lacks.
     pub(crate) pending_truncations: BTreeMap<ReplicaKey, PendingTruncation>,
@@ -371,6 +372,13 @@ fn replay_and_run_rules(
     }
     watchers.find_pending_truncations(state.image(), options);
     state.add_defects(check_epochs(&state));
+
+    // One broker that returns does not make a restart out of the crash of the others.
+    if shutdown.as_ref().is_some_and(|(found, _)| found.has_reregistered_broker())
+        && !find_crashed_leaders(state.image()).is_empty()
+    {
+        shutdown = None;
+    }
     let mut results = match &shutdown {
         Some((shutdown, before)) => judge(before, Some(shutdown), &watchers, options),
         None => judge(&state, None, &watchers, options),
@@ -540,11 +548,11 @@ impl LogRuleObserver {
 
     /// `image` is the end of the replay. What the partition data has ruled out is left out.
     fn find_pending_truncations(&mut self, image: &Image, options: &AuditOptions) {
-        let mut replaced = self.replaced_replicas.clone();
+        let replaced = &mut self.replaced_replicas;
         replaced
             .retain(|key, _| options.replica_contents.get(key) != Some(&ReplicaContents::Copied));
 
-        let mut pending = find_pending_truncations(image, &self.uncleanly_elected, &replaced);
+        let mut pending = find_pending_truncations(image, &self.uncleanly_elected, replaced);
         pending.retain(|key, _| !options.nothing_to_truncate.contains(key));
         self.pending_truncations = pending;
     }

@@ -83,7 +83,7 @@ impl<'a> StartAdvisor<'a> {
 
         // A last resort, for when the other replicas are lost, has a warning instead.
         let when = fix.when;
-        if matches!(when, Some(When::Dangerous(_))) {
+        if when.is_some_and(When::is_dangerous) {
             steps.push(fix);
             return steps;
         }

@@ -95,9 +95,9 @@ impl StartAdvisor<'_> {
         let Action::Fix { cause_index, nodes, fix } = &step.action else { return Vec::new() };
 
         // The step has the condition of the fix. What it asks for must not count for later steps.
-        let fixes = match step.only_if {
-            Some(Condition::Dangerous { clause }) => {
-                self.advise(fix.clone().dangerous(clause), &mut earlier.clone())
+        let fixes = match &step.only_if {
+            Some(warning @ Condition::Dangerous { .. }) => {
+                self.advise(Fix { when: warning.to_when(), ..fix.clone() }, &mut earlier.clone())
             }
             Some(_) => self.advise(fix.clone(), &mut earlier.clone()),
             None => self.advise(fix.clone(), earlier),

@@ -4,7 +4,7 @@ use super::proof::Check;
 use crate::base::ids::NodeId;
 use crate::base::problem::{BrokerReturn, Fix, Precaution};
 use crate::base::text::join_all_with_noun;
-use crate::diagnosis::name_backup_contents;
+use crate::diagnosis::{backup_fix, name_backup_contents};
 use std::collections::BTreeSet;
 
 /// A start that is proven harmless.
@@ -47,11 +47,11 @@ pub(super) fn check(brokers: &[NodeId], check: &Check<'_>) -> Fix {
 
     let mut holders = join_all_with_noun("broker", &to_back_up);
     if to_pass.is_empty() {
-        let text = format!(
-            "back up {contents} on {holders} before you start {starting}. These files do not rule \
-             out that a replica would be truncated"
+        let reason = format!(
+            " before you start {starting}. These files do not rule out that a replica would be \
+             truncated"
         );
-        return Fix::precaution(Precaution::Backup { brokers: to_back_up }, text);
+        return backup_fix(&check.partitions, to_back_up, &reason);
     }
 
     let wanted = join_all_with_noun("broker", &to_pass);

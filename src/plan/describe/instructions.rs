@@ -24,28 +24,28 @@ pub(crate) struct InstructionOptions<'a> {
     pub(crate) is_shown: &'a dyn Fn(usize) -> bool,
     /// Whether files are changed with lines for a shell. Otherwise the text has the paths.
     pub(crate) has_shell_lines: bool,
-    /// Whether to spell out the steps by hand although `recover` takes their place.
-    pub(crate) has_replaced_steps: bool,
+    /// Whether to include the ways to give up messages, and the manual steps that lose something
+    /// although `recover` takes their place.
+    pub(crate) is_verbose: bool,
 }
 
 impl<'a> InstructionOptions<'a> {
     /// The steps without lines for a shell, and without those that `recover` replaces.
     pub(crate) fn brief(is_shown: &'a dyn Fn(usize) -> bool) -> Self {
-        Self { is_shown, has_shell_lines: false, has_replaced_steps: false }
+        Self { is_shown, has_shell_lines: false, is_verbose: false }
     }
 }
 
 const BY_HAND: &str = "as a manual alternative";
 
+/// The condition of [`SEE_LAST_RESORTS`].
+pub(crate) const IF_DATA_IS_LOST: &str = "if the data is lost for good";
+/// Takes the place of the steps that give up messages.
+pub(crate) const SEE_LAST_RESORTS: &str = "`kraftlens audit -v` shows how to continue without it";
+
 impl Assessment {
     /// The plan, in the order in which to read it.
     pub(crate) fn instructions(&self, options: InstructionOptions<'_>) -> Vec<Instruction> {
-        let mut instructions = self.ordered_instructions(options);
-        introduce_save_dir(&mut instructions);
-        instructions
-    }
-
-    fn ordered_instructions(&self, options: InstructionOptions<'_>) -> Vec<Instruction> {
         let mut steps: Vec<&Step> = self.plan.steps.iter().collect();
         steps.retain(|step| match &step.action {
             // No filter may show a start without what has to precede it.
@@ -55,6 +55,30 @@ impl Assessment {
             _ => true,
         });
 
+        let count = steps.len();
+        if !options.is_verbose {
+            steps.retain(|step| !step.only_if.as_ref().is_some_and(Condition::is_last_resort));
+        }
+        let hides_last_resorts = steps.len() < count;
+
+        let mut instructions = self.ordered_instructions(steps, options);
+        introduce_save_dir(&mut instructions);
+        if hides_last_resorts {
+            instructions.push(Instruction {
+                alternative: Some(IF_DATA_IS_LOST.to_owned()),
+                text: SEE_LAST_RESORTS.to_owned(),
+                commands: Vec::new(),
+                uses_save_dir: false,
+            });
+        }
+        instructions
+    }
+
+    fn ordered_instructions(
+        &self,
+        mut steps: Vec<&Step>,
+        options: InstructionOptions<'_>,
+    ) -> Vec<Instruction> {
         // A brief page has no room for what follows the replacement of a voter.
         let is_replacement = |step: &&Step| matches!(step.action, Action::ReplaceVoter { .. });
         if !options.has_shell_lines
@@ -110,7 +134,7 @@ fn describe_way_by_hand(
     options: InstructionOptions<'_>,
 ) -> Vec<Instruction> {
     let accepts_loss = steps.iter().any(|step| step.starts_with_loss());
-    if accepts_loss && !options.has_replaced_steps {
+    if accepts_loss && !options.is_verbose {
         return Vec::new();
     }
 

@@ -277,7 +277,7 @@ impl Condition {
                 format!("if {} are permanently lost", join_all_with_noun("voter", voters))
             }
             Self::Checked => "once you have done that check or backup".to_owned(),
-            Self::LossAccepted => When::LossAccepted.clause().to_owned(),
+            Self::LossAccepted => "if you accept the loss".to_owned(),
             Self::KeepsOtherSide { nodes } => {
                 format!(
                     "if you would rather keep the metadata of {}",
@@ -289,7 +289,7 @@ impl Condition {
                     .to_owned()
             }
             Self::NoLeader => When::NoLeader.clause().to_owned(),
-            Self::Dangerous { clause } | Self::Other { clause } => (*clause).to_owned(),
+            Self::Dangerous { clause, .. } | Self::Other { clause } => (*clause).to_owned(),
         }
     }
 }
@@ -538,7 +538,8 @@ impl Plan {
 
     /// `None` if the plan does not depend on `recover`.
     fn is_recovery_lossless(&self) -> Option<bool> {
-        self.steps.iter().find_map(|step| match step.action {
+        let mut steps = self.steps.iter().filter(|step| !step.is_for_lost_voters());
+        steps.find_map(|step| match step.action {
             Action::Recover { is_lossless, .. } if !step.action.undeletes() => Some(is_lossless),
             _ => None,
         })

@@ -3,17 +3,18 @@
 
 use super::Planner;
 use crate::base::ids::{NodeId, Offset};
-use crate::base::problem::{Code, Fix};
+use crate::base::problem::{Code, Fix, FixAction};
 use crate::base::text::join_all_with_noun;
 use crate::diagnosis::needs_absent_votes;
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::kafka::admin_commands::AdminCommand;
 use crate::model::nodes::admin_endpoints;
-use crate::plan::{Action, Condition, Step};
+use crate::plan::{Action, Condition, RecoverArgument, Step};
 use crate::predict::{
     AbsentVoters, Loss, QuorumElection, StartupPrediction, Unknown, Verdict, truncated_ranges,
     verdict,
 };
+use itertools::Itertools as _;
 use std::sync::Arc;
 
 impl Planner<'_> {
@@ -135,6 +136,10 @@ impl Planner<'_> {
 
         let absent = self.cluster.absent_voters();
         let if_lost = Some(Condition::VotersLost { voters: absent.clone() });
+        if absent.iter().any(|&voter| self.was_broker(voter)) {
+            return self.push_recovery_without(&absent, if_lost);
+        }
+
         let missing = self.voters.majority().saturating_sub(self.present_voters().len());
         let (replaced, others) = absent.split_at(missing.min(absent.len()));
         for &voter in replaced {
@@ -146,6 +151,37 @@ impl Planner<'_> {
         if !replaced.is_empty() {
             self.push_steps_after_replacement(others, if_lost);
         }
+    }
+
+    /// Whether a node is registered as a broker, or still has replicas.
+    fn was_broker(&self, id: NodeId) -> bool {
+        let image = self.cluster.best_node().state().image();
+        let mut partitions = image.topics().iter().flat_map(|topic| topic.partitions());
+        image.cluster().brokers().contains_key(&id.0)
+            || partitions.any(|it| image.partition_view(it).replicas.contains(&id.0))
+    }
+
+    /// A new node with the ID of a lost broker has empty replicas, which can be elected. So these
+    /// voters get no stand-in.
+    // Checked with Kafka 3.9.2 and 4.4.0: the survivor then truncated all of its messages.
+    fn push_recovery_without(&mut self, lost: &[NodeId], only_if: Option<Condition>) {
+        let mut paths = Vec::new();
+        for &index in &self.present_nodes {
+            let node = &self.cluster.nodes[index];
+            if node.partition_dirs().next().is_some() {
+                let disks = node.log_dirs.iter().filter(|disk| disk.exists);
+                paths.extend(disks.map(|disk| disk.path.to_path_buf()));
+            }
+        }
+        self.push(Action::Backup { paths }, only_if.clone());
+
+        let options = lost.iter().map(|id| RecoverArgument::LostNode(id.0)).join(" ");
+        let recover = format!(
+            "stop all nodes, back up the log directories of every surviving broker, and run \
+             `kraftlens recover {options}` on the log directories of all surviving nodes"
+        );
+        let advice = Step::advice(FixAction::Recover(recover).into());
+        self.plan.steps.push(Step { only_if, ..advice });
     }
 
     /// Advises replacing the `others`, the remaining lost voters, once there is a leader. A bare

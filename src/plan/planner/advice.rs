@@ -65,15 +65,8 @@ impl Planner<'_> {
     }
 
     fn is_backed_up_by_steps(&self, id: NodeId) -> bool {
-        let nodes = self.present_nodes_where(|node| self.cluster.nodes[node].id() == Some(id));
-        let Some(&node) = nodes.first() else { return false };
-        let disks = &self.cluster.nodes[node].log_dirs;
-        self.plan.steps.iter().any(|step| match &step.action {
-            Action::Backup { paths } if !disks.is_empty() => {
-                disks.iter().all(|disk| paths.iter().any(|path| **path == *disk.path))
-            }
-            _ => false,
-        })
+        let mut always_taken = self.plan.steps.iter().filter(|step| step.only_if.is_none());
+        always_taken.any(|step| step.action.backs_up(id, self.cluster))
     }
 
     /// Merges a step that mounts a volume into an earlier one, if that has the same fix or mounts a
@@ -160,6 +153,12 @@ impl Planner<'_> {
 
     /// Turns a fix into a step. Returns `None` if the numbered steps already include it.
     fn fix_step(&self, cause_index: usize, fix: Fix) -> Option<Step> {
+        if let Some((brokers @ [_, ..], _)) = fix.backup_contents()
+            && brokers.iter().all(|&id| self.is_backed_up_by_steps(id))
+        {
+            return None;
+        }
+
         let cause = &self.diagnosis.causes[cause_index];
         let node_to_format = match fix.action {
             FixAction::Format { node, .. } => node,
@@ -169,6 +168,7 @@ impl Planner<'_> {
             _ if node_to_format.is_some() => {
                 self.present_nodes_where(|node| self.cluster.nodes[node].id() == node_to_format)
             }
+            _ if fix.is_precaution() && !fix.nodes().is_empty() => Vec::new(),
             // Such a cure is for the whole cluster, or names its nodes.
             _ if cause.is_replay_bug() && !matches!(fix.action, FixAction::EditFiles(_)) => {
                 Vec::new()

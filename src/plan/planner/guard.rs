@@ -79,7 +79,11 @@ fn stops_or_changes_nodes(action: &FixAction) -> bool {
         | FixAction::Recover(_) => true,
         // This advice is for a broker that has lost its data, whichever files were passed.
         FixAction::RestoreOnlyReplica { .. } => false,
+        // The metadata alone calls for such a stop, so an incomplete copy cannot have caused it.
+        FixAction::Stop { .. } => false,
         FixAction::Manual(_)
+        | FixAction::Inspect { .. }
+        | FixAction::Wait(_)
         | FixAction::Run { .. }
         | FixAction::Retire { .. }
         | FixAction::BringBack { .. }

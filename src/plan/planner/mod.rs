@@ -40,6 +40,7 @@ pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
             safety: Safety::Unknown,
             missing_input: None,
             steps: Vec::new(),
+            backup: None,
             loss: Loss::default(),
         },
         verdict: None,

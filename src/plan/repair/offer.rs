@@ -3,7 +3,7 @@
 use super::{
     NoteSection, Reason, RecoverOptions, Refusal, Repair, choose_repair_after_preparations,
 };
-use crate::base::problem::{Code, Command, FixAction, Severity, SubjectId};
+use crate::base::problem::{Code, Command, Severity, SubjectId};
 use crate::diagnosis::{Cause, Diagnosis, NotChecked, Scope};
 use crate::evidence::{Cluster, ForkKind, NodeIndex};
 use crate::kafka::levels;
@@ -28,6 +28,10 @@ pub enum SimplerRepair {
 /// Adds `recover` to a plan whose steps lose data or do not bring the cluster back, if a repair can
 /// be chosen from the same files.
 pub(in crate::plan) fn offer_repair(assessment: &mut Assessment) {
+    if offer_repair_without_lost_voters(assessment) {
+        return;
+    }
+
     let cluster = &assessment.cluster;
     if !assessment.steps_fall_short()
         || assessment.diagnosis.worst_severity().is_none()
@@ -67,6 +71,24 @@ pub(in crate::plan) fn offer_repair(assessment: &mut Assessment) {
         }
         Err(_) => {}
     }
+}
+
+/// Turns the advice to recover without the lost voters into a command, if these files are enough
+/// for that. Returns false if the plan has no such advice.
+fn offer_repair_without_lost_voters(assessment: &mut Assessment) -> bool {
+    let mut options = assessment.evident_options();
+    let Assessment { cluster, plan, .. } = assessment;
+    let mut steps = plan.steps.iter_mut();
+    let Some(step) = steps.find(|step| step.advises_recover() && step.is_for_lost_voters()) else {
+        return false;
+    };
+
+    options.topics_to_undelete.clear();
+    options.lost_nodes = cluster.absent_voters().iter().map(|id| id.0).collect();
+    if let Ok(repair) = try_repair(cluster, &mut options) {
+        step.action = to_action(&options, repair);
+    }
+    true
 }
 
 /// A deletion is most likely as it was meant, unless the nodes were stopped just after it, and no
@@ -158,7 +180,7 @@ fn insert_step(steps: &mut Vec<Step>, options: &RecoverOptions, repair: Repair<'
     let mut index = precautions.count();
 
     // It takes the place of advice that says the same, and what that has before it stays there.
-    if let Some(advice) = steps.iter().position(advises_recover) {
+    if let Some(advice) = steps.iter().position(Step::advises_recover) {
         steps.remove(advice);
         if steps[index..advice].iter().all(|step| matches!(step.action, Action::Fix { .. })) {
             index = advice;
@@ -182,15 +204,13 @@ fn to_arguments(options: &RecoverOptions) -> Vec<RecoverArgument> {
     for topic in &options.topics_to_undelete {
         args.push(RecoverArgument::Undelete(topic.clone()));
     }
+    for &id in &options.lost_nodes {
+        args.push(RecoverArgument::LostNode(id));
+    }
     if options.fallback_release.is_some() {
         args.push(RecoverArgument::Release);
     }
     args
-}
-
-fn advises_recover(step: &Step) -> bool {
-    let Action::Fix { fix, .. } = &step.action else { return false };
-    matches!(fix.action, FixAction::Recover(_))
 }
 
 impl Assessment {

@@ -379,6 +379,20 @@ impl<'a> Outage<'a> {
         })
     }
 
+    /// Whether such a broker has a replica of a partition that is offline already.
+    pub(crate) fn includes_fenced_replica_of_offline_partition(&self) -> bool {
+        let image = self.cluster.image;
+        if !self.includes_fenced_broker() || image.topics().partition_counts().offline == 0 {
+            return false;
+        }
+
+        let partitions = image.topics().iter().flat_map(|topic| topic.partitions());
+        partitions.filter(|partition| partition.is_offline()).any(|partition| {
+            let mut replicas = image.partition_view(partition).replicas.iter();
+            replicas.any(|id| self.failed.brokers.contains(&id))
+        })
+    }
+
     /// Whether brokers fail, and all of them are fenced already.
     pub(crate) fn has_only_fenced_brokers(&self) -> bool {
         let registered = self.cluster.image.cluster().brokers();

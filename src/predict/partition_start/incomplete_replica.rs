@@ -104,6 +104,13 @@ impl IncompleteReplica {
         !self.is_harmless() && self.doubt.is_none()
     }
 
+    /// Whether its broker is known to have no directory of it, not even a renamed one.
+    pub(crate) fn has_no_directory(&self) -> bool {
+        matches!(self.fault, ReplicaFault::NoDisk | ReplicaFault::NoDirectory)
+            && self.renamed_dir.is_none()
+            && self.doubt.is_none()
+    }
+
     /// Whether a start of its broker can destroy messages.
     pub fn makes_start_unsafe(&self) -> bool {
         self.recovery == ReplicaRecovery::AtRisk && self.doubt.is_none()

@@ -1,7 +1,7 @@
 //! The page of `info`: the answer, why, what to do, and whose files these are.
 
 use super::cluster_names::{cluster_label, describe_id_collisions};
-use super::plan::{help_rows, loss_on_start_rows, step_rows};
+use super::plan::{help_rows, loss_on_start_rows, shown_fixes, step_rows};
 use super::problem::evidence_below_headline;
 use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
@@ -302,8 +302,9 @@ fn advice_and_step_rows(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
         return (assessment.plan_summary(), steps);
     }
 
+    let mut fixes = shown_fixes(assessment, 0, false);
     let mut sentences = Vec::new();
-    for (fix, condition) in assessment.fixes_for_cause(0) {
+    for (fix, condition) in &fixes {
         if fix.command_to_run().is_some()
             || condition.is_some()
             || assessment.is_guarded_fix(0, fix)
@@ -313,9 +314,9 @@ fn advice_and_step_rows(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
         sentences.push(to_sentence(&fix.text()));
     }
 
-    let mut other_fixes = Vec::from_iter(assessment.fixes_for_cause(0).skip(sentences.len()));
+    let mut other_fixes = fixes.split_off(sentences.len());
     if !sentences.is_empty() {
-        // A last resort is left to `audit`, where the evidence stands above it.
+        // Dangerous steps are left to `audit`, where the evidence stands above them.
         other_fixes.retain(|(_, condition)| {
             !matches!(condition, Some(Condition::Dangerous { .. } | Condition::LossAccepted))
         });

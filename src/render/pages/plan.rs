@@ -2,7 +2,8 @@
 
 use crate::base::problem::{Fix, FixAction};
 use crate::plan::{
-    Assessment, Condition, Instruction, InstructionOptions, Safety, describe_fix, with_condition,
+    Assessment, Condition, IF_DATA_IS_LOST, Instruction, InstructionOptions, SEE_LAST_RESORTS,
+    Safety, describe_fix, with_condition,
 };
 use crate::render::{Row, Tone};
 
@@ -72,28 +73,61 @@ pub(super) fn original_files_row() -> Row {
     ))
 }
 
-/// The advice for one cause, each fix with its condition.
+/// One of the fixes of a cause, and its condition.
+pub(super) type Advice<'a> = (&'a Fix, Option<Condition>);
+
+/// The advice for one cause on a page that has no `-v`.
 pub(crate) fn fix_rows(assessment: &Assessment, cause_index: usize) -> Vec<Row> {
-    let fixes = assessment.fixes_for_cause(cause_index);
-    let mut rows: Vec<Row> =
-        fixes.filter_map(|(fix, _)| fix.as_note()).map(|note| Row::note(&note)).collect();
-    rows.extend(help_rows(assessment, cause_index, assessment.fixes_for_cause(cause_index)));
+    let mut rows = fix_note_rows(assessment, cause_index);
+    rows.extend(help_rows(assessment, cause_index, shown_fixes(assessment, cause_index, false)));
+    rows.extend(last_resort_row(assessment, cause_index));
     rows
+}
+
+/// The notes that take the place of some fixes of one cause.
+pub(super) fn fix_note_rows(assessment: &Assessment, cause_index: usize) -> Vec<Row> {
+    let notes = assessment.fixes_for_cause(cause_index).filter_map(|(fix, _)| fix.as_note());
+    notes.map(|note| Row::note(&note)).collect()
+}
+
+/// The fixes of one cause that get a `help:` row.
+pub(super) fn shown_fixes(
+    assessment: &Assessment,
+    cause_index: usize,
+    is_verbose: bool,
+) -> Vec<Advice<'_>> {
+    let mut shown: Vec<Advice<'_>> = Vec::new();
+    for (fix, condition) in assessment.fixes_for_cause(cause_index) {
+        if fix.as_note().is_some() {
+            // A backup that is only for this fix is left out with it.
+            shown.pop_if(|(last, if_last)| last.is_precaution() && *if_last == condition);
+        } else if is_verbose || !condition.as_ref().is_some_and(Condition::is_last_resort) {
+            shown.push((fix, condition));
+        }
+    }
+    shown
+}
+
+/// Says where the ways to give up messages are, if the cause has any.
+pub(super) fn last_resort_row(assessment: &Assessment, cause_index: usize) -> Option<Row> {
+    let mut conditions = assessment.fixes_for_cause(cause_index).filter_map(|(_, it)| it);
+    if !conditions.any(|condition| condition.is_last_resort()) {
+        return None;
+    }
+    let text = with_condition(IF_DATA_IS_LOST, SEE_LAST_RESORTS);
+    Row::instruction("help:", &text, Vec::new()).into_iter().next()
 }
 
 /// The `help:` rows for some fixes of one cause.
 pub(super) fn help_rows<'a>(
     assessment: &Assessment,
     cause_index: usize,
-    fixes: impl IntoIterator<Item = (&'a Fix, Option<Condition>)>,
+    fixes: impl IntoIterator<Item = Advice<'a>>,
 ) -> Vec<Row> {
     let cause = assessment.diagnosis.causes.get(cause_index);
     let has_one_subject = cause.is_some_and(|cause| cause.problem.subjects.count == 1);
     let mut rows = Vec::new();
     for (fix, condition) in fixes {
-        if fix.as_note().is_some() {
-            continue;
-        }
         if assessment.is_guarded_fix(cause_index, fix) && !rows.contains(&original_files_row()) {
             rows.push(original_files_row());
         }

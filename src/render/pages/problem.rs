@@ -1,6 +1,9 @@
 //! A problem as people read it: what is wrong, what follows, what helps.
 
-use super::plan::{fix_rows, help_rows, loss_on_start_rows, loss_rows, original_files_row};
+use super::plan::{
+    Advice, fix_note_rows, help_rows, last_resort_row, loss_on_start_rows, loss_rows,
+    original_files_row, shown_fixes,
+};
 use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{
@@ -52,7 +55,8 @@ impl CauseCard {
             for (fix, _) in assessment.fixes_for_cause(index) {
                 card.effects.extend(fix.as_note().as_deref().map(to_sentence));
             }
-            card.advice = help_rows(assessment, index, assessment.fixes_for_cause(index));
+            card.advice = help_rows(assessment, index, shown_fixes(assessment, index, false));
+            card.advice.extend(last_resort_row(assessment, index));
         }
 
         card.background.extend(general_remarks(problem).into_iter().map(sentence_row));
@@ -110,7 +114,7 @@ impl Page {
         rows.extend(first_subject_rows(&cause.problem));
         rows.extend(detail_rows(cause, is_loss_stated));
 
-        self.add_cause_block(assessment, index, rows);
+        self.add_cause_block(assessment, index, rows, false);
         if let Some(command) = list {
             self.rows(Row::instruction("help:", "to list the partitions, run", vec![command]));
         }
@@ -156,14 +160,26 @@ impl Page {
         }
         let hidden = symptoms.len().saturating_sub(MAX_VERBOSE_ITEMS);
         rows.extend(hidden_symptoms_row(cause, hidden));
-        self.add_cause_block(assessment, index, rows);
+        self.add_cause_block(assessment, index, rows, true);
     }
 
-    fn add_cause_block(&mut self, assessment: &Assessment, index: usize, mut rows: Vec<Row>) {
+    fn add_cause_block(
+        &mut self,
+        assessment: &Assessment,
+        index: usize,
+        mut rows: Vec<Row>,
+        is_verbose: bool,
+    ) {
         let cause = &assessment.diagnosis.causes[index];
         self.add_cause_heading(assessment, cause);
         if assessment.plan.has_only_advice_steps() || !cause.needs_action() {
-            rows.extend(fix_rows(assessment, index));
+            let mut fixes = shown_fixes(assessment, index, is_verbose);
+            fixes.retain(|advice| !self.has_backup(assessment, index, advice));
+            rows.extend(fix_note_rows(assessment, index));
+            rows.extend(help_rows(assessment, index, fixes));
+            if !is_verbose {
+                rows.extend(last_resort_row(assessment, index).filter(|row| !self.has_row(row)));
+            }
         }
 
         let condition = original_files_row();
@@ -171,6 +187,17 @@ impl Page {
             rows.retain(|row| *row != condition);
         }
         self.rows(rows);
+    }
+
+    /// Whether this is the backup for the partitions in danger, and an earlier problem has asked for
+    /// it in any case, or under the same condition.
+    fn has_backup(&self, assessment: &Assessment, index: usize, advice: &Advice<'_>) -> bool {
+        let (fix, condition) = advice;
+        if assessment.plan.backup.as_ref().is_none_or(|backup| backup.action != fix.action) {
+            return false;
+        }
+        let rows = help_rows(assessment, index, [(*fix, None), (*fix, condition.clone())]);
+        rows.iter().any(|row| self.has_row(row))
     }
 
     /// `error[broker-down]: broker 2 has been down since ...`

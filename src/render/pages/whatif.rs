@@ -264,6 +264,11 @@ pub(crate) fn describe_impact(outage: &Outage<'_>) -> String {
         return join_and(harms);
     }
 
+    // The metadata cannot tell which replica of such a partition still has its messages.
+    if outage.includes_fenced_replica_of_offline_partition() {
+        return "an offline partition would lose a replica that it may need".to_owned();
+    }
+
     let mut conditions = list_conditions(&outage.assumptions);
     if quorum.has_majority.is_none() && !quorum.voters_with_unknown_rack.is_empty() {
         conditions.push("most controllers are in other racks".to_owned());

@@ -28,6 +28,10 @@ fn audit(dir: &Path, nodes: &[&str]) -> Value {
 fn outline(fixes: &Value) -> Vec<String> {
     let mut outline = Vec::new();
     for fix in items(fixes).iter().filter(|fix| !items(&fix["nodes"]).is_empty()) {
+        // `plan::backup_first` has the tests for the backup before a last resort.
+        if fix["kind"] == "backup" && fix["onlyIf"]["kind"] == "dangerous" {
+            continue;
+        }
         let condition = if fix["onlyIf"].is_null() { "" } else { "?" };
         outline.push(format!("{}{condition} {}", fix["kind"].as_str().unwrap(), fix["nodes"]));
     }

@@ -30,7 +30,9 @@ fn errors(answer: &Value) -> Vec<&str> {
 fn backup(answer: &Value) -> Option<&str> {
     let steps = items(&answer["plan"]["steps"]);
     let texts = Vec::from_iter(steps.iter().map(|step| step["summary"].as_str().unwrap()));
-    let position = steps.iter().position(|step| step["action"]["fix"] == "backup")?;
+    let position = steps.iter().position(|step| {
+        step["action"]["fix"] == "backup" && !items(&step["action"]["nodes"]).is_empty()
+    })?;
     let starts =
         |step: &Value| step["action"]["kind"] == "start" || step["action"]["fix"] == "start";
     assert!(!steps[..position].iter().any(starts), "{texts:?}");
@@ -173,7 +175,7 @@ fn audit_after(changes: &[RecordBuilder]) -> Value {
 fn unclean_election_asks_for_a_backup_until_the_broker_has_been_in_the_isr() {
     let mut records = unclean_election(&[]);
     let answer = audit_after(&records);
-    assert!(backup(&answer).unwrap().contains("t-0 on broker 1 "));
+    assert!(backup(&answer).unwrap().contains("t-0 on broker 1"));
     assert!(!errors(&answer).contains(&"unclean-election"));
 
     // Without a leader, it had nobody to follow.
@@ -209,9 +211,9 @@ fn replica_on_a_failed_disk_is_backed_up_before_its_broker_restarts() {
         partition_change(0).set("LeaderRecoveryState", 0i8),
     ];
     let answer = audit_after(&unclean);
-    assert!(backup(&answer).unwrap().contains("t-0 on broker 1 "));
+    assert!(backup(&answer).unwrap().contains("t-0 on broker 1"));
     let failure = problems(&answer).into_iter().find(|it| it["code"] == "failed-directory");
-    assert!(failure.unwrap()["fixes"][0]["summary"].as_str().unwrap().contains("before you start"));
+    assert_eq!(failure.unwrap()["fixes"][0]["kind"], "backup");
 
     let answer = audit_after(&[fail_disk, set_isr(&[2]).set("Leader", 2)]);
     assert!(codes(&answer).contains(&"failed-directory"));

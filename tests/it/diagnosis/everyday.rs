@@ -229,7 +229,8 @@ fn scale_down_needs_a_reassignment_first() {
     // Its partitions are offline, so a check comes first.
     assert_eq!(problem.fixes[1].nodes_to_start().len(), 3);
     assert!(!problem.fixes[1].text().contains("reassign"));
-    assert!(has_facts(&problem.fixes[2].text(), &["kafka-reassign-partitions.sh", "unregister"]));
+    assert!(problem.fixes[2].backup_contents().is_some());
+    assert!(has_facts(&problem.fixes[3].text(), &["kafka-reassign-partitions.sh", "unregister"]));
 
     let answer = assess(CASE, "moved-first", &[]);
     assert_silent(&answer);

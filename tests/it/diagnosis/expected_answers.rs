@@ -236,9 +236,10 @@ fn offline_partition_gets_matching_fix() {
     let stuck = problem("offline-partition");
     let named: Vec<_> = stuck.subjects.listed.iter().map(|object| &*object.name).collect();
     assert_eq!(named, ["orders-1", "orders-2"]);
-    assert_eq!(stuck.fixes.len(), 2, "{:?}", stuck.fixes);
+    assert_eq!(stuck.fixes.len(), 3, "{:?}", stuck.fixes);
+    assert!(stuck.fixes[0].backup_contents().is_some());
     // The election that loses no data comes first.
-    for (fix, (partition, leader)) in stuck.fixes.iter().zip([(2, 5), (1, 3)]) {
+    for (fix, (partition, leader)) in stuck.fixes[1..].iter().zip([(2, 5), (1, 3)]) {
         let election = format!("--election-type unclean --topic orders --partition {partition}");
         assert!(fix.command_to_run().unwrap().to_string().ends_with(&election), "{fix:?}");
         assert!(fix.text().contains(&format!("broker {leader}")), "{fix:?}");

@@ -25,7 +25,10 @@ fn all_codes(cluster: &Value) -> Vec<&str> {
 fn assert_keeps_running(cluster: &Value) {
     for step in items(&cluster["plan"]["steps"]) {
         let kind = step["action"]["fix"].as_str();
-        assert!(matches!(kind, Some("manual" | "run" | "retire")), "{step}");
+        assert!(
+            matches!(kind, Some("manual" | "inspect" | "wait" | "backup" | "run" | "retire")),
+            "{step}"
+        );
     }
 }
 

@@ -13,7 +13,7 @@ use tempfile::TempDir;
 
 const FIRST_SEGMENT: &str = "00000000000000000000.log";
 
-pub(crate) fn saved_cluster(name: &str) -> (TempDir, PathBuf) {
+pub(super) fn saved_cluster(name: &str) -> (TempDir, PathBuf) {
     let temp = tempfile::tempdir().unwrap();
     let dir = unpack(&project().join("tests/data/chaos/last-copies.tar.zst"), name, temp.path());
     (temp, dir)
@@ -58,7 +58,7 @@ fn replace_with_link(path: &Path, volume: &Path) {
     symlink(volume, path).unwrap();
 }
 
-fn nodes_in(dir: &Path, ids: &[i32]) -> Vec<PathBuf> {
+pub(super) fn nodes_in(dir: &Path, ids: &[i32]) -> Vec<PathBuf> {
     ids.iter().map(|id| dir.join(format!("node-{id}"))).collect()
 }
 
@@ -115,28 +115,36 @@ fn file_that_a_step_overwrites_is_saved_first() {
     assert_eq!(Vec::from_iter(contents), [b"versi"]);
 }
 
-#[test]
-fn steps_for_archives_and_bundles_name_the_node_and_no_path_in_the_copy() {
+/// The backups and edits for a bundle of a cluster, which must be those for an archive of it.
+fn describe_steps_for_packed(nodes: &Path) -> String {
     let temp = tempfile::tempdir().unwrap();
-    let nodes = case("partitions/empty-last-leader");
     let bundle = temp.path().join("copy.tar.gz");
-    assert_eq!(kraftlens(["bundle", arg(&nodes), "--out", arg(&bundle)]).status, 0);
+    assert_eq!(kraftlens(["bundle", arg(nodes), "--out", arg(&bundle)]).status, 0);
+
     let archive = temp.path().join("copy.tar");
     let mut builder = tar::Builder::new(fs::File::create(&archive).unwrap());
-    builder.append_dir_all("copy", &nodes).unwrap();
+    builder.append_dir_all("copy", nodes).unwrap();
     builder.finish().unwrap();
 
-    for input in [bundle, archive] {
+    let [of_bundle, of_archive] = [bundle, archive].map(|input| {
         let answer = assess_path(&input);
-        let mut texts = Vec::new();
+        let mut text = String::new();
         for (index, step) in answer.plan.steps.iter().enumerate() {
             if matches!(step.action, Action::Backup { .. } | Action::Edit { .. }) {
                 assert!(!step.action.node_ids(&answer.cluster).is_empty(), "{step:?}");
-                texts.push(answer.plan.describe_step(index, &answer.cluster));
+                text += &answer.plan.describe_step(index, &answer.cluster);
             }
         }
-        let text = texts.join("\n");
-        assert!(!text.contains("copy.tar"), "{text}");
-        insta::allow_duplicates! { insta::assert_snapshot!(text) }
-    }
+        text
+    });
+    assert!(!of_archive.contains("copy.tar"), "{of_archive}");
+    assert!(of_bundle.starts_with(of_archive.split(". ").next().unwrap()), "{of_bundle}");
+    of_bundle
+}
+
+#[test]
+fn steps_for_archives_and_bundles_name_the_node_and_no_path_in_the_copy() {
+    let edit = describe_steps_for_packed(&case("partitions/empty-last-leader"));
+    let backup = describe_steps_for_packed(&case("disks/last-copies-on-stopped-brokers"));
+    insta::assert_snapshot!(format!("{edit}\n{backup}"));
 }

@@ -1,5 +1,6 @@
 //! One answer for the whole cluster, and a plan that is safe.
 
+pub(crate) mod backup_first;
 mod backups;
 mod cases;
 mod exceptions;

@@ -269,11 +269,8 @@ fn add_check_page(
             page.optional_line(warning, Some(Tone::Error));
         }
         page.line(assessment.plan.steps_heading(&assessment.cluster), Tone::Heading);
-        let options = InstructionOptions {
-            is_shown: &is_shown,
-            has_shell_lines: true,
-            has_replaced_steps: verbose,
-        };
+        let options =
+            InstructionOptions { is_shown: &is_shown, has_shell_lines: true, is_verbose: verbose };
         page.rows(render::step_rows(assessment, options));
     }
 
@@ -289,7 +286,8 @@ fn add_check_page(
 /// fixes. So it stands above all of them, unless the first has it or the heading forbids a start.
 fn describe_backup_before_start(assessment: &Assessment, problems: &[&Cause]) -> Option<String> {
     let backup = assessment.diagnosis.backup_before_start.as_ref()?;
-    let is_in_first = problems.first().is_some_and(|it| it.problem.fixes.contains(&backup.fix));
+    let mut of_first = problems.iter().take(1).flat_map(|cause| &cause.problem.fixes);
+    let is_in_first = of_first.any(|fix| fix.when.is_none() && fix.includes_backup(&backup.fix));
     if is_in_first || assessment.diagnosis.verdict.forbids_start() {
         return None;
     }

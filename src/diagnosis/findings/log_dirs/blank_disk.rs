@@ -64,7 +64,7 @@ impl Report for BlankDisk {
     fn describe(&self, cluster: &Cluster) -> Problem {
         let node = &cluster.nodes[self.node];
         let mount = Fix::mount(MissingVolume::EmptyMountPoint);
-        let audit_first = Fix::new(
+        let audit_first = Fix::inspect(
             "audit it together with the other nodes before formatting it. Empty voters can elect \
              a leader with an empty log",
         );

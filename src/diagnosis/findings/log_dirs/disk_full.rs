@@ -226,7 +226,8 @@ impl Report for DiskFull {
             let list = ["kraftlens", "list", &path, "replicas", "--sort=-size"];
             let action = "lower retention.ms or retention.bytes for the largest topics when the node \
                 is running. To list all replicas by size, run this command";
-            problem.fixes.push(Fix::new(action).command(Command::needing_no_cluster(list)));
+            let lower = Fix::new(action).command(Command::needing_no_cluster(list));
+            problem.fixes.push(lower.dangerous("if you accept that this deletes older messages"));
         }
         problem
     }

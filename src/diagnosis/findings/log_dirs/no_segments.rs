@@ -70,7 +70,7 @@ impl Report for NoSegments {
             .kafka_behavior(
                 "They were probably left out of this copy, for example by a *.log ignore rule.",
             )
-            .fix(Fix::new(copy_again))
+            .fix(Fix::inspect(copy_again))
             .fix(self.way_on(cluster).when("if the originals are gone too"))
     }
 

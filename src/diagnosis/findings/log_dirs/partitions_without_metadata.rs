@@ -35,7 +35,7 @@ impl Report for PartitionsWithoutMetadata {
             return problem;
         }
 
-        let find = Fix::new(
+        let find = Fix::inspect(
             "look for __cluster_metadata-0 in metadata.log.dir and the other log.dirs, and pass \
              that directory too",
         );

@@ -79,6 +79,6 @@ impl Report for DeletedTopicData {
                 "Kafka would remove them permanently one minute after the deletion or after \
                  startup.",
             )
-            .fix(Fix::new(back_up).when("if the deletion was a mistake"))
+            .fix(Fix::back_up_files(back_up).when("if the deletion was a mistake"))
     }
 }

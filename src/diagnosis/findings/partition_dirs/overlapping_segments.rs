@@ -66,7 +66,7 @@ impl Report for OverlappingSegments {
              a batch has a damaged offset, or files of different replicas were mixed.",
             KAFKA_BEHAVIOR,
             "Move only the old segments that `kraftlens audit` names. If it names none, back up \
-             the directory, then restore it from a backup or from another replica.",
+             the directory, and compare its segments with those of another replica.",
         )
         .editing_files(),
     )];
@@ -90,7 +90,7 @@ impl Report for OverlappingSegments {
             return problem
                 .severity(Severity::Error)
                 .kafka_behavior(KAFKA_BEHAVIOR)
-                .fix(Fix::new(compare));
+                .fix(Fix::inspect(compare));
         }
 
         let behavior = format!(

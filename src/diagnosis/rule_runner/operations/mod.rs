@@ -11,6 +11,7 @@ mod partitions;
 mod restarts;
 mod upgrade;
 
+pub(super) use brokers::find_crashed_leaders;
 pub(crate) use describe::{OperationEntry, describe_in_one_sentence};
 pub(crate) use restarts::EarlierRegistrations;
 

@@ -21,9 +21,10 @@ pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::Sta
          Do not unregister or format a broker that offline partitions depend on.\n\
          To remove a broker, keep it running until its replicas have been reassigned \
          (kafka-reassign-partitions.sh), and then unregister it (kafka-cluster.sh).\n\
-         Only if a broker's data is gone for good, give up the messages that only it had: run \
-         an unclean election for each of its offline partitions (kafka-leader-election.sh), and \
-         then reassign its replicas and unregister it.\n\
+         Only if a broker's data is gone for good, give up the messages that only it had. First \
+         back up its offline partitions on the other brokers, because Kafka does not choose the \
+         longest log. Then run an unclean election for each (kafka-leader-election.sh), reassign \
+         its replicas and unregister it.\n\
          If that data included the only replica of a partition, no election can help. Delete \
          the topic, which loses all of its messages, and create it again.",
     kafka_references: "ClusterControlManager, BrokerHeartbeatManager, KIP-966",
@@ -231,11 +232,11 @@ fn add_fixes(
     add_fixes_for_stopped(context, &stopped, offline.is_some(), violations);
     add_fixes_for_starting(context, &starting, violations);
     if !running.is_empty() {
-        violations.add_fix(format!(
+        violations.add_fix(Fix::inspect(format!(
             "look in the server log of {}. The process is running, but is not sending \
              heartbeats: it may be stopping or starting, or unable to reach the controllers",
             join_all_with_noun("broker", &running)
-        ));
+        )));
     }
     add_fixes_for_converted(context, &converted, violations);
 
@@ -285,10 +286,8 @@ fn add_fixes_for_starting(context: &Context<'_>, ids: &[i32], violations: &mut V
         context.operations.is_starting(**id) || is_awaiting_registration(context, **id)
     });
     if !on_time.is_empty() {
-        violations.add_fix(format!(
-            "wait for {} to finish starting",
-            join_all_with_noun("broker", &on_time)
-        ));
+        let brokers = join_all_with_noun("broker", &on_time);
+        violations.add_fix(Fix::wait(format!("wait for {brokers} to finish starting")));
     }
     if stuck.is_empty() {
         return;
@@ -296,7 +295,7 @@ fn add_fixes_for_starting(context: &Context<'_>, ids: &[i32], violations: &mut V
 
     // Kafka: a broker registers before it loads its logs, and is unfenced afterwards. The metadata
     // log does not show whether the process is still alive.
-    let wait = Fix::new(format!(
+    let wait = Fix::wait(format!(
         "let {} finish loading the partitions, because a restart would begin that again. Give \
          any health probes more time, and check the latency of the disks",
         join_all_with_noun("broker", &stuck)
@@ -308,7 +307,8 @@ fn add_fixes_for_starting(context: &Context<'_>, ids: &[i32], violations: &mut V
     }
 
     let brokers = join_all_with_noun("broker", &unseen);
-    violations.add_fix(format!("look in the server log of {brokers} for how far the startup got"));
+    let look = format!("look in the server log of {brokers} for how far the startup got");
+    violations.add_fix(Fix::inspect(look));
     violations.add_fix_when("if the process is still running", wait);
     let start = Fix::bring_back(unseen.into_iter().map(NodeId), BrokerReturn::AfterFixingError);
     violations.add_fix_when("if it has exited", start);

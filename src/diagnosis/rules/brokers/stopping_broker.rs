@@ -92,12 +92,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let waiting = violations.count_partitions_waiting_for(context, stopping.iter().copied());
     if stuck.is_empty() {
         violations.set_severity(severity_of_routine(context, &stopping, &waiting));
-        violations.add_fix(
+        violations.add_fix(Fix::wait(
             "wait for it to stop. Any partitions that it still leads have no other in-sync replica, \
              and will then go offline",
-        );
+        ));
         if waiting.under_min_isr() > 0 {
-            violations.add_fix("do not stop another broker until this one is back in the ISR");
+            let wait = "do not stop another broker until this one is back in the ISR";
+            violations.add_fix(Fix::wait(wait));
         }
     } else {
         let is = if stuck.len() == 1 { "is" } else { "are" };

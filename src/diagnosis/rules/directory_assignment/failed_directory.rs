@@ -1,3 +1,4 @@
+use super::offline_disk::advise_on_offline_partitions;
 use crate::diagnosis::rules::framework::*;
 
 pub(crate) const RULE: Rule = rule!("failed-directory", Severity::Error, CHECK, {
@@ -10,9 +11,11 @@ pub(crate) const RULE: Rule = rule!("failed-directory", Severity::Error, CHECK, 
         "The broker reported the directory as failed, or assigned these replicas to the reserved ID \
          LOST. They stay offline until the directory is restored or they are reassigned.",
     advice:
-        "Repair or replace the disk and restart the broker, which then fetches any lost replicas \
-         from their leaders. Alternatively, move them to other brokers with \
-         kafka-reassign-partitions.sh.",
+        "If all of these partitions have leaders, repair or replace the disk and restart the \
+         broker, which then fetches any lost replicas. Alternatively, move them to other brokers \
+         with kafka-reassign-partitions.sh.\n\
+         If one is offline, stop the broker, and back up the other replicas. Run `kraftlens \
+         audit` on all of them before you start it on a new disk.",
     kafka_references:
         "DirectoryId.LOST, ReplicationControlManager.handleDirectoriesOffline, KIP-858",
 });
@@ -36,17 +39,12 @@ fn is_violated(partition: &PartitionContext<'_>) -> bool {
 
 fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     violations.count_partitions(context, is_violated);
-    advise_backup_before_restart(context, violations);
+    let statuses = [DirectoryStatus::Failed, DirectoryStatus::Lost];
+    let has_offline = advise_on_offline_partitions(context, violations, &statuses);
 
     let failed: Vec<_> =
         context.registered_brokers().filter(|it| has_reported_failure(it)).collect();
-    let Some(first) = failed.first() else {
-        return violations.add_fix_for_consequence(
-            ConsequenceKind::Offline,
-            IF_OFFLINE,
-            RESTORE_DISK_FIX,
-        );
-    };
+    let Some(first) = failed.first() else { return };
 
     let ids: Vec<i32> = failed.iter().map(|broker| broker.id).collect();
     violations.set_faulty_nodes(&ids);
@@ -59,11 +57,10 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     };
     violations.set_summary(summary.clone());
     violations.set_summary_if_one(summary);
-    violations.add_fix(format!(
-        "check whether the disk is broken or full, and fix that. Then restart {brokers}, because \
-         Kafka does not use a failed directory again until then"
-    ));
-    if violations.has_consequence(ConsequenceKind::Offline) {
-        violations.add_fix_when(IF_OFFLINE, RESTORE_DISK_FIX);
+    if !has_offline {
+        violations.add_fix(format!(
+            "check whether the disk is broken or full, and fix that. Then restart {brokers}, \
+             because Kafka does not use a failed directory again until then"
+        ));
     }
 }

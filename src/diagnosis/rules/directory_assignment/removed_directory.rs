@@ -1,3 +1,4 @@
+use super::offline_disk::advise_on_offline_partitions;
 use crate::diagnosis::rules::framework::*;
 use crate::model::availability::DirectoryHistory;
 
@@ -55,8 +56,7 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
         return;
     }
 
-    advise_backup_before_restart(context, violations);
-    violations.add_fix_for_consequence(ConsequenceKind::Offline, IF_OFFLINE, RESTORE_DISK_FIX);
+    advise_on_offline_partitions(context, violations, &[DirectoryStatus::Removed]);
 }
 
 /// Returns whether all of these directories belong to processes that use another broker's ID.

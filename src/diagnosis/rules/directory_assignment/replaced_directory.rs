@@ -1,3 +1,4 @@
+use crate::diagnosis::backup_fix;
 use crate::diagnosis::rules::framework::*;
 use crate::evidence::ReplicaContents;
 use crate::model::availability::ReplacedReplica;
@@ -88,7 +89,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 
     if !waiting.is_empty() {
-        advise_before_election(&waiting, !elected.is_empty(), violations);
+        advise_before_election(context, &waiting, !elected.is_empty(), violations);
     }
     advise_backup_after_replacement(context, violations);
     if !elected.is_empty() {
@@ -123,6 +124,7 @@ fn describe(context: &Context<'_>, affected: &Affected<'_>) -> String {
 }
 
 fn advise_before_election(
+    context: &Context<'_>,
     waiting: &[&Affected<'_>],
     are_others_elected: bool,
     violations: &mut Violations<'_>,
@@ -135,28 +137,46 @@ fn advise_before_election(
         "Kafka would elect the new replica at its next leader balancing, by default within 5 minutes",
     );
 
+    let nodes = ids.iter().copied().map(NodeId);
+    violations.add_fix(Fix::stop(nodes, format!("stop {brokers} now")));
+    if let Some(backup) = back_up_other_replicas(context, waiting) {
+        violations.add_fix(backup);
+    }
+
     // An elected replica may have new messages, so going back to the old disk has a price.
-    let action = if are_others_elected {
-        format!("stop {brokers} now, before the remaining replicas are elected")
-    } else {
-        format!(
-            "stop {brokers} now, set the new replicas aside, and mount that disk. {AUDIT_AGAIN}"
-        )
-    };
-    violations.add_fix_when(IF_DISK_EXISTS, action);
-    if waiting.iter().any(|it| it.partition.replica_count() > 1) {
-        violations.add_fix_when(
-            "if the original disk is gone",
-            format!(
-                "stop {brokers} now, and back up these partitions on the other brokers, which \
-                 would truncate their logs to match"
-            ),
-        );
+    if !are_others_elected {
+        let mount = format!("set the new replicas aside, and mount that disk. {AUDIT_AGAIN}");
+        violations.add_fix_when(IF_DISK_EXISTS, mount);
     }
 }
 
+/// `None` if these partitions have no other replicas.
+fn back_up_other_replicas(context: &Context<'_>, waiting: &[&Affected<'_>]) -> Option<Fix> {
+    let image = context.image();
+    let mut partitions = BTreeSet::new();
+    let mut others = BTreeSet::new();
+    for affected in waiting {
+        let topic = image.topics().by_id(affected.topic)?;
+        for id in image.partition_view(affected.partition).replicas.iter() {
+            if id != affected.broker {
+                partitions.insert((&**topic.name(), affected.partition.id()));
+                others.insert(NodeId(id));
+            }
+        }
+    }
+    if others.is_empty() {
+        return None;
+    }
+
+    let reason = ". Those replicas would be truncated to match the new one";
+    Some(backup_fix(&partitions, Vec::from_iter(others), reason))
+}
+
 fn advise_after_election(all: &[Affected<'_>], violations: &mut Violations<'_>) {
-    violations.add_fix_when(IF_DISK_EXISTS, "back it up before any broker starts on it");
+    violations.add_note("an empty replica starts again at offset 0, so notify the topic owners");
+
+    let backup = Fix::back_up_files("back it up before any broker starts on it");
+    violations.add_fix_when(IF_DISK_EXISTS, backup);
 
     // If another replica can lead, the broker would truncate the old messages to match it.
     if all.iter().all(|it| it.partition.replica_count() == 1) {
@@ -170,6 +190,4 @@ fn advise_after_election(all: &[Affected<'_>], violations: &mut Violations<'_>) 
             ),
         );
     }
-    violations
-        .add_fix("notify the topic owners, because an empty replica starts again at offset 0");
 }

@@ -18,14 +18,6 @@ use crate::predict::upgrade::RetirementKind;
 /// The condition for removing a node.
 pub(crate) const IF_NODE_GONE: &str = "if it never comes back";
 
-/// The condition of [`RESTORE_DISK_FIX`] when only some of the partitions are offline.
-pub(crate) const IF_OFFLINE: &str = "if a partition is offline";
-
-/// The action for offline partitions whose only complete replica is in a missing log directory.
-pub(crate) const RESTORE_DISK_FIX: &str = "restore the log directory and restart the broker, \
-    because no other replica is known to be complete. If the directory cannot be restored, any \
-    messages that were stored only there are lost";
-
 /// The warning before an ACL that had no effect is replaced by one that has.
 pub(crate) const IF_ACL_MAY_APPLY: &str = "if you accept that the ACL then takes effect, which could open access or cut off clients and nodes";
 
@@ -74,7 +66,7 @@ pub(crate) fn lost_data_fix(
              in an unclean election",
             join_with_noun("broker", &behind)
         );
-        return Some(Fix::start(behind, start).dangerous(
+        return Some(Fix::start(behind, start).last_resort(
             "if all complete replicas are lost, and you accept losing the messages that the new \
              leader lacks",
         ));
@@ -93,7 +85,7 @@ pub(crate) fn lost_data_fix(
         action += &format!(". This command is for one of the {} partitions", Thousands(count));
     }
     let election = AdminCommand::ElectUnclean { topic: topic.name().to_string(), partition: id };
-    Some(Fix::new(action).command(context.admin_command(election)).dangerous(warning))
+    Some(Fix::new(action).command(context.admin_command(election)).last_resort(warning))
 }
 
 pub(crate) fn unregister_broker_fix(object: &Id) -> Option<(String, AdminCommand)> {
@@ -287,8 +279,8 @@ pub(crate) fn explain_by_refill(
     violations.set_severity(Severity::Info);
     violations
         .set_summary(format!("replicas are being copied to a new log directory on {brokers}"));
-    violations.add_fix(format!(
+    violations.add_fix(Fix::wait(format!(
         "do not stop another broker until the replicas on {brokers} are back in the ISR"
-    ));
+    )));
     true
 }

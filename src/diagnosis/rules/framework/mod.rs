@@ -16,18 +16,16 @@ pub(crate) use broker_index::{DirectoryStatus, has_reported_failure};
 pub(crate) use context::Context;
 pub(crate) use decommissions::DecommissionHistory;
 pub(crate) use fixes::{
-    IF_ACL_MAY_APPLY, IF_NODE_GONE, IF_OFFLINE, RESTORE_DISK_FIX, add_empty_brokers_fact,
-    add_remove_voter_fixes, add_restart_preparations, add_retire_controller_fixes,
-    broker_config_warning, can_unregister_controllers, config_change_fixes, delete_config_fix,
-    describe_quorum_margin, enable_authorizer_fix, explain_by_refill, lost_data_fix,
-    unregister_broker_fix,
+    IF_ACL_MAY_APPLY, IF_NODE_GONE, add_empty_brokers_fact, add_remove_voter_fixes,
+    add_restart_preparations, add_retire_controller_fixes, broker_config_warning,
+    can_unregister_controllers, config_change_fixes, delete_config_fix, describe_quorum_margin,
+    enable_authorizer_fix, explain_by_refill, lost_data_fix, unregister_broker_fix,
 };
 pub(crate) use partition_context::{DegradationCause, PartitionContext};
 pub(crate) use placement::{BrokerPartitionCounts, PartitionName};
 pub(crate) use rule::{Check, CollectedChanges, Property, Rule, rule};
 pub(crate) use truncations::{
     advise_backup_after_replacement, advise_backup_after_unclean_election,
-    advise_backup_before_restart,
 };
 pub(crate) use violations::{SummaryTemplate, Violations};
 

@@ -39,6 +39,8 @@ pub enum Property {
     /// It relies on the releases, fields and configs of Apache Kafka. Its advice could harm a
     /// cluster of another distribution.
     ApacheKafkaOnly,
+    /// Its general advice changes nothing, so it needs no backup.
+    AdviceOnlyInspects,
     /// It says nothing about a node whose static configs are unknown.
     NeedsStaticConfigs,
     /// It does not run while any SCRAM credential is unknown.

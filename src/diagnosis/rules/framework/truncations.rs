@@ -1,7 +1,7 @@
 //! What the rules about elections say of the stopped brokers that may still have the lost messages.
 
 use super::{Context, PartitionName, Violations};
-use crate::base::problem::Severity;
+use crate::base::problem::{Fix, Severity};
 use crate::base::text::{capitalize, join_all_with_noun, join_and, join_with_noun};
 use crate::diagnosis::BackupBeforeStart;
 use crate::model::availability::{ReplicaKey, TruncationCause};
@@ -22,17 +22,6 @@ pub(crate) fn advise_backup_after_replacement(
     violations: &mut Violations<'_>,
 ) {
     advise_backup(context, violations, &[TruncationCause::ReplacedDirectory]);
-}
-
-/// Comes before the advice to restart a broker that is up, so that it gets a log directory back.
-pub(crate) fn advise_backup_before_restart(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let all = &context.pending_truncations;
-    let is_on_running_broker = all.keys().any(|&(_, _, broker)| !context.brokers.is_down(broker));
-    if is_on_running_broker
-        && let Some(backup) = BackupBeforeStart::new(all.keys(), context.image())
-    {
-        violations.add_fix(backup.fix);
-    }
 }
 
 fn advise_backup(
@@ -87,10 +76,10 @@ fn report_last_copies(
     let unseen =
         holders.union(&leaders).filter(|id| context.presence(**id).is_none()).collect_vec();
     if !unseen.is_empty() {
-        violations.add_fix(format!(
+        violations.add_fix(Fix::inspect(format!(
             "to see what is at risk, run `kraftlens audit` again, and pass the log directories of \
              {} too",
             join_all_with_noun("broker", &unseen)
-        ));
+        )));
     }
 }

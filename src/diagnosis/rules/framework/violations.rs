@@ -1,6 +1,6 @@
 //! Collects the objects that violate a rule: counts all of them and keeps the first few.
 
-use super::{Check, Context, PartitionContext, Rule, config_change_fixes};
+use super::{Check, Context, PartitionContext, Property, Rule, config_change_fixes};
 use crate::base::ids::NodeId;
 use crate::base::problem::{
     Consequence, ConsequenceKind, Fingerprint, Fix, FixAction, Note, Problem, Severity, Subject,
@@ -276,7 +276,12 @@ impl<'a> Violations<'a> {
     }
 
     pub(crate) fn add_general_advice(&mut self) {
-        self.add_fix(sentence_to_clause(&self.rule.advice.replace('\n', " ")));
+        let advice = sentence_to_clause(&self.rule.advice.replace('\n', " "));
+        if self.rule.has(Property::AdviceOnlyInspects) {
+            self.add_fix(Fix::inspect(advice));
+        } else {
+            self.add_fix(advice);
+        }
     }
 
     /// Adds a fix for each of the first few objects for which `fix` returns an action and its

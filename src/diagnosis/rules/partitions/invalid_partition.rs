@@ -77,7 +77,7 @@ fn fault_flags_and_messages(partition: &PartitionContext<'_>) -> [(bool, &'stati
 
 fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     let history = violations.first_ids().first().map(|first| context.history_command(first));
-    violations.add_fix(Fix::new("find out what wrote the record").command(history));
+    violations.add_fix(Fix::inspect("find out what wrote the record").command(history));
     violations.add_dangerous_fix(
         "if you accept that any broker you leave out deletes its replica",
         "reset the replica list with kafka-reassign-partitions.sh",

@@ -14,8 +14,9 @@ pub(crate) const RULE: Rule = rule!("offline-partition", Severity::Error, Check:
         "Bring back a broker that is in the partition's ISR or ELR. First run `kraftlens audit` \
          on the directories of all nodes to see whether that is safe, and in what order to \
          start them.\n\
-         Only if none of those brokers can come back, run an unclean election. Any messages \
-         that the new leader does not have are lost.",
+         Only if none of those brokers can come back, back up the partition on every broker that \
+         still has it, and then run an unclean election. Kafka does not choose the longest log, \
+         and any messages that the new leader does not have are lost.",
     kafka_references: "ControllerMetadataMetrics, PartitionRegistration.hasLeader",
     properties: [Transient, FollowsShutdown],
 });
@@ -110,7 +111,7 @@ fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>, cou
     };
     let leader = leader.map_or_else(|| "another broker".to_owned(), |id| format!("broker {id}"));
     match prediction {
-        ElectionPrediction::CleanElection => Fix::new(format!(
+        ElectionPrediction::CleanElection => Fix::wait(format!(
             "wait for the controller to elect {leader} for {name}. If it has not after the next \
              leader balancing, check that there is an active controller"
         )),
@@ -119,6 +120,7 @@ fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>, cou
              committed messages"
         ))
         .command(election),
+        // This is more than a wait: it loses messages, so it needs the backup.
         ElectionPrediction::UncleanElection => Fix::new(format!(
             "wait for the controller to elect {leader} for {name}. Any messages that broker does \
              not have will be lost"
@@ -127,7 +129,7 @@ fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>, cou
             "elect {leader} as leader of {name}. Any messages that broker does not have would be \
              lost"
         ))
-        .when_loss_accepted()
+        .last_resort("if you accept the loss")
         .command(election),
     }
 }

@@ -53,6 +53,7 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
 
     advise_backup_after_unclean_election(context, violations);
     let history = violations.first_ids().first().map(|first| context.history_command(first));
-    violations
-        .add_fix(Fix::new("check when it happened, and notify the topic owners").command(history));
+    violations.add_fix(
+        Fix::inspect("check when it happened, and notify the topic owners").command(history),
+    );
 }

@@ -22,10 +22,10 @@ pub(super) fn name_shared_broker(context: &Context<'_>, violations: &mut Violati
     let Some(shared) = find_shared(context, violations.rule) else { return };
 
     if context.log().segments().is_empty() {
-        violations.add_fix(
+        violations.add_fix(Fix::inspect(
             "audit the whole metadata directory first. This is normal for a moment after a \
              restart, and a snapshot does not show how long it has lasted",
-        );
+        ));
     }
     match (shared.lagging.as_slice(), shared.leader) {
         (&[follower], leader) => name_follower(follower, leader, violations),
@@ -41,10 +41,10 @@ fn name_follower(follower: i32, leader: Option<i32>, violations: &mut Violations
     if leader.is_none() {
         violations.set_faulty_nodes(&[follower]);
     }
-    violations.add_fix(format!(
+    violations.add_fix(Fix::inspect(format!(
         "look in the server log of broker {follower} for why it is not fetching from {leaders}. \
          Either it cannot connect, or its disk or network cannot keep up"
-    ));
+    )));
 }
 
 fn name_leader(
@@ -63,7 +63,7 @@ fn name_leader(
     if !shared.has_in_sync_follower {
         fix += ". Keep it running, because it has the only in-sync replica of these partitions";
     }
-    violations.add_fix(fix);
+    violations.add_fix(Fix::inspect(fix));
 }
 
 /// `None` if they share nothing, or if any of them lacks no replica.

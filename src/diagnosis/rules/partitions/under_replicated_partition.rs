@@ -14,7 +14,7 @@ pub(crate) const RULE: Rule = rule!("under-replicated-partition", Severity::Warn
          cannot keep up, or the replica has failed.",
     kafka_references:
         "TopicCommand.PartitionDescription.isUnderReplicated, Partition.isUnderReplicated",
-    properties: [Transient, FollowsShutdown],
+    properties: [Transient, FollowsShutdown, AdviceOnlyInspects],
 });
 
 const CHECK: Check = Check::Partitions {
@@ -55,7 +55,7 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
         brokers.filter_map(|broker| image.records().broker_record(broker.registration));
     let is_local =
         |host: &str| host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
-    violations.add_fix(
+    violations.add_fix(Fix::inspect(
         if registrations.any(|r| r.end_points.iter().all(|e| is_local(&e.host.to_str()))) {
             "check advertised.listeners, because nothing is replicating. Brokers in separate \
              containers or on separate machines cannot reach each other through localhost"
@@ -63,5 +63,5 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
             "check that the brokers can connect and authenticate to each other at their \
              advertised.listeners, because nothing is replicating"
         },
-    );
+    ));
 }

@@ -12,6 +12,7 @@ pub(crate) const RULE: Rule = rule!("no-controller-activity", Severity::Info, Ch
     advice:
         "Check the controllers' server logs for that period, unless they were stopped on purpose.",
     kafka_references: "NoOpRecord, KIP-835",
+    properties: [AdviceOnlyInspects],
 });
 
 /// So many stalls in the last ten minutes are no accident.
@@ -32,10 +33,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         "the active controller keeps stalling, for up to {} at a time",
         HumanDuration::in_seconds(longest)
     ));
-    violations.add_fix(
+    violations.add_fix(Fix::inspect(
         "check the latency of the disk that holds its metadata log, its CPU limit, and its garbage \
          collection pauses",
-    );
+    ));
     add_gaps(context, &stalls, violations);
 }
 

@@ -19,6 +19,7 @@ pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Ch
          dynamic default of topics.",
     advice: "No action is needed if the effective value is the one that you want.",
     kafka_references: "DynamicBrokerConfig, RegisterBrokerRecord, KAFKA-17584",
+    properties: [AdviceOnlyInspects],
 });
 
 /// The default of both retention.ms and segment.ms.

@@ -69,8 +69,8 @@ fn one_step_asks_for_all_volumes_and_the_backup_still_precedes_recover() {
     let actions: Vec<&Action> = answer.plan.steps.iter().map(|step| &step.action).collect();
     let [
         Action::Stop { .. },
-        Action::Fix { nodes, .. },
         Action::Backup { .. },
+        Action::Fix { nodes, .. },
         Action::Recover { .. },
         ..,
     ] = actions[..]

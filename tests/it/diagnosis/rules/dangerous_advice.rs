@@ -28,7 +28,7 @@ fn audit_with_files(lines: [&str; 3], more: &[RecordBuilder]) -> Audit {
 }
 
 fn is_dangerous(fix: &Fix) -> bool {
-    matches!(fix.when, Some(When::Dangerous(_)))
+    fix.when.is_some_and(When::is_dangerous)
 }
 
 fn dangers(audit: &Audit, code: &str) -> Vec<bool> {

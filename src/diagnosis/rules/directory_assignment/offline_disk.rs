@@ -1,0 +1,68 @@
+//! The steps for a log directory that has failed or is missing, while a partition in it is offline.
+//!
+//! Kafka may still count on that replica. If its broker restarts on a new disk, the empty replica
+//! is elected, and the others truncate their logs to match it.
+// Checked with Kafka 3.9.2 and 4.4.0.
+
+use crate::base::problem::Precaution;
+use crate::diagnosis::rules::framework::*;
+
+/// Adds the steps for the replicas in directories with one of these `statuses`. Returns false if
+/// all of their partitions have leaders.
+pub(super) fn advise_on_offline_partitions(
+    context: &Context<'_>,
+    violations: &mut Violations<'_>,
+    statuses: &[DirectoryStatus],
+) -> bool {
+    let mut faulty = BTreeSet::new();
+    let mut replicas = BTreeSet::new();
+    for partition in PartitionContext::of_each(context, &context.degraded_partitions) {
+        for &status in statuses {
+            if partition.state.is_offline() && partition.has_dir_status(status) {
+                faulty.extend(partition.replicas_with_dir_status(status).map(NodeId));
+                replicas.extend(partition.view.replicas.iter().map(NodeId));
+            }
+        }
+    }
+    if faulty.is_empty() {
+        return false;
+    }
+
+    let faulty = Vec::from_iter(faulty);
+    let mut running = faulty.clone();
+    running.retain(|id| may_be_running(context, id.0));
+    if !running.is_empty() {
+        let names = join_all_with_noun("broker", &running);
+        let stop = format!("stop {names} and disable automatic restarts");
+        violations.add_fix(Fix::stop(running.iter().copied(), stop));
+    }
+
+    violations.add_fix(
+        "check whether the disk is broken, full or not mounted, and fix that. If you replace it, \
+         keep the old one",
+    );
+
+    // For a broker that is down already, broker-down has the start on its existing data.
+    let mut check = audit_before_start(&faulty, Vec::from_iter(replicas));
+    if running.is_empty() {
+        check = check.when("if you have replaced the disk");
+    }
+    violations.add_fix(check);
+    true
+}
+
+fn may_be_running(context: &Context<'_>, id: i32) -> bool {
+    !context.is_before_shutdown
+        && !context.brokers.is_down(id)
+        && context.presence(id).is_none_or(Presence::is_alive)
+}
+
+fn audit_before_start(faulty: &[NodeId], replicas: Vec<NodeId>) -> Fix {
+    let instruction = format!(
+        "before you start {}, run `kraftlens audit` again, and pass the current log directories of \
+         {} too. Kafka could elect the empty replica on a new disk",
+        join_all_with_noun("broker", faulty),
+        join_all_with_noun("broker", &replicas)
+    );
+    Fix::precaution(Precaution::Check { to_pass: replicas, to_back_up: Vec::new() }, instruction)
+}
