@@ -389,17 +389,23 @@ impl DiscoveredPaths {
 /// If we took it for a folder of nodes, the backup would pass for the disk's contents.
 fn may_be_new_disk(storage: &Storage, dir: &Path, log_dirs: &BTreeSet<&Path>) -> bool {
     let load = |dir: &Path| MetaProperties::load(storage, &dir.join("meta.properties")).ok()?;
-    let Some(own) = load(dir) else { return true };
+    let Some(outer) = load(dir) else { return true };
 
     let nested = log_dirs.range(dir..).skip(1).take_while(|it| it.starts_with(dir));
     let (of_same_node, of_other_nodes): (Vec<_>, Vec<_>) =
-        nested.filter_map(|it| load(it)).partition(|it| it.node_id == own.node_id);
+        nested.filter_map(|it| load(it)).partition(|it| it.node_id == outer.node_id);
+
+    // Formatting gives a disk a new directory ID, so a file with a known one is a copy.
+    let has_known_id = of_same_node.iter().any(|it| it.directory_id == outer.directory_id);
+    if has_known_id && outer.directory_id.is_some() {
+        return false;
+    }
     if of_other_nodes.is_empty() {
         return true;
     }
 
     // Among other nodes too, it may be a further disk of its own node.
-    !of_same_node.is_empty() && of_same_node.iter().all(|it| it.directory_id != own.directory_id)
+    !of_same_node.is_empty() && !has_known_id
 }
 
 /// Whether a file shows that its folder is a log directory. A `meta.properties` does not, because

@@ -305,6 +305,21 @@ fn a_meta_properties_beside_nodes_makes_no_log_directory() {
 }
 
 #[test]
+fn a_copy_of_meta_properties_beside_its_only_node_is_no_disk() {
+    let temp = tempfile::tempdir().unwrap();
+    let cluster = real_node("calm", temp.path());
+    let audit = ["audit", arg(&cluster), "-v"];
+    let expected = only_cluster(&audit);
+
+    let node = cluster.join("broker-5");
+    fs::copy(node.join("data/meta.properties"), node.join("meta.properties")).unwrap();
+    let found = only_cluster(&audit);
+    assert_eq!(found["copies"], expected["copies"]);
+    assert_eq!(codes(&found), codes(&expected));
+    assert_eq!(found["start"]["reason"], "loose-meta-properties");
+}
+
+#[test]
 fn backups_of_several_nodes_on_a_new_disk_do_not_make_a_start_safe() {
     let temp = tempfile::tempdir().unwrap();
     let cluster = real_node("calm", temp.path());
