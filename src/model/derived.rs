@@ -204,7 +204,7 @@ impl<'a> DerivedState<'a> {
         let describe = |values: InheritedValues| {
             let sources = values.describe_sources();
             let is_unanimous = values.only_value().is_some();
-            let text = values.describe_values(|value| {
+            let mut text = values.describe_values(|value| {
                 match humanize_config_value(setting_name(key), value) {
                     Some(amount) if is_unanimous => format!("{value} ({amount}, {sources})"),
                     Some(amount) => format!("{value} ({amount})"),
@@ -212,6 +212,9 @@ impl<'a> DerivedState<'a> {
                     None => value.to_owned(),
                 }
             });
+            if values.may_be_forgotten() {
+                text += "; 7 days up to Kafka 3.8.0 (KAFKA-17584)";
+            }
             text + &values.describe_unknown()
         };
 

@@ -5,14 +5,14 @@
 
 use super::replay_bugs::{fails_to_clear_elrs, has_short_lived_topic};
 use crate::base::problem::{ConfigEdit, ConfigScope, Fix};
-use crate::base::text::join_all;
+use crate::base::text::{join_all, join_with_noun};
 use crate::image::State;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{THREAD_COUNT_KEYS, can_resize_thread_pool};
 use crate::kafka::features::ELR_VERSION;
 use crate::log::{Log, ServerProperties};
 use crate::model::availability::{MIN_ISR_KEY, MinIsrResolver, refuses_writes};
-use crate::model::effective_configs::{EffectiveConfigs, FORGETTABLE_KEYS};
+use crate::model::effective_configs::{EffectiveConfigs, FORGETTABLE_KEYS, setting_name};
 use crate::model::nodes::possible_releases;
 use crate::record::record;
 use itertools::Itertools as _;
@@ -27,8 +27,8 @@ pub(crate) enum Hazard {
     RefusedResize { from: u32, to: u32 },
     /// It would refuse that on startup, and ignore the other dynamic configs of that scope.
     RefusedOnStartup { broker: i32, from: u32, to: u32 },
-    /// A broker would drop this static duration (KAFKA-17584).
-    ForgottenDuration { broker: i32, key: String },
+    /// These brokers would drop a static duration (KAFKA-17584).
+    ForgottenDuration { brokers: Vec<i32>, key: String, millis: Option<i64> },
     /// A node could not replay the change until it has a new snapshot (KAFKA-19497).
     ReplayFailure,
     /// This partition, and maybe others, would reject writes with acks=all.
@@ -65,10 +65,13 @@ impl fmt::Display for Hazard {
                 "broker {broker} could refuse to go from {from} to {to} threads on restart, and \
                  would then ignore other dynamic configs too"
             ),
-            Self::ForgottenDuration { broker, key } => write!(
+            Self::ForgottenDuration { brokers, key, millis } => write!(
                 f,
-                "broker {broker} could then ignore its {key}, unless you upgrade it to Kafka 3.9 \
-                 first (KAFKA-17584)"
+                "{} could then ignore {key} and use 7 days (KAFKA-17584), unless you first set \
+                 {}{} in server.properties and restart, or upgrade to Kafka 3.9",
+                join_with_noun("broker", brokers),
+                setting_name(key),
+                millis.map(|millis| format!("={millis}")).unwrap_or_default()
             ),
             Self::ReplayFailure => f.write_str(
                 "Kafka 4.0 and 4.1 could fail to restart, unless every node has written a snapshot \
@@ -243,16 +246,26 @@ impl Change<'_> {
     }
 
     fn check_durations(&self) -> Option<Hazard> {
-        for &broker in &self.brokers {
-            for (key, _) in FORGETTABLE_KEYS {
-                if let Some(forgotten) = self.after.possibly_forgotten_setting(broker, key)
-                    && self.before.possibly_forgotten_setting(broker, key).is_none()
-                {
-                    return Some(Hazard::ForgottenDuration { broker, key: forgotten.key });
+        let mut forgotten = Vec::new();
+        for (key, _) in FORGETTABLE_KEYS {
+            for &broker in &self.brokers {
+                let before = self.before.duration_source(broker, key);
+                let after = self.after.duration_source(broker, key);
+                if let Some(setting) = after.forgotten_since(&before) {
+                    forgotten.push((broker, (setting.key, setting.value)));
                 }
             }
         }
-        None
+
+        // The advice is one line for server.properties, so it names the brokers that need it.
+        let first = forgotten.first()?.1.clone();
+        forgotten.retain(|(_, setting)| *setting == first);
+        let (key, value) = first;
+        Some(Hazard::ForgottenDuration {
+            brokers: forgotten.into_iter().map(|(broker, _)| broker).collect(),
+            key,
+            millis: value.and_then(|value| value.trim().parse().ok()),
+        })
     }
 
     fn check_writes(&self) -> Option<Hazard> {

@@ -62,7 +62,7 @@ impl Resolved {
 pub(super) struct ConfigView<'a> {
     pub(super) image: KnownImage<'a>,
     pub(super) files: &'a [ServerProperties],
-    edits: DynamicEdits,
+    pub(super) edits: DynamicEdits,
     quorum_routes: OnceLock<Known<QuorumRoutes<'a>>>,
     /// By topic config and node. Every topic asks for the same few values.
     inherited: Mutex<HashMap<ConfigOnNode, Known<Arc<Resolved>>>>,

@@ -101,7 +101,7 @@ impl Transition {
     }
 
     /// Adds a node to the transition with the same values, or else starts one.
-    fn add_to(mut self, all: &mut Vec<Self>, node: i32) {
+    pub(super) fn add_to(mut self, all: &mut Vec<Self>, node: i32) {
         // A known min ISR of 1 must not pass for an assumed one on another node.
         let is_same = |other: &&mut Self| {
             other.old == self.old
@@ -188,11 +188,13 @@ impl RiskAssessor<'_> {
                 self.assess_in_isolation(resource, key, found)?
             }
             _ if place.inheriting_config().is_some() => {
+                let forgotten = self.assess_forgotten_retention(place, reach, found);
                 for transition in self.transitions(place)? {
                     let effect = self.assess_inherited(transition, reach);
                     found.0.extend(effect.risks);
                     effect.rated?;
                 }
+                forgotten?;
             }
             _ => {
                 for node in self.nodes_with(place) {
@@ -422,7 +424,7 @@ impl RiskAssessor<'_> {
     }
 
     /// The nodes for which a broker config is set.
-    fn nodes_with(&self, place: ConfigPlace<'_>) -> Vec<i32> {
+    pub(super) fn nodes_with(&self, place: ConfigPlace<'_>) -> Vec<i32> {
         match place {
             ConfigPlace::Static(node, _) => vec![node],
             ConfigPlace::TopicDefault(_) => self.broker_ids(),

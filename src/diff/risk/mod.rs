@@ -200,6 +200,15 @@ impl<'a> RiskAssessor<'a> {
         let Some(config) = place.inheriting_config() else {
             return self.endangers_selected_topic(place);
         };
+
+        // Even a topic that overrides this default can lose its retention to it.
+        let mut found = RiskList::default();
+        let rated = self.assess_forgotten_retention(place, Reach::SelectedTopics, &mut found);
+        if !found.0.is_empty() {
+            return Ok(true);
+        }
+        rated?;
+
         let Ok(transitions) = self.transitions(place) else {
             let has_heir = is_any_true(selected().map(|topic| self.inherits(topic?, config.name)))?;
             return if has_heir { Err(Unknown) } else { Ok(false) };

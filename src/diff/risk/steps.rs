@@ -18,33 +18,36 @@ pub(crate) type ConfigStep<'a> = (&'a str, Option<&'a str>);
 pub(crate) struct StepRater<'a> {
     forward: RiskAssessor<'a>,
     backward: RiskAssessor<'a>,
-    /// Both of its sides are the second state, with the config steps that were taken so far.
-    /// Whatever is skipped or left over thus counts for the later steps.
-    running: RiskAssessor<'a>,
+    /// Both sides of each are the second state, with the config steps that were taken so far.
+    /// Whatever is skipped or left over thus counts for the later steps. There is one for each set
+    /// of files that the nodes may run with.
+    running: Vec<RiskAssessor<'a>>,
 }
 
 impl<'a> StepRater<'a> {
-    /// `files` are those that the nodes run with, which no step changes.
+    /// `files` are those of the second state, which no step changes. A node that has not restarted
+    /// still runs with its `former_files`.
     pub(crate) fn new(
         before: &'a State,
         after: &'a State,
         files: &'a [ServerProperties],
+        former_files: Option<&'a [ServerProperties]>,
         is_cross_cluster: bool,
     ) -> Self {
-        let assessor = |first, second, is_cross_cluster| {
+        let assessor = |first, second, files, is_cross_cluster| {
             let [first, second] = [first, second].map(|state| KnownState::new(state, files));
             RiskAssessor::new(first, second, is_cross_cluster)
         };
 
         // Deleting a topic is a step that may be skipped, so every topic may keep its clients.
-        let mut backward = assessor(after, before, is_cross_cluster);
+        let mut backward = assessor(after, before, files, is_cross_cluster);
         backward.remaining_topics = sorted_topic_names(backward.before).into();
 
-        Self {
-            forward: assessor(before, after, is_cross_cluster),
-            backward,
-            running: assessor(after, after, false),
+        let mut running = vec![assessor(after, after, files, false)];
+        if let Some(former_files) = former_files {
+            running.push(assessor(after, after, former_files, false));
         }
+        Self { forward: assessor(before, after, files, is_cross_cluster), backward, running }
     }
 
     /// Whether a difference is itself a high risk.
@@ -64,36 +67,49 @@ impl<'a> StepRater<'a> {
         resource: &ConfigResource,
         steps: &[ConfigStep<'_>],
     ) -> bool {
-        for (key, value) in steps {
-            self.running.configs_after.edit(resource, key, *value);
+        let mut is_safe = true;
+        for running in &mut self.running {
+            for (key, value) in steps {
+                running.configs_after.edit(resource, key, *value);
+            }
+            running.inherited_effects = Default::default();
+            running.cleanup_groups.take();
+            is_safe &= steps.iter().all(|step| running.is_safe_step(resource, *step) == Ok(true));
         }
-        self.running.inherited_effects = Default::default();
-        self.running.cleanup_groups.take();
-        let is_safe =
-            steps.iter().all(|(key, _)| self.is_safe_config_step(resource, key) == Ok(true));
 
-        for (key, value) in steps {
-            if is_safe {
-                self.running.configs_before.edit(resource, key, *value);
-            } else if let Ok(current) = self.running.configs_before.dynamic_value(resource, key) {
-                self.running.configs_after.edit(resource, key, current.as_deref());
+        for running in &mut self.running {
+            for (key, value) in steps {
+                if is_safe {
+                    running.configs_before.edit(resource, key, *value);
+                } else if let Ok(current) = running.configs_before.dynamic_value(resource, key) {
+                    running.configs_after.edit(resource, key, current.as_deref());
+                }
             }
         }
         is_safe
     }
+}
 
-    fn is_safe_config_step(&self, resource: &ConfigResource, key: &str) -> Known<bool> {
+impl RiskAssessor<'_> {
+    fn is_safe_step(&self, resource: &ConfigResource, (key, value): ConfigStep<'_>) -> Known<bool> {
+        let kind = ConfigResourceType(resource.kind);
+        let is_about_retention = decides_what_is_kept(kind, key);
+        // No file proves what a running broker falls back to, and all of its topics are at stake.
+        if is_about_retention && kind == ConfigResourceType::BROKER && value.is_none() {
+            return Ok(false);
+        }
+
         let place = ConfigPlace::Dynamic(resource, key);
         let mut found = RiskList::default();
-        self.running.assess_effective_values(place, Reach::AllTopics, &mut found)?;
+        self.assess_effective_values(place, Reach::AllTopics, &mut found)?;
         if found.0.iter().any(|risk| risk.code.is_high()) {
             return Ok(false);
         }
-        if !decides_what_is_kept(ConfigResourceType(resource.kind), key) {
+        if !is_about_retention {
             return Ok(true);
         }
 
-        Ok(self.running.transitions(place)?.iter().all(|transition| {
+        Ok(self.transitions(place)?.iter().all(|transition| {
             let deletes_sooner =
                 transition.values().rate().is_some_and(|it| it != R::ConfigChanged);
             // A limit that is unknown may be shorter or longer than any other.

@@ -1,12 +1,12 @@
 //! What a new value of a topic config means for the topics that get it.
 
-use super::configs::{Transition, is_replicated};
+use super::configs::{ConfigPlace, Transition, is_replicated};
 use super::values::ValueChange;
 use super::{Reach, Risk, RiskAssessor, RiskCode, RiskCode as R, RiskList};
 use crate::base::text::{Thousands, counted};
 use crate::kafka::configs::{DangerousConfig, Scope, exact_definition};
 use crate::model::availability::MIN_ISR_KEY;
-use crate::model::effective_configs::NO_NODE;
+use crate::model::effective_configs::{DEFAULT_DURATION_MS, NO_NODE};
 use crate::model::known::{Known, KnownPartition, KnownTopic, Unknown, is_any_true};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
@@ -104,6 +104,66 @@ impl RiskAssessor<'_> {
             });
         }
         InheritedEffect { risks: found.0, reaches_a_topic, rated }
+    }
+
+    /// Rates the retention that older brokers drop when any default of topics is set or deleted
+    /// (KAFKA-17584). Nobody has asked for that, so it is a high risk however little it falls.
+    pub(super) fn assess_forgotten_retention(
+        &self,
+        place: ConfigPlace<'_>,
+        reach: Reach,
+        found: &mut RiskList,
+    ) -> Known<()> {
+        let mut rated = Ok(());
+        for transition in self.forgotten_retentions(place) {
+            let inherited = self.assess_inherited(transition, reach);
+            if inherited.reaches_a_topic == Ok(false) {
+                continue;
+            }
+
+            rated = rated.and(inherited.rated);
+            for risk in inherited.risks {
+                if !R::RetentionShortened.includes(risk.code) {
+                    continue;
+                }
+                let effect = risk.effect.map(|effect| format!("up to Kafka 3.8.0, {effect}"));
+                let mut reason =
+                    "KAFKA-17584 makes brokers ignore a retention in hours or minutes".to_owned();
+                if let Some(effect) = &effect {
+                    reason += &format!(" ({effect})");
+                }
+                found.0.push(Risk { code: R::RetentionCut, reason, effect });
+            }
+        }
+        rated
+    }
+
+    /// From the static retention of each affected broker to Kafka's default.
+    fn forgotten_retentions(&self, place: ConfigPlace<'_>) -> Vec<Transition> {
+        let mut transitions = Vec::new();
+        if self.is_cross_cluster || !matches!(place, ConfigPlace::Dynamic(..)) {
+            return transitions;
+        }
+
+        // With the same files on both sides, an edit of a file is not blamed on the dynamic config.
+        let files = self.configs_after.files;
+        for broker in self.nodes_with(place) {
+            let before = self.before.retention_source(files, &self.configs_before.edits, broker);
+            let after = self.after.retention_source(files, &self.configs_after.edits, broker);
+            let Some(setting) = after.forgotten_since(&before) else { continue };
+
+            let transition = Transition {
+                config: "retention.ms",
+                old: setting.value,
+                new: Some(DEFAULT_DURATION_MS.to_string()),
+                is_old_assumed: false,
+                is_new_assumed: false,
+                nodes: Vec::new(),
+                is_by_name: false,
+            };
+            transition.add_to(&mut transitions, broker);
+        }
+        transitions
     }
 
     /// The controller then writes the value from its own file, so that is no decision to lower it.

@@ -10,6 +10,8 @@ pub(crate) enum Certainty {
     /// It follows from the node's static configs, but also depends on the exact release, or on a
     /// synonym that they do not show.
     Assumed,
+    /// It applies only if the node's patch release has the fix for KAFKA-17584.
+    UnlessForgotten,
     /// The node's static config is unknown. The value is Kafka's default or that of other brokers,
     /// and differs from nothing.
     Guessed,

@@ -1,11 +1,11 @@
-//! The static defaults of topics that older brokers drop when they apply a dynamic config
+//! The static defaults of topics that older brokers drop when a dynamic config is set or deleted
 //! (KAFKA-17584).
 
-use super::chain::{Certainty, ConfigChain};
-use super::resolution::{NodeStatics, broker_synonyms, setting_name};
+use super::chain::{Certainty, ConfigChain, ConfigLink};
+use super::resolution::{broker_synonyms, setting_name};
 use super::{ConfigSource, EffectiveConfigs, Setting};
 use crate::kafka::configs;
-use crate::kafka::releases::{Release, ReleaseRange};
+use crate::kafka::releases::Release;
 
 /// All patch releases up to this one have the bug.
 const LAST_WITHOUT_FIX: Release = Release::new(3, 6);
@@ -17,80 +17,108 @@ const LAST_WITH_BUG: Release = Release::new(3, 8);
 pub(crate) const FORGETTABLE_KEYS: [(&str, &str); 2] =
     [("retention.ms", "log.retention.ms"), ("segment.ms", "log.roll.ms")];
 
-/// A static config such as `log.retention.hours` that a broker still describes, but does not apply.
+/// The default of both keys, which a broker falls back to.
+pub(crate) const DEFAULT_DURATION_MS: i64 = 7 * 24 * 3_600_000;
+
+/// A static config such as `log.retention.hours` that a broker can drop, and then still describes.
 #[derive(Debug)]
-pub(crate) struct ForgottenSetting {
+pub(crate) struct ForgettableSetting {
     /// Its value is in the unit of the topic config.
     pub setting: Setting,
-    /// The dynamic config that made the broker drop it.
-    pub trigger: Setting,
     /// False if it depends on the patch release.
     pub is_certain: bool,
 }
 
-impl ForgottenSetting {
-    pub(super) fn apply_to(&self, chain: &mut ConfigChain) {
-        for link in &mut chain.links {
+/// Where a broker gets one of the [`FORGETTABLE_KEYS`] from, on the oldest release that it may run.
+/// Advice must be safe on that one too.
+#[derive(Debug)]
+pub(crate) enum DurationSource {
+    Dynamic,
+    /// A static config that the broker has not dropped yet.
+    Forgettable(Setting),
+    Forgotten(Setting),
+    /// One that the bug does not affect.
+    Other,
+}
+
+impl DurationSource {
+    /// The static config that the broker drops on the way from the earlier source to this one.
+    pub(crate) fn forgotten_since(self, earlier: &Self) -> Option<Setting> {
+        match (earlier, self) {
+            (Self::Forgotten(_), _) => None,
+            // A deletion leaves no trace in the state, but has the same effect until a restart.
+            (Self::Dynamic, Self::Forgettable(setting)) | (_, Self::Forgotten(setting)) => {
+                Some(setting)
+            }
+            _ => None,
+        }
+    }
+}
+
+impl ConfigChain {
+    /// The winner, if a broker of this release drops it whenever a default of topics changes.
+    // Kafka: DynamicLogConfig.reconfigure of 3.8.0 rebuilds the defaults of topics from the first
+    // synonym of each, and removes those whose first synonym is null.
+    pub(super) fn forgettable_setting(&self, release: Release) -> Option<ForgettableSetting> {
+        let setting = &self.winner()?.setting;
+        if release > LAST_WITH_BUG || setting.key == setting_name(&setting.key) {
+            return None;
+        }
+        let topic_config = configs::inheriting_topic_configs(&setting.key).next()?;
+        if topic_config.is_default_in(release, setting.value.as_deref()) {
+            return None;
+        }
+        Some(ForgettableSetting {
+            setting: setting.clone(),
+            is_certain: release <= LAST_WITHOUT_FIX,
+        })
+    }
+
+    /// Makes it the chain of a broker that has dropped its static configs, or may have.
+    pub(super) fn forget(&mut self, forgotten: &ForgettableSetting) {
+        for link in &mut self.links {
             if !matches!(link.setting.source, ConfigSource::BrokerStatic | ConfigSource::File) {
                 continue;
             }
-            if self.is_certain {
+            if forgotten.is_certain {
                 link.why_ignored = Some("the broker has dropped it (KAFKA-17584)".to_owned());
             } else if link.is_known() {
-                link.certainty = Certainty::Assumed;
+                link.certainty = Certainty::UnlessForgotten;
             }
         }
     }
 }
 
 impl EffectiveConfigs<'_> {
-    /// The static default of a topic config that a broker has replaced with Kafka's, or may have.
-    pub(crate) fn forgotten_setting(&self, broker: i32, key: &str) -> Option<ForgottenSetting> {
+    /// The static default of a topic config, if the broker can replace it with Kafka's.
+    pub(crate) fn forgettable_setting(&self, broker: i32, key: &str) -> Option<ForgettableSetting> {
         let name = broker_synonyms(key).first()?;
         self.with_statics(broker, name, |node| {
-            self.find_forgotten(node, &self.configured(node, name))
+            self.configured(node, name).forgettable_setting(node.releases.newest)
         })
     }
 
-    /// Like [`Self::forgotten_setting`], on the oldest release that the broker may run. Advice must
-    /// be safe on that one too.
-    pub(crate) fn possibly_forgotten_setting(&self, broker: i32, key: &str) -> Option<Setting> {
-        let name = broker_synonyms(key).first()?;
+    /// `key` is the topic config.
+    pub(crate) fn duration_source(&self, broker: i32, key: &str) -> DurationSource {
+        let Some(name) = broker_synonyms(key).first() else { return DurationSource::Other };
         self.with_statics(broker, name, |node| {
-            let oldest =
-                NodeStatics { releases: ReleaseRange::only(node.releases.oldest), ..*node };
-            let forgotten = self.find_forgotten(&oldest, &self.configured(&oldest, name))?;
-            Some(forgotten.setting)
-        })
-    }
-
-    // Kafka: DynamicLogConfig.reconfigure of 3.8.0 rebuilds the defaults of topics from the first
-    // synonym of each, and removes those whose first synonym is null.
-    pub(super) fn find_forgotten(
-        &self,
-        node: &NodeStatics<'_>,
-        chain: &ConfigChain,
-    ) -> Option<ForgottenSetting> {
-        let releases = node.releases;
-        let setting = &chain.winner()?.setting;
-        if releases.newest > LAST_WITH_BUG || setting.key == setting_name(&setting.key) {
-            return None;
-        }
-        let topic_config = configs::inheriting_topic_configs(&setting.key).next()?;
-        if topic_config.is_default_in(releases.newest, setting.value.as_deref()) {
-            return None;
-        }
-
-        Some(ForgottenSetting {
-            setting: setting.clone(),
-            trigger: self.find_changed_topic_default(node.id)?,
-            is_certain: releases.newest <= LAST_WITHOUT_FIX,
+            let chain = self.configured(node, name);
+            if chain.winner().is_some_and(ConfigLink::is_dynamic) {
+                return DurationSource::Dynamic;
+            }
+            let Some(forgettable) = chain.forgettable_setting(node.releases.oldest) else {
+                return DurationSource::Other;
+            };
+            match self.find_changed_topic_default(broker) {
+                Some(_) => DurationSource::Forgotten(forgettable.setting),
+                None => DurationSource::Forgettable(forgettable.setting),
+            }
         })
     }
 
     /// A dynamic config that gives topics a default, and does not just repeat the broker's file.
     // Kafka: DynamicBrokerConfig.processReconfiguration compares the texts that were set.
-    fn find_changed_topic_default(&self, broker: i32) -> Option<Setting> {
+    pub(crate) fn find_changed_topic_default(&self, broker: i32) -> Option<Setting> {
         for &key in configs::all().iter().filter_map(|known| known.broker_synonyms.first()) {
             let settings = self.broker_settings(broker, key);
             let Some(first) = settings.first() else { continue };

@@ -1,5 +1,6 @@
 //! What applies where a topic or a broker has no override, which may differ from broker to broker.
 
+use super::chain::Certainty;
 use super::comparison::canonical;
 use super::{BrokerConfigs, ConfigChain, ConfigSource, ConfigValue, NO_NODE};
 use crate::base::text::{join_and, join_with_noun};
@@ -93,12 +94,21 @@ impl BrokerConfigs<'_> {
         let runs_with_it = |(_, chain): &(i32, ConfigChain)| {
             chain.winner().is_some_and(|link| link.setting.source == source)
         };
-        if chains.iter().any(runs_with_it) {
-            chains.retain(runs_with_it);
+        if !chains.iter().any(runs_with_it) {
+            return self.group_by_winner(chains);
         }
+        chains.retain(runs_with_it);
 
-        let remaining = chains.into_iter().map(|(id, chain)| (id, chain.without(source, key)));
-        self.group_by_winner(remaining.collect())
+        let mut remaining = Vec::new();
+        for (id, chain) in chains {
+            let mut chain = chain.without(source, key);
+            // The deletion is itself a change of a default.
+            if let Some(forgettable) = chain.forgettable_setting(self.releases(id).newest) {
+                chain.forget(&forgettable);
+            }
+            remaining.push((id, chain));
+        }
+        self.group_by_winner(remaining)
     }
 
     fn group_by_winner(&self, chains: Vec<(i32, ConfigChain)>) -> InheritedValues {
@@ -167,6 +177,12 @@ impl InheritedValues {
         join_and(self.groups().map(|ValueGroup { text, brokers, .. }| {
             format!("{} on {}", format_value(text), join_with_noun("broker", brokers))
         }))
+    }
+
+    /// Whether it depends on a broker's patch release if it drops its value (KAFKA-17584).
+    pub(crate) fn may_be_forgotten(&self) -> bool {
+        let mut winners = self.groups().filter_map(|group| group.chain.winner());
+        winners.any(|link| link.certainty == Certainty::UnlessForgotten)
     }
 
     /// `; unknown on broker 3`, or nothing.

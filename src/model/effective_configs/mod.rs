@@ -18,7 +18,7 @@ pub(crate) use chain::{ConfigChain, ConfigLink};
 pub(crate) use comparison::{
     BrokersWithValue, ConfigAgreement, KeyComparison, RACK_KEY, describe_value,
 };
-pub(crate) use forgotten::{FORGETTABLE_KEYS, ForgottenSetting};
+pub(crate) use forgotten::{DEFAULT_DURATION_MS, DurationSource, FORGETTABLE_KEYS};
 pub(crate) use inherited_values::InheritedValues;
 pub(crate) use listeners::{PendingListener, configured_listeners};
 pub(crate) use misplaced::MisplacedConfig;

@@ -364,8 +364,10 @@ impl<'a> EffectiveConfigs<'a> {
     /// [`Self::chain`], for a caller that has looked up the node already.
     pub(super) fn resolve(&self, node: &NodeStatics<'_>, key: &str) -> ConfigChain {
         let mut chain = self.configured(node, key);
-        if let Some(forgotten) = self.find_forgotten(node, &chain) {
-            forgotten.apply_to(&mut chain);
+        if let Some(forgettable) = chain.forgettable_setting(node.releases.newest)
+            && self.find_changed_topic_default(node.id).is_some()
+        {
+            chain.forget(&forgettable);
         }
         chain
     }

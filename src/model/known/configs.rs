@@ -10,7 +10,8 @@ use crate::log::{Batch, ServerProperties};
 use crate::model::Kind;
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::effective_configs::{
-    ConfigLink, ConfigSource, DynamicEdits, EffectiveConfigs, fallback_of_listener_key, synonyms_of,
+    ConfigLink, ConfigSource, DurationSource, DynamicEdits, EffectiveConfigs,
+    fallback_of_listener_key, synonyms_of,
 };
 use crate::model::nodes::possible_releases;
 use std::borrow::Cow;
@@ -90,6 +91,22 @@ impl<'a> KnownImage<'a> {
         let effective = EffectiveConfigs::from_files(self.image, files).with_edits(edits);
         let unknown = self.first_unknown_source(node, &config.broker_synonyms, Some(config));
         unless_overridden(effective.inherited_chain(node, config.name).usable().next(), unknown)
+    }
+
+    /// Where a broker gets its retention from, going by the configs that are known. Another one
+    /// could only have made it drop a static retention even earlier.
+    pub(crate) fn retention_source(
+        self,
+        files: &[ServerProperties],
+        edits: &DynamicEdits,
+        broker: i32,
+    ) -> DurationSource {
+        let effective = EffectiveConfigs::from_files(self.image, files).with_edits(edits);
+        match self.first_unknown_source(broker, &["log.retention.ms"], None) {
+            // The worse of the two cases, if this is the earlier state.
+            Some(ConfigSource::Broker | ConfigSource::ClusterDefault) => DurationSource::Dynamic,
+            _ => effective.duration_source(broker, "retention.ms"),
+        }
     }
 
     /// Whether a known registration, or one of the files, shows a node's static value of a key.

@@ -1,15 +1,16 @@
-//! When controllers changed roles and brokers changed static configs. A snapshot drops these times,
-//! so they are read from the whole log.
+//! When controllers changed roles and brokers changed configs. A snapshot drops these times, so
+//! they are read from the whole log.
 
 use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::base::text::{HumanTime, named};
 use crate::image::{
     Change, EventFilter, FieldSet, Image, Observer, PartialChange, RecordResolver, ReplayPass,
 };
-use crate::kafka::configs::parse_reported_value;
+use crate::kafka::codes::ConfigResourceType;
+use crate::kafka::configs::{inheriting_topic_configs, parse_reported_value};
 use crate::kafka::levels::METADATA_VERSION;
 use crate::log::{Log, Origin};
-use crate::model::effective_configs::Setting;
+use crate::model::effective_configs::{Setting, setting_name};
 use crate::record::{MetadataRecord, RegisterControllerRecord};
 use crate::source::RecordRef;
 use serde::Serialize;
@@ -82,6 +83,15 @@ named! {
     }
 }
 
+/// The deletion of a dynamic broker config that gave topics a default.
+#[derive(Debug)]
+pub(crate) struct DeletedDefault {
+    pub key: String,
+    /// `None` if the log does not show it.
+    pub former_value: Option<String>,
+    pub time: EventTime,
+}
+
 /// The past of all nodes, as far as the files go back.
 #[derive(Debug)]
 pub struct NodeHistory {
@@ -98,6 +108,8 @@ pub struct NodeHistory {
     pub(crate) leader_changes: Vec<(NodeId, EventTime)>,
     /// The registrations of each broker with which its static configs changed.
     static_config_changes: BTreeMap<i32, VecDeque<RecordRef>>,
+    /// By broker, and under `None` for the whole cluster.
+    deleted_defaults: BTreeMap<Option<i32>, VecDeque<DeletedDefault>>,
 }
 
 impl NodeHistory {
@@ -114,6 +126,7 @@ impl NodeHistory {
             has_dynamic_quorum: false,
             leader_changes: Vec::new(),
             static_config_changes: BTreeMap::new(),
+            deleted_defaults: BTreeMap::new(),
         };
         ReplayPass::new(&log, &mut history).read_all();
         history
@@ -153,6 +166,12 @@ impl NodeHistory {
         Some((EventTime { is_exact: since.is_exact && previous.is_some(), ..since }, previous))
     }
 
+    /// The deleted defaults of topics that were set for this broker, or for all.
+    pub(crate) fn deleted_defaults(&self, broker: i32) -> impl Iterator<Item = &DeletedDefault> {
+        let scopes = [Some(broker), None].into_iter();
+        scopes.filter_map(|scope| self.deleted_defaults.get(&scope)).flatten()
+    }
+
     /// The leader that wrote the record at a point, if the log has both.
     pub(crate) fn quorum_leader_at(&self, point: EventTime) -> Option<NodeId> {
         let elected = self.leader_changes.iter().rfind(|(_, since)| since.offset <= point.offset);
@@ -188,6 +207,33 @@ impl NodeHistory {
         for removed in before.difference(&voters) {
             self.add_controller_event(removed.0, ControllerEvent::RemovedAsVoter, since);
         }
+    }
+
+    /// `before` is the record that had set the config, if that is known.
+    fn track_deleted_default(&mut self, record: RecordRef, before: Option<RecordRef>) {
+        let records = RecordResolver::from_log(&self.log);
+        let Some(MetadataRecord::Config(config)) = records.read(record) else { return };
+        if config.resource_type != ConfigResourceType::BROKER.0 || config.value.is_some() {
+            return;
+        }
+        let key = config.name.to_str();
+        if key != setting_name(&key) || inheriting_topic_configs(&key).next().is_none() {
+            return;
+        }
+
+        let name = config.resource_name.to_str();
+        let broker = name.parse().ok();
+        if broker.is_none() && !name.is_empty() {
+            return;
+        }
+        let Some(origin) = self.log.origin(record) else { return };
+        let former_value = match before.and_then(|before| records.read(before)) {
+            Some(MetadataRecord::Config(former)) => former.value.map(|it| it.to_str().into_owned()),
+            _ => None,
+        };
+        let deleted =
+            DeletedDefault { key: key.into_owned(), former_value, time: EventTime::from(&origin) };
+        push_bounded(self.deleted_defaults.entry(broker).or_default(), deleted);
     }
 
     fn track_static_configs(&mut self, broker: i32, record: RecordRef) {
@@ -229,6 +275,7 @@ impl Observer for &mut NodeHistory {
                 }
             }
             PartialChange::Unseen => {
+                self.track_deleted_default(record, None);
                 let log = Arc::clone(&self.log);
                 if let Some(MetadataRecord::UnregisterController(removal)) =
                     RecordResolver::from_log(&log).read(record)
@@ -255,6 +302,9 @@ impl Observer for &mut NodeHistory {
         match change {
             Change::Broker { id, after: Some(broker), .. } if broker.registration == record => {
                 self.track_static_configs(*id, record)
+            }
+            Change::Config { before, after: None, .. } => {
+                self.track_deleted_default(record, *before)
             }
             Change::Controller { id, before, after } => {
                 for address in RecordResolver::from_log(&log).listener_addresses(record) {

@@ -1,6 +1,7 @@
 //! Dynamic configs and quotas.
 
 use super::{Difference, RevertCommand, RevertPhase, RevertPlanner, TEMP_FILE_VARIABLE};
+use crate::base::problem::ConfigEdit;
 use crate::base::sort::{sort_by, sort_by_key};
 use crate::base::text::join_all;
 use crate::diff::decides_what_is_kept;
@@ -215,7 +216,7 @@ impl RevertPlanner<'_> {
     pub(super) fn add_config_commands(&mut self) {
         let mut batches = Vec::from_iter(std::mem::take(&mut self.config_edits));
         sort_by_key(&mut batches, |(batch, edits)| batch.phase(edits));
-        self.configured.has_pending_deletion =
+        self.fully_configured.has_pending_deletion =
             self.commands.contains_key(&RevertPhase::DeleteTopics);
 
         let mut partitions = self.after.topics().iter().flat_map(|topic| topic.partitions());
@@ -240,7 +241,7 @@ impl RevertPlanner<'_> {
                 }
 
                 let broker_edits = to_change(&batch.entity, together).broker_edits();
-                let hazards = self.configured.find_hazards(&broker_edits);
+                let hazards = self.find_hazards(&broker_edits);
                 if let Some(hazard) = hazards.iter().find(|hazard| !is_acceptable(hazard)) {
                     let entity = describe_entity(&batch.entity);
                     for (key, _) in together {
@@ -263,6 +264,7 @@ impl RevertPlanner<'_> {
                 if is_safe {
                     self.configured.apply(&broker_edits);
                 }
+                self.fully_configured.apply(&broker_edits);
                 warnings.extend(hazards);
 
                 let part = if is_safe { &mut plain } else { &mut guarded };
@@ -281,6 +283,17 @@ impl RevertPlanner<'_> {
                 }
             }
         }
+    }
+
+    /// The hazards of the next step, whether or not the guarded ones before it are run.
+    fn find_hazards(&self, edits: &[ConfigEdit]) -> Vec<Hazard> {
+        let mut hazards = self.configured.find_hazards(edits);
+        for hazard in self.fully_configured.find_hazards(edits) {
+            if !hazards.contains(&hazard) {
+                hazards.push(hazard);
+            }
+        }
+        hazards
     }
 }
 

@@ -109,6 +109,8 @@ pub(crate) struct RevertPlanner<'a> {
     server_properties: &'a [ServerProperties],
     /// The second state, with the broker configs that the unguarded commands have restored so far.
     configured: ConfiguredCluster<'a>,
+    /// The same with the guarded commands too.
+    fully_configured: ConfiguredCluster<'a>,
     options: RevertOptions,
     rater: StepRater<'a>,
     topics: TopicChanges,
@@ -128,10 +130,12 @@ pub(crate) struct RevertOptions {
 }
 
 impl<'a> RevertPlanner<'a> {
+    /// `former_files` are those of the first state, if the nodes may still run with them.
     pub(crate) fn new(
         before: &'a State,
         after: &'a State,
         server_properties: &'a [ServerProperties],
+        former_files: Option<&'a [ServerProperties]>,
         options: RevertOptions,
     ) -> Self {
         Self {
@@ -139,8 +143,15 @@ impl<'a> RevertPlanner<'a> {
             after: after.image(),
             server_properties,
             configured: ConfiguredCluster::new(after, server_properties),
+            fully_configured: ConfiguredCluster::new(after, server_properties),
             options,
-            rater: StepRater::new(before, after, server_properties, options.is_cross_cluster),
+            rater: StepRater::new(
+                before,
+                after,
+                server_properties,
+                former_files,
+                options.is_cross_cluster,
+            ),
             topics: TopicChanges::default(),
             acl_steps: Vec::new(),
             config_edits: BTreeMap::new(),

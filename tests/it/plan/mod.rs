@@ -5,6 +5,8 @@ mod backups;
 mod cases;
 mod exceptions;
 mod fault_pairs;
+#[cfg(feature = "cli")]
+mod retention_overrides;
 pub(crate) mod revert;
 #[cfg(feature = "cli")]
 mod same_answer;

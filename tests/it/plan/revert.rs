@@ -41,7 +41,7 @@ fn script(before: &[RecordBuilder], after: &[RecordBuilder], more: &[&str]) -> S
 
 /// Runs a script against the stubs, and returns their calls and its final report. Its status must
 /// be 0 without such a report, and 1 with one.
-fn calls(script: &str, variables: &[(&str, &str)]) -> (Vec<Vec<String>>, String) {
+pub(super) fn calls(script: &str, variables: &[(&str, &str)]) -> (Vec<Vec<String>>, String) {
     let dir = tempfile::tempdir().unwrap();
     let tools = dir.path().join("tools");
     std::fs::create_dir(&tools).unwrap();

@@ -6,6 +6,7 @@ use crate::base::text::{escape, shell_comment, shell_quote, to_sentence};
 use crate::cli::args::global::GlobalArgs;
 use crate::diff::{Action, AssessedDifference, Comparison, Totals};
 use crate::kafka::releases::NEWEST_RELEASE;
+use crate::log::ServerProperties;
 use crate::plan::revert::{RevertCommand, RevertOptions, RevertPlanner, TEMP_FILE_VARIABLE};
 use itertools::Itertools as _;
 use std::io::{self, Write};
@@ -76,6 +77,26 @@ if [ "${#remaining[@]}" -gt 0 ]; then
   exit 1
 fi"#;
 
+/// The files of the second state, each as the first state has it. `None` if none has changed.
+fn find_former_files(inputs: &DiffInputs<'_>) -> Option<Vec<ServerProperties>> {
+    if inputs.compares_by_name {
+        return None;
+    }
+
+    let mut files = inputs.after.server_properties.to_vec();
+    let mut has_changed = false;
+    for file in &mut files {
+        let mut of_first_state = inputs.before.server_properties.iter();
+        if let Some(former) = of_first_state.find(|former| former.node_id() == file.node_id())
+            && !former.entries().eq(file.entries())
+        {
+            file.clone_from(former);
+            has_changed = true;
+        }
+    }
+    has_changed.then_some(files)
+}
+
 /// Writes nothing if the states are known to be equal.
 pub(super) fn write_script(
     inputs: &DiffInputs<'_>,
@@ -87,8 +108,14 @@ pub(super) fn write_script(
     let DiffInputs { before, after, .. } = inputs;
     let options =
         RevertOptions { reveals_secrets: flags.reveal, is_cross_cluster: inputs.compares_by_name };
-    let mut planner =
-        RevertPlanner::new(&before.state, &after.state, &after.server_properties, options);
+    let former_files = find_former_files(inputs);
+    let mut planner = RevertPlanner::new(
+        &before.state,
+        &after.state,
+        &after.server_properties,
+        former_files.as_deref(),
+        options,
+    );
     // What a damaged first state lacks, or has with another value, may be right as it is in the
     // cluster.
     let only_creates = before.is_damaged();

@@ -3,8 +3,9 @@ use crate::kafka::configs::definition;
 use crate::kafka::secrets::is_masked_or_from_provider;
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::effective_configs::{
-    FORGETTABLE_KEYS, ForgottenSetting, Setting, describe_value, setting_name,
+    DEFAULT_DURATION_MS, FORGETTABLE_KEYS, Setting, describe_value, setting_name,
 };
+use crate::model::nodes::{EventTime, NodeHistory};
 use std::cell::LazyCell;
 
 pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Check::State(check), {
@@ -15,15 +16,12 @@ pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Ch
     meaning:
         "A dynamic config overrides server.properties, even after a restart. This is a warning if \
          it lowers min.insync.replicas or allows unclean elections. It is also a warning if a \
-         broker has dropped a duration in hours or minutes, as Kafka up to 3.8.0 does with any \
-         dynamic default of topics.",
+         broker has dropped a duration in hours or minutes, as Kafka up to 3.8.0 does when any \
+         dynamic default of topics is set or deleted.",
     advice: "No action is needed if the effective value is the one that you want.",
     kafka_references: "DynamicBrokerConfig, RegisterBrokerRecord, KAFKA-17584",
     properties: [AdviceOnlyInspects],
 });
-
-/// The default of both retention.ms and segment.ms.
-const DEFAULT_DURATION_MS: i64 = 7 * 24 * 3_600_000;
 
 const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
 
@@ -145,15 +143,16 @@ fn add_override(
 
 /// Returns whether it has found any.
 fn check_forgotten(context: &Context<'_>, violations: &mut Violations<'_>) -> bool {
-    if context.overrides.is_past_state || context.image().configs().for_brokers().next().is_none() {
+    if context.overrides.is_past_state {
         return false;
     }
 
+    let history = LazyCell::new(|| NodeHistory::read(context.image()));
     let mut brokers_by_line: BTreeMap<_, Vec<i32>> = BTreeMap::new();
     for ((topic_key, broker_key), broker) in
         FORGETTABLE_KEYS.into_iter().cartesian_product(context.registered_brokers().map(|it| it.id))
     {
-        let Some(forgotten) = context.configs.forgotten_setting(broker, topic_key) else {
+        let Some(forgotten) = context.configs.forgettable_setting(broker, topic_key) else {
             continue;
         };
         let key = forgotten.setting.key.as_str();
@@ -163,10 +162,22 @@ fn check_forgotten(context: &Context<'_>, violations: &mut Violations<'_>) -> bo
             continue;
         }
 
+        let trigger = context.configs.find_changed_topic_default(broker);
+        let cause = match &trigger {
+            Some(trigger) => {
+                let when = trigger.record.map(|it| context.format_at(it)).unwrap_or_default();
+                format!("{} was set dynamically {when}", trigger.key)
+            }
+            None => match find_deletion(context, &history, broker) {
+                Some((deleted, when)) => format!("the dynamic {deleted} was deleted {when}"),
+                None => continue,
+            },
+        };
+
         let verb = if forgotten.is_certain { "ignores" } else { "may ignore" };
-        let detail = describe_forgotten(context, &forgotten);
+        let detail = describe_forgotten(&cause, forgotten.is_certain);
         let id = Id::StaticConfig(broker, key.into());
-        if violations.add_lazy(|| (id, forgotten.trigger.record, detail)) {
+        if violations.add_lazy(|| (id, trigger.and_then(|it| it.record), detail)) {
             violations
                 .set_summary_if_one(format!("broker {broker} {verb} {key} because of KAFKA-17584"));
             brokers_by_line.entry((broker_key, millis)).or_default().push(broker);
@@ -194,15 +205,32 @@ fn check_forgotten(context: &Context<'_>, violations: &mut Violations<'_>) -> bo
     true
 }
 
-fn describe_forgotten(context: &Context<'_>, forgotten: &ForgottenSetting) -> String {
-    let trigger = &forgotten.trigger;
-    let when = trigger.record.map(|record| context.format_at(record)).unwrap_or_default();
+/// The first default of topics that was deleted while the broker's current process was running.
+fn find_deletion<'h>(
+    context: &Context<'_>,
+    history: &'h NodeHistory,
+    broker: i32,
+) -> Option<(&'h str, EventTime)> {
+    // Kafka: a broker's epoch is the offset of its registration.
+    let epoch = context.image().cluster().brokers().get(&broker)?.epoch;
+    let file = context.broker_configs.file(broker);
+
+    let deletions = history.deleted_defaults(broker).filter(|deleted| {
+        // The broker sees no change if its file has the same text.
+        let in_file = file.and_then(|file| file.get(&deleted.key));
+        let repeats_file = in_file.is_some() && in_file == deleted.former_value.as_deref();
+        deleted.time.offset.0 > epoch && !repeats_file
+    });
+    let first = deletions.min_by_key(|deleted| deleted.time.offset)?;
+    Some((&first.key, first.time))
+}
+
+fn describe_forgotten(cause: &str, is_certain: bool) -> String {
     let mut text = format!(
-        "the broker has used Kafka's default of 7 days since {} was set dynamically {when}, \
-         although its tools still show the value in its file",
-        trigger.key
+        "the broker has used Kafka's default of 7 days since {cause}, although its tools still \
+         show the value in its file"
     );
-    if !forgotten.is_certain {
+    if !is_certain {
         text = format!("unless its patch release has the fix, {text}");
     }
     text

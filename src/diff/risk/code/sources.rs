@@ -117,7 +117,8 @@ pub(crate) fn sources_of(code: RiskCode) -> &'static [RiskSource] {
 
 impl AssessedDifference {
     /// Whether it could have any of these risks, whatever its unknown values and the rest of the
-    /// two states are. The configs of a new topic are differences of their own.
+    /// two states are. The configs of a new topic are differences of their own. A retention that
+    /// older brokers drop as a side effect (KAFKA-17584) does not count here.
     pub fn can_have_any_risk(&self, codes: &[RiskCode]) -> bool {
         let difference = &self.difference;
         let mut codes = codes
