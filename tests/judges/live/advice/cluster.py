@@ -1,6 +1,7 @@
 """The cluster of one story: controller 1 and some more nodes, in /srv/live."""
 
 import json
+import os
 import re
 import shutil
 import subprocess
@@ -53,6 +54,8 @@ BROKER_SETTINGS = {
 }
 # Keeps `audit` silent about a cluster that is too small for __consumer_offsets.
 SMALL_CLUSTER = {"offsets.topic.replication.factor": 1}
+# Stands in for kafka-configs.sh, and prints its command for the JVM that has the real tool.
+ECHOING_TOOL = '#!/usr/bin/env bash\nprintf "%q " "${0##*/}" "$@"\necho\n'
 
 
 class Servers:
@@ -263,15 +266,40 @@ class Cluster(Clients):
 
     # kraftlens.
 
+    def save(self, name):
+        """Copies all nodes, and returns the path of the copy."""
+        # Kafka may delete a file meanwhile.
+        copy = ["cp", "-a", "--sparse=always", "live", self.folder / name]
+        subprocess.run(copy, stderr=subprocess.DEVNULL)
+        return self.folder / name
+
+    def revert(self, baseline, may_delete=False):
+        """Runs the script that restores the configs of a copy. Returns its final report."""
+        question = ["diff", baseline, "live", "--only", "configs", "-o", "commands"]
+        script = kraftlens.run(self.binary, *question).stdout
+        self.note(f"script, {may_delete=}:\n{script}")
+
+        tool = Path("work/bin/kafka-configs.sh")
+        tool.parent.mkdir(exist_ok=True)
+        tool.write_text(ECHOING_TOOL)
+        tool.chmod(0o755)
+        variables = os.environ | {
+            "PATH": f"{tool.parent.resolve()}:{os.environ['PATH']}",
+            "BOOTSTRAP": f"localhost:910{self.running_brokers()[0]}",
+            "DELETE": "yes" if may_delete else "",
+        }
+        bash = subprocess.run(["bash", "-c", script], env=variables, capture_output=True, text=True)
+        if bash.stdout:
+            self.follow(*bash.stdout.splitlines())
+        return bash.stderr
+
     def audit(self, label, *args):
         """`args` are paths and options. By default, it audits all nodes."""
         args = args or ["live"]
         time.sleep(PAUSE_SECONDS)
         self.audit_count += 1
         name = f"{self.audit_count}-{label}"
-        # Kafka may delete a file meanwhile.
-        copy = ["cp", "-a", "--sparse=always", "live", self.folder / name]
-        subprocess.run(copy, stderr=subprocess.DEVNULL)
+        self.save(name)
 
         page = kraftlens.run(self.binary, "audit", *args, "-v")
         self.note(f"audit {name}: status {page.returncode}\n{page.stdout}{page.stderr}")

@@ -242,6 +242,71 @@ def upgrade_min_isr(c):
 
 
 @story
+def deleted_override(c):
+    """Brokers of 3.7.1 have log.retention.hours=720, and broker 4 has an override of 14 days."""
+    c.servers.old_nodes.update([1, 4, 5])
+    c.create([4, 5], brokers=SMALL_CLUSTER | {"log.retention.hours": 720})
+    for broker in (4, 5):
+        c.topic(f"on-{broker}", str(broker))
+        c.write(f"on-{broker}", 100, age_ms=10 * DAY_MS)
+    baseline = c.save("baseline")
+    two_weeks = f"log.retention.ms={14 * DAY_MS}"
+    c.do(f"kafka-configs --alter --broker 4 --add-config {two_weeks}")
+
+    audit = c.audit("before")
+    audit.advises("static-config-drift", f"first set log.retention.ms={30 * DAY_MS} in server.prop")
+    c.check("no deletion is offered yet", not audit.commands("static-config-drift"))
+    c.check("the script leaves it out", "KAFKA-17584" in c.revert(baseline, may_delete=True))
+    c.edit([4], {"log.retention.ms": 30 * DAY_MS})
+    c.check("the broker restarts", c.restart(4))
+    first_retention_check = time.monotonic() + 30
+
+    c.follow(*c.audit("prepared").commands("static-config-drift"))
+    time.sleep(max(0, first_retention_check - time.monotonic()) + 3)
+    c.check("no message is deleted", c.read("on-4") == 100 and c.read("on-5") == 100)
+    c.check_silence("static-config-drift")
+
+    # Somebody does the same on broker 5, without the preparation.
+    c.do(f"kafka-configs --alter --broker 5 --add-config {two_weeks}")
+    c.do("kafka-configs --alter --broker 5 --delete-config log.retention.ms")
+    c.given("that deletes the messages", within(10, lambda: c.read("on-5") == 0))
+    c.audit("dropped").advises(
+        "shadowed-static-config", "server.properties on broker 5 and restart"
+    )
+
+    # A restart is enough, even without the new line.
+    c.check("the broker restarts", c.restart(5))
+    c.write("on-5", 100, age_ms=10 * DAY_MS)
+    time.sleep(33)
+    c.check("it keeps old messages again", c.read("on-5") == 100)
+    c.check_silence("shadowed-static-config")
+
+
+@story
+def raised_retention(c):
+    """The retention was raised from 30 to 90 days, as a default and in the files. Nobody restarted."""
+    c.create([4, 5], brokers=SMALL_CLUSTER | {"log.retention.hours": 720})
+    c.topic("on-4", "4")
+    c.topic("on-5", "5")
+    baseline = c.save("baseline")
+    c.do(set_default(f"log.retention.ms={90 * DAY_MS}"))
+    c.edit([4, 5], {"log.retention.hours": 2160})
+    c.write("on-4", 100, age_ms=45 * DAY_MS)
+    c.write("on-5", 100, age_ms=45 * DAY_MS)
+
+    c.check("the deletion needs DELETE=yes", "without DELETE=yes" in c.revert(baseline))
+    time.sleep(3)
+    c.check("no message is deleted", c.read("on-4") == 100 and c.read("on-5") == 100)
+
+    # The script says that a broker may use an older file until it restarts. Only one of them does.
+    c.check("the broker restarts", c.restart(4))
+    c.revert(baseline, may_delete=True)
+    c.given("the other one deletes its messages", within(10, lambda: c.read("on-5") == 0))
+    time.sleep(2)
+    c.check("the restarted one keeps them", c.read("on-4") == 100)
+
+
+@story
 def ip_quota(c):
     """A limit of connections is set on the name of a host."""
 
