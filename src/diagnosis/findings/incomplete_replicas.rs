@@ -23,8 +23,9 @@ const HANGING_TRANSACTIONS: &str = "__transaction_state is affected, so open tra
 // Checked with Kafka 3.9.2: a compacted topic regained deleted keys, overlapping segments hid
 // messages, and the indexes of a running broker made retention delete the restored segment.
 const RESTORE: &str = "with the broker stopped, add only the .log files whose offsets the replica \
-    lacks, without their index files. First move any files with the same offset in their name to \
-    SAVE_DIR, a directory outside log.dirs. Run `kraftlens audit` again before you start the broker";
+    lacks, without their index files. Never do that for a compacted topic. First move any files \
+    with the same offset in their name to SAVE_DIR, a directory outside log.dirs. Run `kraftlens \
+    audit` again before you start the broker";
 
 /// The replicas with the same fault and the same harm.
 #[derive(Clone, Debug, PartialEq)]
@@ -535,7 +536,7 @@ impl IncompleteReplicas {
     /// What only a person can do. The plan has the repairs that these files allow.
     fn fixes(&self) -> Vec<Fix> {
         if self.harm == Harm::Loss && self.replicas().any(|it| it.newer_backup.is_some()) {
-            return vec![Fix::edit_files(RESTORE).when("if the topic is not compacted")];
+            return vec![Fix::edit_files(RESTORE)];
         }
 
         let fix = match self.harm {
@@ -547,8 +548,7 @@ impl IncompleteReplicas {
             .when("if the other brokers are down too"),
             Harm::PossibleLoss(Assumption::CopiedWhileRunning | Assumption::LeftOutOfCopy) => {
                 Fix::edit_files(RESTORE).when(
-                    "if these are the original log directories, a backup has the missing \
-                     messages, and the topic is not compacted",
+                    "if these are the original log directories, and a backup has the messages",
                 )
             }
             Harm::PossibleLoss(Assumption::MayBeCompacted) => {
@@ -599,9 +599,7 @@ impl IncompleteReplicas {
                 let partitions = self.partitions.iter().map(|it| (&*it.topic, it.partition));
                 backup_fix(&partitions.collect(), brokers, " before any broker starts")
             }
-            _ => Fix::edit_files(RESTORE).when(
-                "if a backup or another broker has the messages, and the topic is not compacted",
-            ),
+            _ => Fix::edit_files(RESTORE).when("if a backup or another broker has the messages"),
         }
     }
 }

@@ -54,7 +54,7 @@ impl<'a> Danger<'a> {
             return None;
         }
 
-        let reason = ", which may have the last copies of some messages";
+        let reason = ". Any disk that is left may have the last copy of some messages";
         let backup = backup_fix(&partitions, Vec::from_iter(holders), reason);
         Some(Self { losses, brokers, backup })
     }

@@ -11,6 +11,7 @@ use crate::base::ids::NodeId;
 use crate::base::problem::{Fix, FixAction};
 use crate::evidence::Cluster;
 use danger::Danger;
+use itertools::Itertools as _;
 
 /// The cause of a backup that only the plan as a whole needs. No problem is shown with it.
 const NO_CAUSE: usize = usize::MAX;
@@ -136,27 +137,33 @@ impl BackupGuard<'_> {
                 risky.push(index);
             }
         }
-        self.insert_before(steps, &risky, None);
+        let is_unconditional = need_one_backup(risky.iter().map(|&index| &steps[index]));
+        self.insert_before(steps, &risky, None, is_unconditional);
     }
 
     /// Without numbered steps, each problem is shown with its own, and must have the backup itself.
     fn protect_each_cause(&self, steps: &mut Vec<Step>, is_concerned: &[bool]) {
+        let is_unconditional = need_one_backup(steps.iter().filter(|step| {
+            !self.is_exempt(step)
+                && cause_of(step).is_some_and(|it| is_concerned.get(it) == Some(&true))
+        }));
         for cause in (0..is_concerned.len()).filter(|&cause| is_concerned[cause]) {
             let mut risky = self.find_risky(steps);
             risky.retain(|&index| cause_of(&steps[index]) == Some(cause));
-            self.insert_before(steps, &risky, Some(cause));
+            self.insert_before(steps, &risky, Some(cause), is_unconditional);
         }
 
         // A script reads all of them as one list.
         let mut first = self.find_risky(steps);
         first.truncate(1);
-        self.insert_before(steps, &first, None);
+        self.insert_before(steps, &first, None, false);
     }
 
     fn protect_fixes(&self, fixes: &mut Vec<Fix>) {
         let mut steps: Vec<Step> = fixes.drain(..).map(Step::advice).collect();
         let risky = self.find_risky(&steps);
-        self.insert_before(&mut steps, &risky, None);
+        let is_unconditional = need_one_backup(risky.iter().map(|&index| &steps[index]));
+        self.insert_before(&mut steps, &risky, None, is_unconditional);
 
         for step in steps {
             if let Action::Fix { fix, .. } = step.action {
@@ -172,10 +179,13 @@ impl BackupGuard<'_> {
 
     /// Makes sure that whoever takes one of the `risky` steps has taken a backup. With a `cause`,
     /// only the steps for that cause count.
-    fn insert_before(&self, steps: &mut Vec<Step>, risky: &[usize], cause: Option<usize>) {
-        // If it is needed in any case, one backup does for all conditions.
-        let is_always_needed = risky.iter().any(|&index| steps[index].only_if.is_none());
-
+    fn insert_before(
+        &self,
+        steps: &mut Vec<Step>,
+        risky: &[usize],
+        cause: Option<usize>,
+        is_unconditional: bool,
+    ) {
         let mut inserted = 0;
         for &original_index in risky {
             let index = original_index + inserted;
@@ -191,13 +201,25 @@ impl BackupGuard<'_> {
 
             let mut backup =
                 Step::for_cause(cause.unwrap_or(NO_CAUSE), Vec::new(), self.backup.clone());
-            if !is_always_needed {
+            if !is_unconditional || is_left_off_pages(&steps[index]) {
                 backup.only_if.clone_from(only_if);
             }
             steps.insert(index, backup);
             inserted += 1;
         }
     }
+}
+
+/// Whether these risky steps have different conditions. One backup without any then does for all.
+fn need_one_backup<'a>(risky: impl Iterator<Item = &'a Step>) -> bool {
+    let shown = risky.filter(|step| !is_left_off_pages(step));
+    !shown.map(|step| &step.only_if).all_equal()
+}
+
+/// A step that a page does not show by default must take its backup along.
+fn is_left_off_pages(step: &Step) -> bool {
+    let is_note = matches!(&step.action, Action::Fix { fix, .. } if fix.as_note().is_some());
+    is_note || step.only_if.as_ref().is_some_and(Condition::is_last_resort)
 }
 
 fn cause_of(step: &Step) -> Option<usize> {

@@ -274,6 +274,43 @@ fn unclean_election_is_shown_only_on_request_and_after_its_backup() {
 }
 
 #[test]
+fn each_cluster_on_a_page_gets_its_backup() {
+    let (_temp, first) = saved_cluster("shorter-log");
+    let (_temp, second) = saved_cluster("killed-together");
+    let paths = [first.join("node-1"), second.join("node-1")];
+
+    let count_backups = |paths: &[PathBuf]| {
+        let mut args = vec!["audit", "-v"];
+        args.extend(paths.iter().map(|path| arg(path)));
+        kraftlens(args).out.matches("may have the last copy").count()
+    };
+    assert_eq!(count_backups(&paths[..1]), 1);
+    assert_eq!(count_backups(&paths), 2);
+}
+
+#[test]
+fn page_prints_the_backup_once_for_all_problems_and_conditions() {
+    let (_temp, dir) = saved_cluster("new-disk");
+    let nodes = nodes_in(&dir, &[1, 4]);
+    let page = kraftlens(["audit", arg(&nodes[0]), arg(&nodes[1])]).out;
+    assert_eq!(page.matches("may have the last copy").count(), 1, "{page}");
+
+    let answer = assess_paths(&nodes);
+    let mut fixes = find(&answer, "no-identity").unwrap().fixes.iter();
+    assert!(
+        fixes.any(|it| matches!(it.action, FixAction::Format { needs_second_audit: true, .. }))
+    );
+}
+
+#[test]
+fn only_node_with_a_failed_disk_is_started_again() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/messages/whole-logs.tar.zst");
+    let steps = outline(&[unpack(&archive, "failed-disk/cluster", temp.path())]);
+    assert!(steps.contains(&"start? [1]".to_owned()), "{steps:?}");
+}
+
+#[test]
 fn pages_of_the_clusters_with_last_copies() {
     for (name, nodes, options) in [
         ("lost-combined-nodes", &[1, 4, 5][..], &[][..]),

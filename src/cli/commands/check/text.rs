@@ -51,7 +51,10 @@ pub(super) fn page(report: &CheckReport<'_>, ctx: &Context) -> Page {
             page.blank_line();
             page.line(render::cluster_label(assessment, &report.clusters), Tone::Dim);
         }
-        add_check_page(report, assessment, ctx, &mut page);
+        // A page prints a backup only once, and two clusters can have the same names.
+        let mut of_cluster = Page::default();
+        add_check_page(report, assessment, ctx, &mut of_cluster);
+        page.append(of_cluster);
     }
     for receipt in &report.receipts {
         super::receipt::add_receipt(receipt, report.request.check_args.verbose, &mut page);
@@ -105,10 +108,12 @@ fn add_info_page(report: &CheckReport<'_>, ctx: &Context, page: &mut Page) {
     if check_args.verbose {
         for assessment in &report.clusters {
             page.add_verbose_info(assessment);
+            let mut of_cluster = Page::default();
             for index in 0..assessment.diagnosis.causes.len() {
-                page.blank_line();
-                page.add_verbose_cause(assessment, index);
+                of_cluster.line("", None);
+                of_cluster.add_verbose_cause(assessment, index);
             }
+            page.append(of_cluster);
             page.paragraph(assumption_rows(assessment));
         }
     }
@@ -390,6 +395,10 @@ fn add_footer(report: &CheckReport<'_>, assessment: &Assessment, page: &mut Page
     if let accepted @ 1.. = report.baseline_accepted_count(assessment) {
         let subject = counted(Thousands(accepted), "known problem is", "known problems are");
         left_out.push(format!("{subject} accepted by the baseline."));
+    }
+
+    if !problems.is_empty() && assessment.cluster.best_node().log.cutoff_offset().is_some() {
+        left_out.push("For the next steps, run this without --at.".to_owned());
     }
 
     let has_note = problems.iter().any(|(_, cause)| !cause.needs_action());

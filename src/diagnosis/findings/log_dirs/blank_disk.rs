@@ -54,6 +54,16 @@ fn format_command(facts: &NodeFacts<'_>, is_controller: bool) -> Option<Command>
     Some(format_storage_command(cluster_id, &config.path, joins_quorum))
 }
 
+/// Such a broker would be elected as soon as it is back on the new disk.
+fn is_up_with_offline_partition(cluster: &Cluster, id: Option<NodeId>) -> bool {
+    let image = cluster.best_node().state().image();
+    let Some(broker) = id.and_then(|id| image.cluster().brokers().get(&id.0)) else { return false };
+
+    let partitions = image.topics().iter().flat_map(|topic| topic.partitions());
+    let mut offline = partitions.filter(|partition| partition.is_offline());
+    !broker.fenced && offline.any(|it| image.partition_view(it).replicas.contains(&broker.id))
+}
+
 impl Report for BlankDisk {
     const SCOPE: Scope = Scope::Node;
 
@@ -68,12 +78,14 @@ impl Report for BlankDisk {
             "audit it together with the other nodes before formatting it. Empty voters can elect \
              a leader with an empty log",
         );
+
+        // Without an identity the broker's replicas are not judged, and it may be their leader.
+        let has_no_identity = self.is_controller == Some(false) && !node.has_records();
         let format = Fix::from(FixAction::Format {
             node: node.id(),
             disk: cluster.path_on_node(&self.path).into(),
             command: self.command.clone(),
-            // Without an identity the broker's replicas are not judged, and it may be their leader.
-            needs_second_audit: self.is_controller == Some(false) && !node.has_records(),
+            needs_second_audit: has_no_identity || is_up_with_offline_partition(cluster, node.id()),
         });
 
         // If another disk has the metadata, the blank one is not the one that votes.

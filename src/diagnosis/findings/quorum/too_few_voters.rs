@@ -85,8 +85,8 @@ impl Report for TooFewVoters {
             "Electing a leader takes a majority of the voters. In a dynamic quorum, a voter \
              can only vote with the log directory that it registered.",
             "No leader is elected, and commands that change the voters time out.",
-            "Bring back the missing voters with their existing data. Never give the ID of a lost \
-             broker to a new node, because its empty replicas could be elected.",
+            "Bring back the missing voters with their existing data. Do not restore the majority \
+             with a new node that has the ID of a lost broker. Its empty replicas could be elected.",
         ),
     )];
 

@@ -59,7 +59,7 @@ impl Report for TwoMetadataLogs {
             self.id,
             cluster.path_label(self.newer)
         );
-        let path = cluster.nodes[self.newer].path().display();
+        let path = cluster.path_on_node(cluster.nodes[self.newer].path()).display();
         problem_of_nodes(Code::TwoMetadataLogs, cluster, &[self.older], summary)
             .startup_effect(
                 StartupEffect::Refuses,

@@ -32,9 +32,7 @@ pub(super) fn advise_on_offline_partitions(
     let mut running = faulty.clone();
     running.retain(|id| may_be_running(context, id.0));
     if !running.is_empty() {
-        let names = join_all_with_noun("broker", &running);
-        let stop = format!("stop {names} and disable automatic restarts");
-        violations.add_fix(Fix::stop(running.iter().copied(), stop));
+        violations.add_fix(stop_fix(&running));
     }
 
     violations.add_fix(
@@ -42,12 +40,21 @@ pub(super) fn advise_on_offline_partitions(
          keep the old one",
     );
 
-    // For a broker that is down already, broker-down has the start on its existing data.
-    let mut check = audit_before_start(&faulty, Vec::from_iter(replicas));
-    if running.is_empty() {
-        check = check.when("if you have replaced the disk");
+    // The next audit then finds them stopped, and has the start.
+    let check = audit_before_start(&faulty, Vec::from_iter(replicas));
+    if running == faulty && faulty.iter().all(|id| !may_have_ended(context, id.0)) {
+        violations.add_fix(check);
+        return true;
     }
-    violations.add_fix(check);
+    violations.add_fix_when("if you have replaced the disk", check);
+
+    // For a broker that is fenced, broker-down has the start.
+    let mut unfenced = faulty;
+    unfenced.retain(|id| !context.brokers.is_down(id.0));
+    if !unfenced.is_empty() {
+        let start = Fix::bring_back(unfenced, BrokerReturn::WithExistingData);
+        violations.add_fix_when("if the original disk works again", start);
+    }
     true
 }
 
@@ -55,6 +62,20 @@ fn may_be_running(context: &Context<'_>, id: i32) -> bool {
     !context.is_before_shutdown
         && !context.brokers.is_down(id)
         && context.presence(id).is_none_or(Presence::is_alive)
+}
+
+/// The files of a broker that was killed look like a copy of one that is running.
+fn may_have_ended(context: &Context<'_>, id: i32) -> bool {
+    context.presence(id) == Some(Presence::Following)
+}
+
+fn stop_fix(brokers: &[NodeId]) -> Fix {
+    let names = join_all_with_noun("broker", brokers);
+    let mut instruction = format!("stop {names} and disable automatic restarts");
+    if brokers.len() > 1 {
+        instruction += ". If the cluster needs them, take these steps for one broker at a time";
+    }
+    Fix::stop(brokers.iter().copied(), instruction)
 }
 
 fn audit_before_start(faulty: &[NodeId], replicas: Vec<NodeId>) -> Fix {

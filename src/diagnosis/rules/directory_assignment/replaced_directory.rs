@@ -182,12 +182,10 @@ fn advise_after_election(all: &[Affected<'_>], violations: &mut Violations<'_>) 
     if all.iter().all(|it| it.partition.replica_count() == 1) {
         let ids: Vec<i32> = all.iter().map(|it| it.broker).sorted().dedup().collect();
         let brokers = join_with_noun("broker", &ids);
-        violations.add_dangerous_fix(
-            "if you accept losing the messages that are only on the new disk",
-            format!(
-                "stop {brokers}, and mount the original disk to get the old messages back. \
-                 {AUDIT_AGAIN}"
-            ),
-        );
+        let warning = "if you accept losing the messages that are only on the new disk";
+        let stop = Fix::stop(ids.into_iter().map(NodeId), format!("stop {brokers}"));
+        violations.add_dangerous_fix(warning, stop);
+        let mount = format!("mount the original disk to get the old messages back. {AUDIT_AGAIN}");
+        violations.add_dangerous_fix(warning, mount);
     }
 }
