@@ -117,6 +117,10 @@ def give_up_broker_6(c, code):
     """Follows the long advice of `explain broker-down`, beginning with the command of `audit`."""
     audit = c.audit("before")
     c.check("the election has a warning", "losing" in audit.warning(code, "unclean election"))
+    fixes = audit.fixes(code)
+    earlier = fixes[: fixes.index(audit.advises(code, "unclean election"))]
+    backups = [fix for fix in earlier if fix["kind"] == "backup" and "behind-0" in fix["summary"]]
+    c.check("it comes after a backup on broker 5", any(5 in fix["nodes"] for fix in backups))
     c.follow(
         *audit.commands(code),
         "kafka-leader-election --election-type unclean --topic safe --partition 0",
@@ -342,11 +346,15 @@ def replaced_directory(c):
     is_offline = c.partitions()["events", 0].leader < 0
     c.note(f"events is offline: {is_offline}")
 
-    before_election = "stop broker 5 now, set the new replicas aside, and mount that disk"
     after_election = "stop broker 5, and mount the original disk"
-    c.audit("before").advises(
-        "replaced-directory", before_election if is_offline else after_election
-    )
+    audit = c.audit("before")
+    if is_offline:
+        stop = audit.advises("replaced-directory", "stop broker 5 now")
+        mount = audit.advises("replaced-directory", "new replicas aside, and mount that disk")
+        fixes = audit.fixes("replaced-directory")
+        c.check("the stop comes before the mount", fixes.index(stop) < fixes.index(mount))
+    else:
+        audit.advises("replaced-directory", after_election)
     restart_on_original_disk()
 
     restart_on_empty_disk()
