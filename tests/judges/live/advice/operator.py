@@ -31,9 +31,7 @@ class Operator:
 
     def follow(self, *nodes):
         """Audits these nodes, and takes the steps. Returns the last audit."""
-        # For its first minutes, a broker that is down may only be restarting, and gets no step.
-        later = time.strftime("%FT%TZ", time.gmtime(time.time() + 600))
-        audit = self.c.audit("plan", *(f"live/node-{node}" for node in nodes), f"--now={later}")
+        audit = self.c.audit("plan", *(f"live/node-{node}" for node in nodes))
         for step in audit.steps:
             if step["onlyIf"] and step["onlyIf"]["kind"] not in TRUE_CONDITIONS:
                 continue
@@ -89,6 +87,8 @@ class Operator:
         """Starts the nodes that no step was about. Returns whether all are up."""
         nodes = sorted(self.c.settings_by_node)
         self.start(nodes)
+        if not self.c.running.issuperset(nodes):
+            return False
         return self.c.attempt(self.c.servers.nodes.finish, *nodes, seconds=90)
 
     def back_up(self, paths):
