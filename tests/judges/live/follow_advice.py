@@ -1,12 +1,12 @@
 """Follows the advice of `audit` on real Kafka, and asks real clients whether it helped.
 
 tests/judge follow_advice list                           the stories, and what each one does
-tests/judge follow_advice run KRAFTLENS OUT [STORY...]   runs them, by default all, in about 15 minutes
+tests/judge follow_advice run KRAFTLENS OUT [STORY...]   runs them, by default all, in about 20 minutes
 
 Each story gets a new cluster. It makes a state, shows the trouble with a client, and follows the
 help. It then checks that Kafka accepts it, that the trouble is gone, and that `audit` says so.
 Words cannot be run, so a story quotes those that it follows, and ends if `audit` no longer says them.
-The stories about starts take the plan's steps by their typed fields instead.
+The stories about starts and last copies take the plan's steps by their typed fields instead.
 
 OUT must be new. OUT/STORY has story.txt with every command and audit, kafka.log, and a copy of all
 nodes for each audit. The exit status is 0 if every check holds, 1 if not, and 2 if a story could
@@ -20,7 +20,15 @@ import traceback
 from pathlib import Path
 
 # These register their stories.
-from judges.live.advice import brokers, configs, quorum, restarts, security, starts  # noqa: F401
+from judges.live.advice import (  # noqa: F401
+    brokers,
+    configs,
+    last_copies,
+    quorum,
+    restarts,
+    security,
+    starts,
+)
 from judges.live.advice.cluster import Cluster, Servers
 from judges.live.advice.story import STORIES, AdviceChanged
 from judges.support import kafka, kraftlens
@@ -31,7 +39,7 @@ HOSTS = "127.0.0.1 localhost\n127.0.0.9 app.example\n"
 
 def enter(out):
     """Continues in OUT, as /srv, without a network. All JVMs end with this script."""
-    kafka.isolate_in(out, [Servers.RELEASE, Servers.OLD_RELEASE])
+    kafka.isolate_in(out, Servers.ALL_RELEASES)
 
     # librdkafka resolves no name on a machine whose only address is 127.0.0.1.
     subprocess.run(["ip", "address", "add", "127.0.0.2/8", "dev", "lo"], check=True)

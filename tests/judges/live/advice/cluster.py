@@ -63,18 +63,20 @@ class Servers:
 
     RELEASE = "4.4.0"
     OLD_RELEASE = "3.7.1"
+    ALL_RELEASES = (RELEASE, OLD_RELEASE, "3.9.2")
 
     def __init__(self):
         addresses = ",".join(f"localhost:910{node}" for node in BROKERS)
         self.tools = Tools(addresses, ".", "work/tools.log")
         self.old_nodes = set()
+        self.old_release = self.OLD_RELEASE
         # These get a JVM that can be killed without the other nodes.
         self.crashing_nodes = set()
         self.nodes = Nodes(self.release_of, self.jvm_key)
         self.nodes.ignore_halts(1)
 
     def release_of(self, node):
-        return self.OLD_RELEASE if node in self.old_nodes else self.RELEASE
+        return self.old_release if node in self.old_nodes else self.RELEASE
 
     def jvm_key(self, node):
         return self.release_of(node), node in self.crashing_nodes
@@ -102,6 +104,7 @@ class Cluster(Clients):
         self.servers.nodes.kill(*self.servers.crashing_nodes)
         self.servers.crashing_nodes.clear()
         self.servers.old_nodes.clear()
+        self.servers.old_release = Servers.OLD_RELEASE
         shutil.copy(KAFKA_LOG, self.folder)
         # Such a node may still hold its ports.
         log = KAFKA_LOG.read_text(errors="replace")
@@ -304,7 +307,7 @@ class Cluster(Clients):
         page = kraftlens.run(self.binary, "audit", *args, "-v")
         self.note(f"audit {name}: status {page.returncode}\n{page.stdout}{page.stderr}")
         answer = kraftlens.run(self.binary, "audit", *args, "-v", "-o", "json")
-        return Audit(json.loads(answer.stdout))
+        return Audit(json.loads(answer.stdout), page.stdout)
 
     def preflight(self, target):
         """Returns the steps."""

@@ -16,12 +16,15 @@ class AdviceChanged(Exception):
 
 
 class Audit:
-    def __init__(self, answer):
+    def __init__(self, answer, page):
+        self.page = page
         self.problems = []
         self.steps = []
+        self.start = None
         self.verdict = None
         for cluster in answer["clusters"]:
             self.steps += cluster["plan"]["steps"]
+            self.start = cluster["start"]
             self.verdict = cluster["start"]["verdict"]
             for problem in cluster["problems"]:
                 self.problems += [problem, *problem["symptoms"]]
