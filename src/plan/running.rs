@@ -1,7 +1,7 @@
 //! Adapts an assessment to a running cluster. A problem in the files is reported only if a second
 //! read confirms it, and no step stops a node that `whatif` says the cluster needs.
 
-use super::{Action, Assessment, FileEdit, Plan, Safety, Step};
+use super::{Action, Assessment, Condition, FileEdit, Plan, Safety, Step};
 use crate::base::problem::{Code, Fix, FixAction, Timing};
 use crate::diagnosis::{Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, NodeIndex, reread_mismatches};
@@ -157,7 +157,9 @@ fn avoid_outage(
             nodes.retain(|node| !to_stop.contains(node));
             !nodes.is_empty() && step.only_if.is_none()
         }
-        Action::Backup { .. } | Action::AuditWithVoters { .. } | Action::Fix { .. } => true,
+        // The start that such a fix prepares is gone.
+        Action::Fix { .. } => step.only_if != Some(Condition::LossAccepted),
+        Action::Backup { .. } | Action::AuditWithVoters { .. } => true,
         _ => false,
     });
 

@@ -536,7 +536,7 @@ impl IncompleteReplicas {
     /// What only a person can do. The plan has the repairs that these files allow.
     fn fixes(&self) -> Vec<Fix> {
         if self.harm == Harm::Loss && self.replicas().any(|it| it.newer_backup.is_some()) {
-            return vec![Fix::edit_files(RESTORE)];
+            return vec![self.restore_fix()];
         }
 
         let fix = match self.harm {
@@ -546,11 +546,9 @@ impl IncompleteReplicas {
                 "run `kraftlens audit` on all brokers together before starting any of them",
             )
             .when("if the other brokers are down too"),
-            Harm::PossibleLoss(Assumption::CopiedWhileRunning | Assumption::LeftOutOfCopy) => {
-                Fix::edit_files(RESTORE).when(
-                    "if these are the original log directories, and a backup has the messages",
-                )
-            }
+            Harm::PossibleLoss(Assumption::CopiedWhileRunning | Assumption::LeftOutOfCopy) => self
+                .restore_fix()
+                .when("if these are the original log directories, and a backup has the messages"),
             Harm::PossibleLoss(Assumption::MayBeCompacted) => {
                 Fix::inspect("run this again with --server-properties")
             }
@@ -572,6 +570,18 @@ impl IncompleteReplicas {
             fixes.push(accept.when("if there is no other copy"));
         }
         fixes
+    }
+
+    fn restore_fix(&self) -> Fix {
+        if self.fault != ReplicaFault::NoDirectory {
+            return Fix::edit_files(RESTORE);
+        }
+        Fix::edit_files(
+            "with the broker stopped, copy the missing partition directories, without their index \
+             files, into a formatted log directory. First move any directory of the same name to \
+             SAVE_DIR, a directory outside log.dirs. Run `kraftlens audit` again before you start \
+             the broker",
+        )
     }
 
     fn fix_for_loss(&self) -> Fix {
@@ -599,7 +609,7 @@ impl IncompleteReplicas {
                 let partitions = self.partitions.iter().map(|it| (&*it.topic, it.partition));
                 backup_fix(&partitions.collect(), brokers, " before any broker starts")
             }
-            _ => Fix::edit_files(RESTORE).when("if a backup or another broker has the messages"),
+            _ => self.restore_fix().when("if a backup or another broker has the messages"),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use super::Planner;
 use crate::base::ids::NodeId;
-use crate::base::problem::{Code, Fix, FixAction, Precaution, Severity};
+use crate::base::problem::{Code, Fix, FixAction, Precaution, Severity, When};
 use crate::base::text::sentence_to_clause;
 use crate::diagnosis::rules::Property;
 use crate::diagnosis::{Cause, Scope};
@@ -28,7 +28,7 @@ impl Planner<'_> {
             let fixes: Vec<Fix> = fixes.flat_map(|fix| self.check_start(fix)).collect();
             for fix in fixes {
                 let needs_running_cluster = cause.scope == Scope::State || needs_leader(&fix);
-                if needs_running_cluster && self.is_start_forbidden() {
+                if needs_running_cluster && self.is_start_forbidden() && !self.can_elect(&fix) {
                     continue;
                 }
                 let comes_first = fix.when.is_none() && self.may_only_lack_a_disk(cause);
@@ -50,6 +50,14 @@ impl Planner<'_> {
                 }
             }
         }
+    }
+
+    /// Whether a fix is an unclean election in a cluster that is running. It needs no start, and may
+    /// be the only way to end the outage without stopping the other nodes.
+    fn can_elect(&self, fix: &Fix) -> bool {
+        matches!(fix.when, Some(When::LastResort(_)))
+            && needs_leader(fix)
+            && self.cluster.has_running_node()
     }
 
     /// Puts the backup of the replicas that a start may truncate before the simulated steps.
@@ -221,6 +229,7 @@ impl Planner<'_> {
             || self.gets_its_messages(cause)
             || self.gets_its_replicas_replaced(cause)
             || self.gets_its_files_mended(cause)
+            || self.gets_its_restart(cause)
         {
             return Vec::new();
         }
@@ -269,6 +278,14 @@ impl Planner<'_> {
                     edited == node && path.ends_with("meta.properties")
                 })
             })
+    }
+
+    /// Whether a cause is a failed disk, and the steps start its brokers on their files as they are
+    /// now.
+    fn gets_its_restart(&self, cause: &Cause) -> bool {
+        cause.problem.code == Code::FAILED_DIRECTORY
+            && !cause.problem.faulty_nodes.is_empty()
+            && cause.problem.faulty_nodes.iter().all(|&id| self.is_started_by_steps(id))
     }
 
     /// Whether a cause is about malformed files, and the steps replace or remove each of them.

@@ -73,14 +73,13 @@ impl Action {
 
 fn stops_or_changes_nodes(action: &FixAction) -> bool {
     match action {
-        FixAction::EditFiles(_)
+        FixAction::Stop { .. }
+        | FixAction::EditFiles(_)
         | FixAction::ChangeStaticVoters(_)
         | FixAction::Format { .. }
         | FixAction::Recover(_) => true,
         // This advice is for a broker that has lost its data, whichever files were passed.
         FixAction::RestoreOnlyReplica { .. } => false,
-        // The metadata alone calls for such a stop, so an incomplete copy cannot have caused it.
-        FixAction::Stop { .. } => false,
         FixAction::Manual(_)
         | FixAction::Inspect { .. }
         | FixAction::Wait(_)

@@ -24,6 +24,7 @@ MAX_AUDITS = 6
 IN_AN_OUTAGE = "during a planned outage only"
 IF_RESTORABLE = "if a backup or another broker has the messages"
 RESTORE = "only the .log files whose offsets the replica lacks"
+RESTORE_DIRECTORY = "copy the missing partition directories, without their index files"
 
 
 def directories_of(nodes):
@@ -295,7 +296,7 @@ def fail_disk_of_last_replica(c):
     return disk
 
 
-def continue_on_new_disk(c, conditions, recovers=True):
+def continue_on_new_disk(c, conditions, audit_count=1):
     """Passes only the controller at first. Returns the rescuer, if the steps start broker 4."""
     disk = fail_disk_of_last_replica(c)
 
@@ -305,13 +306,16 @@ def continue_on_new_disk(c, conditions, recovers=True):
             disk.mkdir()
 
     def restore(_audit):
-        (disk / "orders-0").mkdir(exist_ok=True)
-        for segment in Path("live/node-5/data/orders-0").glob("*.log"):
-            shutil.copy(segment, disk / "orders-0")
+        c.given("the new disk is formatted", c.format(4, "--ignore-formatted"))
+        indexes = shutil.ignore_patterns("*index")
+        shutil.copytree("live/node-5/data/orders-0", disk / "orders-0", ignore=indexes)
 
-    by_hand = {"check whether the disk is broken": replace_disk, RESTORE: restore}
-    rescuer = Rescuer(c, [4], conditions, by_hand, recovers)
+    by_hand = {"check whether the disk is broken": replace_disk, RESTORE_DIRECTORY: restore}
+    rescuer = Rescuer(c, [4], conditions, by_hand)
     rescuer.follow(1)
+    for _ in range(audit_count - 1):
+        if 4 not in c.running:
+            rescuer.follow(1, 4, 5)
     if 4 not in c.running:
         raise AdviceChanged(f"the steps end without a start of broker 4: {rescuer.kinds}")
     c.check("all nodes start", rescuer.start_the_rest())
@@ -340,12 +344,13 @@ def new_disk_with_restore(c):
 
 
 @story
-def new_disk_with_loss(c):
-    """The same, but the loss is accepted, so the empty replica is elected."""
-    rescuer = continue_on_new_disk(c, ["loss-accepted"], recovers=False)
-    counts = [count_messages_in_cluster(c), most_messages_in(c, rescuer.backups)]
-    c.check("the messages of broker 5 are in the cluster or in a backup", 100 in counts, counts)
-    check_the_end(c, ["replaced-directory", "unclean-election"])
+def new_disk_with_election(c):
+    """The same, but broker 5 is elected as a last resort, and the other nodes keep running."""
+    rescuer = continue_on_new_disk(c, ["dangerous", "if the disk is new"], audit_count=3)
+    c.check("the steps elect broker 5", "run" in rescuer.kinds, rescuer.kinds)
+    count = count_messages_in_cluster(c)
+    c.check("the cluster has the messages of broker 5", count == 100, count)
+    check_the_end(c, ["unclean-election"])
 
 
 @story
