@@ -118,6 +118,8 @@ fn conditions_that_cannot_match_are_errors() {
         ("topics", "partitions > 7d", "partitions > 7"),
         ("configs", "value < 7days", "value < 7d"),
         ("quotas", "value < 7d", "value < 70M"),
+        ("quotas", "value in (7d)", "value in (70M)"),
+        ("configs", "segment.ms = 1", "name = segment.ms and value = 1"),
         ("brokers", "rack > 1d", "rack = 1d"),
         ("acls", "principal < 1G", "principal = User:*"),
     ] {
@@ -146,6 +148,25 @@ fn config_values_compare_as_numbers_in_their_unit() {
     assert_eq!(column("name", &["configs", "--where", "value = 100M"])[0], "segment.bytes");
     assert_eq!(column("entity", &["quotas", "--where", "value = 50M"]), ["user=analytics"]);
     assert!(kraftlens(["list", DEMO, "quotas", "-o", "csv"]).out.contains(",52428800,"));
+}
+
+#[test]
+fn in_compares_each_value_as_equality_does() {
+    for (kind, field, [one, other], shown) in [
+        ("configs", "value", ["3d", "100M"], "resource"),
+        ("topics", "retention.ms", ["3d", "1000"], "name"),
+        ("quotas", "value", ["50M", "1"], "entity"),
+        ("brokers", "state", ["down", "fenced"], "id"),
+    ] {
+        let rows = |condition: String| column(shown, &[kind, "--where", &condition]);
+        let equal = rows(format!("{field} = {one} or {field} = {other}"));
+        assert_ne!(equal, [""; 0], "{kind}");
+        assert_eq!(rows(format!("{field} in ({one}, {other})")), equal, "{kind}");
+
+        let unequal = rows(format!("{field} != {one} and {field} != {other}"));
+        assert_eq!(rows(format!("{field} not in ({one}, {other})")), unequal, "{kind}");
+    }
+    assert_eq!(column("name", &["configs", "--where", "value in ('3d', 4d)"]), [""; 0]);
 }
 
 #[test]

@@ -1,38 +1,41 @@
 //! Values that stand for several others, as `down` does for every state of a fenced broker.
 
 use super::{Comparison, Expression, Matcher, Operand, Predicate};
-use crate::model::{self, Value};
+use crate::model;
 
 /// The predicate as an expression that also matches what its values stand for.
 pub(super) fn expand(predicate: Predicate) -> Expression {
-    let Some((field, mut values)) = tested_values(&predicate) else {
+    let Some((field, value)) = tested_value(&predicate) else {
         return Expression::Predicate(predicate);
     };
-    let Some(covered) = values.iter().find_map(|it| field.values_covered_by(it.as_text()?)) else {
+    let Some(covered) = field.values_covered_by(value) else {
         return Expression::Predicate(predicate);
     };
 
-    values.extend(covered.map(Value::from));
-    let one_of = Expression::Predicate(Predicate::OneOf(Operand::Field(field), values));
+    let mut alternatives = Vec::new();
+    for text in covered.into_iter().chain([value]) {
+        let literal = Operand::Literal(text.into());
+        let equality = Predicate::Compare(Operand::Field(field), Comparison::Equal, literal);
+        alternatives.push(Expression::Predicate(equality));
+    }
+
+    let any = Expression::Any(alternatives);
     match predicate {
-        Predicate::Compare(_, Comparison::NotEqual, _) => Expression::Not(Box::new(one_of)),
-        _ => one_of,
+        Predicate::Compare(_, Comparison::NotEqual, _) => Expression::Not(Box::new(any)),
+        _ => any,
     }
 }
 
-/// The field and the values, if the predicate tests them for equality.
-fn tested_values(predicate: &Predicate) -> Option<(&'static model::Field, Vec<Value>)> {
+/// The field and the text, if the predicate tests them for equality.
+fn tested_value(predicate: &Predicate) -> Option<(&'static model::Field, &str)> {
     use Comparison::{Equal, NotEqual};
     use Operand::{Field, Literal};
     match predicate {
         Predicate::Compare(Field(field), Equal | NotEqual, Literal(value))
         | Predicate::Compare(Literal(value), Equal | NotEqual, Field(field)) => {
-            Some((*field, vec![value.clone()]))
+            Some((*field, value.as_text()?))
         }
-        Predicate::OneOf(Field(field), values) => Some((*field, values.clone())),
-        Predicate::Matches(field, Matcher::Exact(text)) => {
-            Some((*field, vec![text.as_str().into()]))
-        }
+        Predicate::Matches(field, Matcher::Exact(text)) => Some((*field, text)),
         _ => None,
     }
 }

@@ -120,11 +120,6 @@ impl Filter {
                     Comparison::Equal,
                     Operand::Literal(value),
                 )) if field.name == field_name => values.push(value),
-                Expression::Predicate(Predicate::OneOf(Operand::Field(field), listed))
-                    if field.name == field_name =>
-                {
-                    values.extend(listed);
-                }
                 _ => {}
             }
         }
@@ -199,7 +194,6 @@ enum Predicate {
     IsTrue(&'static Field),
     Compare(Operand, Comparison, Operand),
     CompareAmount(&'static Field, Comparison, Amount),
-    OneOf(Operand, Vec<Value>),
     Contains(&'static Field, Operand),
     Matches(&'static Field, Matcher),
     /// A substring search in any of these fields.
@@ -318,7 +312,6 @@ impl Predicate {
                 [Some(*field), None]
             }
             Self::Compare(left, _, right) => [left.field(), right.field()],
-            Self::OneOf(operand, _) => [operand.field(), None],
             Self::Contains(field, operand) => [Some(*field), operand.field()],
             Self::Search(fields, _) => {
                 searched = fields;
@@ -334,7 +327,6 @@ impl Predicate {
                 field.same_per_topic
             }
             Self::Compare(left, _, right) => left.is_same_per_topic() && right.is_same_per_topic(),
-            Self::OneOf(operand, _) => operand.is_same_per_topic(),
             Self::Contains(field, operand) => field.same_per_topic && operand.is_same_per_topic(),
             Self::Search(fields, _) => fields.iter().all(|field| field.same_per_topic),
         }
@@ -369,10 +361,6 @@ impl Predicate {
                     Some(order) => comparison.accepts(order),
                     None => *comparison == Comparison::NotEqual,
                 }
-            }
-            Self::OneOf(operand, values) => {
-                let value = operand.value(table, object);
-                values.iter().any(|it| equal(&operand.normalize(object.id(), it.clone()), &value))
             }
             Self::Contains(field, operand) => {
                 if let Some(Some(number)) = operand.read_int_without_decoding(object)

@@ -7,8 +7,9 @@ use super::literal::{
     canonical_enum_value, describe_type, is_null_literal, parse_literal, parse_number,
     type_in_filters,
 };
-use super::{Comparison, Expression, Matcher, Operand, Predicate};
+use super::{Comparison, Expression, Matcher, Operand, Predicate, broad_values};
 use crate::base::text::GlobPattern;
+use crate::kafka::configs::{Scope, exact_definition};
 use crate::model::{Field, FieldType, Kind, Value};
 use itertools::Itertools;
 use std::ops::Range;
@@ -156,21 +157,28 @@ impl Parser {
         let is_negated = (self.peek_is_word(1, "in") || self.peek_is_word(1, "contains"))
             && self.eat_word("not")
             || self.peek_is_symbol("!~");
-        let operator = self.peek().kind.clone();
-        let predicate = super::broad_values::expand(match operator {
-            TokenKind::Symbol("~" | "!~" | "=~") => self.parse_match(&left)?,
-            TokenKind::Symbol("=" | "==") => self.parse_comparison(&left, Comparison::Equal)?,
-            TokenKind::Symbol("!=" | "<>") => self.parse_comparison(&left, Comparison::NotEqual)?,
-            TokenKind::Symbol("<") => self.parse_comparison(&left, Comparison::Less)?,
-            TokenKind::Symbol("<=") => self.parse_comparison(&left, Comparison::LessOrEqual)?,
-            TokenKind::Symbol(">") => self.parse_comparison(&left, Comparison::Greater)?,
-            TokenKind::Symbol(">=") => self.parse_comparison(&left, Comparison::GreaterOrEqual)?,
-            _ if self.eat_word("in") => self.parse_in(&left)?,
-            _ if self.eat_word("contains") => self.parse_contains(&left)?,
-            _ if self.eat_word("is") => self.parse_is_null(&left)?,
-            _ => self.parse_bare_field(&left)?,
-        });
-        Ok(if is_negated { Expression::Not(Box::new(predicate)) } else { predicate })
+        let test = if self.eat_word("in") {
+            self.parse_in(&left)?
+        } else {
+            broad_values::expand(self.parse_operation(&left)?)
+        };
+        Ok(if is_negated { Expression::Not(Box::new(test)) } else { test })
+    }
+
+    /// Parses any operator but `in`, and what follows it.
+    fn parse_operation(&mut self, left: &Term) -> Result<Predicate> {
+        match self.peek().kind.clone() {
+            TokenKind::Symbol("~" | "!~" | "=~") => self.parse_match(left),
+            TokenKind::Symbol("=" | "==") => self.parse_comparison(left, Comparison::Equal),
+            TokenKind::Symbol("!=" | "<>") => self.parse_comparison(left, Comparison::NotEqual),
+            TokenKind::Symbol("<") => self.parse_comparison(left, Comparison::Less),
+            TokenKind::Symbol("<=") => self.parse_comparison(left, Comparison::LessOrEqual),
+            TokenKind::Symbol(">") => self.parse_comparison(left, Comparison::Greater),
+            TokenKind::Symbol(">=") => self.parse_comparison(left, Comparison::GreaterOrEqual),
+            _ if self.eat_word("contains") => self.parse_contains(left),
+            _ if self.eat_word("is") => self.parse_is_null(left),
+            _ => self.parse_bare_field(left),
+        }
     }
 
     /// Handles an operand without an operator, which is valid only for a boolean field.
@@ -258,8 +266,25 @@ impl Parser {
         let all = || {
             format!("they have {}", self.object_kind.fields().map(|field| field.name).format(", "))
         };
+        let hint = self.suggest_config(word).or_else(|| self.suggest_field(word));
         FilterError::new(&term.span, format!("{} have no field {word}", self.object_kind.plural()))
-            .with_hint(self.suggest_field(word).unwrap_or_else(all))
+            .with_hint(hint.unwrap_or_else(all))
+    }
+
+    /// How to find the rows that have a config, if the word is the key of one.
+    fn suggest_config(&self, word: &str) -> Option<String> {
+        exact_definition(Scope::Topic, word).or_else(|| exact_definition(Scope::Broker, word))?;
+
+        let condition = format!("`name = {word} and value = VALUE`");
+        Some(match self.object_kind {
+            Kind::Config | Kind::StaticConfig | Kind::EffectiveConfig => {
+                format!("for that config, write {condition}")
+            }
+            Kind::Topic | Kind::Partition => {
+                format!("to see which topics set that config, filter `list configs` by {condition}")
+            }
+            _ => format!("for that config, filter `list effective-configs` by {condition}"),
+        })
     }
 
     fn suggest_field(&self, word: &str) -> Option<String> {
@@ -305,18 +330,10 @@ impl Parser {
 
     fn parse_comparison(&mut self, left: &Term, comparison: Comparison) -> Result<Predicate> {
         let operator = self.next();
-        let check_order = |value_type: FieldType| {
-            let is_ordered = value_type != FieldType::Bool && value_type.element_type().is_none();
-            if is_ordered || comparison.is_equality() {
-                return Ok(());
-            }
-            Err(FilterError::new(
-                &operator.span,
-                format!("{} has no order", describe_type(value_type)),
-            )
-            .with_hint("= and != compare it; len() gives the length of a list"))
-        };
-        left.value_type().map_or(Ok(()), check_order)?;
+        if let Some(value_type) = left.value_type() {
+            check_order(value_type, comparison, &operator.span)?;
+        }
+
         // A list of values: replicas = (1, 2, 3).
         if let TermKind::Field(field) = left.kind
             && let Some(element) = field.value_type.element_type()
@@ -325,6 +342,16 @@ impl Parser {
             let list = Operand::Literal(Value::List(self.parse_values(element)?));
             return Ok(Predicate::Compare(Operand::Field(field), comparison, list));
         }
+        self.parse_compared_term(left, comparison, &operator.span)
+    }
+
+    /// Parses the term that `left` is compared with, after an operator or in the list of `in`.
+    fn parse_compared_term(
+        &mut self,
+        left: &Term,
+        comparison: Comparison,
+        operator: &Range<usize>,
+    ) -> Result<Predicate> {
         let right = self.parse_right_term(left.value_type())?;
         let with_unit = match (&left.kind, &right.kind) {
             (TermKind::Field(field), TermKind::Word(word)) => {
@@ -351,7 +378,7 @@ impl Parser {
             .ok_or_else(|| self.not_a_field_error(left))?;
         let b = self.type_check_term(&right, value_type)?;
         let a = self.type_check_term(left, value_type)?;
-        check_order(value_type)?;
+        check_order(value_type, comparison, operator)?;
         let a = a.normalized_for(&b, &left.span)?;
         let b = b.normalized_for(&a, &right.span)?;
         Ok(Predicate::Compare(a, comparison, b))
@@ -429,11 +456,12 @@ impl Parser {
         Ok(values)
     }
 
-    fn parse_in(&mut self, left: &Term) -> Result<Predicate> {
+    fn parse_in(&mut self, left: &Term) -> Result<Expression> {
         if !self.peek_is_symbol("(") {
             let list = self.parse_term()?;
             let (field, element) = self.expect_list(&list)?;
-            return Ok(Predicate::Contains(field, self.type_check_term(left, element)?));
+            let operand = self.type_check_term(left, element)?;
+            return Ok(Expression::Predicate(Predicate::Contains(field, operand)));
         }
         let value_type = left.value_type().ok_or_else(|| self.not_a_field_error(left))?;
         if value_type.element_type().is_some() {
@@ -443,14 +471,19 @@ impl Parser {
             )
             .with_hint("`contains` searches a list; `=` compares two lists"));
         }
-        let span = self.peek().span.clone();
-        let operand = self.type_check_term(left, value_type)?;
-        let values = self
-            .parse_values(value_type)?
-            .into_iter()
-            .map(|value| operand.normalize_literal(value, &span));
-        let values = values.collect::<Result<_>>()?;
-        Ok(Predicate::OneOf(operand, values))
+
+        // `a in (b, c)` means `a = b or a = c`.
+        let open = self.next().span;
+        let mut alternatives = Vec::new();
+        while !self.peek_is_symbol(")") && self.peek().kind != TokenKind::End {
+            let equality = self.parse_compared_term(left, Comparison::Equal, &open)?;
+            alternatives.push(broad_values::expand(equality));
+            if !self.eat_symbol(",") {
+                break;
+            }
+        }
+        self.expect_close(&open)?;
+        Ok(Expression::Any(alternatives))
     }
 
     fn parse_contains(&mut self, left: &Term) -> Result<Predicate> {
@@ -509,6 +542,19 @@ impl Operand {
             Ok(self)
         }
     }
+}
+
+fn check_order(
+    value_type: FieldType,
+    comparison: Comparison,
+    operator: &Range<usize>,
+) -> Result<()> {
+    let is_ordered = value_type != FieldType::Bool && value_type.element_type().is_none();
+    if is_ordered || comparison.is_equality() {
+        return Ok(());
+    }
+    Err(FilterError::new(operator, format!("{} has no order", describe_type(value_type)))
+        .with_hint("= and != compare it; len() gives the length of a list"))
 }
 
 /// The comparison of a field with a number that has a unit. `None` if `word` is to be read as any

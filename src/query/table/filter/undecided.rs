@@ -101,10 +101,6 @@ impl Predicate {
                 amount.compare(field, id, low.clone())?,
                 amount.compare(field, id, high.clone())?,
             ),
-            Self::OneOf(Operand::Field(_), listed) => {
-                let differs = listed.iter().map(|it| decide(Comparison::NotEqual, it));
-                three_valued_and(differs).map(|is_unlisted| !is_unlisted)
-            }
             Self::Contains(_, Operand::Literal(part)) if low == high => {
                 let part = part.as_text()?;
                 Some(low.as_text()?.contains(part) || read(low).as_text()?.contains(part))
