@@ -296,6 +296,7 @@ impl<'a> Tree<'a> {
             Node::Object(Id::IgnoredFile(n)) => {
                 log.ignored_files().get(*n).map_or_else(String::new, |file| file_name(&file.path))
             }
+            Node::Object(Id::EffectiveConfig(_, key)) => key.to_string(),
             Node::Object(id) => id.last_path_component(),
             _ => FIXED_NODES
                 .iter()

@@ -19,6 +19,7 @@ use super::widgets::canvas::{Canvas, LineWriter};
 use crate::base::text::{Thousands, display_width, truncate_end, truncate_middle, truncate_start};
 use crate::tui::widgets::grid::Grid;
 use crate::tui::widgets::layout::{DetailPlacement, Layout, MIN_HEIGHT, MIN_WIDTH, content_area};
+use crate::tui::widgets::text_filter::Matcher;
 use ratatui::Frame;
 use ratatui::buffer::Buffer;
 use ratatui::layout::{Margin, Rect};
@@ -199,20 +200,43 @@ fn describe_rows(view: &dyn View, is_overview: bool, ctx: &Context) -> String {
     summary
 }
 
+/// What to show if a filter leaves no rows. `None` if the view has to say that it may lack some.
+fn explain_empty_result(view: &dyn View, filter: &Matcher, browser: &Browser) -> Option<String> {
+    // "No match" would pass for the answer to a condition that was never evaluated.
+    if let Some(error) = view.condition_error(filter.text()) {
+        if filter.is_key_and_value() {
+            return Some(format!("No row has this text, and {error}"));
+        }
+        if filter.pattern().contains('*') {
+            let hint = "No row has this text. * is a wildcard only in a condition: name ~ orders*";
+            return Some(hint.to_owned());
+        }
+    }
+
+    if view.may_lack_rows() {
+        return None;
+    }
+    let message = if browser.has_other_panels() {
+        "No match. Tab searches the next list, and the : prompt finds any object."
+    } else {
+        "No match. The : prompt finds any object."
+    };
+    Some(message.to_owned())
+}
+
 /// Draws a view with its border into the area of `canvas`.
 fn draw_panel(view: &dyn View, border: &Border<'_>, browser: &Browser, canvas: Canvas<'_>) {
     let Canvas { buffer, area, focus } = canvas;
     border.draw(focus == PaneFocus::Focused, area, buffer);
     let content = content_area(area);
     let list = view.list_cursor();
-    let is_filtered = view.filter().is_some_and(|filter| !filter.is_empty());
-    if is_filtered && view.is_loaded() && list.len() == 0 && !view.may_lack_rows() {
-        let message = if browser.has_other_panels() {
-            "No match. Tab searches the next list, and the : prompt finds any object."
-        } else {
-            "No match. The : prompt finds any object."
-        };
-        Grid::draw_empty(message, &mut Canvas { buffer, area: content, focus });
+    if let Some(filter) = view.filter()
+        && !filter.is_empty()
+        && view.is_loaded()
+        && list.len() == 0
+        && let Some(message) = explain_empty_result(view, filter, browser)
+    {
+        Grid::draw_empty(&message, &mut Canvas { buffer, area: content, focus });
     } else if !content.is_empty() {
         view.draw(&browser.ctx, &mut Canvas { buffer, area: content, focus });
         draw_scrollbar(

@@ -137,6 +137,7 @@ fn right_row(right: &Right<'_>, notes: &[String], ctx: &Context) -> ListRow {
         Status::Plain
     };
     let denial = if right.reason.is_allow() { "" } else { "denied: " };
+    let permission = if right.reason.is_allow() { "ALLOW" } else { "DENY" };
     let show = |time| short_event_time(time, ctx.time_with_obvious_date());
     let cells = [
         right.scope.principal.to_string(),
@@ -156,6 +157,7 @@ fn right_row(right: &Right<'_>, notes: &[String], ctx: &Context) -> ListRow {
     let title = format!("{} on {}", cells[2], cells[1]);
     let mark = acl.as_ref().and_then(|node| ctx.node_mark(node));
     ListRow::new(status.with_mark(mark), &cells)
+        .with_search_texts(vec![permission.to_owned()])
         .with_copy_items(subject_items(&user, ctx))
         .with_saved_time(3, right.period.since)
         .with_saved_time(4, right.period.until)

@@ -459,6 +459,11 @@ pub(super) trait View {
         looks_like_condition(text)
     }
 
+    /// Why a text is no condition that it can evaluate; escaped.
+    fn condition_error(&self, _text: &str) -> Option<String> {
+        Some("this view cannot evaluate conditions".to_owned())
+    }
+
     /// Remembers the position before a filter is typed.
     fn begin_filter(&mut self) {}
 

@@ -72,6 +72,12 @@ impl Matcher {
         }
     }
 
+    /// Whether the text has the form `key=value`, and no quotes. It may be meant as a condition.
+    pub(crate) fn is_key_and_value(&self) -> bool {
+        let (key, rest) = split_after_name(self.text.trim());
+        !key.is_empty() && rest.starts_with('=')
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         matches!(self.syntax, Syntax::Empty)
     }

@@ -153,6 +153,38 @@ fn filter_follows_tab_and_an_empty_result_says_so() {
 }
 
 #[test]
+fn text_that_may_be_a_condition_gets_its_error_if_no_row_has_it() {
+    for (typed, expected) in [
+        ("3/unclean.leader.election.enable=true", "which topics set that config"),
+        ("5/num.io.threads=2", "name = num.io.threads"),
+        ("6/user=alice", "have no field user"),
+        ("2/nonesuch=1", "cannot evaluate conditions"),
+        ("3/ord*", "name ~ "),
+        ("3/'nonesuch=1'", "No match"),
+        ("3/nonesuch", "No match"),
+    ] {
+        let mut model = open_overview(DEMO, (240, 40));
+        keys(&mut model, &format!("{typed}<Enter>"));
+        line_with(&model, &[expected]);
+    }
+}
+
+#[test]
+fn denial_is_found_by_the_word_of_its_acl() {
+    let mut model = open_overview(DYNAMIC, (240, 40));
+    keys(&mut model, "6/deny<Enter>");
+    let found = rows(&model);
+    assert!(!found.is_empty() && found.iter().all(|row| row.contains("denied")), "{found:?}");
+}
+
+#[test]
+fn effective_config_is_named_by_its_key() {
+    let mut model = open_overview(DEMO, (160, 40));
+    keys(&mut model, "5/name = num.io.threads<Enter>");
+    line_with(&model, &["/static-configs/1/num.io.threads"]);
+}
+
+#[test]
 fn topics_are_found_by_any_column() {
     let mut model = open_overview(DEMO, (160, 50));
     keys(&mut model, "3/^12$<Enter>");

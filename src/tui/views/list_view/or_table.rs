@@ -39,6 +39,10 @@ impl View for ListOrTable {
         false
     }
 
+    fn condition_error(&self, text: &str) -> Option<String> {
+        self.table.condition_error(text)
+    }
+
     fn set_filter(&mut self, text: &str) {
         self.shows_table = self.list.refuses_filter(text) || self.table.is_comparison(text);
         if self.shows_table {

@@ -156,6 +156,13 @@ pub(super) fn is_comparison(text: &str, kind: Kind) -> bool {
     }
 }
 
+/// Why a text is no valid condition; escaped.
+pub(super) fn condition_error(text: &str, kind: Kind) -> Option<String> {
+    let error = Filter::parse(text, kind).err()?;
+    let hint = error.hint.map(|hint| format!(": {hint}")).unwrap_or_default();
+    Some(escape(&format!("{}{hint}", error.message)).into_owned())
+}
+
 fn classify(text: &str, kind: Kind) -> ParsedFilter {
     if text.is_empty() {
         return ParsedFilter::Empty;
@@ -167,7 +174,7 @@ fn classify(text: &str, kind: Kind) -> ParsedFilter {
         return ParsedFilter::Condition(format!("{text} > 0"));
     }
     let text = &replace_column_title(text, kind);
-    let Err(error) = Filter::parse(text, kind) else {
+    let Some(error) = condition_error(text, kind) else {
         return ParsedFilter::Condition(text.clone());
     };
     let (first, rest) = split_after_name(text);
@@ -180,9 +187,7 @@ fn classify(text: &str, kind: Kind) -> ParsedFilter {
         || looks_like_condition(text)
         || text.starts_with('(') && text.contains(' ')
     {
-        let hint = error.hint.map(|hint| format!(": {hint}")).unwrap_or_default();
-        let message = format!("{}{hint}", error.message);
-        return ParsedFilter::Invalid(escape(&message).into_owned());
+        return ParsedFilter::Invalid(error);
     }
     ParsedFilter::Text(text.to_owned())
 }

@@ -467,6 +467,10 @@ impl View for TableView {
         false
     }
 
+    fn condition_error(&self, text: &str) -> Option<String> {
+        filter::condition_error(text.trim(), self.kind)
+    }
+
     fn begin_filter(&mut self) {
         self.pre_filter_row = self.pre_filter_row.or_else(|| self.row_at_line(self.list.cursor()));
         self.is_typing_filter = true;
