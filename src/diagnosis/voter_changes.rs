@@ -47,11 +47,16 @@ pub(crate) fn have_overlapping_majorities<T: Ord>(one: &BTreeSet<T>, other: &BTr
     one.symmetric_difference(other).count() <= 1
 }
 
+/// Whether [`have_overlapping_majorities`] holds for any two of these lists.
+pub(crate) fn all_majorities_overlap(lists: &[&Vec<NodeId>]) -> bool {
+    let mut pairs = lists.iter().map(|ids| BTreeSet::from_iter(*ids)).tuple_combinations();
+    pairs.all(|(one, other)| have_overlapping_majorities(&one, &other))
+}
+
 /// Whether a static quorum can go from any of these lists to any other, one node at a time.
 pub(crate) fn is_rolling_change(image: &Image, lists: &[&Vec<NodeId>]) -> bool {
     let features = ClusterFeatures::from_image(image, &ClusterOverrides::default());
-    let mut pairs = lists.iter().map(|ids| BTreeSet::from_iter(*ids)).tuple_combinations();
-    pairs.all(|(one, other)| have_overlapping_majorities(&one, &other))
+    all_majorities_overlap(lists)
         && VoterChanges { image, cluster: &features, files: &[] }.accepts_new_list()
 }
 

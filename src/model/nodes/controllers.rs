@@ -5,7 +5,7 @@ use crate::base::sort::sorted_by_key;
 use crate::base::text::named;
 use crate::image::Image;
 use crate::kafka::decommission_marker::DECOMMISSIONED_FEATURE;
-use crate::kafka::levels::{CONTROLLER_UNREGISTRATION, NodeRelease};
+use crate::kafka::levels::{CONTROLLER_REGISTRATION, CONTROLLER_UNREGISTRATION, NodeRelease};
 use crate::log::ServerProperties;
 use crate::model::nodes::feature_update::cluster_features::{ClusterFeatures, ClusterOverrides};
 use crate::model::nodes::feature_update::{BlockedUpgrades, find_blocked_upgrades};
@@ -60,6 +60,19 @@ impl FeatureRangeRewrite {
             Some(_) => Self::Original,
         }
     }
+}
+
+/// The voters that have no registration as a controller. Empty if registrations are unknown.
+pub(crate) fn unregistered_voters(image: &Image) -> Vec<i32> {
+    let registered = image.cluster().controllers();
+    let level = image.features().metadata_version().map(|(level, _)| level);
+    // A log that has just begun has no registrations yet.
+    if level < Some(CONTROLLER_REGISTRATION) || registered.is_empty() {
+        return Vec::new();
+    }
+
+    let voters = image.quorum().voter_ids().into_iter().map(|id| id.0);
+    voters.filter(|id| !registered.contains_key(id)).collect()
 }
 
 /// A present or former controller.

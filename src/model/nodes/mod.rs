@@ -15,6 +15,7 @@ pub(crate) use admin_endpoints::{
 };
 pub use broker_phase::BrokerPhase;
 pub(crate) use config_route::ConfigRoute;
+pub(crate) use controllers::unregistered_voters;
 pub use controllers::{ControllerLifecycle, ControllerState, FeatureRangeRewrite};
 pub use node_history::EventTime;
 pub(crate) use node_history::max_metadata_version;

@@ -5,6 +5,7 @@ use super::ServingCluster;
 use super::component::{FailedComponents, voter_ids};
 use crate::base::ids::NodeId;
 use crate::model::nodes::quorum_routes::voter_set::find_shared_addresses;
+use crate::model::nodes::unregistered_voters;
 use crate::predict::outcome::count_votes;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -21,7 +22,8 @@ pub struct RemainingVoters {
     /// Remaining voters that may be in a failed rack: the metadata has no racks for controllers.
     #[serde(rename = "unknownRack")]
     pub voters_with_unknown_rack: Vec<i32>,
-    /// The voters that are down, or whose own files show that they cannot start or cannot vote.
+    /// The voters that are down or not registered, or whose own files show that they cannot start
+    /// or cannot vote.
     pub broken: Vec<i32>,
     /// Remaining voters whose files were not given. They are assumed to work.
     pub not_seen: Vec<i32>,
@@ -42,7 +44,9 @@ impl RemainingVoters {
     pub(super) fn predict(cluster: &ServingCluster<'_>, failed: &FailedComponents) -> Self {
         let image = cluster.image;
         let all = voter_ids(image);
-        let down = cluster.readiness.down_voters(image);
+        let mut down = cluster.readiness.down_voters(image);
+        // Such a voter has never reached a leader, and may not exist at all.
+        down.extend(unregistered_voters(image));
         let mut broken = all.clone();
         broken.retain(|id| down.contains(id) || cluster.readiness.without_vote.contains(id));
         let mut remaining = all.clone();

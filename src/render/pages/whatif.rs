@@ -4,6 +4,7 @@ use crate::base::sort::sorted_by_key;
 use crate::base::text::{
     HumanTime, Thousands, counted, join_all, join_all_with_noun, join_and, join_with_noun,
 };
+use crate::model::nodes::unregistered_voters;
 use crate::plan::Premises;
 use crate::predict::outage::{
     AffectedPartition, Impact, Outage, OutageAssumptions, RemainingVoters,
@@ -309,6 +310,11 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
         outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)).collect()
     };
     rows.push(quorum_row(&outage.quorum));
+    let unregistered = unregistered_voters(outage.cluster.image);
+    if !unregistered.is_empty() {
+        let voters = join_with_noun("voter", &unregistered);
+        rows.push(Row::new("Unregistered", format!("{voters}, not counted")));
+    }
     rows.extend(outage_summary_rows(outage));
     page.paragraph(rows);
     page

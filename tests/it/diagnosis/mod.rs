@@ -21,6 +21,8 @@ pub(crate) mod real_advice;
 mod removed_voters;
 mod rules;
 #[cfg(feature = "cli")]
+mod running_voters;
+#[cfg(feature = "cli")]
 mod separate_causes;
 #[cfg(feature = "cli")]
 pub(crate) mod server_log;

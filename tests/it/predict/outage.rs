@@ -185,7 +185,7 @@ fn failed_directory_takes_its_replicas() {
 
 #[test]
 fn quorum_survives_with_majority() {
-    let state = state(&cluster());
+    let state = state(&[cluster(), vec![controller(3002, 3, false)]].concat());
     let left = |parts: &[&str]| {
         let voters = simulate(&state, parts).quorum;
         (voters.remaining.len(), voters.has_majority)

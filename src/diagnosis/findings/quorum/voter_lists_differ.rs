@@ -1,5 +1,5 @@
 use crate::diagnosis::findings::framework::*;
-use crate::diagnosis::voter_changes::{VoterChanges, is_rolling_change};
+use crate::diagnosis::voter_changes::{VoterChanges, all_majorities_overlap, is_rolling_change};
 use std::collections::BTreeMap;
 
 /// Controllers of a static quorum that were started with voters that do not go together.
@@ -43,8 +43,9 @@ impl Report for VoterListsDiffer {
         Code::VoterListsDiffer,
         help(
             "controller.quorum.voters was changed on some controllers of a static quorum.",
-            "Each list has its own majority, so there can be two leaders. Kafka 3.x refuses \
-             a list that differs from quorum-state.",
+            "Each list has its own majority, so elections can fail. If the lists differ by more \
+             than one voter, there can be two leaders. Kafka 3.x refuses a list that differs from \
+             quorum-state.",
             "Stop all controllers, configure the same list on each, and delete quorum-state \
              wherever it has a different list.",
         )
@@ -62,10 +63,13 @@ impl Report for VoterListsDiffer {
         });
         let summary =
             format!("the controllers disagree on the list of voters: {}", each.join(", but "));
+        let behavior = if all_majorities_overlap(&Vec::from_iter(self.lists.keys())) {
+            "Each controller needs a majority of its own list, so an election could fail."
+        } else {
+            "Kafka could elect two leaders at once, because each list has its own majority."
+        };
         problem_of_nodes(Code::VoterListsDiffer, cluster, &self.nodes(), summary)
-            .kafka_behavior(
-                "Kafka could elect two leaders at once, because each list has its own majority.",
-            )
+            .kafka_behavior(behavior)
             .fix(VoterChanges::replace_list())
     }
 

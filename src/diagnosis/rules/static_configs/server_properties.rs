@@ -327,7 +327,8 @@ fn find_voter_address(context: &Context<'_>, voter: i32) -> Option<String> {
 }
 
 /// Voters of a dynamic quorum look for each other at the addresses in the log.
-// Checked with Kafka 4.3.1: aliases, IP addresses and short names all elect a leader.
+// Checked with Kafka 4.3.1: aliases, IP addresses and short names all elect a leader. Brokers that
+// still ran with the old names were fenced at the first election after those had been removed.
 fn check_voter_hosts_in_file(
     context: &Context<'_>,
     file: &ServerProperties,
@@ -336,12 +337,13 @@ fn check_voter_hosts_in_file(
     let mistake = Misconfiguration::new(
         BOOTSTRAP_SERVERS_KEY,
         format!(
-            "the file has new host names, but the voters can only elect a leader if the old ones \
-             still resolve: {}",
+            "the file has new host names, but the voters still look for each other at the old \
+             ones: {}",
             hosts.join(", ")
         ),
-        "keep the old names resolving to the controllers (DNS or /etc/hosts) until there is a \
-         leader and all controllers have restarted. Each then updates its address by itself",
+        "keep the old names resolving to the controllers (DNS or /etc/hosts) until every node, \
+         including the brokers, has restarted with the new ones. Otherwise the next election could \
+         fail, or leave the brokers fenced",
         &hosts,
     );
     Some(Misconfiguration { severity: Severity::Warning, ..mistake })

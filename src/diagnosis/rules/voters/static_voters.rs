@@ -296,9 +296,11 @@ fn report_list_of_controller(
     let undo = describe_undo(voters);
     if !is_rolling {
         set_unsafe_to_start(violations);
-        violations.set_kafka_behavior(
-            "Older releases would refuse to start, and newer ones could elect two leaders.",
-        );
+        violations.set_kafka_behavior(if have_overlapping_majorities(listed, voters) {
+            "Before 3.9, Kafka would refuse to start with a list that differs from quorum-state."
+        } else {
+            "Older releases would refuse to start, and newer ones could elect two leaders."
+        });
         if added.is_some() {
             violations.add_note("A node that is only a broker need not be among the voters.");
         }

@@ -1,4 +1,5 @@
 use crate::diagnosis::rules::framework::*;
+use crate::model::nodes::unregistered_voters;
 
 pub(crate) const RULE: Rule = rule!("unregistered-voter", Severity::Warning, Check::State(check), {
     title: "Voters that have not registered",
@@ -21,19 +22,14 @@ pub(crate) const RULE: Rule = rule!("unregistered-voter", Severity::Warning, Che
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     let level = image.features().metadata_version();
-    // A log that has just begun has no registrations yet.
-    let register = level.is_some_and(|(level, _)| level >= levels::CONTROLLER_REGISTRATION)
-        && !image.cluster().controllers().is_empty();
     if image.cluster().brokers().values().all(|broker| broker.fenced)
         && level.is_some_and(|(_, set)| context.is_recent(set))
     {
         violations.set_severity(Severity::Info);
     }
-    for voter in image.quorum().voter_ids() {
-        if register && !image.cluster().controllers().contains_key(&voter.0) {
-            let record = image.quorum().voters().map(|set| set.record);
-            violations.add(Id::Voter(voter.0), record, "no registration");
-        }
+    for voter in unregistered_voters(image) {
+        let record = image.quorum().voters().map(|set| set.record);
+        violations.add(Id::Voter(voter), record, "no registration");
     }
     violations.add_fix(
         "check that the controller is running, and look in its server log for why it has not \

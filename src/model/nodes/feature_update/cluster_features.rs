@@ -37,7 +37,7 @@ pub struct ClusterOverrides {
 
 impl ClusterOverrides {
     /// Takes `controller.quorum.voters` from the leader's file, or else from the first file that
-    /// sets it and is not a broker's.
+    /// sets it and is not a broker's. A list that lacks a voter of a static quorum is ignored.
     ///
     /// # Errors
     /// When that file's list is invalid.
@@ -48,7 +48,16 @@ impl ClusterOverrides {
         let file = file.or_else(|| of_controllers.find(|it| it.get(STATIC_VOTERS_KEY).is_some()));
         let Some(file) = file else { return Ok(Self::default()) };
 
-        let static_voters = Some((file.static_voters()?, VoterSource::Config(file.path.clone())));
+        // The leader runs with the list that it was elected with. A voter that has been removed
+        // from the file still counts until a restart, which shows as a new election.
+        let listed = file.static_voters()?;
+        let quorum = image.quorum();
+        let lacks_voter = quorum.voter_ids().iter().any(|id| !listed.contains(&id.0));
+        if quorum.voters().is_none() && lacks_voter {
+            return Ok(Self::default());
+        }
+
+        let static_voters = Some((listed, VoterSource::Config(file.path.clone())));
         Ok(Self { static_voters, ..Self::default() })
     }
 }

@@ -247,7 +247,7 @@ impl<'a> QuorumRoutes<'a> {
     /// Whether a file has no known address of any voter, or has a static voter on a different
     /// machine. The files cannot tell an alias, a proxy or a move from a mistake.
     pub(crate) fn is_in_doubt(&self, file: &ServerProperties) -> bool {
-        if voter_set::find_unmentioned_hosts(self.image, file).is_some() {
+        if voter_set::mentions_no_voter(self.image, file) {
             // With a new name of its own, a voter has a warning instead.
             return voter_set::find_renamed_hosts(self.image, file).is_none();
         }

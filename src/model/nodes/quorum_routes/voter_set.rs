@@ -116,11 +116,11 @@ fn find_named_voter<'a>(image: &'a Image, file: &ServerProperties) -> Option<&'a
     has_host.then_some(voter)
 }
 
-/// The hosts of all voters, if a voter's file has addresses but mentions none of them.
-pub(super) fn find_unmentioned_hosts<'a>(
+/// The voters whose hosts a voter's file does not mention. `None` if it has no addresses.
+fn find_unmentioned_voters<'a>(
     image: &'a Image,
     file: &ServerProperties,
-) -> Option<Vec<&'a str>> {
+) -> Option<Vec<&'a Voter>> {
     find_voter(image, file)?;
     // No name can resolve to several controllers.
     if !find_shared_addresses(image).is_empty() {
@@ -135,19 +135,31 @@ pub(super) fn find_unmentioned_hosts<'a>(
 
     values.extend(file.get("listeners"));
     let text = values.join(",").to_lowercase();
-    let endpoints = connected_voters(image).iter().flat_map(|voter| &voter.endpoints);
-    let hosts = Vec::from_iter(endpoints.map(|endpoint| &*endpoint.host));
-    if hosts.iter().any(|host| text.contains(&host.to_lowercase())) { None } else { Some(hosts) }
+    let is_mentioned = |endpoint: &Endpoint| text.contains(&endpoint.host.to_lowercase());
+    let voters = connected_voters(image).iter();
+    Some(voters.filter(|voter| !voter.endpoints.iter().any(is_mentioned)).collect())
 }
 
-/// The same, if the voter also gives itself a new name. Other bootstrap servers alone may be
-/// aliases or a load balancer.
+/// Whether a voter's file has addresses, but mentions the host of no voter.
+pub(super) fn mentions_no_voter(image: &Image, file: &ServerProperties) -> bool {
+    let unmentioned = find_unmentioned_voters(image, file);
+    unmentioned.is_some_and(|voters| voters.len() == connected_voters(image).len())
+}
+
+/// The hosts in the log that a voter's file has dropped, if it gives that voter a new name. Other
+/// bootstrap servers alone may be aliases or a load balancer.
 pub(crate) fn find_renamed_hosts<'a>(
     image: &'a Image,
     file: &ServerProperties,
 ) -> Option<Vec<&'a str>> {
-    find_named_voter(image, file)?;
-    find_unmentioned_hosts(image, file)
+    let renamed = find_named_voter(image, file)?;
+    let unmentioned = find_unmentioned_voters(image, file)?;
+    if unmentioned.iter().all(|voter| voter.id != renamed.id) {
+        return None;
+    }
+
+    let endpoints = unmentioned.into_iter().flat_map(|voter| &voter.endpoints);
+    Some(endpoints.map(|endpoint| &*endpoint.host).collect())
 }
 
 /// Whether the quorum is static, and a file does not list its voters.

@@ -1,0 +1,81 @@
+//! Who votes, and at which address, is what the running nodes believe. tests/data/answers/README.md
+//! says what Kafka did with these clusters.
+
+use super::quorum_routes::Saved;
+use crate::cli::{arg, items, kraftlens, only_cluster, problems, run_json};
+use serde_json::{Value, json};
+
+fn saved(name: &str) -> Saved {
+    Saved::from_archive("voters", name)
+}
+
+#[test]
+fn voter_that_never_registered_is_not_counted_on() {
+    for (moment, expected) in [
+        ("four", json!([1, [104], false])),
+        ("after", json!([1, [104], false])),
+        ("near-miss", json!([0, [], true])),
+    ] {
+        let cluster = saved(&format!("fourth-voter/{moment}"));
+        let ran = kraftlens(["whatif", cluster.path(), "controller:101", "-o", "json"]);
+        let voters = &serde_json::from_str::<Value>(&ran.out).unwrap()["answers"][0]["voters"];
+        assert_eq!(json!([ran.status, voters["broken"], voters["hasMajority"]]), expected);
+    }
+}
+
+#[test]
+fn lists_that_differ_by_one_voter_cannot_elect_two_leaders() {
+    let cluster = saved("fourth-voter/after");
+    let warns_of_two_leaders = || {
+        let answer = only_cluster(&["audit", cluster.path(), "-v"]);
+        assert_eq!(problems(&answer)[0]["code"], "voter-lists-differ");
+        answer["problems"].to_string().contains("two leaders")
+    };
+    assert!(!warns_of_two_leaders());
+
+    let file = cluster.dir.join("controller-1/data/__cluster_metadata-0/quorum-state");
+    let text = std::fs::read_to_string(&file).unwrap();
+    std::fs::write(&file, text.replace(r#""voterId":103"#, r#""voterId":105"#)).unwrap();
+    assert!(warns_of_two_leaders());
+}
+
+#[test]
+fn refused_connections_to_several_nodes_are_not_all_blamed_on_the_first() {
+    let story = saved("fourth-voter");
+    let [files, log] = ["after", "server.log"].map(|name| story.dir.join(name));
+    let page = kraftlens(["audit", arg(&files), "--server-log", arg(&log)]).out;
+    assert!(page.contains("node 103 and node 104") && !page.contains("117 times"), "{page}");
+}
+
+#[test]
+fn voter_stays_one_until_the_others_have_restarted_without_it() {
+    let answer = |moment: &str, options: &[&str]| {
+        let cluster = saved(&format!("retiring-voter/{moment}"));
+        run_json(&[&["preflight", cluster.path(), "--decommission=1"], options].concat())
+    };
+
+    for options in [&[][..], &["--kafka=stock"]] {
+        let edited = answer("edited", options);
+        assert_eq!(edited["retirements"][0]["voter"], true);
+        assert_eq!(edited["accepted"], false);
+        assert_eq!(edited["steps"], answer("before-edit", options)["steps"]);
+    }
+
+    let restarted = answer("restarted", &[]);
+    assert_eq!(restarted["retirements"][0]["voter"], false);
+    assert_eq!(restarted["accepted"], true);
+}
+
+#[test]
+fn old_names_are_needed_while_a_voter_has_one_in_the_log() {
+    for moment in ["renamed", "one-restarted"] {
+        let cluster = saved(&format!("renamed-voters/{moment}"));
+        assert_eq!(cluster.severity(), "warning", "{moment}");
+
+        let answer = only_cluster(&["audit", cluster.path()]);
+        let problem = &items(&answer["problems"])[0];
+        assert!(problem["fixes"].to_string().contains("brokers"), "{problem}");
+        assert_eq!(problem.to_string().contains("k1.prod.example"), moment == "renamed");
+    }
+    assert_eq!(saved("renamed-voters/old-names-gone").severity(), Value::Null);
+}
