@@ -224,15 +224,9 @@ fn advertising_key(file: &ServerProperties) -> Option<&'static str> {
 fn is_between_nodes(file: &ServerProperties, listener: &str) -> bool {
     let mut names = file.get_list(CONTROLLER_NAMES_KEY).unwrap_or_default();
     if file.is_broker() {
-        names.push(inter_broker_listener(file));
+        names.push(file.inter_broker_listener());
     }
     names.iter().any(|name| name.eq_ignore_ascii_case(listener))
-}
-
-fn inter_broker_listener(file: &ServerProperties) -> &str {
-    let name =
-        file.get("inter.broker.listener.name").or(file.get("security.inter.broker.protocol"));
-    name.unwrap_or("PLAINTEXT").trim()
 }
 
 struct BrokerAddress {
@@ -258,7 +252,7 @@ impl BrokerAddress {
 /// Where the other brokers look for a broker. Its other listeners may well be local or shared.
 fn inter_broker_address((broker, file): NodeFile<'_>) -> Option<BrokerAddress> {
     let key = advertising_key(file)?;
-    let listener = inter_broker_listener(file);
+    let listener = file.inter_broker_listener();
     let (_, host, port) = file
         .addresses(key)
         .find(|(name, ..)| name.is_some_and(|name| name.eq_ignore_ascii_case(listener)))?;

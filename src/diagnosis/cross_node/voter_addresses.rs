@@ -78,12 +78,18 @@ pub(in crate::diagnosis) fn check_addresses(
 
 /// A warning, since a sidecar may forward the connections.
 fn check_loopback(routes: &QuorumRoutes<'_>, file: &ServerProperties) -> Option<Problem> {
-    let loopback = routes.loopback(file)?;
+    let loopback = routes.loopback(file).or_else(|| routes.inter_broker_loopback(file))?;
     let key = loopback.key();
     let (behavior, fix) = match loopback {
         Loopback::Bound | Loopback::Advertised => (
             "Nodes on other hosts would not reach this controller.",
             format!("give the controller listener an address in {key} that all nodes can reach"),
+        ),
+        Loopback::InterBroker => (
+            "Brokers on other hosts would not be able to replicate from this one.",
+            format!(
+                "give the inter-broker listener an address in {key} that all brokers can reach"
+            ),
         ),
         Loopback::Bootstrap(_) => (
             "The node could only find the quorum through a voter on its own host.",

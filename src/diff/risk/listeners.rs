@@ -40,6 +40,8 @@ struct Listener {
     port: u16,
     /// A registration does not show it, and has the advertised port here.
     bound_port: u16,
+    /// A registration does not show this either.
+    is_bound_to_loopback: bool,
     is_advertised: bool,
     protocol: SecurityProtocol,
 }
@@ -49,11 +51,11 @@ impl Listener {
         is_loopback(&self.host)
     }
 
-    /// `None` if it is not advertised, or if each node fills in its own host.
+    /// `None` if it is not advertised, or if it stands for each node's own host.
     fn address(&self) -> Option<(String, u16)> {
         let is_placeholder =
             matches!(&*self.host, "" | "0.0.0.0") || is_masked_or_from_provider(Some(&self.host));
-        if is_placeholder || !self.is_advertised {
+        if is_placeholder || self.is_local() || !self.is_advertised {
             return None;
         }
         Some((self.host.clone(), self.port))
@@ -107,7 +109,7 @@ impl Listeners {
         let is_for_controllers =
             |name| controller_names.split(',').any(|it| it.trim().eq_ignore_ascii_case(name));
 
-        for entry @ (name, _, bound_port) in parse_addresses(&bound?) {
+        for entry @ (name, bound_host, bound_port) in parse_addresses(&bound?) {
             let Some(protocol) = protocol_of(name) else { continue };
             let public = parse_addresses(&advertised).find(|it| it.0.eq_ignore_ascii_case(name));
             let (_, host, port) = public.unwrap_or(entry);
@@ -116,6 +118,7 @@ impl Listeners {
                 host: host.to_ascii_lowercase(),
                 port,
                 bound_port,
+                is_bound_to_loopback: is_loopback(&bound_host.to_ascii_lowercase()),
                 is_advertised: may_advertise(&advertised, name) || is_for_controllers(name),
                 protocol,
             });
@@ -131,6 +134,7 @@ impl Listeners {
             host: host.to_str().to_ascii_lowercase(),
             port,
             bound_port: port,
+            is_bound_to_loopback: false,
             is_advertised: true,
             protocol: SecurityProtocol(protocol),
         });
@@ -298,7 +302,8 @@ impl RiskAssessor<'_> {
                 let port = if new.port == old.port { old.bound_port } else { old.port };
                 return Ok(Some(format!("the clients of {name} can no longer use port {port}")));
             }
-            if new.is_local() && !old.is_local() {
+            let is_newly_bound = new.is_bound_to_loopback && !old.is_bound_to_loopback;
+            if (new.is_local() || is_newly_bound) && !old.is_local() {
                 return Ok(Some("other hosts cannot reach a loopback address".to_owned()));
             }
         }

@@ -261,6 +261,13 @@ impl ServerProperties {
         self.is_broker() && !self.is_controller()
     }
 
+    /// The name of the listener on which the brokers reach each other.
+    pub(crate) fn inter_broker_listener(&self) -> &str {
+        let name =
+            self.get("inter.broker.listener.name").or(self.get("security.inter.broker.protocol"));
+        name.unwrap_or("PLAINTEXT").trim()
+    }
+
     /// The security protocol of a listener, if `listener.security.protocol.map` has it.
     pub(crate) fn listener_protocol(&self, listener: &str) -> Option<&str> {
         let entries = self.get_list("listener.security.protocol.map")?;

@@ -214,6 +214,42 @@ fn loopback_between_hosts_is_a_warning_and_a_high_risk() {
     assert_eq!(codes(&alone["configFiles"]), ["server-properties"]);
 }
 
+// With Kafka 4.4.0, all partitions that such a broker led fell under min ISR.
+#[test]
+fn inter_broker_listener_on_loopback_counts_like_that_of_a_controller() {
+    let before = saved("six-hosts");
+    for (host, expected) in
+        [("127.0.0.1", json!(["warning", "unknown", 1])), ("0.0.0.0", json!([null, "safe", 0]))]
+    {
+        let after = saved("six-hosts");
+        after.set(12, "listeners", &format!("PLAINTEXT://{host}:9092"));
+        after.set(12, "advertised.listeners", "PLAINTEXT://k12.prod.example:9092");
+        let diff = kraftlens(["diff", before.path(), after.path(), "--only=clients-cut-off"]);
+        assert_eq!(json!([after.severity(), after.verdict(), diff.status]), expected);
+
+        let files = [11, 12, 13].map(|node| after.file(node));
+        let alone = run_json(&["audit", arg(&files[0]), arg(&files[1]), arg(&files[2])]);
+        assert_eq!(codes(&alone["configFiles"]).len(), usize::from(host == "127.0.0.1"));
+    }
+}
+
+#[test]
+fn new_local_listener_on_every_broker_cuts_off_no_client() {
+    let running = || Saved::from_archive("voters", "renamed-voters/old-names-gone");
+    let before = running();
+    for (host, status) in [("localhost", 0), ("shared.example", 1)] {
+        let after = running();
+        for broker in 11..=13 {
+            let listeners = format!("PLAINTEXT://k{broker}.prod.example:9092,EXTRA://{host}:9094");
+            after.set(broker, "listeners", &listeners);
+            let protocols = "CONTROLLER:PLAINTEXT,PLAINTEXT:PLAINTEXT,EXTRA:PLAINTEXT";
+            after.set(broker, "listener.security.protocol.map", protocols);
+        }
+        let diff = kraftlens(["diff", before.path(), after.path(), "--only=clients-cut-off"]);
+        assert_eq!(diff.status, status, "{host}");
+    }
+}
+
 #[test]
 fn other_uses_of_loopback_do_not_count() {
     let cluster = saved("six-hosts");
@@ -254,6 +290,9 @@ fn loopback_is_fine_if_all_nodes_may_be_on_one_host() {
 
     assert_eq!(set_hosts(["box.example", "box", "10.0.0.1"]), "safe");
     assert_eq!(set_hosts(["box.example", "box", "other.example"]), "unknown");
+
+    cluster.set(11, "advertised.listeners", "PLAINTEXT://box.example:9111");
+    assert_eq!(set_hosts(["localhost", "box", "box"]), "safe");
 }
 
 #[test]

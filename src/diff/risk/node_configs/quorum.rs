@@ -46,7 +46,7 @@ fn keys_for(kind: ObstacleKind) -> (&'static [&'static str], &'static [&'static 
         ObstacleKind::NoVoter | ObstacleKind::WrongAddress(_) => (&ADDRESS_KEYS, &ENDPOINT_KEYS),
         ObstacleKind::UnservedEndpoint => (&ENDPOINT_KEYS, &[]),
         ObstacleKind::Loopback(Loopback::Bootstrap(_)) => (&ADDRESS_KEYS, &[]),
-        ObstacleKind::Loopback(Loopback::Bound) => (&["listeners"], &[]),
+        ObstacleKind::Loopback(Loopback::Bound | Loopback::InterBroker) => (&["listeners"], &[]),
         ObstacleKind::Loopback(Loopback::Advertised) => (&["advertised.listeners"], &[]),
         ObstacleKind::ListenerName(_) => (&[CONTROLLER_NAMES_KEY], &[CONTROLLER_NAMES_KEY]),
         ObstacleKind::Protocol(_) => (&PROTOCOL_KEYS, &PROTOCOL_KEYS),

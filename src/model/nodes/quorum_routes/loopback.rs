@@ -1,4 +1,4 @@
-//! Loopback addresses between the nodes and the quorum, which work only within one host.
+//! Loopback addresses between the nodes, which work only within one host.
 
 use super::address_book::{Listeners, MAX_LOGGED_ADDRESSES, normalize};
 use super::{QuorumRoutes, bootstrap_key, controller_listener_names, is_set};
@@ -19,12 +19,14 @@ pub(crate) enum Loopback {
     Advertised,
     /// Another node has only loopback addresses in this key.
     Bootstrap(&'static str),
+    /// A broker binds its inter-broker listener to loopback, and advertises another address.
+    InterBroker,
 }
 
 impl Loopback {
     pub(crate) fn key(self) -> &'static str {
         match self {
-            Self::Bound => "listeners",
+            Self::Bound | Self::InterBroker => "listeners",
             Self::Advertised => "advertised.listeners",
             Self::Bootstrap(key) => key,
         }
@@ -36,17 +38,35 @@ impl Loopback {
             Self::Bound => "the controller listener is bound to a loopback address".to_owned(),
             Self::Advertised => "the controller advertises a loopback address".to_owned(),
             Self::Bootstrap(key) => format!("{key} has only loopback addresses"),
+            Self::InterBroker => {
+                "the inter-broker listener is bound to a loopback address".to_owned()
+            }
         };
         format!("{fault}, but the nodes are on several hosts")
     }
 }
 
 impl QuorumRoutes<'_> {
-    /// `None` if the file has no such setting, or if all nodes may be on one host.
+    /// What keeps a node from the quorum. `None` if the file has no such setting, or if all nodes
+    /// may be on one host.
     pub(crate) fn loopback(&self, file: &ServerProperties) -> Option<Loopback> {
         let found = self.find_loopback(file)?;
-        let has_several_hosts = self.has_several_hosts.get_or_init(|| self.shows_several_hosts());
-        has_several_hosts.then_some(found)
+        self.has_several_hosts().then_some(found)
+    }
+
+    /// The same for what keeps the other brokers from a broker. One that advertises loopback too
+    /// is compared with the other brokers' files instead.
+    // Checked with Kafka 4.4.0: the broker registers and leads, and its followers leave the ISR.
+    pub(crate) fn inter_broker_loopback(&self, file: &ServerProperties) -> Option<Loopback> {
+        let name = file.inter_broker_listener();
+        let is_hidden_behind_name = file.is_broker()
+            && is_on_loopback(file, "listeners", name) == Some(true)
+            && is_on_loopback(file, "advertised.listeners", name) == Some(false);
+        (is_hidden_behind_name && self.has_several_hosts()).then_some(Loopback::InterBroker)
+    }
+
+    fn has_several_hosts(&self) -> bool {
+        *self.has_several_hosts.get_or_init(|| self.shows_several_hosts())
     }
 
     // Checked with Kafka 4.3.1: voters that are bound to loopback elect no leader. Those that
@@ -135,13 +155,19 @@ impl QuorumRoutes<'_> {
 /// Whether `key` has loopback for the listener on which the other nodes reach a controller.
 fn has_loopback_listener(file: &ServerProperties, key: &str) -> bool {
     let Some(names) = controller_listener_names(file) else { return false };
-    if file.get(key).is_some_and(|text| is_secret_property(key, text)) {
-        return false;
+    is_on_loopback(file, key, names[0]) == Some(true)
+}
+
+/// Whether `key` has loopback for a listener. `None` if it lacks that listener, or is secret.
+fn is_on_loopback(file: &ServerProperties, key: &str, listener: &str) -> Option<bool> {
+    if is_secret_property(key, file.get(key)?) {
+        return None;
     }
-    file.addresses(key).any(|(name, host, _)| {
-        name.is_some_and(|name| name.eq_ignore_ascii_case(names[0]))
-            && is_loopback(&normalize(host))
-    })
+
+    let mut addresses = file.addresses(key);
+    let (_, host, _) =
+        addresses.find(|(name, ..)| name.is_some_and(|it| it.eq_ignore_ascii_case(listener)))?;
+    Some(is_loopback(&normalize(host)))
 }
 
 /// Whether two owners have no host in common. Loopback and wildcards name no host.
