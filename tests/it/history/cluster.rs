@@ -552,6 +552,11 @@ fn minimum_in_server_properties_refuses_writes_too() {
         let durations: Value = refused.map(|it| it["durationMs"].clone()).collect();
         assert_eq!(durations, expected);
     }
+
+    // An empty answer does not mean that all writes succeeded.
+    let args = ["history", arg(directory.path()), "--intervals", "--only=writes-refused"];
+    assert!(kraftlens(args).err.contains("--only offline"));
+    assert!(!kraftlens([&args[..], &["--only=offline"]].concat()).err.contains("--only offline"));
 }
 
 #[test]

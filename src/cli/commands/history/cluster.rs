@@ -161,7 +161,11 @@ fn explain_empty_answer(
     bounds: HistoryBounds,
 ) -> Option<&'static str> {
     if args.intervals {
-        let note = "no outages match; without --intervals, events are listed";
+        let note = if outages::leaves_out_offline_time(&args.only_outages) {
+            "no outages match; time spent offline is not included, so add --only offline"
+        } else {
+            "no outages match; without --intervals, events are listed"
+        };
         history.intervals.is_empty().then_some(note)
     } else if !history.events.is_empty() {
         None

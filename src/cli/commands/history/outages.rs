@@ -123,8 +123,13 @@ pub(super) fn describe_total(
     let mut text = format!(
         "In total, partitions were {state} {total}{period}. Overlapping intervals count once."
     );
-    if kinds.contains(&OutageKind::WritesRefused) && !kinds.contains(&OutageKind::Offline) {
+    if leaves_out_offline_time(kinds) {
         text += " Time spent offline is not included; to count it, add --only offline.";
     }
     text
+}
+
+/// An offline partition takes no writes either, but has an interval of another kind.
+pub(super) fn leaves_out_offline_time(kinds: &[OutageKind]) -> bool {
+    kinds.contains(&OutageKind::WritesRefused) && !kinds.contains(&OutageKind::Offline)
 }
