@@ -54,6 +54,13 @@ impl PageBuilder<'_, '_> {
                 Tone::Dim,
                 &mut page,
             ),
+            // A follower writes no records, so the files do not show whether it runs.
+            _ if tone == Tone::Added
+                && controller.state != ControllerState::Leader
+                && !self.options.is_state_outdated =>
+            {
+                self.add_state(symbol, &state, Tone::Heading, &mut page)
+            }
             _ => self.add_state(symbol, &state, tone, &mut page),
         }
         self.add_caveat(&mut page);
