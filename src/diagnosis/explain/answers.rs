@@ -6,7 +6,7 @@
 use super::catalog::{MessageKind, PossibleCause};
 use super::confirmation::{is_about_setting, may_be_node};
 use super::incidents::LogHistory;
-use super::named_values::{look_up_level, look_up_topic_config};
+use super::named_values::{look_up_cluster_id, look_up_level, look_up_topic_config};
 use super::server_log::{LoggedFailure, Timing};
 use crate::base::error::Location;
 use crate::base::ids::NodeId;
@@ -117,14 +117,16 @@ impl<'a> LogWitness<'a> {
         self.was_looked_up = true;
     }
 
-    /// Compares the level or the topic config that the message names with the last state.
+    /// Compares the level, cluster ID or topic config that the message names with the last state.
     pub(crate) fn look_up_named_value(&self, history: &LogHistory) -> Option<Witnessed> {
         let image = self.reliable_cluster()?.best_node().state().image();
         look_up_level(self.failure, image, history).or_else(|| self.look_up_named_config())
     }
 
     fn look_up_named_config(&self) -> Option<Witnessed> {
-        look_up_topic_config(self.failure, self.reliable_cluster()?)
+        let nodes = Vec::from_iter(self.nodes.iter().map(|(_, node)| *node));
+        look_up_cluster_id(self.failure, &nodes)
+            .or_else(|| look_up_topic_config(self.failure, self.reliable_cluster()?))
     }
 
     fn reliable_cluster(&self) -> Option<&'a Cluster> {
@@ -269,10 +271,19 @@ impl<'a> LogWitness<'a> {
             }
         }
 
+        let mut without_data: BTreeSet<NodeId> = BTreeSet::new();
+        if !self.involves_other_nodes() {
+            for (_, node) in self.nodes.iter().filter(|(_, node)| may_be_only_metadata(node)) {
+                without_data.extend(node.id());
+            }
+        }
+
         let mut missing = Vec::new();
-        for (files, ids) in
-            [("log directories", without_directory), ("server.properties", without_config)]
-        {
+        for (files, ids) in [
+            ("log directories", without_directory),
+            ("complete log directories", without_data),
+            ("server.properties", without_config),
+        ] {
             if !ids.is_empty() {
                 let nodes = join_with_noun("node", &Vec::from_iter(ids));
                 missing.push(format!("the {files} of {nodes}"));
@@ -284,6 +295,12 @@ impl<'a> LogWitness<'a> {
     fn involves_other_nodes(&self) -> bool {
         use MessageKind::{Peer, Refusal, Waiting};
         self.failure.message.is_some_and(|it| matches!(it.kind, Peer | Refusal | Waiting))
+    }
+
+    /// Whether the message is about reaching other nodes, which partition data has no part in.
+    fn is_about_connections(&self) -> bool {
+        use MessageKind::{Peer, Waiting};
+        self.failure.message.is_some_and(|it| matches!(it.kind, Peer | Waiting))
     }
 
     fn was_checked(&self, code: Code) -> bool {
@@ -333,7 +350,17 @@ impl<'a> LogWitness<'a> {
         match code {
             Code::WrongOwner => node.is_in_place() && node.kafka_user().is_some(),
             Code::WrongMode | Code::DiskFull => node.is_in_place(),
-            _ => node.has_all_configured_disks() && topic.is_none_or(|it| it == METADATA_TOPIC),
+            _ => {
+                node.has_all_configured_disks()
+                    && (self.is_about_connections() || !may_be_only_metadata(node))
+                    && topic.is_none_or(|it| it == METADATA_TOPIC)
+            }
         }
     }
+}
+
+/// Whether a copy of a broker may have left out everything in its log directories but the metadata.
+fn may_be_only_metadata(node: &Node) -> bool {
+    let may_be_broker = node.config.as_ref().is_none_or(ServerProperties::may_be_of_broker);
+    may_be_broker && !node.has_original_files() && node.partition_dirs().next().is_none()
 }

@@ -6,7 +6,7 @@ use super::server_log::{LoggedFailure, Timing};
 use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Fix, Problem, Severity};
 use crate::diagnosis::rules::features::unsupported_feature;
-use crate::evidence::Cluster;
+use crate::evidence::{Cluster, Node};
 use crate::image::{Image, METADATA_VERSION, record_location};
 use crate::kafka::levels::{self, MetadataVersionText};
 use crate::kafka::releases::NEWEST_RELEASE;
@@ -95,6 +95,26 @@ fn describe_time(image: &Image, record: RecordRef) -> Option<String> {
         return Some(format!("{time} (offset {})", time.offset));
     }
     Some(time.to_string())
+}
+
+/// Whether all log directories have the cluster ID that Kafka read where it expected another.
+/// `nodes` are those that may have logged it.
+// Kafka: MetaPropertiesEnsemble.verify expects the ID that the format command was given, or else
+// that of another log directory.
+pub(super) fn look_up_cluster_id(failure: &LoggedFailure, nodes: &[&Node]) -> Option<Witnessed> {
+    let expected = failure.subjects.required.as_ref()?;
+    let stored = failure.subjects.stored_cluster_id.as_ref()?;
+    if nodes.is_empty() || !nodes.iter().all(|node| node.has_all_configured_disks()) {
+        return None;
+    }
+    for dir in nodes.iter().flat_map(|node| &node.log_dirs) {
+        if dir.properties()?.cluster_id.as_ref() != Some(stored) {
+            return None;
+        }
+    }
+
+    let sentence = format!("The node has cluster.id {stored} on disk, not {expected}.");
+    Some(Witnessed::new(sentence, Status::Holds))
 }
 
 /// Whether a topic has the value of a config that a message requires of it.

@@ -318,10 +318,11 @@ pub(super) fn is_named_like_other_data(path: &Path) -> bool {
 }
 
 /// Whether a file is Kafka's `server.log`, or has the same lines, like the log of a pod.
-fn is_server_log(storage: &Storage, path: &Path) -> bool {
+pub(crate) fn is_server_log(storage: &Storage, path: &Path) -> bool {
     const FIRST_LINES_BYTES: u64 = 16 << 10;
     let name = file_name(path);
-    if name.ends_with("server.log") {
+    // A rotated one is called server.log.2026-12-07-16.
+    if name.ends_with("server.log") || name.starts_with("server.log.") {
         return storage.size(path) > Some(0);
     }
     if ![".log", ".out", ".txt"].iter().any(|suffix| name.ends_with(suffix)) {

@@ -16,7 +16,7 @@ const MAX_SHORT_QUOTE_COLUMNS: usize = 160;
 impl Page {
     /// What Kafka logged, where, and about what. `times` are further rows that say when.
     pub(crate) fn add_logged_failure(&mut self, failure: &LoggedFailure, times: Vec<Row>) {
-        let mut rows = vec![Row::new(line_label(failure), with_count(&failure.text, failure))];
+        let mut rows = vec![Row::new(line_label(failure), quote_with_count(failure))];
         if let Some(context) = &failure.context {
             rows.push(Row::new("Context", truncate_end(context, MAX_SHORT_QUOTE_COLUMNS)));
         }
@@ -75,7 +75,7 @@ impl Page {
     /// The entries that an incident explains, and the records behind it.
     pub(crate) fn add_incident(&mut self, incident: &Incident, entries: &Entries) {
         let failure = &entries.failure;
-        let mut rows = vec![Row::new(line_label(failure), with_count(&failure.text, failure))];
+        let mut rows = vec![Row::new(line_label(failure), quote_with_count(failure))];
         rows.extend(logged_row(entries));
         for clause in incident.describe_records() {
             rows.push(Row::new("Cause", clause));
@@ -203,6 +203,15 @@ fn describe_wall_time(wall: Timestamp) -> [String; 2] {
 
 fn line_label(failure: &LoggedFailure) -> String {
     capitalize(&failure.line.to_string())
+}
+
+/// The other entries have the same message, but may be about other nodes or partitions.
+fn quote_with_count(failure: &LoggedFailure) -> String {
+    if failure.count <= 1 {
+        return failure.text.clone();
+    }
+    let others = counted(Thousands(failure.count - 1), "similar entry", "similar entries");
+    format!("{} (and {others})", failure.text)
 }
 
 fn with_count(text: &str, failure: &LoggedFailure) -> String {

@@ -304,6 +304,80 @@ fn a_node_that_is_killed_early_is_not_told_to_check_its_address() {
 }
 
 #[test]
+fn a_server_log_is_read_or_named_as_not_read() {
+    let story = Story::reported("port-in-use");
+    let paths = ["cluster", "logs", "logs/kafka-1.log", "logs/kafka-2.log", "logs/kafka-3.log"];
+    let paths = paths.map(|path| story.dir.join(path));
+    let [cluster, folder, one, two, three] = paths.each_ref().map(|path| arg(path));
+    let unread = |answer: &Value| {
+        let entries = items(&answer["clusters"][0]["notSeen"]).iter().map(Value::to_string);
+        entries.filter(|entry| entry.contains("--server-log")).collect::<String>()
+    };
+
+    // This is what the shell makes of a wildcard.
+    let all = run_json(&["audit", cluster, "--server-log", one, two, three]);
+    assert_eq!(all["serverLog"]["failures"][0]["known"]["code"], "port-in-use");
+    assert_eq!(unread(&all), "");
+
+    let first = run_json(&["audit", cluster, folder, "--server-log", one]);
+    assert!(unread(&first).contains("kafka-2.log and 1 other log"), "{first}");
+
+    fs::rename(two, paths[1].join("server.log.2027-01-04-11")).unwrap();
+    let rotated = run_json(&["audit", cluster, folder, "--server-log", one, three]);
+    assert!(unread(&rotated).contains("server.log.2027-01-04-11"), "{rotated}");
+}
+
+#[test]
+fn a_cause_is_not_ruled_out_where_only_the_metadata_was_passed() {
+    let story = Story::reported("only-metadata");
+    for name in ["lost-found", "checkpoint"] {
+        let log = format!("{name}/server.log");
+        assert_eq!(story.audit(name, &log)["answers"], json!(["not-checked"]), "{name}");
+        let page = story.page(name, &log, &[]);
+        assert!(page.contains("complete log directories of node 3"), "{page}");
+        assert!(!page.contains("to finish starting."), "{page}");
+    }
+
+    let log = story.read("lost-found/server.log").replace("id=3", "id=1");
+    let entry = last_entry_with(&log, "Encountered fatal fault");
+    let whole = Story::reported("new-cluster-id").audit_text("restored", &entry);
+    assert_eq!(whole["answers"], json!(["not-found"]));
+}
+
+#[test]
+fn a_cluster_id_is_looked_up_in_meta_properties() {
+    const STORED: &str = "2RFLrXnVR1qLqpEx8R-xNw";
+    let story = Story::reported("new-cluster-id");
+    let answer = story.audit("restored", "server.log");
+    assert_eq!([&answer["answers"][1], &answer["explained"]], [&json!("confirmed"), &json!(true)]);
+    assert!(answer["headline"].to_string().contains(STORED), "{answer}");
+
+    let other = story.read("server.log").replace(STORED, "q1Sh-9_ISia_zwGINzRvyQ");
+    assert_eq!(story.audit_text("restored", &other)["explained"], false);
+
+    // The expected ID may be that of a log directory that was not passed.
+    fs::remove_file(story.dir.join("restored/kafka-1/server.properties")).unwrap();
+    assert_eq!(story.audit("restored", "server.log")["explained"], false);
+}
+
+#[test]
+fn a_known_error_leads_with_its_meaning() {
+    let story = Story::reported("new-cluster-id");
+    let prefix = "org.apache.kafka.common.errors";
+    for (text, is_unknown) in [
+        (format!("{prefix}.TopicExistsException: Topic 'orders' already exists."), false),
+        ("java.net.BindException: Address already in use".to_owned(), true),
+    ] {
+        let answer = story.audit_text("restored", &text);
+        let headline = answer["headline"].as_str().unwrap();
+        let meaning = answer["failures"][0]["known"]["meaning"].as_str().unwrap();
+        assert!(headline.starts_with(meaning), "{headline}");
+        assert_eq!(headline.contains("unknown"), is_unknown, "{headline}");
+        assert_eq!(answer["explained"], false);
+    }
+}
+
+#[test]
 fn errors_of_tools_and_clients_are_told_apart() {
     let missing = |name| format!("Topic 'Optional[{name}]' does not exist as expected");
     let timeout = "org.apache.kafka.common.errors.TimeoutException: Timeout expired after 12000ms \

@@ -18,6 +18,7 @@ use crate::diagnosis::rule_runner::{AuditOptions, Baseline};
 use crate::diagnosis::{CauseFilter, to_baseline};
 use crate::export::{OutputFile, OutputOptions};
 use crate::kafka::releases::Release;
+use crate::log::is_server_log;
 use crate::predict::upgrade::VoterSource;
 use crate::source::{STDIN, Storage};
 use clap::{Args, ValueEnum};
@@ -207,6 +208,23 @@ impl AuditArgs {
         self.baseline.apply_to(rules, filter)
     }
 
+    /// The server logs to read. The shell turns all but the first of `--server-log *.log` into
+    /// paths, so those count too.
+    pub(super) fn server_logs(&self) -> Vec<PathBuf> {
+        let mut logs = self.server_log.clone();
+        if logs.is_empty() {
+            return logs;
+        }
+
+        for path in &self.check_args.paths {
+            let is_log = Storage::Disk.is_file(path) && is_server_log(&Storage::Disk, path);
+            if is_log && !logs.contains(path) {
+                logs.push(path.clone());
+            }
+        }
+        logs
+    }
+
     pub(super) fn read_server_log(&self) -> Result<Option<ServerLog>, Failure> {
         if self.server_log.is_empty() {
             return Ok(None);
@@ -218,7 +236,7 @@ impl AuditArgs {
                 "standard input can be read only once: pass the server log as a file",
             ));
         }
-        Ok(Some(explain::read_server_logs(&self.server_log)?))
+        Ok(Some(explain::read_server_logs(&self.server_logs())?))
     }
 }
 

@@ -65,8 +65,8 @@ struct CheckRequest<'a> {
     options: DiagnoseOptions,
     filter: CauseFilter,
     fail_on: FailOn,
-    /// Whether `--server-log` was given.
-    reads_server_log: bool,
+    /// The server logs that `--server-log` reads.
+    server_logs: Vec<PathBuf>,
 }
 
 /// The answer for all clusters in the paths.
@@ -106,7 +106,7 @@ impl<'a> CheckRequest<'a> {
         let filter = CauseFilter { is_only_for_start, ..CauseFilter::default() };
         let needs = if command == CheckCommand::Verify { Needs::Everything } else { Needs::Health };
         let input = ctx.request(needs);
-        Self { command, check_args, input, options, filter, fail_on, reads_server_log: false }
+        Self { command, check_args, input, options, filter, fail_on, server_logs: Vec::new() }
     }
 
     fn assess(&self, ctx: &Context) -> Result<CheckReport<'_>, Failure> {
@@ -183,11 +183,11 @@ impl<'a> CheckRequest<'a> {
         })
     }
 
-    /// The entry under "Not checked" for the server logs among the files.
-    fn describe_server_logs(&self, paths: &[PathBuf]) -> Option<NotChecked> {
-        if self.reads_server_log {
-            return None;
-        }
+    /// The entry under "Not checked" for the server logs among the files that are not read.
+    fn describe_server_logs(&self, found: &[PathBuf]) -> Option<NotChecked> {
+        let read = Vec::from_iter(self.server_logs.iter().map(|it| Storage::Disk.canonical(it)));
+        let mut paths = Vec::from_iter(found);
+        paths.retain(|path| !read.contains(&Storage::Disk.canonical(path)));
         let first = paths.iter().min_by_key(|path| (!path.ends_with("server.log"), *path))?;
 
         let mut logs = first.display().to_string();
@@ -655,7 +655,7 @@ pub(crate) fn audit(args: &AuditArgs, ctx: &Context, console: &mut Console<'_>) 
     let mut request = CheckRequest::new(CheckCommand::Audit, &args.check_args, ctx);
     args.apply_to(&mut request.options.audit_options, &mut request.filter)?;
     let server_log = args.read_server_log()?;
-    request.reads_server_log = server_log.is_some();
+    request.server_logs = args.server_logs();
 
     let mut report = request.assess(ctx)?;
     report.require_named_rules(ctx)?;

@@ -25,11 +25,12 @@ const FILES: [&str; 6] = [
 ];
 
 /// The parts of a message that a `names` line can mark, each with the text that it takes.
-const NAMED_PARTS: [(&str, &str); 5] = [
+const NAMED_PARTS: [(&str, &str); 6] = [
     ("topic", r"[\w.-]+"),
     ("partition", r"\d+"),
     ("config", r"[\w.]+"),
     ("required", r"[\w.,-]+"),
+    ("stored", r"[\w-]+"),
     ("level", r"\d+"),
 ];
 
@@ -134,7 +135,7 @@ pub struct PossibleCause {
     /// For people.
     #[serde(rename = "summary")]
     pub text: String,
-    /// Whether it holds if the named topic lacks the required value of the named config.
+    /// Whether it holds if the files lack the value that the message requires.
     #[serde(skip)]
     pub(super) is_named_config: bool,
 }

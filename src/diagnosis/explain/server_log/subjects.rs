@@ -25,8 +25,11 @@ pub struct Subjects {
     pub offset: Option<Offset>,
     /// The key of a config.
     pub config: Option<String>,
-    /// The value that this config must have.
+    /// The value that this config must have, or the cluster ID that was expected.
     pub required: Option<String>,
+    /// The cluster ID that Kafka read instead.
+    #[serde(skip)]
+    pub stored_cluster_id: Option<String>,
     /// A level of metadata.version.
     pub level: Option<i16>,
 }
@@ -131,6 +134,9 @@ impl Subjects {
         }
         if let Some(required) = part("required") {
             self.required = Some(required.to_owned());
+        }
+        if let Some(id) = part("stored") {
+            self.stored_cluster_id = Some(id.to_owned());
         }
         if let Some(level) = part("level") {
             self.level = level.parse().ok();

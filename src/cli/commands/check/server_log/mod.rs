@@ -19,6 +19,7 @@ use crate::plan::Assessment;
 use crate::render::pages::server_log::logged_row;
 use crate::render::{Page, Row, Tone};
 use inquiry::{Inquiry, Reason};
+use itertools::Itertools as _;
 use json::HistoryEntry;
 use serde::{Serialize, Serializer};
 use std::cmp::Reverse;
@@ -92,10 +93,7 @@ impl ServerLogAnswer {
             Some(failure) if failure.is_harmless() => {
                 "The server log has only errors that a healthy cluster logs too."
             }
-            Some(LoggedFailure { message: Some(_), .. }) => {
-                "The cause of the error in the server log is unknown: not every possible cause \
-                 was checked."
-            }
+            Some(LoggedFailure { message: Some(message), .. }) => message.meaning,
             Some(_) if log.failures.iter().any(|failure| failure.message.is_some()) => {
                 "The cause of the error in the server log is unknown: kraftlens does not recognize \
                  its message."
@@ -214,21 +212,23 @@ impl ServerLogAnswer {
         }
     }
 
-    /// Says why nothing explains the first failure, and what to do next.
+    /// Says what the first failure means, why nothing explains it, and what to do next.
     fn lead_without_reason(&mut self, inquiry: &Inquiry<'_>) {
         let Some(failure) = self.failures.first() else { return };
-        if is_beyond_metadata(failure, inquiry.history) {
+        let Some(message) = failure.message else { return };
+
+        let finding = if is_beyond_metadata(failure, inquiry.history) {
             self.answers.fill(CauseAnswer::NotChecked);
-            self.headline = format!(
+            Some(format!(
                 "The metadata does not cover the time of the error in the server log. It covers \
                  {}.",
                 describe_coverage(inquiry.history)
-            );
-        } else if !self.answers.is_empty()
-            && self.answers.iter().all(|answer| *answer == CauseAnswer::NotFound)
-        {
-            self.headline =
-                "The cause of the error in the server log was not found in the files.".to_owned();
+            ))
+        } else {
+            describe_remaining_causes(&self.answers).map(str::to_owned)
+        };
+        if !failure.is_harmless() {
+            self.headline = [message.meaning].into_iter().chain(finding.as_deref()).join(" ");
         }
         self.next_step = self.describe_next_step(failure, inquiry);
     }
@@ -339,6 +339,9 @@ impl ServerLogAnswer {
         {
             failure = &entries.failure;
             times.extend(logged_row(entries));
+            if entries.subjects.len() > 1 {
+                times.push(Row::new("Entries", format!("about {}", join_and(&entries.subjects))));
+            }
         }
         if !self.is_explained && !first.is_of_startup && !self.history.covered.is_empty() {
             times.push(Row::new("Metadata", describe_coverage(&self.history)));
@@ -350,7 +353,11 @@ impl ServerLogAnswer {
             None => !self.is_explained || self.answers.contains(&CauseAnswer::Confirmed),
         };
         let message = if needs_catalog { failure.message } else { None };
-        page.optional_line(message.map(|it| it.meaning.to_owned()), None);
+        if let Some(message) = message
+            && !self.headline.starts_with(message.meaning)
+        {
+            page.line(message.meaning, None);
+        }
         page.add_logged_failure(failure, times);
 
         let related = self.related.iter();
@@ -413,6 +420,18 @@ impl ServerLogAnswer {
         }
         None
     }
+}
+
+/// What the files leave of the causes of a message that they do not explain. `None` if it has none.
+fn describe_remaining_causes(answers: &[CauseAnswer]) -> Option<&'static str> {
+    if answers.is_empty() {
+        return None;
+    }
+    Some(match answers.iter().filter(|answer| **answer != CauseAnswer::NotFound).count() {
+        0 => "The cause of the error in the server log was not found in the files.",
+        1 => "One cause of the error in the server log remains possible, but is not confirmed.",
+        _ => "The cause of the error in the server log is unknown: several remain possible.",
+    })
 }
 
 /// Whether a running node or a client logged it at a time of which there are no records.
