@@ -39,7 +39,7 @@ fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> Option<Fix> 
         DefectSpecialCase::RenamedSnapshot => Fix::edit_files(format!(
             "{MOVE_AWAY}. It was renamed, unless the controllers' clocks differ by that much"
         )),
-        DefectSpecialCase::CutBeforeSnapshot => Fix::new(format!(
+        DefectSpecialCase::CutBeforeSnapshot => Fix::inspect(format!(
             "if the file on the node has more than {} bytes, copy it again. Otherwise, audit the \
              node together with the others before you start it",
             size_with_tail(defect)?
@@ -48,7 +48,7 @@ fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> Option<Fix> 
             "copy the directory and remove .deleted from the name of {name}, which may contain \
              the missing state"
         )),
-        DefectSpecialCase::InUnusedSnapshot => Fix::new("check the disk for errors"),
+        DefectSpecialCase::InUnusedSnapshot => Fix::inspect("check the disk for errors"),
         DefectSpecialCase::ForeignLogDir => Fix::new(
             "correct log.dirs in server.properties. If that disk is meant for Kafka, use a new, \
              empty subdirectory",
@@ -82,7 +82,7 @@ fn advise_on_code(defect: &Defect) -> Option<Fix> {
         }
         // A batch begins with its offset, whose first bytes are zeros.
         Code::ZeroTail if defect.lost.as_ref()?.bytes? < size_of::<Offset>() as u64 => {
-            return Some(Fix::new(format!(
+            return Some(Fix::inspect(format!(
                 "this is either from a crash, or from a copy that was cut short. If the file on \
                  the node has more than {} bytes, copy it again. Otherwise, leave it as it is",
                 size_with_tail(defect)?
@@ -104,7 +104,7 @@ fn advise_on_code(defect: &Defect) -> Option<Fix> {
         }
         _ => return None,
     };
-    Some(Fix::new(advice))
+    Some(Fix::inspect(advice))
 }
 
 /// The size of a file whose defect is in its last bytes.

@@ -153,14 +153,17 @@ impl Preflight {
 
     /// Puts before each step that starts a broker what that start needs.
     pub(crate) fn decide_starts(&mut self, assessment: &Assessment) {
-        let Assessment { cluster, diagnosis, .. } = assessment;
+        let Assessment { cluster, diagnosis, plan } = assessment;
 
         // A retirement restarts all brokers, to point them at the voters that remain.
-        if let Some(backup) = &diagnosis.backup_before_start
+        if let Some(backup) = &plan.backup
             && !self.steps.is_empty()
-            && (!self.retirements.is_empty() || self.is_blocked_by_any(&backup.brokers))
+            && (!self.retirements.is_empty() || self.is_blocked_by_any(backup.nodes()))
         {
-            self.steps.insert(0, backup.fix.clone().into());
+            // The start of such a broker would otherwise get the same backup again.
+            let of_start = diagnosis.backup_before_start.as_ref().map(|it| &it.fix);
+            let same = of_start.filter(|fix| fix.includes_backup(backup));
+            self.steps.insert(0, same.unwrap_or(backup).clone().into());
         }
 
         let upgraded = self.find_stopped_nodes_to_upgrade(assessment);

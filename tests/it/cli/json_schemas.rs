@@ -337,7 +337,7 @@ fn an_unclean_election_has_a_condition() {
     let orders_1 = [json!("orders"), json!("--partition"), json!("1")];
     let is_for_orders_1 = |argv: &Value| argv.as_array().is_some_and(|it| it.ends_with(&orders_1));
     let election = steps.find(|step| is_for_orders_1(&step["command"]["argv"])).unwrap();
-    assert_eq!(election["onlyIf"]["kind"], "loss-accepted");
+    assert_eq!(election["onlyIf"]["kind"], "dangerous");
 }
 
 #[test]

@@ -3,7 +3,10 @@
 use super::coverage::DEMO;
 use super::one_story::Unpacked;
 use crate::cli::{codes, items, kraftlens, only_cluster, run_json};
+use crate::support::tree_diff;
+use kraftlens::internal::diagnosis::rule_runner::{AuditOptions, audit};
 use serde_json::{Value, json};
+use std::path::Path;
 
 const TRANSACTIONS: &str = "sample-snapshots/transactions";
 
@@ -75,8 +78,13 @@ fn a_replica_that_has_truncated_its_log_needs_no_backup() {
     for (at, needs_backup) in [("02:54:39", true), ("02:55:14", false)] {
         let stopped = files.path("stopped");
         let cluster = only_cluster(&["audit", &stopped, "--at", at]);
-        let mut fixes = items(&cluster["problems"]).iter().flat_map(|it| items(&it["fixes"]));
-        assert_eq!(fixes.any(|fix| fix["kind"] == "backup"), needs_backup, "{at}");
+
+        // The answer about a past moment has no fixes, so this asks the rules.
+        let dir = cluster["source"]["path"].as_str().unwrap();
+        let state = tree_diff::open(Path::new(dir), cluster["source"]["offset"].as_i64());
+        let problems = audit(state.image().log(), &AuditOptions::default()).rule_problems;
+        let mut fixes = problems.iter().flat_map(|problem| &problem.fixes);
+        assert_eq!(fixes.any(|fix| fix.backup_contents().is_some()), needs_backup, "{at}");
     }
 }
 

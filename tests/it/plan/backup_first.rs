@@ -3,7 +3,7 @@
 
 use super::backups::{nodes_in, saved_cluster};
 use crate::assessed::{assess_all, assess_path, assess_paths, describe, find};
-use crate::cli::{arg, items, kraftlens, only_cluster};
+use crate::cli::{arg, items, kraftlens, only_cluster, run_json};
 use crate::support::{all_cases, case, project, samples, subdirs, unpack, walk};
 use kraftlens::internal::base::ids::NodeId;
 use kraftlens::internal::base::problem::{Fix, FixAction, Precaution, When};
@@ -271,6 +271,14 @@ fn unclean_election_is_shown_only_on_request_and_after_its_backup() {
         let page = kraftlens([command, &[arg(&dir)]].concat()).out;
         assert!(!page.is_empty() && !page.contains(election), "{page}");
     }
+}
+
+#[test]
+fn upgrade_of_a_broker_with_an_offline_partition_comes_after_the_backup() {
+    let (_temp, dir) = saved_cluster("new-disk");
+    let first = &run_json(&["preflight", arg(&dir.join("node-1")), "4.5"])["steps"][0];
+    assert_eq!(first["kind"], "backup");
+    assert_eq!(first["nodes"].to_string(), "[4,5]");
 }
 
 #[test]

@@ -21,10 +21,9 @@ pub(crate) const RULE: Rule = rule!("broker-down", Severity::Warning, Check::Sta
          Do not unregister or format a broker that offline partitions depend on.\n\
          To remove a broker, keep it running until its replicas have been reassigned \
          (kafka-reassign-partitions.sh), and then unregister it (kafka-cluster.sh).\n\
-         Only if a broker's data is gone for good, give up the messages that only it had. First \
-         back up its offline partitions on the other brokers, because Kafka does not choose the \
-         longest log. Then run an unclean election for each (kafka-leader-election.sh), reassign \
-         its replicas and unregister it.\n\
+         Only if a broker's data is gone for good, back up its offline partitions on the other \
+         brokers, because Kafka may elect the shortest log. Then give up the rest: run an unclean \
+         election for each (kafka-leader-election.sh), reassign its replicas and unregister it.\n\
          If that data included the only replica of a partition, no election can help. Delete \
          the topic, which loses all of its messages, and create it again.",
     kafka_references: "ClusterControlManager, BrokerHeartbeatManager, KIP-966",

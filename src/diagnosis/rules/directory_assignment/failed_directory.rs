@@ -11,9 +11,10 @@ pub(crate) const RULE: Rule = rule!("failed-directory", Severity::Error, CHECK, 
         "The broker reported the directory as failed, or assigned these replicas to the reserved ID \
          LOST. They stay offline until the directory is restored or they are reassigned.",
     advice:
-        "If all of these partitions have leaders, repair or replace the disk and restart the \
-         broker, which then fetches any lost replicas. Alternatively, move them to other brokers \
-         with kafka-reassign-partitions.sh.\n\
+        "Check whether all of these partitions have leaders.\n\
+         If they do, repair or replace the disk and restart the broker, which then fetches any \
+         lost replicas. Alternatively, move them to other brokers with \
+         kafka-reassign-partitions.sh.\n\
          If one is offline, stop the broker, and back up the other replicas. Run `kraftlens \
          audit` on all of them before you start it on a new disk.",
     kafka_references:

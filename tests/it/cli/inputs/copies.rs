@@ -189,8 +189,7 @@ fn path_order_does_not_change_answer() {
 const DISKS: [&str; 3] =
     ["pwCWj9KqQ1CAoT9D8-Vljg", "GqcoogSoSzCcX2Da49Wxmw", "wS_S5kcDTxSOH_wJ8OE27Q"];
 
-/// Only brokers are left. The plan replaces two voters with new disks that reuse their node ids and
-/// directory ids.
+/// Only brokers are left. Voter 1 was a broker too, so no new node may take its place.
 #[test]
 fn lost_voters_are_restored_from_surviving_copy() {
     let from = case("quorum/static-or-dynamic/dynamic/data");
@@ -198,13 +197,12 @@ fn lost_voters_are_restored_from_surviving_copy() {
     node(&from, &dir.path().join("a"), 21, "9pdhK8_9R9KrO5bCDxGHiQ");
     node(&from, &dir.path().join("b"), 22, "DtBkuyoGR9q7-5R7re3L_w");
     let cluster = only_cluster(&["verify", arg(dir.path())]);
-    let replaced = steps(&cluster, "replace-voter");
-    assert_eq!(replaced.len(), 2, "{cluster}");
-    for ((id, disk), step) in (1..).zip(DISKS).zip(replaced) {
-        assert!(step["action"]["voter"] == id && step["action"]["directoryId"] == disk, "{step}");
-        assert_eq!(step["onlyIf"]["kind"], "voters-lost");
-        assert_eq!(step["onlyIf"]["voters"], json!([1, 2, 3]));
-    }
+    assert!(steps(&cluster, "replace-voter").is_empty(), "{cluster}");
+
+    let last = items(&cluster["plan"]["steps"]).last().unwrap();
+    assert!(last["action"]["kind"] == "recover" || last["action"]["fix"] == "recover", "{last}");
+    assert_eq!(last["onlyIf"]["kind"], "voters-lost");
+    assert_eq!(last["onlyIf"]["voters"], json!([1, 2, 3]));
 }
 
 /// The third disk was reformatted, so it has no vote until it is added as a voter again. The

@@ -86,7 +86,7 @@ fn lost_voter_is_replaced_between_a_backup_and_a_wait() {
         [
             Action::AuditWithVoters { .. },
             Action::Backup { .. },
-            Action::ReplaceVoter { voter: NodeId(2), .. },
+            Action::ReplaceVoter { voter: NodeId(2), directory_id: Some(_), .. },
             Action::WaitForLeader { offset: Offset(149), .. },
             Action::Fix { .. },
         ]
