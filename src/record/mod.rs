@@ -37,6 +37,7 @@ pub(crate) use reencode::reencode_as_builtin;
 pub use value::{Array, ArrayIter, Decode, Field, SpanSink, Text};
 
 use crate::base::bytes::{Cursor, CursorError};
+use crate::base::ids::Uuid;
 use schema::Schemas;
 use value::UnknownTagCounter;
 
@@ -140,6 +141,19 @@ fn read_if_fully_known<'a, R: Decode<'a>>(
         }
         _ => None,
     }
+}
+
+/// The topic ID and the partition of a PartitionChangeRecord. Later fields are not read. Returns
+/// `None` for any other value.
+#[inline]
+pub(crate) fn read_changed_partition(value: &[u8]) -> Option<(Uuid, i32)> {
+    let frame = Frame::parse(value).ok()?;
+    let known = 0..=PartitionChangeRecord::HIGHEST_VERSION;
+    if frame.api_key != PartitionChangeRecord::API_KEY || !known.contains(&frame.version) {
+        return None;
+    }
+    let (partition, rest) = frame.body.split_first_chunk()?;
+    Some((Uuid(*rest.first_chunk()?), i32::from_be_bytes(*partition)))
 }
 
 /// Decodes one broker list from a PartitionRecord value: replicas (0), ISR (1), removing (2) or

@@ -15,7 +15,7 @@ use crate::kafka::codes::{
 use crate::log::{Batch, Log};
 use crate::record::{
     Array, BrokerRegistrationChangeRecord, FenceBrokerRecord, MetadataRecord,
-    PartitionChangeRecord, PartitionRecord,
+    PartitionChangeRecord, PartitionRecord, read_changed_partition,
 };
 use std::collections::BTreeSet;
 
@@ -48,7 +48,7 @@ pub(crate) fn find_continuously_led(
         if snapshot_end.take_if(|end| batch.header.last_offset() < *end).is_some() {
             search.read_snapshot(log);
         }
-        let Some(records) = read_records(&batch, last) else { break };
+        let Some(records) = search.read_records(&batch, last) else { break };
         search.read_batch(&records);
         read_from = batch.first_covered_offset();
     }
@@ -136,6 +136,37 @@ struct Search {
 }
 
 impl Search {
+    /// The records of a batch up to offset `last` that may be about an open partition, or stop a
+    /// broker. `None` if one of them cannot be read.
+    fn read_records<'a>(&self, batch: &Batch<'a>, last: Offset) -> Option<Vec<MetadataRecord<'a>>> {
+        const WANTED_KEYS: [i16; 4] = [
+            PartitionRecord::API_KEY,
+            PartitionChangeRecord::API_KEY,
+            FenceBrokerRecord::API_KEY,
+            BrokerRegistrationChangeRecord::API_KEY,
+        ];
+
+        let mut records = Vec::new();
+        if batch.header.is_control() || batch.has_only_credentials() {
+            return Some(records);
+        }
+        for record in batch.records() {
+            let record = record.ok()?;
+
+            // The search may pass a rolling restart, with millions of changes to other partitions.
+            if let Some(partition) = record.value.and_then(read_changed_partition)
+                && !self.open.contains_key(&partition)
+            {
+                continue;
+            }
+            if record.offset <= last && WANTED_KEYS.contains(&record.api_key()?) {
+                let decoded = DecodedRecord::decode(batch.log, &record);
+                records.push(decoded.parsed()?.record.clone());
+            }
+        }
+        Some(records)
+    }
+
     fn read_batch(&mut self, records: &[MetadataRecord<'_>]) {
         let stopping: Vec<i32> = records.iter().filter_map(stopping_broker).collect();
         for record in records.iter().rev() {
@@ -162,7 +193,7 @@ impl Search {
             if self.open.is_empty() || !batch.may_be_applied() {
                 return;
             }
-            for record in read_records(&batch, Offset(i64::MAX)).unwrap_or_default() {
+            for record in self.read_records(&batch, Offset(i64::MAX)).unwrap_or_default() {
                 if let MetadataRecord::Partition(state) = record {
                     let partition = (state.topic_id, state.partition_id);
                     self.update(partition, |replica| replica.see_isr(state.isr));
@@ -197,30 +228,6 @@ impl Search {
         }
         self.proven
     }
-}
-
-/// The records of a batch up to offset `last` that are about partitions, or may stop a broker.
-/// `None` if one of them cannot be read.
-fn read_records<'a>(batch: &Batch<'a>, last: Offset) -> Option<Vec<MetadataRecord<'a>>> {
-    const WANTED_KEYS: [i16; 4] = [
-        PartitionRecord::API_KEY,
-        PartitionChangeRecord::API_KEY,
-        FenceBrokerRecord::API_KEY,
-        BrokerRegistrationChangeRecord::API_KEY,
-    ];
-
-    let mut records = Vec::new();
-    if batch.header.is_control() || batch.has_only_credentials() {
-        return Some(records);
-    }
-    for record in batch.records() {
-        let record = record.ok()?;
-        if record.offset <= last && WANTED_KEYS.contains(&record.api_key()?) {
-            let decoded = DecodedRecord::decode(batch.log, &record);
-            records.push(decoded.parsed()?.record.clone());
-        }
-    }
-    Some(records)
 }
 
 /// The broker that a record fences, or puts into controlled shutdown.

@@ -49,10 +49,9 @@ impl EarlierSteps {
         }
     }
 
-    fn cover(&self, broker: NodeId, needs: &Needs<'_>) -> bool {
+    fn have_asked_for(&self, needs: &Needs<'_>) -> bool {
         let mut to_pass = needs.to_pass().peekable();
-        let is_asked_for = to_pass.peek().is_some() && to_pass.all(|id| self.passed.contains(&id));
-        is_asked_for || self.checked.contains(&broker)
+        to_pass.peek().is_some() && to_pass.all(|id| self.passed.contains(&id))
     }
 }
 
@@ -106,28 +105,23 @@ impl<'a> StartAdvisor<'a> {
         steps
     }
 
-    /// The check before a step that starts these nodes without saying so, as an upgrade does.
-    pub(crate) fn check_first(
-        &mut self,
-        nodes: &[NodeId],
-        earlier: &mut EarlierSteps,
-    ) -> Option<Fix> {
-        let check = self.check_together(nodes, Occasion::Advice, earlier);
+    /// What comes before a step that starts these nodes without saying so, as an upgrade does.
+    pub(crate) fn check_first(&mut self, nodes: &[NodeId], earlier: &mut EarlierSteps) -> Vec<Fix> {
+        let steps = self.check_together(nodes, Occasion::Advice, earlier);
         earlier.checked.extend(nodes);
-        check
+        steps
     }
 
-    /// The check before nodes that have to start together, as voters do. They cannot wait for the
-    /// leader of a partition, since there may be no controller without them.
+    /// What comes before nodes that have to start together, as voters do.
     fn check_together(
         &mut self,
         nodes: &[NodeId],
         occasion: Occasion,
         earlier: &EarlierSteps,
-    ) -> Option<Fix> {
+    ) -> Vec<Fix> {
         let needs = self.needs_of_stopped(nodes, occasion);
         let brokers: Vec<NodeId> = needs.keys().copied().collect();
-        one_check(&brokers, &needs, earlier)
+        precautions(&brokers, &needs, earlier)
     }
 
     /// A node that runs is only restarted, and needs nothing.
@@ -154,7 +148,7 @@ impl<'a> StartAdvisor<'a> {
         for &id in brokers {
             let is_late = order.late.contains(&id);
             match needs.get(&id) {
-                Some(it) if it.can_wait() && !is_late => waiting.push(id),
+                Some(it) if !it.has_check() && !is_late => waiting.push(id),
                 Some(_) => unproven.push(id),
                 None if is_late => {}
                 None => plain.push(id),
@@ -167,34 +161,43 @@ impl<'a> StartAdvisor<'a> {
         }
 
         if !waiting.is_empty() {
-            let of_waiting = waiting.iter().filter_map(|id| needs.get(id));
-            let leaders = of_waiting.clone().flat_map(Needs::awaited_leaders).collect();
-            let check = Check::new(of_waiting);
-            steps.push(wording::wait_for_leaders(&waiting, &leaders, &check));
+            steps.extend(precautions(&waiting, &needs, earlier));
             steps.push(wording::start_afterwards(&waiting, how));
-            steps.push(wording::check(&waiting, &check).when(wording::if_leader_is_down(&leaders)));
         }
 
-        steps.extend(one_check(&unproven, &needs, earlier));
+        steps.extend(precautions(&unproven, &needs, earlier));
         steps.extend(order.start_after_check(unproven, how));
         steps
     }
 }
 
-/// One step for all that these brokers need. `None` if the earlier steps have asked for it.
-fn one_check(brokers: &[NodeId], needs: &NeedsByBroker<'_>, earlier: &EarlierSteps) -> Option<Fix> {
+/// One check and one wait for all these brokers, unless the earlier steps make them needless.
+fn precautions(brokers: &[NodeId], needs: &NeedsByBroker<'_>, earlier: &EarlierSteps) -> Vec<Fix> {
     let mut unchecked = BTreeMap::new();
+    let mut waiting = Vec::new();
+    let mut leaders = BTreeSet::new();
     for &id in brokers {
-        if let Some(of_broker) = needs.get(&id)
-            && !earlier.cover(id, of_broker)
-        {
+        let Some(of_broker) = needs.get(&id) else { continue };
+        if earlier.checked.contains(&id) {
+            continue;
+        }
+
+        if of_broker.has_check() && !earlier.have_asked_for(of_broker) {
             unchecked.insert(id, of_broker);
         }
-    }
-    if unchecked.is_empty() {
-        return None;
+        if !of_broker.awaited_leaders.is_empty() {
+            waiting.push(id);
+            leaders.extend(&of_broker.awaited_leaders);
+        }
     }
 
-    let ids = Vec::from_iter(unchecked.keys().copied());
-    Some(wording::check(&ids, &Check::new(unchecked.into_values())))
+    let mut steps = Vec::new();
+    if !unchecked.is_empty() {
+        let ids = Vec::from_iter(unchecked.keys().copied());
+        steps.push(wording::check(&ids, &Check::new(unchecked.into_values())));
+    }
+    if !waiting.is_empty() {
+        steps.push(wording::wait_for_leaders(&waiting, &leaders));
+    }
+    steps
 }

@@ -12,6 +12,7 @@ use crate::image::{Image, Partition, Topic};
 use crate::model::availability::{
     PartitionKey, ReplicaKey, UncleanElectionPolicy, find_continuously_led,
 };
+use crate::model::nodes::BrokerPhase;
 use crate::predict::{ReplicaRecovery, take_inventory};
 use crate::record::Array;
 use std::cell::OnceCell;
@@ -41,7 +42,7 @@ pub(super) struct Check<'a> {
 }
 
 impl<'a> Check<'a> {
-    /// The check after which none of these brokers has to wait.
+    /// The check for the partitions of these brokers that have no proof.
     pub(super) fn new<'n>(all: impl IntoIterator<Item = &'n Needs<'a>>) -> Self
     where
         'a: 'n,
@@ -78,18 +79,14 @@ pub(super) struct Needs<'a> {
     replicas: Vec<UnprovenReplica<'a>>,
     /// The broker itself, if it was not passed and may have topics that this metadata lacks.
     unseen_broker: Option<NodeId>,
+    /// The leaders of its proven partitions that it would replace if they were down. A failure
+    /// leaves no record if the controllers fail too.
+    pub(super) awaited_leaders: BTreeSet<NodeId>,
 }
 
 impl Needs<'_> {
-    /// Whether it is enough to wait for [`Self::awaited_leaders`], unless they stay down.
-    pub(super) fn can_wait(&self) -> bool {
-        self.unseen_broker.is_none() && self.replicas.iter().all(|replica| replica.may_follow)
-    }
-
-    /// The leaders that it could replace. A failure leaves no record if the controllers fail too.
-    pub(super) fn awaited_leaders(&self) -> impl Iterator<Item = NodeId> {
-        let followers = self.replicas.iter().filter(|replica| replica.may_follow);
-        followers.map(|replica| replica.unproven.partition.leader())
+    pub(super) fn has_check(&self) -> bool {
+        self.unseen_broker.is_some() || !self.replicas.is_empty()
     }
 
     /// The brokers whose log directories would decide. An ID may repeat.
@@ -110,40 +107,40 @@ pub(super) struct Prover<'a> {
     // Most answers start no broker, so these are only computed on demand.
     unclean_policy: OnceCell<UncleanElectionPolicy<'a>>,
     inventory: OnceCell<Inventory<'a>>,
+    shown_brokers: OnceCell<BTreeSet<i32>>,
     /// The plan and a problem usually have the same start.
     answers: BTreeMap<(Vec<NodeId>, Occasion), Rc<NeedsByBroker<'a>>>,
 }
 
-/// A partition for which the simulation is no proof.
+/// A partition of a stopped broker for which the simulation is no proof.
+struct Candidate<'a> {
+    topic: &'a Topic,
+    partition: &'a Partition,
+    replicas: Array<'a, i32>,
+    /// Whether the metadata can be relied on to show a leader that is up.
+    has_leader: bool,
+}
+
+/// A [`Candidate`] that the metadata does not prove either.
 struct UnprovenPartition<'a> {
     topic: &'a Topic,
     partition: &'a Partition,
     replicas: Array<'a, i32>,
     /// The brokers whose replica was not read, and of which there is more to pass.
     to_pass: Vec<NodeId>,
-    /// Whether the simulation has found that the partition could lose messages.
-    is_at_risk: bool,
 }
 
 /// A replica of such a partition, on a broker that is to start.
-struct Candidate<'a> {
-    unproven: Rc<UnprovenPartition<'a>>,
-    broker: i32,
-}
-
-/// A [`Candidate`] whose start the metadata does not prove harmless either.
 struct UnprovenReplica<'a> {
     unproven: Rc<UnprovenPartition<'a>>,
     broker: NodeId,
-    /// Whether it loses nothing as long as its leader is up.
-    may_follow: bool,
     /// Whether it could be elected, and have the other replicas truncated.
     could_lead: bool,
 }
 
 impl Candidate<'_> {
-    fn key(&self) -> ReplicaKey {
-        (self.unproven.topic.id(), self.unproven.partition.id(), self.broker)
+    fn key(&self, broker: i32) -> ReplicaKey {
+        (self.topic.id(), self.partition.id(), broker)
     }
 }
 
@@ -157,6 +154,7 @@ impl<'a> Prover<'a> {
             running: cluster.node_ids(&running),
             unclean_policy: OnceCell::new(),
             inventory: OnceCell::new(),
+            shown_brokers: OnceCell::new(),
             answers: BTreeMap::new(),
         }
     }
@@ -200,45 +198,40 @@ impl<'a> Prover<'a> {
     }
 
     fn judge(&self, stopped: &BTreeSet<i32>, occasion: Occasion) -> NeedsByBroker<'a> {
-        let mut candidates = self.find_candidates(stopped, occasion);
-
-        // The controllers of a cluster that is shut down may have been restored from a backup, and
-        // then know nothing of the newest messages.
-        let trusts_metadata = occasion != Occasion::AllNodes
-            && self.diagnosis.shutdown.is_none()
-            && self.cluster.best_node().state().unbroken().is_some();
-        if trusts_metadata {
-            candidates
-                .retain(|it| it.unproven.is_at_risk || it.unproven.partition.replica_count() > 1);
-        }
-        let has_leader = |candidate: &Candidate<'_>| {
-            trusts_metadata
-                && !candidate.unproven.is_at_risk
-                && self.is_led_by_other(candidate, stopped)
-        };
-        let proven = self.prove_by_metadata(candidates.iter().filter(|it| has_leader(it)));
-
+        let candidates = self.find_candidates(stopped, occasion);
+        let proven = self.prove_by_metadata(&candidates, stopped);
         let backup = self.diagnosis.backup_before_start.as_ref();
+
+        let mut passable = BTreeMap::new();
         let mut all = NeedsByBroker::new();
         for candidate in &candidates {
-            // A replica that the known backup covers is free to follow its leader.
-            let key = candidate.key();
-            let is_backed_up = backup.is_some_and(|backup| backup.includes(key));
-            let may_follow = has_leader(candidate) && (is_backed_up || proven.contains(&key));
-            let could_lead = !has_leader(candidate) || self.could_replace_leader(candidate);
-            if may_follow && !could_lead {
-                continue;
-            }
+            let mut unproven = None;
+            for id in candidate.replicas.iter().filter(|id| stopped.contains(id)) {
+                let broker = NodeId(id);
+                let could_lead = !candidate.has_leader || self.could_replace_leader(candidate, id);
 
-            let broker = NodeId(candidate.broker);
-            let unproven = Rc::clone(&candidate.unproven);
-            let replica = UnprovenReplica { unproven, broker, may_follow, could_lead };
-            all.entry(broker).or_default().replicas.push(replica);
+                // A replica that the known backup covers is free to follow its leader.
+                let key = candidate.key(id);
+                let is_backed_up = backup.is_some_and(|backup| backup.includes(key));
+                if candidate.has_leader && (is_backed_up || proven.contains(&key)) {
+                    if could_lead {
+                        let needs = all.entry(broker).or_default();
+                        needs.awaited_leaders.insert(candidate.partition.leader());
+                    }
+                    continue;
+                }
+
+                let unproven =
+                    unproven.get_or_insert_with(|| self.to_unproven(candidate, &mut passable));
+                let replica = UnprovenReplica { unproven: Rc::clone(unproven), broker, could_lead };
+                all.entry(broker).or_default().replicas.push(replica);
+            }
         }
         all
     }
 
-    /// The replicas of the `stopped` brokers, except where the simulation proves the start harmless.
+    /// The partitions of the `stopped` brokers, except where the simulation proves the start
+    /// harmless, or where there is no other replica to truncate.
     fn find_candidates(&self, stopped: &BTreeSet<i32>, occasion: Occasion) -> Vec<Candidate<'a>> {
         let at_risk = self.partitions_at_risk(occasion);
         let has_read_all = self.diagnosis.outcome.missing_input.is_none();
@@ -247,35 +240,66 @@ impl<'a> Prover<'a> {
             return candidates;
         }
 
-        let mut shown = BTreeSet::new();
-        for broker in self.inventory().brokers.values().filter(|it| it.shows_replicas()) {
-            shown.insert(broker.id);
-        }
+        // The controllers of a cluster that is shut down may have been restored from a backup, and
+        // then know nothing of the newest messages.
+        let trusts_metadata = occasion != Occasion::AllNodes
+            && self.diagnosis.shutdown.is_none()
+            && self.cluster.best_node().state().unbroken().is_some();
+        let shows_leaders = trusts_metadata && !self.is_copy_of_stopped_broker(stopped);
 
-        let mut passable = BTreeMap::new();
-        for topic in self.image().topics().iter() {
+        let image = self.image();
+        for topic in image.topics().iter() {
             for partition in topic.partitions() {
-                let replicas = self.image().partition_view(partition).replicas;
+                let replicas = image.partition_view(partition).replicas;
                 if !replicas.iter().any(|id| stopped.contains(&id)) {
                     continue;
                 }
 
-                let mut unread = self.unread_replicas(topic, partition, &shown);
                 let is_at_risk = at_risk.contains(&(topic.id(), partition.id()));
-                if !is_at_risk && unread.is_empty() {
+                let is_only_replica = trusts_metadata && partition.replica_count() == 1;
+                if !is_at_risk && (is_only_replica || self.is_read(topic, partition, replicas)) {
                     continue;
                 }
 
-                unread.retain(|&id| *passable.entry(id).or_insert_with(|| self.can_be_passed(id)));
-                let to_pass = unread.into_iter().map(NodeId).collect();
-                let unproven =
-                    Rc::new(UnprovenPartition { topic, partition, replicas, to_pass, is_at_risk });
-                for broker in replicas.iter().filter(|id| stopped.contains(id)) {
-                    candidates.push(Candidate { unproven: Rc::clone(&unproven), broker });
-                }
+                let has_leader =
+                    shows_leaders && !is_at_risk && self.is_led_by_other(partition, stopped);
+                candidates.push(Candidate { topic, partition, replicas, has_leader });
             }
         }
         candidates
+    }
+
+    /// Whether the metadata is that of a broker which has stopped. It ends at that moment, and so
+    /// shows nothing of the time since.
+    fn is_copy_of_stopped_broker(&self, stopped: &BTreeSet<i32>) -> bool {
+        let Some(author) = self.cluster.best_node().id() else { return false };
+        if self.running.contains(&author) {
+            return false;
+        }
+
+        let image = self.image();
+        let Some(broker) = image.cluster().brokers().get(&author.0) else {
+            return stopped.contains(&author.0);
+        };
+        let phase = BrokerPhase::of(broker, image.records());
+        stopped.contains(&author.0) || !matches!(phase, BrokerPhase::Up | BrokerPhase::Starting)
+    }
+
+    /// `passable` remembers [`Self::can_be_passed`] for each broker.
+    fn to_unproven(
+        &self,
+        candidate: &Candidate<'a>,
+        passable: &mut BTreeMap<i32, bool>,
+    ) -> Rc<UnprovenPartition<'a>> {
+        let Candidate { topic, partition, replicas, .. } = *candidate;
+        let mut unread = Vec::from_iter(replicas.iter());
+        if self.shows_any(replicas) {
+            unread = self.unread_replicas(topic, partition);
+        }
+
+        unread.retain(|&id| *passable.entry(id).or_insert_with(|| self.can_be_passed(id)));
+        let to_pass = unread.into_iter().map(NodeId).collect();
+        Rc::new(UnprovenPartition { topic, partition, replicas, to_pass })
     }
 
     /// The planner has simulated its own steps, and has dealt with what they would lose.
@@ -292,57 +316,54 @@ impl<'a> Prover<'a> {
         at_risk
     }
 
-    /// `shown` are the brokers whose files say anything about their replicas.
-    fn unread_replicas(
-        &self,
-        topic: &Topic,
-        partition: &Partition,
-        shown: &BTreeSet<i32>,
-    ) -> Vec<i32> {
-        let replicas = self.image().partition_view(partition).replicas;
-        if !replicas.iter().any(|id| shown.contains(&id)) {
-            return replicas.iter().collect();
-        }
+    /// Whether the files of any of these brokers say anything about their replicas.
+    fn shows_any(&self, replicas: Array<'_, i32>) -> bool {
+        let shown = self.shown_brokers.get_or_init(|| {
+            let brokers = self.inventory().brokers.values();
+            brokers.filter(|broker| broker.shows_replicas()).map(|broker| broker.id).collect()
+        });
+        replicas.iter().any(|id| shown.contains(&id))
+    }
 
+    fn is_read(&self, topic: &Topic, partition: &Partition, replicas: Array<'_, i32>) -> bool {
+        self.shows_any(replicas) && self.unread_replicas(topic, partition).is_empty()
+    }
+
+    fn unread_replicas(&self, topic: &Topic, partition: &Partition) -> Vec<i32> {
         let assessment = self.inventory().assess(topic.name(), topic.id(), partition.id());
         let unread = assessment.replicas.iter().filter(|replica| replica.is_unknown());
         unread.map(|replica| replica.broker).collect()
     }
 
     /// Whether a partition has a leader that is not known to be down.
-    fn is_led_by_other(&self, candidate: &Candidate<'_>, stopped: &BTreeSet<i32>) -> bool {
-        let leader = candidate.unproven.partition.leader().0;
+    fn is_led_by_other(&self, partition: &Partition, stopped: &BTreeSet<i32>) -> bool {
+        let leader = partition.leader().0;
         let registration = self.image().cluster().brokers().get(&leader);
         registration.is_some_and(|broker| !broker.fenced) && !stopped.contains(&leader)
     }
 
-    fn prove_by_metadata<'c>(
+    fn prove_by_metadata(
         &self,
-        candidates: impl Iterator<Item = &'c Candidate<'a>>,
-    ) -> BTreeSet<ReplicaKey>
-    where
-        'a: 'c,
-    {
-        // A broker's own copy ends when it stopped, and so shows nothing of the time since.
-        let author = self.cluster.best_node().id();
+        candidates: &[Candidate<'_>],
+        stopped: &BTreeSet<i32>,
+    ) -> BTreeSet<ReplicaKey> {
         let mut replicas = Vec::new();
         for candidate in candidates {
-            if !candidate.unproven.partition.is_recovering()
-                && author != Some(NodeId(candidate.broker))
-            {
-                replicas.push(candidate.key());
+            if candidate.has_leader && !candidate.partition.is_recovering() {
+                let brokers = candidate.replicas.iter().filter(|id| stopped.contains(id));
+                replicas.extend(brokers.map(|id| candidate.key(id)));
             }
         }
         find_continuously_led(&self.diagnosis.history, self.image().provenance().offset, replicas)
     }
 
-    /// Whether the broker would be elected if the leader turned out to be down.
-    fn could_replace_leader(&self, candidate: &Candidate<'_>) -> bool {
-        let view = self.image().partition_view(candidate.unproven.partition);
-        let is_electable = view.isr.contains(&candidate.broker)
-            || view.elr.contains(&candidate.broker)
-            || self.allows_unclean_election(candidate.unproven.topic);
-        is_electable && !self.running.contains(&candidate.unproven.partition.leader())
+    /// Whether a broker would be elected if the leader turned out to be down.
+    fn could_replace_leader(&self, candidate: &Candidate<'_>, broker: i32) -> bool {
+        let view = self.image().partition_view(candidate.partition);
+        let is_electable = view.isr.contains(&broker)
+            || view.elr.contains(&broker)
+            || self.allows_unclean_election(candidate.topic);
+        is_electable && !self.running.contains(&candidate.partition.leader())
     }
 
     /// Whether there is more to pass of a broker. A check never asks for the same files again.

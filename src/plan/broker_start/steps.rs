@@ -1,6 +1,6 @@
 //! Applies the advice on starts to a finished plan, and to the fixes of every problem.
 
-use super::proof::Occasion;
+use super::proof::{Needs, Occasion};
 use super::{EarlierSteps, StartAdvisor};
 use crate::base::ids::NodeId;
 use crate::base::problem::Fix;
@@ -69,11 +69,11 @@ impl StartAdvisor<'_> {
                 Action::Start { .. } => {
                     let (ids, occasion) = self.nodes_started_with(step, plan, cluster);
                     let mut start = step.clone();
-                    if let Some(check) = self.check_together(&ids, occasion, earlier) {
+                    for check in self.check_together(&ids, occasion, earlier) {
                         insert_check(&mut steps, check, &start);
                         earlier.checked.extend(&ids);
                     }
-                    if !self.needs_of_stopped(&ids, occasion).is_empty() {
+                    if self.needs_of_stopped(&ids, occasion).values().any(Needs::has_check) {
                         start.only_if.get_or_insert(Condition::Checked);
                     }
                     steps.push(start);

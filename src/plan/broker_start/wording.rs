@@ -3,7 +3,7 @@
 use super::proof::Check;
 use crate::base::ids::NodeId;
 use crate::base::problem::{BrokerReturn, Fix, Precaution};
-use crate::base::text::join_all_with_noun;
+use crate::base::text::{join_all_with_noun, join_with_noun};
 use crate::diagnosis::{backup_fix, name_backup_contents};
 use std::collections::BTreeSet;
 
@@ -65,32 +65,19 @@ pub(super) fn check(brokers: &[NodeId], check: &Check<'_>) -> Fix {
     Fix::precaution(Precaution::Check { to_pass, to_back_up }, text)
 }
 
-/// The wait for leaders that may have failed after the last record. `check` has their partitions.
-pub(super) fn wait_for_leaders(
-    brokers: &[NodeId],
-    leaders: &BTreeSet<NodeId>,
-    check: &Check<'_>,
-) -> Fix {
-    let names = join_all_with_noun("broker", &Vec::from_iter(leaders));
-    let (is, it) = if leaders.len() == 1 { ("is", "it") } else { ("are", "they") };
-    let partitions = match check.partitions.first() {
-        Some((topic, number)) if check.partitions.len() == 1 => {
-            format!("{topic}-{number} has a leader")
-        }
-        _ => format!("the partitions that {it} led have leaders"),
-    };
+/// The wait for leaders that may have failed after the last record.
+pub(super) fn wait_for_leaders(brokers: &[NodeId], leaders: &BTreeSet<NodeId>) -> Fix {
+    let starting = join_all_with_noun("broker", brokers);
+    let (its, it) = if brokers.len() == 1 { ("its", "it") } else { ("their", "they") };
+    let (leader, is) = if leaders.len() == 1 { ("leader", "is") } else { ("leaders", "are") };
+    let names = join_with_noun("broker", &Vec::from_iter(leaders));
 
     let text = format!(
-        "wait until {names} {is} up and {partitions}. Otherwise, {} could be elected without the \
-         latest messages",
-        join_all_with_noun("broker", brokers)
+        "before you start {starting}, confirm on the running cluster that the {leader} of {its} \
+         partitions ({names}) {is} still up. If not, {it} could be elected without the latest \
+         messages, so audit again with the log directories of all replicas"
     );
     Fix::precaution(Precaution::WaitForLeaders { brokers: brokers.to_vec() }, text)
-}
-
-/// The condition of the check that takes the place of [`wait_for_leaders`].
-pub(super) fn if_leader_is_down(leaders: &BTreeSet<NodeId>) -> &'static str {
-    if leaders.len() == 1 { "if the leader stays down" } else { "if a leader stays down" }
 }
 
 /// The wait before the start of brokers whose replicas of these topics are behind.

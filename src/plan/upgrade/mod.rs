@@ -173,7 +173,8 @@ impl Preflight {
             let mut earlier = EarlierSteps::default();
             let undecided = std::mem::take(steps);
             if !undecided.is_empty() {
-                steps.extend(advisor.check_first(&upgraded, &mut earlier).map(UpgradeStep::from));
+                let checks = advisor.check_first(&upgraded, &mut earlier);
+                steps.extend(checks.into_iter().map(UpgradeStep::from));
             }
 
             for step in undecided {

@@ -5,12 +5,13 @@ use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json,
 use crate::support::builder::{
     self, LogBuilder, T, broker, config, feature, partition, partition_change, topic,
 };
-use crate::support::{case, copy_dir};
+use crate::support::{case, copy_dir, project, unpack};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::record::{RecordBuilder, record};
 use serde_json::Value;
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use tempfile::TempDir;
 
 const EMPTY_LEADER: &str = "partitions/empty-last-leader";
 const RECOVERING: &str = "partitions/election-while-recovering";
@@ -22,6 +23,13 @@ fn audit(dir: &Path, nodes: &[&str]) -> Value {
     let mut args = vec!["audit"];
     args.extend(paths.iter().map(|path| arg(path)));
     only_cluster(&args)
+}
+
+/// A folder of tests/data/answers/starts.tar.zst.
+fn saved(name: &str) -> (TempDir, PathBuf) {
+    let temp = tempfile::tempdir().unwrap();
+    let dir = unpack(&project().join("tests/data/answers/starts.tar.zst"), name, temp.path());
+    (temp, dir)
 }
 
 /// Each fix that concerns nodes as `KIND [NODES]`, and with `?` if it has a condition.
@@ -171,6 +179,13 @@ fn copy_with_less_history_rules_nothing_out() {
 }
 
 #[test]
+fn copy_of_a_stopped_broker_proves_no_start() {
+    let (_temp, dir) = saved("empty-leader-unseen");
+    let fixes = broker_down_fixes(&audit(&dir, &["node-5"]));
+    assert_eq!(fixes, ["check [4,6]", "start [5,6]"]);
+}
+
+#[test]
 fn steps_in_words() {
     let mut text = String::new();
     for line in [
@@ -187,7 +202,7 @@ fn steps_in_words() {
 
 const PLAIN: [&str; 1] = ["start [3]"];
 const CHECKED: [&str; 2] = ["check [1,2,3]", "start [3]"];
-const AFTER_WAIT: [&str; 3] = ["wait-for-leaders [3]", "start [3]", "check? [1,2,3]"];
+const AFTER_WAIT: [&str; 2] = ["wait-for-leaders [3]", "start [3]"];
 
 fn fence(id: i32) -> RecordBuilder {
     record("BrokerRegistrationChangeRecord", 1)
@@ -272,6 +287,23 @@ fn broker_that_could_be_elected_waits_for_the_leader() {
     let allow = |value| [config(2, "t", "unclean.leader.election.enable", Some(value))];
     assert_eq!(advice_after(&[&allow("true"), &crash]), AFTER_WAIT);
     assert_eq!(advice_after(&[&allow("false"), &crash]), PLAIN);
+}
+
+#[test]
+fn proven_partition_adds_no_broker_to_a_check() {
+    let other = Uuid([0x77; 16]);
+    let on_4_and_3 = [broker(4, 3, 33, "a", &[]), topic("u", other), partition(other, 0, &[4, 3])];
+    let change_other = || partition_change(0).set("TopicId", other);
+    let crash = [
+        set_isr(&[1, 2]).set("EligibleLeaderReplicas", vec![3]),
+        change_other().set("Isr", vec![4]),
+        fence(3),
+    ];
+    assert_eq!(advice_after(&[&on_4_and_3, &crash]), AFTER_WAIT);
+
+    let outage = [change_other().set("Leader", -1), change_other().set("Leader", 4)];
+    let advice = advice_after(&[&on_4_and_3, &crash, &outage]);
+    assert_eq!(advice, ["check [3,4]", "wait-for-leaders [3]", "start [3]"]);
 }
 
 /// The advice for broker 3 if only these batches are left before a snapshot in which it is down.

@@ -174,10 +174,15 @@ fn a_replica_of_an_uncommitted_topic_is_not_missing() {
 fn a_broker_that_could_win_an_unclean_election_is_started_last() {
     let files = case("unclean");
     let cluster = files.audit("offline");
-    let steps = items(&problem(&cluster, "broker-down")["fixes"]).iter().take(4);
+    let steps = items(&problem(&cluster, "broker-down")["fixes"]).iter().take(5);
     let steps = Vec::from_iter(steps.map(|fix| format!("{} {}", fix["kind"], fix["nodes"])));
-    let expected =
-        [r#""check" [4,5,6,7]"#, r#""start" [4,5]"#, r#""wait-for-leaders" [6]"#, r#""start" [6]"#];
+    let expected = [
+        r#""check" [4,5,6]"#,
+        r#""wait-for-leaders" [4,5]"#,
+        r#""start" [4,5]"#,
+        r#""wait-for-leaders" [6]"#,
+        r#""start" [6]"#,
+    ];
     assert_eq!(steps, expected);
 
     let page = kraftlens(["whatif", &files.path("one-left"), "4"]).out;
