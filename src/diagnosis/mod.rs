@@ -119,9 +119,11 @@ pub struct Diagnosis {
     pub(crate) assumed_join: Option<String>,
     /// What happens if all nodes are started as they are.
     pub outcome: Outcome,
-    /// Whether that is safe, which takes every voter and every replica, and files without a
-    /// problem. If it forbids a start, one of the causes is an error.
+    /// Whether that is safe, which takes every voter and every replica, each node's config, and
+    /// files without a problem. If it forbids a start, one of the causes is an error.
     pub verdict: Verdict,
+    /// Whether a node was passed without its `server.properties`.
+    pub(crate) lacks_configs: bool,
     /// Set if a broker that is down may have messages that its partitions' leaders lack.
     pub(crate) backup_before_start: Option<BackupBeforeStart>,
     /// The replicas that came back in a new log directory, and are not known to have been copied.
@@ -196,7 +198,8 @@ pub fn diagnose(
     causes.extend(to_causes(OldLastRecord::find(cluster, options.max_age), cluster));
     severity_ranking::sort_by_harm(&mut causes, &outcome);
     causes::copying::put_outage_first(&mut causes, cluster);
-    let verdict = start_verdict::confirm(verdict, cluster, &outcome, &causes);
+    let before_shutdown = audit.shutdown_and_prior_state.as_ref().map(|(_, state)| state.image());
+    let verdict = start_verdict::confirm(verdict, cluster, &outcome, &causes, before_shutdown);
 
     let backup_before_start =
         BackupBeforeStart::new(audit.pending_truncations.keys(), audit.state.image());
@@ -217,6 +220,7 @@ pub fn diagnose(
         assumed_join: cluster.describe_assumed_join(),
         outcome,
         verdict,
+        lacks_configs: !cluster.nodes_without_config().is_empty(),
         backup_before_start,
         replaced_replicas: audit.replaced_replicas.clone(),
         history: Arc::clone(&audit.history),

@@ -14,7 +14,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::Settings;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_config};
 use crate::log::{ReadDepth, ServerProperties, file_name};
-use crate::predict::{Outcome, Verdict};
+use crate::predict::{Outcome, Unknown, Verdict};
 use itertools::Itertools as _;
 use serde::{Serialize, Serializer};
 use std::collections::BTreeSet;
@@ -106,7 +106,7 @@ pub(super) fn find_not_checked(
     }
 
     // "Safe" must not be taken for a promise about what no file can show.
-    if *verdict == Verdict::Safe {
+    if matches!(verdict, Verdict::Safe | Verdict::Unknown(Unknown::AbsentConfigs)) {
         entries.retain(|entry| entry.phrase() != KEY_STORES);
         for phrase in ["the network", KEY_STORES, "plugins"] {
             entries.push(NotChecked::Other(phrase.to_owned()));

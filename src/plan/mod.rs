@@ -368,6 +368,10 @@ pub enum Condition {
     },
     /// The check or the backup that an earlier step asks for is done.
     Checked,
+    /// The audit with the `server.properties` that an earlier step asks for shows no risk.
+    ConfigsChecked,
+    /// The `server.properties` that were not passed are those that the nodes last ran with.
+    ConfigsUnchanged,
     /// The operator accepts the plan's loss.
     LossAccepted,
     /// After a split brain, the operator prefers the metadata of these nodes.
@@ -435,9 +439,11 @@ impl Plan {
     fn set_safety(&mut self, of_given_nodes: Safety, diagnosis: &Diagnosis) {
         self.safety = of_given_nodes;
         self.missing_input = None;
-        if of_given_nodes == Safety::Safe && diagnosis.outcome.missing_input.is_some() {
+        let configs = diagnosis.lacks_configs.then_some(MissingInput::Configs);
+        let missing_input = diagnosis.outcome.missing_input.or(configs);
+        if of_given_nodes == Safety::Safe && missing_input.is_some() {
             self.safety = Safety::Unknown;
-            self.missing_input = diagnosis.outcome.missing_input;
+            self.missing_input = missing_input;
         }
     }
 
@@ -515,6 +521,8 @@ fn revise_plan(assessment: &mut Assessment) {
     broker_start::decide_starts(assessment);
     // All steps are known now.
     backup_first::insert_backups(assessment);
+    // All backups and checks are known now.
+    broker_start::align_verdict(assessment);
 
     // The simulated startup does not have Kafka's replay bugs. They have cures of their own, so
     // this comes last, where it cannot lead to further steps.

@@ -25,6 +25,7 @@ pub use data_loss::{AdminObject, Loss, MessageLoss, ReplicaFate, ReplicaLoss};
 pub use node_start::{ConditionStatus, NodeStart, Obstacle, StartChecks, StartCondition};
 pub use outcome::{AbsentVoters, Outcome, QuorumOutcome, Scenario, outcome};
 pub(crate) use outcome::{metadata_for_node, take_inventory};
+pub(crate) use partition_start::exposed_topics::{ExposedTopic, find_exposed_topics};
 pub use partition_start::{
     IncompleteReplica, PartitionOutcome, ReplicaFault, ReplicaRecovery, offsets_after_start,
 };

@@ -145,6 +145,14 @@ pub enum Unknown {
     IgnoredConfigs,
     /// Nothing would be lost, unless a folder of nodes is really a new disk with backups on it.
     LooseMetaProperties,
+    /// Nothing would be lost, unless nodes without records are configured as voters.
+    PossibleVoters,
+    /// Nothing would be lost, unless the controllers' files allow unclean elections.
+    PossibleUncleanElection,
+    /// The simulation lost nothing, but a step asks for a backup or a check before a start.
+    NeedsPrecaution,
+    /// The log directories show no risk, but the `server.properties` of a node was not passed.
+    AbsentConfigs,
 }
 
 /// What has to be given too, before a start of the cluster can be called safe.
@@ -156,6 +164,8 @@ pub enum MissingInput {
     Voters,
     /// A broker that has a replica, or the directory of that replica.
     PartitionData,
+    /// The `server.properties` of a node.
+    Configs,
 }
 
 impl MissingInput {
@@ -183,8 +193,8 @@ impl MissingInput {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 pub enum Safety {
-    /// Every voter and every replica is here. Whoever is elected, nothing that is on their disks is
-    /// lost, apart from the replicas in `loss`.
+    /// Every voter and every replica is here. Whoever is elected, nothing that is committed on their
+    /// disks is lost, apart from the replicas in `loss`.
     Safe,
     /// It depends on what the files do not show, such as voters that are not here.
     Unknown,
@@ -212,7 +222,26 @@ impl Verdict {
                     | Unknown::AbsentMetadataLog
                     | Unknown::IgnoredConfigs
                     | Unknown::LooseMetaProperties
+                    | Unknown::NeedsPrecaution
             )
+        ) || self.depends_only_on_configs()
+    }
+
+    /// Whether it would take only the missing `server.properties` to tell.
+    pub(crate) fn depends_only_on_configs(&self) -> bool {
+        matches!(
+            self,
+            Self::Unknown(
+                Unknown::PossibleVoters | Unknown::PossibleUncleanElection | Unknown::AbsentConfigs
+            )
+        )
+    }
+
+    /// Whether the files show no risk, so that a script may choose to go ahead.
+    pub(crate) fn shows_no_risk(&self) -> bool {
+        matches!(
+            self,
+            Self::Safe | Self::Unknown(Unknown::ControllerAddress | Unknown::AbsentConfigs)
         )
     }
 
@@ -267,6 +296,16 @@ impl Unknown {
                 ("absent-partition-data", "that depends on partition data that you did not pass")
             }
             Self::UnnamedVoters => ("unnamed-voters", "none of these files names the voters"),
+            Self::PossibleVoters => {
+                ("unnamed-voters", "nodes without metadata may be configured as voters")
+            }
+            Self::PossibleUncleanElection => {
+                ("unproven", "a replica is behind, and unclean elections may be enabled")
+            }
+            Self::NeedsPrecaution => ("unproven", "a backup or a check has to come first"),
+            Self::AbsentConfigs | Self::PartOfCluster(MissingInput::Configs) => {
+                ("absent-configs", "you did not pass the server.properties of every node")
+            }
             Self::Problems => ("problems", "the files have problems"),
             Self::ControllerAddress => ("controller-address", "a node may not reach the quorum"),
             Self::LogDirs => ("log-dirs", "log.dirs may not point to these files"),

@@ -177,6 +177,11 @@ pub enum Precaution {
         /// The brokers whose replicas to back up instead. Empty if no backup would do.
         to_back_up: Vec<NodeId>,
     },
+    /// Audit again with more `server.properties`.
+    CheckConfigs {
+        /// The nodes whose files would decide the start. Empty if the voters are unknown.
+        nodes: Vec<NodeId>,
+    },
     /// Wait until some partitions have leaders that are up.
     WaitForLeaders {
         /// The brokers that could be elected until then.
@@ -258,6 +263,8 @@ pub enum Timing {
 impl Fix {
     /// The rest of the quorum works: what this node lacks can be copied from it.
     pub const WHEN_QUORUM_HAS_LEADER: &'static str = "if the other voters have a leader";
+    /// The condition of a start that has to wait for another audit.
+    pub(crate) const IF_NO_RISK: &'static str = "if that shows no risk";
     /// The condition of whatever stops a running cluster.
     pub(crate) const IN_AN_OUTAGE: &'static str = "during a planned outage only";
 
@@ -420,7 +427,7 @@ impl Fix {
         }
     }
 
-    /// The nodes that it starts, stops, backs up, holds back, or asks for the log directories of.
+    /// The nodes that it starts, stops, backs up, holds back, or asks for the files of.
     pub fn nodes(&self) -> &[NodeId] {
         let kind = match &self.action {
             FixAction::Precaution { kind, .. } => kind,
@@ -430,6 +437,7 @@ impl Fix {
         match kind {
             Precaution::Backup { brokers, .. } | Precaution::WaitForLeaders { brokers } => brokers,
             Precaution::Check { to_pass, .. } => to_pass,
+            Precaution::CheckConfigs { nodes } => nodes,
             Precaution::DisableUncleanElections => &[],
         }
     }
@@ -497,6 +505,7 @@ impl FixAction {
             Self::Precaution { kind, .. } => match kind {
                 Precaution::Backup { .. } => "backup",
                 Precaution::Check { .. } => "check",
+                Precaution::CheckConfigs { .. } => "check-configs",
                 Precaution::WaitForLeaders { .. } => "wait-for-leaders",
                 Precaution::DisableUncleanElections => "disable-unclean-elections",
             },

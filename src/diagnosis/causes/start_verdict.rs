@@ -10,9 +10,10 @@ use crate::diagnosis::not_checked::{
 };
 use crate::diagnosis::rules::static_configs::config_mismatch;
 use crate::evidence::{Cluster, NodeIndex};
+use crate::image::Image;
 use crate::predict::{
     AbsentVoters, Outcome, QuorumElection, ReplicaFate, Scenario, StartFailure, Unknown, Verdict,
-    verdict,
+    find_exposed_topics, verdict,
 };
 
 /// `outcome` is that of `scenario`, in which the voters here elect the leader. `causes` are the
@@ -39,12 +40,13 @@ pub(in crate::diagnosis) fn judge(
 }
 
 /// The final verdict. Missing evidence is no good evidence, so a start stays safe only if the whole
-/// cluster is here, all of its files were used, and `verify` has nothing against it.
+/// cluster is here with its configs, all of its files were used, and `verify` has nothing against it.
 pub(in crate::diagnosis) fn confirm(
     verdict: Verdict,
     cluster: &Cluster,
     outcome: &Outcome,
     causes: &[Cause],
+    before_shutdown: Option<&Image>,
 ) -> Verdict {
     if verdict != Verdict::Safe {
         return verdict;
@@ -73,9 +75,21 @@ pub(in crate::diagnosis) fn confirm(
     if !cluster.loose_meta_properties.is_empty() {
         return Verdict::Unknown(Unknown::LooseMetaProperties);
     }
-    // This comes last, so that someone who uses a proxy can accept this one reason.
+    if !cluster.possible_new_voters().is_empty() {
+        return Verdict::Unknown(Unknown::PossibleVoters);
+    }
+    if !cluster.voters_without_config().is_empty()
+        && find_exposed_topics(cluster, before_shutdown).iter().any(|it| !it.is_setting_known)
+    {
+        return Verdict::Unknown(Unknown::PossibleUncleanElection);
+    }
+
+    // These two come last, so that someone who uses a proxy or has no configs can accept them.
     if !find_nodes_with_unknown_addresses(cluster).is_empty() {
         return Verdict::Unknown(Unknown::ControllerAddress);
+    }
+    if !cluster.nodes_without_config().is_empty() {
+        return Verdict::Unknown(Unknown::AbsentConfigs);
     }
     Verdict::Safe
 }

@@ -184,9 +184,42 @@ impl Collector<'_> {
             }
         }
         self.note_unused_configs(&unused);
-        unused.retain(|file| !is_unused_example(file, nodes));
         self.unused_configs = unused;
         configs
+    }
+
+    /// The unused files that are named `server.properties` and lie in the folder of one node, each
+    /// with the path of that node. Kafka is usually started with that file, whatever it says.
+    pub(super) fn find_configs_in_node_folders(
+        &self,
+        nodes: &[Node],
+    ) -> Vec<(PathBuf, ServerProperties)> {
+        let mut found = Vec::new();
+        for file in self.unused_configs.iter().filter(|it| it.path.ends_with("server.properties")) {
+            let Some(node) = self.find_only_node_near(&file.path, nodes) else { continue };
+            let is_settled = node.config.as_ref().is_some_and(|used| {
+                is_unused_example(file, nodes)
+                    || self.given_configs.iter().any(|given| given.path == used.path)
+            });
+            if !is_settled {
+                found.push((node.path().to_owned(), file.clone()));
+            }
+        }
+        found
+    }
+
+    /// The node in the closest folder around a file that has any, unless that folder has several.
+    fn find_only_node_near<'n>(&self, file: &Path, nodes: &'n [Node]) -> Option<&'n Node> {
+        let places = Vec::from_iter(nodes.iter().map(|it| it.log.storage().canonical(it.path())));
+        for folder in self.storage_for(file).canonical(file).ancestors() {
+            let inside = nodes.iter().zip(&places).filter(|(_, place)| place.starts_with(folder));
+            match inside.at_most_one() {
+                Ok(None) => {}
+                Ok(Some((node, _))) => return Some(node),
+                Err(_) => break,
+            }
+        }
+        None
     }
 
     /// The files among `found` that a node may run with, except for the `claimed` ones.
@@ -410,7 +443,7 @@ fn group_by_id(files: Vec<ServerProperties>) -> BTreeMap<Option<i32>, Vec<Server
 }
 
 /// Whether a file still has the log directory of one of Kafka's examples, and no node here has.
-fn is_unused_example(file: &ServerProperties, nodes: &[Node]) -> bool {
+pub(super) fn is_unused_example(file: &ServerProperties, nodes: &[Node]) -> bool {
     const EXAMPLE_DIRS: [&str; 4] = [
         "/tmp/kafka-logs",
         "/tmp/kraft-broker-logs",
@@ -590,11 +623,13 @@ pub(super) fn assign_other_configs(clusters: &mut [Cluster], configs: &[ServerPr
     }
 }
 
-/// The files that a node of the cluster may run with, although they were not used for it. Only a
-/// node that came without a file can. The `doubtful` ones were not used, or replace another.
+/// The files that a node of the cluster may run with, although they were not used for it. One of
+/// those `in_node_folders` always counts. The `doubtful` ones were not used or replace another, and
+/// count only for a node that came without a file.
 pub(super) fn find_ignored_configs(
     cluster: &Cluster,
     doubtful: &[ServerProperties],
+    in_node_folders: &[(PathBuf, ServerProperties)],
 ) -> Vec<ServerProperties> {
     let current = cluster.one_copy_per_node();
     let mut lacking = Vec::from_iter(current.iter().map(|&index| &cluster.nodes[index]));
@@ -603,6 +638,12 @@ pub(super) fn find_ignored_configs(
     let mut ignored = Vec::new();
     for file in doubtful.iter().chain(&cluster.other_configs) {
         if lacking.iter().any(|node| may_run_with(cluster, node, file)) {
+            ignored.push(file.clone());
+        }
+    }
+    for (path, file) in in_node_folders {
+        let is_of_cluster = current.iter().any(|&index| cluster.nodes[index].path() == path);
+        if is_of_cluster && ignored.iter().all(|known| known.path != file.path) {
             ignored.push(file.clone());
         }
     }

@@ -149,6 +149,8 @@ fn collect_with(
         collector.add_given_empty_disks(node, paths);
     }
     let mut doubtful_configs = configs::assign_configs(&mut nodes, configs);
+    let in_node_folders = collector.find_configs_in_node_folders(&nodes);
+    collector.unused_configs.retain(|file| !configs::is_unused_example(file, &nodes));
     doubtful_configs.append(&mut collector.unused_configs);
     for node in &mut nodes {
         collector.add_configured_disks(node);
@@ -185,7 +187,8 @@ fn collect_with(
         cluster.has_unreadable_input = !evidence.read_errors.iter().all(is_archive_in_log_dir);
         cluster.has_unread_archive = evidence.read_errors.iter().any(is_archive_in_log_dir);
         cluster.unopened_archives.clone_from(&unopened_archives);
-        cluster.ignored_configs = configs::find_ignored_configs(cluster, &doubtful_configs);
+        cluster.ignored_configs =
+            configs::find_ignored_configs(cluster, &doubtful_configs, &in_node_folders);
         cluster.loose_meta_properties.clone_from(&loose_meta_properties);
         cluster.denied_paths.clone_from(&denied_paths);
         for node in &cluster.nodes {
@@ -214,7 +217,7 @@ struct Collector<'a> {
     equal_logs: Option<EqualLogs>,
     /// Those in the log directories of running nodes.
     unopened_archives: Vec<PathBuf>,
-    /// The configs that were found and given to no node, except for Kafka's examples.
+    /// The configs that were found and given to no node.
     unused_configs: Vec<ServerProperties>,
     evidence: Evidence,
 }

@@ -245,6 +245,25 @@ impl Cluster {
         files
     }
 
+    /// The nodes that were passed without their `server.properties`.
+    pub(crate) fn nodes_without_config(&self) -> Vec<NodeIndex> {
+        let mut nodes = self.one_copy_per_node();
+        nodes.retain(|&index| self.nodes[index].config.is_none());
+        nodes
+    }
+
+    /// The voters whose `server.properties` was not passed, whether or not their directories were.
+    pub(crate) fn voters_without_config(&self) -> Vec<NodeId> {
+        let mut ids = self.voters().ids;
+        for node in self.nodes.iter().filter(|node| node.config.is_some()) {
+            ids.retain(|id| node.id() != Some(*id));
+        }
+        for file in &self.other_configs {
+            ids.retain(|id| file.node_id() != Some(id.0));
+        }
+        ids
+    }
+
     /// The copy to keep, unless it lacks the voter set that another copy of its history has.
     // Kafka: kraft.version is never lowered, but a broker's snapshot can lack it and the voters.
     pub(crate) fn node_with_voter_set(&self) -> &Node {

@@ -67,6 +67,33 @@ impl Cluster {
         complete
     }
 
+    /// The nodes without records and without a `server.properties`, if they could elect a leader
+    /// against the voters that have records. Only that file shows whether a node is a new voter.
+    pub(crate) fn possible_new_voters(&self) -> Vec<NodeId> {
+        if !self.best_node().has_records() {
+            return Vec::new();
+        }
+        let voters = self.voters().ids;
+
+        let mut empty_voter_count = 0;
+        let mut possible = Vec::new();
+        for index in self.one_copy_per_node() {
+            let node = &self.nodes[index];
+            let Some(id) = node.id() else { continue };
+            if node.has_records() {
+                continue;
+            }
+            if voters.contains(&id) {
+                empty_voter_count += 1;
+            } else if node.config.is_none() && !node.has_voter_set() {
+                possible.push(id);
+            }
+        }
+
+        let votes_with_records = voters.len().saturating_sub(empty_voter_count);
+        if possible.len() + empty_voter_count > votes_with_records { possible } else { Vec::new() }
+    }
+
     fn assess_voter_list(&self, ids: Vec<NodeId>, logged: &Voters) -> NewVoterList {
         let voters = Voters { ids, ..Voters::default() };
         let present = self.one_copy_per_node();

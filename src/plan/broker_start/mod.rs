@@ -8,24 +8,29 @@
 mod order;
 mod proof;
 mod steps;
+mod verdict;
 mod wording;
 
 use crate::base::ids::NodeId;
 use crate::base::problem::{BrokerReturn, Fix, FixAction, Precaution, When};
 use crate::diagnosis::Diagnosis;
 use crate::evidence::Cluster;
+use crate::predict::{ExposedTopic, find_exposed_topics};
 use order::StartOrder;
 use proof::{Check, Needs, NeedsByBroker, Occasion, Prover};
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 pub(super) use steps::decide_starts;
+pub(super) use verdict::align_verdict;
 pub(super) use wording::wait_for_topics;
 
 /// Turns the wish to start brokers into the steps that do so without losing messages.
 pub(crate) struct StartAdvisor<'a> {
     diagnosis: &'a Diagnosis,
     prover: Prover<'a>,
+    exposed_topics: OnceCell<Vec<ExposedTopic<'a>>>,
 }
 
 /// What the steps before a start have already asked for.
@@ -57,7 +62,7 @@ impl EarlierSteps {
 
 impl<'a> StartAdvisor<'a> {
     pub(crate) fn new(cluster: &'a Cluster, diagnosis: &'a Diagnosis) -> Self {
-        Self { diagnosis, prover: Prover::new(cluster, diagnosis) }
+        Self { diagnosis, prover: Prover::new(cluster, diagnosis), exposed_topics: OnceCell::new() }
     }
 
     /// The steps that take the place of `fix`, in order. If it starts no node, that is `fix` itself.
@@ -88,14 +93,25 @@ impl<'a> StartAdvisor<'a> {
         }
 
         let mut start = Vec::new();
+        let mut config_checks = Vec::from_iter(self.check_possible_voters(&brokers));
         if let FixAction::BringBack { how, .. } = fix.action {
             start = self.bring_back(&brokers, how, earlier);
         } else {
+            let late = self.order_for_unknown_setting(&brokers).late;
+            if !late.is_empty() {
+                config_checks.push(wording::check_controller_configs(self.prover.cluster, &late));
+            }
             start.extend(self.check_together(&brokers, Occasion::Advice, earlier));
             start.push(fix);
         }
-        for mut step in start {
-            step.when = step.when.or(when);
+
+        if !config_checks.is_empty() {
+            for step in start.iter_mut().filter(|step| !step.is_precaution()) {
+                step.when = Some(When::Clause(Fix::IF_NO_RISK));
+            }
+        }
+        for mut step in config_checks.into_iter().chain(start) {
+            step.when = when.or(step.when);
             steps.push(step);
         }
 
@@ -124,6 +140,27 @@ impl<'a> StartAdvisor<'a> {
         precautions(&brokers, &needs, earlier)
     }
 
+    fn check_possible_voters(&self, nodes: &[NodeId]) -> Option<Fix> {
+        let possible = self.prover.cluster.possible_new_voters();
+        let is_started = |id: &NodeId| nodes.contains(id) && !self.prover.running.contains(id);
+        possible.iter().any(is_started).then(|| wording::check_possible_voters(&possible))
+    }
+
+    fn exposed_topics(&self) -> &[ExposedTopic<'a>] {
+        self.exposed_topics.get_or_init(|| {
+            let before_shutdown = self.diagnosis.shutdown.map(|_| &self.diagnosis.audited_state);
+            find_exposed_topics(self.prover.cluster, before_shutdown.map(|state| state.image()))
+        })
+    }
+
+    /// The order that the simulation lacks, because it takes an unknown setting for the default.
+    fn order_for_unknown_setting(&self, nodes: &[NodeId]) -> StartOrder<'a> {
+        let mut stopped = nodes.to_vec();
+        stopped.retain(|id| !self.prover.running.contains(id));
+        let topics = self.exposed_topics().iter().filter(|topic| !topic.is_setting_known);
+        StartOrder::find(self.prover.cluster, topics, &stopped)
+    }
+
     /// A node that runs is only restarted, and needs nothing.
     fn needs_of_stopped(&mut self, nodes: &[NodeId], occasion: Occasion) -> Rc<NeedsByBroker<'a>> {
         let mut stopped = nodes.to_vec();
@@ -139,7 +176,7 @@ impl<'a> StartAdvisor<'a> {
         how: BrokerReturn,
         earlier: &EarlierSteps,
     ) -> Vec<Fix> {
-        let order = StartOrder::find(&self.prover, brokers);
+        let order = StartOrder::find(self.prover.cluster, self.exposed_topics(), brokers);
         let needs = self.prover.find_needs(brokers, Occasion::Advice);
 
         let mut plain = Vec::new();
@@ -166,7 +203,11 @@ impl<'a> StartAdvisor<'a> {
         }
 
         steps.extend(precautions(&unproven, &needs, earlier));
-        steps.extend(order.start_after_check(unproven, how));
+        unproven.retain(|id| !order.late.contains(id));
+        if !unproven.is_empty() {
+            steps.push(wording::start_afterwards(&unproven, how));
+        }
+        steps.extend(order.start_late(self.prover.cluster, how));
         steps
     }
 }

@@ -1,97 +1,92 @@
 //! The order in which to start brokers that are down. If a topic allows unclean elections, its
-//! offline partitions take whichever replica is back first.
-// Kafka: ReplicationControlManager.handleBrokerUnfenced.
+//! offline partitions take whichever replica is back first. An unknown setting counts as allowed.
 
-use super::proof::Prover;
 use super::wording;
 use crate::base::ids::NodeId;
 use crate::base::problem::{BrokerReturn, Fix};
-use crate::image::{Image, Partition};
-use crate::kafka::features::ELR_VERSION;
-use crate::model::availability::LeaderCandidates;
+use crate::evidence::Cluster;
+use crate::predict::ExposedTopic;
 use std::collections::BTreeSet;
 
 /// The brokers that must not be the first to return.
 #[derive(Default)]
 pub(super) struct StartOrder<'a> {
-    /// Each lacks messages of an offline partition that it could be elected for.
-    pub(super) late: BTreeSet<NodeId>,
-    /// The topics of those partitions.
-    topics: Vec<&'a str>,
-    /// Whether an offline partition of these topics has all its complete replicas on those brokers.
-    /// They would then wait for themselves.
-    is_circular: bool,
+    /// Each lacks messages of a partition that it could be elected for.
+    pub(super) late: Vec<NodeId>,
+    /// The topics of those partitions that allow unclean elections.
+    unclean_topics: Vec<&'a str>,
+    /// Whether there is another one, for which the files do not show that.
+    has_unknown_setting: bool,
+    /// Whether these topics or the quorum need a late broker, which would then wait for itself.
+    pub(super) is_circular: bool,
 }
 
 impl<'a> StartOrder<'a> {
-    pub(super) fn find(prover: &Prover<'a>, stopped: &[NodeId]) -> Self {
-        let image = prover.image();
+    pub(super) fn find<'t>(
+        cluster: &Cluster,
+        topics: impl IntoIterator<Item = &'t ExposedTopic<'a>>,
+        stopped: &[NodeId],
+    ) -> Self
+    where
+        'a: 't,
+    {
         let mut order = Self::default();
-        let mut complete_sets = BTreeSet::new();
-        if image.topics().partition_counts().offline == 0 {
-            return order;
-        }
-
-        for topic in image.topics().iter() {
-            let mut offline = topic.partitions().iter().filter(|it| it.is_offline()).peekable();
-            if offline.peek().is_none() || !prover.allows_unclean_election(topic) {
+        let mut late = BTreeSet::<NodeId>::new();
+        let mut complete_sets = Vec::new();
+        for topic in topics {
+            let mut behind = topic.behind.iter().filter(|id| stopped.contains(id)).peekable();
+            if behind.peek().is_none() {
                 continue;
             }
 
-            let mut behind = BTreeSet::new();
-            let mut of_topic = BTreeSet::new();
-            for partition in offline {
-                let complete = complete_replicas(image, partition);
-                let replicas = image.partition_view(partition).replicas.iter().map(NodeId);
-                behind.extend(replicas.filter(|id| stopped.contains(id) && !complete.contains(id)));
-                of_topic.insert(complete);
-            }
-            if !behind.is_empty() {
-                order.late.append(&mut behind);
-                order.topics.push(topic.name());
-                complete_sets.append(&mut of_topic);
+            late.extend(behind);
+            complete_sets.extend(&topic.complete_sets);
+            if topic.is_setting_known {
+                order.unclean_topics.push(topic.name);
+            } else {
+                order.has_unknown_setting = true;
             }
         }
+        if late.is_empty() {
+            return order;
+        }
 
-        order.topics.sort_unstable();
-        order.is_circular = complete_sets.iter().any(|complete| complete.is_subset(&order.late));
+        let voters = cluster.voters_at_start();
+        let early_votes = voters.ids.iter().filter(|id| !late.contains(*id)).count();
+        let lacks_majority = !voters.ids.is_empty() && early_votes < voters.majority();
+        let lacks_leader = complete_sets.iter().any(|ids| ids.iter().all(|id| late.contains(id)));
+        order.is_circular = lacks_majority || lacks_leader;
+        order.late = Vec::from_iter(late);
         order
     }
 
-    /// The steps that start the brokers that have had their check, and the late ones.
-    pub(super) fn start_after_check(&self, checked: Vec<NodeId>, how: BrokerReturn) -> Vec<Fix> {
-        let late = Vec::from_iter(self.late.iter().copied());
-        let mut first = checked;
-        first.retain(|id| !late.contains(id));
+    /// The wait between the other brokers and the late ones.
+    pub(super) fn wait(&self) -> Fix {
+        if self.has_unknown_setting {
+            return wording::wait_for_other_brokers(&self.late);
+        }
+        wording::wait_for_topics(&self.late, &self.unclean_topics)
+    }
+
+    /// The steps that start the late brokers, once the others have been started.
+    pub(super) fn start_late(&self, cluster: &Cluster, how: BrokerReturn) -> Vec<Fix> {
+        if self.late.is_empty() {
+            return Vec::new();
+        }
+        if !self.is_circular {
+            return vec![self.wait(), wording::start_afterwards(&self.late, how)];
+        }
 
         let mut steps = Vec::new();
-        if self.is_circular {
-            first.extend(late);
-            first.sort_unstable();
-            steps.push(wording::disable_unclean_elections(&self.topics));
-            steps.push(wording::start_afterwards(&first, how));
-            return steps;
+        if !self.unclean_topics.is_empty() {
+            steps.push(wording::disable_unclean_elections(&self.unclean_topics));
         }
-
-        if !first.is_empty() {
-            steps.push(wording::start_afterwards(&first, how));
-        }
-        if !late.is_empty() {
-            steps.push(wording::wait_for_topics(&late, &self.topics));
-            steps.push(wording::start_afterwards(&late, how));
+        if self.has_unknown_setting {
+            steps.push(wording::check_controller_configs(cluster, &self.late));
+            steps.push(wording::start_if_no_risk(&self.late, how));
+        } else {
+            steps.push(wording::start_afterwards(&self.late, how));
         }
         steps
     }
-}
-
-/// The brokers that an offline partition waits for. That is any replica, if none is known to be
-/// complete.
-fn complete_replicas(image: &Image, partition: &Partition) -> BTreeSet<NodeId> {
-    let view = image.partition_view(partition);
-    let is_elr_enabled = image.features().level(ELR_VERSION) > 0;
-    let complete = LeaderCandidates::new(&view, is_elr_enabled, |_| false).electable_once_active;
-    if complete.is_empty() {
-        return view.replicas.iter().map(NodeId).collect();
-    }
-    complete.into_iter().map(NodeId).collect()
 }

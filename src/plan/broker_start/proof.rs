@@ -100,7 +100,7 @@ impl Needs<'_> {
 pub(super) type NeedsByBroker<'a> = BTreeMap<NodeId, Needs<'a>>;
 
 pub(super) struct Prover<'a> {
-    cluster: &'a Cluster,
+    pub(super) cluster: &'a Cluster,
     diagnosis: &'a Diagnosis,
     /// The nodes that were seen to run. An old bundle does not count.
     pub(super) running: Vec<NodeId>,
@@ -164,7 +164,7 @@ impl<'a> Prover<'a> {
         self.cluster.best_node().state().image()
     }
 
-    pub(super) fn allows_unclean_election(&self, topic: &Topic) -> bool {
+    fn allows_unclean_election(&self, topic: &Topic) -> bool {
         let policy = self.unclean_policy.get_or_init(|| {
             UncleanElectionPolicy::from_files(self.image(), &self.cluster.server_properties(&[]))
         });

@@ -1,20 +1,21 @@
 //! Applies the advice on starts to a finished plan, and to the fixes of every problem.
 
 use super::proof::{Needs, Occasion};
-use super::{EarlierSteps, StartAdvisor};
+use super::{EarlierSteps, StartAdvisor, StartOrder, wording};
 use crate::base::ids::NodeId;
 use crate::base::problem::Fix;
 use crate::diagnosis::Cause;
 use crate::evidence::Cluster;
 use crate::plan::describe::starts_all_nodes;
 use crate::plan::{Action, Assessment, Condition, Plan, Safety, Step};
+use crate::predict::MissingInput;
 use std::collections::BTreeMap;
 
 /// Puts before each start what it needs. No later pass may add a start.
 pub(in crate::plan) fn decide_starts(assessment: &mut Assessment) {
     let Assessment { cluster, diagnosis, plan } = assessment;
     let mut advisor = StartAdvisor::new(cluster, diagnosis);
-    let steps = advisor.decide_steps(plan, cluster);
+    let steps = advisor.decide_steps(plan);
 
     let mut decided = Vec::new();
     for problem in diagnosis.causes.iter().flat_map(Cause::problems) {
@@ -51,7 +52,7 @@ impl StartAdvisor<'_> {
         decided
     }
 
-    fn decide_steps(&mut self, plan: &Plan, cluster: &Cluster) -> Vec<Step> {
+    fn decide_steps(&mut self, plan: &Plan) -> Vec<Step> {
         // Without numbered steps, each problem is shown with its own, and must have all of them.
         let is_one_list = !plan.has_only_advice_steps();
         let mut earlier_by_list = BTreeMap::<usize, EarlierSteps>::new();
@@ -66,18 +67,7 @@ impl StartAdvisor<'_> {
 
             match &step.action {
                 Action::Fix { .. } => steps.extend(self.decide_fix_step(step, earlier)),
-                Action::Start { .. } => {
-                    let (ids, occasion) = self.nodes_started_with(step, plan, cluster);
-                    let mut start = step.clone();
-                    for check in self.check_together(&ids, occasion, earlier) {
-                        insert_check(&mut steps, check, &start);
-                        earlier.checked.extend(&ids);
-                    }
-                    if self.needs_of_stopped(&ids, occasion).values().any(Needs::has_check) {
-                        start.only_if.get_or_insert(Condition::Checked);
-                    }
-                    steps.push(start);
-                }
+                Action::Start { .. } => self.decide_start(step, plan, earlier, &mut steps),
                 Action::AuditWithVoters { voters: ids }
                 | Action::AuditWithBrokers { brokers: ids }
                     if step.only_if.is_none() =>
@@ -89,6 +79,53 @@ impl StartAdvisor<'_> {
             }
         }
         steps
+    }
+
+    /// Appends a step of the plan that starts nodes to `steps`, with what it needs.
+    fn decide_start(
+        &mut self,
+        step: &Step,
+        plan: &Plan,
+        earlier: &mut EarlierSteps,
+        steps: &mut Vec<Step>,
+    ) {
+        let cluster = self.prover.cluster;
+        let (ids, occasion) = self.nodes_started_with(step, plan, cluster);
+        for check in self.check_together(&ids, occasion, earlier) {
+            insert_check(steps, check, step);
+            earlier.checked.extend(&ids);
+        }
+
+        // Only the last start can be put off. The steps after an earlier one depend on it.
+        let order = self.order_for_unknown_setting(&ids);
+        let last = starts_like(step, plan).last().unwrap_or(step);
+        let last_ids = last.action.node_ids(cluster);
+        let has_order = !order.is_circular && order.late.iter().all(|id| last_ids.contains(id));
+
+        let mut config_checks = Vec::from_iter(self.check_possible_voters(&ids));
+        if !has_order {
+            config_checks.push(wording::check_controller_configs(cluster, &order.late));
+        }
+
+        let mut start = step.clone();
+        if !config_checks.is_empty() {
+            start.only_if.get_or_insert(Condition::ConfigsChecked);
+        } else if self.needs_of_stopped(&ids, occasion).values().any(Needs::has_check) {
+            start.only_if.get_or_insert(Condition::Checked);
+        } else if plan.missing_input == Some(MissingInput::Configs) {
+            start.only_if.get_or_insert(Condition::ConfigsUnchanged);
+        }
+
+        if starts_like(step, plan).next() == Some(step) {
+            for check in config_checks {
+                insert_check(steps, check, step);
+            }
+        }
+        if has_order && !order.late.is_empty() && step == last {
+            steps.extend(start_in_order(&start, step, &order, cluster));
+        } else {
+            steps.push(start);
+        }
     }
 
     fn decide_fix_step(&mut self, step: &Step, earlier: &mut EarlierSteps) -> Vec<Step> {
@@ -108,7 +145,7 @@ impl StartAdvisor<'_> {
             let is_added = decided.is_precaution() && decided.action != fix.action;
             let nodes = if is_added { Vec::new() } else { nodes.clone() };
             let mut decided = Step::for_cause(*cause_index, nodes, decided);
-            if decided.only_if.is_none() {
+            if step.only_if.is_some() {
                 decided.only_if.clone_from(&step.only_if);
             }
             steps.push(decided);
@@ -125,7 +162,7 @@ impl StartAdvisor<'_> {
     ) -> (Vec<NodeId>, Occasion) {
         let mut ids = Vec::new();
         let mut occasion = Occasion::Plan;
-        for step in plan.steps.iter().filter(|step| step.only_if == start.only_if) {
+        for step in starts_like(start, plan) {
             let Action::Start { nodes } = &step.action else { continue };
             ids.extend(cluster.node_ids(nodes));
 
@@ -137,6 +174,33 @@ impl StartAdvisor<'_> {
         }
         (ids, occasion)
     }
+}
+
+/// The steps of the plan that start nodes under the same condition as `start`.
+fn starts_like<'p>(start: &Step, plan: &'p Plan) -> impl Iterator<Item = &'p Step> {
+    let steps = plan.steps.iter().filter(|step| matches!(step.action, Action::Start { .. }));
+    steps.filter(|step| step.only_if == start.only_if)
+}
+
+/// Splits `start` in two, with a wait between them. `planned` is that step as the planner made it.
+fn start_in_order(
+    start: &Step,
+    planned: &Step,
+    order: &StartOrder<'_>,
+    cluster: &Cluster,
+) -> Vec<Step> {
+    let Action::Start { nodes } = &start.action else { return Vec::new() };
+    let (late, first): (Vec<_>, Vec<_>) = nodes
+        .iter()
+        .partition(|&&node| cluster.nodes[node].id().is_some_and(|id| order.late.contains(&id)));
+
+    let mut steps = Vec::new();
+    if !first.is_empty() {
+        steps.push(Step { action: Action::Start { nodes: first }, ..start.clone() });
+    }
+    steps.push(Step { only_if: planned.only_if.clone(), ..Step::advice(order.wait()) });
+    steps.push(Step { action: Action::Start { nodes: late }, ..start.clone() });
+    steps
 }
 
 /// Adds the check for `start` before the edits that lead up to it, since it may call for others.

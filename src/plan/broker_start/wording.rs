@@ -5,6 +5,7 @@ use crate::base::ids::NodeId;
 use crate::base::problem::{BrokerReturn, Fix, Precaution};
 use crate::base::text::{join_all_with_noun, join_with_noun};
 use crate::diagnosis::{backup_fix, name_backup_contents};
+use crate::evidence::Cluster;
 use std::collections::BTreeSet;
 
 /// A start that is proven harmless.
@@ -19,6 +20,11 @@ pub(super) fn start(brokers: &[NodeId], how: BrokerReturn) -> Fix {
 /// A start that depends on the step before it.
 pub(super) fn start_afterwards(brokers: &[NodeId], how: BrokerReturn) -> Fix {
     Fix::start(brokers.iter().copied(), format!("only then {}", describe_start(brokers, how)))
+}
+
+/// A start that depends on the answer of another audit.
+pub(super) fn start_if_no_risk(brokers: &[NodeId], how: BrokerReturn) -> Fix {
+    Fix::start(brokers.iter().copied(), describe_start(brokers, how)).when(Fix::IF_NO_RISK)
 }
 
 fn describe_start(brokers: &[NodeId], how: BrokerReturn) -> String {
@@ -88,6 +94,47 @@ pub(in crate::plan) fn wait_for_topics(brokers: &[NodeId], topics: &[&str]) -> F
         join_all_with_noun("topic", topics)
     );
     Fix::precaution(Precaution::WaitForLeaders { brokers: brokers.to_vec() }, text)
+}
+
+/// The same, if the files do not show whether the topics allow unclean elections. If they do not, a
+/// partition may get no leader before these brokers are back, so the wait must not depend on that.
+pub(super) fn wait_for_other_brokers(brokers: &[NodeId]) -> Fix {
+    let text = format!(
+        "wait until the other brokers are up (unfenced). If unclean elections are enabled, {} \
+         could otherwise be elected without the latest messages",
+        join_all_with_noun("broker", brokers)
+    );
+    Fix::precaution(Precaution::WaitForLeaders { brokers: brokers.to_vec() }, text)
+}
+
+/// Takes the place of that wait if no order works.
+pub(super) fn check_controller_configs(cluster: &Cluster, behind: &[NodeId]) -> Fix {
+    let nodes = cluster.voters_without_config();
+    let mut owners = "the controllers".to_owned();
+    if !nodes.is_empty() {
+        owners = join_all_with_noun("controller", &nodes);
+    }
+    let text = format!(
+        "run `kraftlens audit` again and pass the server.properties of {owners} too. If unclean \
+         elections are enabled there, {} could be elected without the latest messages",
+        join_all_with_noun("broker", behind)
+    );
+    Fix::precaution(Precaution::CheckConfigs { nodes }, text)
+}
+
+/// The check before nodes without records that could outvote the voters.
+pub(super) fn check_possible_voters(nodes: &[NodeId]) -> Fix {
+    let (they_are, they) = if nodes.len() == 1 {
+        ("it is configured as a voter", "it")
+    } else {
+        ("they are configured as voters", "they")
+    };
+    let text = format!(
+        "run `kraftlens audit` again and pass the server.properties of {} too. If {they_are}, \
+         {they} could elect a leader without any metadata",
+        join_all_with_noun("node", nodes)
+    );
+    Fix::precaution(Precaution::CheckConfigs { nodes: nodes.to_vec() }, text)
 }
 
 pub(super) fn disable_unclean_elections(topics: &[&str]) -> Fix {

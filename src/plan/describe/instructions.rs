@@ -155,7 +155,11 @@ impl Step {
         let Some(condition) = &self.only_if else { return false };
         !matches!(
             condition,
-            Condition::HasLeader | Condition::LeaderHasOffset { .. } | Condition::Checked
+            Condition::HasLeader
+                | Condition::LeaderHasOffset { .. }
+                | Condition::Checked
+                | Condition::ConfigsChecked
+                | Condition::ConfigsUnchanged
         )
     }
 

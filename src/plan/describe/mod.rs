@@ -14,7 +14,7 @@ use crate::base::text::{
 use crate::diagnosis::{Cause, count_strayed_messages, describe_objects};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::log::file_name;
-use crate::predict::{Loss, MessageLoss, ReplicaFate, Verdict};
+use crate::predict::{Loss, MessageLoss, MissingInput, ReplicaFate, Verdict};
 use itertools::Itertools as _;
 use path_names::{PathNames, USE_OWN_FILES, quote};
 use std::collections::BTreeSet;
@@ -277,6 +277,10 @@ impl Condition {
                 format!("if {} are permanently lost", join_all_with_noun("voter", voters))
             }
             Self::Checked => "once you have done that check or backup".to_owned(),
+            Self::ConfigsChecked => Fix::IF_NO_RISK.to_owned(),
+            Self::ConfigsUnchanged => {
+                "if no server.properties has changed since the cluster last ran".to_owned()
+            }
             Self::LossAccepted => "if you accept the loss".to_owned(),
             Self::KeepsOtherSide { nodes } => {
                 format!(
@@ -529,7 +533,7 @@ impl Plan {
         });
         if has_manual_fix || !self.loss.is_empty() {
             Preserved::Metadata
-        } else if self.missing_input.is_some() {
+        } else if self.missing_input.is_some_and(|input| input != MissingInput::Configs) {
             Preserved::WhatIsInTheseFiles
         } else {
             Preserved::WhatIsOnDisk

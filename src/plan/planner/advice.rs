@@ -130,10 +130,7 @@ impl Planner<'_> {
         }
         let audit = Action::AuditWithVoters { voters: unseen.clone() }.describe(self.cluster);
         let check = Precaution::Check { to_pass: unseen, to_back_up: Vec::new() };
-        vec![
-            Fix { when: fix.when, ..Fix::precaution(check, audit) },
-            fix.when("if that shows no risk"),
-        ]
+        vec![Fix { when: fix.when, ..Fix::precaution(check, audit) }, fix.when(Fix::IF_NO_RISK)]
     }
 
     fn is_started_by_steps(&self, id: NodeId) -> bool {

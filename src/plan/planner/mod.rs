@@ -183,11 +183,12 @@ impl Planner<'_> {
             return self.start_with_new_list();
         }
 
+        let verdict = &self.diagnosis.verdict;
         let is_stopped = matches!(self.diagnosis.situation, Situation::Stopped { .. });
         let comes_back = outcome.is_intact() && outcome.quorum.has_majority == Some(true);
         if is_stopped
             && comes_back
-            && self.diagnosis.verdict == Verdict::Safe
+            && (*verdict == Verdict::Safe || verdict.depends_only_on_configs())
             && self.present_nodes.len() > 1
             && self.diagnosis.worst_severity().is_none()
         {

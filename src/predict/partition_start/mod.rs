@@ -4,6 +4,7 @@
 //! start is safe only if every replica that could lead has every committed message that exists.
 
 mod election;
+pub(super) mod exposed_topics;
 mod incomplete_replica;
 
 pub use incomplete_replica::{IncompleteReplica, ReplicaFault, ReplicaRecovery};

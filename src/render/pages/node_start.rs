@@ -74,11 +74,21 @@ impl Page {
         }
 
         match diagnosis.verdict {
-            Verdict::Safe if diagnosis.baselined_count > 0 => self.line(
+            Verdict::Safe | Verdict::Unknown(Unknown::AbsentConfigs) if diagnosis.baselined_count > 0 => self.line(
                 "The baseline may hide a reason not to start. To check, add --require-safe-start.",
                 None,
             ),
-            Verdict::Safe => self.line("This cluster is safe to start.", None),
+            Verdict::Safe => {
+                self.line("These files show no risk to committed messages on startup.", None);
+            }
+            Verdict::Unknown(Unknown::AbsentConfigs) => {
+                let text = format!(
+                    "The log directories show no risk to committed messages. To confirm that a \
+                     start is safe, pass the server.properties of {}.",
+                    cluster.node_names(&cluster.nodes_without_config())
+                );
+                self.line(text, None);
+            }
             Verdict::Unknown(unknown) => self.line(describe_doubt(assessment, unknown), None),
             Verdict::CannotStart(StartFailure::NodeFails) => {
                 self.line("At least one node would fail to start.", Tone::Error);
@@ -142,6 +152,14 @@ fn advise_on_input(cluster: &Cluster, outcome: &Outcome, unknown: Unknown) -> Op
                 "If Kafka uses {dir} as a log directory, move the backups out of it. Otherwise, \
                  pass only the folders in it."
             ))
+        }
+        Unknown::PossibleVoters => {
+            let nodes = join_with_noun("node", &cluster.possible_new_voters());
+            Some(format!("Pass the server.properties of {nodes}."))
+        }
+        Unknown::PossibleUncleanElection => {
+            let voters = join_with_noun("controller", &cluster.voters_without_config());
+            Some(format!("Pass the server.properties of {voters}."))
         }
         Unknown::LogDirs => {
             Some("Pass the directories under the names that log.dirs has.".to_owned())

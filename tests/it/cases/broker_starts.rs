@@ -18,7 +18,7 @@ const RECOVERING: &str = "partitions/election-while-recovering";
 const SHORT_COPY: &str = "partitions/newer-copy-lacks-the-election";
 const STALE_BROKER: &str = "partitions/stale-broker-after-shutdown";
 
-fn audit(dir: &Path, nodes: &[&str]) -> Value {
+pub(super) fn audit(dir: &Path, nodes: &[&str]) -> Value {
     let paths = Vec::from_iter(nodes.iter().map(|node| dir.join(node)));
     let mut args = vec!["audit"];
     args.extend(paths.iter().map(|path| arg(path)));
@@ -26,7 +26,7 @@ fn audit(dir: &Path, nodes: &[&str]) -> Value {
 }
 
 /// A folder of tests/data/answers/starts.tar.zst.
-fn saved(name: &str) -> (TempDir, PathBuf) {
+pub(super) fn saved(name: &str) -> (TempDir, PathBuf) {
     let temp = tempfile::tempdir().unwrap();
     let dir = unpack(&project().join("tests/data/answers/starts.tar.zst"), name, temp.path());
     (temp, dir)
@@ -53,7 +53,7 @@ fn problem<'a>(answer: &'a Value, code: &str) -> &'a Value {
     all.find(|problem| problem["code"] == code).expect(code)
 }
 
-fn broker_down_fixes(answer: &Value) -> Vec<String> {
+pub(super) fn broker_down_fixes(answer: &Value) -> Vec<String> {
     outline(&problem(answer, "broker-down")["fixes"])
 }
 
@@ -304,6 +304,34 @@ fn proven_partition_adds_no_broker_to_a_check() {
     let outage = [change_other().set("Leader", -1), change_other().set("Leader", 4)];
     let advice = advice_after(&[&on_4_and_3, &crash, &outage]);
     assert_eq!(advice, ["check [3,4]", "wait-for-leaders [3]", "start [3]"]);
+}
+
+/// The advice for brokers 2 and 3 once each of these pairs has left a partition, in this order.
+fn advice_after_outage(pairs: &[[i32; 2]], unclean: Option<&str>) -> Vec<String> {
+    let other = Uuid([0x77; 16]);
+    let mut created =
+        vec![topic("u", other), config(2, "u", "unclean.leader.election.enable", unclean)];
+    let mut outage = vec![set_isr(&[1])];
+    for (number, pair) in (0..).zip(pairs) {
+        created.push(partition(other, number, pair));
+        let change = partition_change(number).set("TopicId", other);
+        outage.push(change.set("Isr", vec![pair[1]]).set("Leader", -1));
+    }
+    outage.extend([fence(2), fence(3)]);
+
+    let mut advice = advice_after(&[&created, &outage]);
+    advice.retain(|fix| !fix.starts_with("check "));
+    advice
+}
+
+#[test]
+fn controllers_are_asked_for_their_configs_if_no_order_works() {
+    let one_way = advice_after_outage(&[[3, 2]], None);
+    assert_eq!(one_way[..3], ["start [2]", "wait-for-leaders [3]", "start [3]"]);
+
+    let circular = [[3, 2], [2, 3]];
+    assert_eq!(advice_after_outage(&circular, None)[0], "start? [2,3]");
+    assert_eq!(advice_after_outage(&circular, Some("false"))[0], "start [2,3]");
 }
 
 /// The advice for broker 3 if only these batches are left before a snapshot in which it is down.

@@ -1,6 +1,7 @@
 //! Tests on the inputs in tests/data/cases. Expected values come from how an input was made and from
 //! what Kafka does with it, never from what this program prints.
 
+mod absent_configs;
 mod advice;
 mod broker_starts;
 mod damage;

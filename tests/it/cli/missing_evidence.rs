@@ -85,10 +85,13 @@ fn verify_says_whether_a_start_is_safe_unless_the_files_are_loose() {
     let verdict_line = |path: &Path| {
         let page = kraftlens(["verify", arg(path)]);
         assert_eq!(page.status, 0, "{}", page.err);
-        page.out.lines().find(|line| line.contains(" safe")).map(str::to_owned)
+        page.out
+            .lines()
+            .find(|line| line.contains(" safe") || line.contains(" risk"))
+            .map(str::to_owned)
     };
 
-    insta::assert_snapshot!(verdict_line(drill.root()).unwrap(), @"This cluster is safe to start.");
+    insta::assert_snapshot!(verdict_line(drill.root()).unwrap(), @"These files show no risk to committed messages on startup.");
     insta::assert_snapshot!(verdict_line(&node).unwrap(), @"Cannot tell whether a start is safe. Also pass the log directories of nodes 2, 3, 4, 5 and 6.");
     assert_eq!(verdict_line(&segment), None);
 }

@@ -87,7 +87,7 @@ fn file_with_the_id_of_a_peer_and_the_address_of_a_node_does_not_pass() {
 
     let third = cluster.dir.join("node-3.properties");
     fs::write(&third, fs::read_to_string(&third).unwrap() + "node.id=3\n").unwrap();
-    assert_eq!(gate(&cluster), json!([0, null]));
+    assert_eq!(gate(&cluster), json!([2, "absent-configs"]));
 }
 
 #[test]
@@ -110,8 +110,8 @@ fn ignored_file_counts_only_if_a_node_may_run_with_it() {
         (EXAMPLE.to_owned(), false),
     ] {
         fs::write(&other, &content).unwrap();
-        assert_eq!(cluster.reason() == "ignored-configs", is_ignored, "{content}");
-        assert_eq!(cluster.verdict() == "safe", !is_ignored, "{content}");
+        let expected = if is_ignored { "ignored-configs" } else { "absent-configs" };
+        assert_eq!(cluster.reason(), expected, "{content}");
     }
 }
 
@@ -144,10 +144,11 @@ fn given_file_without_a_host_may_be_that_of_a_node_without_one() {
     let temp = tempfile::tempdir().unwrap();
     let file = temp.path().join("server.properties");
 
-    for (id, verdict) in [(11, "safe"), (12, "unknown"), (111, "unknown")] {
+    for (id, reason) in [(11, None), (12, Some("ignored-configs")), (111, Some("ignored-configs"))]
+    {
         fs::write(&file, format!("{text}node.id={id}\nlisteners=PLAINTEXT://:9092\n")).unwrap();
         let answer = only_cluster(&["verify", cluster.path(), "--server-properties", arg(&file)]);
-        assert_eq!(answer["start"]["verdict"], verdict, "{id}");
+        assert_eq!(answer["start"]["reason"].as_str(), reason, "{id}");
     }
 }
 

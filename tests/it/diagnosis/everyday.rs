@@ -7,7 +7,7 @@ use crate::support::builder::batch_bytes;
 use crate::support::{builder, case, copy_dir, has_facts, numbers};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
 use kraftlens::internal::base::problem::Severity::{Error, Warning};
-use kraftlens::internal::base::problem::{FixAction, Problem};
+use kraftlens::internal::base::problem::{Fix, FixAction, Problem};
 use kraftlens::internal::diagnosis::DiagnoseOptions;
 use kraftlens::internal::evidence::collect;
 use kraftlens::internal::log::{LogOptions, ReadDepth, ServerProperties};
@@ -227,10 +227,15 @@ fn scale_down_needs_a_reassignment_first() {
     assert_eq!(numbers(fact(problem, "no replicas")), [0, 1, 2]);
     assert!(problem.notes.iter().any(|note| note.text().contains("__consumer_offsets")));
     // Its partitions are offline, so a check comes first.
-    assert_eq!(problem.fixes[1].nodes_to_start().len(), 3);
-    assert!(!problem.fixes[1].text().contains("reassign"));
-    assert!(problem.fixes[2].backup_contents().is_some());
-    assert!(has_facts(&problem.fixes[3].text(), &["kafka-reassign-partitions.sh", "unregister"]));
+    let is_plain_start = |fix: &Fix| fix.when.is_none() && !fix.nodes_to_start().is_empty();
+    let starts = problem.fixes.iter().filter(|fix| is_plain_start(fix));
+    assert_eq!(starts.flat_map(Fix::nodes_to_start).count(), 3);
+    let last_start = problem.fixes.iter().rposition(is_plain_start).unwrap();
+    let (start, later) = problem.fixes[last_start..].split_first().unwrap();
+    assert!(!start.text().contains("reassign"));
+    assert!(later[0].backup_contents().is_some());
+    let scale_down = ["kafka-reassign-partitions.sh", "unregister"];
+    assert!(has_facts(&later[1].text(), &scale_down));
 
     let answer = assess(CASE, "moved-first", &[]);
     assert_silent(&answer);

@@ -179,9 +179,9 @@ fn a_broker_that_could_win_an_unclean_election_is_started_last() {
     let expected = [
         r#""check" [4,5,6]"#,
         r#""wait-for-leaders" [4,5]"#,
-        r#""start" [4,5]"#,
-        r#""wait-for-leaders" [6]"#,
-        r#""start" [6]"#,
+        r#""start" [4]"#,
+        r#""wait-for-leaders" [5,6]"#,
+        r#""start" [5,6]"#,
     ];
     assert_eq!(steps, expected);
 

@@ -126,7 +126,9 @@ fn check_verdict_is_stated(path: &Path) -> Verdict {
         if start["verdict"] == "cannot-start" {
             require!(answer["severity"] == "error", "no error: {headline}");
         }
-        if start["verdict"] == "safe" {
+        // A script may accept that reason.
+        let shows_no_risk = start["verdict"] == "safe" || start["reason"] == "absent-configs";
+        if shows_no_risk {
             require!(start["quorum"]["hasMajority"] == true, "safe without a leader: {headline}");
             require!(items(&answer["absentVoters"]).is_empty(), "safe without all voters");
             let is_only_cluster = items(&document["clusters"]).len() == 1;
@@ -135,7 +137,7 @@ fn check_verdict_is_stated(path: &Path) -> Verdict {
         }
         if keeps_nodes_down(answer) {
             require!(answer["severity"] == "error", "nodes must stay down, but there is no error");
-            require!(start["verdict"] != "safe", "safe, but nodes must stay down: {headline}");
+            require!(!shows_no_risk, "safe, but nodes must stay down: {headline}");
         }
         if start["verdict"] == "do-not-start" {
             require!(answer["severity"] == "error", "no error: {headline}");

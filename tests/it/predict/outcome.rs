@@ -513,7 +513,8 @@ fn epoch_list_that_contradicts_its_log_is_a_fault_of_the_replica() {
         let mut actions = answer.plan.steps.iter().map(|step| &step.action);
         let has_advice = actions.any(|action| match action {
             Action::Fix { cause_index, .. } => {
-                answer.diagnosis.causes[*cause_index].problem.code == Code::CorruptReplica
+                let cause = answer.diagnosis.causes.get(*cause_index);
+                cause.is_some_and(|cause| cause.problem.code == Code::CorruptReplica)
             }
             _ => false,
         });

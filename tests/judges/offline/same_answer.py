@@ -415,7 +415,7 @@ def files(rng, work):
 def is_safe(paths):
     _, document, _ = run("audit", *paths)
     return bool(document) and any(
-        (cluster.get("start") or {}).get("verdict") == "safe" for cluster in document["clusters"]
+        kraftlens.shows_no_risk(cluster.get("start") or {}) for cluster in document["clusters"]
     )
 
 

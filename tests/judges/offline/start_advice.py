@@ -3,21 +3,25 @@
 Advice to start a broker must not lose messages, and must be plain where the start is harmless.
 
 A seed plays a story on a model of Kafka's controller for one partition, and of each replica's
-acknowledged messages. `audit -o json` is asked about five views of it, which --work keeps:
+acknowledged messages. `audit -o json` is asked about six views of it, which --work keeps:
 
-whole     the whole logs of the three controllers
-kept      a late snapshot, and a segment that has the story but not the creation of the topic
-snapshot  that snapshot, and only the records after it
-joined    one whole log, and the `snapshot` of another controller, copied three seconds later
-disks     all log directories, with the partition's data
+whole       the whole logs of the three controllers
+kept        a late snapshot, and a segment that has the story but not the creation of the topic
+snapshot    that snapshot, and only the records after it
+joined      one whole log, and the `snapshot` of another controller, copied three seconds later
+disks       all log directories, with the partition's data
+no-configs  the same without any server.properties, which is where unclean elections are enabled
+
+The other views come with the server.properties of all controllers, and of each broker that is passed.
 
 no-loss       The plan and the fixes of each problem are followed in every order that they allow,
               and with the backup in place of a check. No message that a disk had is then truncated,
-              or newly missing on the leader, unless a backup has it. `safe` allows any order.
+              or newly missing on the leader, unless a backup has it. `safe` allows any order, and
+              so does the reason `absent-configs`.
 calm          If the view proves a start harmless, it is advised, after no backup and no check.
 check-ends    With one controller and the directories that the checks name, no check remains, and
               no-loss holds for that answer too.
-no-idle-wait  A broker that cannot be elected is not told to wait.
+no-idle-wait  A broker that cannot be elected is not told to wait. `no-configs` is exempt.
 
 A start is proven harmless if the broker has the only replica, or if the partition has had a leader
 ever since the broker was last in the ISR, each one elected from the ISR. A power cut leaves no
@@ -33,7 +37,7 @@ import tempfile
 from functools import partial
 from pathlib import Path
 
-from judges.offline.starts.laws import LAWS, Case, audit
+from judges.offline.starts.laws import LAWS, Case, audit_view
 from judges.offline.starts.stories import play_story
 from judges.offline.starts.views import VIEWS, write_views
 from judges.support import kraftlens
@@ -49,7 +53,7 @@ def judge(binary, work, seed):
         root = Path(work or scratch).absolute() / str(seed)
         write_views(cluster, root)
         for view in VIEWS:
-            case = Case(binary, cluster, root, view, audit(binary, root / view))
+            case = Case(binary, cluster, root, view, audit_view(binary, root, view))
             for name, law in LAWS.items():
                 faults = law(case)
                 if faults is not None:

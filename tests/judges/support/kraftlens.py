@@ -44,7 +44,12 @@ def output(binary, *args):
     return result.stdout
 
 
+def shows_no_risk(start):
+    """Whether a cluster's `start` is safe, or would be if all its configs had been passed."""
+    return start.get("verdict") == "safe" or start.get("reason") == "absent-configs"
+
+
 def is_safe_to_start(binary, cluster):
-    """Whether the gate that the guides recommend would let this cluster start."""
+    """Whether one of the gates in the guides would let this cluster start."""
     answer = json.loads(run(binary, "verify", cluster, "-o", "json").stdout or "{}")
-    return [it["start"]["verdict"] for it in answer.get("clusters", [])] == ["safe"]
+    return [shows_no_risk(it["start"]) for it in answer.get("clusters", [])] == [True]

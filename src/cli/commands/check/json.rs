@@ -158,8 +158,8 @@ struct StartEntry<'a> {
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "kebab-case")]
 enum StartVerdict {
-    /// Every voter and every replica is here, `verify` finds no problem in them, and nothing that
-    /// is on their disks would be lost, apart from the replicas in `loss`.
+    /// Every voter and every replica is here with its `server.properties`, `verify` finds no problem
+    /// in them, and they show no risk to committed messages, apart from the replicas in `loss`.
     Safe,
     /// It depends on what the files do not show, such as voters that are not here.
     Unknown,

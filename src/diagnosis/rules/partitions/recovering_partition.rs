@@ -23,6 +23,9 @@ const CHECK: Check = Check::Partitions {
     describe: |partition| {
         let leader = partition.context.brokers.describe_ids([partition.state.leader().0]);
         let mut detail = format!("led by broker {leader} since the election");
+        if partition.state.is_offline() {
+            detail = "it has lost its leader again since the election".to_owned();
+        }
         let loss = ElectionLoss::of(partition.state, partition.context.image().records());
         if loss == Some(ElectionLoss::Unknown) {
             detail += "; these files do not show whether messages were lost";

@@ -325,7 +325,7 @@ fn backups_of_several_nodes_on_a_new_disk_do_not_make_a_start_safe() {
     let cluster = real_node("calm", temp.path());
     let verdict = || only_cluster(&["verify", arg(&cluster)])["start"].clone();
     fs::remove_file(cluster.join("broker-5/server.properties")).unwrap();
-    assert_eq!(verdict()["verdict"], "safe");
+    assert_eq!(verdict()["reason"], "absent-configs");
 
     // Someone has unpacked a backup one level too deep, and has put the old identity back.
     let disk = cluster.join("broker-5/data");
@@ -349,6 +349,7 @@ fn a_backup_on_a_new_disk_does_not_pass_for_that_disk() {
         add_backup(&temp.path().join("disk-2"));
         let answer = only_cluster(&["verify", arg(temp.path())]);
         assert_ne!(answer["start"]["verdict"], "safe", "{name}");
+        assert_ne!(answer["start"]["reason"], "absent-configs", "{name}");
     };
 
     assert_not_safe("packed", &|disk| write_file(&disk.join("backup.tar.gz"), tar_gz(&old_disk)));

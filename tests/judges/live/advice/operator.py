@@ -9,8 +9,9 @@ from judges.live.advice.clients import within
 from judges.live.advice.cluster import BROKERS
 from judges.live.advice.story import AdviceChanged
 
-# The conditions that hold in a story: the files are the nodes' own, and each check is done.
-TRUE_CONDITIONS = ("not-copies", "checked")
+# The conditions that hold in a story: the files are the nodes' own and unchanged, and each check is
+# done.
+TRUE_CONDITIONS = ("not-copies", "checked", "configs-unchanged")
 # The time that the most harmful nodes of a step get, before the others start.
 HEAD_START_SECONDS = 8
 
@@ -28,6 +29,8 @@ class Operator:
         self.prefers_backup = prefers_backup
         self.backups = []
         self.kinds = []
+        # The nodes that no step starts, because they were shut down in order.
+        self.unmentioned = []
 
     def follow(self, *nodes):
         """Audits these nodes, and takes the steps. Returns the last audit."""
@@ -64,6 +67,7 @@ class Operator:
             case "wait-for-leader":
                 self.wait(lambda: self.has_caught_up(action["offset"]))
             case "wait-for-leaders":
+                self.start(self.unmentioned)
                 self.wait(self.do_running_brokers_lead)
             case "disable-unclean-elections":
                 config = "--add-config unclean.leader.election.enable=false"

@@ -3,6 +3,7 @@
 import re
 import shutil
 import time
+from pathlib import Path
 
 from judges.live.advice.brokers import count_messages_in
 from judges.live.advice.clients import within
@@ -73,6 +74,12 @@ def new_voters_on_old_release(c):
     grow_from_one_voter_to_three(c)
 
 
+def fenced_since(position):
+    """The brokers whose session has timed out after this position in Kafka's log, in order."""
+    log = KAFKA_LOG.read_bytes()[position:].decode(errors="replace")
+    return re.findall(r"Fencing broker (\d+) .*session has timed out", log)
+
+
 def crash_and_lose_last_leader(c):
     """Returns the broker that was fenced last, and now runs on an empty disk."""
     c.servers.crashing_nodes.update(BROKERS)
@@ -81,14 +88,10 @@ def crash_and_lose_last_leader(c):
     c.given("the messages are acknowledged", c.can_write("orders", count=100))
     c.given("all replicas are in sync", c.settle())
 
-    def fenced_since_crash():
-        log = KAFKA_LOG.read_bytes()[position:].decode(errors="replace")
-        return re.findall(r"Fencing broker (\d+) .*session has timed out", log)
-
     position = KAFKA_LOG.stat().st_size
     c.kill(*BROKERS)
-    c.given("all brokers are fenced", within(60, lambda: len(fenced_since_crash()) == 3))
-    last = int(fenced_since_crash()[-1])
+    c.given("all brokers are fenced", within(60, lambda: len(fenced_since(position)) == 3))
+    last = int(fenced_since(position)[-1])
 
     shutil.rmtree(f"live/node-{last}/data")
     c.given(f"broker {last} starts on a new disk", c.format(last, "") and c.start(last))
@@ -131,3 +134,59 @@ def stale_broker_first(c):
     operator.follow(1)
     c.check("the steps start broker 6", 6 in c.running, operator.kinds)
     check_no_loss(c, operator, 150)
+
+
+class OperatorWithoutConfigs(Operator):
+    """Has only the log directories, as when the configs are inside the containers."""
+
+    def follow(self, *nodes):
+        for node in nodes:
+            Path(f"live/node-{node}/server.properties").rename(f"work/{node}.properties")
+        return super().follow(*nodes)
+
+    def take(self, kind, action):
+        for file in Path("work").glob("[0-9].properties"):
+            file.rename(f"live/node-{file.stem}/server.properties")
+        super().take(kind, action)
+
+
+def leave_broker_behind_with_unclean_elections_in_files(c):
+    unclean = {"unclean.leader.election.enable": "true", "unclean.leader.election.interval.ms": 500}
+    c.create(every=unclean)
+    c.topic("orders", "4:5:6")
+    c.given("all brokers take 50 messages", c.can_write("orders", count=50) and c.settle())
+    c.stop(6)
+    c.given("two take 100 more", c.settle() and c.can_write("orders", count=100))
+
+    # Any sooner, the stop of broker 6 would look like a part of what follows.
+    time.sleep(15)
+
+
+def follow_without_configs(c, unmentioned):
+    operator = OperatorWithoutConfigs(c, harmful=[6])
+    operator.unmentioned = unmentioned
+    audit = operator.follow(1, *BROKERS)
+    c.check("the start is not called safe", audit.verdict == "unknown", audit.verdict)
+    c.check("the steps start broker 6", 6 in c.running, operator.kinds)
+    check_no_loss(c, operator, 150)
+    c.check("the cluster itself has the messages", c.read("orders") == 150)
+
+
+@story
+def unseen_unclean_setting_after_shutdown(c):
+    """Files that are not passed allow unclean elections. Broker 6 is behind, and all nodes stop."""
+    leave_broker_behind_with_unclean_elections_in_files(c)
+    c.given("the cluster stops", c.stop(4) and c.stop(5) and c.stop(1))
+    follow_without_configs(c, unmentioned=[4, 5])
+
+
+@story
+def unseen_unclean_setting_after_crash(c):
+    """The same, but brokers 4 and 5 are killed, and the controller keeps running."""
+    c.servers.crashing_nodes.update([4, 5])
+    leave_broker_behind_with_unclean_elections_in_files(c)
+
+    position = KAFKA_LOG.stat().st_size
+    c.kill(4, 5)
+    c.given("both are fenced", within(60, lambda: len(fenced_since(position)) == 2))
+    follow_without_configs(c, unmentioned=[])

@@ -9,7 +9,7 @@ from judges.offline.starts.cluster import NO_LEADER
 Action = namedtuple("Action", "kind nodes or_back_up", defaults=[(), ()])
 
 # A step with any other condition is for a case that no story has, or one that accepts a loss.
-FOLLOWED_CONDITIONS = {"not-copies", "checked"}
+FOLLOWED_CONDITIONS = {"not-copies", "checked", "configs-unchanged"}
 
 
 def is_followed(step):

@@ -11,6 +11,7 @@ NO_LEADER = -1
 IDLE_MS = 500
 TOPIC_CONFIG = 2
 BROKER_CONFIG = 4
+UNCLEAN_KEY = "unclean.leader.election.enable"
 FEATURES = [
     {"Name": name, "MinSupportedVersion": first, "MaxSupportedVersion": last}
     for name, first, last in [
@@ -150,7 +151,7 @@ class Cluster:
     def topic_records(self):
         configs = {"min.insync.replicas": str(self.setup.min_isr)}
         if self.setup.allows_unclean:
-            configs["unclean.leader.election.enable"] = "true"
+            configs[UNCLEAN_KEY] = "true"
 
         partition = dict(
             TopicId=TOPIC_ID,

@@ -5,6 +5,7 @@ from collections import namedtuple
 
 from judges.offline.starts.advice import Action, find_loss, read_lists
 from judges.offline.starts.cluster import VOTERS
+from judges.offline.starts.views import VIEWS_WITH_DISKS, config_options
 from judges.support import kraftlens
 
 Case = namedtuple("Case", "binary cluster root view answer")
@@ -16,9 +17,14 @@ def audit(binary, *paths):
     return answer
 
 
+def audit_view(binary, root, view):
+    options = [] if view in VIEWS_WITH_DISKS else config_options(root)
+    return audit(binary, root / view, *options)
+
+
 def find_losses(cluster, answer):
     lists = read_lists(answer)
-    if answer["start"]["verdict"] == "safe":
+    if kraftlens.shows_no_risk(answer["start"]):
         lists["the verdict"] = [Action("start", list(cluster.brokers))]
 
     faults = []
@@ -43,7 +49,7 @@ def find_proven(case):
 
     # The disks may show a danger, whose steps concern all nodes.
     has_all_folders = all(broker.has_folder for broker in cluster.brokers.values())
-    if case.view == "disks" and (proven != cluster.stopped() or not has_all_folders):
+    if case.view in VIEWS_WITH_DISKS and (proven != cluster.stopped() or not has_all_folders):
         return []
     return proven
 
@@ -85,12 +91,13 @@ def check_ends(case):
     checks = find_checks(case.answer)
     if not checks:
         return None
-    if case.view == "disks":
+    if case.view in VIEWS_WITH_DISKS:
         return ["a check remains although every directory was passed"]
 
     named = sorted({id for check in checks for id in check.nodes})
     paths = [case.root / "disks" / f"node-{id}" for id in named]
-    answer = audit(case.binary, case.root / case.view / f"node-{VOTERS[0]}", *paths)
+    controller = case.root / case.view / f"node-{VOTERS[0]}"
+    answer = audit(case.binary, controller, *paths, *config_options(case.root))
 
     faults = [f"after the check, {loss}" for loss in find_losses(case.cluster, answer)]
     if find_checks(answer):
@@ -101,7 +108,7 @@ def check_ends(case):
 def no_idle_wait(case):
     cluster = case.cluster.recorded()
     unelectable = [id for id in cluster.stopped() if not cluster.could_be_elected(id)]
-    if not unelectable:
+    if not unelectable or case.view == "no-configs":
         return None
 
     faults = []

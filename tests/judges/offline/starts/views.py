@@ -5,10 +5,19 @@ import json
 import struct
 from collections import namedtuple
 
-from judges.offline.starts.cluster import IDLE, IDLE_MS, TOPIC_ID, VOTERS, Batch
+from judges.offline.starts.cluster import (
+    IDLE,
+    IDLE_MS,
+    NO_LEADER,
+    TOPIC_ID,
+    UNCLEAN_KEY,
+    VOTERS,
+    Batch,
+)
 from judges.support import snapshots
 
-VIEWS = ["whole", "kept", "snapshot", "joined", "disks"]
+VIEWS = ["whole", "kept", "snapshot", "joined", "disks", "no-configs"]
+VIEWS_WITH_DISKS = ["disks", "no-configs"]
 START_MS = 1767225600000
 CLUSTER_ID = 2**40
 
@@ -27,10 +36,37 @@ def write_files(folder, files):
         path.write_bytes(content if isinstance(content, bytes) else content.encode())
 
 
+def without_setting(record):
+    """An idle record takes the place of the topic's config, so that the offsets stay the same."""
+    return IDLE if record.fields.get("Name") == UNCLEAN_KEY else record
+
+
+def server_properties(id):
+    voters = ",".join(f"{voter}@ctl-{voter}.example:9093" for voter in VOTERS)
+    settings = {
+        "node.id": id,
+        "process.roles": "controller",
+        "listeners": f"CONTROLLER://ctl-{id}.example:9093",
+        "controller.listener.names": "CONTROLLER",
+        "controller.quorum.voters": voters,
+        "log.dirs": f"/srv/kafka/node-{id}",
+    }
+    if id not in VOTERS:
+        settings["process.roles"] = "broker"
+        settings["listeners"] = f"PLAINTEXT://broker-{id}.example:9092"
+        settings["offsets.topic.replication.factor"] = 1
+    return "".join(f"{key}={value}\n" for key, value in settings.items())
+
+
+def config_options(root):
+    """Any controller can become the active one, so all their files come with a part of the nodes."""
+    return [f"--server-properties={root}/configs/{id}.properties" for id in VOTERS]
+
+
 class MetadataLog:
     """`ends[n]` is the end after n batches of the story. The last one is three seconds later."""
 
-    def __init__(self, cluster):
+    def __init__(self, cluster, hides_setting):
         self.bytes = bytearray()
         self.offset = 0
         self.time = START_MS
@@ -46,7 +82,8 @@ class MetadataLog:
         for batch in [*cluster.batches, Batch(cluster.idle, [IDLE]), Batch(6, [IDLE])]:
             for _ in range(batch.idle_before):
                 self.append([idle])
-            self.append([record.encode() for record in batch.records])
+            records = map(without_setting, batch.records) if hides_setting else batch.records
+            self.append([record.encode() for record in records])
             self.ends.append(self.end())
 
     def append(self, records, attributes=0):
@@ -59,9 +96,9 @@ class MetadataLog:
 
 
 class Writer:
-    def __init__(self, cluster, root):
+    def __init__(self, cluster, root, hides_setting=False):
         self.root = root
-        self.log = MetadataLog(cluster.recorded())
+        self.log = MetadataLog(cluster.recorded(), hides_setting)
         self.snapshot_at, self.snapshot_records = cluster.late_snapshot
         self.is_shut_down = cluster.story[-1] == "shutdown"
 
@@ -84,6 +121,8 @@ class Writer:
             f"directory.id={uuid_text(directory)}",
         ]
         write_files(folder, {"meta.properties": "\n".join(identity) + "\n"})
+        if view == "disks":
+            write_files(folder, {"server.properties": server_properties(id)})
         if not is_closed:
             write_files(folder, {".lock": ""})
         self.write_metadata(folder / "__cluster_metadata-0", first, last, is_closed)
@@ -151,6 +190,16 @@ def write_views(cluster, root):
     writer.write_controller("joined", VOTERS[1], first=writer.snapshot_at, last=-1)
     for id in VOTERS:
         writer.write_controller("whole", id)
-        writer.write_controller("disks", id)
+        write_files(root / "configs", {f"{id}.properties": server_properties(id)})
+    write_disks(writer, "disks", cluster)
+
+    # A power cut leaves the files of a running cluster, whose advice does not depend on the setting.
+    looks_led = cluster.before_power_cut and cluster.recorded().leader != NO_LEADER
+    write_disks(Writer(cluster, root, hides_setting=not looks_led), "no-configs", cluster)
+
+
+def write_disks(writer, view, cluster):
+    for id in VOTERS:
+        writer.write_controller(view, id)
     for id, broker in cluster.recorded().brokers.items():
-        writer.write_broker("disks", id, broker)
+        writer.write_broker(view, id, broker)
