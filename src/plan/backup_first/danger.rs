@@ -3,13 +3,13 @@
 //! A partition is in danger if it has no leader, other than through a shutdown of the cluster, or
 //! if one of its replicas has lost messages that Kafka does not simply fetch again.
 
-use crate::base::ids::{NodeId, Uuid};
+use crate::base::ids::NodeId;
 use crate::base::problem::{Fix, SubjectId};
 use crate::diagnosis::{Cause, Diagnosis, MAX_NAMED_PARTITIONS, backup_fix};
 use crate::evidence::Cluster;
 use crate::image::{Image, Partition, Topic};
 use crate::model::availability::{PartitionKey, ReplicaKey};
-use crate::predict::IncompleteReplica;
+use crate::predict::{IncompleteReplica, PartitionOutcome, ReplicaFault};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) struct Danger<'a> {
@@ -22,8 +22,8 @@ pub(super) struct Danger<'a> {
 
 impl<'a> Danger<'a> {
     /// `None` if no partition is in danger, or if no broker has anything left of them.
-    pub(super) fn find(diagnosis: &'a Diagnosis) -> Option<Self> {
-        let losses = KnownLosses::new(diagnosis);
+    pub(super) fn find(cluster: &Cluster, diagnosis: &'a Diagnosis) -> Option<Self> {
+        let losses = KnownLosses::new(cluster, diagnosis);
         if !losses.has_offline && losses.damaged.is_empty() && losses.last_copies.is_empty() {
             return None;
         }
@@ -103,7 +103,7 @@ struct KnownLosses<'a> {
 }
 
 impl<'a> KnownLosses<'a> {
-    fn new(diagnosis: &'a Diagnosis) -> Self {
+    fn new(cluster: &Cluster, diagnosis: &'a Diagnosis) -> Self {
         let image = diagnosis.audited_state.image();
         // If the state before a shutdown is unknown, the one after it may stand in for it.
         let is_after_shutdown = diagnosis.unknown_prior_state.is_some()
@@ -125,7 +125,15 @@ impl<'a> KnownLosses<'a> {
             losses.add_replaced_replica((topic, number, broker), replica.has_led);
         }
         for (partition, replica) in diagnosis.outcome.incomplete_replicas() {
-            losses.add_incomplete_replica(partition.topic_id, partition.partition, replica);
+            let topic = partition.topic_id;
+            let number = partition.partition;
+            let last_image = cluster.best_node().state().image();
+            if replica.is_certain_loss() && !only_lags(replica, partition, last_image) {
+                losses.damaged.insert((topic, number));
+            }
+            if replica.has_no_directory() {
+                losses.empty.insert((topic, number, replica.broker));
+            }
         }
         losses
     }
@@ -136,15 +144,6 @@ impl<'a> KnownLosses<'a> {
         }
         if !self.last_copies.contains_key(&(topic, number)) {
             self.damaged.insert((topic, number));
-        }
-    }
-
-    fn add_incomplete_replica(&mut self, topic: Uuid, number: i32, replica: &IncompleteReplica) {
-        if replica.is_certain_loss() {
-            self.damaged.insert((topic, number));
-        }
-        if replica.has_no_directory() {
-            self.empty.insert((topic, number, replica.broker));
         }
     }
 
@@ -165,4 +164,19 @@ impl<'a> KnownLosses<'a> {
         let holders = self.last_copies.get(&(topic.id(), partition.id()));
         holders.is_some_and(|holders| holders.contains(&broker))
     }
+}
+
+/// Whether a replica is merely behind, as the controller knows. It has lost nothing, although an
+/// unclean election could choose it.
+fn only_lags(replica: &IncompleteReplica, outcome: &PartitionOutcome, image: &Image) -> bool {
+    let topic = image.topics().by_id(outcome.topic_id);
+    let Some(partition) = topic.and_then(|topic| topic.partition(outcome.partition)) else {
+        return false;
+    };
+
+    let view = image.partition_view(partition);
+    let has_standing = [view.isr, view.elr, view.last_known_elr]
+        .iter()
+        .any(|brokers| brokers.contains(&replica.broker));
+    replica.fault == ReplicaFault::ShortLog && outcome.gone.is_empty() && !has_standing
 }

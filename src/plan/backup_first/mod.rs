@@ -20,7 +20,7 @@ const NO_CAUSE: usize = usize::MAX;
 /// pass may add a step.
 pub(super) fn insert_backups(assessment: &mut Assessment) {
     let Assessment { cluster, diagnosis, plan } = assessment;
-    let Some(danger) = Danger::find(diagnosis) else { return };
+    let Some(danger) = Danger::find(cluster, diagnosis) else { return };
     let is_concerned: Vec<bool> =
         diagnosis.causes.iter().map(|cause| danger.concerns(cause, cluster)).collect();
     let guard = BackupGuard {

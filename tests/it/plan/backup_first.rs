@@ -5,7 +5,7 @@ use super::backups::{nodes_in, saved_cluster};
 use crate::assessed::{assess_all, assess_path, assess_paths, describe, find};
 use crate::cli::{arg, items, kraftlens, only_cluster, run_json};
 use crate::support::{all_cases, case, project, samples, subdirs, unpack, walk};
-use kraftlens::internal::base::ids::NodeId;
+use kraftlens::internal::base::ids::{NodeId, Uuid};
 use kraftlens::internal::base::problem::{Fix, FixAction, Precaution, When};
 use kraftlens::internal::diagnosis::DiagnoseOptions;
 use kraftlens::internal::evidence::collect;
@@ -77,7 +77,14 @@ fn find_endangered_replicas(answer: &Assessment) -> BTreeSet<Replica> {
             let outcome =
                 outcomes.find(|it| it.topic_id == topic.id() && it.partition == partition.id());
             let incomplete = outcome.map_or(&[][..], |it| &it.replicas);
-            let has_loss = incomplete.iter().any(|replica| replica.is_certain_loss());
+            // A short log may only lag. That is no loss, unless no disk has the messages.
+            let is_gone = outcome.is_some_and(|it| !it.gone.is_empty());
+            let has_loss = incomplete.iter().any(|replica| {
+                let is_in_sync =
+                    last_isr(answer, topic.id(), partition.id()).contains(&replica.broker);
+                replica.is_certain_loss()
+                    && (replica.fault != ReplicaFault::ShortLog || is_in_sync || is_gone)
+            });
             if !has_loss && (partition.leader().0 >= 0 || is_shut_down) {
                 continue;
             }
@@ -100,6 +107,12 @@ fn find_endangered_replicas(answer: &Assessment) -> BTreeSet<Replica> {
         }
     }
     replicas
+}
+
+fn last_isr(answer: &Assessment, topic: Uuid, number: i32) -> Vec<i32> {
+    let image = answer.cluster.best_node().state().image();
+    let partition = image.topics().by_id(topic).and_then(|topic| topic.partition(number));
+    partition.map_or(Vec::new(), |it| image.partition_view(it).isr.iter().collect())
 }
 
 fn is_exempt(step: &Step, answer: &Assessment) -> bool {

@@ -35,17 +35,20 @@ pub(super) fn advise_on_offline_partitions(
         violations.add_fix(stop_fix(&running));
     }
 
-    violations.add_fix(
-        "check whether the disk is broken, full or not mounted, and fix that. If you replace it, \
-         keep the old one",
-    );
-
     // The next audit then finds them stopped, and has the start.
     let check = audit_before_start(&faulty, Vec::from_iter(replicas));
     if running == faulty && faulty.iter().all(|id| !may_have_ended(context, id.0)) {
+        violations.add_fix(
+            "check whether the disk is broken, full or not mounted, and fix that. If you replace \
+             it, keep the old one",
+        );
         violations.add_fix(check);
         return true;
     }
+
+    // These files may be from after the repair.
+    let repair = "repair or replace it, but keep the old one";
+    violations.add_fix_when("if the disk is still broken, full or not mounted", repair);
     violations.add_fix_when("if you have replaced the disk", check);
 
     // For a broker that is fenced, broker-down has the start.
