@@ -213,7 +213,7 @@ impl<'a> DerivedState<'a> {
                 }
             });
             if values.may_be_forgotten() {
-                text += "; 7 days up to Kafka 3.8.0 (KAFKA-17584)";
+                text += ", but 7 days on Kafka 3.8.0 and older (KAFKA-17584)";
             }
             text + &values.describe_unknown()
         };

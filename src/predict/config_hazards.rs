@@ -125,7 +125,9 @@ impl<'a> ConfiguredCluster<'a> {
         }
 
         let keys = join_all(fix.config_edits.iter().map(|edit| &edit.key).unique());
-        Fix::new(format!("do not change {keys} yet, because {}", hazards.iter().join(", and ")))
+        let is_deletion = fix.config_edits.iter().all(|edit| edit.value.is_none());
+        let change = if is_deletion { "delete" } else { "change" };
+        Fix::new(format!("do not {change} {keys} yet, because {}", hazards.iter().join(", and ")))
     }
 
     /// The hazards of making these edits together, at most one of each kind.

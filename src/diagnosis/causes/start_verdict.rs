@@ -78,9 +78,7 @@ pub(in crate::diagnosis) fn confirm(
     if !cluster.possible_new_voters().is_empty() {
         return Verdict::Unknown(Unknown::PossibleVoters);
     }
-    if !cluster.voters_without_config().is_empty()
-        && find_exposed_topics(cluster, before_shutdown).iter().any(|it| !it.is_setting_known)
-    {
+    if find_exposed_topics(cluster, before_shutdown).iter().any(|it| !it.is_setting_known) {
         return Verdict::Unknown(Unknown::PossibleUncleanElection);
     }
 

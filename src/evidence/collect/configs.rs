@@ -197,10 +197,11 @@ impl Collector<'_> {
         let mut found = Vec::new();
         for file in self.unused_configs.iter().filter(|it| it.path.ends_with("server.properties")) {
             let Some(node) = self.find_only_node_near(&file.path, nodes) else { continue };
-            let is_settled = node.config.as_ref().is_some_and(|used| {
-                is_unused_example(file, nodes)
-                    || self.given_configs.iter().any(|given| given.path == used.path)
-            });
+            // Whoever names a file with --server-properties has said which one the node runs with.
+            let is_settled = node
+                .config
+                .as_ref()
+                .is_some_and(|used| self.given_configs.iter().any(|given| given.path == used.path));
             if !is_settled {
                 found.push((node.path().to_owned(), file.clone()));
             }

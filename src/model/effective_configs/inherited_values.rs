@@ -179,7 +179,7 @@ impl InheritedValues {
         }))
     }
 
-    /// Whether it depends on a broker's patch release if it drops its value (KAFKA-17584).
+    /// Whether a broker may drop its value, depending on its patch release (KAFKA-17584).
     pub(crate) fn may_be_forgotten(&self) -> bool {
         let mut winners = self.groups().filter_map(|group| group.chain.winner());
         winners.any(|link| link.certainty == Certainty::UnlessForgotten)

@@ -74,14 +74,14 @@ pub(super) fn check(brokers: &[NodeId], check: &Check<'_>) -> Fix {
 /// The wait for leaders that may have failed after the last record.
 pub(super) fn wait_for_leaders(brokers: &[NodeId], leaders: &BTreeSet<NodeId>) -> Fix {
     let starting = join_all_with_noun("broker", brokers);
-    let (its, it) = if brokers.len() == 1 { ("its", "it") } else { ("their", "they") };
+    let its = if brokers.len() == 1 { "its" } else { "their" };
     let (leader, is) = if leaders.len() == 1 { ("leader", "is") } else { ("leaders", "are") };
     let names = join_with_noun("broker", &Vec::from_iter(leaders));
 
     let text = format!(
         "before you start {starting}, confirm on the running cluster that the {leader} of {its} \
-         partitions ({names}) {is} still up. If not, {it} could be elected without the latest \
-         messages, so audit again with the log directories of all replicas"
+         partitions ({names}) {is} still up. If not, {starting} could be elected without the \
+         latest messages, so audit again with the log directories of all replicas"
     );
     Fix::precaution(Precaution::WaitForLeaders { brokers: brokers.to_vec() }, text)
 }
@@ -100,8 +100,8 @@ pub(in crate::plan) fn wait_for_topics(brokers: &[NodeId], topics: &[&str]) -> F
 /// partition may get no leader before these brokers are back, so the wait must not depend on that.
 pub(super) fn wait_for_other_brokers(brokers: &[NodeId]) -> Fix {
     let text = format!(
-        "wait until the other brokers are up (unfenced). If unclean elections are enabled, {} \
-         could otherwise be elected without the latest messages",
+        "wait until the other nodes have been started, and their brokers are unfenced. If unclean \
+         elections are enabled, {} could otherwise be elected without the latest messages",
         join_all_with_noun("broker", brokers)
     );
     Fix::precaution(Precaution::WaitForLeaders { brokers: brokers.to_vec() }, text)
@@ -110,13 +110,16 @@ pub(super) fn wait_for_other_brokers(brokers: &[NodeId]) -> Fix {
 /// Takes the place of that wait if no order works.
 pub(super) fn check_controller_configs(cluster: &Cluster, behind: &[NodeId]) -> Fix {
     let nodes = cluster.voters_without_config();
-    let mut owners = "the controllers".to_owned();
+    let mut wanted = "the controllers' server.properties, with the actual value of \
+        unclean.leader.election.enable"
+        .to_owned();
     if !nodes.is_empty() {
-        owners = join_all_with_noun("controller", &nodes);
+        wanted =
+            format!("the server.properties of {} too", join_all_with_noun("controller", &nodes));
     }
     let text = format!(
-        "run `kraftlens audit` again and pass the server.properties of {owners} too. If unclean \
-         elections are enabled there, {} could be elected without the latest messages",
+        "run `kraftlens audit` again and pass {wanted}. If unclean elections are enabled there, {} \
+         could be elected without the latest messages",
         join_all_with_noun("broker", behind)
     );
     Fix::precaution(Precaution::CheckConfigs { nodes }, text)

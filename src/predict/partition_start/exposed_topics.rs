@@ -7,7 +7,8 @@ use crate::evidence::Cluster;
 use crate::evidence::inventory::Inventory;
 use crate::image::{Image, Partition, Topic};
 use crate::kafka::features::ELR_VERSION;
-use crate::model::availability::{Standings, UncleanElectionPolicy};
+use crate::kafka::secrets::is_masked_or_from_provider;
+use crate::model::availability::{Standings, UNCLEAN_ELECTION_KEY, UncleanElectionPolicy};
 use crate::predict::take_inventory;
 use rayon::prelude::*;
 use std::collections::BTreeSet;
@@ -38,8 +39,11 @@ pub(crate) fn find_exposed_topics<'a>(
 
     // Any voter can become the active controller, so the file of each one counts.
     let files = cluster.server_properties(&[]);
+    let of_controllers = Vec::from_iter(files.iter().filter(|file| file.is_controller()));
+    let is_hidden =
+        of_controllers.iter().any(|it| is_masked_or_from_provider(it.get(UNCLEAN_ELECTION_KEY)));
     let has_all_files =
-        files.iter().any(|file| file.is_controller()) && cluster.voters_without_config().is_empty();
+        !of_controllers.is_empty() && cluster.voters_without_config().is_empty() && !is_hidden;
     let policy = UncleanElectionPolicy::from_files(image, &files);
     let without_files = UncleanElectionPolicy::from_files(image, []);
 

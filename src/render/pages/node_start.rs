@@ -73,8 +73,10 @@ impl Page {
             return;
         }
 
+        let shows_no_risk =
+            matches!(diagnosis.verdict, Verdict::Safe | Verdict::Unknown(Unknown::AbsentConfigs));
         match diagnosis.verdict {
-            Verdict::Safe | Verdict::Unknown(Unknown::AbsentConfigs) if diagnosis.baselined_count > 0 => self.line(
+            _ if shows_no_risk && diagnosis.baselined_count > 0 => self.line(
                 "The baseline may hide a reason not to start. To check, add --require-safe-start.",
                 None,
             ),
@@ -157,6 +159,11 @@ fn advise_on_input(cluster: &Cluster, outcome: &Outcome, unknown: Unknown) -> Op
             let nodes = join_with_noun("node", &cluster.possible_new_voters());
             Some(format!("Pass the server.properties of {nodes}."))
         }
+        Unknown::PossibleUncleanElection if cluster.voters_without_config().is_empty() => Some(
+            "Put the actual value of unclean.leader.election.enable into your copies of the \
+             controllers' server.properties."
+                .to_owned(),
+        ),
         Unknown::PossibleUncleanElection => {
             let voters = join_with_noun("controller", &cluster.voters_without_config());
             Some(format!("Pass the server.properties of {voters}."))

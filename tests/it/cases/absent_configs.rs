@@ -3,7 +3,7 @@
 
 use super::broker_starts::{audit, broker_down_fixes, saved};
 use crate::cli::{arg, items, kraftlens};
-use crate::support::{copy_dir, project, unpack};
+use crate::support::{copy_dir, project, unpack, walk};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -59,6 +59,35 @@ fn safe_needs_the_file_of_every_node() {
         assert_eq!(answer["plan"]["missingInput"], "configs");
         assert_eq!(outline(&answer), ["start [1,2,3,11,12,13] configs-unchanged"]);
     }
+}
+
+#[test]
+fn setting_from_a_config_provider_is_unknown() {
+    let (_temp, dir) = saved("unclean-in-a-file");
+    let gate_with = |value: &str| {
+        let configs = tempfile::tempdir().unwrap();
+        for file in walk(&dir.join("configs/shutdown")) {
+            let key = "unclean.leader.election.enable";
+            let text = fs::read_to_string(&file).unwrap();
+            let text = text.replace(&format!("{key}=true"), &format!("{key}={value}"));
+            let providers = "config.providers=env\nconfig.providers.env.class=\
+                org.apache.kafka.common.config.provider.EnvVarConfigProvider\n";
+            fs::write(configs.path().join(file.file_name().unwrap()), text + providers).unwrap();
+        }
+        audit(&dir, &["shutdown", arg(configs.path())])["start"]["reason"].clone()
+    };
+
+    assert_eq!(gate_with("${env:UNCLEAN}"), "unproven");
+    assert_eq!(gate_with("false"), Value::Null);
+}
+
+#[test]
+fn file_with_the_log_directory_of_an_example_counts_beside_a_spare() {
+    let (_temp, dir) = saved("own-file-ignored/sample-log-dirs");
+    let (_other, right) = saved("own-file-ignored/near-miss");
+    let spare = dir.join("kafka-3/data/server.properties");
+    fs::copy(right.join("kafka-3/config/server.properties"), spare).unwrap();
+    assert_eq!(gate(&dir), json!([2, "ignored-configs"]));
 }
 
 #[test]

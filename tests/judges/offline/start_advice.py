@@ -10,7 +10,8 @@ kept        a late snapshot, and a segment that has the story but not the creati
 snapshot    that snapshot, and only the records after it
 joined      one whole log, and the `snapshot` of another controller, copied three seconds later
 disks       all log directories, with the partition's data
-no-configs  the same without any server.properties, which is where unclean elections are enabled
+no-configs  the same without any server.properties, which is where unclean elections are enabled,
+            unless a power cut has left a leader in the metadata (see docs/limits.md)
 
 The other views come with the server.properties of all controllers, and of each broker that is passed.
 

@@ -8,7 +8,7 @@ use crate::diagnosis::{
     Cause, Diagnosis, count_by_severity, describe_assumptions, without_older_records,
 };
 use crate::plan::{Assessment, InstructionOptions};
-use crate::predict::Verdict;
+use crate::predict::{Unknown, Verdict};
 use crate::render::pages::info::SummaryFrame;
 use crate::render::pages::verify::{describe_copy_to_keep, verified_rows};
 use crate::render::{self, Page, Row, Tone};
@@ -264,8 +264,13 @@ fn add_check_page(
     let wants_steps_for_copies = compares_copies && (verbose || !assessment.plan.replaces_voters());
     // The steps that change the voters end with this audit, and the startup is the next one.
     let has_new_voters = assessment.cluster.new_voter_list().is_some();
-    let is_wanted =
-        !problems.is_empty() || !hidden.is_empty() || wants_steps_for_copies || has_new_voters;
+    // No problem says that a start needs an order or a check for lack of a config.
+    let has_hidden_risk = matches!(
+        assessment.diagnosis.verdict,
+        Verdict::Unknown(Unknown::PossibleVoters | Unknown::PossibleUncleanElection)
+    );
+    let has_problems = !problems.is_empty() || !hidden.is_empty();
+    let is_wanted = has_problems || wants_steps_for_copies || has_new_voters || has_hidden_risk;
     let is_shown = |index| shown.iter().any(|(shown_index, _)| *shown_index == index);
     if is_wanted && !assessment.plan.has_only_advice_steps() {
         page.blank_line();
