@@ -73,13 +73,14 @@ impl Action {
 
 fn stops_or_changes_nodes(action: &FixAction) -> bool {
     match action {
-        FixAction::Stop { .. }
-        | FixAction::EditFiles(_)
+        FixAction::EditFiles(_)
         | FixAction::ChangeStaticVoters(_)
         | FixAction::Format { .. }
         | FixAction::Recover(_) => true,
         // This advice is for a broker that has lost its data, whichever files were passed.
         FixAction::RestoreOnlyReplica { .. } => false,
+        // This advice is for a running node, so no copy of it was made after it stopped.
+        FixAction::Stop { .. } => false,
         FixAction::Manual(_)
         | FixAction::Inspect { .. }
         | FixAction::Wait(_)
