@@ -237,11 +237,13 @@ pub(crate) struct FollowedPlan {
 /// Carries out the steps up to the first start.
 pub(crate) fn follow(Assessment { cluster, plan, .. }: &Assessment) -> FollowedPlan {
     let mut followed = FollowedPlan::default();
-    for step in plan
-        .steps
-        .iter()
-        .filter(|step| matches!(step.only_if, None | Some(Condition::LossAccepted)))
-    {
+    for step in &plan.steps {
+        if !matches!(
+            step.only_if,
+            None | Some(Condition::LossAccepted | Condition::ConfigsUnchanged)
+        ) {
+            continue;
+        }
         match &step.action {
             Action::Edit { edit, .. } if followed.started.is_empty() => apply(edit),
             Action::Edit { edit, .. } => followed.later.push(edit.clone()),

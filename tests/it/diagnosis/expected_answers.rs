@@ -494,6 +494,9 @@ fn relies_on_others(answer: &Assessment) -> bool {
             let has_leader = Condition::Other { clause: Fix::WHEN_QUORUM_HAS_LEADER };
             step.only_if == Some(Condition::NoLeader) || step.only_if == Some(has_leader)
         }
-        _ => step.only_if.as_ref().is_some_and(|condition| *condition != Condition::LossAccepted),
+        _ => !matches!(
+            step.only_if,
+            None | Some(Condition::LossAccepted | Condition::ConfigsUnchanged)
+        ),
     })
 }

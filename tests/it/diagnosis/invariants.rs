@@ -42,13 +42,12 @@ fn all_codes(path: &Path) -> Vec<&'static str> {
         .collect()
 }
 
-/// Whether the plan has a start step without a condition.
+/// Whether the plan has a start step that depends on nothing but unchanged configs.
 fn starts_unconditionally(answer: &Assessment) -> bool {
-    answer
-        .plan
-        .steps
-        .iter()
-        .any(|step| matches!(step.action, Action::Start { .. }) && step.only_if.is_none())
+    answer.plan.steps.iter().any(|step| {
+        matches!(step.action, Action::Start { .. })
+            && matches!(step.only_if, None | Some(Condition::ConfigsUnchanged))
+    })
 }
 
 fn open(path: &Path) -> Arc<Log> {

@@ -201,7 +201,8 @@ fn cut_identity_keeps_the_directory_id_that_it_still_has() {
     disk.files.insert(IDENTITY.to_owned(), line.into());
 
     let (_temp, site) = site(&disaster);
-    paste(&site, "printf ");
+    // The same line first moves the old file to SAVE_DIR.
+    paste(&site, "mv ");
     let written = fs::read_to_string(site.root.join("broker-6/data").join(IDENTITY)).unwrap();
     assert!(written.contains("node.id=6") && written.contains(line), "{written}");
 }
@@ -473,7 +474,6 @@ fn pasted_steps_mend_a_cut_identity_and_foreign_directories() {
 
     paste(&site, "rmdir ");
     paste(&site, "mv ");
-    paste(&site, "printf ");
     assert_eq!(codes(&site.audit().unwrap()), [""; 0]);
 }
 

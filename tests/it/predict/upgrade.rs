@@ -703,9 +703,11 @@ fn steps_for_a_voter_do_not_bring_it_back() {
     let answer = answer(&samples().join("demo"), &["--decommission", "3001", "--voters", "none"]);
     let steps = answer["steps"].as_array().unwrap().iter();
     let commands: Vec<String> = steps.map(|step| step["command"]["argv"].to_string()).collect();
-    assert_eq!(commands.len(), 6, "{commands:?}");
-    assert!(commands[3].contains("remove-controller"), "{commands:?}");
-    assert!(commands[5].contains("decommission-controller"), "{commands:?}");
+
+    // The first step backs up the demo's offline partition.
+    assert_eq!(commands.len(), 7, "{commands:?}");
+    assert!(commands[4].contains("remove-controller"), "{commands:?}");
+    assert!(commands[6].contains("decommission-controller"), "{commands:?}");
 }
 
 fn note_codes(answer: &Value) -> Vec<&str> {

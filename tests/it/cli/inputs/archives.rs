@@ -7,6 +7,7 @@ use flate2::write::GzEncoder;
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
 use kraftlens::internal::log::writer::BatchWriter;
 use kraftlens::internal::log::{Log, LogOptions};
+use serde_json::Value;
 use std::path::{Path, PathBuf};
 
 /// The directory and its archives have names of the same length, so that columns in the output line
@@ -51,7 +52,22 @@ fn pack(sample: &Path, into: &Path, archive: &str) {
 fn run_normalized(args: &[&str], name: &str) -> (i32, String, String) {
     let output = kraftlens(args);
     let named = |text: String| text.replace(name, DIR);
-    (output.status, named(output.out), named(output.err))
+    (output.status, without_step_wording(named(output.out)), named(output.err))
+}
+
+/// Removes the summary and the command of each step from a JSON report. For an archive, a step
+/// names the node instead of a path. Any other output is returned as it is.
+fn without_step_wording(output: String) -> String {
+    let Ok(mut report) = serde_json::from_str::<Value>(&output) else { return output };
+    let Some(Value::Array(steps)) = report.pointer_mut("/clusters/0/plan/steps") else {
+        return output;
+    };
+
+    for step in steps {
+        step["summary"] = Value::Null;
+        step["command"] = Value::Null;
+    }
+    report.to_string()
 }
 
 /// The sample directories that each contain a single state.

@@ -55,7 +55,7 @@ fn facts(answers: &[Assessment]) -> Vec<String> {
 /// The plans, with only the last component of each path.
 fn plans(answers: &[Assessment]) -> String {
     let plans: Vec<_> = answers.iter().map(|answer| &answer.plan).collect();
-    regex::Regex::new(r#"/[^ ",`]*/"#).unwrap().replace_all(&format!("{plans:?}"), "").into()
+    regex::Regex::new(r#"[^ ",`]*/"#).unwrap().replace_all(&format!("{plans:?}"), "").into()
 }
 
 #[test]
