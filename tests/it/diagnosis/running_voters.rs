@@ -75,7 +75,8 @@ fn old_names_are_needed_while_a_voter_has_one_in_the_log() {
         let answer = only_cluster(&["audit", cluster.path()]);
         let problem = &items(&answer["problems"])[0];
         assert!(problem["fixes"].to_string().contains("brokers"), "{problem}");
-        assert_eq!(problem.to_string().contains("k1.prod.example"), moment == "renamed");
+        let all = answer["problems"].to_string();
+        assert_eq!(all.contains("k1.prod.example"), moment == "renamed", "{all}");
     }
     assert_eq!(saved("renamed-voters/old-names-gone").severity(), Value::Null);
 }

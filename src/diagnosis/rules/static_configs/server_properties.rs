@@ -337,9 +337,8 @@ fn check_voter_hosts_in_file(
     let mistake = Misconfiguration::new(
         BOOTSTRAP_SERVERS_KEY,
         format!(
-            "the file has new host names, but the voters still look for each other at the old \
-             ones: {}",
-            hosts.join(", ")
+            "the file has a new host name, but the other voters still look for this node at {}",
+            join_and(&hosts)
         ),
         "keep the old names resolving to the controllers (DNS or /etc/hosts) until every node, \
          including the brokers, has restarted with the new ones. Otherwise the next election could \

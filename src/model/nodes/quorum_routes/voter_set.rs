@@ -146,8 +146,8 @@ pub(super) fn mentions_no_voter(image: &Image, file: &ServerProperties) -> bool 
     unmentioned.is_some_and(|voters| voters.len() == connected_voters(image).len())
 }
 
-/// The hosts in the log that a voter's file has dropped, if it gives that voter a new name. Other
-/// bootstrap servers alone may be aliases or a load balancer.
+/// The hosts that a voter has in the log, if its file gives it a new name. Other bootstrap servers
+/// alone may be aliases or a load balancer.
 pub(crate) fn find_renamed_hosts<'a>(
     image: &'a Image,
     file: &ServerProperties,
@@ -158,8 +158,7 @@ pub(crate) fn find_renamed_hosts<'a>(
         return None;
     }
 
-    let endpoints = unmentioned.into_iter().flat_map(|voter| &voter.endpoints);
-    Some(endpoints.map(|endpoint| &*endpoint.host).collect())
+    Some(renamed.endpoints.iter().map(|endpoint| &*endpoint.host).collect())
 }
 
 /// Whether the quorum is static, and a file does not list its voters.
