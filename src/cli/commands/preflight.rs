@@ -75,7 +75,8 @@ pub(crate) struct PreflightArgs {
     #[arg(long, value_name = "RELEASE", value_parser = parse_release)]
     release: Option<Release>,
 
-    /// The IDs in controller.quorum.voters; `none` when it is not set
+    /// The IDs in the controller.quorum.voters that the active controller runs with, not those of
+    /// an edited file; `none` when it is not set
     #[arg(long, value_name = "ID,...", value_parser = parse_voters)]
     voters: Option<Voters>,
 

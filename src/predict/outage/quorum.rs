@@ -45,7 +45,7 @@ impl RemainingVoters {
         let image = cluster.image;
         let all = voter_ids(image);
         let mut down = cluster.readiness.down_voters(image);
-        // Such a voter has never reached a leader, and may not exist at all.
+        // Nothing shows that such a voter is running, or that it exists at all.
         down.extend(unregistered_voters(image));
         let mut broken = all.clone();
         broken.retain(|id| down.contains(id) || cluster.readiness.without_vote.contains(id));

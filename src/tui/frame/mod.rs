@@ -16,7 +16,9 @@ use super::theme::{self, PaneFocus, Theme};
 use super::views::overview::{BROKERS_PANEL, TOPICS_PANEL};
 use super::views::{ScreenId, TitleSummary, View};
 use super::widgets::canvas::{Canvas, LineWriter};
-use crate::base::text::{Thousands, display_width, truncate_end, truncate_middle, truncate_start};
+use crate::base::text::{
+    Thousands, display_width, to_sentence, truncate_end, truncate_middle, truncate_start,
+};
 use crate::tui::widgets::grid::Grid;
 use crate::tui::widgets::layout::{DetailPlacement, Layout, MIN_HEIGHT, MIN_WIDTH, content_area};
 use crate::tui::widgets::text_filter::Matcher;
@@ -205,11 +207,16 @@ fn explain_empty_result(view: &dyn View, filter: &Matcher, browser: &Browser) ->
     // "No match" would pass for the answer to a condition that was never evaluated.
     if let Some(error) = view.condition_error(filter.text()) {
         if filter.is_key_and_value() {
-            return Some(format!("No row has this text, and {error}"));
+            return Some(format!("No row has this text. {}", to_sentence(&error)));
         }
         if filter.pattern().contains('*') {
-            let hint = "No row has this text. * is a wildcard only in a condition: name ~ orders*";
-            return Some(hint.to_owned());
+            let example = "name ~ orders*";
+            if view.refuses_filter(example) {
+                return Some("No row has this text. * is not a wildcard here.".to_owned());
+            }
+            return Some(format!(
+                "No row has this text. * is a wildcard only in a condition: {example}"
+            ));
         }
     }
 

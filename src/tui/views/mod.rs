@@ -461,7 +461,7 @@ pub(super) trait View {
 
     /// Why a text is no condition that it can evaluate; escaped.
     fn condition_error(&self, _text: &str) -> Option<String> {
-        Some("this view cannot evaluate conditions".to_owned())
+        Some("this view only supports text search".to_owned())
     }
 
     /// Remembers the position before a filter is typed.
