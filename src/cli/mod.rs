@@ -240,6 +240,9 @@ impl Cli {
             }
         }
 
+        if let Some(Command::Audit(args)) = &mut self.command {
+            args.take_server_logs_from_paths();
+        }
         let paths = match &self.command {
             // If its two paths are two states, `diff` groups the files of each by itself.
             Some(Command::Diff(args)) => args.paths_of_one_history(ctx),
@@ -276,6 +279,9 @@ impl Cli {
     fn given_inputs(&self, matches: &ArgMatches) -> Vec<PathBuf> {
         let mut paths = match &self.command {
             Some(Command::List(args)) => args.operands.paths(),
+            Some(Command::Audit(args)) => {
+                args.paths().iter().map(|path| input_path::resolve(path)).collect()
+            }
             // With `shell --snapshot`, what clap takes for PATH is the command.
             _ if given_paths(matches, "snapshot").next().is_some() => Vec::new(),
             _ => {

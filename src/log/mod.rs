@@ -39,7 +39,7 @@ pub(crate) use batch::torn_tail::Tail;
 pub(crate) use checks::file_names::mark_if_apple_double;
 pub(crate) use checks::fit::Fit;
 pub use checks::stretch::Break;
-pub(crate) use discovery::fate::{is_named_like_archive, is_server_log, is_unrelated_archive};
+pub(crate) use discovery::fate::{is_named_like_archive, is_unrelated_archive, may_be_server_log};
 pub(crate) use discovery::file_type::{FileContent, may_be_log_file};
 pub use discovery::listing::IgnoredFile;
 pub(crate) use discovery::listing::{DirListing, has_kafka_name, is_log_file};

@@ -120,13 +120,21 @@ impl<'a> LogWitness<'a> {
     /// Compares the level, cluster ID or topic config that the message names with the last state.
     pub(crate) fn look_up_named_value(&self, history: &LogHistory) -> Option<Witnessed> {
         let image = self.reliable_cluster()?.best_node().state().image();
-        look_up_level(self.failure, image, history).or_else(|| self.look_up_named_config())
+        look_up_level(self.failure, image, history).or_else(|| self.look_up_required_value())
     }
 
-    fn look_up_named_config(&self) -> Option<Witnessed> {
+    /// Looks up the cluster ID or the value of a topic config that the message requires.
+    fn look_up_required_value(&self) -> Option<Witnessed> {
+        if self.failure.subjects.stored_cluster_id.is_none() {
+            return look_up_topic_config(self.failure, self.reliable_cluster()?);
+        }
+
+        // If the other voters have the expected ID, the one on this disk is the wrong one.
+        if self.clusters.iter().any(|cluster| cluster.may_have_absent_voters()) {
+            return None;
+        }
         let nodes = Vec::from_iter(self.nodes.iter().map(|(_, node)| *node));
         look_up_cluster_id(self.failure, &nodes)
-            .or_else(|| look_up_topic_config(self.failure, self.reliable_cluster()?))
     }
 
     fn reliable_cluster(&self) -> Option<&'a Cluster> {
@@ -243,7 +251,7 @@ impl<'a> LogWitness<'a> {
         let answer = |cause: &PossibleCause| match cause.code {
             Some(code) if shown.contains(&code) => CauseAnswer::Confirmed,
             Some(code) if self.was_checked(code) => CauseAnswer::NotFound,
-            None if cause.is_named_config => match self.look_up_named_config() {
+            None if cause.is_required_value => match self.look_up_required_value() {
                 Some(found) if found.status == Status::Holds => CauseAnswer::Confirmed,
                 Some(_) => CauseAnswer::NotFound,
                 None => CauseAnswer::NotChecked,
@@ -265,14 +273,15 @@ impl<'a> LogWitness<'a> {
             without_config.extend(node.id());
         }
 
-        if self.involves_other_nodes() {
+        let codes = Vec::from_iter(self.failure.message.iter().flat_map(|it| it.codes()));
+        if self.involves_other_nodes() || codes.contains(&Code::ClusterIdMismatch) {
             for cluster in &self.clusters {
                 without_directory.extend(cluster.absent_voters());
             }
         }
 
         let mut without_data: BTreeSet<NodeId> = BTreeSet::new();
-        if !self.involves_other_nodes() {
+        if codes.into_iter().any(needs_partition_data) {
             for (_, node) in self.nodes.iter().filter(|(_, node)| may_be_only_metadata(node)) {
                 without_data.extend(node.id());
             }
@@ -295,12 +304,6 @@ impl<'a> LogWitness<'a> {
     fn involves_other_nodes(&self) -> bool {
         use MessageKind::{Peer, Refusal, Waiting};
         self.failure.message.is_some_and(|it| matches!(it.kind, Peer | Refusal | Waiting))
-    }
-
-    /// Whether the message is about reaching other nodes, which partition data has no part in.
-    fn is_about_connections(&self) -> bool {
-        use MessageKind::{Peer, Waiting};
-        self.failure.message.is_some_and(|it| matches!(it.kind, Peer | Waiting))
     }
 
     fn was_checked(&self, code: Code) -> bool {
@@ -333,6 +336,13 @@ impl<'a> LogWitness<'a> {
             return false;
         }
 
+        if code == Code::ClusterIdMismatch && cluster.may_have_absent_voters() {
+            return false;
+        }
+        if needs_partition_data(code) && may_be_only_metadata(node) {
+            return false;
+        }
+
         // A rule sees only the last state, and an outage may have been over by then.
         if code.has(Property::Transient) && !self.failure.is_of_startup && !self.was_looked_up {
             return false;
@@ -350,13 +360,33 @@ impl<'a> LogWitness<'a> {
         match code {
             Code::WrongOwner => node.is_in_place() && node.kafka_user().is_some(),
             Code::WrongMode | Code::DiskFull => node.is_in_place(),
-            _ => {
-                node.has_all_configured_disks()
-                    && (self.is_about_connections() || !may_be_only_metadata(node))
-                    && topic.is_none_or(|it| it == METADATA_TOPIC)
-            }
+            _ => node.has_all_configured_disks() && topic.is_none_or(|it| it == METADATA_TOPIC),
         }
     }
+}
+
+/// Whether the evidence for a cause can be in or beside the partition directories.
+fn needs_partition_data(code: Code) -> bool {
+    matches!(
+        code,
+        Code::BadSideFile
+            | Code::CorruptReplica
+            | Code::DivergedReplica
+            | Code::DuplicateDirectory
+            | Code::ForeignMetadata
+            | Code::MetadataBehindData
+            | Code::MisnamedDirectory
+            | Code::MisplacedLogDir
+            | Code::MissingReplica
+            | Code::MissingSegments
+            | Code::NoTopicId
+            | Code::OrphanDirectory
+            | Code::OutdatedDisk
+            | Code::RecordsAtRisk
+            | Code::StrayDirectory
+            | Code::UnexpectedDirectory
+            | Code::UnreadableFile
+    )
 }
 
 /// Whether a copy of a broker may have left out everything in its log directories but the metadata.

@@ -7,7 +7,7 @@
 //! Its first bytes decide whether a file is an archive, and its members whether it is ours. The
 //! name decides only if the members cannot all be listed.
 
-use super::file_type::{FileContent, sniff_content, sniff_renamed_file};
+use super::file_type::{FileContent, is_other_text, sniff_content, sniff_renamed_file};
 use super::search::{BUNDLE_TOP_FILES, DiscoveredPaths, LOG_DIR_ONLY_FILES, may_be_config};
 use crate::base::problem::Severity;
 use crate::base::text::without_errno;
@@ -317,8 +317,22 @@ pub(super) fn is_named_like_other_data(path: &Path) -> bool {
         && FileKind::find_in_name(&name).is_none()
 }
 
+/// Whether a file on disk is text, possibly compressed, and not one of a node's own files.
+pub(crate) fn may_be_server_log(path: &Path) -> bool {
+    if must_not_open(&Storage::Disk, path) || is_apple_double(path) {
+        return false;
+    }
+    let (mut head, _) = Storage::Disk.head_and_size(path, HEAD_BYTES).unwrap_or_default();
+    if is_compressed_stream(&head) {
+        head = decompress_head(&head, HEAD_BYTES);
+    }
+
+    let path = path.with_file_name(decompressed_name(path));
+    is_other_text(&head) && !may_be_config(&path) && !is_kafka_member(&path, &head)
+}
+
 /// Whether a file is Kafka's `server.log`, or has the same lines, like the log of a pod.
-pub(crate) fn is_server_log(storage: &Storage, path: &Path) -> bool {
+fn is_server_log(storage: &Storage, path: &Path) -> bool {
     const FIRST_LINES_BYTES: u64 = 16 << 10;
     let name = file_name(path);
     // A rotated one is called server.log.2026-12-07-16.

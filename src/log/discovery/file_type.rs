@@ -295,6 +295,15 @@ fn classify_text(bytes: &[u8]) -> Option<FileContent> {
     }))
 }
 
+/// Whether a file begins with text that is none of Kafka's side files.
+pub(super) fn is_other_text(head: &[u8]) -> bool {
+    match classify_text(head) {
+        Some(content) => !head.is_empty() && content.description() == TEXT_DESCRIPTION,
+        // The log of a container may have the escape sequences of colors.
+        None => !head.contains(&0),
+    }
+}
+
 /// Whether a text sets the keys of a meta.properties file. Notes and logs only mention them.
 fn is_meta_properties(text: &str) -> bool {
     let settings = text.lines().filter_map(|line| line.split_once(['=', ':']));

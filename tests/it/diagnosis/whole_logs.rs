@@ -1,11 +1,14 @@
 //! `audit --server-log` with whole logs, and with errors that name an object.
 //! tests/data/messages/README.md says what was done to each cluster.
 
-use crate::cli::{arg, items, kraftlens, run_json};
+use crate::cli::{arg, items, kraftlens, only_cluster, run_json};
 use crate::support::{project, unpack};
+use flate2::Compression;
+use flate2::write::GzEncoder;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::fs;
+use std::io::Write as _;
 use std::path::PathBuf;
 use tempfile::TempDir;
 
@@ -328,6 +331,44 @@ fn a_server_log_is_read_or_named_as_not_read() {
 }
 
 #[test]
+fn a_named_text_file_is_read_as_a_log_whatever_it_is_called() {
+    let story = Story::reported("port-in-use");
+    let [cluster, first] = ["cluster", "logs/kafka-1.log"].map(|path| story.dir.join(path));
+    let audit_with = |name: &str, content: &[u8]| {
+        let second = story.dir.join(name);
+        fs::write(&second, content).unwrap();
+        kraftlens(["audit", arg(&cluster), "--server-log", arg(&first), arg(&second)])
+    };
+
+    let log = story.read("logs/kafka-3.log");
+    let mut gzip = GzEncoder::new(Vec::new(), Compression::fast());
+    gzip.write_all(log.as_bytes()).unwrap();
+    let gzipped = gzip.finish().unwrap();
+    let other_pattern = log.replace(" (kafka.", " (");
+    for (name, content) in [
+        ("kafka-3", log.as_bytes()),
+        ("kafka-3.log.1", log.as_bytes()),
+        ("kafka-3.log", other_pattern.as_bytes()),
+        ("server.log.2027-01-04-11.gz", &gzipped),
+    ] {
+        let ran = audit_with(name, content);
+        assert!(ran.out.contains("Address already in use"), "{name}: {}", ran.out);
+        assert!(!ran.out.contains("--server-log"), "{name}: {}", ran.out);
+        assert!(!ran.err.contains("ignored"), "{name}: {}", ran.err);
+    }
+
+    // A node's own files are not logs, whatever their comments say.
+    let comment = "# java.net.BindException: Address already in use";
+    for (name, settings) in [
+        ("kafka-1.conf", "node.id=1\nprocess.roles=broker\nnum.io.threads=4\nlog.dirs=/data"),
+        ("meta.properties", "version=1\nnode.id=9\ncluster.id=q1Sh-9_ISia_zwGINzRvyQ"),
+    ] {
+        let ran = audit_with(name, format!("{comment}\n{settings}\n").as_bytes());
+        assert!(!ran.out.is_empty() && !ran.out.contains("BindException"), "{name}: {}", ran.out);
+    }
+}
+
+#[test]
 fn a_cause_is_not_ruled_out_where_only_the_metadata_was_passed() {
     let story = Story::reported("only-metadata");
     for name in ["lost-found", "checkpoint"] {
@@ -335,7 +376,12 @@ fn a_cause_is_not_ruled_out_where_only_the_metadata_was_passed() {
         assert_eq!(story.audit(name, &log)["answers"], json!(["not-checked"]), "{name}");
         let page = story.page(name, &log, &[]);
         assert!(page.contains("complete log directories of node 3"), "{page}");
-        assert!(!page.contains("to finish starting."), "{page}");
+
+        // The process has exited, which the metadata does not show.
+        let answer = only_cluster(&["audit", arg(&story.dir.join(name))]);
+        let fixes = items(&answer["problems"][0]["fixes"]);
+        assert_eq!(fixes[0]["kind"], "inspect", "{name}");
+        assert!(fixes.iter().all(|fix| fix["kind"] != "wait"), "{answer}");
     }
 
     let log = story.read("lost-found/server.log").replace("id=3", "id=1");
@@ -358,6 +404,30 @@ fn a_cluster_id_is_looked_up_in_meta_properties() {
     // The expected ID may be that of a log directory that was not passed.
     fs::remove_file(story.dir.join("restored/kafka-1/server.properties")).unwrap();
     assert_eq!(story.audit("restored", "server.log")["explained"], false);
+}
+
+#[test]
+fn the_cluster_id_on_disk_is_not_recommended_while_voters_are_missing() {
+    let story = Story::reported("only-metadata");
+    let cluster = only_cluster(&["audit", arg(&story.dir.join("lost-found"))]);
+    let stored = cluster["id"].as_str().unwrap();
+    let log = Story::reported("new-cluster-id").read("server.log");
+
+    let answer = story.audit_text("lost-found", &log.replace("2RFLrXnVR1qLqpEx8R-xNw", stored));
+    assert_eq!(answer["answers"], json!(["not-found", "not-checked", "not-checked"]));
+    let page = story.page("lost-found", "edited.log", &[]);
+    assert!(page.contains("Add the log directories of nodes 1 and 2, and"), "{page}");
+}
+
+#[test]
+fn cluster_ids_are_compared_without_the_partition_data() {
+    let story = Story::reported("new-cluster-id");
+    for partition in ["orders-0", "orders-1"] {
+        fs::remove_dir_all(story.dir.join("restored/kafka-1/data").join(partition)).unwrap();
+    }
+
+    let answer = story.audit("restored", "server.log");
+    assert_eq!(answer["answers"], json!(["not-found", "confirmed", "not-found"]));
 }
 
 #[test]

@@ -7,7 +7,7 @@ use crate::base::text::parse_time;
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::fail_on::FailOn;
 use crate::cli::args::max_age::MaxAgeArg;
-use crate::cli::args::server_properties::{Voters, parse_voters};
+use crate::cli::args::server_properties::{Voters, parse_voters, read_if_config};
 use crate::cli::commands::help::explain;
 use crate::cli::commands::preflight::parse_release;
 use crate::cli::context::Context;
@@ -18,7 +18,7 @@ use crate::diagnosis::rule_runner::{AuditOptions, Baseline};
 use crate::diagnosis::{CauseFilter, to_baseline};
 use crate::export::{OutputFile, OutputOptions};
 use crate::kafka::releases::Release;
-use crate::log::is_server_log;
+use crate::log::may_be_server_log;
 use crate::predict::upgrade::VoterSource;
 use crate::source::{STDIN, Storage};
 use clap::{Args, ValueEnum};
@@ -158,7 +158,7 @@ pub(crate) struct AuditArgs {
 
     /// Find the cause of the error in this Kafka log or message; - for stdin; can be repeated
     #[arg(long, value_name = "FILE")]
-    server_log: Vec<PathBuf>,
+    pub(super) server_log: Vec<PathBuf>,
 
     /// Report only these problems, even if they are notes, and whatever causes them
     #[arg(long, value_name = "CODE,...", value_delimiter = ',')]
@@ -208,21 +208,27 @@ impl AuditArgs {
         self.baseline.apply_to(rules, filter)
     }
 
-    /// The server logs to read. The shell turns all but the first of `--server-log *.log` into
-    /// paths, so those count too.
-    pub(super) fn server_logs(&self) -> Vec<PathBuf> {
-        let mut logs = self.server_log.clone();
-        if logs.is_empty() {
-            return logs;
+    pub(crate) fn paths(&self) -> &[PathBuf] {
+        &self.check_args.paths
+    }
+
+    /// The shell turns all but the first of `--server-log *.log` into paths. This moves them back.
+    pub(crate) fn take_server_logs_from_paths(&mut self) {
+        if self.server_log.is_empty() {
+            return;
         }
 
-        for path in &self.check_args.paths {
-            let is_log = Storage::Disk.is_file(path) && is_server_log(&Storage::Disk, path);
-            if is_log && !logs.contains(path) {
-                logs.push(path.clone());
+        for path in std::mem::take(&mut self.check_args.paths) {
+            let is_log = may_be_server_log(&path) && matches!(read_if_config(&path), Ok(None));
+            if !is_log {
+                self.check_args.paths.push(path);
+            } else if !self.server_log.contains(&path) {
+                self.server_log.push(path);
             }
         }
-        logs
+        if self.check_args.paths.is_empty() {
+            self.check_args.paths.push(PathBuf::from("."));
+        }
     }
 
     pub(super) fn read_server_log(&self) -> Result<Option<ServerLog>, Failure> {
@@ -236,7 +242,7 @@ impl AuditArgs {
                 "standard input can be read only once: pass the server log as a file",
             ));
         }
-        Ok(Some(explain::read_server_logs(&self.server_logs())?))
+        Ok(Some(explain::read_server_logs(&self.server_log)?))
     }
 }
 

@@ -187,7 +187,10 @@ impl<'a> CheckRequest<'a> {
     fn describe_server_logs(&self, found: &[PathBuf]) -> Option<NotChecked> {
         let read = Vec::from_iter(self.server_logs.iter().map(|it| Storage::Disk.canonical(it)));
         let mut paths = Vec::from_iter(found);
-        paths.retain(|path| !read.contains(&Storage::Disk.canonical(path)));
+        // A search finds a gzipped log as the only member of an archive.
+        paths.retain(|path| {
+            !path.ancestors().take(2).any(|it| read.contains(&Storage::Disk.canonical(it)))
+        });
         let first = paths.iter().min_by_key(|path| (!path.ends_with("server.log"), *path))?;
 
         let mut logs = first.display().to_string();
@@ -655,7 +658,7 @@ pub(crate) fn audit(args: &AuditArgs, ctx: &Context, console: &mut Console<'_>) 
     let mut request = CheckRequest::new(CheckCommand::Audit, &args.check_args, ctx);
     args.apply_to(&mut request.options.audit_options, &mut request.filter)?;
     let server_log = args.read_server_log()?;
-    request.server_logs = args.server_logs();
+    request.server_logs.clone_from(&args.server_log);
 
     let mut report = request.assess(ctx)?;
     report.require_named_rules(ctx)?;

@@ -137,7 +137,7 @@ pub struct PossibleCause {
     pub text: String,
     /// Whether it holds if the files lack the value that the message requires.
     #[serde(skip)]
-    pub(super) is_named_config: bool,
+    pub(super) is_required_value: bool,
 }
 
 pub(super) struct Catalog {
@@ -277,7 +277,7 @@ impl KnownMessage {
                 "cause" | "value" => message.causes.push(PossibleCause {
                     code: None,
                     text: value.into(),
-                    is_named_config: key == "value",
+                    is_required_value: key == "value",
                 }),
                 "" => message.causes.last_mut()?.text.extend([" ", value]),
                 _ => return None,
@@ -322,7 +322,7 @@ impl MessageKind {
 impl PossibleCause {
     /// Whether `audit` can look for it, given the right files.
     pub(crate) fn has_check(&self) -> bool {
-        self.code.is_some() || self.is_named_config
+        self.code.is_some() || self.is_required_value
     }
 
     /// Parses `CODE: SENTENCE`, or `CODE` alone where the title of the problem says enough.
@@ -334,7 +334,7 @@ impl PossibleCause {
             Some(rule) => format!("{}.", rule.title),
             None => code.description().to_owned(),
         };
-        Some(Self { code: Some(code), text, is_named_config: false })
+        Some(Self { code: Some(code), text, is_required_value: false })
     }
 }
 

@@ -287,9 +287,9 @@ fn add_fixes_for_starting(context: &Context<'_>, ids: &[i32], violations: &mut V
     if !on_time.is_empty() {
         let brokers = join_all_with_noun("broker", &on_time);
         // A startup that fails leaves no record.
-        violations.add_fix(Fix::wait(format!(
-            "wait for {brokers} to finish starting, unless the server log shows that the process \
-             has exited"
+        violations.add_fix(Fix::inspect(format!(
+            "check the server log of {brokers} to see whether the process is still starting or has \
+             exited"
         )));
     }
     if stuck.is_empty() {

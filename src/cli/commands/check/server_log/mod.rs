@@ -19,7 +19,6 @@ use crate::plan::Assessment;
 use crate::render::pages::server_log::logged_row;
 use crate::render::{Page, Row, Tone};
 use inquiry::{Inquiry, Reason};
-use itertools::Itertools as _;
 use json::HistoryEntry;
 use serde::{Serialize, Serializer};
 use std::cmp::Reverse;
@@ -61,6 +60,9 @@ pub(super) struct ServerLogAnswer {
     /// What to do about the first failure, if no problem says so.
     #[serde(skip)]
     next_step: Option<String>,
+    /// Whether the headline says what the first failure means.
+    #[serde(skip)]
+    has_meaning_in_headline: bool,
 }
 
 /// A problem that need not explain the failure.
@@ -133,6 +135,7 @@ impl ServerLogAnswer {
             history: LogHistory::default(),
             incident: None,
             next_step: None,
+            has_meaning_in_headline: false,
         };
 
         // What explains this error need not explain one that would otherwise have come first.
@@ -171,6 +174,7 @@ impl ServerLogAnswer {
                  in the server log.",
                 disk.path.display()
             );
+            answer.has_meaning_in_headline = false;
         }
         answer
     }
@@ -228,7 +232,11 @@ impl ServerLogAnswer {
             describe_remaining_causes(&self.answers).map(str::to_owned)
         };
         if !failure.is_harmless() {
-            self.headline = [message.meaning].into_iter().chain(finding.as_deref()).join(" ");
+            self.headline = message.meaning.to_owned();
+            self.has_meaning_in_headline = true;
+            if let Some(finding) = finding {
+                self.headline += &format!(" {finding}");
+            }
         }
         self.next_step = self.describe_next_step(failure, inquiry);
     }
@@ -354,7 +362,7 @@ impl ServerLogAnswer {
         };
         let message = if needs_catalog { failure.message } else { None };
         if let Some(message) = message
-            && !self.headline.starts_with(message.meaning)
+            && !self.has_meaning_in_headline
         {
             page.line(message.meaning, None);
         }
@@ -429,8 +437,10 @@ fn describe_remaining_causes(answers: &[CauseAnswer]) -> Option<&'static str> {
     }
     Some(match answers.iter().filter(|answer| **answer != CauseAnswer::NotFound).count() {
         0 => "The cause of the error in the server log was not found in the files.",
-        1 => "One cause of the error in the server log remains possible, but is not confirmed.",
-        _ => "The cause of the error in the server log is unknown: several remain possible.",
+        1 => "One possible cause remains, but the files do not confirm it.",
+        _ => {
+            "The cause of the error in the server log is unknown: there are several possibilities."
+        }
     })
 }
 
