@@ -96,7 +96,7 @@ struct KnownLosses<'a> {
     has_offline: bool,
     /// The partitions with a replica that has lost messages.
     damaged: BTreeSet<PartitionKey>,
-    /// The partitions whose leader lacks messages, each with the stopped brokers that may have them.
+    /// The partitions whose leader has lost messages, each with the brokers that are worth a backup.
     last_copies: BTreeMap<PartitionKey, Vec<i32>>,
     /// The replicas that have nothing to back up.
     empty: BTreeSet<ReplicaKey>,
@@ -142,7 +142,16 @@ impl<'a> KnownLosses<'a> {
         if !has_led {
             self.empty.insert((topic, number, broker));
         }
-        if !self.last_copies.contains_key(&(topic, number)) {
+        if self.last_copies.contains_key(&(topic, number)) {
+            return;
+        }
+
+        let partition = self.image.topics().by_id(topic).and_then(|it| it.partition(number));
+        if let Some(partition) = partition.filter(|it| !it.is_offline()) {
+            // No stopped broker has the old messages any more, and the ISR has all the new ones.
+            let isr = self.image.partition_view(partition).isr;
+            self.last_copies.insert((topic, number), isr.iter().collect());
+        } else {
             self.damaged.insert((topic, number));
         }
     }

@@ -11,9 +11,10 @@ pub(crate) const RULE: Rule = rule!("unclean-election", Severity::Warning, CHECK
          lost. This is reported for elections that are still in the log, if the partition has \
          since recovered.",
     advice:
-        "Let the topic owners know when it happened. Set unclean.leader.election.enable=false on \
-         topics that must not lose data.",
+        "Let the topic owners know when it happened. Check that unclean.leader.election.enable is \
+         false on topics that must not lose data.",
     kafka_references: "PartitionChangeBuilder, LeaderRecoveryState, TopicDelta",
+    properties: [AdviceOnlyInspects],
 });
 
 const CHECK: Check =
