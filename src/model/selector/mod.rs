@@ -30,8 +30,7 @@ Objects:
   static-config:3/log.dirs        a key of the configuration file of broker 3
   acl:topic:payments              the ACLs that apply to a topic, group, ...
   feature:metadata.version, acl:ID, token:ID, voter:3, quota:user=alice, ...
-  topics, brokers, acls           all objects of that kind, with everything that
-                                  belongs to them; cat does not accept these
+  topics, brokers, acls           all of them, with their parts (not for cat)
   /image/topics/byName/orders/3   an entry of the tree, and all below it
 
 Names take the wildcards * ? and {a,b}: 'topic:pay*', 'config:TOPIC:*'.
