@@ -332,6 +332,12 @@ def replaced_directory(c):
         c.check("every message is back", c.read("events") == 9 and c.read("orders") == 9)
         c.check_silence("replaced-directory")
 
+    def check_advice(audit, how_to_mount):
+        stop = audit.advises("replaced-directory", "stop broker 5")
+        mount = audit.advises("replaced-directory", how_to_mount)
+        fixes = audit.fixes("replaced-directory")
+        c.check("the stop comes before the mount", fixes.index(stop) < fixes.index(mount))
+
     def balance_leaders():
         # The controller would do this by itself, at a moment that the story cannot choose.
         c.tool("kafka-leader-election --election-type preferred --all-topic-partitions")
@@ -346,20 +352,14 @@ def replaced_directory(c):
     is_offline = c.partitions()["events", 0].leader < 0
     c.note(f"events is offline: {is_offline}")
 
-    after_election = "stop broker 5, and mount the original disk"
-    audit = c.audit("before")
-    if is_offline:
-        stop = audit.advises("replaced-directory", "stop broker 5 now")
-        mount = audit.advises("replaced-directory", "new replicas aside, and mount that disk")
-        fixes = audit.fixes("replaced-directory")
-        c.check("the stop comes before the mount", fixes.index(stop) < fixes.index(mount))
-    else:
-        audit.advises("replaced-directory", after_election)
+    after_election = "mount the original disk"
+    before_election = "new replicas aside, and mount that disk"
+    check_advice(c.audit("before"), before_election if is_offline else after_election)
     restart_on_original_disk()
 
     restart_on_empty_disk()
     c.given("without the cure, the messages go", balance_leaders() and c.read("events") == 0)
-    c.audit("elected").advises("replaced-directory", after_election)
+    check_advice(c.audit("elected"), after_election)
     restart_on_original_disk()
 
 
