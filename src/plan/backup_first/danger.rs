@@ -6,7 +6,7 @@
 use crate::base::ids::NodeId;
 use crate::base::problem::{Fix, SubjectId};
 use crate::diagnosis::{Cause, Diagnosis, MAX_NAMED_PARTITIONS, backup_fix};
-use crate::evidence::Cluster;
+use crate::evidence::{Cluster, ReplicaContents};
 use crate::image::{Image, Partition, Topic};
 use crate::model::availability::{PartitionKey, ReplicaKey};
 use crate::predict::{IncompleteReplica, PartitionOutcome, ReplicaFault};
@@ -121,8 +121,13 @@ impl<'a> KnownLosses<'a> {
         {
             losses.last_copies.entry((topic, number)).or_default().push(broker);
         }
-        for (&(topic, number, broker), replica) in &diagnosis.replaced_replicas {
-            losses.add_replaced_replica((topic, number, broker), replica.has_led);
+        for (key, contents) in cluster.replica_contents(&diagnosis.replaced_replicas, image) {
+            // Only its files show that a replica is empty: someone may have copied it.
+            let is_new = matches!(contents, ReplicaContents::Empty | ReplicaContents::BesideCopies);
+            if is_new && !diagnosis.replaced_replicas[&key].has_led {
+                losses.empty.insert(key);
+            }
+            losses.add_replaced_replica(key);
         }
         for (partition, replica) in diagnosis.outcome.incomplete_replicas() {
             let topic = partition.topic_id;
@@ -138,10 +143,7 @@ impl<'a> KnownLosses<'a> {
         losses
     }
 
-    fn add_replaced_replica(&mut self, (topic, number, broker): ReplicaKey, has_led: bool) {
-        if !has_led {
-            self.empty.insert((topic, number, broker));
-        }
+    fn add_replaced_replica(&mut self, (topic, number, _): ReplicaKey) {
         if self.last_copies.contains_key(&(topic, number)) {
             return;
         }
