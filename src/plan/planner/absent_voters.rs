@@ -165,6 +165,10 @@ impl Planner<'_> {
     /// voters get no stand-in.
     // Checked with Kafka 3.9.2 and 4.4.0: the survivor then truncated all of its messages.
     fn push_recovery_without(&mut self, lost: &[NodeId], only_if: Option<Condition>) {
+        // Brokers accept writes without a quorum, so an earlier backup could miss some.
+        let stop = Fix::stop(self.cluster.node_ids(&self.present_nodes), "stop all nodes");
+        self.plan.steps.push(Step { only_if: only_if.clone(), ..Step::advice(stop) });
+
         let mut paths = Vec::new();
         for &index in &self.present_nodes {
             let node = &self.cluster.nodes[index];
@@ -177,7 +181,7 @@ impl Planner<'_> {
 
         let options = lost.iter().map(|id| RecoverArgument::LostNode(id.0)).join(" ");
         let recover = format!(
-            "stop all nodes, back up the log directories of every surviving broker, and run \
+            "back up the log directories of every surviving broker, and run \
              `kraftlens recover {options}` on the log directories of all surviving nodes"
         );
         let advice = Step::advice(FixAction::Recover(recover).into());

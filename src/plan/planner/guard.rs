@@ -1,5 +1,5 @@
-//! Adds a condition to every step that stops a node or changes its files: the files that kraftlens
-//! read must be the node's own, or a complete copy.
+//! Adds a condition to the steps of a repair, from the stop to the last change of a node's files:
+//! the files that kraftlens read must be the node's own, or a complete copy.
 //!
 //! An incomplete copy of a healthy node looks exactly like a damaged node, and so do copies that
 //! were taken at different times. The condition is computed from the action and the files, so no
@@ -79,7 +79,7 @@ fn stops_or_changes_nodes(action: &FixAction) -> bool {
         | FixAction::Recover(_) => true,
         // This advice is for a broker that has lost its data, whichever files were passed.
         FixAction::RestoreOnlyReplica { .. } => false,
-        // This advice is for a running node, so no copy of it was made after it stopped.
+        // This advice is urgent, or has a condition of its own.
         FixAction::Stop { .. } => false,
         FixAction::Manual(_)
         | FixAction::Inspect { .. }

@@ -4,7 +4,7 @@
 use super::backups::{nodes_in, saved_cluster};
 use crate::assessed::{assess_all, assess_path, assess_paths, describe, find};
 use crate::cli::{arg, items, kraftlens, only_cluster, run_json};
-use crate::support::{all_cases, case, project, samples, subdirs, unpack, walk};
+use crate::support::{all_cases, case, copy_dir, project, samples, subdirs, unpack, walk};
 use kraftlens::internal::base::ids::{NodeId, Uuid};
 use kraftlens::internal::base::problem::{Fix, FixAction, Precaution, When};
 use kraftlens::internal::diagnosis::DiagnoseOptions;
@@ -80,10 +80,10 @@ fn find_endangered_replicas(answer: &Assessment) -> BTreeSet<Replica> {
             // A short log may only lag. That is no loss, unless no disk has the messages.
             let is_gone = outcome.is_some_and(|it| !it.gone.is_empty());
             let has_loss = incomplete.iter().any(|replica| {
-                let is_in_sync =
-                    last_isr(answer, topic.id(), partition.id()).contains(&replica.broker);
+                let could_lead =
+                    last_candidates(answer, topic.id(), partition.id()).contains(&replica.broker);
                 replica.is_certain_loss()
-                    && (replica.fault != ReplicaFault::ShortLog || is_in_sync || is_gone)
+                    && (replica.fault != ReplicaFault::ShortLog || could_lead || is_gone)
             });
             if !has_loss && (partition.leader().0 >= 0 || is_shut_down) {
                 continue;
@@ -109,10 +109,14 @@ fn find_endangered_replicas(answer: &Assessment) -> BTreeSet<Replica> {
     replicas
 }
 
-fn last_isr(answer: &Assessment, topic: Uuid, number: i32) -> Vec<i32> {
+/// The ISR, the ELR and the last known ELR at the end of the log.
+fn last_candidates(answer: &Assessment, topic: Uuid, number: i32) -> Vec<i32> {
     let image = answer.cluster.best_node().state().image();
     let partition = image.topics().by_id(topic).and_then(|topic| topic.partition(number));
-    partition.map_or(Vec::new(), |it| image.partition_view(it).isr.iter().collect())
+    let Some(partition) = partition else { return Vec::new() };
+
+    let view = image.partition_view(partition);
+    [view.isr, view.elr, view.last_known_elr].iter().flat_map(|list| list.iter()).collect()
 }
 
 fn is_exempt(step: &Step, answer: &Assessment) -> bool {
@@ -230,7 +234,10 @@ fn outline_step(step: &Value) -> String {
 fn lost_voter_that_was_a_broker_gets_no_stand_in() {
     let (_temp, dir) = saved_cluster("lost-combined-nodes");
     let nodes = nodes_in(&dir, &[1, 4, 5]);
-    assert_eq!(outline(&nodes), ["inspect []", "backup [1]", "backup? [1]", "recover? []"]);
+    assert_eq!(
+        outline(&nodes),
+        ["inspect []", "backup [1]", "stop? [1,4,5]", "backup? [1]", "recover? []"]
+    );
 
     let answer = assess_paths(&nodes);
     let [.., backup, recover] = &answer.plan.steps[..] else { panic!() };
@@ -246,6 +253,21 @@ fn broker_is_stopped_and_audited_again_before_it_gets_a_new_disk() {
     let (_temp, dir) = saved_cluster("new-disk");
     let steps = outline(&nodes_in(&dir, &[1]));
     assert_eq!(steps, ["stop [4]", "backup [4,5]", "manual []", "check [4,5]"]);
+}
+
+#[test]
+fn replica_on_a_new_disk_is_backed_up_unless_its_files_show_that_it_is_empty() {
+    let node = case("disks/only-replica-comes-back-empty/offline-4.3");
+    let is_backed_up = |path: &Path| {
+        let steps = outline(&[path.to_owned()]);
+        steps.iter().any(|step| step.starts_with("backup") && step.ends_with("[2]"))
+    };
+    assert!(!is_backed_up(&node));
+
+    let temp = tempfile::tempdir().unwrap();
+    let metadata = temp.path().join("__cluster_metadata-0");
+    copy_dir(&node.join("data/__cluster_metadata-0"), &metadata);
+    assert!(is_backed_up(&metadata));
 }
 
 #[test]
