@@ -495,6 +495,7 @@ pub fn record(value: &[u8]) {
     let spanned = record::read_with_spans(value, &mut SpanBounds(value.len()));
     // NaN is not equal to itself, so texts are compared.
     assert_eq!(format!("{typed:?}"), format!("{spanned:?}"));
+    check_changed_partition(value);
     let schemas = Schemas::builtin();
     let by_schema = dynamic::decode(schemas, value);
     match (&typed, &by_schema) {
@@ -527,6 +528,19 @@ pub fn record(value: &[u8]) {
         let text = json::record_json(&decoded);
         let parsed: Result<serde_json::Value, _> = serde_json::from_str(&text);
         assert!(parsed.is_ok(), "{text}");
+    }
+}
+
+/// Asserts that the shortcut to a change's partition agrees with the full decoder.
+fn check_changed_partition(value: &[u8]) {
+    let found = record::read_changed_partition(value);
+    let Ok(parsed) = record::read(value) else { return };
+
+    match parsed.record {
+        record::MetadataRecord::PartitionChange(change) => {
+            assert_eq!(found, Some((change.topic_id, change.partition_id)));
+        }
+        _ => assert_eq!(found, None),
     }
 }
 

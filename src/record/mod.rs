@@ -146,7 +146,7 @@ fn read_if_fully_known<'a, R: Decode<'a>>(
 /// The topic ID and the partition of a PartitionChangeRecord. Later fields are not read. Returns
 /// `None` for any other value.
 #[inline]
-pub(crate) fn read_changed_partition(value: &[u8]) -> Option<(Uuid, i32)> {
+pub fn read_changed_partition(value: &[u8]) -> Option<(Uuid, i32)> {
     let frame = Frame::parse(value).ok()?;
     let known = 0..=PartitionChangeRecord::HIGHEST_VERSION;
     if frame.api_key != PartitionChangeRecord::API_KEY || !known.contains(&frame.version) {
