@@ -91,6 +91,21 @@ fn file_with_the_log_directory_of_an_example_counts_beside_a_spare() {
 }
 
 #[test]
+fn second_example_of_kafka_3_counts_only_once_it_names_another_log_directory() {
+    let (_temp, dir) = saved("own-file-ignored/near-miss");
+    let kraft = dir.join("kafka-3/config/kraft");
+    fs::create_dir(&kraft).unwrap();
+    let gate_with = |log_dir: &str| {
+        let example = format!("process.roles=broker,controller\nnode.id=1\nlog.dirs={log_dir}\n");
+        fs::write(kraft.join("server.properties"), example).unwrap();
+        gate(&dir)
+    };
+
+    assert_eq!(gate_with("/tmp/kraft-combined-logs"), json!([0, null]));
+    assert_eq!(gate_with("/mnt/kafka"), json!([2, "ignored-configs"]));
+}
+
+#[test]
 fn ignored_file_in_the_folder_of_a_node_is_not_merely_absent() {
     for name in ["sample-log-dirs", "copied-file", "beside-a-spare"] {
         let (_temp, dir) = saved(&format!("own-file-ignored/{name}"));
