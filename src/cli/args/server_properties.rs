@@ -79,7 +79,10 @@ fn is_server_log(path: &Path) -> bool {
     if may_be_config(path) || !Storage::Disk.is_file(path) {
         return false;
     }
-    let Ok(bytes) = ServerProperties::read_bytes(&Storage::Disk, path) else { return false };
+    let Ok(mut bytes) = ServerProperties::read_bytes(&Storage::Disk, path) else { return false };
+    if let Some(text) = ServerProperties::decode_utf16(&bytes) {
+        bytes = text.into_bytes();
+    }
     ServerLog::read(&bytes[..]).is_ok_and(|log| log.has_log_entries)
 }
 

@@ -331,6 +331,17 @@ fn a_server_log_is_read_or_named_as_not_read() {
 }
 
 #[test]
+fn a_text_file_before_the_option_is_not_taken_for_a_log() {
+    let story = Story::reported("port-in-use");
+    let [dump, log] = ["dump.txt", "logs/kafka-1.log"].map(|path| story.dir.join(path));
+    fs::write(&dump, "Dumping 00000000000000000000.log\n").unwrap();
+
+    let ran = kraftlens(["audit", arg(&dump), "--server-log", arg(&log)]);
+    assert_eq!(ran.status, 2, "{}", ran.out);
+    assert!(ran.err.contains("dump.txt"), "{}", ran.err);
+}
+
+#[test]
 fn a_named_text_file_is_read_as_a_log_whatever_it_is_called() {
     let story = Story::reported("port-in-use");
     let [cluster, first] = ["cluster", "logs/kafka-1.log"].map(|path| story.dir.join(path));
@@ -356,6 +367,12 @@ fn a_named_text_file_is_read_as_a_log_whatever_it_is_called() {
         assert!(!ran.out.contains("--server-log"), "{name}: {}", ran.out);
         assert!(!ran.err.contains("ignored"), "{name}: {}", ran.err);
     }
+
+    // PowerShell redirects output as UTF-16.
+    let utf16: Vec<u8> = log.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    let ran = audit_with("kafka-3.log", &utf16);
+    assert!(!ran.out.contains("[server-properties]"), "{}", ran.out);
+    assert!(ran.err.contains("kafka-3.log"), "{}", ran.err);
 
     // A node's own files are not logs, whatever their comments say.
     let comment = "# java.net.BindException: Address already in use";

@@ -21,7 +21,7 @@ use crate::kafka::releases::Release;
 use crate::log::may_be_server_log;
 use crate::predict::upgrade::VoterSource;
 use crate::source::{STDIN, Storage};
-use clap::{Args, ValueEnum};
+use clap::{ArgMatches, Args, ValueEnum};
 use std::collections::BTreeSet;
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
@@ -213,13 +213,16 @@ impl AuditArgs {
     }
 
     /// The shell turns all but the first of `--server-log *.log` into paths. This moves them back.
-    pub(crate) fn take_server_logs_from_paths(&mut self) {
-        if self.server_log.is_empty() {
-            return;
-        }
+    /// `matches` are those of `audit`: a path that comes before the option stays a path.
+    pub(crate) fn take_server_logs_from_paths(&mut self, matches: &ArgMatches) {
+        let Some(option_position) = matches.index_of("server_log") else { return };
+        let positions = matches.indices_of("paths").into_iter().flatten();
+        let paths = std::mem::take(&mut self.check_args.paths);
 
-        for path in std::mem::take(&mut self.check_args.paths) {
-            let is_log = may_be_server_log(&path) && matches!(read_if_config(&path), Ok(None));
+        for (path, position) in paths.into_iter().zip(positions) {
+            let is_log = position > option_position
+                && may_be_server_log(&path)
+                && matches!(read_if_config(&path), Ok(None));
             if !is_log {
                 self.check_args.paths.push(path);
             } else if !self.server_log.contains(&path) {
