@@ -554,8 +554,8 @@ impl IncompleteReplicas {
             }
             Harm::PossibleLoss(_) if self.fault == ReplicaFault::WrongEpoch => Fix::edit_files(
                 "with the broker stopped, move these replicas to SAVE_DIR, a directory outside \
-                     log.dirs, and copy the intact ones. Run `kraftlens audit` again before you \
-                     start the broker",
+                 log.dirs, and copy the intact ones. Run `kraftlens audit` again before you \
+                 start the broker",
             )
             .when("if another broker has an intact replica"),
             Harm::Loss | Harm::PossibleLoss(_) => self.fix_for_loss(),

@@ -195,7 +195,8 @@ impl Report for DiskFull {
             "Kafka takes the log directory offline, and cannot restart until there is free \
              space.",
             "Expand the volume or move other files off it. Reducing the retention of the largest \
-             topics also frees space, but deletes their older messages. Do not delete anything in __cluster_metadata-0.",
+             topics also frees space, but deletes their older messages. Do not delete anything in \
+             __cluster_metadata-0.",
         ),
     )];
 

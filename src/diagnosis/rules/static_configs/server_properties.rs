@@ -337,7 +337,7 @@ fn check_voter_hosts_in_file(
     let mistake = Misconfiguration::new(
         BOOTSTRAP_SERVERS_KEY,
         format!(
-            "the file has a new host name, but the other voters still look for this node at {}",
+            "the file has a new host name, but the quorum still has this node at {}",
             join_and(&hosts)
         ),
         "keep the old names resolving to the controllers (DNS or /etc/hosts) until every node, \
