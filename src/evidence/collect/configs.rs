@@ -197,12 +197,11 @@ impl Collector<'_> {
         let mut found = Vec::new();
         for file in self.unused_configs.iter().filter(|it| it.path.ends_with("server.properties")) {
             let Some(node) = self.find_only_node_near(&file.path, nodes) else { continue };
-            let is_settled = node.config.as_ref().is_some_and(|used| {
-                // With --server-properties, the user has said which file the node runs with.
-                let is_given = self.given_configs.iter().any(|given| given.path == used.path);
-                let is_shipped = are_shipped_together(&file.path, &used.path);
-                is_given || (is_shipped && is_unused_example(file, nodes))
-            });
+            // Whoever names a file with --server-properties has said which one the node runs with.
+            let is_settled = node
+                .config
+                .as_ref()
+                .is_some_and(|used| self.given_configs.iter().any(|given| given.path == used.path));
             if !is_settled {
                 found.push((node.path().to_owned(), file.clone()));
             }
@@ -455,16 +454,6 @@ pub(super) fn is_unused_example(file: &ServerProperties, nodes: &[Node]) -> bool
     let [dir] = file.metadata_and_log_dirs()[..] else { return false };
     EXAMPLE_DIRS.map(Path::new).contains(&dir)
         && nodes.iter().all(|node| node.path().file_name() != dir.file_name())
-}
-
-/// Whether these are the two `server.properties` that Kafka 3.x ships, in `config` and in
-/// `config/kraft`. People edit one, and leave the other.
-fn are_shipped_together(first: &Path, second: &Path) -> bool {
-    let is_pair = |outer: &Path, inner: &Path| {
-        outer.ends_with("server.properties")
-            && inner == outer.with_file_name("kraft/server.properties")
-    };
-    is_pair(first, second) || is_pair(second, first)
 }
 
 /// Whether a file is in the same folder as the archive of a node that came without its config.

@@ -91,18 +91,14 @@ fn file_with_the_log_directory_of_an_example_counts_beside_a_spare() {
 }
 
 #[test]
-fn second_example_of_kafka_3_counts_only_once_it_names_another_log_directory() {
+fn either_file_of_a_kafka_3_distribution_may_be_the_one_in_use() {
     let (_temp, dir) = saved("own-file-ignored/near-miss");
+    let (_other, wrong) = saved("own-file-ignored/sample-log-dirs");
     let kraft = dir.join("kafka-3/config/kraft");
     fs::create_dir(&kraft).unwrap();
-    let gate_with = |log_dir: &str| {
-        let example = format!("process.roles=broker,controller\nnode.id=1\nlog.dirs={log_dir}\n");
-        fs::write(kraft.join("server.properties"), example).unwrap();
-        gate(&dir)
-    };
-
-    assert_eq!(gate_with("/tmp/kraft-combined-logs"), json!([0, null]));
-    assert_eq!(gate_with("/mnt/kafka"), json!([2, "ignored-configs"]));
+    fs::copy(wrong.join("kafka-3/config/server.properties"), kraft.join("server.properties"))
+        .unwrap();
+    assert_eq!(gate(&dir), json!([2, "ignored-configs"]));
 }
 
 #[test]
