@@ -98,8 +98,10 @@ fn blank_garbage(bytes: &[u8], previous: Option<&BatchEntry>) -> Vec<u8> {
     let needs_successor = previous.is_some_and(|entry| {
         entry.has_flag(BatchEntry::UNSUPPORTED_MAGIC) && !entry.has_flag(BatchEntry::VALID_CRC)
     });
-    if needs_successor && let Some(start) = out.first_chunk_mut() {
-        *start = FALSE_START;
+    if needs_successor {
+        // After a short gap, the next batch supplies the rest, as it did in the original.
+        let length = out.len().min(FALSE_START.len());
+        out[..length].copy_from_slice(&FALSE_START[..length]);
     }
     out
 }

@@ -356,6 +356,30 @@ fn masked_snapshot_keeps_a_footer_in_a_damaged_batch() {
     }
 }
 
+/// The stray bytes and the start of the next batch look like a header, which confirms the first.
+#[test]
+fn masked_snapshot_keeps_a_batch_of_another_magic_before_a_short_gap() {
+    const LENGTH: std::ops::Range<usize> = 8..12;
+    const MAGIC: usize = 16;
+    const STRAY_BYTES: [u8; 15] = [0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0];
+
+    let temp = tempfile::tempdir().unwrap();
+    let node = temp.path().join("node");
+    copy_dir(&samples().join("kafka-4.4.0-dynamic/controller-3001"), &node);
+    let path = node.join("__cluster_metadata-0/00000000000000000158-0000000001.checkpoint");
+    let mut bytes = fs::read(&path).unwrap();
+    let first_end = LENGTH.end + u32::from_be_bytes(bytes[LENGTH].try_into().unwrap()) as usize;
+    bytes[MAGIC] = 0xc1;
+    bytes.splice(first_end..first_end, STRAY_BYTES);
+    fs::write(&path, bytes).unwrap();
+
+    let masked = pack(&node, &temp.path().join("b.tar.gz"), false);
+    for path in [&node, &masked] {
+        let problems = kraftlens(["list", "problems", arg(path)]).out;
+        assert!(problems.contains("unsupported-magic"), "{problems}");
+    }
+}
+
 /// The inserted byte shifts the epoch into the place of the magic, and changes the length.
 #[test]
 fn masked_snapshot_keeps_a_batch_of_another_magic() {
