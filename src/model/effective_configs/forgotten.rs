@@ -94,6 +94,10 @@ impl EffectiveConfigs<'_> {
     pub(crate) fn forgettable_setting(&self, broker: i32, key: &str) -> Option<ForgettableSetting> {
         let name = broker_synonyms(key).first()?;
         self.with_statics(broker, name, |node| {
+            // Every audit asks this of every broker, and most have the fix.
+            if node.releases.newest > LAST_WITH_BUG {
+                return None;
+            }
             self.configured(node, name).forgettable_setting(node.releases.newest)
         })
     }
