@@ -7,6 +7,7 @@ use crate::kafka::configs::{self, ConfigKey, ConfigReader, Scope};
 use crate::log::ServerProperties;
 use crate::model::effective_configs::{ConfigLink, ConfigSource, DynamicEdits};
 use crate::model::known::{Known, KnownImage, KnownTopic};
+use crate::model::nodes::NodeHistory;
 use crate::model::nodes::quorum_routes::QuorumRoutes;
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -63,6 +64,7 @@ pub(super) struct ConfigView<'a> {
     pub(super) image: KnownImage<'a>,
     pub(super) files: &'a [ServerProperties],
     pub(super) edits: DynamicEdits,
+    history: OnceLock<NodeHistory>,
     quorum_routes: OnceLock<Known<QuorumRoutes<'a>>>,
     /// By topic config and node. Every topic asks for the same few values.
     inherited: Mutex<HashMap<ConfigOnNode, Known<Arc<Resolved>>>>,
@@ -76,6 +78,7 @@ impl<'a> ConfigView<'a> {
             image,
             files,
             edits: DynamicEdits::new(),
+            history: OnceLock::new(),
             quorum_routes: OnceLock::new(),
             inherited: Mutex::default(),
             default_groups: Mutex::default(),
@@ -136,7 +139,9 @@ impl<'a> ConfigView<'a> {
     pub(super) fn inherited(&self, config: &'static ConfigKey, node: i32) -> Known<Arc<Resolved>> {
         let mut cache = self.inherited.lock().unwrap_or_else(PoisonError::into_inner);
         let entry = cache.entry((config.name, node));
-        let resolve = || self.image.inherited_link(self.files, &self.edits, node, config);
+        let effective = self.image.effective_configs(self.files);
+        let effective = effective.with_edits(&self.edits).with_history(&self.history);
+        let resolve = || self.image.inherited_link(effective, node, config);
         entry.or_insert_with(|| Ok(Arc::new(Resolved::new(resolve()?)))).clone()
     }
 

@@ -4,8 +4,10 @@
 use super::chain::{Certainty, ConfigChain, ConfigLink};
 use super::resolution::{broker_synonyms, setting_name};
 use super::{ConfigSource, EffectiveConfigs, Setting};
+use crate::base::lazy::get_or_init_parallel;
 use crate::kafka::configs;
 use crate::kafka::releases::Release;
+use crate::model::nodes::{DeletedDefault, NodeHistory};
 
 /// All patch releases up to this one have the bug.
 const LAST_WITHOUT_FIX: Release = Release::new(3, 6);
@@ -118,6 +120,38 @@ impl EffectiveConfigs<'_> {
                 None => DurationSource::Forgettable(forgettable.setting),
             }
         })
+    }
+
+    /// Whether a default of topics has changed while the broker's current process was running.
+    pub(super) fn has_seen_new_topic_default(&self, broker: i32) -> bool {
+        // An edit that deletes the default does not bring back what the broker has dropped.
+        let mut states = [*self, self.without_edits()].into_iter();
+        if states.any(|configs| configs.find_changed_topic_default(broker).is_some()) {
+            return true;
+        }
+
+        let Some(history) = self.history else { return false };
+        let history = get_or_init_parallel(history, || NodeHistory::read(self.image));
+        self.find_deleted_topic_default(history, broker).is_some()
+    }
+
+    /// The first default of topics that was deleted while the broker's current process was running.
+    pub(crate) fn find_deleted_topic_default<'h>(
+        &self,
+        history: &'h NodeHistory,
+        broker: i32,
+    ) -> Option<&'h DeletedDefault> {
+        // Kafka: a broker's epoch is the offset of its registration.
+        let epoch = self.image.cluster().brokers().get(&broker)?.epoch;
+        let file = self.file(broker);
+
+        let deletions = history.deleted_defaults(broker).filter(|deleted| {
+            // The broker sees no change if its file has the same text.
+            let in_file = file.and_then(|file| file.get(&deleted.key));
+            let repeats_file = in_file.is_some() && in_file == deleted.former_value.as_deref();
+            deleted.time.offset.0 > epoch && !repeats_file
+        });
+        deletions.min_by_key(|deleted| deleted.time.offset)
     }
 
     /// A dynamic config that gives topics a default, and does not just repeat the broker's file.

@@ -10,12 +10,13 @@ use crate::kafka::configs::{self, Scope, Type};
 use crate::kafka::releases::ReleaseRange;
 use crate::kafka::secrets::is_masked_value;
 use crate::log::ServerProperties;
-use crate::model::nodes::possible_releases;
+use crate::model::nodes::{NodeHistory, possible_releases};
 use crate::source::RecordRef;
 use serde::Serialize;
 use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashSet};
+use std::sync::OnceLock;
 
 named! {
     /// Where a config is set, highest precedence first.
@@ -132,6 +133,7 @@ pub struct EffectiveConfigs<'a> {
     pub(crate) image: &'a Image,
     files: NodeFiles<'a>,
     edits: Option<&'a DynamicEdits>,
+    pub(super) history: Option<&'a OnceLock<NodeHistory>>,
 }
 
 /// Dynamic configs that replace those of an image, by resource and key. `None` deletes one.
@@ -205,14 +207,14 @@ fn default_link(
 impl<'a> EffectiveConfigs<'a> {
     /// For questions about one node, whose `server.properties` is `file`.
     pub fn new(image: &'a Image, file: Option<&'a ServerProperties>) -> Self {
-        Self { image, files: NodeFiles::OfOneNode(file), edits: None }
+        Self { image, files: NodeFiles::OfOneNode(file), edits: None, history: None }
     }
 
     /// For questions about any node. `files` are those of any nodes, in any order.
     ///
     /// A broker without a file is assumed to have the topic defaults that most other brokers have.
     pub fn from_files(image: &'a Image, files: &'a [ServerProperties]) -> Self {
-        Self { image, files: NodeFiles::OfCluster(files), edits: None }
+        Self { image, files: NodeFiles::OfCluster(files), edits: None, history: None }
     }
 
     /// Resolves the configs as they would be after these edits.
@@ -221,7 +223,18 @@ impl<'a> EffectiveConfigs<'a> {
         Self { edits: Some(edits), ..self }
     }
 
-    fn file(&self, node: i32) -> Option<&'a ServerProperties> {
+    pub(super) fn without_edits(self) -> Self {
+        Self { edits: None, ..self }
+    }
+
+    /// Also counts what a deleted default has made brokers drop (KAFKA-17584), which only the log
+    /// shows. It is read into `history` when the first broker that may have this bug is resolved.
+    #[must_use]
+    pub(crate) fn with_history(self, history: &'a OnceLock<NodeHistory>) -> Self {
+        Self { history: Some(history), ..self }
+    }
+
+    pub(super) fn file(&self, node: i32) -> Option<&'a ServerProperties> {
         match self.files {
             NodeFiles::OfOneNode(file) => file,
             NodeFiles::OfCluster(files) => {
@@ -365,7 +378,7 @@ impl<'a> EffectiveConfigs<'a> {
     pub(super) fn resolve(&self, node: &NodeStatics<'_>, key: &str) -> ConfigChain {
         let mut chain = self.configured(node, key);
         if let Some(forgettable) = chain.forgettable_setting(node.releases.newest)
-            && self.find_changed_topic_default(node.id).is_some()
+            && self.has_seen_new_topic_default(node.id)
         {
             chain.forget(&forgettable);
         }

@@ -3,7 +3,7 @@
 //! Each replica uses its own broker's default, and any replica may become the leader. So where the
 //! brokers disagree, a topic has the least safe of their values.
 
-use super::{DynamicEdits, NO_NODE};
+use super::NO_NODE;
 use crate::image::{Image, Topic};
 use crate::kafka::configs::{Scope, exact_definition};
 use crate::log::ServerProperties;
@@ -155,12 +155,12 @@ pub(crate) struct TopicDefaults {
 impl TopicDefaults {
     pub(crate) fn new(image: &Image, files: &[ServerProperties]) -> Self {
         let view = KnownImage::new(image);
+        let effective = view.effective_configs(files);
         let mut keys_with_unknown_past = BTreeSet::new();
         let mut resolve = |broker| {
             MAIN_TOPIC_KEYS.map(|key| {
                 let config = exact_definition(Scope::Topic, key)?;
-                let Ok(link) = view.inherited_link(files, &DynamicEdits::new(), broker, config)
-                else {
+                let Ok(link) = view.inherited_link(effective, broker, config) else {
                     keys_with_unknown_past.insert(key);
                     return None;
                 };

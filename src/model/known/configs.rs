@@ -80,15 +80,18 @@ impl<'a> KnownImage<'a> {
         unless_overridden(link, unknown)
     }
 
-    /// The same for [`EffectiveConfigs::inherited_chain`].
+    /// The resolver for [`Self::inherited_link`].
+    pub(crate) fn effective_configs(self, files: &'a [ServerProperties]) -> EffectiveConfigs<'a> {
+        EffectiveConfigs::from_files(self.image, files)
+    }
+
+    /// Like [`Self::effective_link`], for [`EffectiveConfigs::inherited_chain`].
     pub(crate) fn inherited_link(
         self,
-        files: &[ServerProperties],
-        edits: &DynamicEdits,
+        effective: EffectiveConfigs<'_>,
         node: i32,
         config: &ConfigKey,
     ) -> Known<Option<ConfigLink>> {
-        let effective = EffectiveConfigs::from_files(self.image, files).with_edits(edits);
         let unknown = self.first_unknown_source(node, &config.broker_synonyms, Some(config));
         unless_overridden(effective.inherited_chain(node, config.name).usable().next(), unknown)
     }

@@ -18,7 +18,7 @@ pub(crate) use config_route::ConfigRoute;
 pub(crate) use controllers::unregistered_voters;
 pub use controllers::{ControllerLifecycle, ControllerState, FeatureRangeRewrite};
 pub use node_history::EventTime;
-pub(crate) use node_history::max_metadata_version;
 pub use node_history::{ControllerEvent, NodeHistory};
+pub(crate) use node_history::{DeletedDefault, max_metadata_version};
 pub(crate) use releases::{possible_releases, registered_max_level};
 pub use role::NodeRole;

@@ -8,7 +8,6 @@ use crate::diff::format_setting_value;
 use crate::image::{BrokerList, ConfigResource};
 use crate::kafka::codes::{ConfigResourceType, NO_LEADER};
 use crate::kafka::configs;
-use crate::model::effective_configs::DynamicEdits;
 use crate::model::known::{Known, KnownPartition, KnownTopic};
 use crate::model::{Id, NamedValue, Value};
 use crate::query::tree::Node;
@@ -192,11 +191,9 @@ impl<'a> PageBuilder<'_, 'a> {
     }
 
     fn inherited_config_row(&self, key: &str, brokers: &BTreeSet<i32>) -> Row {
-        let files = self.derived.server_properties();
+        let effective = self.view().effective_configs(self.derived.server_properties());
         if let Some(config) = configs::definition(ConfigResourceType::TOPIC, key)
-            && brokers.iter().any(|id| {
-                self.view().inherited_link(files, &DynamicEdits::new(), *id, config).is_err()
-            })
+            && brokers.iter().any(|id| self.view().inherited_link(effective, *id, config).is_err())
         {
             return self.unknown_row(key);
         }

@@ -215,6 +215,57 @@ fn script_leaves_out_a_deletion_that_drops_the_retention() {
     assert_eq!(count_steps(&first, &second), [0, 1]);
 }
 
+#[test]
+fn deleting_the_retention_of_a_topic_is_guarded_while_a_broker_has_dropped_its_own() {
+    let temp = tempfile::tempdir().unwrap();
+    let clusters = real(&temp, "in-hours");
+    let second = clusters.join("dropped-with-override");
+    assert_eq!(count_steps(&clusters.join("dropped"), &second), [0, 1]);
+
+    let set = config(4, "", "message.max.bytes", Some("2000000"));
+    let deleted = vec![set.clone(), config(4, "", "message.max.bytes", None)];
+    let restart = broker(1, 3, KAFKA_3_7, "a", &[]).set("BrokerEpoch", 15i64);
+    for (name, release, earlier, is_guarded, is_high_risk) in [
+        ("set", KAFKA_3_7, vec![set.clone()], true, false),
+        ("deleted", KAFKA_3_7, deleted.clone(), true, false),
+        ("set-without-any-fix", KAFKA_3_6, vec![set], true, true),
+        ("deleted-without-any-fix", KAFKA_3_6, deleted.clone(), true, true),
+        ("restarted", KAFKA_3_7, [deleted.clone(), vec![restart]].concat(), false, false),
+        ("fixed-release", KAFKA_3_9, deleted, false, false),
+        ("untouched", KAFKA_3_7, vec![], false, false),
+    ] {
+        let mut all = records(release, &earlier);
+        let write = |moment: &str, records: &[RecordBuilder]| {
+            write_node(&temp, &format!("{name}-{moment}"), records, "log.retention.hours=2160")
+        };
+        let first = write("first", &all);
+        all.push(config(2, "t", "retention.ms", Some(NINETY_DAYS)));
+        let second = write("second", &all);
+        all.push(config(2, "t", "retention.ms", None));
+        let reverted = write("reverted", &all);
+
+        assert_eq!(warning(&second).is_some(), is_guarded, "{name}");
+        assert_eq!(count_steps(&first, &second), [usize::from(!is_guarded), 1], "{name}");
+        assert_eq!(fails_gate(&second, &reverted, "settings"), is_high_risk, "{name}");
+    }
+}
+
+/// The broker does not get its retention back when the script deletes that default.
+#[test]
+fn guard_of_a_topic_outlasts_the_default_that_dropped_the_retention() {
+    let temp = tempfile::tempdir().unwrap();
+    let changes = [
+        config(4, "", "message.max.bytes", Some("2000000")),
+        config(2, "t", "retention.ms", Some(NINETY_DAYS)),
+    ];
+    for (release, expected) in [(KAFKA_3_7, [1, 2]), (KAFKA_3_9, [2, 2])] {
+        let line = "log.retention.hours=2160";
+        let first = write_node(&temp, "first", &records(release, &[]), line);
+        let second = write_node(&temp, "second", &records(release, &changes), line);
+        assert_eq!(count_steps(&first, &second), expected, "{release}");
+    }
+}
+
 /// Either deletion alone would leave the other override in effect.
 #[test]
 fn hazard_counts_the_guarded_steps_before_it() {

@@ -5,7 +5,7 @@ use crate::model::availability::MIN_ISR_KEY;
 use crate::model::effective_configs::{
     DEFAULT_DURATION_MS, FORGETTABLE_KEYS, Setting, describe_value, setting_name,
 };
-use crate::model::nodes::{EventTime, NodeHistory};
+use crate::model::nodes::NodeHistory;
 use std::cell::LazyCell;
 
 pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Check::State(check), {
@@ -168,8 +168,8 @@ fn check_forgotten(context: &Context<'_>, violations: &mut Violations<'_>) -> bo
                 let when = trigger.record.map(|it| context.format_at(it)).unwrap_or_default();
                 format!("{} was set dynamically {when}", trigger.key)
             }
-            None => match find_deletion(context, &history, broker) {
-                Some((deleted, when)) => format!("the dynamic {deleted} was deleted {when}"),
+            None => match context.configs.find_deleted_topic_default(&history, broker) {
+                Some(it) => format!("the dynamic {} was deleted {}", it.key, it.time),
                 None => continue,
             },
         };
@@ -203,26 +203,6 @@ fn check_forgotten(context: &Context<'_>, violations: &mut Violations<'_>) -> bo
         violations.add_fix(fix.setting_in_files(&brokers, key, &millis.to_string()));
     }
     true
-}
-
-/// The first default of topics that was deleted while the broker's current process was running.
-fn find_deletion<'h>(
-    context: &Context<'_>,
-    history: &'h NodeHistory,
-    broker: i32,
-) -> Option<(&'h str, EventTime)> {
-    // Kafka: a broker's epoch is the offset of its registration.
-    let epoch = context.image().cluster().brokers().get(&broker)?.epoch;
-    let file = context.broker_configs.file(broker);
-
-    let deletions = history.deleted_defaults(broker).filter(|deleted| {
-        // The broker sees no change if its file has the same text.
-        let in_file = file.and_then(|file| file.get(&deleted.key));
-        let repeats_file = in_file.is_some() && in_file == deleted.former_value.as_deref();
-        deleted.time.offset.0 > epoch && !repeats_file
-    });
-    let first = deletions.min_by_key(|deleted| deleted.time.offset)?;
-    Some((&first.key, first.time))
 }
 
 fn describe_forgotten(cause: &str, is_certain: bool) -> String {
