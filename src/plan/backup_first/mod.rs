@@ -76,10 +76,11 @@ impl BackupGuard<'_> {
             }
             Action::Recover { .. } | Action::ReplaceVoter { .. } => false,
             Action::Fix { fix, .. } => match &fix.action {
-                FixAction::Inspect { .. }
-                | FixAction::Wait(_)
-                | FixAction::Stop { .. }
-                | FixAction::Precaution { .. } => true,
+                FixAction::Inspect { .. } | FixAction::Wait(_) | FixAction::Precaution { .. } => {
+                    true
+                }
+                // If the operator chooses the moment of a stop, it can wait for the backup too.
+                FixAction::Stop { .. } => !matches!(step.only_if, Some(Condition::Other { .. })),
                 FixAction::Start { nodes, then_run: None, .. } => {
                     self.is_decided_start(nodes) && !is_dangerous
                 }

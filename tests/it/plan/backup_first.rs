@@ -4,7 +4,9 @@
 use super::backups::{nodes_in, saved_cluster};
 use crate::assessed::{assess_all, assess_path, assess_paths, describe, find};
 use crate::cli::{arg, items, kraftlens, only_cluster, run_json};
-use crate::support::{all_cases, case, copy_dir, project, samples, subdirs, unpack, walk};
+use crate::support::{
+    all_cases, case, copy_dir, project, samples, subdirs, unpack, walk,
+};
 use kraftlens::internal::base::ids::{NodeId, Uuid};
 use kraftlens::internal::base::problem::{Fix, FixAction, Precaution, When};
 use kraftlens::internal::diagnosis::DiagnoseOptions;
@@ -252,7 +254,21 @@ fn lost_voter_that_was_a_broker_gets_no_stand_in() {
 fn broker_is_stopped_and_audited_again_before_it_gets_a_new_disk() {
     let (_temp, dir) = saved_cluster("new-disk");
     let steps = outline(&nodes_in(&dir, &[1]));
-    assert_eq!(steps, ["stop [4]", "backup [4,5]", "manual []", "check [4,5]"]);
+    assert_eq!(steps, ["wait []", "backup [4,5]", "stop? [4]", "manual []", "check [4,5]"]);
+}
+
+#[test]
+fn broker_with_a_failed_disk_keeps_running_until_the_repair() {
+    let (_temp, dir) = saved_cluster("needed-voter");
+    assert_eq!(
+        outline(&[dir.join("node-1.tar.gz")]),
+        ["wait []", "backup [2]", "stop? [2]", "manual []", "check [2]", "start [3]"]
+    );
+
+    let steps = outline(&[dir]);
+    let mut before_stop = steps.iter().take_while(|step| !step.starts_with("stop"));
+    assert!(before_stop.any(|step| step == "backup [2]"), "{steps:?}");
+    assert!(steps.contains(&"stop? [2]".to_owned()), "{steps:?}");
 }
 
 #[test]

@@ -15,8 +15,9 @@ pub(crate) const RULE: Rule = rule!("failed-directory", Severity::Error, CHECK, 
          If they do, repair or replace the disk and restart the broker, which then fetches any \
          lost replicas. Alternatively, move them to other brokers with \
          kafka-reassign-partitions.sh.\n\
-         If one is offline, stop the broker, and back up the other replicas. Run `kraftlens \
-         audit` on all of them before you start it on a new disk.",
+         If one is offline, disable automatic restarts, and back up the other replicas. Stop the \
+         broker when you are ready to repair the disk. Run `kraftlens audit` on all replicas \
+         before you start it on a new one.",
     kafka_references:
         "DirectoryId.LOST, ReplicationControlManager.handleDirectoriesOffline, KIP-858",
 });

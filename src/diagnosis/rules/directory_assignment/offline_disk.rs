@@ -7,6 +7,8 @@
 use crate::base::problem::Precaution;
 use crate::diagnosis::rules::framework::*;
 
+const WHEN_READY_TO_REPAIR: &str = "when you are ready to repair or replace the disk";
+
 /// Adds the steps for the replicas in directories with one of these `statuses`. Returns false if
 /// all of their partitions have leaders.
 pub(super) fn advise_on_offline_partitions(
@@ -32,7 +34,9 @@ pub(super) fn advise_on_offline_partitions(
     let mut running = faulty.clone();
     running.retain(|id| may_be_running(context, id.0));
     if !running.is_empty() {
-        violations.add_fix(stop_fix(&running));
+        // Their other log directories still serve clients, and the quorum may need their votes.
+        violations.add_fix(keep_running_fix(&running));
+        violations.add_fix_when(WHEN_READY_TO_REPAIR, stop_fix(&running));
     }
 
     // The next audit then finds them stopped, and has the start.
@@ -72,9 +76,18 @@ fn may_have_ended(context: &Context<'_>, id: i32) -> bool {
     context.presence(id) == Some(Presence::Following)
 }
 
+fn keep_running_fix(brokers: &[NodeId]) -> Fix {
+    let names = join_all_with_noun("broker", brokers);
+    let them = if brokers.len() == 1 { "it" } else { "them" };
+    Fix::wait(format!("disable automatic restarts for {names}, and keep {them} running"))
+}
+
 fn stop_fix(brokers: &[NodeId]) -> Fix {
     let names = join_all_with_noun("broker", brokers);
-    let mut instruction = format!("stop {names} and disable automatic restarts");
+    let mut instruction = format!(
+        "stop {names}. Do that at once if the disk was already replaced and you cannot disable \
+         restarts. `kraftlens whatif` shows what the stop would cost"
+    );
     if brokers.len() > 1 {
         instruction += ". If the cluster needs them, take these steps for one broker at a time";
     }

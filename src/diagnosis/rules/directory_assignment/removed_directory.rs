@@ -16,7 +16,8 @@ pub(crate) const RULE: Rule = rule!("removed-directory", Severity::Error, CHECK,
         "Run `kraftlens verify` to compare the broker's registration with its log.dirs and \
          meta.properties files. Then restore the directory, or let the broker report the replica's \
          new location.\n\
-         If a partition is offline, first stop the broker, and back up the other replicas.",
+         If a partition is offline, first disable automatic restarts, and back up the other \
+         replicas.",
     kafka_references: "DirectoryId.isOnline, BrokerRegistration.directoryIntersection, KIP-858",
 });
 
