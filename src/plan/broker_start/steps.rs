@@ -68,6 +68,10 @@ impl StartAdvisor<'_> {
             match &step.action {
                 Action::Fix { .. } => steps.extend(self.decide_fix_step(step, earlier)),
                 Action::Start { .. } => self.decide_start(step, plan, earlier, &mut steps),
+                // The steps for lost voters go on without these directories, if need be.
+                Action::AuditWithBrokers { .. } if plan.replaces_voters() => {
+                    steps.push(step.clone());
+                }
                 Action::AuditWithVoters { voters: ids }
                 | Action::AuditWithBrokers { brokers: ids }
                     if step.only_if.is_none() =>

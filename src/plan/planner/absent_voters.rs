@@ -3,7 +3,7 @@
 
 use super::Planner;
 use crate::base::ids::{NodeId, Offset};
-use crate::base::problem::{Code, Fix, FixAction};
+use crate::base::problem::{Code, Fix, FixAction, Precaution};
 use crate::base::text::join_all_with_noun;
 use crate::diagnosis::needs_absent_votes;
 use crate::evidence::{Cluster, Node, NodeIndex};
@@ -142,14 +142,48 @@ impl Planner<'_> {
 
         let missing = self.voters.majority().saturating_sub(self.present_voters().len());
         let (replaced, others) = absent.split_at(missing.min(absent.len()));
+        if replaced.is_empty() {
+            return;
+        }
+
+        self.protect_absent_brokers(if_lost.as_ref());
         for &voter in replaced {
             let directory_id = self.voters.directory_ids.get(&voter).copied();
             let action =
                 Action::ReplaceVoter { voter, directory_id, source: self.cluster.best_node_index };
             self.push(action, if_lost.clone());
         }
-        if !replaced.is_empty() {
-            self.push_steps_after_replacement(others, if_lost);
+        self.push_steps_after_replacement(others, if_lost);
+    }
+
+    /// The log that a stand-in gets may be older than the brokers' copies. Its ISRs can then
+    /// include replicas that have since fallen behind.
+    // Checked with Kafka 3.9.2 and 4.4.0: such a replica was elected, and the others truncated.
+    fn protect_absent_brokers(&mut self, if_lost: Option<&Condition>) {
+        let brokers = self.absent_brokers(self.cluster.best_node().state().image());
+        if brokers.is_empty() {
+            return;
+        }
+
+        let audit = Action::AuditWithBrokers { brokers: brokers.clone() };
+        if self.plan.steps.iter().all(|step| step.action != audit) {
+            self.push(audit, None);
+        }
+
+        // Brokers accept writes without a quorum, so the backup has to follow the stop.
+        let names = join_all_with_noun("broker", &brokers);
+        let (their, them) = if brokers.len() == 1 { ("its", "it") } else { ("their", "them") };
+        let stop = format!(
+            "stop {names} unless you can pass {their} log directories, and keep {them} stopped \
+             until there is a leader"
+        );
+        let backup = format!(
+            "back up the log directories of {names}. Outdated metadata can make Kafka truncate \
+             {their} replicas"
+        );
+        let everything = Precaution::Backup { brokers: brokers.clone(), partitions: Vec::new() };
+        for fix in [Fix::stop(brokers, stop), Fix::precaution(everything, backup)] {
+            self.plan.steps.push(Step { only_if: if_lost.cloned(), ..Step::advice(fix) });
         }
     }
 

@@ -303,7 +303,7 @@ impl Planner<'_> {
         let Some((node, only_if)) = masked else { return };
 
         let first_edit = self.plan.steps.iter().position(|step| {
-            matches!(step.action, Action::Edit { .. } | Action::ReplaceVoter { .. })
+            matches!(step.action, Action::Edit { .. }) || step.is_for_lost_voters()
         });
         self.plan.steps.truncate(first_edit.unwrap_or_default());
         self.push(Action::UseOriginal { node }, only_if);

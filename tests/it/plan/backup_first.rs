@@ -272,6 +272,36 @@ fn broker_with_a_failed_disk_keeps_running_until_the_repair() {
 }
 
 #[test]
+fn stand_in_comes_after_a_look_at_the_brokers_or_their_backup() {
+    let (_temp, dir) = saved_cluster("stale-controller");
+    let before_stand_in = |ids: &[i32]| {
+        let mut steps = outline(&nodes_in(&dir, ids));
+        let stand_in = steps.iter().position(|step| step == "replace-voter? [2]").unwrap();
+        steps.truncate(stand_in);
+        steps
+    };
+
+    assert_eq!(
+        before_stand_in(&[1, 7, 8]),
+        ["inspect []", "backup [1]", "inspect-brokers []", "stop? [4,5,6]", "backup? [4,5,6]"]
+    );
+    assert_eq!(before_stand_in(&[1, 5, 7, 8])[3..], ["stop? [4,6]", "backup? [4,6]"]);
+    assert_eq!(before_stand_in(&[1, 4, 5, 6, 7, 8]), ["inspect []", "backup [4]"]);
+}
+
+#[test]
+fn brokers_are_not_stopped_for_a_stand_in_that_a_masked_copy_cannot_provide() {
+    let (temp, dir) = saved_cluster("stale-controller");
+    let mut paths = nodes_in(&dir, &[1, 7, 8]);
+    let bundle = temp.path().join("node-1.tar.gz");
+    assert_eq!(kraftlens(["bundle", arg(&paths[0]), "--out", arg(&bundle)]).status, 0);
+    paths[0] = bundle;
+
+    let steps = outline(&paths);
+    assert_eq!(steps[2..], ["inspect-brokers []", "use-original? [1]"]);
+}
+
+#[test]
 fn replica_on_a_new_disk_is_backed_up_unless_its_files_show_that_it_is_empty() {
     let node = case("disks/only-replica-comes-back-empty/offline-4.3");
     let is_backed_up = |path: &Path| {
@@ -374,6 +404,7 @@ fn pages_of_the_clusters_with_last_copies() {
     for (name, nodes, options) in [
         ("lost-combined-nodes", &[1, 4, 5][..], &[][..]),
         ("new-disk", &[1], &[]),
+        ("stale-controller", &[1, 7, 8], &[]),
         ("missing-segment", &[1, 4], &[]),
         ("shorter-log", &[1, 5, 6], &[]),
         ("shorter-log", &[1, 5, 6], &["-v"]),

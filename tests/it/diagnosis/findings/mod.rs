@@ -86,6 +86,9 @@ fn lost_voter_is_replaced_between_a_backup_and_a_wait() {
         [
             Action::AuditWithVoters { .. },
             Action::Backup { .. },
+            Action::AuditWithBrokers { .. },
+            Action::Fix { .. },
+            Action::Fix { .. },
             Action::ReplaceVoter { voter: NodeId(2), directory_id: Some(_), .. },
             Action::WaitForLeader { offset: Offset(149), .. },
             Action::Fix { .. },
@@ -93,7 +96,7 @@ fn lost_voter_is_replaced_between_a_backup_and_a_wait() {
     );
     assert!(is_in_order, "{}", describe(&answer));
     assert!(
-        steps[2..].iter().all(|step| matches!(step.only_if, Some(Condition::VotersLost { .. })))
+        steps[3..].iter().all(|step| matches!(step.only_if, Some(Condition::VotersLost { .. })))
     );
 }
 
