@@ -129,8 +129,14 @@ impl Planner<'_> {
             return vec![fix];
         }
         let audit = Action::AuditWithVoters { voters: unseen.clone() }.describe(self.cluster);
-        let check = Precaution::Check { to_pass: unseen, to_back_up: Vec::new() };
-        vec![Fix { when: fix.when, ..Fix::precaution(check, audit) }, fix.when(Fix::IF_NO_RISK)]
+        let kind = Precaution::Check { to_pass: unseen, to_back_up: Vec::new() };
+        let check = Fix { when: fix.when, ..Fix::precaution(kind, audit) };
+
+        // A fix has room for only one condition, and a warning must stay.
+        if fix.when.is_some_and(When::is_dangerous) {
+            return vec![check, fix];
+        }
+        vec![check, fix.when(Fix::IF_NO_RISK)]
     }
 
     fn is_started_by_steps(&self, id: NodeId) -> bool {

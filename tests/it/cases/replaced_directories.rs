@@ -6,6 +6,7 @@ use crate::support::builder::{self, T, broker, feature, partition, partition_cha
 use crate::support::{case, copy_dir};
 use kraftlens::internal::base::ids::{Epoch, Uuid};
 use kraftlens::internal::record::{RecordBuilder, record};
+use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -155,6 +156,64 @@ fn first_id_planned_move_and_return_of_the_disk_are_no_replacement() {
     assert!(!is_loss(OLD, &moved));
     let back = [offline(), register(&[NEW]), assign(NEW), register(&[OLD]), assign(OLD), elect(1)];
     assert!(!is_loss(OLD, &back));
+}
+
+/// The kind of each step, followed by the kind of its condition.
+fn outline(answer: &Value) -> Vec<String> {
+    let mut lines = Vec::new();
+    for step in items(&answer["plan"]["steps"]) {
+        let kind = step["action"]["fix"].as_str().unwrap();
+        let condition = step["onlyIf"]["kind"].as_str().unwrap_or("always");
+        lines.push(format!("{kind} {condition}"));
+    }
+    lines
+}
+
+#[test]
+fn stopped_broker_with_the_only_replica_starts_again_if_its_disk_is_gone() {
+    let steps = outline(&only_cluster(&["audit", arg(&moment("offline"))]));
+    assert_eq!(steps, ["stop always", "manual other", "start other"]);
+
+    let steps = outline(&only_cluster(&["audit", arg(&moment("later"))]));
+    assert!(!steps.iter().any(|step| step.starts_with("start")), "{steps:?}");
+}
+
+#[test]
+fn start_that_would_truncate_another_replica_is_a_last_resort() {
+    let mut records = vec![
+        feature("metadata.version", 29),
+        register(&[OLD]),
+        broker(2, 3, 33, "b", &[]).set("LogDirs", vec![OTHER]),
+        topic("t", T),
+        partition(T, 0, &[1, 2]).set("Directories", vec![OLD, OTHER]),
+        offline(),
+        register(&[NEW]),
+        assign(NEW),
+    ];
+    let temp = tempfile::tempdir().unwrap();
+    let first = temp.path().join("first");
+    builder::write(&first, &records);
+
+    let steps = outline(&only_cluster(&["audit", arg(&first)]));
+    assert_eq!(steps[..2], ["stop always", "backup always"]);
+    assert_eq!(steps.last().unwrap(), "start dangerous");
+    for (options, is_shown) in [(&[][..], false), (&["-v"], true)] {
+        let page = kraftlens([&["audit", arg(&first)], options].concat()).out;
+        assert_eq!(page.contains("start broker 1"), is_shown, "{page}");
+    }
+
+    // A baseline hides t-0, but the start that t-1 waits for would still truncate it.
+    let baseline = temp.path().join("baseline.json");
+    kraftlens(["audit", arg(&first), "--write-baseline", arg(&baseline)]);
+    records.insert(5, partition(T, 1, &[1]).set("Directories", vec![OLD]));
+    records.insert(6, partition_change(1).set("Leader", -1));
+    records.push(partition_change(1).set("Directories", vec![NEW]));
+    let second = temp.path().join("second");
+    builder::write(&second, &records);
+
+    let answer = only_cluster(&["audit", arg(&second), "--baseline", arg(&baseline)]);
+    assert_eq!(problems(&answer)[0]["subjects"]["count"], 1);
+    assert_eq!(outline(&answer).last().unwrap(), "start dangerous");
 }
 
 /// Writes the metadata of broker 1, which is back on a new disk with t-0 and t-1 still offline.

@@ -95,6 +95,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if !elected.is_empty() {
         advise_after_election(&all, violations);
     }
+    advise_start_on_new_disk(context, &waiting, violations);
 }
 
 /// In the order of the topics' names, and without the replicas that were copied.
@@ -170,6 +171,37 @@ fn back_up_other_replicas(context: &Context<'_>, waiting: &[&Affected<'_>]) -> O
 
     let reason = ". Those replicas would be truncated to match the new one";
     Some(backup_fix(&partitions, Vec::from_iter(others), reason))
+}
+
+/// The way on for the brokers that [`advise_before_election`] stops.
+fn advise_start_on_new_disk(
+    context: &Context<'_>,
+    waiting: &[&Affected<'_>],
+    violations: &mut Violations<'_>,
+) {
+    // The start also affects the partitions that a baseline has accepted.
+    let mut would_truncate = BTreeSet::new();
+    for affected in find_affected(context) {
+        if !affected.replica.has_led && affected.partition.replica_count() > 1 {
+            would_truncate.insert(affected.broker);
+        }
+    }
+
+    let ids = waiting.iter().map(|it| it.broker).sorted().dedup();
+    let (risky, harmless): (Vec<_>, Vec<_>) = ids.partition(|id| would_truncate.contains(id));
+    if !harmless.is_empty() {
+        violations.add_fix_when("if the original disk is gone for good", start_fix(&harmless));
+    }
+    if !risky.is_empty() {
+        let warning = "if the original disk is gone for good, and you accept losing the messages \
+             on the other replicas";
+        violations.add_fix(start_fix(&risky).last_resort(warning));
+    }
+}
+
+fn start_fix(ids: &[i32]) -> Fix {
+    let instruction = format!("start {} on the new disk", join_all_with_noun("broker", ids));
+    Fix::start(ids.iter().copied().map(NodeId), instruction)
 }
 
 fn advise_after_election(all: &[Affected<'_>], violations: &mut Violations<'_>) {
