@@ -124,7 +124,7 @@ pub struct Diagnosis {
     pub verdict: Verdict,
     /// Whether a node was passed without its `server.properties`.
     pub(crate) lacks_configs: bool,
-    /// Set if a broker that is down may have messages that its partitions' leaders lack.
+    /// Set if a broker may have messages that its partitions' leaders lack.
     pub(crate) backup_before_start: Option<BackupBeforeStart>,
     /// The replicas that came back in a new log directory, and are not known to have been copied.
     pub(crate) replaced_replicas: BTreeMap<ReplicaKey, ReplacedReplica>,

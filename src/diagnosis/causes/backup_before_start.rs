@@ -1,11 +1,11 @@
-//! The backup that comes before the start of a broker which may have messages that its partitions'
-//! leaders lack. `plan::broker_start` puts it before every step that starts such a broker.
+//! The backup of brokers that may have messages which their partitions' leaders lack.
+//! `plan::broker_start` puts it before every step that starts such a broker.
 
 use crate::base::ids::NodeId;
 use crate::base::problem::{Fix, Precaution};
 use crate::base::text::{join_all, join_all_with_noun};
 use crate::image::Image;
-use crate::model::availability::ReplicaKey;
+use crate::model::availability::{ReplicaKey, is_replica_stopped};
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
@@ -19,7 +19,7 @@ pub(crate) struct BackupBeforeStart {
 }
 
 impl BackupBeforeStart {
-    /// `None` if there are no `replicas` that a start may truncate.
+    /// `None` if there are no `replicas` that Kafka may truncate.
     pub(crate) fn new<'a>(
         replicas: impl IntoIterator<Item = &'a ReplicaKey>,
         image: &Image,
@@ -27,10 +27,14 @@ impl BackupBeforeStart {
         let replicas: BTreeSet<ReplicaKey> = replicas.into_iter().copied().collect();
         let mut brokers = BTreeSet::new();
         let mut partitions = BTreeSet::new();
+        let mut is_any_running = false;
         for &(topic, number, broker) in &replicas {
-            if let Some(topic) = image.topics().by_id(topic) {
+            if let Some(topic) = image.topics().by_id(topic)
+                && let Some(partition) = topic.partition(number)
+            {
                 brokers.insert(NodeId(broker));
                 partitions.insert((&**topic.name(), number));
+                is_any_running |= !is_replica_stopped(image, partition, broker);
             }
         }
         if brokers.is_empty() {
@@ -39,9 +43,12 @@ impl BackupBeforeStart {
 
         let brokers = brokers.into_iter().collect_vec();
         let (them, they) = if brokers.len() == 1 { ("it", "It") } else { ("them", "They") };
-        let reason = format!(
-            " before you start {them}. {they} would truncate any messages that the new leader lacks"
-        );
+        let loss = "would truncate any messages that the new leader lacks";
+        let reason = if is_any_running {
+            format!(" now. The next fetch {loss}")
+        } else {
+            format!(" before you start {them}. {they} {loss}")
+        };
         let fix = backup_fix(&partitions, brokers.clone(), &reason);
         Some(Self { brokers, fix, replicas })
     }

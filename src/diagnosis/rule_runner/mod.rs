@@ -64,7 +64,7 @@ pub struct Audit {
     /// The replicas whose right to lead is older than their log directory, unless the partition
     /// data shows that they were copied.
     pub(crate) replaced_replicas: BTreeMap<ReplicaKey, ReplacedReplica>,
-    /// The replicas of stopped brokers that may have messages which their leader lacks.
+    /// The replicas outside the ISR that may have messages which their leader lacks.
     pub(crate) pending_truncations: BTreeMap<ReplicaKey, PendingTruncation>,
     /// Problems found by rules, at most one per rule.
     pub rule_problems: Vec<Problem>,

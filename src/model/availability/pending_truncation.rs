@@ -1,6 +1,6 @@
-//! Replicas on stopped brokers or failed disks that may have messages which their leader lacks.
+//! Replicas outside the ISR that may have messages which their leader lacks.
 //!
-//! A follower truncates its log to match the leader's as soon as it starts. That costs committed
+//! A follower truncates its log to match the leader's as soon as it fetches. That costs committed
 //! messages if, since it left the ISR, a replica was elected that did not have them all.
 // Kafka: AbstractFetcherThread.truncateOnFetchResponse. Checked with 4.4.0.
 
@@ -13,11 +13,12 @@ use crate::image::{
 };
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
 
 /// A topic ID and a partition number.
 pub(crate) type PartitionKey = (Uuid, i32);
 
-/// Why a leader may lack messages that a stopped replica has.
+/// Why a leader may lack messages that a follower has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TruncationCause {
     /// A replica was elected from outside the ISR.
@@ -35,7 +36,7 @@ impl TruncationCause {
     }
 }
 
-/// What a stopped replica has missed.
+/// What a follower has missed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct PendingTruncation {
     pub(crate) cause: TruncationCause,
@@ -43,8 +44,9 @@ pub(crate) struct PendingTruncation {
     pub(crate) last_old_epoch: Epoch,
 }
 
-/// The replicas that are stopped in `image`, and have not been in the ISR since one of the
-/// `unclean` elections, or since a replica was `replaced`.
+/// The replicas that have not been in the ISR since one of the `unclean` elections, or since a
+/// replica was `replaced`. One that is running in `image` counts only after the election of a
+/// replica on a new disk.
 ///
 /// If there may be any, this replays the records of their partitions once more.
 pub(crate) fn find_pending_truncations(
@@ -54,7 +56,9 @@ pub(crate) fn find_pending_truncations(
 ) -> BTreeMap<ReplicaKey, PendingTruncation> {
     let mut suspects = unclean.clone();
     suspects.extend(replaced.keys().map(|&(topic, number, _)| (topic, number)));
-    suspects.retain(|&key| !stopped_followers(image, key).is_empty());
+    suspects.retain(|&key| {
+        find_partition(image, key).is_some_and(|it| it.isr_count() < it.replica_count())
+    });
 
     let mut found = BTreeMap::new();
     if !suspects.is_empty() {
@@ -68,8 +72,14 @@ pub(crate) fn find_pending_truncations(
         let mut pass = ReplayPass::new(image.log(), tracker);
         pass.read_all();
         found = pass.finish_with_observer().1.behind;
-        found.retain(|&(topic, number, broker), _| {
-            stopped_followers(image, (topic, number)).contains(&broker)
+        found.retain(|&(topic, number, broker), truncation| {
+            let Some(partition) = find_partition(image, (topic, number)) else { return false };
+            let mut on_new_disks = replaced.range(replica_keys((topic, number)));
+            let has_empty_leader = truncation.cause.is_empty_leader()
+                && on_new_disks.all(|(_, replica)| replica.has_led);
+
+            outside_isr(partition, image.records()).contains(&broker)
+                && (has_empty_leader || is_replica_stopped(image, partition, broker))
         });
     }
 
@@ -79,7 +89,7 @@ pub(crate) fn find_pending_truncations(
             if !ElectionLoss::cannot_be_ruled_out(partition, image.records()) {
                 continue;
             }
-            for broker in stopped_followers(image, (topic.id(), partition.id())) {
+            for broker in stopped_followers(image, partition) {
                 found.entry((topic.id(), partition.id(), broker)).or_insert(PendingTruncation {
                     cause: TruncationCause::UncleanElection,
                     last_old_epoch: previous_epoch(partition),
@@ -90,18 +100,23 @@ pub(crate) fn find_pending_truncations(
     found
 }
 
-/// The brokers of a partition's replicas that are neither running nor in its ISR.
-fn stopped_followers(image: &Image, (topic, number): PartitionKey) -> Vec<i32> {
-    let partition = image.topics().by_id(topic).and_then(|topic| topic.partition(number));
-    let Some(partition) = partition else { return Vec::new() };
+fn find_partition(image: &Image, (topic, number): PartitionKey) -> Option<&Partition> {
+    image.topics().by_id(topic)?.partition(number)
+}
 
+fn replica_keys((topic, number): PartitionKey) -> RangeInclusive<ReplicaKey> {
+    (topic, number, i32::MIN)..=(topic, number, i32::MAX)
+}
+
+/// The brokers of a partition's replicas that are neither running nor in its ISR.
+fn stopped_followers(image: &Image, partition: &Partition) -> Vec<i32> {
     let mut brokers = outside_isr(partition, image.records());
-    brokers.retain(|id| is_stopped(image, partition, *id));
+    brokers.retain(|id| is_replica_stopped(image, partition, *id));
     brokers
 }
 
 /// Whether a replica fetches nothing until its broker is started, or restarted with its disk.
-fn is_stopped(image: &Image, partition: &Partition, id: i32) -> bool {
+pub(crate) fn is_replica_stopped(image: &Image, partition: &Partition, id: i32) -> bool {
     let Some(broker) = image.cluster().brokers().get(&id) else { return true };
     if broker.fenced {
         return true;
@@ -145,8 +160,7 @@ impl Tracker<'_> {
         }
 
         // No other replica leads between the replacement and the election of the new replica.
-        let keys = (topic, after.id(), i32::MIN)..=(topic, after.id(), i32::MAX);
-        for (&(_, _, broker), replica) in self.replaced.range(keys) {
+        for (&(_, _, broker), replica) in self.replaced.range(replica_keys((topic, after.id()))) {
             if replica.record == after.last_record() {
                 let cause = TruncationCause::ReplacedDirectory;
                 let truncation = PendingTruncation { cause, last_old_epoch: replica.leader_epoch };

@@ -150,7 +150,7 @@ impl<'a> KnownLosses<'a> {
 
         let partition = self.image.topics().by_id(topic).and_then(|it| it.partition(number));
         if let Some(partition) = partition.filter(|it| !it.is_offline()) {
-            // No stopped broker has the old messages any more, and the ISR has all the new ones.
+            // No other broker has the old messages any more, and the ISR has all the new ones.
             let isr = self.image.partition_view(partition).isr;
             self.last_copies.insert((topic, number), isr.iter().collect());
         } else {

@@ -1,4 +1,4 @@
-//! Brokers that are down, and may have messages that the leader of their partition lacks.
+//! Brokers that may have messages that the leader of their partition lacks.
 
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json, steps};
 use crate::support::builder::{self, T, broker, feature, partition, partition_change, topic};
@@ -195,6 +195,38 @@ fn unclean_election_on_a_new_disk_is_an_error() {
     let answer = audit_after(&unclean_election(&[register(2, NEW), assign]));
     assert!(errors(&answer).contains(&"unclean-election"));
     assert!(backup(&answer).is_some());
+}
+
+#[test]
+fn running_replica_is_backed_up_until_it_has_followed_the_empty_leader() {
+    let assign = partition_change(0).set("Directories", vec![NEW, OLD]);
+    let mut records = vec![set_isr(&[1]), set_leader(-1), register(1, NEW), assign, set_leader(1)];
+    let backed_up = |records: &[RecordBuilder]| {
+        let answer = audit_after(records);
+        let first = &answer["plan"]["steps"][0]["action"];
+        if first["fix"] == "backup" { first["nodes"].to_string() } else { "[]".to_owned() }
+    };
+    assert_eq!(backed_up(&records), "[2]");
+
+    // A replica that was added after the election never had the old messages.
+    let third = Uuid([0x44; 16]);
+    let grow = partition_change(0).set("Replicas", vec![1, 2, 3]);
+    records.extend([register(3, third), grow.set("Directories", vec![NEW, OLD, third])]);
+    assert_eq!(backed_up(&records), "[2]");
+
+    records.extend([set_isr(&[1, 2]), set_isr(&[1])]);
+    assert!(!backed_up(&records).contains(['2', '3']));
+}
+
+#[test]
+fn running_replica_is_backed_up_after_an_unclean_election_only_if_the_disk_is_new() {
+    let assign = partition_change(0).set("Directories", vec![Uuid([0x43; 16]), NEW]);
+    for (before_election, is_backed_up) in [(vec![register(2, NEW), assign], true), (vec![], false)]
+    {
+        let mut records = unclean_election(&before_election);
+        records.push(unfence(1));
+        assert_eq!(backup(&audit_after(&records)).is_some(), is_backed_up);
+    }
 }
 
 #[test]

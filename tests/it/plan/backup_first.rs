@@ -5,7 +5,7 @@ use super::backups::{nodes_in, saved_cluster};
 use crate::assessed::{assess_all, assess_path, assess_paths, describe, find};
 use crate::cli::{arg, items, kraftlens, only_cluster, run_json};
 use crate::support::{
-    all_cases, case, copy_dir, project, samples, subdirs, unpack, walk,
+    all_cases, case, copy_dir, has_facts, project, samples, subdirs, unpack, walk,
 };
 use kraftlens::internal::base::ids::{NodeId, Uuid};
 use kraftlens::internal::base::problem::{Fix, FixAction, Precaution, When};
@@ -302,6 +302,20 @@ fn brokers_are_not_stopped_for_a_stand_in_that_a_masked_copy_cannot_provide() {
 }
 
 #[test]
+fn running_replica_behind_an_empty_leader_is_backed_up_first() {
+    let (_temp, dir) = saved_cluster("running-last-copy");
+    for ids in [&[1][..], &[1, 4], &[1, 5]] {
+        let steps = outline(&nodes_in(&dir, ids));
+        assert_eq!(steps[0], "backup [5]", "{ids:?}");
+        assert!(!steps.iter().any(|step| step.starts_with("stop")), "{steps:?}");
+    }
+
+    // A filter hides the problem that has the backup, but not the advice that lets it fetch.
+    let page = kraftlens(["audit", arg(&dir.join("node-1")), "--only=under-replicated-partition"]);
+    assert!(has_facts(&page.out, &["Back up", "orders-0", "broker 5"]), "{}", page.out);
+}
+
+#[test]
 fn replica_on_a_new_disk_is_backed_up_unless_its_files_show_that_it_is_empty() {
     let node = case("disks/only-replica-comes-back-empty/offline-4.3");
     let is_backed_up = |path: &Path| {
@@ -405,6 +419,7 @@ fn pages_of_the_clusters_with_last_copies() {
         ("lost-combined-nodes", &[1, 4, 5][..], &[][..]),
         ("new-disk", &[1], &[]),
         ("stale-controller", &[1, 7, 8], &[]),
+        ("running-last-copy", &[1], &[]),
         ("missing-segment", &[1, 4], &[]),
         ("shorter-log", &[1, 5, 6], &[]),
         ("shorter-log", &[1, 5, 6], &["-v"]),

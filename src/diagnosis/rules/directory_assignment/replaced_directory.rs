@@ -11,8 +11,8 @@ pub(crate) const RULE: Rule = rule!("replaced-directory", Severity::Error, Check
     meaning:
         "The broker started with a new log directory in place of the one that had the replica. \
          Kafka still counts on that replica, and elects it even if it is empty. Any other replicas \
-         then truncate their logs to match. After that election, this is a warning, unless a \
-         broker that is down may still have the messages. It is not reported if the new replica \
+         then truncate their logs to match. After that election, this is a warning, unless \
+         another broker may still have the messages. It is not reported if the new replica \
          has a leader epoch from before the replacement. Such a copy is assumed to be complete.",
     advice:
         "Find the original disk, and keep it.\n\

@@ -1,4 +1,4 @@
-//! What the rules about elections say of the stopped brokers that may still have the lost messages.
+//! What the rules about elections say of the brokers that may still have the lost messages.
 
 use super::{Context, PartitionName, Violations};
 use crate::base::problem::{Fix, Severity};
@@ -46,7 +46,7 @@ fn advise_backup(
     true
 }
 
-/// Behind an empty leader, a start would erase everything that these replicas have.
+/// Behind an empty leader, a fetch would erase everything that these replicas have.
 fn report_last_copies(
     context: &Context<'_>,
     violations: &mut Violations<'_>,
