@@ -24,7 +24,9 @@ pub(crate) use pages::info::{
     describe_last_record, describe_not_checked, log_identity_rows, roles,
 };
 pub(crate) use pages::node_start::{describe_shared_startup, unchecked_start_conditions};
-pub(crate) use pages::plan::{fix_rows, loss_on_start_rows, step_rows};
+pub(crate) use pages::plan::{
+    BACKUP_NOTE, asks_for_backup, fix_rows, loss_on_start_rows, step_rows,
+};
 pub(crate) use pages::preflight::preflight_page;
 pub(crate) use pages::problem::{consequence_row, evidence_rows, partition_filter_for};
 pub(crate) use pages::verify::describe_agreement;

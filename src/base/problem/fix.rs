@@ -318,6 +318,11 @@ impl Fix {
         matches!(self.action, FixAction::Precaution { .. })
     }
 
+    /// Whether it is a backup, or a check that a backup can replace.
+    pub(crate) fn asks_for_backup(&self) -> bool {
+        self.backup_contents().is_some() || !self.backup_instead().is_empty()
+    }
+
     /// Whether both are backups, and this one has all the replicas of the other.
     pub(crate) fn includes_backup(&self, other: &Self) -> bool {
         let Some((brokers, partitions)) = self.backup_contents() else { return false };

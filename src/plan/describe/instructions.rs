@@ -15,6 +15,7 @@ pub(crate) struct Instruction {
     pub(crate) text: String,
     /// The lines to paste.
     pub(crate) commands: Vec<String>,
+    pub(crate) asks_for_backup: bool,
     uses_save_dir: bool,
 }
 
@@ -68,6 +69,7 @@ impl Assessment {
                 alternative: Some(IF_DATA_IS_LOST.to_owned()),
                 text: SEE_LAST_RESORTS.to_owned(),
                 commands: Vec::new(),
+                asks_for_backup: false,
                 uses_save_dir: false,
             });
         }
@@ -163,6 +165,13 @@ impl Step {
         )
     }
 
+    fn asks_for_backup(&self) -> bool {
+        match &self.action {
+            Action::Fix { fix, .. } => fix.asks_for_backup(),
+            action => matches!(action, Action::Backup { .. }),
+        }
+    }
+
     /// Its edit, and the node on which to make it.
     fn edit(&self) -> Option<(&FileEdit, NodeIndex)> {
         let Action::Edit { node, edit } = &self.action else { return None };
@@ -217,7 +226,9 @@ fn with_tool_line(step: &Step, cluster: &Cluster, options: InstructionOptions<'_
     commands.extend(step.action.command().as_ref().map(ToString::to_string));
 
     let uses_save_dir = options.has_shell_lines && step.action.uses_save_dir(cluster);
-    Instruction { alternative: None, text: step.action.describe(cluster), commands, uses_save_dir }
+    let text = step.action.describe(cluster);
+    let asks_for_backup = step.asks_for_backup();
+    Instruction { alternative: None, text, commands, asks_for_backup, uses_save_dir }
 }
 
 /// The instruction for a backup, or for the same edit on several nodes. The shell commands contain
@@ -235,7 +246,8 @@ fn with_shell_lines(steps: &[&Step], cluster: &Cluster) -> Instruction {
 
     let commands = steps.iter().filter_map(|step| step.action.shell_line(cluster)).collect();
     let uses_save_dir = steps.iter().any(|step| step.action.uses_save_dir(cluster));
-    Instruction { alternative: None, text, commands, uses_save_dir }
+    let asks_for_backup = steps.iter().any(|step| step.asks_for_backup());
+    Instruction { alternative: None, text, commands, asks_for_backup, uses_save_dir }
 }
 
 /// An edit without its directories. Edits with equal summaries share one instruction.

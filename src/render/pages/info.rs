@@ -1,7 +1,9 @@
 //! The page of `info`: the answer, why, what to do, and whose files these are.
 
 use super::cluster_names::{cluster_label, describe_id_collisions};
-use super::plan::{help_rows, loss_on_start_rows, shown_fixes, step_rows};
+use super::plan::{
+    BACKUP_NOTE, asks_for_backup, help_rows, loss_on_start_rows, shown_fixes, step_rows,
+};
 use super::problem::evidence_below_headline;
 use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
@@ -57,6 +59,8 @@ struct Summary {
     evidence: Vec<Row>,
     loss: Vec<Row>,
     steps: Vec<Row>,
+    /// Whether the advice or the steps ask for a backup.
+    has_backup: bool,
     facts: Vec<(Priority, Row)>,
     /// Whoever opens a snapshot wants to know what is in it, so the advice gives way to the facts.
     keeps_facts: bool,
@@ -74,8 +78,8 @@ impl Summary {
         for line in assessment.headline_lines() {
             lines.push((line, tone.take()));
         }
-        let (advice, steps) = advice_and_step_rows(assessment);
-        lines.extend(advice.map(|advice| (advice, None)));
+        let Advice { line, steps, has_backup } = find_advice(assessment);
+        lines.extend(line.map(|line| (line, None)));
 
         notes.truncate(2);
         if let Some(note) = cluster.best_node().log.damage_handling_note() {
@@ -89,6 +93,7 @@ impl Summary {
             },
             loss: loss_on_start_rows(assessment),
             steps,
+            has_backup,
             facts: ranked_cluster_rows(assessment),
             keeps_facts: is_only_a_snapshot(cluster.best_node()),
             other_problems: other_problem_rows(assessment),
@@ -102,6 +107,7 @@ impl Summary {
         const MAIN_EVIDENCE_ROWS: usize = 2;
         if self.keeps_facts && !self.steps.is_empty() {
             self.steps.clear();
+            self.has_backup = false;
             return true;
         }
         if self.drop_fact(Priority::Low) {
@@ -143,7 +149,15 @@ impl Summary {
         page.compact_paragraph(
             facts.chain(&self.other_problems).chain(&self.notes).cloned().collect(),
         );
-        page.add_footer(footer);
+
+        // A line of its own would push the steps off many pages.
+        let mut last_line = Vec::from_iter(footer);
+        if self.has_backup {
+            last_line.insert(0, BACKUP_NOTE);
+        }
+        if !last_line.is_empty() {
+            page.add_footer(Some(&last_line.join(" ")));
+        }
         page
     }
 
@@ -171,6 +185,7 @@ impl Page {
         // Half a plan is worse than none.
         if !page.fits_on_screen() && !summary.steps.is_empty() {
             summary.steps = vec![Row::prose("help:", "For the steps, run `kraftlens audit`.")];
+            summary.has_backup = false;
             page = summary.shortened_page(self, footer);
         }
         *self = page;
@@ -288,18 +303,31 @@ fn other_problem_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec
     rows
 }
 
-/// The line of advice below the headline, and the steps that are not in it.
-fn advice_and_step_rows(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
+/// What `info` says to do.
+struct Advice {
+    /// It stands below the headline.
+    line: Option<String>,
+    /// The steps that are not in that line.
+    steps: Vec<Row>,
+    has_backup: bool,
+}
+
+fn find_advice(assessment: &Assessment) -> Advice {
     let Assessment { diagnosis, plan, .. } = assessment;
     if diagnosis.worst_severity().is_none() {
-        return (describe_what_happens_next(assessment), Vec::new());
+        let line = describe_what_happens_next(assessment);
+        return Advice { line, steps: Vec::new(), has_backup: false };
     }
     if !plan.has_only_advice_steps() {
         // Without the fixes for the other errors on the nodes, the steps would lead to a start that
         // fails.
         let is_shown = |index: usize| index == 0 || diagnosis.causes[index].is_error_on_disk();
-        let steps = step_rows(assessment, InstructionOptions::brief(&is_shown));
-        return (assessment.plan_summary(), steps);
+        let options = InstructionOptions::brief(&is_shown);
+        return Advice {
+            line: assessment.plan_summary(),
+            steps: step_rows(assessment, options),
+            has_backup: asks_for_backup(assessment, options),
+        };
     }
 
     let mut fixes = shown_fixes(assessment, 0, false);
@@ -321,8 +349,11 @@ fn advice_and_step_rows(assessment: &Assessment) -> (Option<String>, Vec<Row>) {
             !matches!(condition, Some(Condition::Dangerous { .. } | Condition::LossAccepted))
         });
     }
-    let rows = help_rows(assessment, 0, other_fixes);
-    ((!sentences.is_empty()).then(|| sentences.join(" ")), rows)
+    Advice {
+        line: (!sentences.is_empty()).then(|| sentences.join(" ")),
+        has_backup: fixes.iter().chain(&other_fixes).any(|(fix, _)| fix.asks_for_backup()),
+        steps: help_rows(assessment, 0, other_fixes),
+    }
 }
 
 /// What happens next in a cluster without problems.

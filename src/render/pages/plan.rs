@@ -7,6 +7,23 @@ use crate::plan::{
 };
 use crate::render::{Row, Tone};
 
+/// Stands once on each page that asks for a backup.
+pub(crate) const BACKUP_NOTE: &str = "These steps are experimental. To get messages out of a \
+    backup, see docs/recovery.md#reading-a-backup.";
+
+/// Whether the numbered steps, or the advice for the causes that are shown, need [`BACKUP_NOTE`].
+pub(crate) fn asks_for_backup(assessment: &Assessment, options: InstructionOptions<'_>) -> bool {
+    if !assessment.plan.has_only_advice_steps()
+        && assessment.instructions(options).iter().any(|step| step.asks_for_backup)
+    {
+        return true;
+    }
+
+    let shown = (0..assessment.diagnosis.causes.len()).filter(|&index| (options.is_shown)(index));
+    let mut fixes = shown.flat_map(|index| shown_fixes(assessment, index, options.is_verbose));
+    fixes.any(|(fix, _)| fix.asks_for_backup())
+}
+
 /// What starting the nodes could lose, as a list of its own.
 pub(crate) fn loss_on_start_rows(assessment: &Assessment) -> Vec<Row> {
     loss_rows(assessment, "On startup, you could lose:")

@@ -1,5 +1,6 @@
 //! The page of `preflight`: yes or no, what blocks it, and what to type.
 
+use super::plan::BACKUP_NOTE;
 use super::whatif::capped_rows;
 use crate::base::text::{
     Thousands, ZonedRfc3339, capitalize, join_all, join_and, join_with_noun, to_sentence,
@@ -80,11 +81,18 @@ pub(crate) fn preflight_page(preflight: &Preflight, verbose: bool) -> Page {
     }
     rows.extend(layout.aftermath_rows());
     rows.extend(layout.note_rows());
+    if preflight.steps.iter().any(has_backup) {
+        rows.push(Row::note(BACKUP_NOTE));
+    }
     page.paragraph(rows);
     if verbose {
         layout.add_details(&mut page);
     }
     page
+}
+
+fn has_backup(step: &UpgradeStep) -> bool {
+    step.fix.asks_for_backup() || step.steps.iter().any(has_backup)
 }
 
 /// The ways for stock and for patched Kafka are alternatives, so they get no number.

@@ -9,7 +9,7 @@ use crate::base::text::{Thousands, counted, escape_keeping_shell_quotes, to_sent
 use crate::image::{Partition, Topic};
 use crate::model::{DerivedState, Id, Kind};
 use crate::plan::{Assessment, InstructionOptions};
-use crate::render::pages::plan::marked_step_rows;
+use crate::render::pages::plan::{BACKUP_NOTE, asks_for_backup, marked_step_rows};
 use crate::render::pages::problem::CauseCard;
 use crate::render::{Row, loss_on_start_rows, partition_filter_for, stopped_cluster_note};
 use maud::{Markup, html};
@@ -48,6 +48,9 @@ pub(super) fn to_html(
         steps = marked_step_rows(assessment, InstructionOptions::brief(&|_| true), "");
     }
 
+    let is_problem = |index| problems.contains(&index);
+    let has_backup = asks_for_backup(assessment, InstructionOptions::brief(&is_problem));
+
     html! {
         @if let Some([unknown, _]) = assessment.diagnosis.unknown_health_lines() {
             p.empty { (unknown) }
@@ -62,6 +65,7 @@ pub(super) fn to_html(
             @if !losses.is_empty() { (rows_to_html(&losses)) }
             @if !steps.is_empty() { (rows_to_html(&steps)) }
         }
+        @if has_backup { p { (BACKUP_NOTE) } }
         @if harms_partitions(assessment) { (affected_topics(derived)) }
         @if !notes.is_empty() { h3 { "Notes" } (rows_to_html(&notes)) }
     }

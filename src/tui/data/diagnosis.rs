@@ -15,8 +15,8 @@ use crate::plan::{Assessment, InstructionOptions, Premises, assess, assess_until
 use crate::render::open_outages::OpenOutages;
 use crate::render::subject::{ProblemMarks, StopPredictions};
 use crate::render::{
-    Link, Page, Row, Tone, consequence_row, describe_not_checked, evidence_rows, fix_rows,
-    loss_on_start_rows, partition_filter_for, step_rows,
+    BACKUP_NOTE, Link, Page, Row, Tone, asks_for_backup, consequence_row, describe_not_checked,
+    evidence_rows, fix_rows, loss_on_start_rows, partition_filter_for, step_rows,
 };
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
@@ -321,6 +321,10 @@ fn summarize_cause(assessment: &Assessment, (index, cause): (usize, &Cause)) -> 
     details.rows(rows);
     if needs_plan {
         add_plan(assessment, &mut details);
+    }
+    let shows_advice = needs_plan || plan.has_only_advice_steps();
+    if shows_advice && asks_for_backup(assessment, InstructionOptions::brief(&|it| it == index)) {
+        details.rows(vec![Row::note(BACKUP_NOTE)]);
     }
     details.blank_line();
     details.rows(others);

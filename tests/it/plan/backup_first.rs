@@ -316,6 +316,25 @@ fn running_replica_behind_an_empty_leader_is_backed_up_first() {
 }
 
 #[test]
+fn page_points_to_the_guide_once_if_it_asks_for_a_backup() {
+    let guide = std::fs::read_to_string(project().join("docs/recovery.md")).unwrap();
+    assert!(guide.contains("\n## Reading a backup\n"));
+    let count = |command: &[&str], path: &Path| {
+        let page = kraftlens([command, &[arg(path)]].concat()).out;
+        page.matches("docs/recovery.md#reading-a-backup").count()
+    };
+
+    let (_temp, dir) = saved_cluster("new-disk");
+    for command in [&["audit"][..], &["info"], &["report", "--out", "-"]] {
+        assert_eq!(count(command, &dir.join("node-1")), 1, "{command:?}");
+        assert_eq!(count(command, &samples().join("broken")), 1, "{command:?}");
+        assert_eq!(count(command, &samples().join("demo")), 0, "{command:?}");
+    }
+    let upgrade = kraftlens(["preflight", arg(&dir.join("node-1")), "4.5"]).out;
+    assert_eq!(upgrade.matches("#reading-a-backup").count(), 1, "{upgrade}");
+}
+
+#[test]
 fn replica_on_a_new_disk_is_backed_up_unless_its_files_show_that_it_is_empty() {
     let node = case("disks/only-replica-comes-back-empty/offline-4.3");
     let is_backed_up = |path: &Path| {

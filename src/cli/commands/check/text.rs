@@ -209,7 +209,8 @@ fn add_check_page(
     if command == CheckCommand::Verify && report.recovery_plan.is_none() {
         page.add_start_verdict(assessment);
     }
-    page.optional_line(describe_backup_before_start(assessment, &causes), Some(Tone::Warning));
+    let first_backup = describe_backup_before_start(assessment, &causes);
+    page.optional_line(first_backup.clone(), Some(Tone::Warning));
     if command == CheckCommand::Verify
         && assessment.cluster.nodes.iter().any(|node| node.log.is_masked())
     {
@@ -272,6 +273,8 @@ fn add_check_page(
     let has_problems = !problems.is_empty() || !hidden.is_empty();
     let is_wanted = has_problems || wants_steps_for_copies || has_new_voters || has_hidden_risk;
     let is_shown = |index| shown.iter().any(|(shown_index, _)| *shown_index == index);
+    let options =
+        InstructionOptions { is_shown: &is_shown, has_shell_lines: true, is_verbose: verbose };
     if is_wanted && !assessment.plan.has_only_advice_steps() {
         page.blank_line();
         if problems.is_empty() {
@@ -279,9 +282,12 @@ fn add_check_page(
             page.optional_line(warning, Some(Tone::Error));
         }
         page.line(assessment.plan.steps_heading(&assessment.cluster), Tone::Heading);
-        let options =
-            InstructionOptions { is_shown: &is_shown, has_shell_lines: true, is_verbose: verbose };
         page.rows(render::step_rows(assessment, options));
+    }
+    let shows_advice = is_wanted || assessment.plan.has_only_advice_steps();
+    if first_backup.is_some() || (shows_advice && render::asks_for_backup(assessment, options)) {
+        page.blank_line();
+        page.line(render::BACKUP_NOTE, None);
     }
 
     if command == CheckCommand::Verify {

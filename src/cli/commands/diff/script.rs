@@ -183,8 +183,10 @@ fn write_header(
          state of\n{after}"
     )?;
     let has_commands = !commands.is_empty();
-    let needs_tools =
-        format!("# Review this first. It needs the Kafka {NEWEST_RELEASE} tools on the PATH, and");
+    let needs_tools = format!(
+        "# Revert scripts are experimental, so review this one first.\n# It needs the Kafka \
+         {NEWEST_RELEASE} tools on the PATH, and"
+    );
     let parts = [
         (inputs.before.is_damaged(), BEFORE_DAMAGED_WARNING),
         (inputs.after.is_damaged(), AFTER_DAMAGED_WARNING),
