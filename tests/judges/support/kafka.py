@@ -14,6 +14,7 @@ MAIN_CLASSES = {
     "acls": "org.apache.kafka.tools.AclCommand",
     "cluster": "org.apache.kafka.tools.ClusterTool",
     "configs": "org.apache.kafka.tools.ConfigCommand",
+    "consume": "org.apache.kafka.tools.consumer.ConsoleConsumer",
     "dump": "org.apache.kafka.tools.DumpLogSegments",
     "election": "org.apache.kafka.tools.LeaderElectionCommand",
     "features": "org.apache.kafka.tools.FeatureCommand",

@@ -300,7 +300,7 @@ def unclean_election(c):
         return leader
 
     c.given("an unclean election", leader_while_only_stale_replica_runs(5, 4) == 5)
-    c.audit("before").advises("unclean-election", "set unclean.leader.election.enable=false")
+    c.audit("before").advises("unclean-election", "unclean.leader.election.enable is false")
     c.follow(
         "kafka-configs --alter --topic orders --add-config unclean.leader.election.enable=false"
     )
@@ -364,26 +364,30 @@ def replaced_directory(c):
 
 
 MESSAGE_COUNT = 100
+# Without eligible leader replicas, Kafka does not even mark an empty leader's election as unclean.
+WITHOUT_ELR = {1: "--feature eligible.leader.replicas.version=0"}
+
+
+def elect_broker_4(c):
+    def is_elected():
+        # The controller would do this by itself, at a moment that the story cannot choose.
+        c.tool("kafka-leader-election --election-type preferred --all-topic-partitions")
+        return c.partitions()["orders", 0].leader == 4
+
+    c.given("broker 4 leads", within(30, is_elected))
 
 
 def elect_empty_replica(c):
     """Brokers 5 and 6 stop, and then 4, which comes back on an empty disk and is elected."""
-    # Without eligible leader replicas, Kafka does not even mark the election as unclean.
-    without_elr = {1: "--feature eligible.leader.replicas.version=0"}
-    c.create(every={"auto.leader.rebalance.enable": "false"}, flags=without_elr)
+    c.create(every={"auto.leader.rebalance.enable": "false"}, flags=WITHOUT_ELR)
     c.topic("orders", "4:5:6")
     c.given("the messages are acknowledged", c.can_write("orders", count=MESSAGE_COUNT))
     c.stop(5, 6)
     c.stop(4)
     shutil.rmtree("live/node-4/data")
     c.given("broker 4 starts on a new disk", c.format(4, "") and c.start(4))
-
-    def is_elected():
-        # The controller would do this by itself, at a moment that the story cannot choose.
-        c.tool("kafka-leader-election --election-type preferred --all-topic-partitions")
-        return c.partitions()["orders", 0].leader == 4
-
-    c.given("the empty replica leads", within(30, is_elected) and c.read("orders") == 0)
+    elect_broker_4(c)
+    c.given("its replica is empty", c.read("orders") == 0)
 
 
 def count_messages_in(c, directory):

@@ -72,6 +72,8 @@ class Servers:
         self.old_release = self.OLD_RELEASE
         # These get a JVM that can be killed without the other nodes.
         self.crashing_nodes = set()
+        # Those of them that can also be killed without each other.
+        self.lone_nodes = set()
         self.nodes = Nodes(self.release_of, self.jvm_key)
         self.nodes.ignore_halts(1)
 
@@ -79,6 +81,8 @@ class Servers:
         return self.old_release if node in self.old_nodes else self.RELEASE
 
     def jvm_key(self, node):
+        if node in self.lone_nodes:
+            return node
         return self.release_of(node), node in self.crashing_nodes
 
     def replace_jvm_of_nodes(self):
@@ -103,6 +107,7 @@ class Cluster(Clients):
         has_stopped = self.stop(*self.running_brokers()) and self.stop(*self.running)
         self.servers.nodes.kill(*self.servers.crashing_nodes)
         self.servers.crashing_nodes.clear()
+        self.servers.lone_nodes.clear()
         self.servers.old_nodes.clear()
         self.servers.old_release = Servers.OLD_RELEASE
         shutil.copy(KAFKA_LOG, self.folder)

@@ -11,10 +11,12 @@ from judges.live.advice.brokers import count_messages_in, two_disks
 from judges.live.advice.clients import within
 from judges.live.advice.cluster import BROKER_SETTINGS, SMALL_CLUSTER
 from judges.live.advice.operator import TRUE_CONDITIONS, Operator
+from judges.live.advice.quorum import static_voters
 from judges.live.advice.starts import count_messages_in_cluster
 from judges.live.advice.story import AdviceChanged, story
 from judges.support import kraftlens
 from judges.support.nodes import initial_controllers
+from judges.support.project import PROJECT
 
 # A broker that starts before the controllers must not give up.
 PATIENCE = {"initial.broker.registration.timeout.ms": 120000}
@@ -23,6 +25,7 @@ SETTINGS = PATIENCE | {"offsets.topic.replication.factor": 2}
 MAX_AUDITS = 6
 IN_AN_OUTAGE = "during a planned outage only"
 IF_RESTORABLE = "if a backup or another broker has the messages"
+WHEN_READY = "when you are ready to repair or replace the disk"
 RESTORE = "only the .log files whose offsets the replica lacks"
 RESTORE_DIRECTORY = "copy the missing partition directories, without their index files"
 
@@ -69,6 +72,8 @@ class Rescuer(Operator):
 
             if kind == "check":
                 return self.follow(*sorted({*nodes, *action["nodes"]}))
+            if kind == "inspect-brokers":
+                return self.follow(*sorted({*nodes, *action["brokers"]}))
             if kind == "recover":
                 self.recover(step["command"]["argv"])
                 break
@@ -147,6 +152,10 @@ class Rescuer(Operator):
 
     def back_up_replicas(self, summary, nodes):
         """Copies no more than the step names."""
+        if "back up the log directories" in summary:
+            self.back_up(f"live/node-{node}/data" for node in nodes)
+            return
+
         names = find_in(summary, r"back up (.*?) on brokers? \d")[1]
         for node in nodes:
             for partition in re.findall(r"[\w.]+-\d+", names):
@@ -211,27 +220,30 @@ def is_offline(c):
     return c.partitions()["orders", 0].leader < 0
 
 
+def address_of(controller):
+    return f"localhost:930{controller}"
+
+
+def dynamic_voters(*nodes):
+    servers = ",".join(map(address_of, nodes))
+    return {"controller.quorum.voters": None, "controller.quorum.bootstrap.servers": servers}
+
+
+def add_combined_node(c, node, more, flags=""):
+    listeners = f"PLAINTEXT://localhost:910{node},CONTROLLER://{address_of(node)}"
+    settings = {"process.roles": "broker,controller", "listeners": listeners}
+    c.add(node, BROKER_SETTINGS | SETTINGS | settings | more, flags)
+
+
 def lose_two_of_three_combined_nodes(c):
     """Node 4 survives a power cut, and 2 and 3 do not. Nodes 5 and 6 are only formatted."""
     voters = (2, 3, 4)
     assignments = {"orders": "4:2:3", "payments": "2:3:4", "events": "3:4:2"}
 
-    def add_combined_node(node, flags):
-        settings = {
-            "process.roles": "broker,controller",
-            "listeners": f"PLAINTEXT://localhost:910{node},CONTROLLER://localhost:930{node}",
-            "controller.quorum.voters": None,
-            "controller.quorum.bootstrap.servers": ",".join(map(address_of, voters)),
-        }
-        c.add(node, BROKER_SETTINGS | SETTINGS | settings, flags)
-
-    def address_of(node):
-        return f"localhost:930{node}"
-
     c.servers.crashing_nodes.update(range(2, 7))
     flags = initial_controllers(voters, address_of)
     for node in voters:
-        add_combined_node(node, flags)
+        add_combined_node(c, node, dynamic_voters(*voters), flags)
     c.given("the voters start", c.start(*voters))
     for topic, assignment in assignments.items():
         c.topic(topic, assignment, "min.insync.replicas=2")
@@ -243,7 +255,7 @@ def lose_two_of_three_combined_nodes(c):
     c.kill(*voters)
     forget(c, 2, 3)
     for node in (5, 6):
-        add_combined_node(node, "--no-initial-controllers")
+        add_combined_node(c, node, dynamic_voters(*voters), "--no-initial-controllers")
     return topics
 
 
@@ -311,7 +323,7 @@ def continue_on_new_disk(c, conditions, audit_count=1):
         shutil.copytree("live/node-5/data/orders-0", disk / "orders-0", ignore=indexes)
 
     by_hand = {"check whether the disk is broken": replace_disk, RESTORE_DIRECTORY: restore}
-    rescuer = Rescuer(c, [4], conditions, by_hand)
+    rescuer = Rescuer(c, [4], [WHEN_READY, *conditions], by_hand)
     rescuer.follow(1)
     for _ in range(audit_count - 1):
         if 4 not in c.running:
@@ -322,10 +334,10 @@ def continue_on_new_disk(c, conditions, audit_count=1):
     return rescuer
 
 
-def check_messages_of_broker_5(c):
+def check_messages_of_broker_5(c, alarms=()):
     count = count_messages_in_cluster(c)
     c.check("the cluster has the messages of broker 5", count == 100, count)
-    check_the_end(c)
+    check_the_end(c, alarms)
 
 
 @story
@@ -340,7 +352,13 @@ def new_disk_with_restore(c):
     """The same, but the replica is restored from broker 5."""
     rescuer = continue_on_new_disk(c, [IF_RESTORABLE, IN_AN_OUTAGE])
     c.check("the steps restore the replica", "edit-files" in rescuer.kinds, rescuer.kinds)
-    check_messages_of_broker_5(c)
+
+    # Kafka may not elect a replica that has changed its disk. The next audit has the election.
+    alarms = []
+    if not within(20, lambda: not is_offline(c)):
+        Rescuer(c, harmful=[], conditions=["dangerous"]).follow(1, 4, 5)
+        alarms.append("unclean-election")
+    check_messages_of_broker_5(c, alarms)
 
 
 @story
@@ -348,9 +366,7 @@ def new_disk_with_election(c):
     """The same, but broker 5 is elected as a last resort, and the other nodes keep running."""
     rescuer = continue_on_new_disk(c, ["dangerous", "if the disk is new"], audit_count=3)
     c.check("the steps elect broker 5", "run" in rescuer.kinds, rescuer.kinds)
-    count = count_messages_in_cluster(c)
-    c.check("the cluster has the messages of broker 5", count == 100, count)
-    check_the_end(c, ["unclean-election"])
+    check_messages_of_broker_5(c, ["unclean-election"])
 
 
 @story
@@ -392,6 +408,30 @@ def restored_segment(c):
     check_the_end(c)
 
 
+def read_backup(c, replica):
+    """Follows the recovery guide, in place of the story's cluster. Returns the number of messages."""
+    guide = (PROJECT / "docs/recovery.md").read_text()
+    recipe = find_in(guide, r"(?s)^## Reading a backup$(.*?)^## ")[1]
+    configs = re.findall(r"`([a-z.]+=\S+?)`", recipe)
+    consumer = find_in(recipe, r"kafka-console-consumer\.sh .*")[0]
+
+    c.given("the cluster stops", c.stop(*c.running_brokers()) and c.stop(*c.running))
+    forget(c, *c.settings_by_node)
+    add_combined_node(c, 5, static_voters(5) | SMALL_CLUSTER)
+    c.given("a throwaway Kafka starts", c.start(5))
+    c.topic("rescued", "5", *configs)
+    c.given("it stops", c.stop(5))
+
+    partition = Path("live/node-5/data/rescued-0")
+    for file in partition.iterdir():
+        if file.name != "partition.metadata":
+            file.unlink()
+    for segment in replica.glob("*.log"):
+        shutil.copy(segment, partition)
+    c.check("it starts with the backup's segments", c.start(5))
+    return c.tool(f"{consumer} --timeout-ms 15000").output.splitlines().count("x" * 10)
+
+
 @story
 def shorter_log_elected(c):
     """The last in-sync replica is lost. An unclean election takes the shorter of the other two."""
@@ -417,6 +457,11 @@ def shorter_log_elected(c):
     counts = [count_messages_in_cluster(c), most_messages_in(c, rescuer.backups)]
     c.check("the messages of broker 6 are in the cluster or in a backup", 100 in counts, counts)
     check_the_end(c, ["broker-down", "unclean-election"])
+
+    fullest = max(rescuer.backups, key=lambda backup: most_messages_in(c, [backup]))
+    count = read_backup(c, fullest / "orders-0")
+    c.check("the guide gets all 100 out of the backup", count == 100, count)
+    c.check("the backup still has them", most_messages_in(c, [fullest]) == 100)
 
 
 def diverge_behind_links(c):

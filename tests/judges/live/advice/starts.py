@@ -18,8 +18,8 @@ ELR = {1: "--feature eligible.leader.replicas.version=1"}
 
 def count_messages_in_cluster(c):
     """Waits until all replicas are in sync, so that whatever Kafka truncates is gone."""
-    within(60, lambda: all(it.leader > 0 for it in c.partitions().values()))
-    c.check("the replicas are in sync", c.settle())
+    are_online = within(60, lambda: all(it.leader > 0 for it in c.partitions().values()))
+    c.check("the replicas are in sync", are_online and c.settle())
     within(20, lambda: isinstance(c.read("orders"), int))
     return c.read("orders")
 
