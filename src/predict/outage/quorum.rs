@@ -4,6 +4,7 @@
 use super::ServingCluster;
 use super::component::{FailedComponents, voter_ids};
 use crate::base::ids::NodeId;
+use crate::image::Image;
 use crate::model::nodes::quorum_routes::voter_set::find_shared_addresses;
 use crate::model::nodes::unregistered_voters;
 use crate::predict::outcome::count_votes;
@@ -22,9 +23,12 @@ pub struct RemainingVoters {
     /// Remaining voters that may be in a failed rack: the metadata has no racks for controllers.
     #[serde(rename = "unknownRack")]
     pub voters_with_unknown_rack: Vec<i32>,
-    /// The voters that are down or not registered, or whose own files show that they cannot start
-    /// or cannot vote.
+    /// The voters that are down, that have neither registered nor been seen to run, or whose own
+    /// files show that they cannot start or cannot vote.
     pub broken: Vec<i32>,
+    /// Those of them that have neither registered nor been seen to run.
+    #[serde(skip)]
+    pub(crate) unregistered: Vec<i32>,
     /// Remaining voters whose files were not given. They are assumed to work.
     pub not_seen: Vec<i32>,
     /// Remaining voters whose copies end before the state. They may have stopped, or have been
@@ -44,9 +48,10 @@ impl RemainingVoters {
     pub(super) fn predict(cluster: &ServingCluster<'_>, failed: &FailedComponents) -> Self {
         let image = cluster.image;
         let all = voter_ids(image);
+        let mut unregistered = unregistered_voters(image);
+        unregistered.retain(|id| !is_seen_to_run(*id, cluster));
         let mut down = cluster.readiness.down_voters(image);
-        // Nothing shows that such a voter is running, or that it exists at all.
-        down.extend(unregistered_voters(image));
+        down.extend(&unregistered);
         let mut broken = all.clone();
         broken.retain(|id| down.contains(id) || cluster.readiness.without_vote.contains(id));
         let mut remaining = all.clone();
@@ -70,6 +75,7 @@ impl RemainingVoters {
             all,
             remaining,
             broken,
+            unregistered,
             leader_gone,
             has_majority: None,
         };
@@ -107,11 +113,32 @@ impl RemainingVoters {
     }
 }
 
+/// A voter without a registration may not exist at all. But one whose registration has timed out
+/// never tries again, and votes all the same (KAFKA-20247).
+fn is_seen_to_run(voter: i32, cluster: &ServingCluster<'_>) -> bool {
+    let ServingCluster { image, readiness, routes, .. } = cluster;
+    if image.last_leader() == Some(NodeId(voter)) {
+        return true;
+    }
+    // The other nodes may list a broker as a voter by mistake.
+    if routes.is_only_broker(voter) {
+        return false;
+    }
+
+    let last_epoch = readiness.last_epochs.get(&voter);
+    has_unfenced_broker(voter, image)
+        || last_epoch.is_some_and(|epoch| *epoch >= image.provenance().epoch)
+}
+
+fn has_unfenced_broker(voter: i32, image: &Image) -> bool {
+    image.cluster().brokers().get(&voter).is_some_and(|broker| !broker.fenced)
+}
+
 /// The metadata does not record that a controller stops. Only a combined node's broker shows that
 /// its process still runs.
 fn may_have_stopped(voter: i32, cluster: &ServingCluster<'_>) -> bool {
     let ServingCluster { image, readiness, .. } = cluster;
-    if image.cluster().brokers().get(&voter).is_some_and(|broker| !broker.fenced) {
+    if has_unfenced_broker(voter, image) {
         return false;
     }
     readiness.log_ends.get(&voter).is_some_and(|end| *end <= image.provenance().offset)

@@ -1,9 +1,10 @@
 //! What the outcome of a start says about who can take over when something fails.
 
 use super::component::voter_ids;
-use crate::base::ids::{NodeId, Offset, Uuid};
+use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::evidence::{Assumption, Cluster, Node};
 use crate::image::Image;
+use crate::model::availability::ReplicaKey;
 use crate::model::known::KnownImage;
 use crate::predict::{IncompleteReplica, NodeStart, Outcome, ReplicaRecovery};
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,6 +28,8 @@ pub struct Readiness {
     /// The offset after the last record of each node, unless it was seen to keep up with the
     /// leader.
     pub(super) log_ends: BTreeMap<i32, Offset>,
+    /// The leader epoch of each node's last record.
+    pub(super) last_epochs: BTreeMap<i32, Epoch>,
     /// The log directories that their brokers take offline.
     pub(super) offline_disks: BTreeSet<Uuid>,
     /// By topic id and partition, the brokers that lack committed messages which others have.
@@ -46,8 +49,10 @@ impl Readiness {
             if !voters.contains(node) {
                 readiness.without_vote.insert(id);
             }
+
+            let (epoch, end) = node.log_end();
+            readiness.last_epochs.insert(id, epoch);
             if !node.is_running() || !cluster.is_keeping_up(index) {
-                let (_, end) = node.log_end();
                 readiness.log_ends.insert(id, end);
             }
         }

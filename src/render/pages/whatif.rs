@@ -4,7 +4,6 @@ use crate::base::sort::sorted_by_key;
 use crate::base::text::{
     HumanTime, Thousands, counted, join_all, join_all_with_noun, join_and, join_with_noun,
 };
-use crate::model::nodes::unregistered_voters;
 use crate::plan::Premises;
 use crate::predict::outage::{
     AffectedPartition, Impact, Outage, OutageAssumptions, RemainingVoters,
@@ -310,9 +309,8 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
         outage.affected_partitions.iter().map(|affected| partition_row(outage, affected)).collect()
     };
     rows.push(quorum_row(&outage.quorum));
-    let unregistered = unregistered_voters(outage.cluster.image);
-    if !unregistered.is_empty() {
-        let voters = join_with_noun("voter", &unregistered);
+    if !outage.quorum.unregistered.is_empty() {
+        let voters = join_with_noun("voter", &outage.quorum.unregistered);
         rows.push(Row::new("Unregistered", format!("{voters}, not counted")));
     }
     rows.extend(outage_summary_rows(outage));

@@ -3,7 +3,9 @@
 
 use super::quorum_routes::Saved;
 use crate::cli::{arg, items, kraftlens, only_cluster, problems, run_json};
+use crate::support::copy_dir;
 use serde_json::{Value, json};
+use std::fs;
 
 fn saved(name: &str) -> Saved {
     Saved::from_archive("voters", name)
@@ -21,6 +23,41 @@ fn voter_that_never_registered_is_not_counted_on() {
         let voters = &serde_json::from_str::<Value>(&ran.out).unwrap()["answers"][0]["voters"];
         assert_eq!(json!([ran.status, voters["broken"], voters["hasMajority"]]), expected);
     }
+}
+
+#[test]
+fn leader_that_never_registered_is_counted_on() {
+    let cluster = saved("unregistered-leader");
+    let ran = kraftlens(["whatif", cluster.path(), "2", "--at", "19:06:40"]);
+    assert_eq!(ran.status, 0, "{}", ran.out);
+    assert!(!ran.out.contains("Unregistered"), "{}", ran.out);
+
+    let answer = only_cluster(&["audit", cluster.path()]);
+    assert!(problems(&answer).iter().any(|problem| problem["code"] == "unregistered-voter"));
+}
+
+#[test]
+fn unregistered_voter_counts_if_its_log_has_the_current_epoch() {
+    let cluster = saved("fourth-voter/four");
+    let node = cluster.dir.join("controller-4");
+    copy_dir(&cluster.dir.join("controller-3"), &node);
+    let edit = |file: &str, old: &str, new: &str| {
+        let text = fs::read_to_string(node.join(file)).unwrap();
+        fs::write(node.join(file), text.replace(old, new)).unwrap();
+    };
+    edit("data/meta.properties", "node.id=103", "node.id=104");
+    edit("data/meta.properties", "directory.id=S", "directory.id=T");
+    edit("server.properties", "node.id=103", "node.id=104");
+    edit("server.properties", "//controller-3", "//controller-4");
+    let broken = || {
+        let answer = run_json(&["whatif", cluster.path(), "controller:101"]);
+        answer["answers"][0]["voters"]["broken"].clone()
+    };
+    assert_eq!(broken(), json!([]));
+
+    // It has been formatted, and has never fetched a record.
+    fs::remove_dir_all(node.join("data/__cluster_metadata-0")).unwrap();
+    assert_eq!(broken(), json!([104]));
 }
 
 #[test]

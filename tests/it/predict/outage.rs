@@ -13,7 +13,7 @@ use kraftlens::internal::log::{Log, LogOptions, Moment, ServerProperties};
 use kraftlens::internal::predict::outage::{
     Component, FailedComponents, Impact, Outage, Readiness, ServingCluster,
 };
-use kraftlens::internal::record::RecordBuilder;
+use kraftlens::internal::record::{RecordBuilder, record};
 use std::sync::Arc;
 
 fn state_at(sample: &str, offset: i64) -> State {
@@ -357,10 +357,34 @@ fn combined_node_that_is_down_has_no_vote() {
     let all_up = small_cluster(std::slice::from_ref(&quorum));
     assert_eq!(simulate(&all_up, &["1"]).quorum.has_majority, Some(true));
 
-    let fence = kraftlens::internal::record::record("FenceBrokerRecord", 0);
+    let fence = record("FenceBrokerRecord", 0);
     let one_down = small_cluster(&[quorum, fence.set("Id", 2).set("Epoch", 10i64)]);
     assert_eq!(simulate(&one_down, &["1"]).quorum.has_majority, Some(false));
     assert_eq!(simulate(&one_down, &["2"]).quorum.has_majority, Some(true));
+}
+
+#[test]
+fn unregistered_voter_counts_if_it_leads_or_its_broker_is_up() {
+    let broken = |state: &State, file: &str| {
+        let temp = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&temp, file).unwrap();
+        let files = [ServerProperties::read_from_disk(temp.path()).unwrap()];
+        let cluster = ServingCluster::new(state.image(), &files, Readiness::default());
+        Outage::simulate(&cluster, resolve(state, &["1"]).unwrap()).quorum.broken
+    };
+    let combined = "node.id=2\nprocess.roles=broker,controller";
+
+    // Only voter 1 has registered, and voter 9 has no broker.
+    let quorum = voters(&[(1, 0x51, "a"), (2, 0x52, "b"), (9, 0x59, "c")]);
+    let mut records = vec![controller(1, 3, false), quorum];
+    assert_eq!(broken(&small_cluster(&records), combined), [9]);
+    assert_eq!(broken(&small_cluster(&records), "node.id=2\nprocess.roles=broker"), [2, 9]);
+
+    records.push(record("LeaderChangeMessage", 0).set("LeaderId", 9));
+    assert!(broken(&small_cluster(&records), combined).is_empty());
+
+    records.push(record("FenceBrokerRecord", 0).set("Id", 2).set("Epoch", 10i64));
+    assert_eq!(broken(&small_cluster(&records), combined), [2]);
 }
 
 #[test]

@@ -96,6 +96,11 @@ impl<'a> QuorumRoutes<'a> {
         self.is_voter(file) || (file.is_controller() && self.image.quorum().voter_ids().is_empty())
     }
 
+    /// Whether the file of a node shows that it is no controller.
+    pub(crate) fn is_only_broker(&self, node: i32) -> bool {
+        self.files.get(&node).is_some_and(|file| file.is_only_broker())
+    }
+
     pub(crate) fn has_files(&self) -> bool {
         !self.files.is_empty()
     }
