@@ -67,6 +67,9 @@ impl Premises {
         let mut readiness = Readiness::new(cluster, outcome);
         readiness.has_fatal_config =
             diagnosis.actionable_causes().any(|cause| cause.fatal_config().is_some());
+        if let Some(backup) = &diagnosis.backup_before_start {
+            readiness.possible_last_copies.extend(backup.replicas());
+        }
 
         // For copies of a running cluster, the diagnosis warns about starting Kafka on those
         // copies. That does not matter here, because the question is about the running cluster.

@@ -393,6 +393,21 @@ impl<'a> Outage<'a> {
         })
     }
 
+    /// The partitions in which such a broker may have messages that the leader lacks.
+    pub(crate) fn partitions_that_may_lose_last_copy(&self) -> BTreeSet<String> {
+        let image = self.cluster.image;
+        let mut names = BTreeSet::new();
+        for &(topic, number, id) in &self.cluster.readiness.possible_last_copies {
+            if self.failed.brokers.contains(&id)
+                && image.cluster().brokers().get(&id).is_some_and(|broker| broker.fenced)
+                && let Some(topic) = image.topics().by_id(topic)
+            {
+                names.insert(format!("{}-{number}", topic.name()));
+            }
+        }
+        names
+    }
+
     /// Whether brokers fail, and all of them are fenced already.
     pub(crate) fn has_only_fenced_brokers(&self) -> bool {
         let registered = self.cluster.image.cluster().brokers();

@@ -269,6 +269,12 @@ pub(crate) fn describe_impact(outage: &Outage<'_>) -> String {
         return "an offline partition would lose a replica that it may need".to_owned();
     }
 
+    // A partition has a leader, but that leader may lack what a stopped broker has.
+    let partitions = outage.partitions_that_may_lose_last_copy();
+    if !partitions.is_empty() {
+        return format!("messages in {} could be lost", join_and(partitions));
+    }
+
     let mut conditions = list_conditions(&outage.assumptions);
     if quorum.has_majority.is_none() && !quorum.voters_with_unknown_rack.is_empty() {
         conditions.push("most controllers are in other racks".to_owned());

@@ -200,6 +200,24 @@ fn steps_in_words() {
     insta::assert_snapshot!(text);
 }
 
+#[test]
+fn data_that_needs_a_backup_is_not_called_expendable() {
+    let mut text = String::new();
+    for line in [
+        "cat DIR/election-while-recovering/elected broker:4",
+        "cat DIR/election-while-recovering/elected/node-1 broker:4",
+        "whatif DIR/election-while-recovering/elected/node-1",
+        "whatif DIR/election-while-recovering/elected/node-1 4",
+        // Every leader has come from the ISR since this broker stopped.
+        "cat DIR/stale-broker-after-shutdown/node-1 broker:6",
+    ] {
+        let page = kraftlens(line.replace("DIR", "tests/data/cases/partitions").split(' ')).out;
+        let effect = page.lines().find(|row| row.contains("would") || row.contains("could"));
+        text += &format!("$ {line}\n{}\n", effect.unwrap());
+    }
+    insta::assert_snapshot!(text);
+}
+
 const PLAIN: [&str; 1] = ["start [3]"];
 const CHECKED: [&str; 2] = ["check [1,2,3]", "start [3]"];
 const AFTER_WAIT: [&str; 2] = ["wait-for-leaders [3]", "start [3]"];
