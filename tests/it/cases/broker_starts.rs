@@ -218,6 +218,14 @@ fn data_that_needs_a_backup_is_not_called_expendable() {
     insta::assert_snapshot!(text);
 }
 
+#[test]
+fn broker_that_has_not_registered_again_is_only_known_to_be_down() {
+    let dir = case(RECOVERING).join("elected/node-4");
+    let page = kraftlens(["info", arg(&dir)]).out;
+    let lines = Vec::from_iter(page.lines().filter(|line| line.contains("broker 6")));
+    insta::assert_snapshot!(lines.join("\n"));
+}
+
 const PLAIN: [&str; 1] = ["start [3]"];
 const CHECKED: [&str; 2] = ["check [1,2,3]", "start [3]"];
 const AFTER_WAIT: [&str; 2] = ["wait-for-leaders [3]", "start [3]"];

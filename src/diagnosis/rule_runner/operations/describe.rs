@@ -109,7 +109,8 @@ impl Operation {
             K::Broker { id, phase: BrokerPhase::StoppedCleanly, .. } => {
                 format!("broker {id} was shut down {elapsed} ago")
             }
-            K::Broker { id, .. } => format!("broker {id} has been restarting for {elapsed}"),
+            // Until it registers again, nothing shows that it is coming back.
+            K::Broker { id, .. } => format!("broker {id} has been down for {elapsed}"),
             K::BrokerLeaving(id) => format!(
                 "broker {id} stopped {elapsed} ago and has no replicas, but is still registered"
             ),
@@ -170,7 +171,7 @@ impl Operation {
             K::Broker { id, phase: BrokerPhase::StoppedCleanly, .. } => {
                 format!("broker {id} has just been shut down")
             }
-            K::Broker { id, .. } => format!("broker {id} is restarting"),
+            K::Broker { id, .. } => format!("broker {id} may be restarting"),
             K::BrokerLeaving(id) => format!("broker {id} is down and has no replicas"),
             K::ControllerJoining { id, .. } => format!("controller {id} is joining"),
             K::ControllerLeaving(id) => format!("controller {id} has left the quorum"),
