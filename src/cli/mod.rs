@@ -243,7 +243,7 @@ impl Cli {
         if let Some(Command::Audit(args)) = &mut self.command
             && let Some((_, audit_matches)) = matches.subcommand()
         {
-            args.take_server_logs_from_paths(audit_matches);
+            args.take_server_logs_from_paths(audit_matches)?;
         }
         let paths = match &self.command {
             // If its two paths are two states, `diff` groups the files of each by itself.

@@ -317,7 +317,8 @@ pub(super) fn is_named_like_other_data(path: &Path) -> bool {
         && FileKind::find_in_name(&name).is_none()
 }
 
-/// Whether a file on disk is text, possibly compressed, and not one of a node's own files.
+/// Whether a file on disk is text, possibly compressed, or an empty log, and not one of a node's
+/// own files.
 pub(crate) fn may_be_server_log(path: &Path) -> bool {
     if must_not_open(&Storage::Disk, path) || is_apple_double(path) {
         return false;
@@ -327,8 +328,15 @@ pub(crate) fn may_be_server_log(path: &Path) -> bool {
         head = decompress_head(&head, HEAD_BYTES);
     }
 
+    // Only its name tells an empty log from a download that failed.
+    let is_empty_log = path.extension().is_some_and(|extension| extension == "log")
+        && Storage::Disk.is_file(path)
+        && Storage::Disk.size(path) == Some(0);
+
     let path = path.with_file_name(decompressed_name(path));
-    is_other_text(&head) && !may_be_config(&path) && !is_kafka_member(&path, &head)
+    (is_other_text(&head) || is_empty_log)
+        && !may_be_config(&path)
+        && !is_kafka_member(&path, &head)
 }
 
 /// Whether a file is Kafka's `server.log`, or has the same lines, like the log of a pod.

@@ -1,7 +1,7 @@
 //! `audit --server-log` with whole logs, and with errors that name an object.
 //! tests/data/messages/README.md says what was done to each cluster.
 
-use crate::cli::{arg, items, kraftlens, only_cluster, run_json};
+use crate::cli::{arg, command, items, kraftlens, only_cluster, run_json};
 use crate::support::{project, unpack};
 use flate2::Compression;
 use flate2::write::GzEncoder;
@@ -339,6 +339,51 @@ fn a_text_file_before_the_option_is_not_taken_for_a_log() {
     let ran = kraftlens(["audit", arg(&dump), "--server-log", arg(&log)]);
     assert_eq!(ran.status, 2, "{}", ran.out);
     assert!(ran.err.contains("dump.txt"), "{}", ran.err);
+}
+
+#[test]
+fn a_path_that_is_taken_for_a_log_does_not_leave_the_current_directory() {
+    let story = Story::reported("port-in-use");
+    fs::write(story.dir.join("dump.txt"), "Dumping 00000000000000000000.log\n").unwrap();
+    let audit = |args: &str| {
+        command().current_dir(&story.dir).arg("audit").args(args.split(' ')).output().unwrap()
+    };
+
+    let ran = audit("--server-log logs/kafka-1.log dump.txt");
+    assert_eq!(ran.status.code(), Some(2));
+    assert!(ran.stdout.is_empty());
+    assert!(String::from_utf8(ran.stderr).unwrap().contains("dump.txt"));
+
+    for args in ["--server-log logs/kafka-1.log", "--server-log logs/kafka-1.log dump.txt ."] {
+        assert!(!audit(args).stdout.is_empty(), "{args}");
+    }
+}
+
+#[test]
+fn an_empty_log_is_skipped_wherever_it_stands() {
+    let story = Story::reported("port-in-use");
+    let paths = ["cluster", "logs/kafka-3.log", "controller.log", "state-change.log", "n4.tar.gz"];
+    let paths = paths.map(|path| story.dir.join(path));
+    let [cluster, log, empty, other_empty, archive] = paths.each_ref().map(|path| arg(path));
+    for path in [empty, other_empty, archive] {
+        fs::write(path, "").unwrap();
+    }
+    let audit = |logs: &[&str]| {
+        kraftlens([&["audit", "-o", "json", cluster, "--server-log"], logs].concat())
+    };
+
+    for logs in [&[empty, log][..], &[log, empty], &[log, "--server-log", empty]] {
+        let ran = audit(logs);
+        assert_eq!(ran.status, 1, "{logs:?}: {}", ran.err);
+        assert!(ran.err.starts_with("note:") && ran.err.contains(empty), "{}", ran.err);
+        let answer: Value = serde_json::from_str(&ran.out).unwrap();
+        assert_eq!(answer["serverLog"]["failures"][0]["known"]["code"], "port-in-use");
+    }
+
+    // An empty archive may have been a node.
+    for logs in [&[empty][..], &[empty, other_empty], &[log, archive]] {
+        assert_eq!(audit(logs).status, 2, "{logs:?}");
+    }
 }
 
 #[test]

@@ -214,27 +214,39 @@ impl AuditArgs {
 
     /// The shell turns all but the first of `--server-log *.log` into paths. This moves them back.
     /// `matches` are those of `audit`: a path that comes before the option stays a path.
-    pub(crate) fn take_server_logs_from_paths(&mut self, matches: &ArgMatches) {
-        let Some(option_position) = matches.index_of("server_log") else { return };
+    pub(crate) fn take_server_logs_from_paths(
+        &mut self,
+        matches: &ArgMatches,
+    ) -> Result<(), Failure> {
+        let Some(option_position) = matches.index_of("server_log") else { return Ok(()) };
         let positions = matches.indices_of("paths").into_iter().flatten();
         let paths = std::mem::take(&mut self.check_args.paths);
 
-        for (path, position) in paths.into_iter().zip(positions) {
+        for (path, position) in paths.iter().zip(positions) {
             let is_log = position > option_position
-                && may_be_server_log(&path)
-                && matches!(read_if_config(&path), Ok(None));
+                && may_be_server_log(path)
+                && matches!(read_if_config(path), Ok(None));
             if !is_log {
-                self.check_args.paths.push(path);
-            } else if !self.server_log.contains(&path) {
-                self.server_log.push(path);
+                self.check_args.paths.push(path.clone());
+            } else if !self.server_log.contains(path) {
+                self.server_log.push(path.clone());
             }
         }
-        if self.check_args.paths.is_empty() {
-            self.check_args.paths.push(PathBuf::from("."));
+
+        // The user may have meant it as PATH, and would get an answer about another directory.
+        if self.check_args.paths.is_empty()
+            && let Some(last) = paths.last()
+        {
+            return Err(usage_error(format!(
+                "{} was taken for a server log, so there is nothing to audit: put PATH before \
+                 --server-log (. for the current directory)",
+                last.display()
+            )));
         }
+        Ok(())
     }
 
-    pub(super) fn read_server_log(&self) -> Result<Option<ServerLog>, Failure> {
+    pub(super) fn read_server_log(&self, ctx: &Context) -> Result<Option<ServerLog>, Failure> {
         if self.server_log.is_empty() {
             return Ok(None);
         }
@@ -245,7 +257,12 @@ impl AuditArgs {
                 "standard input can be read only once: pass the server log as a file",
             ));
         }
-        Ok(Some(explain::read_server_logs(&self.server_log)?))
+
+        let (log, skipped) = explain::read_server_logs(&self.server_log)?;
+        for error in skipped {
+            ctx.queue_note(format!("ignored {error}"));
+        }
+        Ok(Some(log))
     }
 }
 

@@ -657,7 +657,7 @@ pub(crate) fn info(args: &InfoArgs, ctx: &Context, console: &mut Console<'_>) ->
 pub(crate) fn audit(args: &AuditArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
     let mut request = CheckRequest::new(CheckCommand::Audit, &args.check_args, ctx);
     args.apply_to(&mut request.options.audit_options, &mut request.filter)?;
-    let server_log = args.read_server_log()?;
+    let server_log = args.read_server_log(ctx)?;
     request.server_logs.clone_from(&args.server_log);
 
     let mut report = request.assess(ctx)?;

@@ -230,7 +230,8 @@ fn require_failures(subject: &str, is_file: bool) -> Result<Vec<LoggedFailure>, 
     let is_one_word = !subject.contains(char::is_whitespace);
     let is_path = is_one_word && (subject.contains('/') || subject.ends_with(".log"));
     let log = if is_file || is_path || subject == STDIN {
-        read_server_logs(&[subject.into()])?
+        let (log, _) = read_server_logs(&[subject.into()])?;
+        log
     } else {
         if subject.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-')) {
             let risks = RiskCode::ALL.map(RiskCode::name);
@@ -257,24 +258,37 @@ fn require_failures(subject: &str, is_file: bool) -> Result<Vec<LoggedFailure>, 
     }))
 }
 
-/// Reads files, or standard input for `-`. They may be gzipped, as rotated logs are.
-pub(crate) fn read_server_logs(paths: &[PathBuf]) -> Result<ServerLog, Error> {
+/// Reads files, or standard input for `-`. They may be gzipped, as rotated logs are. Also returns
+/// an error for each empty one that was skipped, and fails if all are empty.
+pub(crate) fn read_server_logs(paths: &[PathBuf]) -> Result<(ServerLog, Vec<Error>), Error> {
     let mut reader = ServerLogReader::default();
+    let mut skipped = Vec::new();
     for (number, path) in (1..).zip(paths) {
         let log = (paths.len() > 1).then_some(number);
-        let result = open_server_log(path).and_then(|text| reader.add(text, log));
-        result.map_err(|error| match error.kind() {
+        let to_error = |error: io::Error| match error.kind() {
             io::ErrorKind::NotADirectory => {
                 let reason = "a server log cannot be read inside an archive; unpack it first";
                 Error::io(io::Error::other(reason), path)
             }
             _ => Error::io(error, path),
-        })?;
+        };
+
+        if let Some(text) = open_server_log(path).map_err(to_error)? {
+            reader.add(text, log).map_err(to_error)?;
+        } else {
+            let reason = "it is empty; for a pod that has restarted, try `kubectl logs --previous`";
+            skipped.push(Error::io(io::Error::other(reason), path));
+        }
     }
-    Ok(reader.finish())
+
+    if !skipped.is_empty() && skipped.len() == paths.len() {
+        return Err(skipped.remove(0));
+    }
+    Ok((reader.finish(), skipped))
 }
 
-fn open_server_log(path: &Path) -> io::Result<Box<dyn BufRead>> {
+/// `None` if it is empty.
+fn open_server_log(path: &Path) -> io::Result<Option<Box<dyn BufRead>>> {
     let mut input: Box<dyn BufRead> = if path == Path::new(STDIN) {
         Box::new(io::stdin().lock())
     } else {
@@ -285,14 +299,14 @@ fn open_server_log(path: &Path) -> io::Result<Box<dyn BufRead>> {
     }
 
     let reason = match input.fill_buf()? {
-        [] => "it is empty; for a pod that has restarted, try `kubectl logs --previous`",
+        [] => return Ok(None),
         [0xff, 0xfe, ..] | [0xfe, 0xff, ..] | [1..=0x7f, 0, 1..=0x7f, 0, ..] => {
             "it is in UTF-16; convert it with `iconv -f UTF-16 -t UTF-8`"
         }
         [0x1f, 0x8b, ..] | [0x28, 0xb5, 0x2f, 0xfd, ..] | [b'P', b'K', 3, 4, ..] => {
             "it is compressed; unpack it first"
         }
-        _ => return Ok(input),
+        _ => return Ok(Some(input)),
     };
     Err(io::Error::other(reason))
 }
