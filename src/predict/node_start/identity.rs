@@ -65,7 +65,9 @@ pub(super) fn check_foreign_disks(node: &Node, cluster: &Cluster) -> Vec<Defect>
     for disk in cluster.log_dirs().filter(|disk| *disk.path != *node.path()) {
         let is_beside = disk.path.parent() == node.path().parent();
         let is_in_its_place = configured.iter().any(|named| {
-            **named == *disk.path || (is_beside && named.file_name() == disk.path.file_name())
+            let is_at_path =
+                **named == *disk.path && !is_same_path_on_two_hosts(node, disk, cluster);
+            is_at_path || (is_beside && named.file_name() == disk.path.file_name())
         });
         if is_in_its_place
             && let Some(owner) = disk.node_id()
@@ -81,6 +83,19 @@ pub(super) fn check_foreign_disks(node: &Node, cluster: &Cluster) -> Vec<Defect>
         }
     }
     defects
+}
+
+/// Most nodes have the same `log.dirs`. If a disk is where its owner's file says, this is the
+/// owner's host, and a node that was passed as a copy has that path on another one.
+fn is_same_path_on_two_hosts(node: &Node, disk: &LogDir, cluster: &Cluster) -> bool {
+    if node.log_dirs.is_empty() || node.is_in_place() {
+        return false;
+    }
+
+    let mut files = cluster.nodes.iter().filter_map(|other| other.config.as_ref());
+    files.any(|file| {
+        file.node_id() == disk.node_id() && file.metadata_and_log_dirs().contains(&&*disk.path)
+    })
 }
 
 /// Finds files that Kafka will not open, although they are the newest of their node. All else that
