@@ -136,6 +136,51 @@ impl Collector<'_> {
         node.id().is_none_or(|id| config.node_id() == Some(id.0)).then_some(config)
     }
 
+    /// The given files, and those that were named inside a passed folder but that no node has
+    /// claimed. Such a file takes the place of one that was merely found, which is then unused.
+    pub(super) fn add_named_configs(&self, nodes: &mut [Node]) -> Vec<ServerProperties> {
+        let named = self.find_configs_named_inside_folders();
+        let mut configs = self.given_configs.to_vec();
+
+        for (id, files) in group_by_id(self.load_other_configs(&named, &[])) {
+            // A file without an ID would apply to every node, and of several any may be a leftover.
+            let Some(id) = id else { continue };
+            let Ok(mut file) = files.into_iter().exactly_one() else { continue };
+
+            let place = Storage::Disk.canonical(&file.path);
+            let mut claimed = nodes.iter().flat_map(|node| &node.config);
+            if claimed.any(|other| Storage::Disk.canonical(&other.path) == place)
+                || self.given_configs.iter().any(|given| given.node_id() == Some(id))
+            {
+                continue;
+            }
+
+            for node in nodes.iter_mut().filter(|node| node.id() == Some(NodeId(id))) {
+                node.config = None;
+            }
+            file.is_attachment = true;
+            configs.push(file);
+        }
+        configs
+    }
+
+    /// The given paths that are a `server.properties` inside another given path.
+    fn find_configs_named_inside_folders(&self) -> Vec<PathBuf> {
+        let mut named = self.given_paths.to_vec();
+        named.retain(|path| path.ends_with("server.properties"));
+        if named.is_empty() {
+            return named;
+        }
+
+        let given: HashSet<_> =
+            self.given_paths.iter().map(|path| Storage::Disk.canonical(path)).collect();
+        named.retain(|path| {
+            let folder = Storage::Disk.canonical(&path.with_file_name("."));
+            folder.ancestors().any(|dir| given.contains(dir))
+        });
+        named
+    }
+
     /// The `given` files, and those of `found` that belong to loose files or to an archive beside
     /// them, as they would among the arguments. Beside a log directory, a file that it does not
     /// claim could be an example or an old version, and only gets a note.
@@ -162,7 +207,7 @@ impl Collector<'_> {
                 // It would apply to every node.
                 None => file.has_roles() && nodes.len() == 1 && claimed.is_empty(),
             };
-            let is_for_archive = given.is_empty()
+            let is_for_archive = self.given_configs.is_empty()
                 && (file.path.ends_with(BUNDLED_UNMATCHED_PROPERTIES)
                     || nodes.iter().any(|node| is_beside_archive(&file, node)));
             if is_for_free_node && (are_all_loose || is_for_archive) {

@@ -214,8 +214,10 @@ impl BundleContents {
             && !node.path().parent().is_some_and(|dir| config.path.starts_with(dir));
         let is_outside_archive =
             log.storage().archive().is_some_and(|it| !config.path.starts_with(it.path()));
+        // Beside a log directory, a search would not use a file that had to be named.
+        let is_given = given_configs.contains(config) || (config.is_attachment && !node.is_loose());
         let bundled_path = match config_dir {
-            Some(dir) if is_far || is_outside_archive || given_configs.contains(config) => {
+            Some(dir) if is_far || is_outside_archive || is_given => {
                 self.place_given_config(node, config, &dir)
             }
             _ => config.path.to_path_buf(),
