@@ -528,7 +528,7 @@ impl IncompleteReplicas {
                 "Kafka would recreate missing replicas as empty logs."
             }
             ReplicaFault::OutdatedDisk | ReplicaFault::ShortLog => {
-                "Kafka would open the log as it is, without a warning."
+                "This would not keep the broker from starting."
             }
         }
     }
