@@ -107,12 +107,23 @@ pub(super) fn find_not_checked(
 
     // "Safe" must not be taken for a promise about what no file can show.
     if matches!(verdict, Verdict::Safe | Verdict::Unknown(Unknown::AbsentConfigs)) {
+        if has_copy_with_config(cluster) {
+            let phrase = "whether log.dirs points to these files (copies are matched only by name)";
+            entries.push(NotChecked::Other(phrase.to_owned()));
+        }
         entries.retain(|entry| entry.phrase() != KEY_STORES);
         for phrase in ["the network", KEY_STORES, "plugins"] {
             entries.push(NotChecked::Other(phrase.to_owned()));
         }
     }
     entries
+}
+
+/// Whether the files of a node are not where its `server.properties` says. Its `log.dirs` could
+/// then name another disk with the same last name.
+fn has_copy_with_config(cluster: &Cluster) -> bool {
+    let mut nodes = cluster.one_copy_per_node().into_iter().map(|index| &cluster.nodes[index]);
+    nodes.any(|node| node.config.is_some() && !node.is_in_place())
 }
 
 /// What leads the answer if Kafka would check data on startup that was not read.

@@ -9,6 +9,7 @@ mod directories;
 mod distributions;
 mod joined_clusters;
 mod migration;
+mod named_files;
 mod new_voters;
 mod nodes;
 mod old_formats;
