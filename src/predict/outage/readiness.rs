@@ -34,7 +34,7 @@ pub struct Readiness {
     pub(super) offline_disks: BTreeSet<Uuid>,
     /// By topic id and partition, the brokers that lack committed messages which others have.
     pub(super) incomplete_replicas: BTreeMap<(Uuid, i32), Vec<i32>>,
-    /// The stopped replicas that may have messages which their leaders lack.
+    /// The replicas that may have messages which their leaders lack.
     pub(crate) possible_last_copies: Vec<ReplicaKey>,
 }
 
