@@ -202,7 +202,7 @@ pub fn diagnose(
     let verdict = start_verdict::confirm(verdict, cluster, &outcome, &causes, before_shutdown);
 
     let backup_before_start =
-        BackupBeforeStart::new(audit.pending_truncations.keys(), audit.state.image());
+        BackupBeforeStart::new(&audit.pending_truncations, audit.state.image());
 
     let worst = causes.iter().find(|cause| !cause.lists_denied_paths());
     let impact = worst.map(|worst| (worst.clone(), Impact::new(worst, cluster, &outcome)));

@@ -5,9 +5,9 @@ use crate::base::ids::NodeId;
 use crate::base::problem::{Fix, Precaution};
 use crate::base::text::{join_all, join_all_with_noun};
 use crate::image::Image;
-use crate::model::availability::{ReplicaKey, is_replica_stopped};
+use crate::model::availability::{PendingTruncation, ReplicaKey};
 use itertools::Itertools as _;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// One step for all such brokers.
 #[derive(Clone, Debug)]
@@ -19,22 +19,18 @@ pub(crate) struct BackupBeforeStart {
 }
 
 impl BackupBeforeStart {
-    /// `None` if there are no `replicas` that Kafka may truncate.
-    pub(crate) fn new<'a>(
-        replicas: impl IntoIterator<Item = &'a ReplicaKey>,
+    /// `None` if no truncation is `pending`.
+    pub(crate) fn new(
+        pending: &BTreeMap<ReplicaKey, PendingTruncation>,
         image: &Image,
     ) -> Option<Self> {
-        let replicas: BTreeSet<ReplicaKey> = replicas.into_iter().copied().collect();
+        let replicas: BTreeSet<ReplicaKey> = pending.keys().copied().collect();
         let mut brokers = BTreeSet::new();
         let mut partitions = BTreeSet::new();
-        let mut is_any_running = false;
         for &(topic, number, broker) in &replicas {
-            if let Some(topic) = image.topics().by_id(topic)
-                && let Some(partition) = topic.partition(number)
-            {
+            if let Some(topic) = image.topics().by_id(topic) {
                 brokers.insert(NodeId(broker));
                 partitions.insert((&**topic.name(), number));
-                is_any_running |= !is_replica_stopped(image, partition, broker);
             }
         }
         if brokers.is_empty() {
@@ -44,7 +40,7 @@ impl BackupBeforeStart {
         let brokers = brokers.into_iter().collect_vec();
         let (them, they) = if brokers.len() == 1 { ("it", "It") } else { ("them", "They") };
         let loss = "would truncate any messages that the new leader lacks";
-        let reason = if is_any_running {
+        let reason = if pending.values().any(|it| it.is_running) {
             format!(" now. The next fetch {loss}")
         } else {
             format!(" before you start {them}. {they} {loss}")

@@ -24,8 +24,7 @@ pub(crate) use min_isr::{
 };
 pub(crate) use offline_cause::{OfflineCause, describe_absence};
 pub(crate) use pending_truncation::{
-    PartitionKey, PendingTruncation, TruncationCause, find_pending_truncations, is_replica_stopped,
-    is_unclean_election,
+    PartitionKey, PendingTruncation, TruncationCause, find_pending_truncations, is_unclean_election,
 };
 pub(crate) use reassignment::brokers_awaited_by_reassignment;
 pub(crate) use replaced_replica::{DirectoryChange, DirectoryHistory, ReplacedReplica, ReplicaKey};

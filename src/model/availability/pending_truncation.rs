@@ -42,6 +42,14 @@ pub(crate) struct PendingTruncation {
     pub(crate) cause: TruncationCause,
     /// The last leader epoch before the election. Later ones belong to the new history.
     pub(crate) last_old_epoch: Epoch,
+    /// Whether it could fetch at any moment, as of the end of the log.
+    pub(crate) is_running: bool,
+}
+
+impl PendingTruncation {
+    fn new(cause: TruncationCause, last_old_epoch: Epoch) -> Self {
+        Self { cause, last_old_epoch, is_running: false }
+    }
 }
 
 /// The replicas that have not been in the ISR since one of the `unclean` elections, or since a
@@ -74,12 +82,15 @@ pub(crate) fn find_pending_truncations(
         found = pass.finish_with_observer().1.behind;
         found.retain(|&(topic, number, broker), truncation| {
             let Some(partition) = find_partition(image, (topic, number)) else { return false };
+            truncation.is_running = !is_stopped(image, partition, broker);
+
+            // Until the election, the steps that stop the new replica's broker have the backup.
             let mut on_new_disks = replaced.range(replica_keys((topic, number)));
             let has_empty_leader = truncation.cause.is_empty_leader()
                 && on_new_disks.all(|(_, replica)| replica.has_led);
 
             outside_isr(partition, image.records()).contains(&broker)
-                && (has_empty_leader || is_replica_stopped(image, partition, broker))
+                && (has_empty_leader || !truncation.is_running)
         });
     }
 
@@ -89,11 +100,10 @@ pub(crate) fn find_pending_truncations(
             if !ElectionLoss::cannot_be_ruled_out(partition, image.records()) {
                 continue;
             }
+            let cause = TruncationCause::UncleanElection;
+            let truncation = PendingTruncation::new(cause, previous_epoch(partition));
             for broker in stopped_followers(image, partition) {
-                found.entry((topic.id(), partition.id(), broker)).or_insert(PendingTruncation {
-                    cause: TruncationCause::UncleanElection,
-                    last_old_epoch: previous_epoch(partition),
-                });
+                found.entry((topic.id(), partition.id(), broker)).or_insert(truncation);
             }
         }
     }
@@ -111,12 +121,12 @@ fn replica_keys((topic, number): PartitionKey) -> RangeInclusive<ReplicaKey> {
 /// The brokers of a partition's replicas that are neither running nor in its ISR.
 fn stopped_followers(image: &Image, partition: &Partition) -> Vec<i32> {
     let mut brokers = outside_isr(partition, image.records());
-    brokers.retain(|id| is_replica_stopped(image, partition, *id));
+    brokers.retain(|id| is_stopped(image, partition, *id));
     brokers
 }
 
 /// Whether a replica fetches nothing until its broker is started, or restarted with its disk.
-pub(crate) fn is_replica_stopped(image: &Image, partition: &Partition, id: i32) -> bool {
+fn is_stopped(image: &Image, partition: &Partition, id: i32) -> bool {
     let Some(broker) = image.cluster().brokers().get(&id) else { return true };
     if broker.fenced {
         return true;
@@ -163,7 +173,7 @@ impl Tracker<'_> {
         for (&(_, _, broker), replica) in self.replaced.range(replica_keys((topic, after.id()))) {
             if replica.record == after.last_record() {
                 let cause = TruncationCause::ReplacedDirectory;
-                let truncation = PendingTruncation { cause, last_old_epoch: replica.leader_epoch };
+                let truncation = PendingTruncation::new(cause, replica.leader_epoch);
                 self.leave_behind(topic, after, broker, truncation);
             }
         }
@@ -197,7 +207,7 @@ impl Tracker<'_> {
         } else {
             TruncationCause::UncleanElection
         };
-        let truncation = PendingTruncation { cause, last_old_epoch: previous_epoch(partition) };
+        let truncation = PendingTruncation::new(cause, previous_epoch(partition));
         self.leave_behind(topic, partition, leader, truncation);
     }
 

@@ -316,6 +316,13 @@ fn running_replica_behind_an_empty_leader_is_backed_up_first() {
 }
 
 #[test]
+fn brokers_that_were_shut_down_are_not_taken_to_be_running() {
+    let (_temp, dir) = saved_cluster("linked-dirs");
+    let page = kraftlens(["audit", "-v", arg(&dir.join("node-1"))]).out;
+    assert!(page.contains("before you start") && !page.contains("next fetch"), "{page}");
+}
+
+#[test]
 fn page_points_to_the_guide_once_if_it_asks_for_a_backup() {
     let guide = std::fs::read_to_string(project().join("docs/recovery.md")).unwrap();
     assert!(guide.contains("\n## Reading a backup\n"));

@@ -34,7 +34,7 @@ fn advise_backup(
     if of_rule.is_empty() {
         return false;
     }
-    let Some(backup) = BackupBeforeStart::new(all.keys(), context.image()) else { return false };
+    let Some(backup) = BackupBeforeStart::new(all, context.image()) else { return false };
     violations.add_fix(backup.fix);
     violations.set_casts_doubt_on_start();
 
