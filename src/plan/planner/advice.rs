@@ -113,7 +113,7 @@ impl Planner<'_> {
 
     /// Keeps or drops a fix that starts nodes, or puts an audit before it. Its rule has seen only
     /// the metadata, but whether a startup is safe also depends on the log directories.
-    fn check_start(&self, fix: Fix) -> Vec<Fix> {
+    fn check_start(&self, mut fix: Fix) -> Vec<Fix> {
         let wanted = fix.nodes_to_start();
         if wanted.is_empty() {
             return vec![fix];
@@ -132,8 +132,11 @@ impl Planner<'_> {
         let kind = Precaution::Check { to_pass: unseen, to_back_up: Vec::new() };
         let check = Fix { when: fix.when, ..Fix::precaution(kind, audit) };
 
-        // A fix has room for only one condition, and a warning must stay.
-        if fix.when.is_some_and(When::is_dangerous) {
+        // A fix has room for only one condition, and its own may be a warning.
+        if fix.when.is_some()
+            && let FixAction::Start { instruction, .. } = &mut fix.action
+        {
+            *instruction += ". Do that only if the audit shows no risk";
             return vec![check, fix];
         }
         vec![check, fix.when(Fix::IF_NO_RISK)]

@@ -179,6 +179,25 @@ fn stopped_broker_with_the_only_replica_starts_again_if_its_disk_is_gone() {
 }
 
 #[test]
+fn start_on_the_new_disk_keeps_its_condition_without_a_quorum() {
+    let temp = tempfile::tempdir().unwrap();
+    copy_dir(&moment("offline/kafka-0"), temp.path());
+    let file = temp.path().join("data/__cluster_metadata-0/quorum-state");
+    let state = fs::read_to_string(&file).unwrap();
+    let without_leader = r#""leaderId":-1,"leaderEpoch":400"#;
+    fs::write(file, state.replace(r#""leaderId":0,"leaderEpoch":5"#, without_leader)).unwrap();
+
+    let answer = only_cluster(&["audit", arg(temp.path())]);
+    let mut steps = items(&answer["plan"]["steps"]).to_vec();
+    steps.retain(|step| step["action"]["nodes"].to_string() == "[2]");
+    let condition_of = |kind: &str| {
+        let step = steps.iter().find(|step| step["action"]["fix"] == kind).unwrap();
+        step["onlyIf"]["summary"].as_str().unwrap()
+    };
+    assert_eq!(condition_of("start"), condition_of("check"));
+}
+
+#[test]
 fn start_that_would_truncate_another_replica_is_a_last_resort() {
     let mut records = vec![
         feature("metadata.version", 29),
