@@ -138,7 +138,7 @@ impl Collector<'_> {
 
     /// The given files, and those that were named inside a passed folder but that no node has
     /// claimed. Such a file takes the place of one that was merely found, which is then unused.
-    pub(super) fn add_named_configs(&self, nodes: &mut [Node]) -> Vec<ServerProperties> {
+    pub(super) fn prefer_named_configs(&self, nodes: &mut [Node]) -> Vec<ServerProperties> {
         let named = self.find_configs_named_inside_folders();
         let mut configs = self.given_configs.to_vec();
 
@@ -152,6 +152,12 @@ impl Collector<'_> {
             if claimed.any(|other| Storage::Disk.canonical(&other.path) == place)
                 || self.given_configs.iter().any(|given| given.node_id() == Some(id))
             {
+                continue;
+            }
+
+            // A file does not name its cluster, and must not displace that of another one.
+            let with_id = nodes.iter().filter(|node| node.id() == Some(NodeId(id)));
+            if !with_id.filter_map(Node::cluster_id).all_equal() {
                 continue;
             }
 

@@ -137,7 +137,7 @@ fn collect_with(
     let properties_files = collector.discovery.properties_files.clone();
     let loose_meta_properties = collector.discovery.loose_meta_properties.clone();
     let mut nodes = collector.load_nodes();
-    let named_configs = collector.add_named_configs(&mut nodes);
+    let named_configs = collector.prefer_named_configs(&mut nodes);
     let configs = &collector.add_unclaimed_configs(&named_configs, &properties_files, &nodes);
     for config in configs {
         nodes.extend(collector.load_given_blank_node(config, paths, &nodes));

@@ -2,7 +2,8 @@
 //! the two.
 
 use super::broker_starts::saved;
-use crate::cli::{arg, codes, items, kraftlens, only_cluster};
+use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json};
+use crate::support::case;
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -126,6 +127,19 @@ fn only_the_option_settles_which_of_two_configs_is_in_use() {
     assert_eq!(codes(&hosts.verify(&[arg(&second)])), ["server-properties"]);
     assert!(codes(&hosts.verify(&[arg(&first)])).is_empty());
     assert_eq!(hosts.gate(&[arg(&first), arg(&second)]), json!([2, "ignored-configs"]));
+}
+
+#[test]
+fn named_config_does_not_displace_that_of_another_cluster() {
+    let hosts = Hosts::new();
+    let named = hosts.add_kraft_config(1);
+    let other = case("disks/only-replica-comes-back-empty/offline");
+    let clusters = |more: &[&str]| {
+        let answer = run_json(&[&["audit", arg(&hosts.dir), arg(&other)], more].concat());
+        let all = items(&answer["clusters"]).iter().map(|it| codes(it).join(" "));
+        all.collect::<Vec<_>>()
+    };
+    assert_eq!(clusters(&[arg(&named)]), clusters(&[]));
 }
 
 #[test]
