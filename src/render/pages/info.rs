@@ -128,7 +128,11 @@ impl Summary {
             return true;
         }
         // The steps include the fixes for the other problems that prevent a start.
-        !self.steps.is_empty() && !std::mem::take(&mut self.other_problems).is_empty()
+        if !self.steps.is_empty() && !std::mem::take(&mut self.other_problems).is_empty() {
+            return true;
+        }
+        // The step that takes a backup matters more than the note about it.
+        std::mem::take(&mut self.has_backup)
     }
 
     fn drop_fact(&mut self, priority: Priority) -> bool {
