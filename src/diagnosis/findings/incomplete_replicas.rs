@@ -527,9 +527,7 @@ impl IncompleteReplicas {
             ReplicaFault::NoDisk | ReplicaFault::NoDirectory => {
                 "Kafka would recreate missing replicas as empty logs."
             }
-            ReplicaFault::OutdatedDisk | ReplicaFault::ShortLog => {
-                "This would not keep the broker from starting."
-            }
+            ReplicaFault::OutdatedDisk | ReplicaFault::ShortLog => "Kafka would start anyway.",
         }
     }
 

@@ -172,10 +172,11 @@ impl Planner<'_> {
 
         // Brokers accept writes without a quorum, so the backup has to follow the stop.
         let names = join_all_with_noun("broker", &brokers);
-        let (their, them) = if brokers.len() == 1 { ("its", "it") } else { ("their", "them") };
+        let (are, their, them) =
+            if brokers.len() == 1 { ("is", "its", "it") } else { ("are", "their", "them") };
         let stop = format!(
-            "stop {names} unless you can pass {their} log directories, and keep {them} stopped \
-             until there is a leader"
+            "make sure that {names} {are} stopped, unless you can pass {their} log directories. \
+             Start {them} again only once there is a leader"
         );
         let backup = format!(
             "back up the log directories of {names}. Outdated metadata can make Kafka truncate \

@@ -17,7 +17,7 @@ pub(crate) const RULE: Rule = rule!("failed-directory", Severity::Error, CHECK, 
          kafka-reassign-partitions.sh.\n\
          If one is offline, disable automatic restarts, and back up the other replicas. Stop the \
          broker when you are ready to repair the disk. Run `kraftlens audit` on all replicas \
-         before you start it on a new one.",
+         before you start it on a new disk.",
     kafka_references:
         "DirectoryId.LOST, ReplicationControlManager.handleDirectoriesOffline, KIP-858",
 });
