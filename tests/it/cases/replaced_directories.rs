@@ -6,7 +6,7 @@ use crate::support::builder::{self, T, broker, feature, partition, partition_cha
 use crate::support::{case, copy_dir};
 use kraftlens::internal::base::ids::{Epoch, Uuid};
 use kraftlens::internal::record::{RecordBuilder, record};
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -189,7 +189,7 @@ fn start_on_the_new_disk_keeps_its_condition_without_a_quorum() {
 
     let answer = only_cluster(&["audit", arg(temp.path())]);
     let mut steps = items(&answer["plan"]["steps"]).to_vec();
-    steps.retain(|step| step["action"]["nodes"].to_string() == "[2]");
+    steps.retain(|step| step["action"]["nodes"] == json!([2]));
     let condition_of = |kind: &str| {
         let step = steps.iter().find(|step| step["action"]["fix"] == kind).unwrap();
         step["onlyIf"]["summary"].as_str().unwrap()

@@ -289,6 +289,17 @@ fn stand_in_comes_after_a_look_at_the_brokers_or_their_backup() {
     assert_eq!(before_stand_in(&[1, 4, 5, 6, 7, 8]), ["inspect []", "backup [4]"]);
 }
 
+/// Whoever cannot pass the broker still has to take the backup that replaces the check.
+#[test]
+fn request_for_the_brokers_does_not_replace_the_check_before_a_start() {
+    let (_temp, dir) = saved_cluster("shorter-log");
+    let steps = outline(&nodes_in(&dir, &[5, 6]));
+    assert!(steps.contains(&"inspect-brokers []".to_owned()), "{steps:?}");
+
+    let start = steps.iter().position(|step| step == "start [4]").unwrap();
+    assert_eq!(steps[start - 1], "check [4]");
+}
+
 #[test]
 fn brokers_are_not_stopped_for_a_stand_in_that_a_masked_copy_cannot_provide() {
     let (temp, dir) = saved_cluster("stale-controller");
