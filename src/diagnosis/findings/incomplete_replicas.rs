@@ -527,7 +527,9 @@ impl IncompleteReplicas {
             ReplicaFault::NoDisk | ReplicaFault::NoDirectory => {
                 "Kafka would recreate missing replicas as empty logs."
             }
-            ReplicaFault::OutdatedDisk | ReplicaFault::ShortLog => "Kafka would start anyway.",
+            ReplicaFault::OutdatedDisk | ReplicaFault::ShortLog => {
+                "This alone would not prevent a start."
+            }
         }
     }
 

@@ -172,11 +172,10 @@ impl Planner<'_> {
 
         // Brokers accept writes without a quorum, so the backup has to follow the stop.
         let names = join_all_with_noun("broker", &brokers);
-        let (are, their, them) =
-            if brokers.len() == 1 { ("is", "its", "it") } else { ("are", "their", "them") };
+        let (are, their) = if brokers.len() == 1 { ("is", "its") } else { ("are", "their") };
         let stop = format!(
-            "make sure that {names} {are} stopped, unless you can pass {their} log directories. \
-             Start {them} again only once there is a leader"
+            "make sure that {names} {are} stopped until there is a leader again, unless you can \
+             pass {their} log directories"
         );
         let backup = format!(
             "back up the log directories of {names}. Outdated metadata can make Kafka truncate \

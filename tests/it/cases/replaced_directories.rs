@@ -194,7 +194,9 @@ fn start_on_the_new_disk_keeps_its_condition_without_a_quorum() {
         let step = steps.iter().find(|step| step["action"]["fix"] == kind).unwrap();
         step["onlyIf"]["summary"].as_str().unwrap()
     };
-    assert_eq!(condition_of("start"), condition_of("check"));
+    assert_eq!(condition_of("start"), "if the original disk is gone for good");
+    assert_eq!(condition_of("check"), condition_of("start"));
+    assert!(steps.last().unwrap()["summary"].as_str().unwrap().contains("no risk"));
 }
 
 #[test]
