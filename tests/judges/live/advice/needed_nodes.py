@@ -228,12 +228,27 @@ def running_last_copy(c):
     check_the_end(c, ["replaced-directory"])
 
 
-def continue_without_original_disk(c, assignment, condition):
+class RescuerWhoElects(Rescuer):
+    """Takes the way out that the last resort names."""
+
+    def start(self, nodes):
+        if 4 in nodes and 4 not in self.c.running:
+            self.audits[0].advises(
+                "replaced-directory", "run an unclean election before that start"
+            )
+            self.c.follow(
+                "kafka-leader-election --election-type unclean --topic orders --partition 0"
+            )
+        super().start(nodes)
+
+
+def continue_without_original_disk(c, assignment, condition, kind=Rescuer):
     bring_last_replica_back_empty(c, assignment, {})
     time.sleep(3)
+    # Now and then, Kafka wins this race, and the story has to be played again.
     c.given("the empty replica is not elected yet", is_offline(c))
 
-    rescuer = Rescuer(c, harmful=[4], conditions=[condition])
+    rescuer = kind(c, harmful=[4], conditions=[condition])
     rescuer.follow(1)
     c.check("the steps begin with a stop", rescuer.kinds[0] == "stop", rescuer.kinds)
     c.check("they end with a start", rescuer.kinds[-1] == "start", rescuer.kinds)
@@ -255,3 +270,12 @@ def original_disk_gone_with_follower(c):
     rescuer = continue_without_original_disk(c, "4:5", "dangerous")
     check_messages(c, rescuer, 100)
     check_the_end(c, ["replaced-directory"])
+
+
+@story
+def original_disk_gone_with_election(c):
+    """The same, but broker 5 is elected before that start."""
+    continue_without_original_disk(c, "4:5", "dangerous", RescuerWhoElects)
+    count = count_messages_in_cluster(c)
+    c.check("the cluster has every message", count == 100, count)
+    check_the_end(c, ["unclean-election"])
