@@ -196,8 +196,9 @@ fn advise_start_on_new_disk(
         let warning = "if the original disk is gone for good, and you accept losing the messages \
              on the other replicas";
         // Checked with Kafka 4.4.0: the empty replica then follows the one that was elected.
-        let way_out = ". To keep the messages of another replica instead, run an unclean election \
-             before that start";
+        // The stop can take other partitions offline, and those have no backup.
+        let way_out = ". To keep another replica's messages instead, first run an unclean election \
+             while its broker is running, but only for the partitions that you backed up";
         violations.add_fix(start_fix(&risky, way_out).last_resort(warning));
     }
 }

@@ -233,9 +233,7 @@ class RescuerWhoElects(Rescuer):
 
     def start(self, nodes):
         if 4 in nodes and 4 not in self.c.running:
-            self.audits[0].advises(
-                "replaced-directory", "run an unclean election before that start"
-            )
+            self.audits[0].advises("replaced-directory", "first run an unclean election")
             self.c.follow(
                 "kafka-leader-election --election-type unclean --topic orders --partition 0"
             )
