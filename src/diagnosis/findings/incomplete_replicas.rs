@@ -528,7 +528,7 @@ impl IncompleteReplicas {
                 "Kafka would recreate missing replicas as empty logs."
             }
             ReplicaFault::OutdatedDisk | ReplicaFault::ShortLog => {
-                "This alone would not prevent a start."
+                "Such a replica does not keep Kafka from starting."
             }
         }
     }
