@@ -134,10 +134,9 @@ impl Planner<'_> {
 
         // A fix has room for only one condition, and its own may be a warning.
         if fix.when.is_some()
-            && let FixAction::Start { nodes, instruction, .. } = &mut fix.action
+            && let FixAction::Start { instruction, .. } = &mut fix.action
         {
-            let them = if nodes.len() == 1 { "it" } else { "them" };
-            *instruction += &format!(". Start {them} only if the audit shows no risk");
+            *instruction += ". Do that only if the audit shows no risk";
             return vec![check, fix];
         }
         vec![check, fix.when(Fix::IF_NO_RISK)]

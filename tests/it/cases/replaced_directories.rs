@@ -221,7 +221,6 @@ fn start_that_would_truncate_another_replica_is_a_last_resort() {
     for (options, is_shown) in [(&[][..], false), (&["-v"], true)] {
         let page = kraftlens([&["audit", arg(&first)], options].concat()).out;
         assert_eq!(page.contains("start broker 1"), is_shown, "{page}");
-        assert_eq!(page.contains("only for the partitions that you backed up"), is_shown, "{page}");
     }
 
     // A baseline hides t-0, but the start that t-1 waits for would still truncate it.

@@ -190,22 +190,17 @@ fn advise_start_on_new_disk(
     let ids = waiting.iter().map(|it| it.broker).sorted().dedup();
     let (risky, harmless): (Vec<_>, Vec<_>) = ids.partition(|id| would_truncate.contains(id));
     if !harmless.is_empty() {
-        violations.add_fix_when("if the original disk is gone for good", start_fix(&harmless, ""));
+        violations.add_fix_when("if the original disk is gone for good", start_fix(&harmless));
     }
     if !risky.is_empty() {
         let warning = "if the original disk is gone for good, and you accept losing the messages \
              on the other replicas";
-        // Checked with Kafka 4.4.0: the empty replica then follows the one that was elected.
-        // The stop can take other partitions offline, and those have no backup.
-        let way_out = ". To keep another replica's messages instead, first run an unclean election \
-             while its broker is running, but only for the partitions that you backed up";
-        violations.add_fix(start_fix(&risky, way_out).last_resort(warning));
+        violations.add_fix(start_fix(&risky).last_resort(warning));
     }
 }
 
-fn start_fix(ids: &[i32], ending: &str) -> Fix {
-    let brokers = join_all_with_noun("broker", ids);
-    let instruction = format!("start {brokers} on the new disk{ending}");
+fn start_fix(ids: &[i32]) -> Fix {
+    let instruction = format!("start {} on the new disk", join_all_with_noun("broker", ids));
     Fix::start(ids.iter().copied().map(NodeId), instruction)
 }
 

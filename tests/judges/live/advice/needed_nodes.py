@@ -229,11 +229,10 @@ def running_last_copy(c):
 
 
 class RescuerWhoElects(Rescuer):
-    """Takes the way out that the last resort names."""
+    """Takes the way out that docs/limits.md describes."""
 
     def start(self, nodes):
         if 4 in nodes and 4 not in self.c.running:
-            self.audits[0].advises("replaced-directory", "first run an unclean election")
             self.c.follow(
                 "kafka-leader-election --election-type unclean --topic orders --partition 0"
             )
