@@ -131,7 +131,7 @@ pub struct Diagnosis {
     pub(crate) doubt: Option<Doubt>,
     pub(crate) proofs: Proofs,
     /// The retention settings under which a start deletes more than the brokers have so far.
-    pub(crate) overdue: Vec<OverdueSetting>,
+    pub overdue: Vec<OverdueSetting>,
     /// Set if a broker may have messages that its partitions' leaders lack.
     pub(crate) backup_before_start: Option<BackupBeforeStart>,
     /// The replicas that came back in a new log directory, and are not known to have been copied.

@@ -394,7 +394,7 @@ impl VoterChanges<'_> {
             );
             // An earlier step has moved its replicas away.
             let downtime =
-                if self.has_replicas(id) { Downtime::OutOfService } else { Downtime::ForGood };
+                if self.has_replicas(id) { Downtime::AfterReassignment } else { Downtime::ForGood };
             steps.push(Fix::stop(downtime, [NodeId(id)], stop));
         } else if auto_join != AutoJoin::Disabled {
             steps.push(Self::restart_without_auto_join(id, auto_join));

@@ -3,14 +3,18 @@
 
 use super::stops::{Interruption, WhatIf, urgently_stopped};
 use super::{Action, Assessment, Condition, FileEdit, Plan, Safety, Step};
-use crate::base::problem::{Code, Downtime, Fix, FixAction, Timing};
+use crate::base::ids::NodeId;
+use crate::base::problem::{Code, Downtime, Fix, FixAction, Timing, When};
 use crate::diagnosis::{Diagnosis, Scope};
 use crate::evidence::{Cluster, NodeIndex, reread_mismatches};
 use crate::log::LogOptions;
+use crate::predict::{ReplicaFault, Verdict};
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
+
+const IF_BACKUP_IS_ENOUGH: &str = "if you accept that only the backup then has those messages";
 
 /// Calls `read_and_assess`, and calls it again for as long as it shows new problems in the files of
 /// a cluster that is running on them. `assessments` finds the answers in its result.
@@ -124,6 +128,13 @@ impl Keeper<'_> {
             _ => false,
         });
 
+        if let Some(nodes) = self.find_brokers_that_only_diverge() {
+            // `backup_first` asks for the replicas in danger, instead of every log directory.
+            steps.retain(|step| !matches!(step.action, Action::Backup { .. }));
+            let only_if = Some(When::Dangerous(IF_BACKUP_IS_ENOUGH).into());
+            steps.push(Step { action: Action::Start { nodes }, only_if });
+        }
+
         let names = self.cluster.node_names(to_stop);
         let keep = Fix::wait(format!("keep {names} running, or {cost}"));
         let stop = format!("stop {names}, and run `kraftlens audit` again for the next steps");
@@ -138,6 +149,24 @@ impl Keeper<'_> {
             plan.loss = self.diagnosis.outcome.loss.clone();
             plan.set_safety(Some(&self.diagnosis.simulated), self.diagnosis);
         }
+    }
+
+    /// The stopped brokers that must not start, if all that they would lose is their own messages
+    /// that a running leader has replaced. Only an outage could bring those back into the cluster.
+    fn find_brokers_that_only_diverge(&self) -> Option<Vec<NodeIndex>> {
+        let Verdict::LosesMessages(brokers) = &self.diagnosis.simulated else { return None };
+        let outcome = &self.diagnosis.outcome;
+        let running = self.cluster.node_ids(&self.cluster.running_nodes());
+
+        let mut harmful = outcome.incomplete_replicas().filter(|(_, it)| it.makes_start_unsafe());
+        let only_diverge = harmful.all(|(partition, replica)| {
+            let mut leaders = partition.possible_leaders.iter();
+            replica.fault == ReplicaFault::Diverged
+                && leaders.all(|&id| running.contains(&NodeId(id)))
+        });
+        let are_stopped = brokers.iter().all(|&node| !self.cluster.nodes[node].is_running());
+        (only_diverge && are_stopped && outcome.loss.replicas.is_empty())
+            .then(|| brokers.iter().copied().collect())
     }
 
     /// Rearranges the edits into a rolling restart. Returns `None` if they depend on each other, or if

@@ -31,7 +31,8 @@ pub use partition_start::{
     offsets_after_start,
 };
 pub use quorum_election::QuorumElection;
-pub(crate) use retention::overdue_segments::{OverdueSetting, find_overdue_segments};
+pub use retention::overdue_segments::OverdueSetting;
+pub(crate) use retention::overdue_segments::find_overdue_segments;
 pub(crate) use retention::time_retention;
 pub use retention::{TopicExpiry, first_topic_to_expire};
 pub(crate) use startup::truncated_ranges;

@@ -163,6 +163,8 @@ pub enum Unknown {
     IncompleteConfigs,
     /// A node is here twice, and nothing proves which copy Kafka uses.
     SeveralCopies,
+    /// A bundle does not record which other files lay beside its node.
+    OldBundle,
     /// The simulation lost nothing, but a step asks for a backup or a check before a start.
     NeedsPrecaution,
     /// The log directories show no risk, but the `server.properties` of a node was not passed.
@@ -326,6 +328,9 @@ impl Unknown {
                 ("incomplete-configs", "a server.properties does not show every setting")
             }
             Self::SeveralCopies => ("several-copies", "you passed several copies of one node"),
+            Self::OldBundle => {
+                ("old-bundle", "an older bundle does not show which files it left out")
+            }
             Self::NeedsPrecaution => ("unproven", "a backup or a check has to come first"),
             Self::AbsentConfigs | Self::PartOfCluster(MissingInput::Configs) => {
                 ("absent-configs", "you did not pass the server.properties of every node")

@@ -1,6 +1,7 @@
 //! Runs the whole pipeline on paths, and extracts the parts of the assessment that tests compare.
 
 use crate::plan::backup_first::assert_backup_comes_first;
+use crate::plan::starts::assert_starts_are_guarded;
 use crate::plan::stops::assert_stops_are_sound;
 use crate::support::copy_dir;
 use kraftlens::internal::base::problem::{FixAction, Problem, Severity};
@@ -26,6 +27,7 @@ pub(crate) fn assess_all(evidence: Evidence, options: &DiagnoseOptions) -> Vec<A
         assert_shared_texts_are_true(&answer);
         assert_backup_comes_first(&answer);
         assert_stops_are_sound(&answer);
+        assert_starts_are_guarded(&answer);
         for cause in &answer.diagnosis.causes {
             cause.problems().for_each(assert_drastic_advice_has_condition);
         }

@@ -172,8 +172,10 @@ pub enum Downtime {
     Together,
     /// The nodes stay down.
     ForGood,
-    /// No client depends on the nodes by then. Earlier steps have moved their work elsewhere, there
-    /// is no quorum, or they have never served this cluster.
+    /// The nodes stay down, and earlier steps have moved their replicas away. Their votes still count.
+    AfterReassignment,
+    /// The nodes have neither a replica nor a vote that counts by then, so the stop costs nothing.
+    /// Earlier steps have taken both away, there is no quorum, or they never served this cluster.
     OutOfService,
 }
 

@@ -19,6 +19,20 @@ pub(super) fn prove_inputs(cluster: &Cluster) -> Proven<Inputs> {
     Ok(Inputs(()))
 }
 
+/// Each bundle has recorded what [`Inputs`] needs to know about the files that it left out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Bundles(());
+
+pub(super) fn prove_bundles(cluster: &Cluster) -> Proven<Bundles> {
+    let nodes = nodes_where(cluster, |node| node.was_packed_with(PackedDoubt::Unrecorded));
+    if nodes.is_empty() {
+        return Ok(Bundles(()));
+    }
+    let nodes = cluster.node_names(&nodes);
+    Err(Doubt::new(Unknown::OldBundle)
+        .settled_by(format!("bundle {nodes} again with this release")))
+}
+
 fn nodes_where(cluster: &Cluster, is_wanted: impl Fn(&Node) -> bool) -> Vec<NodeIndex> {
     let mut nodes = cluster.one_copy_per_node();
     nodes.retain(|&index| is_wanted(&cluster.nodes[index]));

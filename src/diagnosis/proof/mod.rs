@@ -23,7 +23,7 @@ use crate::image::Image;
 use crate::predict::{Loss, NoLoss, Outcome, OverdueSetting, Unknown, Verdict};
 use cluster::{NoPrecaution, NoProblems, WholeCluster};
 use configs::{Configs, Elections};
-use inputs::Inputs;
+use inputs::{Bundles, Inputs};
 use messages::{Retention, Tails};
 use places::Places;
 
@@ -41,6 +41,7 @@ pub struct Proof {
     tails: Tails,
     retention: Retention,
     no_precaution: NoPrecaution,
+    bundles: Bundles,
     all_checked: AllChecked,
 }
 
@@ -108,6 +109,7 @@ pub(crate) struct Proofs {
     tails: Proven<Tails>,
     retention: Proven<Retention>,
     no_precaution: Proven<NoPrecaution>,
+    bundles: Proven<Bundles>,
     all_checked: Proven<AllChecked>,
 }
 
@@ -129,6 +131,7 @@ impl Proofs {
             tails: messages::prove_tails(&facts.outcome.loss.tails),
             retention: messages::prove_retention(facts.overdue),
             no_precaution: cluster::prove_no_precaution(facts),
+            bundles: inputs::prove_bundles(facts.cluster),
             all_checked: prove_all_checked(facts.cluster, facts.not_checked),
         }
     }
@@ -153,6 +156,7 @@ impl Proofs {
             tails: self.tails.clone()?,
             retention: self.retention.clone()?,
             no_precaution: self.no_precaution.clone()?,
+            bundles: self.bundles.clone()?,
             // This comes last, because scripts may accept some of its reasons.
             all_checked: self.all_checked.clone()?,
         })
@@ -185,6 +189,7 @@ impl Proofs {
             self.configs.as_ref().err(),
             self.places.as_ref().err(),
             self.inputs.as_ref().err(),
+            self.bundles.as_ref().err(),
             self.all_checked.as_ref().err(),
         ];
         doubts.into_iter().flatten()

@@ -32,6 +32,7 @@ impl Code {
     pub(crate) const FAILED_ELECTIONS: Self = quorum::failed_elections::RULE.code();
     pub(crate) const REPLACED_DIRECTORY: Self =
         directory_assignment::replaced_directory::RULE.code();
+    pub(crate) const FLAPPING_NODE: Self = brokers::flapping_node::RULE.code();
     pub(crate) const SHARED_ENDPOINT: Self = brokers::shared_endpoint::RULE.code();
     pub(crate) const FAILED_DIRECTORY: Self = directory_assignment::failed_directory::RULE.code();
     pub(crate) const FREQUENT_ELECTIONS: Self = quorum::frequent_elections::RULE.code();

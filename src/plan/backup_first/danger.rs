@@ -59,6 +59,12 @@ impl<'a> Danger<'a> {
         Some(Self { losses, brokers, backup })
     }
 
+    /// Whether a replica has lost messages. Then no way on is without risk, whereas a partition that
+    /// is only offline may just need its broker back.
+    pub(super) fn has_damaged_replica(&self) -> bool {
+        !self.losses.damaged.is_empty()
+    }
+
     /// Whether a problem is about one of these partitions, or about one of their brokers.
     pub(super) fn concerns(&self, cause: &Cause, cluster: &Cluster) -> bool {
         let mut nodes = cause.node_ids(cluster);

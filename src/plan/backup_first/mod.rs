@@ -25,6 +25,7 @@ pub(super) fn insert_backups(assessment: &mut Assessment) {
         diagnosis.causes.iter().map(|cause| danger.concerns(cause, cluster)).collect();
     let guard = BackupGuard {
         cluster,
+        has_damaged_replica: danger.has_damaged_replica(),
         backup: danger.backup,
         running: cluster.node_ids(&cluster.running_nodes()),
         has_every_replica: diagnosis.outcome.missing_input.is_none(),
@@ -49,6 +50,8 @@ pub(super) fn insert_backups(assessment: &mut Assessment) {
 struct BackupGuard<'a> {
     cluster: &'a Cluster,
     backup: Fix,
+    /// See [`Danger::has_damaged_replica`].
+    has_damaged_replica: bool,
     /// The nodes that were seen to run. To start one of them is to restart it.
     running: Vec<NodeId>,
     /// Whether the typed steps were simulated with every replica.
@@ -199,7 +202,10 @@ impl BackupGuard<'_> {
 
             let mut backup =
                 Step::for_cause(cause.unwrap_or(NO_CAUSE), Vec::new(), self.backup.clone());
-            if !is_unconditional || is_left_off_pages(&steps[index]) {
+            // Whoever finds that such a condition is false still has to do something about the loss.
+            let is_needed_anyway =
+                self.has_damaged_replica && matches!(only_if, Some(Condition::Other { .. }));
+            if !(is_unconditional || is_needed_anyway) || is_left_off_pages(&steps[index]) {
                 backup.only_if.clone_from(only_if);
             }
             steps.insert(index, backup);

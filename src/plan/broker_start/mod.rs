@@ -5,6 +5,7 @@
 //! a start is plain only if `proof` shows that it is harmless. Otherwise a check or a backup comes
 //! first. Rules only say which brokers should start; the words are in `wording`.
 
+mod implied;
 mod order;
 mod proof;
 mod steps;
@@ -26,18 +27,22 @@ pub(super) use wording::wait_for_topics;
 pub(crate) struct StartAdvisor<'a> {
     diagnosis: &'a Diagnosis,
     prover: Prover<'a>,
+    /// See [`implied::find_nodes_at_rest`].
+    at_rest: Vec<NodeId>,
 }
 
 /// What the steps before a start have already asked for.
 #[derive(Clone, Default)]
 pub(crate) struct EarlierSteps {
     has_backup: bool,
-    /// The backups that are always taken.
-    backups: Vec<Fix>,
+    /// The backups that are always taken, and the waits before restarts.
+    precautions: Vec<Fix>,
     /// The nodes whose log directories they ask for in any case.
     passed: BTreeSet<NodeId>,
     /// The brokers whose start has had its check.
     checked: BTreeSet<NodeId>,
+    /// The nodes that they start.
+    started: BTreeSet<NodeId>,
 }
 
 impl EarlierSteps {
@@ -51,12 +56,12 @@ impl EarlierSteps {
         }
     }
 
-    /// Those of the `backups` that are still to be taken. They then count as asked for.
-    fn keep_new(&mut self, backups: impl IntoIterator<Item = Fix>) -> Vec<Fix> {
-        let mut backups = Vec::from_iter(backups);
-        backups.retain(|backup| !self.backups.iter().any(|taken| taken.includes_backup(backup)));
-        self.backups.extend(backups.iter().cloned());
-        backups
+    /// Those of the `precautions` that are still to be taken. They then count as asked for.
+    fn keep_new(&mut self, precautions: impl IntoIterator<Item = Fix>) -> Vec<Fix> {
+        let mut new = Vec::from_iter(precautions);
+        new.retain(|fix| !self.precautions.iter().any(|it| it == fix || it.includes_backup(fix)));
+        self.precautions.extend(new.iter().cloned());
+        new
     }
 
     fn have_asked_for(&self, needs: &Needs<'_>) -> bool {
@@ -67,7 +72,8 @@ impl EarlierSteps {
 
 impl<'a> StartAdvisor<'a> {
     pub(crate) fn new(cluster: &'a Cluster, diagnosis: &'a Diagnosis) -> Self {
-        Self { diagnosis, prover: Prover::new(cluster, diagnosis) }
+        let at_rest = implied::find_nodes_at_rest(cluster, diagnosis);
+        Self { diagnosis, prover: Prover::new(cluster, diagnosis), at_rest }
     }
 
     /// The steps that take the place of `fix`, in order. If it starts no node, that is `fix` itself.
@@ -78,7 +84,9 @@ impl<'a> StartAdvisor<'a> {
 
         let brokers = fix.nodes_to_start().to_vec();
         if brokers.is_empty() {
-            return vec![fix];
+            let mut steps = self.guard_restart(&fix, earlier);
+            steps.push(fix);
+            return steps;
         }
 
         let mut steps = Vec::new();
@@ -90,19 +98,23 @@ impl<'a> StartAdvisor<'a> {
             earlier.has_backup = true;
         }
 
-        // A last resort, for when the other replicas are lost, has a warning instead.
+        // What a step with a condition asks for must not count for the later ones.
+        let mut asked = earlier.clone();
+        if earlier.has_backup {
+            asked.precautions.extend(backup.map(|backup| backup.fix.clone()));
+        }
+        let mut start = asked.keep_new(self.back_up_overdue(&brokers));
+
+        // A last resort, for when the other replicas are lost, has a warning instead of checks and
+        // an order. That warning is not about the messages that these backups keep.
         let when = fix.when;
         if when.is_some_and(When::is_dangerous) {
+            start.extend(asked.keep_new(self.back_up_tails(&brokers)));
+            steps.extend(start.into_iter().map(|backup| Fix { when, ..backup }));
             steps.push(fix);
             return steps;
         }
 
-        // What a step with a condition asks for must not count for the later ones.
-        let mut asked = earlier.clone();
-        if earlier.has_backup {
-            asked.backups.extend(backup.map(|backup| backup.fix.clone()));
-        }
-        let mut start = asked.keep_new(self.back_up_overdue(&brokers));
         let mut config_checks = Vec::from_iter(self.check_possible_voters(&brokers));
         if let FixAction::BringBack { how, .. } = fix.action {
             start.extend(self.bring_back(&brokers, how, &mut asked));
@@ -127,17 +139,20 @@ impl<'a> StartAdvisor<'a> {
         }
 
         if when.is_none() {
-            earlier.checked.extend(brokers);
-            earlier.backups = asked.backups;
+            earlier.checked.extend(&brokers);
+            earlier.started.extend(brokers);
+            earlier.precautions = asked.precautions;
         }
         steps
     }
 
     /// What comes before a step that starts these nodes without saying so, as an upgrade does.
     pub(crate) fn check_first(&mut self, nodes: &[NodeId], earlier: &mut EarlierSteps) -> Vec<Fix> {
-        let mut steps = earlier.keep_new(self.back_up_tails(nodes));
+        let mut steps = earlier.keep_new(self.back_up_overdue(nodes));
+        steps.extend(earlier.keep_new(self.back_up_tails(nodes)));
         steps.extend(self.check_together(nodes, Occasion::Advice, earlier));
         earlier.checked.extend(nodes);
+        earlier.started.extend(nodes);
         steps
     }
 

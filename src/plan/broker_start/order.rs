@@ -150,21 +150,29 @@ impl<'a> StartOrder<'a> {
         tails: &[&ExposedTail],
         waiting: &BTreeSet<NodeId>,
     ) -> Turn {
+        let mut tails = tails.to_vec();
+        tails.retain(|tail| !tail.lacking.is_disjoint(brokers));
+        let lacking = tails.iter().flat_map(|tail| tail.lacking.intersection(brokers));
+        let lacking: BTreeSet<NodeId> = lacking.copied().collect();
+        let leaders = tails.iter().flat_map(|tail| &tail.first_leaders);
+        let leaders = &leaders.copied().collect::<BTreeSet<_>>() - waiting;
+
         let mut waits = Vec::new();
         let behind = Vec::from_iter(self.behind.iter().copied().filter(|id| brokers.contains(id)));
         if !behind.is_empty() && self.has_unknown_setting {
-            waits.push(wording::wait_for_other_brokers(&behind));
+            let complete = self.complete_sets.iter().flatten().copied();
+            let complete = &complete.collect::<BTreeSet<_>>() - waiting;
+            let is_included =
+                complete.is_subset(&leaders) && behind.iter().all(|id| lacking.contains(id));
+            if !is_included {
+                waits.push(wording::wait_for_complete(&behind, &complete));
+            }
         } else if !behind.is_empty() {
             waits.push(wording::wait_for_topics(&behind, &self.unclean_topics));
         }
 
-        let mut tails = tails.to_vec();
-        tails.retain(|tail| !tail.lacking.is_disjoint(brokers));
         if !tails.is_empty() {
-            let lacking = tails.iter().flat_map(|tail| tail.lacking.intersection(brokers));
-            let leaders = tails.iter().flat_map(|tail| &tail.first_leaders);
-            let leaders = leaders.filter(|id| !waiting.contains(id)).copied().collect();
-            waits.push(wording::wait_for_holders(&lacking.copied().collect(), &leaders, &tails));
+            waits.push(wording::wait_for_holders(&lacking, &leaders, &tails));
         }
         Turn { waits, brokers: brokers.iter().copied().collect() }
     }

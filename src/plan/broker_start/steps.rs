@@ -3,7 +3,7 @@
 use super::proof::{Needs, Occasion};
 use super::{EarlierSteps, StartAdvisor, StartOrder, wording};
 use crate::base::ids::NodeId;
-use crate::base::problem::Fix;
+use crate::base::problem::{Fix, FixAction};
 use crate::diagnosis::Cause;
 use crate::evidence::Cluster;
 use crate::plan::describe::starts_all_nodes;
@@ -15,11 +15,14 @@ use std::collections::BTreeMap;
 pub(in crate::plan) fn decide_starts(assessment: &mut Assessment) {
     let Assessment { cluster, diagnosis, plan } = assessment;
     let mut advisor = StartAdvisor::new(cluster, diagnosis);
-    let steps = advisor.decide_steps(plan);
+    let mut steps = advisor.decide_steps(plan);
+    advisor.guard_other_nodes(plan, &mut steps);
 
     let mut decided = Vec::new();
     for problem in diagnosis.causes.iter().flat_map(Cause::problems) {
-        let starts_nodes = problem.fixes.iter().any(|fix| !fix.nodes_to_start().is_empty());
+        let starts_nodes = problem.fixes.iter().any(|fix| {
+            !fix.nodes_to_start().is_empty() || matches!(fix.action, FixAction::Restart { .. })
+        });
         decided.push(starts_nodes.then(|| advisor.decide_fixes(&problem.fixes, plan, cluster)));
     }
 
@@ -45,7 +48,10 @@ impl StartAdvisor<'_> {
         let mut decided = Vec::new();
         for fix in fixes {
             let mut nodes = fix.nodes_to_start().iter();
-            if !nodes.any(|id| is_forbidden || kept_down.contains(id)) {
+            let wakes_node = self.restarted_by(fix).iter().any(|id| self.at_rest.contains(id));
+            let is_ruled_out = (is_forbidden && wakes_node)
+                || nodes.any(|id| is_forbidden || kept_down.contains(id));
+            if !is_ruled_out {
                 decided.extend(self.advise(fix.clone(), &mut earlier));
             }
         }
@@ -100,6 +106,8 @@ impl StartAdvisor<'_> {
             earlier.checked.extend(&ids);
         }
 
+        earlier.started.extend(step.action.node_ids(cluster));
+
         // Only the last start can be put off. The steps after an earlier one depend on it.
         let mut order = self.order_for_unknown_setting(&ids);
         let last = starts_like(step, plan).last().unwrap_or(step);
@@ -152,7 +160,10 @@ impl StartAdvisor<'_> {
         let is_about_configs = |reason: &Unknown| {
             matches!(
                 reason,
-                Unknown::AbsentConfigs | Unknown::IncompleteConfigs | Unknown::IgnoredConfigs
+                Unknown::AbsentConfigs
+                    | Unknown::IncompleteConfigs
+                    | Unknown::IgnoredConfigs
+                    | Unknown::OldBundle
             )
         };
         let clause = if reasons.iter().all(is_about_configs) {
@@ -168,6 +179,11 @@ impl StartAdvisor<'_> {
     fn decide_fix_step(&mut self, step: &Step, earlier: &mut EarlierSteps) -> Vec<Step> {
         let Action::Fix { cause_index, nodes, fix } = &step.action else { return Vec::new() };
 
+        // These are for any start of the nodes, so they do not take the condition of the restart.
+        let guards = self.guard_restart(fix, earlier).into_iter();
+        let mut steps =
+            Vec::from_iter(guards.map(|it| Step::for_cause(*cause_index, Vec::new(), it)));
+
         // The step has the condition of the fix. What it asks for must not count for later steps.
         let fixes = match &step.only_if {
             Some(warning @ Condition::Dangerous { .. }) => {
@@ -177,7 +193,6 @@ impl StartAdvisor<'_> {
             None => self.advise(fix.clone(), earlier),
         };
 
-        let mut steps = Vec::new();
         for decided in fixes {
             let is_added = decided.is_precaution() && decided.action != fix.action;
             let nodes = if is_added { Vec::new() } else { nodes.clone() };
@@ -220,7 +235,7 @@ fn starts_like<'p>(start: &Step, plan: &'p Plan) -> impl Iterator<Item = &'p Ste
 }
 
 /// Whether one of the steps without a condition already takes this backup.
-fn has_backup(steps: &[Step], backup: &Fix, cluster: &Cluster) -> bool {
+pub(super) fn has_backup(steps: &[Step], backup: &Fix, cluster: &Cluster) -> bool {
     steps.iter().filter(|step| step.only_if.is_none()).any(|step| match &step.action {
         Action::Fix { fix, .. } => fix.includes_backup(backup),
         action => backup.nodes().iter().all(|&id| action.backs_up(id, cluster)),

@@ -2,7 +2,7 @@
 
 use super::proof::Check;
 use crate::base::ids::NodeId;
-use crate::base::problem::{BrokerReturn, Fix, Precaution};
+use crate::base::problem::{BrokerReturn, Fix, FixAction, Precaution};
 use crate::base::text::{Thousands, counted, join_all_with_noun, join_and, join_with_noun};
 use crate::diagnosis::{backup_fix, name_backup_contents};
 use crate::evidence::Cluster;
@@ -105,11 +105,12 @@ pub(in crate::plan) fn wait_for_topics(brokers: &[NodeId], topics: &[&str]) -> F
 }
 
 /// The same, if the files do not show whether the topics allow unclean elections. If they do not, a
-/// partition may get no leader before these brokers are back, so the wait must not depend on that.
-pub(super) fn wait_for_other_brokers(brokers: &[NodeId]) -> Fix {
+/// partition may get no leader before these brokers are back. So the wait is for the `complete` ones.
+pub(super) fn wait_for_complete(brokers: &[NodeId], complete: &BTreeSet<NodeId>) -> Fix {
     let text = format!(
-        "wait until the other nodes have been started, and their brokers are unfenced. If unclean \
-         elections are enabled, {} could otherwise be elected without the latest messages",
+        "{}. If unclean elections are enabled, {} could otherwise be elected without the latest \
+         messages",
+        wait_until_up(complete),
         join_all_with_noun("broker", brokers)
     );
     Fix::precaution(Precaution::WaitForLeaders { brokers: brokers.to_vec() }, text)
@@ -123,17 +124,30 @@ pub(super) fn wait_for_holders(
 ) -> Fix {
     let brokers = Vec::from_iter(lacking.iter().copied());
     let text = format!(
-        "wait until {} {} up (unfenced). Otherwise, {} could be elected without the last messages \
-         of {}",
-        join_all_with_noun("broker", &Vec::from_iter(leaders)),
-        if leaders.len() == 1 { "is" } else { "are" },
+        "{}. Otherwise, {} could be elected without the last messages of {}",
+        wait_until_up(leaders),
         join_with_noun("broker", &brokers),
         join_and(tails.iter().map(|tail| tail.name()))
     );
     Fix::precaution(Precaution::WaitForLeaders { brokers }, text)
 }
 
-/// Takes the place of that wait if no order keeps the tails.
+fn wait_until_up(brokers: &BTreeSet<NodeId>) -> String {
+    let is = if brokers.len() == 1 { "is" } else { "are" };
+    let names = join_all_with_noun("broker", &Vec::from_iter(brokers));
+    format!("wait until {names} {is} up (unfenced)")
+}
+
+/// A precaution for brokers whose start does not follow it as a step.
+pub(super) fn before_start_of(brokers: &[NodeId], mut precaution: Fix) -> Fix {
+    if let FixAction::Precaution { instruction, .. } = &mut precaution.action {
+        let names = join_all_with_noun("broker", brokers);
+        *instruction = format!("before you start {names}, {instruction}");
+    }
+    precaution
+}
+
+/// Takes the place of a wait if no order keeps the tails.
 pub(super) fn back_up_tails(tails: &[&ExposedTail]) -> Fix {
     let partitions = tails.iter().map(|tail| (&*tail.topic, tail.partition)).collect();
     let holders: BTreeSet<NodeId> = tails.iter().flat_map(|it| &it.holders).copied().collect();

@@ -53,6 +53,7 @@ impl Planner<'_> {
             return self.plan_start_without_repair();
         }
         self.plan.loss.messages = self.diagnosis.outcome.loss.messages.clone();
+        self.plan.loss.tails = self.diagnosis.outcome.loss.tails.clone();
 
         self.push(Action::Stop { nodes: self.current_copies(&nodes) }, None);
         self.push_backup(&nodes);

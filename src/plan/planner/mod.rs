@@ -199,8 +199,8 @@ impl Planner<'_> {
         }
     }
 
-    /// A problem usually leaves the steps to its own fixes. But a warning must not hide the order or
-    /// the backup without which the start loses messages, and those come with the start.
+    /// A problem usually leaves the steps to its own fixes, and `broker_start` adds the precautions
+    /// for the start after them. If a warning can wait, an order is clearer as numbered steps.
     fn is_start_the_next_step(&self) -> bool {
         let Some(severity) = self.diagnosis.worst_severity_once_started() else { return true };
         let risks_messages = !self.plan.loss.tails.is_empty() || !self.diagnosis.overdue.is_empty();

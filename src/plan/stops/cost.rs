@@ -23,6 +23,8 @@ pub(in crate::plan) struct Interruption {
     pub(in crate::plan) is_rolling: bool,
     /// Whether they may not return, so that it matters which messages only they have.
     pub(in crate::plan) may_last: bool,
+    /// Whether their replicas have been moved away by then.
+    pub(in crate::plan) is_drained: bool,
     /// The nodes that are down or behind now, and have caught up by then.
     pub(in crate::plan) caught_up: BTreeSet<i32>,
     /// The nodes that have been restarted by then, so that their addresses may be others than now.
@@ -177,6 +179,9 @@ impl<'a> WhatIf<'a> {
             interruption.may_last
                 || !matches!(it.impact, Impact::LosesLastReplica | Impact::PossibleLoss)
         });
+        if interruption.is_drained {
+            affected.clear();
+        }
         for partition in &affected {
             self.add_partition(&mut cost, partition);
         }

@@ -13,10 +13,13 @@ pub(super) use election::offer_election;
 
 use super::{Action, Assessment, Condition, Step};
 use crate::base::ids::NodeId;
-use crate::base::problem::{Code, Downtime, Fix, FixAction, MissingVolume, Timing, When};
+use crate::base::problem::{
+    Code, DefectSpecialCase, Downtime, Fix, FixAction, MissingVolume, Timing, When,
+};
 use crate::base::text::join_all_with_noun;
 use crate::diagnosis::{Cause, Diagnosis, Situation, backup_fix};
 use crate::evidence::Cluster;
+use crate::model::nodes::ids::{broker_and_voter_ids, broker_ids};
 use cost::Cost;
 use remedy::Remedies;
 use std::collections::BTreeSet;
@@ -215,6 +218,9 @@ impl Pricer<'_> {
             steps.push(step);
             return false;
         };
+        if interruption.nodes.is_empty() && interruption.is_rolling {
+            interruption.nodes = self.possible_nodes(&step).iter().map(|id| id.0).collect();
+        }
         let progress = self.progress_before(&step, steps, is_one_list);
         interruption.caught_up.clone_from(&progress.caught_up);
         interruption.restarted.clone_from(&progress.restarted);
@@ -252,6 +258,24 @@ impl Pricer<'_> {
         cost.effect.is_some()
     }
 
+    /// The nodes that a step may take down if it names none. It then costs what the worst one does.
+    fn possible_nodes(&self, step: &Step) -> Vec<NodeId> {
+        let image = self.diagnosis.audited_state.image();
+        let cause = step.cause_index().and_then(|index| self.diagnosis.causes.get(index));
+        let Some(cause) = cause else { return Vec::new() };
+
+        if cause.problem.special_case == Some(DefectSpecialCase::SnapshotLacksController) {
+            return image.quorum().voter_ids();
+        }
+        match cause.problem.code {
+            Code::FLAPPING_NODE => cause.node_ids(self.cluster),
+            Code::SharedDirectoryId | Code::RecordsAfterAbort => broker_ids(image),
+            // Until a migration has copied the topics, only ZooKeeper knows what a broker is for.
+            _ if image.topics().iter().next().is_none() => Vec::new(),
+            _ => broker_and_voter_ids(image),
+        }
+    }
+
     /// A problem that several nodes have is shown once, so its restart is for all of them.
     fn include_repetitions(&self, step: &mut Step) {
         let Action::Fix { cause_index, fix, .. } = &mut step.action else { return };
@@ -272,15 +296,19 @@ impl Pricer<'_> {
 
 /// `None` if a fix takes nothing away from the cluster.
 fn interruption_by(fix: &Fix) -> Option<Interruption> {
-    let (is_rolling, may_last) = match &fix.action {
-        FixAction::Restart { .. } | FixAction::Stop { downtime: Downtime::ForRepair, .. } => {
-            (true, false)
-        }
-        FixAction::Stop { downtime: Downtime::Urgent | Downtime::Together, .. } => (false, false),
-        FixAction::Stop { downtime: Downtime::ForGood, .. } => (false, true),
+    let downtime = match fix.action {
+        FixAction::Restart { .. } => Downtime::ForRepair,
+        FixAction::Stop { downtime, .. } => downtime,
         _ => return None,
     };
-    Some(Interruption { is_rolling, may_last, ..Interruption::of(fix.nodes()) })
+    let lasting = Interruption::of(fix.nodes());
+    match downtime {
+        Downtime::ForRepair => Some(Interruption { is_rolling: true, may_last: false, ..lasting }),
+        Downtime::Urgent | Downtime::Together => Some(Interruption { may_last: false, ..lasting }),
+        Downtime::ForGood => Some(lasting),
+        Downtime::AfterReassignment => Some(Interruption { is_drained: true, ..lasting }),
+        Downtime::OutOfService => None,
+    }
 }
 
 /// The sentences that follow the instruction. With the nodes in `hope`, it would cost less.
@@ -291,7 +319,7 @@ fn describe_price(
     hope: &[i32],
 ) -> Option<String> {
     let mut sentences = Vec::new();
-    if interruption.is_rolling && interruption.nodes.len() > 1 {
+    if interruption.is_rolling && step.fix().is_some_and(|fix| fix.nodes().len() > 1) {
         let is_restart =
             step.fix().is_some_and(|it| matches!(it.action, FixAction::Restart { .. }));
         sentences.push(if is_restart {

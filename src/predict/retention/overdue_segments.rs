@@ -18,15 +18,15 @@ const MAX_GROWTH_FACTOR: u64 = 100;
 
 /// A setting in the brokers' files that their disks do not agree with.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct OverdueSetting {
+pub struct OverdueSetting {
     /// Such as `log.retention.ms=720`.
-    pub(crate) setting: String,
+    pub setting: String,
     /// The brokers that have it, and such segments.
-    pub(crate) brokers: BTreeSet<NodeId>,
+    pub brokers: BTreeSet<NodeId>,
     /// Each with the name of its topic, and its number.
     pub(crate) partitions: BTreeSet<(String, i32)>,
     /// The brokers with a replica of those partitions. A follower deletes what its leader has.
-    pub(crate) holders: BTreeSet<NodeId>,
+    pub holders: BTreeSet<NodeId>,
     /// Whether it takes a newer bundle to tell, for all of those partitions.
     pub(crate) lacks_sizes: bool,
 }

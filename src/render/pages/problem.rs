@@ -174,7 +174,8 @@ impl Page {
         self.add_cause_heading(assessment, cause);
         if assessment.plan.has_only_advice_steps() || !cause.needs_action() {
             let mut fixes = shown_fixes(assessment, index, is_verbose);
-            fixes.retain(|advice| !self.has_backup(assessment, index, advice));
+            let has_start = fixes.iter().any(|(fix, _)| !fix.nodes_to_start().is_empty());
+            fixes.retain(|advice| !self.has_precaution(assessment, index, advice, has_start));
             rows.extend(fix_note_rows(assessment, index));
             rows.extend(help_rows(assessment, index, fixes));
             if !is_verbose {
@@ -189,11 +190,18 @@ impl Page {
         self.rows(rows);
     }
 
-    /// Whether this is the backup for the partitions in danger, and an earlier problem has asked for
-    /// it in any case, or under the same condition.
-    fn has_backup(&self, assessment: &Assessment, index: usize, advice: &Advice<'_>) -> bool {
+    /// Whether this is a precaution that an earlier problem has asked for in any case, or under the
+    /// same condition. A start keeps all of its own but the backup for the partitions in danger.
+    fn has_precaution(
+        &self,
+        assessment: &Assessment,
+        index: usize,
+        advice: &Advice<'_>,
+        has_start: bool,
+    ) -> bool {
         let (fix, condition) = advice;
-        if assessment.plan.backup.as_ref().is_none_or(|backup| backup.action != fix.action) {
+        let is_for_all = assessment.plan.backup.as_ref().is_some_and(|it| it.action == fix.action);
+        if !fix.is_precaution() || (has_start && !is_for_all) {
             return false;
         }
         let rows = help_rows(assessment, index, [(*fix, None), (*fix, condition.clone())]);

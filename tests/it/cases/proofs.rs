@@ -3,6 +3,7 @@
 
 use super::absent_configs::outline;
 use super::broker_starts::{audit, broker_down_fixes};
+use crate::assessed::assess_path;
 use crate::cli::{arg, codes, items, kraftlens};
 use crate::support::{copy_dir, project, subdirs, unpack};
 use serde_json::{Value, json};
@@ -126,6 +127,72 @@ fn warning_hides_neither_the_order_nor_the_backup_that_a_start_needs() {
 }
 
 #[test]
+fn error_hides_neither_the_order_nor_the_backup_that_a_start_needs() {
+    let page_with_error = |name: &str, node: &str| {
+        let (_temp, dir) = saved(name);
+        set(&dir.join(node), "num.network.threads=many");
+        // This checks the laws of starts.
+        assess_path(&dir);
+        let steps = outline(&audit(&dir, &["."]));
+        assert!(!steps.iter().any(|step| step.starts_with("start")), "{steps:?}");
+        kraftlens(["audit", arg(&dir)]).out
+    };
+
+    for node in ["node-1", "node-4", "node-5"] {
+        let page = page_with_error("rolling-stop/acks-1", node);
+        let order = "Before you start broker 5, wait until broker 4 is up";
+        assert_eq!(page.matches(order).count(), 1, "{page}");
+
+        let page = page_with_error("retention/time", node);
+        assert_eq!(page.matches("Back up orders-0 on brokers 4 and 5").count(), 1, "{page}");
+
+        for name in ["rolling-stop/idempotent", "retention/near-miss"] {
+            let page = page_with_error(name, node);
+            assert!(!page.contains("Before you start") && !page.contains("Back up"), "{page}");
+        }
+    }
+}
+
+#[test]
+fn restart_of_stopped_brokers_is_a_start() {
+    let (_temp, dir) = saved("retention/time");
+    set(&dir.join("node-5"), "log.retention.ms=100000000000");
+    assess_path(&dir);
+    let steps = outline(&audit(&dir, &["."]));
+    assert_eq!(steps[steps.len() - 2..], ["backup [4,5]", "restart [4,5] dangerous"]);
+}
+
+#[test]
+fn no_problem_hides_the_precautions_of_any_saved_cluster() {
+    let faults: [fn(&Path); 4] = [
+        |node| set(node, "min.insync.replicas=3"),
+        |node| set(node, "process.roles=brokr"),
+        |node| fs::create_dir(node.join("data/junk")).unwrap(),
+        |node| fs::remove_file(node.join("data/meta.properties")).unwrap(),
+    ];
+    for name in ["rolling-stop/acks-1", "acks-1/shutdown", "acks-1/outage", "retention/policy"] {
+        for fault in faults {
+            for node in ["node-1", "node-5"] {
+                let (_temp, dir) = saved(name);
+                fault(&dir.join(node));
+                assess_path(&dir);
+            }
+        }
+    }
+}
+
+#[test]
+fn wait_names_the_brokers_that_it_is_for() {
+    let (_temp, dir) = saved("rolling-stop/acks-1");
+    for node in subdirs(&dir) {
+        fs::remove_file(node.join("server.properties")).unwrap();
+    }
+    let page = kraftlens(["audit", arg(&dir)]).out;
+    assert!(page.contains("Wait until broker 4 is up"), "{page}");
+    assert!(!page.contains("other nodes"), "{page}");
+}
+
+#[test]
 fn acks_1_messages_of_a_crashed_leader_are_backed_up() {
     let (_temp, dir) = saved("acks-1/outage");
     assert_gate(&dir, 2, Some("uncommitted-messages"));
@@ -155,6 +222,20 @@ fn bundles_without_producer_ids_do_not_prove_a_tail() {
     assert_eq!(gate(&[&dir.join("idempotent.tar.gz")]), json!([2, "uncommitted-messages"]));
     assert_eq!(gate(&[&dir.join("size.tar.gz")]), json!([2, "retention"]));
     assert_eq!(gate(&[&dir.join("joined-line.tar.gz")]), json!([2, "incomplete-configs"]));
+}
+
+#[test]
+fn bundle_that_records_no_doubts_proves_nothing_about_what_it_left_out() {
+    let (_temp, dir) = saved("old-bundles");
+    let old = dir.join("two-files.tar.gz");
+    assert_eq!(gate(&[&old]), json!([2, "old-bundle"]));
+    assert_eq!(gate_of_bundles(std::slice::from_ref(&old)), json!([2, "old-bundle"]));
+
+    let plain = kraftlens(["verify", arg(&old)]);
+    assert_eq!(plain.status, 0);
+    assert!(plain.out.contains("again with this release"), "{}", plain.out);
+    let steps = outline(&audit(&dir, &["two-files.tar.gz"]));
+    assert_eq!(steps, ["start [1,2,3] configs-unchanged"]);
 }
 
 #[test]

@@ -11,5 +11,6 @@ mod retention_overrides;
 pub(crate) mod revert;
 #[cfg(feature = "cli")]
 mod same_answer;
+pub(crate) mod starts;
 mod steps;
 pub(crate) mod stops;

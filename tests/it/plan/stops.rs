@@ -18,7 +18,10 @@ pub(crate) fn assert_stops_are_sound(answer: &Assessment) {
             assert!(is_first, "a step delays an urgent stop: {}", describe(answer));
         }
 
-        let stays_down = matches!(downtime, Downtime::ForGood | Downtime::OutOfService);
+        let stays_down = matches!(
+            downtime,
+            Downtime::ForGood | Downtime::AfterReassignment | Downtime::OutOfService
+        );
         let goes_on = instruction.contains("audit")
             || nodes
                 .iter()

@@ -205,6 +205,44 @@ fn stop_comes_before_a_copied_directory_is_reformatted() {
     assert!(stop.when.is_some_and(When::is_dangerous) && reformat.when == stop.when);
 }
 
+#[test]
+fn stop_that_names_no_broker_costs_what_the_worst_one_does() {
+    let stop_with_replicas = |replicas: &[i32]| {
+        let records = [
+            feature("metadata.version", 29),
+            broker(1, 3, 33, "a", &[]).set("LogDirs", vec![OTHER_DISK]),
+            broker(2, 3, 33, "b", &[]).set("LogDirs", vec![OTHER_DISK]),
+            topic("t", T),
+            partition(T, 0, replicas).set("Directories", vec![OTHER_DISK; replicas.len()]),
+        ];
+        let temp = tempfile::tempdir().unwrap();
+        builder::write(temp.path(), &records);
+        let answer = assess_path(temp.path());
+        find(&answer, Code::SharedDirectoryId.as_str()).unwrap().fixes[0].text()
+    };
+    let costly = stop_with_replicas(&[2]);
+    assert!(costly.ends_with("While node 2 is down, t-0 would go offline"), "{costly}");
+    assert!(!stop_with_replicas(&[1, 2]).contains("would"));
+}
+
+#[test]
+fn broker_that_diverges_from_a_running_leader_starts_after_its_backup() {
+    let (_temp, dir) = saved_cluster("diverged-broker");
+    let answer = assess_path(&dir);
+    let steps = outline(&answer);
+    let start = steps.iter().position(|step| step == "start? [3]");
+    let before = &answer.plan.steps[..start.unwrap_or_else(|| panic!("{}", describe(&answer)))];
+
+    let mut fixes = before.iter().filter_map(|step| match &step.action {
+        Action::Fix { fix, .. } => fix.backup_contents(),
+        _ => None,
+    });
+    assert!(fixes.any(|(brokers, partitions)| {
+        brokers.iter().any(|id| id.0 == 3) && partitions.contains(&"pair-0".to_owned())
+    }));
+    assert!(text_of(&answer, "start").contains("only the backup then has those messages"));
+}
+
 /// The metadata alone of a cluster in which broker 1 has come back empty as the last in-sync one of
 /// these replicas of t-0.
 fn assess_empty_replica(replicas: &[i32], later: &[RecordBuilder]) -> Assessment {
@@ -246,6 +284,26 @@ fn election_is_offered_only_if_it_cannot_choose_a_shorter_replica_or_cost_the_qu
 
     let text = text_of(&assess_empty_replica(&[1, 2], &combined), "stop");
     assert!(text.contains("Do not wait, although the cluster would lose its quorum"), "{text}");
+}
+
+#[test]
+fn election_names_only_the_partitions_that_came_back_empty() {
+    // t-1 is offline too, but its last replica is on a broker that is merely down.
+    let other = [
+        partition(T, 1, &[3, 2]).set("Directories", vec![Uuid([0x44; 16]), OTHER_DISK]),
+        partition_change(1).set("Leader", -1).set("Isr", vec![3]),
+        record("FenceBrokerRecord", 0).set("Id", 3).set("Epoch", 10i64),
+    ];
+    let answer = assess_empty_replica(&[1, 2], &other);
+    let fixes = &find(&answer, "replaced-directory").unwrap().fixes;
+    let commands = fixes.iter().filter_map(|fix| Some(fix.command_to_run()?.to_string()));
+    let commands = Vec::from_iter(commands);
+    assert_eq!(commands.len(), 1, "{commands:?}");
+    assert!(commands[0].ends_with("--topic t --partition 0"), "{commands:?}");
+
+    let election = fixes.iter().position(|fix| fix.command_to_run().is_some()).unwrap();
+    assert!(fixes[election - 1].text().starts_with("wait until broker 1 is fenced"));
+    assert_eq!(fixes[election - 1].when, fixes[election].when);
 }
 
 /// Points each `log.dirs` at the directory beside it.

@@ -120,7 +120,7 @@ impl Report for DuplicateNodeId {
             );
             let fix = format!(
                 "stop the broker that uses {second}, and give it an unused node.id and a new, empty \
-                 log directory"
+                 log directory before you start it again"
             );
             let fix = Fix::stop(Downtime::OutOfService, [], fix);
             return problem(format!("two brokers have the node ID {id}: {labels}"))

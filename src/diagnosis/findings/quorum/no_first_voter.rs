@@ -65,9 +65,9 @@ impl Report for NoFirstVoter {
         let name = first.map_or("one controller".to_owned(), |id| format!("controller {id}"));
         let stop = Fix::stop(Downtime::OutOfService, first, format!("stop {name}"));
         let format = Fix::new(
-            "empty its log directory, format it again with --standalone and the same cluster ID, \
-             and start it. The others can then join it",
+            "empty its log directory, and format it again with --standalone and the same cluster ID",
         );
+        let start = Fix::start(first, format!("start {name}. The others can then join it"));
         let if_new = "if this cluster is new, and has no data to lose";
 
         let image = cluster.best_node().state().image();
@@ -81,5 +81,6 @@ impl Report for NoFirstVoter {
             .fix(find_disks.when("if this cluster has worked before"))
             .fix(stop.dangerous(if_new))
             .fix(format.dangerous(if_new))
+            .fix(start.dangerous(if_new))
     }
 }

@@ -113,24 +113,28 @@ impl LostUsers {
         let mut fixes = vec![Fix::new(set).command(command)];
 
         if self.stage == LossStage::InSnapshot && self.is_stopped {
-            fixes.push(
-                self.restore_from_log()
-                    .when("if the passwords are unknown, or the node cannot start"),
-            );
+            let condition = "if the passwords are unknown, or the node cannot start";
+            fixes.extend(self.restore_from_log(cluster).into_iter().map(|it| it.when(condition)));
         }
         fixes
     }
 
-    fn restore_from_log(&self) -> Fix {
+    fn restore_from_log(&self, cluster: &Cluster) -> Vec<Fix> {
         let EmptiedMechanism { deleted_user, deletion, is_reversible, .. } = &self.loss;
         if !is_reversible {
             let recover = "stop all nodes, and run `kraftlens recover`, which follows the log";
-            return FixAction::Recover(recover.to_owned()).into();
+            return vec![FixAction::Recover(recover.to_owned()).into()];
         }
-        Fix::edit_files(format!(
-            "move all *.checkpoint files past offset {deletion} out of __cluster_metadata-0. Then \
-             start the node, create user {deleted_user} again, and restart the node"
-        ))
+        let nodes = cluster.node_ids(&self.nodes);
+        let move_away = format!(
+            "move all *.checkpoint files past offset {deletion} out of __cluster_metadata-0"
+        );
+        let restart = format!("create user {deleted_user} again, and restart the node");
+        vec![
+            Fix::edit_files(move_away),
+            Fix::start(nodes.clone(), "start the node"),
+            Fix::restart(nodes, restart),
+        ]
     }
 }
 

@@ -262,11 +262,12 @@ fn add_fixes_for_converted(context: &Context<'_>, ids: &[i32], violations: &mut 
         join_and(ids)
     ));
 
-    let add_role = format!("add the broker role to process.roles again for {brokers}");
+    let it = if ids.len() == 1 { "it" } else { "them" };
+    let add_role =
+        format!("add the broker role to process.roles again for {brokers}, and restart {it}");
     if ids.iter().any(|id| context.broker_partition_counts(*id).is_in_isr_or_elr()) {
-        return violations.add_fix(format!(
-            "{add_role}, at least until the replicas have been reassigned to other brokers"
-        ));
+        let keep = "Keep that role until the replicas have been reassigned to other brokers";
+        return violations.add_fix(Fix::restart(to_node_ids(ids), format!("{add_role}. {keep}")));
     }
 
     let when = "if that is intended";
@@ -278,7 +279,7 @@ fn add_fixes_for_converted(context: &Context<'_>, ids: &[i32], violations: &mut 
         Id::Broker(id) if ids.contains(id) => unregister_broker_fix(object),
         _ => None,
     });
-    violations.add_fix_when("if it is not", add_role);
+    violations.add_fix_when("if it is not", Fix::restart(to_node_ids(ids), add_role));
 }
 
 fn add_fixes_for_starting(context: &Context<'_>, ids: &[i32], violations: &mut Violations<'_>) {
@@ -443,7 +444,7 @@ fn add_scale_down_fix(context: &Context<'_>, retired: &[i32], violations: &mut V
     if combined.is_empty() {
         violations.add_fix_when(when, reassign);
         let stop = format!("stop and unregister {names} when that has finished");
-        let stop = Fix::stop(problem::Downtime::OutOfService, to_node_ids(retired), stop);
+        let stop = Fix::stop(problem::Downtime::AfterReassignment, to_node_ids(retired), stop);
         return violations.add_fix_when(when, stop);
     }
 

@@ -60,8 +60,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 id.describe(None),
                 join_and(&hosts)
             ));
-            let stop = "stop all but one of the processes and give the others their own node.id";
-            let stop = Fix::stop(Downtime::OutOfService, [], stop);
+            let stop = "stop all of the processes except the one that has this node's data. Give \
+                each of the others its own node.id before you start it again";
+            let stop = Fix::stop(Downtime::ForRepair, [], stop);
             violations.add_fix_when("if they are still running", stop);
         }
     }

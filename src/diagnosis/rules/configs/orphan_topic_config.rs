@@ -156,8 +156,9 @@ pub(crate) fn overwrite_fixes(image: &Image, configs: &[(&str, &str)]) -> Vec<Fi
 // Kafka: LogManager first applies retention after this delay, whatever the check interval is.
 pub(crate) fn hold_off_retention() -> Fix {
     Fix::new(
-        "set the config before you start a stopped broker. If no broker is running, start them \
-         with log.initial.task.delay.ms=3600000, which postpones retention by an hour",
+        "set the config before you start a stopped broker. If no broker is running, first add \
+         log.initial.task.delay.ms=3600000 to each server.properties, which postpones retention by \
+         an hour",
     )
 }
 

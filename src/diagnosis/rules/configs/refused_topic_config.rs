@@ -91,10 +91,11 @@ fn runs_older_release(context: &Context<'_>, release: Release) -> bool {
 fn add_fixes_for_failed_brokers(context: &Context<'_>, violations: &mut Violations<'_>) -> bool {
     // Kafka: clients find controllers by their registrations.
     if context.metadata_version() < levels::CONTROLLER_REGISTRATION {
-        violations.add_fix(
+        violations.add_fix(Fix::restart(
+            [],
             "roll one broker back to the release that allowed the value, then change the config \
              through that broker",
-        );
+        ));
         return false;
     }
 

@@ -68,7 +68,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let mut steps = context.voter_changes().prepare_stop(&possibly_retired);
         let names = join_all_with_noun("controller", &possibly_retired);
         let retired = to_node_ids(&possibly_retired);
-        steps.push(Fix::stop(Downtime::OutOfService, retired, format!("stop {names}")));
+        steps.push(Fix::stop(Downtime::ForGood, retired, format!("stop {names}")));
         for step in steps {
             let condition = "if you only started a retired controller to unblock an upgrade";
             violations.add_fix_when(condition, step);

@@ -98,7 +98,8 @@ fn explain_by_second_process(context: &Context<'_>, violations: &mut Violations<
         "the replicas of {brokers} alternate between log directories, as if two processes had the \
          same node.id"
     ));
-    let stop = "stop it, and give it an unused node.id and a new, empty log directory";
+    let stop = "stop it, and give it an unused node.id and a new, empty log directory before you \
+        start it again";
     violations.add_fix_when(
         "if a new broker logs DUPLICATE_BROKER_REGISTRATION",
         Fix::stop(Downtime::OutOfService, [], stop),
