@@ -3,12 +3,14 @@
 use crate::base::answer::{Answer, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::counted;
+use crate::diff::Selection;
 use crate::history::rows::{BlindSpots, EventRow, IntervalRow, event_rows};
 use crate::history::{
     ClusterEvent, ClusterHistory, Coverage, Elapsed, EventRanking, HistoryBounds, total_duration,
 };
 use crate::image::State;
 use crate::log::Log;
+use crate::model::Kind;
 use crate::query::table::{MatchCounts, Query, Row};
 
 /// What is asked of a history.
@@ -63,6 +65,18 @@ impl<'a> HistoryQuestion<'a> {
     /// Whether the period has records that no snapshot precedes.
     pub(crate) fn may_miss_outages(&self) -> bool {
         self.blind_spots.may_miss_outages()
+    }
+
+    /// The caveat of such a period. It is a doubt if the selection includes outages.
+    pub(crate) fn find_missed_outages(&self, selection: &Selection) -> Option<Caveat> {
+        // The events of a broker name the outages that it caused.
+        let is_doubt = selection.can_select(Kind::Partition) || selection.can_select(Kind::Broker);
+        let summary = Coverage::MAY_MISS_OUTAGES.to_owned();
+        self.may_miss_outages().then_some(Caveat {
+            code: CaveatCode::UnknownPast,
+            summary,
+            is_doubt,
+        })
     }
 
     /// A row for each of the events and their parts, and what the query finds among them.
@@ -148,4 +162,20 @@ impl<'a> HistoryQuestion<'a> {
         }
         answer
     }
+}
+
+/// Set if the files have no records of the period.
+pub(crate) fn explain_lack_of_records(
+    coverage: &Coverage,
+    has_records: bool,
+    bounds: HistoryBounds,
+) -> Option<Caveat> {
+    let summary = if !coverage.covers_any(bounds) {
+        Coverage::NOT_COVERED
+    } else if !has_records {
+        "a snapshot has no history; open the whole metadata directory to read the log"
+    } else {
+        return None;
+    };
+    Some(Caveat::doubt(CaveatCode::MissingRecords, summary))
 }

@@ -2,12 +2,43 @@
 
 use crate::base::answer::{Answer, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
+use crate::base::problem::Code;
 use crate::image::Image;
 use crate::plan::upgrade::{Preflight, preflight};
 use crate::plan::{Assessment, Premises};
 use crate::predict::outage::{Component, FailedComponents, Outage};
 use crate::predict::upgrade::{ClusterOverrides, KafkaVariant, Request, RetirementKind};
 use itertools::Itertools as _;
+
+/// Why no step can be judged on these files.
+pub(crate) enum Obstacle {
+    /// They are older than `--max-age` allows. The text is a clause.
+    TooOld(String),
+    /// They have no usable state, for a reason that `audit` explains. The text is unescaped.
+    NoState(String),
+}
+
+impl Obstacle {
+    /// `lacks_state` is whether the diagnosis rules out the kind of question that is asked.
+    pub(crate) fn find(
+        assessment: &Assessment,
+        premises: &Premises,
+        lacks_state: bool,
+    ) -> Option<Self> {
+        let mut causes = assessment.diagnosis.causes.iter();
+        if let Some(old) = causes.find(|cause| cause.problem.code == Code::OldLastRecord) {
+            return Some(Self::TooOld(old.problem.summary.clone()));
+        }
+        if lacks_state {
+            return Some(Self::NoState(assessment.headline()));
+        }
+        // That the cluster must be repaired first is an answer, whatever its state lacks.
+        if premises.unsafe_because.is_some() {
+            return None;
+        }
+        Premises::describe_incomplete_state(assessment).map(Self::NoState)
+    }
+}
 
 /// The outages that `whatif` is asked about.
 pub(crate) struct OutageReview<'a> {
@@ -98,6 +129,10 @@ pub(crate) fn review_request(
         answer.add_doubt(Doubt::Undecided);
     }
     if let Some(summary) = preflight.describe_unseen_voters() {
+        answer.add_caveat(Caveat::doubt(CaveatCode::UnknownConfigs, summary));
+    }
+    if !has_failed && let Some(summary) = preflight.describe_unseen_min_isr() {
+        preflight.keeps_nodes_running = false;
         answer.add_caveat(Caveat::doubt(CaveatCode::UnknownConfigs, summary));
     }
     (preflight, answer)

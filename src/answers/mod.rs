@@ -7,6 +7,7 @@ pub(crate) mod access;
 pub(crate) mod check;
 pub(crate) mod history;
 pub(crate) mod maintenance;
-mod other_nodes;
+pub(crate) mod other_nodes;
 pub(crate) mod records;
+pub(crate) mod share;
 pub(crate) mod table;

@@ -1,5 +1,7 @@
-//! Whether a table would be different if it were read from another node. Kafka can keep the configs
-//! of a deleted topic in the snapshots of some nodes, and a new topic of that name inherits them.
+//! Whether a table or a part of the tree would be different if it were read from another node.
+//!
+//! Kafka can keep the configs of a deleted topic in the snapshots of some nodes, and a new topic of
+//! that name inherits them.
 
 use super::table::{TableQuestion, select_rows};
 use crate::base::answer::{Answer, Doubt};
@@ -7,10 +9,12 @@ use crate::base::caveat::{Caveat, CaveatCode};
 use crate::evidence::series::OtherConfigs;
 use crate::evidence::snapshots_and_epochs::TopicConfigKey;
 use crate::image::State;
+use crate::kafka::codes::ConfigResourceType;
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::effective_configs::MAIN_TOPIC_KEYS;
 use crate::model::{DerivedState, Field, Id, Kind, Value};
 use crate::query::table::{RowIndex, Table};
+use crate::query::tree::Node;
 use std::collections::BTreeMap;
 
 impl TableQuestion<'_> {
@@ -88,11 +92,77 @@ impl TableQuestion<'_> {
     }
 }
 
+/// What is asked of the tree.
+pub(crate) struct TreeQuestion<'a> {
+    /// Finds the entries that it names in the tree of a state.
+    pub find_entries: &'a dyn Fn(&State) -> Vec<Node>,
+    /// Whether it also asks for all that is below them.
+    pub is_recursive: bool,
+    /// Whether it asks for the pages of topics, which have their configs.
+    pub has_pages: bool,
+}
+
+impl TreeQuestion<'_> {
+    /// Whether it may be about the configs of topics, so that the other nodes are worth reading.
+    pub(crate) fn is_about_topic_configs(&self, shown: &State) -> bool {
+        (self.find_entries)(shown).iter().any(|entry| match entry {
+            Node::Root | Node::Image => self.is_recursive,
+            Node::Configs => true,
+            Node::ConfigResource(resource) | Node::Object(Id::Config(resource, _)) => {
+                resource.kind == ConfigResourceType::TOPIC.0
+            }
+            Node::Topic(..) => self.has_pages,
+            _ => false,
+        })
+    }
+
+    /// The answer for `shown`, which is in doubt if one of the `others` would give another.
+    pub(crate) fn compare_nodes(&self, shown: &State, others: &[OtherConfigs]) -> Answer {
+        let mut answer = Answer::shown();
+        for other in others {
+            let mut entries = (self.find_entries)(shown);
+            entries.extend((self.find_entries)(&other.state));
+
+            let is_named =
+                |key: &&TopicConfigKey| entries.iter().any(|it| self.names(it, key, shown));
+            let is_included = entries.iter().any(|entry| match entry {
+                Node::Root | Node::Image => self.is_recursive,
+                entry => *entry == Node::Configs,
+            });
+            // The leftovers of a deleted topic have no effect until its name is used again.
+            let has_effect = |(resource, _): &&TopicConfigKey| {
+                is_included && shown.image().topics().by_name(&resource.name).is_some()
+            };
+
+            if let Some(key) = other.keys.iter().find(|key| is_named(key) || has_effect(key)) {
+                answer.add_doubt(Doubt::Contradiction);
+                answer.add_caveat(describe_difference(key, shown, &other.state));
+            } else if is_included && let Some(key) = other.keys.first() {
+                let caveat = describe_difference(key, shown, &other.state);
+                answer.add_caveat(Caveat { is_doubt: false, ..caveat });
+            }
+        }
+        answer
+    }
+
+    /// Whether an entry is this config, or its topic.
+    fn names(&self, entry: &Node, (resource, key): &TopicConfigKey, shown: &State) -> bool {
+        match entry {
+            Node::ConfigResource(named) => named == resource,
+            Node::Object(Id::Config(named, named_key)) => named == resource && named_key == key,
+            Node::Topic(_, id) if self.has_pages => {
+                shown.image().topics().by_name(&resource.name).is_some_and(|it| it.id() == *id)
+            }
+            _ => false,
+        }
+    }
+}
+
 fn describe_difference((resource, key): &TopicConfigKey, shown: &State, other: &State) -> Caveat {
     let is_shown = shown.image().configs().get(resource).is_some_and(|it| it.contains_key(key));
     let (holder, lacking) = if is_shown { (shown, other) } else { (other, shown) };
     let summary = format!(
-        "the nodes disagree: {} has {}, and {} does not. This table is from {}. See `kraftlens \
+        "the nodes disagree: {} has {}, and {} does not. This answer is from {}. See `kraftlens \
          explain orphan-topic-config`",
         name_node(holder),
         Id::Config(resource.clone(), key.clone()).describe(None),

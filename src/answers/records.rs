@@ -2,8 +2,8 @@
 
 use crate::base::answer::{Answer, Doubt};
 use crate::base::problem::{Code, Defect, Defects};
-use crate::history::HistoryBounds;
-use crate::image::is_damage;
+use crate::history::{Coverage, HistoryBounds};
+use crate::image::{State, is_damage};
 use crate::log::{Log, LogFile, Moment, TrustMode};
 
 /// `defects` are those of `log`, and those found in reading its `files` within `bounds`.
@@ -19,6 +19,26 @@ pub(crate) fn answer(
         answer.add_doubt(Doubt::LostRecords);
     }
     answer
+}
+
+/// Set if no record was shown because the files have none of that period.
+pub(crate) fn doubt_about_period(
+    coverage: &Coverage,
+    bounds: HistoryBounds,
+    has_shown_any: bool,
+) -> Option<Doubt> {
+    (!has_shown_any && !coverage.covers_any(bounds)).then_some(Doubt::NotCovered)
+}
+
+/// For what the records within `bounds` did to an object. `state` is what they have led to.
+pub(crate) fn answer_about_changes(
+    state: &State,
+    coverage: &Coverage,
+    bounds: HistoryBounds,
+    defects: &Defects,
+) -> Answer {
+    let answer = Answer::shown().with_defects(defects).with_doubts(state.doubt());
+    answer.with_doubts(doubt_about_period(coverage, bounds, false))
 }
 
 fn loses_records_of(defect: &Defect, files: &[LogFile]) -> bool {

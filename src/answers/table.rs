@@ -1,6 +1,6 @@
 //! The answer to a question about a table: its rows, and the unknowns that could change them.
 
-use super::check::doubt_about_rules;
+use super::check::{UnseenDirectories, doubt_about_rules};
 use crate::base::answer::{Answer, Conclusion, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::problem::Code;
@@ -40,6 +40,8 @@ pub(crate) struct TableQuestion<'a> {
     pub is_in_gap: bool,
     /// The partition directories, for a table of replicas. `None` for a past moment.
     pub replicas: Option<&'a [Replica]>,
+    /// What the diagnosis lacked, for a table of problems.
+    pub unseen_directories: Option<&'a UnseenDirectories>,
 }
 
 impl TableQuestion<'_> {
@@ -137,6 +139,7 @@ fn doubts_about_problems(table: &Table<'_>, question: &TableQuestion<'_>) -> Vec
     let files = table.derived().server_properties();
     let mut doubts =
         Vec::from_iter(doubt_about_rules(is_asked, table.state().image(), files, false));
+    doubts.extend(question.unseen_directories.into_iter().flat_map(|it| it.doubts(is_asked)));
 
     let depends_on_min_isr = question.is_gate
         || is_tested(table, question, &["severity"])
@@ -190,7 +193,7 @@ fn may_hide_match(table: &Table<'_>, question: &TableQuestion<'_>) -> bool {
         Kind::Topic => may_match_if_configs_differ(table, question),
         Kind::StaticConfig | Kind::ConfigDifference => {
             let configs = table.derived().broker_configs();
-            configs.broker_ids().any(|id| !configs.knows_static_configs(id) && may_match(id))
+            configs.broker_ids().any(|id| configs.may_set_other_keys(id) && may_match(id))
         }
         Kind::Replica if replicas.is_empty() => true,
         // The question is about the directories that were passed, unless it names brokers.
@@ -375,7 +378,8 @@ fn unknown_topic_defaults(table: &Table<'_>, question: &TableQuestion<'_>) -> Op
         return None;
     }
     let cause = if brokers.is_subset(&table.derived().topic_defaults().may_have_dropped_retention) {
-        "up to Kafka 3.8.0, it is 7 days whatever the file says (KAFKA-17584); see `kraftlens audit`"
+        "up to Kafka 3.8.0, it can be 7 days whatever the file says (KAFKA-17584); see `kraftlens \
+         audit -v`"
     } else {
         "use --server-properties to pass the complete files"
     };

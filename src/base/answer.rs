@@ -127,6 +127,10 @@ impl Answer {
         self.doubts.contains(&doubt)
     }
 
+    pub(crate) fn doubts(&self) -> impl Iterator<Item = Doubt> {
+        self.doubts.iter().copied()
+    }
+
     pub(crate) fn caveats(&self) -> &[Caveat] {
         &self.caveats
     }

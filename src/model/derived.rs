@@ -355,7 +355,8 @@ impl<'a> DerivedState<'a> {
 
     pub(crate) fn broker_configs(&self) -> &BrokerConfigs<'a> {
         self.broker_configs.get_or_init(|| {
-            let mut configs = BrokerConfigs::new(self.state.image(), self.server_properties);
+            let mut configs = BrokerConfigs::new(self.state.image(), self.server_properties)
+                .doubting_corrected_files();
             configs.reveals_secrets = self.reveals_secrets;
             configs
         })

@@ -1,7 +1,7 @@
 //! Random `server.properties` files with odd encodings, white space, escapes and line ends.
 
 use super::random_history::random::Random;
-use kraftlens::internal::kafka::configs::checks::{Certainty, Settings};
+use kraftlens::internal::kafka::configs::checks::{MistakeCertainty, Settings};
 use kraftlens::internal::log::ServerProperties;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -121,7 +121,7 @@ pub(crate) fn disagreement(bytes: &[u8], answer: &Value, release: &str) -> Optio
         return (answer["step"] != "load").then(|| "only we cannot load it".to_owned());
     };
     let mistakes = Settings::from_file(&file).find_mistakes(release.parse().unwrap());
-    if mistakes.iter().any(|it| it.certainty == Certainty::Certain) != is_refused {
+    if mistakes.iter().any(|it| it.certainty == MistakeCertainty::Certain) != is_refused {
         return Some(format!("Kafka says {}, and we say {mistakes:?}", answer["message"]));
     }
 

@@ -19,7 +19,10 @@ pub(super) fn doubts_about(unseen: &UnseenSettings) -> Vec<Caveat> {
     let mut doubts = Vec::new();
     if !unseen.hidden_keys.is_empty() {
         let keys = join_and(&unseen.hidden_keys);
-        let summary = format!("The files do not show {keys}, so some rights may not be listed.");
+        let summary = format!(
+            "The files do not show {keys}, so some rights may not be listed. Pass whole files with \
+             the actual values."
+        );
         doubts.push(Caveat::doubt(CaveatCode::UnknownConfigs, summary));
     }
 

@@ -1,11 +1,14 @@
 //! The answer of `info`, `audit` and `verify`: whether what they select fails the check.
 
 mod blind_spot;
+mod named_rules;
+mod safe_start;
 mod unseen_configs;
-mod unseen_partitions;
+mod unseen_directories;
 
 pub(crate) use blind_spot::BlindSpot;
 pub(crate) use unseen_configs::doubt_about_rules;
+pub(crate) use unseen_directories::UnseenDirectories;
 
 use crate::base::answer::{Answer, Conclusion, Doubt};
 use crate::base::caveat::Caveat;
@@ -32,6 +35,8 @@ pub(crate) struct Check<'a> {
     pub least_severity: Option<Severity>,
     /// Those with which the clusters were diagnosed.
     pub options: &'a DiagnoseOptions,
+    /// Whether it passes only if a start is proven safe.
+    pub requires_safe_start: bool,
 }
 
 /// What was found in the paths.
@@ -45,6 +50,9 @@ pub(crate) struct CheckFindings<'a> {
     /// The cause of an error in the server log, which no filter hides.
     pub cause_in_server_log: Option<&'a Cause>,
     pub has_unread_file: bool,
+    pub is_recovery_plan: bool,
+    /// Set if files contradict a past state. For the latest state, that is a problem instead.
+    pub doubt_about_moment: Option<Doubt>,
 }
 
 /// The answer of a check, with the reasons why it cannot pass.
@@ -54,6 +62,8 @@ pub(crate) struct CheckAnswer {
     pub blind_spot: Option<BlindSpot>,
     /// For each cluster, what is unknown or assumed about the configs that were not seen.
     pub unseen_by_cluster: Vec<Vec<Caveat>>,
+    /// Why a start that must be safe is not proven so, as a clause. It is not escaped.
+    pub doubt_about_start: Option<String>,
 }
 
 impl Check<'_> {
@@ -64,7 +74,7 @@ impl Check<'_> {
         progress: &dyn Progress,
     ) -> Option<CheckAnswer> {
         let has_failed = self.is_failed_by(findings);
-        let mut answer = Answer::of_check(has_failed);
+        let mut answer = Answer::of_check(has_failed).with_doubts(findings.doubt_about_moment);
         if findings.has_unread_file {
             answer.add_doubt(Doubt::UnreadFile);
         }
@@ -86,7 +96,7 @@ impl Check<'_> {
             let mut unseen = Vec::new();
             if !has_failed {
                 unseen = unseen_configs::of_selected_rules(self, assessment);
-                unseen.extend(unseen_partitions::of_selected_codes(self, assessment));
+                unseen.extend(self.find_unseen_directories(assessment));
             }
             if let Some(caveat) =
                 unseen_configs::of_min_isr(self, assessment, has_failed, progress)?
@@ -109,7 +119,22 @@ impl Check<'_> {
         if blind_spot.is_some() {
             answer.add_doubt(Doubt::LostRecords);
         }
-        Some(CheckAnswer { answer, blind_spot, unseen_by_cluster })
+
+        let mut judged =
+            CheckAnswer { answer, blind_spot, unseen_by_cluster, doubt_about_start: None };
+        if self.requires_safe_start {
+            safe_start::require(&mut judged, findings);
+        }
+        Some(judged)
+    }
+
+    fn find_unseen_directories(&self, assessment: &Assessment) -> Vec<Caveat> {
+        if self.least_severity.is_none() || self.filter.only_codes.is_empty() {
+            return Vec::new();
+        }
+        let is_past = self.options.audit_options.overrides.is_past_state;
+        UnseenDirectories::of(assessment, is_past)
+            .doubts(|code| self.filter.only_codes.contains(code))
     }
 
     fn is_failed_by(&self, findings: &CheckFindings<'_>) -> bool {

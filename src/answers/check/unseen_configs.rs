@@ -108,6 +108,8 @@ pub(crate) fn doubt_about_rules(
 
     let help = if is_past {
         "Only the latest state has files"
+    } else if files.iter().any(|it| it.node_id().is_some_and(|id| nodes.contains(&id))) {
+        "Pass whole files, and not excerpts"
     } else {
         "Pass the files with --server-properties"
     };
@@ -125,13 +127,15 @@ fn find_unseen_nodes(source: Source, image: &Image, files: &[ServerProperties]) 
     let is_any_up = registered.values().any(|broker| !broker.fenced);
     let brokers = registered.values().filter(|it| !it.fenced || !is_any_up).map(|it| it.id);
     let voters = image.quorum().voter_ids().into_iter().map(|id| id.0);
-    let with_file = BTreeSet::from_iter(files.iter().filter_map(ServerProperties::node_id));
+    // An excerpt says nothing about the keys that it lacks.
+    let whole_files = files.iter().filter(|file| file.is_complete());
+    let with_file = BTreeSet::from_iter(whole_files.filter_map(ServerProperties::node_id));
     let lacks_file = |id: &i32| !with_file.contains(id);
 
     match source {
         Source::Brokers => {
             let configs = BrokerConfigs::new(image, files);
-            brokers.filter(|id| !configs.knows_static_configs(*id)).collect()
+            brokers.filter(|id| configs.may_set_other_keys(*id)).collect()
         }
         Source::BrokerFiles => brokers.filter(lacks_file).collect(),
         Source::VoterFiles => voters.filter(lacks_file).collect(),

@@ -269,9 +269,14 @@ impl Context {
 
     /// Reads `--server-properties`. That happens only once, since a file may be a pipe.
     pub(crate) fn load_server_properties(&mut self) -> Result<()> {
+        let mut empty_dirs = Vec::new();
         for path in self.flags.properties_paths.clone() {
             if Storage::Disk.is_dir(&path) {
-                self.load_server_properties_dir(&path)?;
+                let files = self.read_configs_in(&path)?;
+                if files.is_empty() {
+                    empty_dirs.push(path);
+                }
+                files.into_iter().try_for_each(|file| self.add_found_properties(file))?;
             } else if Storage::Disk.is_file(&path) && is_archive(&path) {
                 // A tar would even parse as properties.
                 let message = "it is an archive; unpack it, and pass the folder";
@@ -280,17 +285,18 @@ impl Context {
                 self.add_server_properties(read_server_properties(&path)?)?;
             }
         }
-        Ok(())
-    }
 
-    fn load_server_properties_dir(&mut self, dir: &Path) -> Result<()> {
-        let files = self.read_configs_in(dir)?;
-        if files.is_empty() {
-            let message = "there is no server.properties in this directory";
-            let error = std::io::Error::new(std::io::ErrorKind::InvalidData, message);
-            return Err(Error::io(error, dir));
+        // A cluster may have no other nodes. An answer that needs their files says so by itself.
+        for dir in empty_dirs {
+            if self.server_properties.is_empty() {
+                let message = "there is no server.properties in this directory";
+                let error = std::io::Error::new(std::io::ErrorKind::InvalidData, message);
+                return Err(Error::io(error, &dir));
+            }
+            let summary = format!("there is no server.properties in {}", dir.display());
+            self.queue_remark(CaveatCode::NotRead, summary);
         }
-        files.into_iter().try_for_each(|file| self.add_found_properties(file))
+        Ok(())
     }
 
     /// Takes the configs of nodes among `paths`, and the folders of them, as if they came with

@@ -88,7 +88,7 @@ struct Document<'a> {
 struct OutageEntry<'a> {
     #[serde(flatten)]
     outage: &'a Outage<'a>,
-    /// The affected partitions, worst first.
+    /// The affected partitions, worst first. If the outage is not known to be harmful, those that may be.
     #[serde(serialize_with = "serialize_rows")]
     #[cfg_attr(test, schemars(with = "Vec<PartitionRow<'static>>"))]
     partitions: &'a Outage<'a>,
@@ -124,7 +124,7 @@ const CSV_HEADER: &str = "without,object,topic,partition,impact,leaderBefore,lea
 
 /// Builds each row when it is written, since a rack may have a million partitions.
 fn rows<'a>(outage: &'a Outage<'a>) -> impl Iterator<Item = PartitionRow<'a>> {
-    outage.affected_partitions.iter().map(|affected| {
+    outage.partitions_to_list().iter().map(|affected| {
         let topic = affected.topic;
         let partition = affected.partition;
         let election = outage.predict_election(topic, partition);

@@ -19,7 +19,7 @@ use crate::diagnosis::rules::static_configs::server_properties::oldest_release;
 use crate::diagnosis::rules::{Property, find_rule};
 use crate::evidence::log_dirs::{METADATA_TOPIC, WrongOwner};
 use crate::evidence::{Cluster, Node};
-use crate::kafka::configs::checks::{Certainty, Mistake, OLDEST_CHECKED_RELEASE, Settings};
+use crate::kafka::configs::checks::{Mistake, MistakeCertainty, OLDEST_CHECKED_RELEASE, Settings};
 use crate::kafka::configs::{SAMPLED_RELEASES, Scope, Type, exact_definition};
 use crate::kafka::releases::{NEWEST_RELEASE, Release};
 use crate::kafka::secrets::is_setting;
@@ -161,8 +161,8 @@ impl<'a> LogWitness<'a> {
             };
             let settings = Settings::from_file(file);
             let mut mistakes = releases.into_iter().flat_map(|it| settings.find_mistakes(it));
-            let found =
-                mistakes.find(|it| it.certainty > Certainty::Doubtful && self.is_explained_by(it));
+            let found = mistakes
+                .find(|it| it.certainty > MistakeCertainty::Doubtful && self.is_explained_by(it));
 
             if let Some(mistake) = found {
                 let location = Location::file(&*file.path);

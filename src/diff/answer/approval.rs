@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 const MAX_TERMS: usize = 50;
 const MAX_NUMBERS_PER_TERM: usize = 500;
 
-impl DiffQuestion<'_> {
+impl DiffQuestion<'_, '_> {
     /// The note for a gate that some changes have tripped, or may have. `None` if it fails on any
     /// change, or if no `--ignore` that the command `accepts` would let it pass.
     pub(crate) fn describe_approval(

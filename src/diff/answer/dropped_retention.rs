@@ -13,7 +13,7 @@ use std::sync::OnceLock;
 
 const KEY: &str = "retention.ms";
 
-impl DiffQuestion<'_> {
+impl DiffQuestion<'_, '_> {
     /// Set if a topic that kept more than seven days now inherits from such a broker.
     pub(super) fn find_possibly_dropped_retention(&self) -> Option<Caveat> {
         let [(before, _), (after, files)] = self.comparison.sides();

@@ -12,6 +12,11 @@ use std::str::FromStr;
 pub(crate) struct Gate(pub(crate) Vec<FailOn>);
 
 impl Gate {
+    /// The default, which any change trips.
+    pub(crate) fn any_change() -> Self {
+        Self(vec![FailOn::Any])
+    }
+
     /// Whether a change trips it, whatever the configs are that no input shows.
     pub(super) fn is_tripped(&self, totals: &Totals) -> bool {
         let mut dependent = totals.unseen.by_outcomes.keys();

@@ -1,7 +1,7 @@
 //! The answer of `diff`: whether a change trips the gate, and what could make that wrong.
 //!
-//! The exit status, the last lines of the text and the JSON's `differs` all come from one
-//! [`DiffAnswer`].
+//! The exit status, the last lines of the text, the JSON's `differs`, and what the browser and the
+//! report say about a comparison as a whole all come from one [`DiffAnswer`].
 
 mod approval;
 mod blind_spots;
@@ -16,6 +16,7 @@ use super::expect::PlanReport;
 use super::{Comparison, Totals, is_reversed};
 use crate::base::answer::{Answer, Conclusion, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
+use crate::base::text::{Thousands, counted, join_all};
 use crate::image::State;
 use crate::log::ServerProperties;
 use crate::model::Id;
@@ -42,10 +43,10 @@ pub(crate) struct Sources {
 
 /// A comparison and its gate.
 #[derive(Debug)]
-pub(crate) struct DiffQuestion<'a> {
-    comparison: &'a Comparison<'a>,
-    gate: &'a Gate,
-    sources: &'a Sources,
+pub(crate) struct DiffQuestion<'q, 'a> {
+    comparison: &'q Comparison<'a>,
+    gate: &'q Gate,
+    sources: &'q Sources,
     /// What is selected, and cannot be compared.
     not_compared: Vec<Caveat>,
 }
@@ -58,13 +59,14 @@ pub(crate) struct DiffAnswer {
     pub(crate) differs: Option<bool>,
     /// Its conclusion is that of the gate.
     pub(crate) verdict: Answer,
+    has_unknown_past: bool,
 }
 
-impl<'a> DiffQuestion<'a> {
+impl<'q, 'a> DiffQuestion<'q, 'a> {
     pub(crate) fn new(
-        comparison: &'a Comparison<'a>,
-        gate: &'a Gate,
-        sources: &'a Sources,
+        comparison: &'q Comparison<'a>,
+        gate: &'q Gate,
+        sources: &'q Sources,
     ) -> Self {
         let mut question = Self { comparison, gate, sources, not_compared: Vec::new() };
         question.not_compared = question.find_not_compared();
@@ -74,6 +76,11 @@ impl<'a> DiffQuestion<'a> {
     /// The caveats for what is selected, and cannot be compared.
     pub(crate) fn not_compared(&self) -> &[Caveat] {
         &self.not_compared
+    }
+
+    /// Whether a selected change may be missing from those that the comparison finds.
+    pub(crate) fn may_lack_changes(&self) -> bool {
+        !self.has_complete_states() || self.not_compared.iter().any(|caveat| caveat.is_doubt)
     }
 
     /// Whether both states were read in full, and nothing contradicts them.
@@ -112,12 +119,11 @@ impl<'a> DiffQuestion<'a> {
             verdict.add_doubt(Doubt::Unseen);
         }
 
-        let proves_equality = self.has_complete_states()
-            && !self.sources.are_unrelated
-            && totals.unrated.is_empty()
-            && !self.not_compared.iter().any(|caveat| caveat.is_doubt);
+        let proves_equality =
+            !self.may_lack_changes() && !self.sources.are_unrelated && totals.unrated.is_empty();
         let differs = (totals.has_changes() || proves_equality).then_some(totals.has_changes());
-        DiffAnswer { totals, differs, verdict }
+        let has_unknown_past = self.comparison.has_unknown_past();
+        DiffAnswer { totals, differs, verdict, has_unknown_past }
     }
 
     /// Answers whether the changes match a plan. No risk matters for that.
@@ -166,11 +172,18 @@ impl<'a> DiffQuestion<'a> {
         let is_unchanged = !totals.has_changes() && totals.unselected == 0 && !may_have_new_secret;
         let is_stale = should_be_later && is_unchanged && ends_with(before, after);
         (is_stale && self.gate.is_about_risks()).then(|| {
-            let summary = format!(
-                "{} is no later than {}, although the cluster was running and writes two records a \
-                 second; take a new copy after the change",
-                self.sources.names[1], self.sources.names[0]
-            );
+            let [first, second] = &self.sources.names;
+            let summary = if after.image().log().segments().is_empty() {
+                format!(
+                    "{second} is no later than {first}, and a snapshot lacks every change after it \
+                     was written; copy the whole metadata directory after the change"
+                )
+            } else {
+                format!(
+                    "{second} is no later than {first}, although the cluster was running and \
+                     writes two records a second; take a new copy after the change"
+                )
+            };
             Caveat::doubt(CaveatCode::MissingRecords, summary)
         })
     }
@@ -188,9 +201,34 @@ impl DiffAnswer {
             _ => "No differences in what could be compared.",
         }
     }
+
+    /// Which changes have no rating, and what would give them one. Each item is a line.
+    pub(crate) fn describe_unrated(&self) -> Vec<String> {
+        let totals = &self.totals;
+        let mut lines = Vec::new();
+        if totals.unseen.unrated_count > 0 {
+            let changes = counted(Thousands(totals.unseen.unrated_count), "change", "changes");
+            let keys = join_all(&totals.unseen.keys_of_unrated);
+            lines.push(format!(
+                "Unrated: {changes} whose risk depends on the brokers' {keys}. Pass their files \
+                 with --server-properties."
+            ));
+        }
+        if !totals.unrated.is_empty() {
+            let objects = counted(Thousands(totals.unrated_object_count()), "object", "objects");
+            let cause = if self.has_unknown_past {
+                "unknown values before the oldest snapshot. Compare with a bundle or snapshot from \
+                 that time instead"
+            } else {
+                "the brokers' static configs. Include a broker's server.properties for both states"
+            };
+            lines.push(format!("Unrated: {objects} whose risk depends on {cause}."));
+        }
+        lines
+    }
 }
 
-/// Whether a broker was up at the last record, and the log would have grown even without a change.
+/// Whether a broker was up at the last record, and a later copy should therefore have more records.
 fn keeps_writing(state: &State) -> bool {
     // Kafka: with metadata.max.idle.interval.ms=0 there are no NoOp records. A snapshot has none.
     let records = state.log_tally();

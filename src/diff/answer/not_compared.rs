@@ -15,7 +15,7 @@ use crate::model::known::KnownImage;
 use crate::model::{Id, Kind, RecordSubject};
 use itertools::{Itertools as _, iproduct};
 
-impl DiffQuestion<'_> {
+impl DiffQuestion<'_, '_> {
     pub(super) fn find_not_compared(&self) -> Vec<Caveat> {
         let mut caveats = Vec::new();
         if self.depends_on_files() {
@@ -34,14 +34,21 @@ impl DiffQuestion<'_> {
     fn disputed_config(&self) -> Option<Caveat> {
         let selection = self.comparison.selection();
         let is_selected = |id: &&Id| selection.selects_object(&RecordSubject::of((*id).clone()));
-        let config = self.sources.disputed_configs.iter().find(is_selected)?;
+        // The leftovers of a deleted topic have no effect until its name is used again.
+        let [_, after] = self.comparison.states();
+        let has_effect = |id: &&Id| matches!(id, Id::Config(topic, _) if after.image().topics().by_name(&topic.name).is_some());
+        let selected = Vec::from_iter(self.sources.disputed_configs.iter().filter(is_selected));
+        let config = selected.iter().copied().find(has_effect).or(selected.first().copied())?;
         let summary = format!(
             "the nodes in {} disagree on {}, and only one of them was compared; see `kraftlens \
              audit`",
             self.sources.names[1],
             config.describe(None)
         );
-        Some(not_compared(summary, self.could_trip_the_gate(RiskSource::TopicConfig)))
+        Some(not_compared(
+            summary,
+            has_effect(&config) && self.could_trip_the_gate(RiskSource::TopicConfig),
+        ))
     }
 
     /// Whether a line of a `server.properties` can be selected, if only because a topic inherits it.

@@ -6,7 +6,7 @@ use crate::base::text::{Thousands, counted, join_all};
 use crate::diff::{Difference, RiskCode, Totals};
 use std::collections::BTreeSet;
 
-impl DiffQuestion<'_> {
+impl DiffQuestion<'_, '_> {
     pub(super) fn find_unknown_risks(&self, totals: &Totals) -> Vec<Caveat> {
         let mut caveats = Vec::from_iter(self.partly_known_states(totals));
         caveats.extend(self.unseen_configs(totals));

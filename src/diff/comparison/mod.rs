@@ -565,6 +565,14 @@ impl<'a> Comparison<'a> {
         &self,
         emit: &mut dyn FnMut(AssessedDifference) -> Result<(), E>,
     ) -> Result<Totals, E> {
+        self.run_for_kinds(|_| true, emit)
+    }
+
+    fn run_for_kinds<E>(
+        &self,
+        includes: fn(Kind) -> bool,
+        emit: &mut dyn FnMut(AssessedDifference) -> Result<(), E>,
+    ) -> Result<Totals, E> {
         let judge = |difference: Difference, object: &Object<'_>| {
             let part = if self.has_whole_topics { TopicPart::of(&difference) } else { None };
             let mut outcome = self.judge(difference, object)?;
@@ -600,7 +608,7 @@ impl<'a> Comparison<'a> {
             count_and_emit((part, outcome))
         };
         let is_cross_cluster = self.selection.is_cross_cluster;
-        for_each_difference(self.images, is_cross_cluster, |_| true, judge, &mut merge_or_emit)?;
+        for_each_difference(self.images, is_cross_cluster, includes, judge, &mut merge_or_emit)?;
         let others = self
             .topic_default_outcomes()
             .into_iter()
@@ -644,27 +652,20 @@ impl<'a> Comparison<'a> {
         totals
     }
 
-    /// The worst risk of each changed object that has one. There may be millions of partitions, so
-    /// they are not compared.
-    pub(crate) fn worst_risks_without_partitions(&self) -> HashMap<Id, RiskCode> {
+    /// The worst risk of each changed object that is known to have one. There may be millions of
+    /// partitions, so they are not compared.
+    pub(crate) fn worst_risks_without_partitions(&self) -> (HashMap<Id, RiskCode>, Totals) {
         let mut risks = HashMap::new();
-        let Ok(()) = for_each_difference::<_, Infallible>(
-            self.images,
-            self.selection.is_cross_cluster,
-            |kind| kind != Kind::Partition,
-            |difference, object| self.judge(difference, object),
-            &mut |outcome| {
-                if let DifferenceOutcome::Change(change) =
-                    self.unrated_unless_level_is_known(outcome)
-                    && !change.is_unrated()
+        let Ok(totals) =
+            self.run_for_kinds::<Infallible>(|kind| kind != Kind::Partition, &mut |change| {
+                if !change.is_unrated()
                     && let Some(risk) = change.worst_risk()
                 {
                     risks.insert(change.difference.id, risk);
                 }
                 Ok(())
-            },
-        );
-        risks
+            });
+        (risks, totals)
     }
 
     /// Like [`Self::run`], but by risk level, the worst first. There may be millions of changes, so

@@ -66,7 +66,7 @@ pub(super) fn undo_records_before_snapshot(log: &Log) -> Option<Rewind> {
 
 /// How the transaction ends whose records are being undone.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Outcome {
+enum TransactionOutcome {
     Committed,
     Aborted,
 }
@@ -76,7 +76,7 @@ struct Undo<'a> {
     image: Image,
     snapshot_result: ReplayResult,
     unknowns: Unknowns,
-    transaction: Option<Outcome>,
+    transaction: Option<TransactionOutcome>,
     /// The oldest batch so far before which the cluster had a state.
     first_batch: Option<Batch<'a>>,
     /// The oldest record so far that sets a leader or fences a broker, if it may change nothing.
@@ -197,7 +197,7 @@ impl<'a> Undo<'a> {
         let mut creations = Vec::new();
         for record in records.iter().rev() {
             let sets_credential = record.api_key() == Some(UserScramCredentialRecord::API_KEY)
-                && self.transaction != Some(Outcome::Aborted);
+                && self.transaction != Some(TransactionOutcome::Aborted);
             if sets_credential && self.repeated_credentials.extend_run(self.log, record) {
                 continue;
             }
@@ -228,10 +228,10 @@ impl<'a> Undo<'a> {
         record: &MetadataRecord<'_>,
     ) -> Result<bool, Obstacle> {
         let next = match record {
-            MetadataRecord::EndTransaction(_) => Some(Outcome::Committed),
-            MetadataRecord::AbortTransaction(_) => Some(Outcome::Aborted),
+            MetadataRecord::EndTransaction(_) => Some(TransactionOutcome::Committed),
+            MetadataRecord::AbortTransaction(_) => Some(TransactionOutcome::Aborted),
             MetadataRecord::BeginTransaction(_) => None,
-            _ => return Ok(self.transaction != Some(Outcome::Aborted)),
+            _ => return Ok(self.transaction != Some(TransactionOutcome::Aborted)),
         };
         require(next.is_some() != self.transaction.is_some())?;
         self.transaction = next;

@@ -63,7 +63,7 @@ pub struct RoleSettings {
 /// What the nodes that decide on a request do not show. Any of it could allow more.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct UnseenSettings {
-    /// The keys whose values are redacted or variables.
+    /// The keys whose values are redacted or variables, or that an excerpt lacks.
     pub hidden_keys: BTreeSet<&'static str>,
     /// The keys of the nodes whose files were not passed.
     pub missing_keys: BTreeSet<&'static str>,
@@ -95,7 +95,7 @@ struct NodeSettings {
     id: Option<i32>,
     is_broker: bool,
     is_controller: bool,
-    /// Whether its file was read, so that a key is unknown only if its value is hidden.
+    /// Whether a file of it was read, which may hide a value or be only an excerpt.
     has_file: bool,
     authorizer: Option<String>,
     super_users: Option<BTreeSet<String>>,
@@ -183,7 +183,9 @@ fn read_nodes(image: &Image, files: &[ServerProperties]) -> Vec<NodeSettings> {
         node.has_file = true;
         node.is_broker = file.may_be_of_broker();
         node.is_controller = file.is_controller() || (!file.has_roles() && node.is_controller);
-        node.fill_in(|key| Some(file.get(key).unwrap_or_default().into()));
+        // An excerpt says nothing about the keys that it lacks.
+        let if_absent = file.is_complete().then_some("");
+        node.fill_in(|key| file.get(key).or(if_absent).map(Cow::from));
         nodes.push(node);
     }
 

@@ -1,7 +1,7 @@
 //! The configs of all brokers side by side, and where each value comes from.
 
 use super::RACK_KEY;
-use super::chain::{Certainty, ConfigChain, ConfigLink};
+use super::chain::{ConfigChain, ConfigLink, ValueCertainty};
 use super::resolution::{NodeStatics, setting_name, static_setting};
 use crate::image::{Broker, ConfigResource, Image};
 use crate::kafka::codes::ConfigResourceType;
@@ -154,6 +154,13 @@ impl<'a> BrokerConfigs<'a> {
         self
     }
 
+    /// See [`EffectiveConfigs::doubting_corrected_files`].
+    #[must_use]
+    pub(crate) fn doubting_corrected_files(mut self) -> Self {
+        self.effective = self.effective.doubting_corrected_files();
+        self
+    }
+
     /// The releases that a node may run.
     pub(crate) fn releases(&self, node: i32) -> ReleaseRange {
         self.releases_by_node.get(&node).copied().unwrap_or(self.broker_releases)
@@ -293,7 +300,7 @@ impl<'a> BrokerConfigs<'a> {
                 has_refused_step = true;
             } else if has_refused_step && link.is_known() {
                 // The default may have been changed in several smaller steps.
-                link.certainty = Certainty::Assumed;
+                link.certainty = ValueCertainty::Assumed;
             }
         }
         chain

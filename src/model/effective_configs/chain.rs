@@ -5,13 +5,15 @@ use super::{ConfigSource, Setting};
 
 /// How sure it is that a node uses a value, provided that no earlier link applies.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Certainty {
+pub(crate) enum ValueCertainty {
     Known,
     /// It follows from the node's static configs, but also depends on the exact release, or on a
     /// synonym that they do not show.
     Assumed,
     /// It applies only if the node's patch release has the fix for KAFKA-17584.
     UnlessForgotten,
+    /// It applies only if the node's file already had it when KAFKA-17584 struck.
+    UnlessAddedLater,
     /// The node's static config is unknown. The value is Kafka's default or that of other brokers,
     /// and differs from nothing.
     Guessed,
@@ -26,12 +28,12 @@ pub(crate) struct ConfigLink {
     written_value: Option<String>,
     /// Why the node does not apply it, as a clause.
     pub why_ignored: Option<String>,
-    pub certainty: Certainty,
+    pub certainty: ValueCertainty,
 }
 
 impl ConfigLink {
     /// `name` is the key whose unit the chain has.
-    pub(super) fn new(mut setting: Setting, name: &str, certainty: Certainty) -> Self {
+    pub(super) fn new(mut setting: Setting, name: &str, certainty: ValueCertainty) -> Self {
         let written_value = setting.value.take();
         let factor = unit_factor(&setting.key, name);
         setting.value = written_value.as_deref().map(|value| scale(value, factor));
@@ -43,11 +45,16 @@ impl ConfigLink {
     }
 
     pub(crate) fn is_known(&self) -> bool {
-        self.certainty == Certainty::Known
+        self.certainty == ValueCertainty::Known
+    }
+
+    /// Whether the node may use seven days instead, because of KAFKA-17584.
+    pub(crate) fn may_be_dropped(&self) -> bool {
+        matches!(self.certainty, ValueCertainty::UnlessForgotten | ValueCertainty::UnlessAddedLater)
     }
 
     pub(crate) fn is_guessed(&self) -> bool {
-        self.certainty == Certainty::Guessed
+        self.certainty == ValueCertainty::Guessed
     }
 
     pub(crate) fn is_dynamic(&self) -> bool {

@@ -1,7 +1,7 @@
 //! The static defaults of topics that older brokers drop when a dynamic config is set or deleted
 //! (KAFKA-17584).
 
-use super::chain::{Certainty, ConfigChain, ConfigLink};
+use super::chain::{ConfigChain, ConfigLink, ValueCertainty};
 use super::resolution::{broker_synonyms, setting_name};
 use super::{ConfigSource, EffectiveConfigs, Setting};
 use crate::base::lazy::get_or_init_parallel;
@@ -81,6 +81,15 @@ impl ConfigChain {
         })
     }
 
+    /// Makes it the chain of a broker that may not have read its corrected file yet.
+    pub(super) fn doubt_file(&mut self) {
+        for link in &mut self.links {
+            if link.setting.source == ConfigSource::File && link.is_known() {
+                link.certainty = ValueCertainty::UnlessAddedLater;
+            }
+        }
+    }
+
     /// Makes it the chain of a broker that has dropped its static configs, or may have.
     pub(super) fn forget(&mut self, forgotten: &ForgettableSetting) {
         for link in &mut self.links {
@@ -90,7 +99,7 @@ impl ConfigChain {
             if forgotten.is_certain {
                 link.why_ignored = Some("the broker has dropped it (KAFKA-17584)".to_owned());
             } else if link.is_known() {
-                link.certainty = Certainty::UnlessForgotten;
+                link.certainty = ValueCertainty::UnlessForgotten;
             }
         }
     }
@@ -134,6 +143,23 @@ impl EffectiveConfigs<'_> {
             times.push(deleted.time);
         }
         times.into_iter().filter(|time| time.offset.0 > epoch).min_by_key(|time| time.offset)
+    }
+
+    /// The change that made a broker drop its hours, if `setting` is the line that corrects that.
+    /// The file does not show whether the line is older than the broker's process.
+    pub(crate) fn find_change_awaiting_restart(
+        &self,
+        broker: i32,
+        setting: &Setting,
+    ) -> Option<EventTime> {
+        let is_correction = setting.source == ConfigSource::File
+            && setting.key == "log.retention.ms"
+            && setting.value != Some(DEFAULT_DURATION_MS.to_string());
+        if !is_correction {
+            return None;
+        }
+        // A default in a snapshot may be much older than the process.
+        self.find_default_change_on_old_broker(broker).filter(|time| time.is_exact)
     }
 
     fn read_history(&self) -> Option<&NodeHistory> {

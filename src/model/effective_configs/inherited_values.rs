@@ -1,6 +1,6 @@
 //! What applies where a topic or a broker has no override, which may differ from broker to broker.
 
-use super::chain::Certainty;
+use super::chain::ValueCertainty;
 use super::comparison::canonical;
 use super::{BrokerConfigs, ConfigChain, ConfigSource, ConfigValue, NO_NODE};
 use crate::base::text::{join_and, join_with_noun};
@@ -128,7 +128,7 @@ impl BrokerConfigs<'_> {
             let is_assumed = !link.is_known();
             if is_assumed && has_known {
                 inherited.unknown.push(broker);
-                inherited.is_unknown_by_bug |= link.certainty == Certainty::UnlessForgotten;
+                inherited.is_unknown_by_bug |= link.may_be_dropped();
                 continue;
             }
             inherited.sources.insert(match link.setting.source {
@@ -186,13 +186,19 @@ impl InheritedValues {
         }))
     }
 
-    /// A clause if a broker may drop its value, depending on its patch release, or nothing.
+    /// A clause if a broker may have dropped its value, or nothing.
     pub(crate) fn describe_bug(&self) -> &'static str {
         let mut winners = self.groups().filter_map(|group| group.chain.winner());
-        if winners.any(|link| link.certainty == Certainty::UnlessForgotten) {
-            return ", but 7 days on Kafka 3.8.0 and older (KAFKA-17584)";
-        }
-        ""
+        let clause = winners.find_map(|link| match link.certainty {
+            ValueCertainty::UnlessForgotten => {
+                Some(", but 7 days on Kafka 3.8.0 and older (KAFKA-17584)")
+            }
+            ValueCertainty::UnlessAddedLater => {
+                Some(", but 7 days if it was added since the last restart (KAFKA-17584)")
+            }
+            _ => None,
+        });
+        clause.unwrap_or_default()
     }
 
     /// `; unknown on broker 3`, or nothing.

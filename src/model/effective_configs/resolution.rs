@@ -2,7 +2,7 @@
 //! and sources. Everything else in this module reads such chains.
 
 use super::broker_configs::definition;
-use super::chain::{Certainty, ConfigChain, ConfigLink};
+use super::chain::{ConfigChain, ConfigLink, ValueCertainty};
 use crate::base::text::named;
 use crate::image::{ConfigResource, Image, Topic};
 use crate::kafka::codes::ConfigResourceType;
@@ -134,6 +134,7 @@ pub struct EffectiveConfigs<'a> {
     files: NodeFiles<'a>,
     edits: Option<&'a DynamicEdits>,
     pub(super) history: Option<&'a OnceLock<NodeHistory>>,
+    doubts_corrected_files: bool,
 }
 
 /// Dynamic configs that replace those of an image, by resource and key. `None` deletes one.
@@ -165,12 +166,13 @@ impl NodeStatics<'_> {
         let mut knows_all = true;
         for key in keys {
             let mut setting = static_setting(key, (self.reported)(key), self.file);
-            let mut certainty = if knows_all { Certainty::Known } else { Certainty::Assumed };
+            let mut certainty =
+                if knows_all { ValueCertainty::Known } else { ValueCertainty::Assumed };
             // An excerpt of a file says nothing about the keys that it lacks.
             if setting.is_none() && !self.file.is_some_and(ServerProperties::is_complete) {
                 knows_all = false;
                 setting = static_setting(key, None, self.guessed_file);
-                certainty = Certainty::Guessed;
+                certainty = ValueCertainty::Guessed;
             }
             let Some(setting) = setting else { continue };
 
@@ -197,9 +199,9 @@ fn default_link(
     let setting = Setting::kafka_default(resource, key, releases)?;
     let certainty = match configs::definition(resource, key) {
         // A node that may be too new for a key may have no default for it either.
-        Some(known) if known.is_removed_as_of(releases.newest) => Certainty::Guessed,
-        Some(known) if !known.is_default_known(releases) => Certainty::Assumed,
-        _ => Certainty::Known,
+        Some(known) if known.is_removed_as_of(releases.newest) => ValueCertainty::Guessed,
+        Some(known) if !known.is_default_known(releases) => ValueCertainty::Assumed,
+        _ => ValueCertainty::Known,
     };
     Some(ConfigLink::new(setting, name, certainty))
 }
@@ -207,14 +209,18 @@ fn default_link(
 impl<'a> EffectiveConfigs<'a> {
     /// For questions about one node, whose `server.properties` is `file`.
     pub fn new(image: &'a Image, file: Option<&'a ServerProperties>) -> Self {
-        Self { image, files: NodeFiles::OfOneNode(file), edits: None, history: None }
+        Self::with_files(image, NodeFiles::OfOneNode(file))
     }
 
     /// For questions about any node. `files` are those of any nodes, in any order.
     ///
     /// A broker without a file is assumed to have the topic defaults that most other brokers have.
     pub fn from_files(image: &'a Image, files: &'a [ServerProperties]) -> Self {
-        Self { image, files: NodeFiles::OfCluster(files), edits: None, history: None }
+        Self::with_files(image, NodeFiles::OfCluster(files))
+    }
+
+    fn with_files(image: &'a Image, files: NodeFiles<'a>) -> Self {
+        Self { image, files, edits: None, history: None, doubts_corrected_files: false }
     }
 
     /// Resolves the configs as they would be after these edits.
@@ -232,6 +238,13 @@ impl<'a> EffectiveConfigs<'a> {
     #[must_use]
     pub(crate) fn with_history(self, history: &'a OnceLock<NodeHistory>) -> Self {
         Self { history: Some(history), ..self }
+    }
+
+    /// For a question about what the brokers use right now, rather than about a change or a start.
+    /// A retention is then not known if it may have been added since a broker dropped its hours.
+    #[must_use]
+    pub(crate) fn doubting_corrected_files(self) -> Self {
+        Self { doubts_corrected_files: true, ..self }
     }
 
     pub(super) fn file(&self, node: i32) -> Option<&'a ServerProperties> {
@@ -381,6 +394,11 @@ impl<'a> EffectiveConfigs<'a> {
             && self.has_seen_new_topic_default(node.id)
         {
             chain.forget(&forgettable);
+        } else if self.doubts_corrected_files
+            && let Some(winner) = chain.winner()
+            && self.find_change_awaiting_restart(node.id, &winner.setting).is_some()
+        {
+            chain.doubt_file();
         }
         chain
     }
@@ -401,7 +419,7 @@ impl<'a> EffectiveConfigs<'a> {
             for setting in keys.iter().filter_map(|key| self.dynamic_setting(source, resource, key))
             {
                 let why_ignored = setting.why_ignored(node.releases);
-                let mut link = ConfigLink::new(setting, name, Certainty::Known);
+                let mut link = ConfigLink::new(setting, name, ValueCertainty::Known);
                 link.why_ignored = why_ignored;
                 links.push(link);
             }
@@ -416,7 +434,7 @@ impl<'a> EffectiveConfigs<'a> {
         };
         for mut link in fallbacks {
             if !knows_statics {
-                link.certainty = Certainty::Guessed;
+                link.certainty = ValueCertainty::Guessed;
             }
             links.push(link);
         }

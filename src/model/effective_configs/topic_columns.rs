@@ -10,6 +10,7 @@ use crate::log::ServerProperties;
 use crate::model::Value;
 use crate::model::known::KnownImage;
 use itertools::Itertools as _;
+use std::sync::OnceLock;
 
 /// What the brokers give a topic that does not set a config. It is resolved once, since there may
 /// be a million topics. A value is `None` if it is unknown.
@@ -31,7 +32,8 @@ impl InheritedConfig {
         files: &[ServerProperties],
     ) -> Self {
         let view = KnownImage::new(configs.image);
-        let effective = view.effective_configs(files);
+        let history = OnceLock::new();
+        let effective = view.effective_configs(files).with_history(&history);
         let mut has_unknown_past = false;
         let mut resolve = |broker| {
             let node = *configs.deciding_nodes(config.name, [broker]).first()?;

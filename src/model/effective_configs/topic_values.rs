@@ -4,7 +4,7 @@
 //! brokers disagree, a topic has the least safe of their values.
 
 use super::NO_NODE;
-use super::chain::Certainty;
+use super::chain::ConfigLink;
 use crate::image::{Image, Topic};
 use crate::kafka::configs::{Scope, exact_definition};
 use crate::log::ServerProperties;
@@ -160,7 +160,8 @@ impl TopicDefaults {
     pub(crate) fn new(image: &Image, files: &[ServerProperties]) -> Self {
         let view = KnownImage::new(image);
         let history = OnceLock::new();
-        let effective = view.effective_configs(files).with_history(&history);
+        let effective =
+            view.effective_configs(files).with_history(&history).doubting_corrected_files();
         let mut keys_with_unknown_past = BTreeSet::new();
         let mut may_have_dropped_retention = BTreeSet::new();
         let mut resolve = |broker| {
@@ -170,7 +171,7 @@ impl TopicDefaults {
                     keys_with_unknown_past.insert(key);
                     return None;
                 };
-                if link.as_ref().is_some_and(|it| it.certainty == Certainty::UnlessForgotten) {
+                if link.as_ref().is_some_and(ConfigLink::may_be_dropped) {
                     may_have_dropped_retention.insert(broker);
                 }
                 let setting = link.filter(|link| link.is_known())?.setting;

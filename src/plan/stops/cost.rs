@@ -211,7 +211,7 @@ impl<'a> WhatIf<'a> {
             Impact::NoLeader | Impact::LosesLastReplica | Impact::PossibleLoss => {
                 cost.harm.offline_partitions += 1
             }
-            Impact::UnderMinIsr => cost.harm.others += 1,
+            Impact::UnderMinIsr | Impact::PossiblyUnderMinIsr => cost.harm.others += 1,
         }
         // No replica catches up without a leader.
         if partition.is_offline() {
@@ -253,5 +253,6 @@ fn describe_partitions(affected: &[&AffectedPartition<'_>]) -> Option<String> {
         Impact::LosesLastReplica => format!("{names} would lose {its} last complete replica"),
         Impact::PossibleLoss => format!("{names} could lose messages"),
         Impact::UnderMinIsr => format!("{names} would reject writes with acks=all"),
+        Impact::PossiblyUnderMinIsr => format!("{names} could reject writes with acks=all"),
     })
 }

@@ -59,7 +59,8 @@ pub(crate) struct Preflight {
     #[serde(skip)]
     pub unconfirmed_controller_release: Option<Release>,
     /// False if a voter would be retired, a node would not start on the target release, the request
-    /// breaks something, or the cluster must not be started at all.
+    /// breaks something or may change an unseen min.insync.replicas, or the cluster must not be
+    /// started at all.
     #[serde(rename = "safe")]
     pub keeps_nodes_running: bool,
     #[serde(skip)]
@@ -252,6 +253,15 @@ impl Preflight {
             "controller.quorum.voters may still list {}. Pass the file of {leader} with \
              --server-properties, or give that list with --voters (`none` if it is not set)",
             join_with_noun("controller", &ids)
+        ))
+    }
+
+    /// Set if the request may change a min.insync.replicas that was not seen.
+    pub(crate) fn describe_unseen_min_isr(&self) -> Option<String> {
+        let nodes = self.afterwards.min_isr.as_ref()?.describe_unseen_nodes()?;
+        Some(format!(
+            "eligible leader replicas could change the brokers' {MIN_ISR_KEY}. Pass the files of \
+             {nodes} with --server-properties, or first set a cluster-wide default"
         ))
     }
 

@@ -51,6 +51,8 @@ pub(crate) enum OpenQuestion {
     MinIsr { partitions: u64 },
     /// The majority needs these voters, which may be only brokers.
     VoterRole(Vec<i32>),
+    /// These brokers may know no other voter than those that stop.
+    BootstrapServers(Vec<i32>),
     /// These brokers halt if their metadata log is in a failed directory.
     MetadataDirectory(Vec<i32>),
     /// The metadata cannot tell which replica of an offline partition still has its messages.
@@ -70,6 +72,11 @@ impl OpenQuestion {
                 "the controllers would lose their majority if {} {}",
                 join_with_noun("voter", ids),
                 if ids.len() == 1 { "is only a broker" } else { "are only brokers" }
+            ),
+            Self::BootstrapServers(ids) => format!(
+                "{} could be cut off from the quorum if controller.quorum.bootstrap.servers lists \
+                 no other voter",
+                join_with_noun("broker", ids)
             ),
             Self::MetadataDirectory(ids) => format!(
                 "{} would stop if that directory has the metadata log, and partitions or the \
@@ -98,6 +105,12 @@ impl OpenQuestion {
                      node's file with --server-properties",
                     join_with_noun("voter", ids)
                 ),
+            ),
+            Self::BootstrapServers(_) => (
+                CaveatCode::UnknownConfigs,
+                "the brokers' controller.quorum.bootstrap.servers is unknown. Pass each broker's \
+                 file with --server-properties"
+                    .to_owned(),
             ),
             Self::MetadataDirectory(ids) => (
                 CaveatCode::NotRead,

@@ -53,6 +53,9 @@ pub enum Impact {
     /// It has a leader, but fewer in-sync replicas than min.insync.replicas: producers with
     /// acks=all are rejected.
     UnderMinIsr,
+    /// It is left with one in-sync replica, and its min.insync.replicas was not seen. Listed only if
+    /// the outage does no other harm, and not counted among the impacts.
+    PossiblyUnderMinIsr,
 }
 
 /// An affected partition.
@@ -124,9 +127,9 @@ pub struct Outage<'a> {
     /// What the files do not show, and what could make the outage worse.
     #[serde(rename = "assumes")]
     pub assumptions: OutageAssumptions,
-    /// How many partitions keep accepting writes only if an unseen min.insync.replicas is 1.
+    /// The partitions that keep accepting writes only if an unseen min.insync.replicas is 1.
     #[serde(skip)]
-    partitions_needing_min_isr_of_one: u64,
+    partitions_needing_min_isr_of_one: Vec<AffectedPartition<'a>>,
     /// Whether it would do harm if a failed log directory had its broker's metadata log.
     #[serde(skip)]
     is_harmful_if_halted: bool,
@@ -191,7 +194,7 @@ impl<'a> Outage<'a> {
             affected_partitions: Vec::new(),
             quorum,
             assumptions,
-            partitions_needing_min_isr_of_one: 0,
+            partitions_needing_min_isr_of_one: Vec::new(),
             is_harmful_if_halted: false,
         };
         outage.find_cut_off_nodes();
@@ -294,7 +297,7 @@ impl<'a> Outage<'a> {
         }
         self.affected_partitions.extend(other.affected_partitions);
         self.assumptions.merge(&other.assumptions);
-        self.partitions_needing_min_isr_of_one += other.partitions_needing_min_isr_of_one;
+        self.partitions_needing_min_isr_of_one.extend(other.partitions_needing_min_isr_of_one);
     }
 
     /// Counts a partition that loses a replica. Returns the broker that takes it over, if any.
@@ -316,18 +319,22 @@ impl<'a> Outage<'a> {
             return None;
         }
 
+        let with_impact = |impact| AffectedPartition {
+            topic,
+            partition,
+            impact,
+            leader_after: after.leader,
+            min_isr: after.min_isr,
+        };
         if let Some(impact) = after.impact_since(before, partition) {
             *self.counts_by_impact.entry(impact).or_default() += 1;
-            self.affected_partitions.push(AffectedPartition {
-                topic,
-                partition,
-                impact,
-                leader_after: after.leader,
-                min_isr: after.min_isr,
-            });
+            self.affected_partitions.push(with_impact(impact));
         } else if let Some(highest) = after.min_isr_assumed_since(before) {
             self.assumptions.limit_min_isr(highest);
-            self.partitions_needing_min_isr_of_one += u64::from(highest == 1);
+            if highest == 1 {
+                self.partitions_needing_min_isr_of_one
+                    .push(with_impact(Impact::PossiblyUnderMinIsr));
+            }
         }
 
         if partition.is_offline() || after.leader == before.leader { None } else { after.leader }
@@ -392,6 +399,15 @@ impl<'a> Outage<'a> {
             || self.quorum.is_at_risk()
     }
 
+    /// The partitions that the answer is about: those that are harmed, or else those that may be.
+    pub(crate) fn partitions_to_list(&self) -> &[AffectedPartition<'a>] {
+        if self.is_harmful() {
+            &self.affected_partitions
+        } else {
+            &self.partitions_needing_min_isr_of_one
+        }
+    }
+
     /// What could make it harmful after all. Empty if it is known to be.
     pub(crate) fn open_questions(&self) -> Vec<OpenQuestion> {
         let mut questions = Vec::new();
@@ -399,12 +415,16 @@ impl<'a> Outage<'a> {
             return questions;
         }
 
-        if self.partitions_needing_min_isr_of_one > 0 {
-            questions
-                .push(OpenQuestion::MinIsr { partitions: self.partitions_needing_min_isr_of_one });
+        if let count @ 1.. = self.partitions_needing_min_isr_of_one.len() {
+            questions.push(OpenQuestion::MinIsr { partitions: count as u64 });
         }
         if self.quorum.needs_possible_brokers() {
             questions.push(OpenQuestion::VoterRole(self.quorum.possible_brokers.clone()));
+        }
+        let mut unseen = Vec::from_iter(self.assumptions.reach_other_voters.iter().copied());
+        unseen.retain(|broker| self.cluster.routes.may_bootstrap_from_any(*broker));
+        if !unseen.is_empty() {
+            questions.push(OpenQuestion::BootstrapServers(unseen));
         }
         if self.is_harmful_if_halted {
             let brokers = Vec::from_iter(self.failed.brokers_that_may_halt.iter().copied());

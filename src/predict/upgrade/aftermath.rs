@@ -2,6 +2,7 @@
 
 use super::cluster_features::ClusterFeatures;
 use super::request::FeatureChange;
+use crate::base::text::join_with_noun;
 use crate::image::Image;
 use crate::kafka::features::{ELR_VERSION, KRAFT_VERSION};
 use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
@@ -43,6 +44,9 @@ pub(crate) struct MinIsrRewrite {
     /// The present values that topics inherit, each with its brokers, as far as they are known.
     #[serde(skip)]
     pub brokers_by_present_value: BTreeMap<i32, Vec<i32>>,
+    /// The other brokers, if any topic inherits their value.
+    #[serde(skip)]
+    pub brokers_with_unseen_value: Vec<i32>,
 }
 
 impl Aftermath {
@@ -83,8 +87,12 @@ impl MinIsrRewrite {
             writes_default: source != ConfigSource::ClusterDefault,
             is_assumed: false,
             deleted_from: Vec::new(),
-            brokers_by_present_value: present_values(image, files),
+            brokers_by_present_value: BTreeMap::new(),
+            brokers_with_unseen_value: Vec::new(),
         };
+        if image.topics().iter().any(|topic| topic_min_isr(image, topic).is_none()) {
+            rewrite.read_present_values(image, files);
+        }
 
         if rewrite.writes_default {
             match static_min_isr_of_leader(image, cluster, files) {
@@ -100,6 +108,31 @@ impl MinIsrRewrite {
             }
         }
         rewrite
+    }
+
+    fn read_present_values(&mut self, image: &Image, files: &[ServerProperties]) {
+        let configs = EffectiveConfigs::from_files(image, files);
+        for &broker in image.cluster().brokers().keys() {
+            if configs.is_inherited_setting_assumed(broker, MIN_ISR_KEY) {
+                self.brokers_with_unseen_value.push(broker);
+            } else {
+                let (value, _) = inherited_min_isr(&configs, broker);
+                self.brokers_by_present_value.entry(value).or_default().push(broker);
+            }
+        }
+    }
+
+    /// The nodes whose files decide whether any topic gets another value, as a phrase.
+    pub(crate) fn describe_unseen_nodes(&self) -> Option<String> {
+        let mut nodes = Vec::new();
+        if !self.brokers_with_unseen_value.is_empty() {
+            nodes.push(join_with_noun("broker", &self.brokers_with_unseen_value));
+        }
+        let is_inherited = !nodes.is_empty() || !self.brokers_by_present_value.is_empty();
+        if self.is_assumed && is_inherited {
+            nodes.insert(0, "the active controller".to_owned());
+        }
+        (!nodes.is_empty()).then(|| nodes.join(" and of "))
     }
 
     /// The present values that would be replaced, each with its brokers.
@@ -128,20 +161,4 @@ fn static_min_isr_of_leader(
     let mut settings = configs.broker_settings(leader, MIN_ISR_KEY).into_iter();
     let setting = settings.find(|setting| setting.source >= ConfigSource::BrokerStatic)?;
     setting.value?.trim_ascii().parse().ok()
-}
-
-fn present_values(image: &Image, files: &[ServerProperties]) -> BTreeMap<i32, Vec<i32>> {
-    let mut brokers_by_value: BTreeMap<i32, Vec<i32>> = BTreeMap::new();
-    if image.topics().iter().all(|topic| topic_min_isr(image, topic).is_some()) {
-        return brokers_by_value;
-    }
-
-    let configs = EffectiveConfigs::from_files(image, files);
-    for &broker in image.cluster().brokers().keys() {
-        if !configs.is_inherited_setting_assumed(broker, MIN_ISR_KEY) {
-            let (value, _) = inherited_min_isr(&configs, broker);
-            brokers_by_value.entry(value).or_default().push(broker);
-        }
-    }
-    brokers_by_value
 }

@@ -63,7 +63,6 @@ impl Retirement {
         variants: &[KafkaVariant],
         cluster: &mut ClusterFeatures,
     ) -> Self {
-        use RetirementOutcome as Outcome;
         let level = cluster.metadata_version.unwrap_or(0);
         let needed = if kind == RetirementKind::Decommission {
             CONTROLLER_REGISTRATION
@@ -84,31 +83,37 @@ impl Retirement {
             kind == RetirementKind::Decommission && !variants.contains(&KafkaVariant::Patched);
 
         let outcome = match cluster.controllers.get(&id) {
-            _ if is_only_broker => Outcome::NotRegistered,
-            None if lacks_patch && voter != Some(true) => Outcome::NotRegistered,
-            _ if lacks_patch => Outcome::NeedsPatch,
-            _ if level < needed => Outcome::LevelTooLow,
-            _ if cluster.active_controller.id() == Some(id) => Outcome::ActiveController,
-            _ if is_static_voter && kind == RetirementKind::Decommission => Outcome::StaticVoter,
-            None => Outcome::NotRegistered,
-            _ if may_be_static_voter && kind == RetirementKind::Decommission => Outcome::Unknown,
-            Some(_) if level >= CONTROLLER_UNREGISTRATION => Outcome::Unregisters,
-            Some(controller) if controller.decommissioned => Outcome::Unchanged,
-            Some(_) => Outcome::Decommissions,
+            _ if is_only_broker => RetirementOutcome::NotRegistered,
+            None if lacks_patch && voter != Some(true) => RetirementOutcome::NotRegistered,
+            _ if lacks_patch => RetirementOutcome::NeedsPatch,
+            _ if level < needed => RetirementOutcome::LevelTooLow,
+            _ if cluster.active_controller.id() == Some(id) => RetirementOutcome::ActiveController,
+            _ if is_static_voter && kind == RetirementKind::Decommission => {
+                RetirementOutcome::StaticVoter
+            }
+            None => RetirementOutcome::NotRegistered,
+            _ if may_be_static_voter && kind == RetirementKind::Decommission => {
+                RetirementOutcome::Unknown
+            }
+            Some(_) if level >= CONTROLLER_UNREGISTRATION => RetirementOutcome::Unregisters,
+            Some(controller) if controller.decommissioned => RetirementOutcome::Unchanged,
+            Some(_) => RetirementOutcome::Decommissions,
         };
 
         let message = match outcome {
-            Outcome::LevelTooLow => {
+            RetirementOutcome::LevelTooLow => {
                 let needed = MetadataVersionText(needed);
                 let level = MetadataVersionText(level);
                 format!("that needs metadata.version {needed}, and the cluster is at {level}")
             }
-            Outcome::NotRegistered if is_only_broker => "it is a broker".to_owned(),
-            Outcome::NotRegistered => "no controller is registered with that ID".to_owned(),
-            Outcome::NeedsPatch => "that needs the patch for KAFKA-20295".to_owned(),
-            Outcome::ActiveController => "it is the active controller".to_owned(),
-            Outcome::StaticVoter => "it is in controller.quorum.voters".to_owned(),
-            Outcome::Unknown => "it is a voter".to_owned(),
+            RetirementOutcome::NotRegistered if is_only_broker => "it is a broker".to_owned(),
+            RetirementOutcome::NotRegistered => {
+                "no controller is registered with that ID".to_owned()
+            }
+            RetirementOutcome::NeedsPatch => "that needs the patch for KAFKA-20295".to_owned(),
+            RetirementOutcome::ActiveController => "it is the active controller".to_owned(),
+            RetirementOutcome::StaticVoter => "it is in controller.quorum.voters".to_owned(),
+            RetirementOutcome::Unknown => "it is a voter".to_owned(),
             _ if is_static_voter => {
                 "it is a static voter: upgrades would fail until it registers again".to_owned()
             }
@@ -116,26 +121,26 @@ impl Retirement {
                 "it is a voter: Kafka could then finalize a level that it does not support"
                     .to_owned()
             }
-            Outcome::Decommissions => {
+            RetirementOutcome::Decommissions => {
                 format!("a RegisterControllerRecord would mark controller {id} as decommissioned")
             }
-            Outcome::Unregisters if kind == RetirementKind::Decommission => {
+            RetirementOutcome::Unregisters if kind == RetirementKind::Decommission => {
                 "the patch is for Kafka 4.0 to 4.3, and only promises that its port to 4.4 will \
                  delete the registration. To be sure that it is deleted, use --unregister"
                     .to_owned()
             }
-            Outcome::Unregisters => {
+            RetirementOutcome::Unregisters => {
                 "an UnregisterControllerRecord would delete its registration".to_owned()
             }
-            Outcome::Unchanged => {
+            RetirementOutcome::Unchanged => {
                 "it is already decommissioned, so nothing would be written".to_owned()
             }
         };
-        // The patch reads that list in a dynamic quorum too.
-        let is_written = matches!(outcome, Outcome::Decommissions | Outcome::Unregisters);
-        let depends_on_unseen_voters = is_written
-            && cluster.static_voters.source == VoterSource::Unknown
-            && (kind == RetirementKind::Decommission || voter.is_none());
+        // Kafka reads that list in a dynamic quorum too, to check upgrades and for the patch.
+        let is_written =
+            matches!(outcome, RetirementOutcome::Decommissions | RetirementOutcome::Unregisters);
+        let depends_on_unseen_voters =
+            is_written && cluster.static_voters.source == VoterSource::Unknown;
         if is_written {
             retire(id, cluster);
         }

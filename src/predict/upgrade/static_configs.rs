@@ -5,7 +5,7 @@ use super::node::{BlockingNode, RegisteredNode};
 use super::request::{FeatureChange, Request};
 use crate::image::Image;
 use crate::kafka::admin_commands::UpgradeType;
-use crate::kafka::configs::checks::{Certainty, Mistake, Settings};
+use crate::kafka::configs::checks::{Mistake, MistakeCertainty, Settings};
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::levels;
 use crate::kafka::releases::{NEWEST_RELEASE, Release};
@@ -219,7 +219,7 @@ impl StaticConfigCheck {
 
         // A doubt is the same before and after the upgrade, so it is for `audit` to report.
         for mistake in mistakes {
-            if mistake.certainty > Certainty::Doubtful {
+            if mistake.certainty > MistakeCertainty::Doubtful {
                 let value = settings.values().get(mistake.key.as_str()).copied();
                 let problem = ConfigProblem::new(
                     node,

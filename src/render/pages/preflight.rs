@@ -331,6 +331,12 @@ impl PreflightPageBuilder<'_> {
                 parts.join(", and ")
             );
         }
+        if self.preflight.describe_unseen_min_isr().is_some() {
+            return format!(
+                "Unknown: {}, but that could change the brokers' {MIN_ISR_KEY}",
+                parts.join(", and ")
+            );
+        }
         format!("Yes: {}", parts.join(", and "))
     }
 
@@ -489,6 +495,12 @@ impl PreflightPageBuilder<'_> {
         }
         let lacks_voters =
             cluster.kraft_version == 0 && cluster.static_voters.source == VoterSource::Unknown;
+        if self.preflight.accepted == Some(true)
+            && self.preflight.breaks.is_empty()
+            && let Some(text) = self.preflight.describe_unseen_min_isr()
+        {
+            rows.push(Row::prose("help:", to_sentence(&text)));
+        }
         let mut unchecked = Vec::new();
         if let Some(text) = self.preflight.describe_unseen_voters() {
             rows.push(Row::prose("help:", capitalize(&format!("the setting {text}."))));

@@ -277,6 +277,9 @@ pub(crate) fn describe_impact(outage: &Outage<'_>) -> String {
                 format!("messages in {} could be lost", join_and(names))
             }
             Impact::UnderMinIsr => format!("{partitions} would reject writes with acks=all"),
+            Impact::PossiblyUnderMinIsr => {
+                format!("{partitions} could reject writes with acks=all")
+            }
         }
     });
     let mut harms: Vec<String> = partitions.collect();
@@ -374,7 +377,7 @@ fn impact_row(outage: &Outage<'_>, impact: Impact) -> Row {
         Impact::NoLeader => ("Offline", Tone::Error),
         Impact::LosesLastReplica => ("Last replica", Tone::Error),
         Impact::PossibleLoss => ("At risk", Tone::Error),
-        Impact::UnderMinIsr => ("Under min ISR", Tone::Warning),
+        Impact::UnderMinIsr | Impact::PossiblyUnderMinIsr => ("Under min ISR", Tone::Warning),
     };
     Row::new(label, join_and(parts)).with_tone(tone)
 }

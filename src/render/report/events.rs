@@ -41,6 +41,7 @@ pub(super) fn to_html(
         h3 { "Events " span.intro { "newest first" } }
         (ranked_table(&["Time", "Offset", "Event"], &events, MAX_ROWS, to_row))
         (truncation_note(events.len(), "kraftlens history"))
+        @for note in ratings.unrated_notes() { p.intro { (note) } }
     }
 }
 

@@ -1,7 +1,7 @@
 //! The risks that `diff` finds for the changes in a report.
 
 use crate::base::ids::Offset;
-use crate::diff::{Comparison, RiskCode, Selection};
+use crate::diff::{Comparison, DiffQuestion, Gate, RiskCode, Selection, Sources};
 use crate::history::{
     ClusterEvent, ClusterHistory, EventRanking, HistoryBounds, Importance, changed_object,
 };
@@ -13,10 +13,16 @@ use std::sync::Arc;
 
 /// What is known about the changes in one history.
 pub(super) struct Ratings {
-    /// What `diff` finds between the beginning and the end of the period.
-    net_risks: HashMap<Id, RiskCode>,
+    net: NetChanges,
     change_counts: HashMap<Id, usize>,
     ranking: EventRanking,
+}
+
+/// What `diff` finds between the beginning and the end of the period.
+#[derive(Default)]
+struct NetChanges {
+    risks: HashMap<Id, RiskCode>,
+    unrated_notes: Vec<String>,
 }
 
 impl Ratings {
@@ -33,14 +39,19 @@ impl Ratings {
             *change_counts.entry(id).or_default() += 1;
         }
         Self {
-            net_risks: find_net_risks(&events, state, files, bounds),
+            net: find_net_changes(&events, state, files, bounds),
             change_counts,
             ranking: EventRanking::new(history),
         }
     }
 
+    /// Says so if a change without a mark could still be a high risk.
+    pub(super) fn unrated_notes(&self) -> &[String] {
+        &self.net.unrated_notes
+    }
+
     pub(super) fn has_high_risk(&self, id: &Id) -> bool {
-        self.net_risks.get(id).is_some_and(|risk| risk.is_high())
+        self.net.risks.get(id).is_some_and(|risk| risk.is_high())
     }
 
     /// The risk that `diff` finds for the object of an event, unless others have a part in it.
@@ -49,7 +60,7 @@ impl Ratings {
         if self.change_counts.get(&id) != Some(&1) {
             return None;
         }
-        self.net_risks.get(&id).copied()
+        self.net.risks.get(&id).copied()
     }
 
     pub(super) fn of_event(&self, event: &ClusterEvent) -> Importance {
@@ -63,16 +74,16 @@ impl Ratings {
 }
 
 /// Compares the state before the first change of an object with that after the last.
-fn find_net_risks(
+fn find_net_changes(
     events: &[&ClusterEvent],
     state: &State,
     files: &[ServerProperties],
     bounds: HistoryBounds,
-) -> HashMap<Id, RiskCode> {
+) -> NetChanges {
     // The offsets before a reset are those of another log.
     let current = events.rsplit(|event| event.is_reset()).next().unwrap_or_default();
     let mut changes = current.iter().filter(|event| changed_object(event).is_some());
-    let Some(first) = changes.next() else { return HashMap::new() };
+    let Some(first) = changes.next() else { return NetChanges::default() };
     let last = changes.next_back().unwrap_or(first);
 
     let log = state.image().longest_log();
@@ -80,7 +91,12 @@ fn find_net_risks(
     let before = state_at(first.start.offset.plus(-1));
     let bounded = bounds.to.map(|_| state_at(last.end.offset));
     let after = bounded.as_ref().unwrap_or(state);
-    Comparison::new(&before, after, &Selection::default())
+    let selection = Selection::default();
+    let comparison = Comparison::new(&before, after, &selection)
         .with_server_properties(files)
-        .worst_risks_without_partitions()
+        .with_separate_topic_parts();
+    let (risks, totals) = comparison.worst_risks_without_partitions();
+    let answer = DiffQuestion::new(&comparison, &Gate::any_change(), &Sources::default())
+        .answer_from(totals);
+    NetChanges { risks, unrated_notes: answer.describe_unrated() }
 }

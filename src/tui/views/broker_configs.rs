@@ -263,7 +263,8 @@ pub(super) struct ConfigLayerRenderer<'w> {
 impl<'w> ConfigLayerRenderer<'w> {
     /// None if canceled.
     pub(super) fn new(ctx: &'w Context, progress: &TaskProgress) -> Option<Self> {
-        let configs = BrokerConfigs::new(ctx.state.image(), &ctx.input.server_properties);
+        let configs = BrokerConfigs::new(ctx.state.image(), &ctx.input.server_properties)
+            .doubting_corrected_files();
         let history = ctx.kafka_node_history(progress)?;
         Some(Self { configs, history, ctx, progress: progress.clone() })
     }

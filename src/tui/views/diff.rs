@@ -8,7 +8,10 @@ use super::{View, split_args};
 use crate::base::ids::Offset;
 use crate::base::messages::MessageQueue;
 use crate::base::text::{Thousands, counted, truncate_start};
-use crate::diff::{ChangeRows, Comparison, RiskLevel, Selection, SummaryRow, is_reversed};
+use crate::diff::{
+    ChangeRows, Comparison, DiffQuestion, Gate, RiskLevel, Selection, Sources, SummaryRow,
+    is_reversed,
+};
 use crate::evidence::{CopyCache, LogOpener};
 use crate::image::{Needs, Progress as _, State, StepSize};
 use crate::log::{BaseSnapshot, FileGroups, LogOptions};
@@ -290,10 +293,6 @@ impl ComparedStates {
         !first_change.is_ok_and(|totals| totals.unrated.is_empty())
     }
 
-    fn is_damaged(&self) -> bool {
-        self.old.damage().chain(self.new.damage()).next().is_some()
-    }
-
     /// None if canceled.
     fn push_rows(&self, ctx: &Context, collector: &mut Collector<'_>) -> Option<Fed> {
         let selection = Selection::default();
@@ -314,7 +313,8 @@ impl ComparedStates {
         for unrated in &totals.ok()?.unrated {
             push(ChangeRows::unrated(unrated, reveal))?;
         }
-        Some(Fed { command_line: self.command_line.clone(), may_lack_rows: self.is_damaged() })
+        let may_lack_rows = ask(&comparison, |question| question.may_lack_changes());
+        Some(Fed { command_line: self.command_line.clone(), may_lack_rows })
     }
 
     /// None if canceled.
@@ -340,24 +340,28 @@ impl ComparedStates {
         } else {
             comparison.summary(reveal, &|| progress.advance(0))?
         };
-        let is_damaged = self.is_damaged();
+        let (answer, is_complete) = ask(&comparison, |question| {
+            (question.answer_from(totals), question.has_complete_states())
+        });
+        let totals = &answer.totals;
         let notes = [
             (lines.len() >= MAX_LISTED_CHANGES, ", not all listed,"),
-            (is_damaged, ", incomplete because of damage,"),
+            (!is_complete, ", incomplete because of damage,"),
             (!totals.unrated.is_empty(), ", and unrated ones,"),
         ];
         let notes: String =
             notes.iter().filter(|(applies, _)| *applies).map(|(_, note)| *note).collect();
         let rows = lines.iter().take(MAX_LISTED_CHANGES).map(|line| to_row(line, reveal)).collect();
-        let empty = if is_damaged {
-            "No differences were found in what could be read."
-        } else {
-            "No differences."
-        };
+        let empty = answer.describe_equality();
         let summary = format!("{}{notes} {}", Thousands(totals.changes), self.description);
         let command_line = self.command_line.clone();
         Some(Listing { command_line, ..Listing::new(rows, empty).with_summary(summary) })
     }
+}
+
+/// Reads the answer that `kraftlens diff` has without options.
+fn ask<T>(comparison: &Comparison<'_>, read: impl FnOnce(&DiffQuestion<'_, '_>) -> T) -> T {
+    read(&DiffQuestion::new(comparison, &Gate::any_change(), &Sources::default()))
 }
 
 fn to_row(line: &SummaryRow, reveal: bool) -> ListRow {

@@ -226,7 +226,8 @@ fn topic_rows(topic: &Arc<str>, ctx: &Context, progress: &TaskProgress) -> Optio
     let overrides = ctx.state.image().configs().for_topic(topic);
     let mut keys: BTreeSet<&str> =
         overrides.iter().flat_map(|overrides| overrides.keys()).map(|key| &**key).collect();
-    let brokers = BrokerConfigs::new(ctx.state.image(), &ctx.input.server_properties);
+    let brokers = BrokerConfigs::new(ctx.state.image(), &ctx.input.server_properties)
+        .doubting_corrected_files();
     let releases = brokers.broker_releases;
     let known = configs::all()
         .iter()

@@ -6,7 +6,7 @@ use crate::support::builder::{
     T, WRITE_TIME, acl, broker, cluster, config, feature, partition, remove_acl, scram, snapshot,
     topic,
 };
-use kraftlens::internal::base::ids::Epoch;
+use kraftlens::internal::base::ids::{Epoch, Timestamp};
 use kraftlens::internal::record::{RecordBuilder, record};
 use serde_json::Value;
 
@@ -186,6 +186,12 @@ fn gate_on_masked_secrets_cannot_pass() {
     let bundle = out.path().join("masked.tgz");
     assert_eq!(kraftlens(["bundle", arg(log.path()), "--out", arg(&bundle)]).status, 0);
 
+    // No gate on risks passes a second copy of the same moment.
+    let later = tempfile::tempdir().unwrap();
+    let time = Timestamp(WRITE_TIME.0 + 60_000);
+    let bytes = snapshot(Epoch(1), time, time, &cluster()).finish();
+    std::fs::write(later.path().join("00000000000000000220-0000000001.checkpoint"), bytes).unwrap();
+
     for (first, options, expected) in [
         (&*bundle, "--fail-on scram-changed", 2),
         (&*bundle, "--fail-on secret-changed", 2),
@@ -196,7 +202,7 @@ fn gate_on_masked_secrets_cannot_pass() {
         (&*bundle, "--only topic-removed", 0),
         (log.path(), "--fail-on scram-changed", 0),
     ] {
-        let args = ["diff", arg(first), arg(log.path())].into_iter().chain(options.split(' '));
+        let args = ["diff", arg(first), arg(later.path())].into_iter().chain(options.split(' '));
         assert_eq!(kraftlens(args).status, expected, "{options}");
     }
 }

@@ -2,10 +2,15 @@
 //! there. The README of `tests/data/answers` says what happened in these clusters.
 
 use super::{RunOutput, arg, codes, items, kraftlens, only_cluster, run_json};
-use crate::support::builder::{broker, feature, voters, write};
+use crate::support::builder::{
+    T, broker, config, controller, feature, partition, topic, voters, write,
+};
 use crate::support::{case, copy_dir, project, unpack};
-use kraftlens::internal::record::RecordBuilder;
-use serde_json::Value;
+use kraftlens::internal::base::ids::Uuid;
+use kraftlens::internal::kafka::features::supported_ranges;
+use kraftlens::internal::kafka::releases::Release;
+use kraftlens::internal::record::{RecordBuilder, fields};
+use serde_json::{Value, json};
 use std::path::PathBuf;
 use tempfile::TempDir;
 
@@ -24,6 +29,14 @@ impl Folder {
         let dir = tempfile::tempdir().unwrap();
         let path =
             unpack(&project().join(format!("tests/data/{archive}.tar.zst")), name, dir.path());
+        Self { _dir: dir, path }
+    }
+
+    /// The records are in the folder `log`.
+    fn of_records(records: &[RecordBuilder]) -> Self {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().to_owned();
+        write(&path.join("log"), records);
         Self { _dir: dir, path }
     }
 
@@ -78,6 +91,46 @@ fn a_denial_needs_the_settings_of_every_node_that_decides() {
 }
 
 #[test]
+fn an_excerpt_says_nothing_about_the_settings_that_it_lacks() {
+    let folder = Folder::new("guessed");
+    let write_excerpts = |lines: &str| {
+        std::fs::create_dir_all(folder.path.join("excerpts")).unwrap();
+        for id in [1, 11, 12, 13] {
+            let path = folder.path.join(format!("excerpts/{id}.properties"));
+            std::fs::write(path, format!("node.id={id}\n{lines}")).unwrap();
+        }
+    };
+    let excerpts = "--server-properties @/excerpts";
+    let eve = format!("access @/before User:eve topic:ledger --operation read {excerpts}");
+    let authorizer =
+        "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+
+    write_excerpts("num.io.threads=8");
+    folder.expect(&eve, 2, "Unknown");
+    folder.expect(&format!("audit @/before --only unenforced-acls {excerpts}"), 2, "Cannot tell");
+    write_excerpts(authorizer);
+    folder.expect(&eve, 2, "Unknown");
+
+    write_excerpts(&format!("{authorizer}\nsuper.users=User:ops"));
+    folder.expect(&eve, 1, "No");
+    write_excerpts("authorizer.class.name=");
+    folder.expect(&eve, 0, "Yes");
+}
+
+#[test]
+fn an_empty_folder_is_an_error_only_in_place_of_all_files() {
+    let folder = Folder::new("guessed");
+    std::fs::create_dir(folder.path.join("empty")).unwrap();
+    let empty = "--server-properties @/empty";
+    assert_eq!(folder.run(&format!("audit @/before {empty}")).status, 2);
+
+    let unit = format!("{FILES}/controller-1.properties {empty} --fail-on error");
+    let (text, _) = folder.expect(&format!("audit @/before {unit}"), 0, "No problems");
+    assert!(text.err.contains("there is no server.properties in"), "{}", text.err);
+    folder.expect(&format!("audit @/one-down {unit}"), 2, "Cannot tell");
+}
+
+#[test]
 fn a_super_user_of_the_controller_proves_nothing_about_the_brokers() {
     let folder = Folder::new("guessed");
     let ops = "access @/before User:ops topic:ledger --operation read --server-properties @/files";
@@ -123,6 +176,13 @@ fn whatif_cannot_tell_where_a_min_isr_of_two_would_stop_writes() {
     let (text, json) =
         folder.expect("whatif @/before 12", 2, "Unknown: without node 12, 2 partitions");
     assert!(has_doubt(&json) && text.out.contains("--server-properties"));
+    let partitions = items(&json["answers"][0]["partitions"]);
+    assert_eq!(partitions.len(), 2);
+    assert!(partitions.iter().all(|row| row["impact"] == "possibly-under-min-isr"));
+    let csv = folder.run("whatif @/before 12 -o csv").out;
+    assert_eq!(csv.matches("possibly-under-min-isr").count(), 2, "{csv}");
+    assert!(!folder.run(&format!("whatif @/before 12 {FILES} -o csv")).out.contains("possibly"));
+
     folder.expect("whatif @/before", 2, "Unknown whether brokers 11, 12 and 13");
     folder.expect(&format!("whatif @/before 12 {FILES}"), 1, "Without node 12, 2 partitions");
 }
@@ -194,6 +254,114 @@ fn a_check_of_replicas_needs_partition_data() {
 }
 
 #[test]
+fn a_comparison_of_the_voters_needs_them_all() {
+    let folder = Folder::of_archive("answers/voters", "unregistered-leader");
+    let (text, _) = folder.expect("audit @/kafka-1 --only split-brain", 2, "Cannot tell");
+    assert!(text.out.contains("the metadata of nodes 2 and 3"), "{}", text.out);
+    folder.expect("list @/kafka-1 problems --where code=split-brain --fail-on-match", 2, "");
+
+    folder.expect("audit @ --only split-brain", 0, "None of the selected");
+    folder.expect("list @ problems --where code=split-brain --fail-on-match", 0, "");
+    Folder::new("guessed").expect("audit @/before --only split-brain", 0, "None of the selected");
+}
+
+/// On real Kafka, this broker was fenced when controller 1 stopped.
+#[test]
+fn a_broker_without_its_file_may_know_only_the_voter_that_stops() {
+    let folder = Folder::of_archive("answers/quorum", "one-address");
+    let (text, _) = folder.expect("whatif @/n2 controller:1", 2, "Unknown");
+    assert!(text.out.contains("broker 11 could be cut off"), "{}", text.out);
+    folder.expect("whatif @ controller:1", 1, "Without");
+    folder.expect("whatif @ controller:2", 0, "Without");
+
+    Folder::of_archive("answers/quorum", "static").expect("whatif @/n2 controller:1", 0, "Without");
+}
+
+#[test]
+fn eligible_leader_replicas_may_replace_an_unseen_min_isr() {
+    let range = |(name, min, max)| {
+        fields().set("Name", name).set("MinSupportedVersion", min).set("MaxSupportedVersion", max)
+    };
+    let features = Vec::from_iter(supported_ranges(Release::new(4, 3)).map(range));
+    let start = [
+        feature("metadata.version", 30),
+        broker(1, 0, 30, "a", &[]).set("Features", features),
+        topic("t", T),
+        partition(T, 0, &[1]),
+    ];
+    let line = "preflight @/log eligible.leader.replicas.version=1 --release 4.3";
+
+    let folder = Folder::of_records(&start);
+    let (text, json) = folder.expect(line, 2, "Unknown");
+    assert!(has_doubt(&json) && json["safe"] == false, "{json}");
+    assert!(text.out.contains("--server-properties"), "{}", text.out);
+
+    let line_with_files = format!("{line} {FILES}");
+    std::fs::create_dir(folder.path.join("files")).unwrap();
+    let write_file = |id: i32, role: &str, min_isr: i32| {
+        let text = format!("node.id={id}\nprocess.roles={role}\nmin.insync.replicas={min_isr}\n");
+        std::fs::write(folder.path.join(format!("files/{id}.properties")), text).unwrap();
+    };
+    write_file(1, "broker", 1);
+    folder.expect(&line_with_files, 2, "Unknown");
+    write_file(100, "controller", 1);
+    folder.expect(&line_with_files, 0, "Yes");
+    write_file(1, "broker", 2);
+    folder.expect(&line_with_files, 1, "Accepted, but unsafe");
+
+    for (kind, name) in [(4, ""), (2, "t")] {
+        let dynamic = config(kind, name, "min.insync.replicas", Some("1"));
+        Folder::of_records(&[&start[..], &[dynamic]].concat()).expect(line, 0, "Yes");
+    }
+}
+
+/// A broker halts if the directory with its metadata log fails. On real Kafka, it then handed over
+/// the partitions of its other directory too.
+#[test]
+fn new_leaders_are_a_lower_bound_where_a_broker_may_halt() {
+    let dir = |byte| Uuid([byte; 16]);
+    let in_dirs = |id, bytes: &[u8]| {
+        let dirs = Vec::from_iter(bytes.iter().copied().map(dir));
+        broker(id, 0, 33, "a", &[]).set("LogDirs", dirs)
+    };
+    let on_disk = |id, byte| {
+        partition(T, id, &[1, 2, 3]).set("Directories", vec![dir(byte), dir(0x21), dir(0x31)])
+    };
+    let folder = Folder::of_records(&[
+        feature("metadata.version", 33),
+        voters(&[(100, 1, "c")]),
+        in_dirs(1, &[0x11, 0x12]),
+        in_dirs(2, &[0x21]),
+        in_dirs(3, &[0x31]),
+        topic("t", T),
+        on_disk(0, 0x11),
+        on_disk(1, 0x12),
+    ]);
+
+    let first_line = |part: &str, status| {
+        let (text, json) = folder.expect(&format!("whatif @/log {part}"), status, "Without");
+        let new_leaders = json["answers"][0]["newLeadersByBroker"].clone();
+        (text.out.lines().next().unwrap().to_owned(), new_leaders)
+    };
+    let (line, _) = first_line(&format!("directory:{}", dir(0x11)), 0);
+    assert!(line.ends_with("; at least 1 partition would get a new leader."), "{line}");
+    let (line, new_leaders) = first_line("1", 0);
+    assert!(line.ends_with("; 2 partitions would get a new leader."), "{line}");
+    assert_eq!(new_leaders, json!({"2": 2}));
+
+    // Nobody is elected without a quorum.
+    let (line, new_leaders) = first_line("1,100", 1);
+    assert!(!line.contains("new leader") && new_leaders == json!({}), "{line}");
+}
+
+#[test]
+fn the_first_line_of_verify_answers_the_question_of_its_status() {
+    let folder = Folder::new("last-copy");
+    folder.expect("verify @/node-1", 0, "No damage found");
+    folder.expect("verify @/node-1 --require-safe-start", 2, "Cannot tell whether a start is safe");
+}
+
+#[test]
 fn a_voter_that_may_be_only_a_broker_does_not_make_a_majority() {
     let folder = Folder::new("broker-as-voter");
     let line = "whatif @/node-1 controller:2";
@@ -228,6 +396,21 @@ fn a_decommissioning_needs_the_list_that_the_patch_checks() {
     folder.expect(&format!("{line} --voters none"), 0, "Yes");
     folder.expect(&format!("{line} --voters 1,2,3,4"), 1, "No");
     folder.expect("preflight @/edited/node-2 --decommission 1", 0, "Yes");
+}
+
+#[test]
+fn an_unregistering_needs_that_list_too() {
+    let registered = |id| controller(id, 0, false);
+    let folder = Folder::of_records(&[
+        feature("metadata.version", 33),
+        voters(&[(2, 2, "b")]),
+        registered(1),
+        registered(2),
+    ]);
+    let line = "preflight @/log --unregister 1";
+    folder.expect(line, 2, "Unknown: unless controller.quorum.voters lists controller 1");
+    folder.expect(&format!("{line} --voters none"), 0, "Yes");
+    folder.expect(&format!("{line} --voters 1,2"), 1, "Accepted, but unsafe");
 }
 
 #[test]
@@ -280,6 +463,27 @@ fn a_table_is_in_doubt_where_the_nodes_have_other_configs() {
 
     assert_eq!(gate("configs", "name = segment.jitter.ms and resource = nothing").status, 0);
     assert_eq!(gate("topics", "partitions > 1000").status, 0);
+}
+
+#[test]
+fn the_tree_is_in_doubt_where_the_nodes_have_other_configs() {
+    let folder = Folder::of_archive("operations/working", "leftover-configs");
+    for line in [
+        "cat @/recreated topic:clicks",
+        "cat @/recreated /image/configs/TOPIC:clicks",
+        "ls @/recreated /image/configs/TOPIC:clicks",
+        "tree @/recreated",
+    ] {
+        let (text, json) = folder.expect(line, 2, "");
+        assert!(text.err.contains("node 6 has") && has_doubt(&json), "{line}: {}", text.err);
+    }
+    assert_eq!(folder.run("shell @/recreated cat topic:clicks").status, 2);
+
+    for line in ["ls @/recreated", "cat @/recreated broker:6", "tree @/recreated/node-6"] {
+        folder.expect(line, 0, "");
+    }
+    // No topic has the name of this config.
+    assert!(folder.expect("tree @/absent", 0, "").0.err.contains("the nodes disagree"));
 }
 
 #[test]

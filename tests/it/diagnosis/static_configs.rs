@@ -6,7 +6,7 @@ use crate::assessed::{assess_path, finding};
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json};
 use crate::support::{project, samples};
 use kraftlens::internal::base::text::Rfc3339;
-use kraftlens::internal::kafka::configs::checks::{Certainty, Check, Settings};
+use kraftlens::internal::kafka::configs::checks::{Check, MistakeCertainty, Settings};
 use kraftlens::internal::log::ServerProperties;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -67,7 +67,7 @@ fn each_check_agrees_with_three_releases() {
 
         for (release, answer) in header.iter().zip(&row).skip(3) {
             let mistakes = Settings::from_file(&file).find_mistakes(release.parse().unwrap());
-            let is_certain = mistakes.iter().any(|it| it.certainty == Certainty::Certain);
+            let is_certain = mistakes.iter().any(|it| it.certainty == MistakeCertainty::Certain);
             let is_named = mistakes.iter().any(|it| it.check.name() == row[0]);
             // Kafka's answer to these depends on more than the file.
             let may_be_doubtful = ["variable", "class", "jaas", "kerberos"].contains(&row[0]);
@@ -231,7 +231,7 @@ fn the_voters_in_a_file_are_checked_without_its_node() {
 }
 
 /// The check and the certainty of each mistake in a broker's file, for Kafka 4.4.
-fn mistakes_with(changes: &str) -> Vec<(Check, Certainty)> {
+fn mistakes_with(changes: &str) -> Vec<(Check, MistakeCertainty)> {
     let text = edited("broker", changes);
     let file = ServerProperties::parse(Path::new("server.properties"), text.as_bytes()).unwrap();
     let mistakes = Settings::from_file(&file).find_mistakes("4.4".parse().unwrap());
@@ -247,7 +247,11 @@ fn a_variable_needs_a_provider_with_a_class() {
         "num.io.threads=${env:N} | config.providers=env",
         &format!("{declared} | num.io.threads=${{file:N}}"),
     ] {
-        assert_eq!(mistakes_with(changes), [(Check::Variable, Certainty::Doubtful)], "{changes}");
+        assert_eq!(
+            mistakes_with(changes),
+            [(Check::Variable, MistakeCertainty::Doubtful)],
+            "{changes}"
+        );
     }
 
     let excerpt = ServerProperties::parse(Path::new("a"), b"num.io.threads=${env:N}").unwrap();
@@ -262,7 +266,7 @@ fn a_jaas_value_that_is_no_word_needs_quotes() {
                 listener.name.plaintext.plain.sasl.jaas.config=a.Module required";
     for value in ["1st", "a@b"] {
         let found = mistakes_with(&format!("{sasl} password={value};"));
-        assert_eq!(found, [(Check::Jaas, Certainty::Doubtful)], "{value}");
+        assert_eq!(found, [(Check::Jaas, MistakeCertainty::Doubtful)], "{value}");
     }
     for value in ["a-1_b.c", "\"1=2@;\"", "'=1'"] {
         assert!(mistakes_with(&format!("{sasl} password={value};")).is_empty(), "{value}");
@@ -272,7 +276,7 @@ fn a_jaas_value_that_is_no_word_needs_quotes() {
 #[test]
 fn the_codec_of_the_offsets_topic_must_exist() {
     let found = mistakes_with("offsets.topic.compression.codec=9");
-    assert_eq!(found, [(Check::Limit, Certainty::Certain)]);
+    assert_eq!(found, [(Check::Limit, MistakeCertainty::Certain)]);
     assert!(mistakes_with("offsets.topic.compression.codec=4").is_empty());
 }
 

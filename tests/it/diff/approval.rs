@@ -32,10 +32,11 @@ fn approve(base: &[RecordBuilder], changes: &[RecordBuilder], options: &[&str]) 
 #[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_risky_change_can_be_approved() {
+    let files = super::default_properties();
     for (changes, codes) in super::risk::changes() {
         // These two make a log invalid, which no --ignore makes up for.
         if !matches!(codes, [] | [RiskCode::PartitionRemoved | RiskCode::ProducerIdsWentBack]) {
-            approve(&cluster(), &changes, &["--fail-on", "low"]);
+            approve(&cluster(), &changes, &["--fail-on", "low", "--server-properties", &files]);
         }
     }
 }

@@ -117,6 +117,12 @@ fn gate_does_not_pass_a_stale_copy() {
     running.expect(0, &format!("diff ./password-old ./password-new {HIGH_SETTINGS}"));
     running.expect(0, &format!("diff ./close/first --from end {HIGH_SETTINGS}"));
 
+    // A node keeps its newest snapshot for an hour, so it is easily copied twice.
+    let snapshot = samples().join("before.checkpoint");
+    let ran = kraftlens(["diff", arg(&snapshot), arg(&snapshot), "--fail-on", "high"]);
+    assert_eq!(ran.status, 2);
+    assert!(ran.err.contains("a snapshot lacks") && !ran.err.contains("running"), "{}", ran.err);
+
     Case::new("shared-address").expect(0, &format!("diff ./before ./before {HIGH_SETTINGS}"));
 }
 
@@ -157,6 +163,10 @@ fn an_edited_file_is_no_restart() {
     assert!(case.expect(2, &format!("{deletion} high")).err.contains("KAFKA-17584"));
     case.expect(0, &format!("{deletion} high --ignore config:TOPIC:ledger/retention.ms"));
     case.expect(0, &format!("{deletion} topic-removed"));
+
+    case.expect(2, "list ./edited topics --where retention.ms<14d --fail-on-match");
+    assert!(case.expect(0, "cat ./edited topic:ledger").out.contains("KAFKA-17584"));
+    case.expect(0, "list ./edited topics --where retention.bytes<1G --fail-on-match");
 
     let audit = case.expect(0, "audit ./edited -v").out;
     assert!(audit.contains("may need a restart to use log.retention.ms"), "{audit}");
@@ -238,4 +248,8 @@ fn config_on_which_the_nodes_have_begun_to_disagree_is_a_doubt() {
     assert!(case.expect(2, gate).err.contains("disagree on config compression.type"));
     case.expect(0, "diff ./recreated/node-4 ./recreated --only acls");
     case.expect(0, "diff ./recreated ./recreated --only configs");
+
+    // No topic has the name of this config.
+    let gate = "diff ./absent/node-5 ./absent --only configs --ignore static-configs";
+    assert!(case.expect(0, gate).err.contains("disagree on config"));
 }

@@ -194,7 +194,9 @@ fn min_isr_that_kafka_would_replace_is_unsafe() {
         items(&replaced["steps"][0]["command"]["argv"]).contains(&json!("min.insync.replicas=2"))
     );
 
-    assert_eq!(enable_elr("1", &[])["safe"], true);
+    // The active controller's value was not seen, and may be 2.
+    let unseen = enable_elr("1", &[]);
+    assert_eq!((&unseen["breaks"], &unseen["safe"]), (&json!([]), &json!(false)));
     let default = builder::config(4, "", "min.insync.replicas", Some("2"));
     assert_eq!(enable_elr("2", &[default])["safe"], true);
 }

@@ -315,7 +315,6 @@ mod tests {
             "mon",
             "14",
             "02-30",
-            "2026-01-01 14:00 CET",
             "25:00",
             "2026-13-01",
             "-",
@@ -324,7 +323,9 @@ mod tests {
             "12:00 noon",
             "日",
         ] {
-            assert!(text.parse::<TimeSpec>().is_err(), "{text}");
+            assert_eq!(text.parse::<TimeSpec>().err(), Some(ParseTimeSpecError::Invalid), "{text}");
         }
+        let in_other_zone = "2026-01-01 14:00 CET".parse::<TimeSpec>();
+        assert_eq!(in_other_zone.err(), Some(ParseTimeSpecError::OtherZone));
     }
 }

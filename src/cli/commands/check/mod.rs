@@ -8,20 +8,20 @@ mod junit;
 mod partly_known;
 pub(super) mod premises;
 mod receipt;
-mod safe_start;
 mod text;
 
 pub(crate) use args::{AuditArgs, InfoArgs, VerifyArgs};
 
-use crate::answers::check::{BlindSpot, Check, CheckAnswer, CheckCommand, CheckFindings};
+use crate::answers::check::{
+    BlindSpot, Check, CheckAnswer, CheckCommand, CheckFindings, UnseenDirectories,
+};
 use crate::base::answer::Doubt;
 use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::Timestamp;
 use crate::base::problem::Problem;
 use crate::base::text::{Escaped, counted};
 use crate::diagnosis::explain::{Audited, ServerLog, ServerLogAnswer};
-use crate::diagnosis::rule_runner::{Baseline, skipped_rules};
-use crate::image::rewind::require_known;
+use crate::diagnosis::rule_runner::Baseline;
 use std::sync::Arc;
 
 use crate::cli::args::contradictions::StateCaveats;
@@ -32,7 +32,7 @@ use crate::cli::exit_status::{
 };
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
-use crate::diagnosis::config_files::{ConfigFilesAudit, compares_files, require_comparable};
+use crate::diagnosis::config_files::ConfigFilesAudit;
 use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, MaxAge, NotChecked, Unchecked};
 use crate::evidence::series::{Findings, Receipt};
 use crate::evidence::{Cluster, Evidence, IdCollision, collect, is_archive_in_log_dir};
@@ -115,6 +115,16 @@ impl<'a> CheckRequest<'a> {
             fail_on,
             server_logs: Vec::new(),
             requires_safe_start: false,
+        }
+    }
+
+    fn check(&self) -> Check<'_> {
+        Check {
+            command: self.command,
+            filter: &self.filter,
+            least_severity: self.fail_on.least_severity(),
+            options: &self.options,
+            requires_safe_start: self.requires_safe_start,
         }
     }
 
@@ -412,31 +422,33 @@ fn open_past_log(
 impl CheckReport<'_> {
     /// Computes the answer, from which every format and the exit status follow.
     fn judge(mut self, ctx: &Context) -> Result<Self, Failure> {
-        let CheckRequest { command, check_args, input, options, filter, fail_on, .. } =
-            self.request;
-        let mut unread = Vec::new();
+        let CheckRequest { check_args, input, .. } = self.request;
+        let mut findings = self.findings();
         if !self.clusters.is_empty() && self.read_errors.is_empty() {
-            unread = ctx.find_unread_files(&check_args.paths, input);
+            let mut unread = ctx.find_unread_files(&check_args.paths, input);
             unread.retain(|caveat| caveat.is_doubt);
             ctx.note_caveats(&unread);
+            findings.has_unread_file = !unread.is_empty();
         }
 
-        let check =
-            Check { command: *command, filter, least_severity: fail_on.least_severity(), options };
-        let findings = CheckFindings {
+        let progress = TerminalProgress::new("checking", &ctx.interrupted);
+        let judged = self.request.check().answer(&findings, &progress);
+        self.judged = judged.ok_or_else(interrupted_error)?;
+        Ok(self)
+    }
+
+    fn findings(&self) -> CheckFindings<'_> {
+        CheckFindings {
             clusters: &self.clusters,
             receipts: &self.receipts,
             lone_files: &self.lone_files,
             problems_of_lone_files: self.config_file_problems(),
             has_open_failure_in_server_log: self.failed_server_log().is_some(),
             cause_in_server_log: self.server_log.as_ref().and_then(|it| it.cause.as_ref()),
-            has_unread_file: !self.read_errors.is_empty() || !unread.is_empty(),
-        };
-        let progress = TerminalProgress::new("checking", &ctx.interrupted);
-        let mut judged = check.answer(&findings, &progress).ok_or_else(interrupted_error)?;
-        judged.answer = judged.answer.with_doubts(self.doubt);
-        self.judged = judged;
-        Ok(self)
+            has_unread_file: !self.read_errors.is_empty(),
+            is_recovery_plan: self.recovery_plan.is_some(),
+            doubt_about_moment: self.doubt,
+        }
     }
 
     /// The causes of a cluster that the command shows, each with its index.
@@ -449,40 +461,6 @@ impl CheckReport<'_> {
         leading.chain(causes.filter(|(_, cause)| {
             !self.explains_server_log(cause) && self.request.filter.selects(cause)
         }))
-    }
-
-    /// Fails if `--only` names a rule that could not run, which would look like a pass.
-    fn require_named_rules(&self, ctx: &Context) -> Result<(), Error> {
-        for assessment in &self.clusters {
-            let state = &assessment.diagnosis.audited_state;
-            if skipped_rules(state).iter().any(|id| self.request.filter.only_codes.contains(*id)) {
-                require_known(&assessment.cluster.best_node().log, Needs::Everything)?;
-            }
-        }
-
-        // A difference between the other files is still worth reporting, and is no pass.
-        let fail_on = self.request.fail_on;
-        let causes = self.all_selected_causes().map(|(_, cause)| &cause.problem);
-        let has_failed =
-            causes.chain(self.config_file_problems()).any(|it| fail_on.includes(it.severity));
-        if !has_failed && self.request.filter.only_codes.iter().any(|code| compares_files(code)) {
-            self.require_comparable_files(ctx)?;
-        }
-        Ok(())
-    }
-
-    fn require_comparable_files(&self, ctx: &Context) -> Result<(), Error> {
-        if !self.lone_files.is_empty() {
-            // An empty file among those of nodes may be from a template that failed.
-            let mut files = config_files::find_empty(&self.request.check_args.paths, ctx);
-            files.extend(self.lone_files.iter().cloned());
-            require_comparable(&files, |_| false)?;
-        }
-        for Assessment { cluster, diagnosis, .. } in &self.clusters {
-            let brokers = diagnosis.audited_state.image().cluster().brokers();
-            require_comparable(&cluster.server_properties(&[]), |id| brokers.contains_key(&id))?;
-        }
-        Ok(())
     }
 
     fn add_server_log(&mut self, log: ServerLog, release: Option<Release>) {
@@ -593,6 +571,12 @@ impl CheckReport<'_> {
             let message = Escaped(message).to_string();
             Failure::Other { message, hint: hint.map(str::to_owned) }.print(console.err);
         }
+        if let Some(reason) = &self.judged.doubt_about_start {
+            console.out.flush()?;
+            let message =
+                format!("cannot tell whether a start is safe, because {}", Escaped(reason));
+            Failure::Other { message, hint: None }.print(console.err);
+        }
         Ok(answer)
     }
 
@@ -616,29 +600,25 @@ impl CheckReport<'_> {
 }
 
 /// For `list problems`: the newest state, with the root causes that `audit` finds as its problems,
-/// and its doubt.
+/// its doubt, and what was not there to check.
 pub(crate) fn read_diagnosed_state(
     path: &Path,
     input: &InputRequest,
     ctx: &Context,
-) -> Result<(State, Option<Doubt>), Failure> {
+) -> Result<(State, Option<Doubt>, UnseenDirectories), Failure> {
     let AssessedClusters { clusters, read_errors, doubt, .. } =
         assess_paths(&[path.to_owned()], &DiagnoseOptions::default(), input, ctx)?;
     if let Some(error) = read_errors.into_iter().find(|it| !is_archive_in_log_dir(it)) {
         return Err(error.into());
     }
-    let state = clusters
-        .first()
-        .ok_or_else(|| usage_error("there is no metadata here"))?
-        .cluster
-        .best_node()
-        .state()
-        .clone();
+    let first = clusters.first().ok_or_else(|| usage_error("there is no metadata here"))?;
+    let state = first.cluster.best_node().state().clone();
+    let unseen = UnseenDirectories::of(first, input.at.is_some());
     ctx.warnings.warn_if_incomplete(&state);
 
     // A hostile file has megabytes of problems, so they are moved rather than cloned.
     let causes = clusters.into_iter().flat_map(|it| it.diagnosis.causes);
-    Ok((state.with_defects_from(causes.map(|cause| cause.problem).collect()), doubt))
+    Ok((state.with_defects_from(causes.map(|cause| cause.problem).collect()), doubt, unseen))
 }
 
 /// The replicas on all disks at `path`, with the state of the first cluster there.
@@ -679,7 +659,8 @@ pub(crate) fn audit(args: &AuditArgs, ctx: &Context, console: &mut Console<'_>) 
     request.server_logs.clone_from(&args.server_log);
 
     let mut report = request.assess(ctx)?;
-    report.require_named_rules(ctx)?;
+    let find_empty_files = || config_files::find_empty(&args.check_args.paths, ctx);
+    request.check().require_named_rules(&report.findings(), find_empty_files)?;
     let release = request.options.audit_options.overrides.active_controller_release;
     if let Some(log) = server_log {
         report.add_server_log(log, release);
@@ -707,9 +688,5 @@ pub(crate) fn verify(args: &VerifyArgs, ctx: &Context, console: &mut Console<'_>
     }
     let report = ctx.leak_if_exiting(report.judge(ctx)?);
     args.baseline.save(&report, ctx)?;
-    let answer = report.print(ctx, console)?;
-    if args.require_safe_start {
-        return safe_start::require(&report, answer, console);
-    }
-    Ok(answer)
+    report.print(ctx, console)
 }

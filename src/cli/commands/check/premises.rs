@@ -1,8 +1,8 @@
 //! What `whatif` and `preflight` take from the diagnosis of the same files.
 
 use super::assess_newest_copies;
+use crate::answers::maintenance::Obstacle;
 use crate::base::answer::Answer;
-use crate::base::problem::Code;
 use crate::base::text::{Escaped, Thousands, counted, sentence_to_clause};
 use crate::cli::args::contradictions::StateCaveats;
 use crate::cli::context::{Context, InputRequest};
@@ -49,22 +49,20 @@ impl CheckedCluster {
         let assessment = assess_cluster(path, ctx)?;
         ctx.warnings.warn_if_incomplete(assessment.cluster.best_node().state());
 
-        let mut causes = assessment.diagnosis.causes.iter();
-        if let Some(old) = causes.find(|cause| cause.problem.code == Code::OldLastRecord) {
-            let message = format!("no prediction is possible: {}", old.problem.summary);
-            return Err(Failure::Other { message, hint: None });
-        }
         let audit = ctx.own_command(&["audit", &path.to_string_lossy()], input).to_string();
         let premises = Premises::new(&assessment, &ctx.server_properties);
-        let mut obstacle = prevents_answer(&assessment.diagnosis).then(|| assessment.headline());
-        if obstacle.is_none() && premises.unsafe_because.is_none() {
-            obstacle = Premises::describe_incomplete_state(&assessment);
-        }
-        if let Some(obstacle) = obstacle {
-            return Err(Failure::Other {
-                message: format!("no prediction is possible. {}", Escaped(&obstacle)),
-                hint: Some(format!("for details, run `{audit}`")),
-            });
+        match Obstacle::find(&assessment, &premises, prevents_answer(&assessment.diagnosis)) {
+            None => {}
+            Some(Obstacle::TooOld(reason)) => {
+                let message = format!("no prediction is possible: {reason}");
+                return Err(Failure::Other { message, hint: None });
+            }
+            Some(Obstacle::NoState(reason)) => {
+                return Err(Failure::Other {
+                    message: format!("no prediction is possible. {}", Escaped(&reason)),
+                    hint: Some(format!("for details, run `{audit}`")),
+                });
+            }
         }
 
         let state = assessment.cluster.best_node().state();

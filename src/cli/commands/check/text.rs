@@ -211,9 +211,15 @@ fn add_check_page(
     let (problems, notes): (Vec<_>, Vec<_>) =
         report.selected_causes(assessment).partition(|(_, cause)| report.is_problem(cause));
     let causes: Vec<&Cause> = problems.iter().map(|(_, cause)| *cause).collect();
-    add_first_lines(report, assessment, &causes, page);
-    if command == CheckCommand::Verify && report.recovery_plan.is_none() {
-        page.add_start_verdict(assessment, report.request.requires_safe_start);
+    if report.judged.doubt_about_start.is_some() && report.recovery_plan.is_none() {
+        // The first line answers the question that the exit status is about.
+        page.add_start_verdict(assessment, true);
+        add_first_lines(report, assessment, &causes, page);
+    } else {
+        add_first_lines(report, assessment, &causes, page);
+        if command == CheckCommand::Verify && report.recovery_plan.is_none() {
+            page.add_start_verdict(assessment, report.request.requires_safe_start);
+        }
     }
     let first_backup = describe_backup_before_start(assessment, &causes);
     page.optional_line(first_backup.clone(), Some(Tone::Warning));

@@ -239,7 +239,7 @@ struct Run<'a> {
     query: &'a Query,
     inputs: &'a DiffInputs<'a>,
     comparison: &'a Comparison<'a>,
-    question: &'a DiffQuestion<'a>,
+    question: &'a DiffQuestion<'a, 'a>,
     /// Set if a value from a file takes the place of a dynamic config.
     on_files: Option<Caveat>,
     ctx: &'a Context,

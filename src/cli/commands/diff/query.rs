@@ -59,10 +59,8 @@ pub(super) fn print_table(run: &Run<'_>, console: &mut Console<'_>) -> io::Resul
     }
 
     let answer = question.answer_from(totals);
-    let may_lack_rows =
-        !question.has_complete_states() || question.not_compared().iter().any(|it| it.is_doubt);
     let caveats = run.saved_caveats(&answer);
     let sources = json::DocumentHeader::new(inputs, inputs.caveats(&caveats));
-    writer.finish(may_lack_rows, &sources, console.out)?;
+    writer.finish(question.may_lack_changes(), &sources, console.out)?;
     Ok(answer)
 }

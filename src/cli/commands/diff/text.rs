@@ -3,7 +3,6 @@
 use super::{DiffArgs, DiffInputs};
 use crate::base::text::{
     HumanTime, PadRight, Thousands, counted, display_width, escape, escape_keeping_shell_quotes,
-    join_all,
 };
 use crate::cli::output::console::Console;
 use crate::diff::{AssessedDifference, DiffAnswer, Risk, RiskLevel, SummaryRow};
@@ -181,24 +180,8 @@ pub(super) fn footer(inputs: &DiffInputs<'_>, answer: &DiffAnswer, has_groups: b
     } else if totals.unrated.is_empty() {
         page.line(answer.describe_equality(), None);
     }
-    if totals.unseen.unrated_count > 0 {
-        let changes = counted(Thousands(totals.unseen.unrated_count), "change", "changes");
-        let keys = join_all(&totals.unseen.keys_of_unrated);
-        let text = format!(
-            "Unrated: {changes} whose risk depends on the brokers' {keys}. Pass their files with \
-             --server-properties."
-        );
-        page.line(text, Tone::Dim);
-    }
-    if !totals.unrated.is_empty() {
-        let objects = counted(Thousands(totals.unrated_object_count()), "object", "objects");
-        let cause = if inputs.has_unknown_past() {
-            "unknown values before the oldest snapshot. Compare with a bundle or snapshot from \
-             that time instead"
-        } else {
-            "the brokers' static configs. Include a broker's server.properties for both states"
-        };
-        page.line(format!("Unrated: {objects} whose risk depends on {cause}."), Tone::Dim);
+    for line in answer.describe_unrated() {
+        page.line(line, Tone::Dim);
     }
     if totals.unselected > 0 {
         let objects = counted(Thousands(totals.unselected), "object", "objects");

@@ -1,8 +1,8 @@
 //! `--changes`: a row for each field that a record changed.
 
-use super::cluster::{check_names, explain_lack_of_records, to_answer};
+use super::cluster::{check_names, to_answer};
 use super::{HistoryArgs, table};
-use crate::answers::history::HistoryQuestion;
+use crate::answers::history::{HistoryQuestion, explain_lack_of_records};
 use crate::base::answer::Answer;
 use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::CommandResult;

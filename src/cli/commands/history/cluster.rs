@@ -2,7 +2,7 @@
 
 use super::rows::{DocumentFooter, INTERVAL_CAVEAT_COLUMNS, begin_rows};
 use super::{DayHeadings, HistoryArgs, HistoryFormat, gaps_page, markdown, table};
-use crate::answers::history::{Findings, HistoryQuestion};
+use crate::answers::history::{Findings, HistoryQuestion, explain_lack_of_records};
 use crate::base::answer::{Answer, Conclusion};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{DAY_MS, HumanTime, Thousands, counted, shell_quote, wall_clock};
@@ -98,8 +98,10 @@ pub(super) fn run(
     };
     if is_query {
         others.extend(findings.caveats);
-    } else if question.may_miss_outages() {
-        others.extend(missed_outages(args, &options));
+    } else {
+        let is_document = matches!(args.format, HistoryFormat::Json | HistoryFormat::Markdown);
+        let missed = question.find_missed_outages(&options.selection);
+        others.extend(missed.filter(|caveat| caveat.is_doubt || is_document));
     }
 
     let caveats = Caveats {
@@ -296,21 +298,6 @@ fn is_listed(args: &HistoryArgs, interval: &Interval) -> bool {
         && (args.verbose || !interval.is_broker_up() || !args.kinds.only.is_empty())
 }
 
-pub(super) fn explain_lack_of_records(
-    coverage: &Coverage,
-    has_records: bool,
-    bounds: HistoryBounds,
-) -> Option<Caveat> {
-    let summary = if !coverage.covers_any(bounds) {
-        Coverage::NOT_COVERED
-    } else if !has_records {
-        "a snapshot has no history; open the whole metadata directory to read the log"
-    } else {
-        return None;
-    };
-    Some(Caveat::doubt(CaveatCode::MissingRecords, summary))
-}
-
 fn explain_empty_answer(
     args: &HistoryArgs,
     history: &ClusterHistory,
@@ -343,16 +330,6 @@ fn add_state_at_start(rows: Vec<Row>, log: &Log, page: &mut Page) {
     page.blank_line();
     page.line(format!("At the start{doubt}"), Tone::Heading);
     page.rows(rows);
-}
-
-/// The caveat of a period with records that no snapshot precedes.
-fn missed_outages(args: &HistoryArgs, options: &HistoryOptions) -> Option<Caveat> {
-    // The events of a broker name the outages that it caused.
-    if options.selection.can_select(Kind::Partition) || options.selection.can_select(Kind::Broker) {
-        return Some(Caveat::doubt(CaveatCode::UnknownPast, Coverage::MAY_MISS_OUTAGES));
-    }
-    let is_document = matches!(args.format, HistoryFormat::Json | HistoryFormat::Markdown);
-    is_document.then(|| Caveat::remark(CaveatCode::UnknownPast, Coverage::MAY_MISS_OUTAGES))
 }
 
 /// Applies `--only important`. The history keeps all events, as they are the causes of intervals.

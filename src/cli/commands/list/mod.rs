@@ -120,8 +120,13 @@ fn list_table(
     let path = &args.operands.path(ctx)?;
     let input = &ctx.request(kind.table_needs());
     let mut replicas = Vec::new();
+    let mut unseen_directories = None;
     let (state, diagnosis_doubt) = match kind {
-        Kind::Problem => super::check::read_diagnosed_state(path, input, ctx)?,
+        Kind::Problem => {
+            let (state, doubt, unseen) = super::check::read_diagnosed_state(path, input, ctx)?;
+            unseen_directories = Some(unseen);
+            (state, doubt)
+        }
         Kind::Replica => {
             let (state, found) = super::check::read_replicas(path, input, ctx)?;
             replicas = found;
@@ -145,6 +150,7 @@ fn list_table(
     let question = TableQuestion {
         is_in_gap: !of_state.as_caveats().gaps.is_empty(),
         replicas: ctx.at.is_none().then_some(&replicas),
+        unseen_directories: unseen_directories.as_ref(),
         ..request.question(name, args)
     };
     let mut answer = question.answer(&table, &rows);
@@ -480,6 +486,7 @@ impl ListRequest {
             is_gate: args.fail_on_match,
             is_in_gap: false,
             replicas: None,
+            unseen_directories: None,
         }
     }
 }

@@ -1,7 +1,8 @@
 //! `--changes`: what each record did to an object, field by field.
 
 use super::{RecordsArgs, RecordsFormat};
-use crate::base::answer::{Answer, Doubt};
+use crate::answers::records::answer_about_changes;
+use crate::base::answer::Answer;
 use crate::base::ids::{Offset, Timestamp};
 use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, usage_error};
@@ -58,11 +59,7 @@ pub(super) fn run(
 
     ctx.warnings.warn_if_damaged(&state);
     let defects = ctx.defects_with_newest_snapshot(&log, &state, input)?;
-    let mut answer = Answer::shown().with_defects(&defects).with_doubts(state.doubt());
-    if !coverage.covers_any(bounds) {
-        answer.add_doubt(Doubt::NotCovered);
-    }
-    Ok(answer)
+    Ok(answer_about_changes(&state, &coverage, bounds, &defects))
 }
 
 fn print(

@@ -211,9 +211,9 @@ pub(crate) fn run(args: &RecordsArgs, ctx: &Context, console: &mut Console<'_>) 
         for gap in coverage.gaps(bounds) {
             ctx.queue_note(gap.to_string());
         }
-        if summary.shown_count == 0 && !coverage.covers_any(bounds) {
-            answer.add_doubt(Doubt::NotCovered);
-        }
+        let doubt =
+            answers::records::doubt_about_period(&coverage, bounds, summary.shown_count > 0);
+        answer = answer.with_doubts(doubt);
     }
     Ok(answer)
 }

@@ -1,6 +1,6 @@
 //! `bundle`: the evidence of some nodes in one small file.
 
-use crate::base::answer::{Answer, Doubt};
+use crate::answers::share;
 use crate::base::ids::Timestamp;
 use crate::base::text::{ByteSize, Escaped, Thousands, counted, join_with_noun};
 use crate::cli::context::{Context, InputRequest};
@@ -120,16 +120,7 @@ pub(crate) fn run(args: &BundleArgs, ctx: &Context, console: &mut Console<'_>) -
         writeln!(out, "{}", Escaped(&line))?;
     }
 
-    // Damage is often why people pack a bundle, so only --strict makes it a failure. A running node
-    // is often in the middle of a batch, and mentioning that would make cron send mail.
-    let mut answer = Answer::shown();
-    if ctx.flags.strict || contents.defects.has_damage_errors() {
-        answer.add_defects(&contents.defects);
-    }
-    if packed.lacks_metadata {
-        answer.add_doubt(Doubt::LostRecords);
-    }
-    Ok(answer)
+    Ok(share::of_bundle(&contents.defects, packed.lacks_metadata, ctx.flags.strict))
 }
 
 /// The name of the file without its extensions, so that bundles can be unpacked side by side.

@@ -1,7 +1,8 @@
 //! `export`: tables of many clusters in one directory, for DuckDB, Spark or Trino.
 
 use super::{admit_output, assess_redacting_crcs};
-use crate::base::answer::{Answer, Doubt};
+use crate::answers::share;
+use crate::base::answer::Doubt;
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::text::{Escaped, Thousands, counted};
 use crate::cli::args::at_flag::AtArg;
@@ -88,14 +89,10 @@ pub(crate) fn run(args: &ExportArgs, ctx: &Context, console: &mut Console<'_>) -
         ));
     }
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
-    let mut answer = Answer::shown().with_doubts(assessed.doubt);
-    if !assessed.read_errors.is_empty() {
-        answer.add_doubt(Doubt::UnreadFile);
-    }
+    let mut answer =
+        share::of_export(&assessed.clusters, &assessed.read_errors).with_doubts(assessed.doubt);
     for assessment in &assessed.clusters {
-        let state = assessment.cluster.best_node().state();
-        ctx.warnings.warn_if_damaged(state);
-        answer = answer.with_defects(state.defects()).with_doubts(state.doubt());
+        ctx.warnings.warn_if_damaged(assessment.cluster.best_node().state());
         // One cluster that fails must not cost the others their export.
         match export_cluster(args, &assessed, assessment, ctx) {
             Ok(summary) => writeln!(console.out, "{}", Escaped(&summary))?,

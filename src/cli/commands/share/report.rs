@@ -1,7 +1,8 @@
 //! `report`: one HTML page for somebody who will never run the tool.
 
 use super::{admit_output, assess_redacting_crcs};
-use crate::base::answer::{Answer, Doubt};
+use crate::answers::share;
+use crate::base::answer::Answer;
 use crate::base::sort::sort_by_key;
 use crate::base::text::Escaped;
 use crate::cli::args::at_flag::FromToArgs;
@@ -11,7 +12,7 @@ use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
 use crate::evidence::{Cluster, NodeIndex};
 use crate::export::{OutputFile, OutputOptions};
-use crate::history::{ClusterHistory, Coverage, HistoryOptions};
+use crate::history::{ClusterHistory, HistoryOptions};
 use crate::render::describe_id_collisions;
 use crate::render::report::{ClusterReport, Report};
 use clap::Args;
@@ -56,10 +57,7 @@ pub(crate) fn run(args: &ReportArgs, ctx: &Context, console: &mut Console<'_>) -
     let assessed = ctx.leak_if_exiting(assess_redacting_crcs(&args.paths, ctx)?);
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
     let Some(first) = assessed.clusters.first() else { return Ok(Answer::error()) };
-    let mut answer = Answer::shown();
-    if !assessed.read_errors.is_empty() {
-        answer.add_doubt(Doubt::UnreadFile);
-    }
+    let mut answer = share::of_report(&assessed.clusters, &assessed.read_errors);
     let input = &InputRequest::default();
     let mut clusters = Vec::new();
     for assessment in &assessed.clusters {
@@ -75,10 +73,8 @@ pub(crate) fn run(args: &ReportArgs, ctx: &Context, console: &mut Console<'_>) -
             ..HistoryOptions::default()
         };
         let histories_by_lineage = replay_histories(cluster, &options, ctx)?;
-        if !histories_by_lineage.iter().any(|(_, it)| it.coverage.covers_any(history_bounds)) {
-            ctx.queue_note(Coverage::NOT_COVERED.to_owned());
-            answer.add_doubt(Doubt::NotCovered);
-        }
+        let histories = histories_by_lineage.iter().map(|(_, history)| history);
+        share::check_period(&mut answer, histories, history_bounds);
         let mut older_copies = Vec::new();
         if args.checksums && cluster.superseded_copy_count > 0 {
             older_copies = ctx.catalog(&args.paths, input).hash_superseded_copies(cluster);
@@ -91,8 +87,8 @@ pub(crate) fn run(args: &ReportArgs, ctx: &Context, console: &mut Console<'_>) -
             history_bounds,
             histories_by_lineage,
         });
-        answer.add_defects(cluster.best_node().state().defects());
     }
+    ctx.note_caveats(answer.caveats());
     ctx.opener(input).note_left_out_copies(&args.paths);
     let report = Report {
         clusters,

@@ -12,6 +12,7 @@ use crate::cli::exit_status::{Failure, print_clap_error, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::json_escapes::JsonEscaper;
 use crate::cli::{self, Cli};
+use crate::evidence::series::OtherConfigs;
 use crate::image::rewind::require_known;
 use crate::image::{Needs, State};
 use crate::log::ServerProperties;
@@ -20,6 +21,7 @@ use clap::FromArgMatches as _;
 use clap::error::{ContextKind, ErrorKind};
 use itertools::Itertools as _;
 use rustyline::completion::{FilenameCompleter, Pair};
+use std::cell::OnceCell;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
@@ -43,6 +45,7 @@ pub(super) struct NativeShell<'a> {
     ctx: &'a Context,
     state: &'a State,
     server_properties: &'a [ServerProperties],
+    other_configs: OnceCell<Vec<OtherConfigs>>,
     cwd: String,
     command: clap::Command,
     /// Set if the files have put any answer so far in doubt.
@@ -62,6 +65,7 @@ impl<'a> NativeShell<'a> {
             ctx,
             state,
             server_properties,
+            other_configs: OnceCell::new(),
             cwd: "/".to_owned(),
             command,
             input_doubt: None,
@@ -263,8 +267,12 @@ impl<'a> NativeShell<'a> {
                     .transpose()?;
                 let state = reread.as_ref().unwrap_or(self.state);
                 require_known(state.image().log(), command.needs())?;
-                let caveats =
+                let mut caveats =
                     ctx.check_state(std::slice::from_ref(&self.path), state, &|_| true, input);
+                let others = if reread.is_some() { &OnceCell::new() } else { &self.other_configs };
+                let of_nodes = command.compare_nodes(state, &self.cwd, &self.path, others, &ctx);
+                caveats.others.extend_from_slice(of_nodes.caveats());
+                self.input_doubt = self.input_doubt.or(of_nodes.doubts().max());
                 self.input_doubt = self.input_doubt.or(caveats.doubts.doubt());
                 let files = ctx.with_given_properties(self.server_properties.to_vec());
                 let tree =

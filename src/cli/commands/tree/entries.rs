@@ -197,6 +197,14 @@ impl<'a> WorkingDir<'a> {
         (found, shortfall)
     }
 
+    /// The nodes that the arguments name, or else the working directory.
+    pub(super) fn find_all(&self, arguments: &[String]) -> Vec<Node> {
+        if arguments.is_empty() {
+            return self.tree.find(self.path);
+        }
+        arguments.iter().flat_map(|argument| self.look_up(argument).nodes).collect()
+    }
+
     /// Takes an argument as a path, or else as the name of an object.
     pub(super) fn look_up(&self, argument: &str) -> Lookup {
         let path = self.absolute_path(argument);

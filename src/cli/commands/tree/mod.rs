@@ -7,14 +7,17 @@ mod ls;
 mod print;
 mod suggest;
 
-use crate::base::answer::{Conclusion, Doubt};
+use crate::answers::other_nodes::TreeQuestion;
+use crate::base::answer::{Answer, Conclusion, Doubt};
 use crate::cli::args::operands::holds_metadata;
 use crate::cli::context::Context;
 use crate::cli::exit_status::CommandResult;
 use crate::cli::output::console::Console;
-use crate::image::Needs;
-use crate::query::tree::Tree;
+use crate::evidence::series::OtherConfigs;
+use crate::image::{Needs, State};
+use crate::query::tree::{Secrets, Tree};
 use entries::{EntryArgs, ListingArgs, TreeResult, WorkingDir};
+use std::cell::OnceCell;
 use std::path::Path;
 
 #[derive(Debug, clap::Subcommand)]
@@ -84,10 +87,12 @@ impl TreeCommand {
     pub(super) fn run(&self, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
         let path = &self.entry_args().path;
         let input = &ctx.request(self.needs());
-        let (state, caveats) = ctx.read_state(path, input)?;
+        let (state, mut caveats) = ctx.read_state(path, input)?;
         let state = ctx.leak_if_exiting(state);
         let files = ctx.find_server_properties(path, input);
         let tree = Tree::new(&state, ctx.flags.secrets_mode()).with_server_properties(&files);
+        let of_nodes = self.compare_nodes(&state, "/", path, &OnceCell::new(), ctx);
+        caveats.others.extend_from_slice(of_nodes.caveats());
         let root = WorkingDir { tree, path: "/", caveats: caveats.as_caveats() };
         let shortfall = self.show(root, ctx, console)?;
 
@@ -95,7 +100,39 @@ impl TreeCommand {
         if shortfall.has_failed {
             answer.add_doubt(Doubt::Error);
         }
-        Ok(answer.with_doubts(caveats.doubts.doubt()))
+        Ok(answer.with_doubts(of_nodes.doubts()).with_doubts(caveats.doubts.doubt()))
+    }
+
+    /// Notes where another node at `path` would answer differently. `others` keeps those nodes for
+    /// the next command about the same `state`.
+    pub(super) fn compare_nodes(
+        &self,
+        state: &State,
+        cwd: &str,
+        path: &Path,
+        others: &OnceCell<Vec<OtherConfigs>>,
+        ctx: &Context,
+    ) -> Answer {
+        let arguments = &self.entry_args().nodes;
+        let find_entries = |state: &State| {
+            WorkingDir::new(Tree::new(state, Secrets::Masked), cwd).find_all(arguments)
+        };
+        let question = TreeQuestion {
+            find_entries: &find_entries,
+            is_recursive: matches!(self, Self::Find(_) | Self::Tree(_)),
+            has_pages: matches!(self, Self::Cat(_)),
+        };
+        if ctx.at.is_some() || !question.is_about_topic_configs(state) {
+            return Answer::shown();
+        }
+
+        let others = others.get_or_init(|| {
+            let catalog = ctx.catalog(&[path.to_owned()], &ctx.request(self.needs()));
+            catalog.find_nodes_with_other_configs(state)
+        });
+        let answer = question.compare_nodes(state, others);
+        ctx.note_caveats(answer.caveats());
+        answer
     }
 
     pub(super) fn show(

@@ -4,7 +4,7 @@
 use super::server_properties::{Misconfiguration, find_mistakes};
 use crate::diagnosis::rules::framework::*;
 use crate::image::ConfigResource;
-use crate::kafka::configs::checks::{self, Certainty};
+use crate::kafka::configs::checks::{self, MistakeCertainty};
 use crate::log::ServerProperties;
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 
@@ -24,7 +24,7 @@ pub(super) fn find_conflicts(
         // Other rules report a dynamic value that is invalid by itself.
         let is_new = mistake.check != checks::Check::Value
             && known.iter().all(|it| it.fingerprint != mistake.fingerprint);
-        if is_new && mistake.certainty == Certainty::Certain {
+        if is_new && mistake.certainty == MistakeCertainty::Certain {
             let detail = format!("with the broker's dynamic configs, {}", mistake.fault);
             let fix = "correct the dynamic config or the file, so that they agree again";
             let conflict = Misconfiguration::new(&mistake.key, detail, fix, mistake.fingerprint);

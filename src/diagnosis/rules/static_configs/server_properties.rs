@@ -3,7 +3,9 @@ use crate::base::problem::Fingerprint;
 use crate::diagnosis::rules::framework::*;
 use crate::image::BrokerList;
 use crate::image::Image;
-use crate::kafka::configs::checks::{self, Certainty, Mistake, OLDEST_CHECKED_RELEASE, Settings};
+use crate::kafka::configs::checks::{
+    self, Mistake, MistakeCertainty, OLDEST_CHECKED_RELEASE, Settings,
+};
 use crate::kafka::configs::{BOOTSTRAP_SERVERS_KEY, SUPER_USERS_KEY};
 use crate::kafka::hosts::is_loopback;
 use crate::kafka::releases::Release;
@@ -63,7 +65,7 @@ pub(crate) fn find_misconfigurations(
     });
 
     let (certain, doubtful): (Vec<_>, Vec<_>) =
-        mistakes.into_iter().partition(|mistake| mistake.certainty == Certainty::Certain);
+        mistakes.into_iter().partition(|mistake| mistake.certainty == MistakeCertainty::Certain);
     let mut all: Vec<_> = certain.into_iter().map(Misconfiguration::from).collect();
     all.append(&mut conflicts);
     all.extend(doubtful.into_iter().map(Misconfiguration::from));
@@ -91,7 +93,7 @@ pub(super) fn find_mistakes(context: &Context<'_>, file: &ServerProperties) -> V
 
     let mut mistakes = settings.find_mistakes_since(oldest);
     if registered != Some(oldest) {
-        mistakes.retain(|mistake| mistake.certainty != Certainty::SomeReleases);
+        mistakes.retain(|mistake| mistake.certainty != MistakeCertainty::SomeReleases);
     }
     mistakes
 }
@@ -255,7 +257,7 @@ impl Misconfiguration {
 impl From<Mistake> for Misconfiguration {
     fn from(mistake: Mistake) -> Self {
         let Mistake { check, key, line, certainty, fault, fix, fingerprint, .. } = mistake;
-        let is_refused = certainty == Certainty::Certain;
+        let is_refused = certainty == MistakeCertainty::Certain;
         Self {
             key,
             line,

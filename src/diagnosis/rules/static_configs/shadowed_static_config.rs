@@ -222,12 +222,7 @@ fn check_pending_restart(context: &Context<'_>, violations: &mut Violations<'_>)
     let mut brokers = Vec::new();
     for broker in context.registered_brokers().map(|it| it.id) {
         let Some(setting) = context.broker_configs.effective_setting(broker, KEY) else { continue };
-        let is_from_file = setting.source == ConfigSource::File && setting.key == KEY;
-        if is_from_file
-            && setting.value != Some(DEFAULT_DURATION_MS.to_string())
-            && let Some(time) = configs.find_default_change_on_old_broker(broker)
-            && time.is_exact
-        {
+        if let Some(time) = configs.find_change_awaiting_restart(broker, &setting) {
             let detail = format!(
                 "a default of topics changed {time}. If the file had only hours or minutes then, \
                  the broker may keep 7 days until it restarts"

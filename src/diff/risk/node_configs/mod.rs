@@ -13,7 +13,7 @@ use super::{RiskAssessor, RiskCode as R, RiskList, Side};
 use crate::diff::cross_cluster::find_counterpart;
 use crate::image::BrokerList;
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::checks::{Certainty, Check, Mistake, Settings};
+use crate::kafka::configs::checks::{Check, Mistake, MistakeCertainty, Settings};
 use crate::kafka::configs::{self, ALLOW_EVERYONE_KEY, DangerousConfig, SUPER_USERS_KEY};
 use crate::kafka::releases::Release;
 use crate::kafka::secrets::is_masked_or_from_provider;
@@ -188,7 +188,7 @@ impl RiskAssessor<'_> {
             if mistake.key != key && old.get(&mistake.key) != new.get(&mistake.key) {
                 continue;
             }
-            if mistake.certainty == Certainty::Certain {
+            if mistake.certainty == MistakeCertainty::Certain {
                 found.add_with_details(R::NodeCannotStart, mistake.fault.clone());
             } else {
                 found.add_with_reason(R::ExtremeValue, mistake.fault.clone());
@@ -208,7 +208,7 @@ impl RiskAssessor<'_> {
         let is_template = old.iter().any(|mistake| mistake.check == Check::Variable);
         new.retain(|mistake| {
             let is_unfilled = mistake.check == Check::Variable && !is_template;
-            mistake.certainty == Certainty::Certain || is_unfilled
+            mistake.certainty == MistakeCertainty::Certain || is_unfilled
         });
         new.retain(|mistake| {
             old.iter().all(|known| (known.check, &known.key) != (mistake.check, &mistake.key))

@@ -1,7 +1,7 @@
 //! What Kafka would make of a file that it reads otherwise than its author meant. This runs last,
 //! because the other checks show whether Kafka refuses the value.
 
-use super::{Certainty, Check, Checker, OLDEST_CHECKED_RELEASE, Settings};
+use super::{Check, Checker, MistakeCertainty, OLDEST_CHECKED_RELEASE, Settings};
 use crate::kafka::secrets::reportable_flaws;
 use crate::log::ServerProperties;
 use crate::log::java_text::{Flaw, FlawKind};
@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 pub(crate) fn flaws_for_bundle(file: &ServerProperties) -> Vec<Flaw> {
     let mut flaws = reportable_flaws(file);
     let mistakes = Settings::from_file(file).find_mistakes_since(OLDEST_CHECKED_RELEASE);
-    let certain = mistakes.iter().filter(|mistake| mistake.certainty == Certainty::Certain);
+    let certain = mistakes.iter().filter(|mistake| mistake.certainty == MistakeCertainty::Certain);
     let refused_keys: BTreeSet<_> = certain.map(|mistake| &mistake.key).collect();
     for flaw in &mut flaws {
         flaw.is_refused = refused_keys.contains(&flaw.key);
@@ -47,13 +47,15 @@ fn report_utf16(checker: &mut Checker<'_>) {
 fn report_conflict_marker(checker: &mut Checker<'_>, flaw: &Flaw) {
     let fault = "server.properties has an unresolved merge conflict, and Kafka reads both sides";
     let fix = "resolve the conflict. Where both sides set a key, Kafka now uses the later value";
-    let mistake = checker.report(Certainty::Doubtful, Check::Encoding, "the merge", fault, fix);
+    let mistake =
+        checker.report(MistakeCertainty::Doubtful, Check::Encoding, "the merge", fault, fix);
     mistake.line = Some(flaw.line);
 }
 
 /// `has_mistake` is whether another check has objected to the value.
 fn check_character(checker: &mut Checker<'_>, flaw: &Flaw, has_mistake: bool) {
-    let mut certainty = if flaw.is_refused { Certainty::Certain } else { Certainty::Doubtful };
+    let mut certainty =
+        if flaw.is_refused { MistakeCertainty::Certain } else { MistakeCertainty::Doubtful };
     let mut check = Check::Encoding;
     if has_mistake {
         // An accent in a comment after the value is not what Kafka trips over.
@@ -64,7 +66,7 @@ fn check_character(checker: &mut Checker<'_>, flaw: &Flaw, has_mistake: bool) {
 
         if flaw.kind == FlawKind::Utf8 {
             // It can be seen, so the other mistake makes sense, and may have another cause.
-            certainty = Certainty::Doubtful;
+            certainty = MistakeCertainty::Doubtful;
         } else {
             // The value looks right, so the other mistakes would only puzzle.
             for mistake in checker.mistakes.extract_if(.., |it| it.key == flaw.key) {
@@ -76,7 +78,12 @@ fn check_character(checker: &mut Checker<'_>, flaw: &Flaw, has_mistake: bool) {
     report_character(checker, flaw, certainty, check);
 }
 
-fn report_character(checker: &mut Checker<'_>, flaw: &Flaw, certainty: Certainty, check: Check) {
+fn report_character(
+    checker: &mut Checker<'_>,
+    flaw: &Flaw,
+    certainty: MistakeCertainty,
+    check: Check,
+) {
     let Flaw { key, line, .. } = flaw;
     if !checker.is_set(key) {
         return;
@@ -94,7 +101,7 @@ fn report_character(checker: &mut Checker<'_>, flaw: &Flaw, certainty: Certainty
     };
 
     // A node may have run like this for years, in that other directory or with that password.
-    if certainty != Certainty::Certain {
+    if certainty != MistakeCertainty::Certain {
         fix = format!(
             "check whether anything depends on the value that Kafka reads now, such as a \
              directory or a login. If not, {fix}"

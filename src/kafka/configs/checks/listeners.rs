@@ -1,8 +1,8 @@
 //! The listeners: their syntax, their security protocols, and whether they fit the node's roles.
 
 use super::{
-    ADVERTISED, CONTROLLER_NAMES, Certainty, Check, Checker, LISTENERS, PROTOCOL_MAP, Roles, quote,
-    values,
+    ADVERTISED, CONTROLLER_NAMES, Check, Checker, LISTENERS, MistakeCertainty, PROTOCOL_MAP, Roles,
+    quote, values,
 };
 use crate::base::text::join_and;
 use crate::kafka::configs::{Scope, exact_definition};
@@ -392,7 +392,7 @@ fn check_unroutable(
                  rejects"
             );
             let fix = format!("for Kafka 3.9.0, write {name}://:{port} in listeners");
-            let certainty = Certainty::SomeReleases;
+            let certainty = MistakeCertainty::SomeReleases;
             checker
                 .report(certainty, Check::UnroutableListener, LISTENERS, fault, fix)
                 .identified_by(name);

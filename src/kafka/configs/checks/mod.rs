@@ -84,7 +84,7 @@ named! {
 
 /// How sure it is that a mistake stops the node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Certainty {
+pub enum MistakeCertainty {
     /// It only makes a setting useless, or depends on something else, such as a JAAS file, a plugin
     /// or a start script.
     Doubtful,
@@ -104,7 +104,7 @@ pub struct Mistake {
     /// The line of that setting, counted from 1. `None` if it is not set, or not from a file.
     pub line: Option<usize>,
     /// Whether it stops the node.
-    pub certainty: Certainty,
+    pub certainty: MistakeCertainty,
     /// What is wrong, as a clause.
     pub fault: String,
     /// What to write instead, as an instruction.
@@ -166,16 +166,18 @@ impl<'a> Settings<'a> {
     pub(crate) fn find_mistakes_since(&self, oldest: Release) -> Vec<Mistake> {
         let in_newest = self.find_mistakes(oldest.max(NEWEST_RELEASE));
         let mut refused_keys = BTreeSet::new();
-        for mistake in in_newest.iter().filter(|it| it.certainty == Certainty::Certain) {
+        for mistake in in_newest.iter().filter(|it| it.certainty == MistakeCertainty::Certain) {
             refused_keys.insert(&mistake.key);
         }
 
         // A bug in one patch release is no concern for a node that may run any other.
         let mut mistakes = self.find_mistakes(oldest);
-        mistakes.retain(|mistake| mistake.certainty != Certainty::SomeReleases);
+        mistakes.retain(|mistake| mistake.certainty != MistakeCertainty::SomeReleases);
         for mistake in &mut mistakes {
-            if mistake.certainty == Certainty::Certain && !refused_keys.contains(&mistake.key) {
-                mistake.certainty = Certainty::SomeReleases;
+            if mistake.certainty == MistakeCertainty::Certain
+                && !refused_keys.contains(&mistake.key)
+            {
+                mistake.certainty = MistakeCertainty::SomeReleases;
                 mistake.fault = format!("on Kafka {oldest}, {}", mistake.fault);
                 mistake.identified_by(oldest);
             }
@@ -199,7 +201,7 @@ impl<'a> Settings<'a> {
         new_mistakes.retain(|new| before.iter().all(|old| old.fingerprint != new.fingerprint));
         !new_mistakes
             .iter()
-            .any(|it| it.certainty > Certainty::Doubtful || it.check == Check::Value)
+            .any(|it| it.certainty > MistakeCertainty::Doubtful || it.check == Check::Value)
     }
 
     /// Whether the node uses SASL and takes its logins from a JAAS file, which is not checked.
@@ -316,13 +318,13 @@ impl<'a> Checker<'a> {
         fault: impl Into<String>,
         fix: impl Into<String>,
     ) -> &mut Mistake {
-        self.report(Certainty::Certain, check, key, fault, fix)
+        self.report(MistakeCertainty::Certain, check, key, fault, fix)
     }
 
     #[track_caller]
     fn report(
         &mut self,
-        certainty: Certainty,
+        certainty: MistakeCertainty,
         check: Check,
         key: &str,
         fault: impl Into<String>,

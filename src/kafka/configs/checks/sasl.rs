@@ -1,7 +1,7 @@
 //! SASL: whether the nodes use mechanisms that they also accept, and have a login for each.
 
 use super::listeners::Listeners;
-use super::{Certainty, Check, Checker, PROTOCOL_MAP, Roles, quote};
+use super::{Check, Checker, MistakeCertainty, PROTOCOL_MAP, Roles, quote};
 use regex::Regex;
 use std::sync::LazyLock;
 
@@ -48,7 +48,7 @@ pub(super) fn check(checker: &mut Checker<'_>, roles: Roles, listeners: &Listene
     if let Some(name) = &listeners.inter_broker_name
         && listeners.uses_sasl(name)
     {
-        check_is_enabled(checker, name, INTER_BROKER_MECHANISM, Certainty::Certain);
+        check_is_enabled(checker, name, INTER_BROKER_MECHANISM, MistakeCertainty::Certain);
     }
 
     // Every node is a client of the first controller listener.
@@ -59,8 +59,11 @@ pub(super) fn check(checker: &mut Checker<'_>, roles: Roles, listeners: &Listene
         // Kafka does not compare these, but fails when it sets up Kerberos.
         let is_kerberos_by_accident =
             checker.is_unset(CONTROLLER_MECHANISM) && !logins.has_service_name;
-        let certainty =
-            if is_kerberos_by_accident { Certainty::Certain } else { Certainty::Doubtful };
+        let certainty = if is_kerberos_by_accident {
+            MistakeCertainty::Certain
+        } else {
+            MistakeCertainty::Doubtful
+        };
         if !roles.is_controller || check_is_enabled(checker, &name, CONTROLLER_MECHANISM, certainty)
         {
             check_login(checker, logins, &name, CONTROLLER_MECHANISM, mechanism);
@@ -108,7 +111,7 @@ fn check_is_enabled(
     checker: &mut Checker<'_>,
     listener: &str,
     key: &str,
-    certainty: Certainty,
+    certainty: MistakeCertainty,
 ) -> bool {
     let enabled_key = enabled_key(checker, listener);
     let Some(mechanism) = checker.effective(key) else { return true };
@@ -160,14 +163,14 @@ fn check_login(
              the JAAS file has a serviceName"
         );
         checker
-            .report(Certainty::Doubtful, Check::Kerberos, source, fault, fix)
+            .report(MistakeCertainty::Doubtful, Check::Kerberos, source, fault, fix)
             .identified_by((listener, mechanism));
     } else if logins.has_jaas_setting {
         let key = format!("{prefix}.{}.sasl.jaas.config", shown.to_lowercase());
         let fault = format!("{usage}, but {key} is not set");
         let fix = format!("set {key}, unless the node's JAAS file has a KafkaServer entry");
         checker
-            .report(Certainty::Doubtful, Check::Jaas, &key, fault, fix)
+            .report(MistakeCertainty::Doubtful, Check::Jaas, &key, fault, fix)
             .identified_by((listener, mechanism, source));
     } else {
         checker.needs_jaas_file = true;
@@ -187,6 +190,6 @@ fn check_jaas_entry(checker: &mut Checker<'_>, key: &str, entry: &str) {
     if VALUE_THAT_IS_NO_WORD.is_match(options) {
         let fault = format!("{key} has an unquoted value that Kafka may not be able to parse");
         let fix = format!("put each value in {key} in double quotes");
-        checker.report(Certainty::Doubtful, Check::Jaas, key, fault, fix);
+        checker.report(MistakeCertainty::Doubtful, Check::Jaas, key, fault, fix);
     }
 }

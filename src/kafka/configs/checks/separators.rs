@@ -1,7 +1,7 @@
 //! Values with a wrong or missing separator. Kafka takes all of such a line as one value, and may
 //! well start with it.
 
-use super::{Certainty, Check, Checker};
+use super::{Check, Checker, MistakeCertainty};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::unread_keys::known_keys;
 use crate::kafka::configs::{SUPER_USERS_KEY, Type, definition, split_joined_principals};
@@ -21,7 +21,7 @@ pub(super) fn check(checker: &mut Checker<'_>) {
             && let Some((fault, fix)) = find_wrong_separator(key, kind, value)
         {
             checker
-                .report(Certainty::Doubtful, Check::Value, key, &fault, fix)
+                .report(MistakeCertainty::Doubtful, Check::Value, key, &fault, fix)
                 .identified_by(&fault);
         }
     }
@@ -39,7 +39,8 @@ fn find_second_setting(value: &str) -> Option<&'static str> {
 fn report_second_setting(checker: &mut Checker<'_>, key: &str, other_key: &str) {
     // Whatever else is wrong with the value follows from this.
     let of_key = checker.mistakes.extract_if(.., |mistake| mistake.key == key);
-    let certainty = of_key.map(|mistake| mistake.certainty).max().unwrap_or(Certainty::Doubtful);
+    let certainty =
+        of_key.map(|mistake| mistake.certainty).max().unwrap_or(MistakeCertainty::Doubtful);
 
     let fault = format!("Kafka takes the setting of {other_key} as a part of the value of {key}");
     let fix = "put each setting on a line of its own, without a backslash at its end";

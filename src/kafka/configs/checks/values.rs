@@ -1,6 +1,6 @@
 //! Each value by itself: its type, its range, and the class that it names.
 
-use super::{Certainty, Check, Checker, ROLES};
+use super::{Check, Checker, MistakeCertainty, ROLES};
 use crate::base::sort::sort_by_key;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::valid_values::static_value_error;
@@ -89,7 +89,7 @@ fn check_variables(checker: &mut Checker<'_>, key: &str, value: &str) {
             ),
         };
         let fault = format!("{key} has a variable that Kafka does not expand");
-        checker.report(Certainty::Doubtful, Check::Variable, key, fault, fix);
+        checker.report(MistakeCertainty::Doubtful, Check::Variable, key, fault, fix);
         return;
     }
 }
@@ -112,7 +112,7 @@ fn check_byte_order_mark<'a>(checker: &mut Checker<'a>, marked_key: &'a str) {
 
     let is_needed = key == ROLES || (key == "node.id" && !checker.is_set("broker.id"));
     let is_refused = is_needed || is_refused_without(checker, key, marked_key);
-    let certainty = if is_refused { Certainty::Certain } else { Certainty::Doubtful };
+    let certainty = if is_refused { MistakeCertainty::Certain } else { MistakeCertainty::Doubtful };
     let fault = format!("Kafka ignores {key}, because a byte order mark precedes it");
     let fix = "check the file on the node, since copying may have added the mark. If it is there \
                too, save the file without it";
@@ -130,7 +130,7 @@ fn is_refused_without<'a>(checker: &Checker<'a>, key: &'a str, marked_key: &str)
 
     let anyway = as_meant.find_mistakes(checker.release);
     as_read.find_mistakes(checker.release).iter().any(|mistake| {
-        mistake.certainty == Certainty::Certain
+        mistake.certainty == MistakeCertainty::Certain
             && anyway.iter().all(|other| other.fingerprint != mistake.fingerprint)
     })
 }
@@ -141,18 +141,18 @@ fn check_authorizer(checker: &mut Checker<'_>) {
     let (certainty, fault) = match class {
         STANDARD_AUTHORIZER => return,
         ACL_AUTHORIZER if checker.is_at_least(4, 0) => {
-            (Certainty::Certain, "names AclAuthorizer, which was removed in Kafka 4.0")
+            (MistakeCertainty::Certain, "names AclAuthorizer, which was removed in Kafka 4.0")
         }
         // Kafka: AclAuthorizer.configure connects to ZooKeeper, in KRaft mode too.
         ACL_AUTHORIZER if checker.is_unset("zookeeper.connect") && checker.is_unset(ACL_STORE) => {
-            (Certainty::Certain, "names AclAuthorizer, which needs ZooKeeper")
+            (MistakeCertainty::Certain, "names AclAuthorizer, which needs ZooKeeper")
         }
         ACL_AUTHORIZER => return,
         "kafka.security.auth.SimpleAclAuthorizer" => {
-            (Certainty::Certain, "names SimpleAclAuthorizer, which was removed in Kafka 3.0")
+            (MistakeCertainty::Certain, "names SimpleAclAuthorizer, which was removed in Kafka 3.0")
         }
         _ if class.starts_with("kafka.") || class.starts_with("org.apache.kafka.") => {
-            (Certainty::Doubtful, "names a class that Apache Kafka does not include")
+            (MistakeCertainty::Doubtful, "names a class that Apache Kafka does not include")
         }
         _ => return,
     };

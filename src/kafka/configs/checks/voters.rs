@@ -1,7 +1,7 @@
 //! Where the node looks for the controllers, and whether that fits its ID and its roles.
 
 use super::listeners::{ANY_ADDRESS, Listeners, parse_address};
-use super::{Certainty, Check, Checker, ROLES, Roles, node};
+use super::{Check, Checker, MistakeCertainty, ROLES, Roles, node};
 use std::collections::BTreeMap;
 
 const VOTERS: &str = "controller.quorum.voters";
@@ -127,7 +127,7 @@ fn check_own_port(checker: &mut Checker<'_>, listeners: &Listeners, id: i32, vot
         format!("{VOTERS} has port {port} for this node, which belongs to listener {}", first.name);
     let fix = format!("use the port of the controller listener for node {id} in {VOTERS}");
     checker
-        .report(Certainty::Doubtful, Check::VoterPort, VOTERS, fault, fix)
+        .report(MistakeCertainty::Doubtful, Check::VoterPort, VOTERS, fault, fix)
         .identified_by((port, &first.name));
 }
 

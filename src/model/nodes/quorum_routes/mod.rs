@@ -247,6 +247,13 @@ impl<'a> QuorumRoutes<'a> {
         contact
     }
 
+    /// Whether a node's list was not seen, and may have any of the voters. Only in a static quorum
+    /// must it have them all.
+    pub(crate) fn may_bootstrap_from_any(&self, node: i32) -> bool {
+        let has_list = self.files.get(&node).is_some_and(|file| is_set(file, bootstrap_key(file)));
+        self.image.quorum().voters().is_some() && !has_list
+    }
+
     /// Whether a node lists one of these controllers, and that may still tell it who the leader is.
     pub(crate) fn bootstraps_from(&self, node: i32, controllers: &BTreeSet<i32>) -> bool {
         let Some(file) = self.files.get(&node) else { return false };

@@ -465,7 +465,9 @@ fn diff_compares_the_server_properties_of_every_node() {
         let after = temp.path().join(format!("after-{node}"));
         copy_dir(&before, &after);
         let gate = ["diff", arg(&before), arg(&after), "--fail-on", "high"];
-        assert_eq!(kraftlens(gate).status, 0);
+        assert_eq!(kraftlens(&gate[..3]).status, 0);
+        // The cluster was running, so a copy of the same moment is a stale one.
+        assert_eq!(kraftlens(gate).status, 2);
 
         append(&after.join(node).join("server.properties"), "unclean.leader.election.enable=true");
         assert_eq!(kraftlens(gate).status, 1, "{node}");
