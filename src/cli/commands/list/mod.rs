@@ -392,7 +392,7 @@ fn list_kinds(args: &ListArgs, ctx: &Context, console: &mut Console<'_>) -> Comm
     let input = &ctx.request(Needs::Everything);
     let (state, caveats) = ctx.read_state(path, input)?;
     let state = ctx.leak_if_exiting(state);
-    let (diagnosed, _) = super::check::read_diagnosed_state(path, input, ctx)?;
+    let (diagnosed, ..) = super::check::read_diagnosed_state(path, input, ctx)?;
     let diagnosed = ctx.leak_if_exiting(diagnosed);
 
     let mut counts = Vec::new();
