@@ -8,8 +8,9 @@ use crate::plan::{Action, FileEdit, Preparation};
 use itertools::Itertools as _;
 use std::path::{Path, PathBuf};
 
-/// A new directory for what is saved or moved away. Without the variable, the command fails.
-const NEW_DIR: &str = r#""$(mktemp -d "${SAVE_DIR:?}/XXXXXX")""#;
+/// Creates the directory for what is moved away. This must be a command of its own: as an argument,
+/// a failure would leave an empty word, which BusyBox's `mv` takes for the root directory.
+const CREATE_NEW_DIR: &str = r#"NEW=$(mktemp -d "${SAVE_DIR:?}/XXXXXX")"#;
 
 /// Without -h, tar stores a log directory that is a link as just that link. Only GNU tar needs -S to
 /// keep the padded indexes sparse, and BusyBox rejects it. GNU tar also exits with 1 if a running
@@ -45,7 +46,7 @@ impl Action {
                     commands.push(format!("mkdir -p {}", quote(dir)));
                 }
                 if let Some(file) = edit.overwritten_file(node) {
-                    commands.push(format!("mv {} {NEW_DIR}", quote(file)));
+                    commands.push(move_away_line(&[file.to_owned()]));
                 }
                 commands.push(edit.shell_line());
                 Some(commands.join(" && "))
@@ -115,14 +116,15 @@ impl FileEdit {
             Self::CopyLog { from, to } => {
                 // Without -L, the copy of a link would share the files of its source.
                 let to = quote(to);
-                format!("mkdir -p {to} && mv {to} {NEW_DIR} && cp -aL {} {to}", quote(from))
+                let moved = format!(r#"mkdir -p {to} && mv {to} "$NEW""#);
+                format!("{CREATE_NEW_DIR} && {moved} && cp -aL {} {to}", quote(from))
             }
             Self::RestoreLogDir { from, to } => {
                 // Unlike `*`, this includes .kafka_cleanshutdown. Only root may move lost+found.
                 let to = quote(to);
                 let entries = format!("find {to}/. ! -name . -prune ! -name lost+found");
-                let moved = format!(r#"{entries} -exec sh -c 'mv "$@" "$0"' {NEW_DIR} {{}} +"#);
-                format!("{moved} && cp -aL {}/. {to}", quote(from))
+                let moved = format!(r#"{entries} -exec sh -c 'mv "$@" "$0"' "$NEW" {{}} +"#);
+                format!("{CREATE_NEW_DIR} && {moved} && cp -aL {}/. {to}", quote(from))
             }
             Self::WriteMetaProperties { path, lines } => {
                 let lines = lines.iter().map(|line| shell_quote(line)).join(" ");
@@ -160,7 +162,7 @@ fn move_away_line(paths: &[PathBuf]) -> String {
         // somebody should look at what fsck has put there.
         return format!("rmdir {quoted}");
     }
-    format!("mv {quoted} {NEW_DIR}")
+    format!(r#"{CREATE_NEW_DIR} && mv {quoted} "$NEW""#)
 }
 
 fn is_only_lost_and_found(paths: &[PathBuf]) -> bool {

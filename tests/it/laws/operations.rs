@@ -40,7 +40,9 @@ fn paste(site: &Site, command: &str) {
     for line in page.lines().map(str::trim) {
         let is_backup = line.starts_with("pack()") || line.starts_with("BACKUP=");
         let after_check = line.strip_prefix("(: ").and_then(|rest| rest.split_once(" && "));
-        if is_backup || after_check.map_or(line, |(_, rest)| rest).starts_with(command) {
+        let step = after_check.map_or(line, |(_, rest)| rest);
+        let after_new_dir = step.strip_prefix("NEW=").and_then(|rest| rest.split_once(" && "));
+        if is_backup || after_new_dir.map_or(step, |(_, rest)| rest).starts_with(command) {
             script += &format!("{line} || exit 1\n");
         }
     }

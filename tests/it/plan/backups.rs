@@ -157,7 +157,7 @@ fn printed_commands(drill: &Drill) -> String {
     let commands =
         lines.filter(|line| ["pack()", "BACKUP=", "(: "].iter().any(|it| line.starts_with(it)));
     let commands = Vec::from_iter(commands);
-    assert!(commands.len() > 2 && !page.contains("\n       mv "), "{page}");
+    assert!(commands.len() > 2 && !page.contains("\n       NEW="), "{page}");
     commands.join("\n") + "\necho the shell is still there"
 }
 

@@ -2,6 +2,7 @@
 
 pub(crate) mod backup_first;
 pub(crate) mod backups;
+mod busybox;
 mod cases;
 mod exceptions;
 mod fault_pairs;
