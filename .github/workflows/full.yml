@@ -21,7 +21,7 @@ jobs:
       - uses: taiki-e/install-action@v2
         with:
           tool: cargo-deny@0.19.0
-      - run: sudo apt-get update && sudo apt-get install --yes iproute2 jq python3-venv qemu-user valgrind zstd
+      - run: sudo apt-get update && sudo apt-get install --yes busybox iproute2 jq python3-venv qemu-user valgrind zstd
       # The stories with real clusters need root, for their network namespaces.
       - run: sudo --preserve-env env "PATH=$PATH" FAIL_ON_SKIP=1 .ci/run all
 
