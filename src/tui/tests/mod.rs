@@ -11,7 +11,6 @@ mod running_node;
 mod save;
 mod scenarios;
 mod search;
-mod secrets;
 mod time_travel;
 mod views;
 

@@ -10,10 +10,13 @@ use kraftlens::internal::model::Kind;
 use parquet::basic::ConvertedType;
 use parquet::file::reader::{FileReader as _, SerializedFileReader};
 use parquet::record::Field;
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::fs;
+use std::os::unix::process::ExitStatusExt as _;
 use std::path::{Path, PathBuf};
+use std::process::Stdio;
 use tempfile::{TempDir, tempdir};
 
 fn run(path: &Path, out: &Path, options: &[&str]) -> RunOutput {
@@ -409,6 +412,49 @@ fn full_disk_leaves_no_table() {
         assert!(left.iter().all(|path| path.extension().unwrap() == "partial"), "{left:?}");
         assert!(left.len() <= 1, "{left:?}");
         assert_eq!(run(&demo(), out.path(), &["-o", format]).status, 0);
+    }
+}
+
+/// The content of each file, apart from the unfinished ones, by its path below `out`.
+fn finished_files(out: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
+    let mut files = BTreeMap::new();
+    for path in walk(out).iter().filter(|path| path.extension().unwrap() != "partial") {
+        files.insert(path.strip_prefix(out).unwrap().to_owned(), fs::read(path).unwrap());
+    }
+    files
+}
+
+/// Sends a signal to an export once it has begun a file. `None` if it had ended by then.
+fn interrupt_export(signal: Signal) -> Option<TempDir> {
+    let out = tempdir().unwrap();
+    let mut export = command();
+    export.args(["export", arg(&demo()), "-ocsv", "--out", arg(out.path())]);
+    let mut child = export.stdout(Stdio::null()).stderr(Stdio::null()).spawn().unwrap();
+    while walk(out.path()).is_empty() {
+        if child.try_wait().unwrap().is_some() {
+            return None;
+        }
+    }
+    kill_process(Pid::from_child(&child), signal).unwrap();
+    (child.wait().unwrap().signal() == Some(signal.as_raw())).then_some(out)
+}
+
+#[test]
+fn killed_export_leaves_each_table_whole_or_absent() {
+    let complete = tempdir().unwrap();
+    assert_eq!(run(&demo(), complete.path(), &["-ocsv"]).status, 0);
+    let expected = finished_files(complete.path());
+
+    for signal in [Signal::KILL, Signal::TERM] {
+        let out = (0..50).find_map(|_| interrupt_export(signal)).expect("no signal came in time");
+        let finished = finished_files(out.path());
+        assert!(finished.iter().all(|(path, bytes)| expected[path] == *bytes), "{signal:?}");
+        if signal == Signal::TERM {
+            assert_eq!(walk(out.path()).len(), finished.len());
+        }
+
+        assert_eq!(run(&demo(), out.path(), &["-ocsv", "--force"]).status, 0);
+        assert!(finished_files(out.path()) == expected, "{signal:?}");
     }
 }
 

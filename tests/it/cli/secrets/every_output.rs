@@ -38,6 +38,20 @@ const FILE_FRAGMENTS: [&str; 3] = [
     "# The old one was canary-file-52.",
 ];
 
+fn file_lines() -> Vec<&'static str> {
+    [&FILE_VALUES[..], &INVALID_FILE_VALUES, &FILE_FRAGMENTS].concat()
+}
+
+fn file_canaries() -> Vec<&'static str> {
+    file_lines().into_iter().map(canary).collect()
+}
+
+/// Writes a file of node 1 that has all of these.
+pub(super) fn write_server_properties(path: &Path) {
+    let text = format!("node.id=1\nprocess.roles=broker\n{}\n", file_lines().join("\n"));
+    fs::write(path, text).unwrap();
+}
+
 /// These never end, or change the input.
 const SKIPPED_SWITCHES: [&str; 2] = ["follow", "yes"];
 
@@ -48,7 +62,7 @@ struct Inputs {
     cluster: PathBuf,
     /// The other side of a comparison.
     without_secrets: PathBuf,
-    server_properties: Option<PathBuf>,
+    server_properties: PathBuf,
     plan: PathBuf,
     out: PathBuf,
 }
@@ -122,9 +136,7 @@ impl Inputs {
             }
         }
 
-        if let Some(file) = &self.server_properties {
-            options.push(choices(&[&["--server-properties", arg(file)]]));
-        }
+        options.push(choices(&[&["--server-properties", arg(&self.server_properties)]]));
 
         let name = choices(&[&[command.get_name()]]);
         let parts = [name, switches].into_iter().chain(options).chain(positionals);
@@ -150,7 +162,7 @@ impl Inputs {
     /// Fails if a canary shows without `--reveal`, or never shows with it. Returns the commands
     /// and formats that gave no answer, and so prove nothing.
     fn search(&self, canaries: &[&str], extra_lines: Choices) -> Vec<String> {
-        let any_canary = pattern(canaries);
+        let any_canary = pattern(&[canaries, &file_canaries()].concat());
         let mut unseen: Vec<_> = canaries.iter().map(|word| (word, pattern(&[word]))).collect();
         // A sample of the command lines need not show every canary.
         if !sweep::is_full() {
@@ -232,7 +244,7 @@ fn no_output_has_the_secrets_of_a_cluster() {
         node: drill.path("broker-4/data"),
         cluster: drill.root().to_owned(),
         without_secrets: untouched.path("broker-4/data"),
-        server_properties: Some(drill.path("broker-4/server.properties")),
+        server_properties: drill.path("broker-4/server.properties"),
         plan: temp.path().join("plan"),
         out: temp.path().join("out"),
     };
@@ -257,18 +269,19 @@ fn no_output_has_the_secrets_of_a_cluster() {
 }
 
 #[test]
-#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn no_output_has_the_secrets_of_a_damaged_log() {
     let temp = tempdir().unwrap();
     let log = tempdir().unwrap();
     let other = tempdir().unwrap();
     write_secrets(log.path());
     builder::write(other.path(), &[builder::topic("t", builder::T)]);
+    let server_properties = temp.path().join("broker.conf");
+    write_server_properties(&server_properties);
     let inputs = Inputs {
         node: log.path().to_owned(),
         cluster: log.path().to_owned(),
         without_secrets: other.path().to_owned(),
-        server_properties: None,
+        server_properties,
         plan: temp.path().join("plan"),
         out: temp.path().join("out"),
     };
@@ -286,4 +299,32 @@ fn no_output_has_the_secrets_of_a_damaged_log() {
         &["diff", arg(other.path()), path, "--include-damaged", "-v"],
     ]);
     inputs.search(&canaries(), extra_lines);
+}
+
+#[test]
+fn no_error_quotes_a_server_properties_that_is_passed_as_another_file() {
+    let temp = tempdir().unwrap();
+    let log = temp.path().join("log");
+    builder::write(&log, &[builder::topic("t", builder::T)]);
+    let path = temp.path().join("mistaken");
+    // A parser tends to quote the first thing that it does not understand.
+    let content = format!("{}\n", file_lines().join("\n"));
+    fs::write(&path, content).unwrap();
+
+    let [log, file] = [&log, &path].map(|path| arg(path));
+    for line in [
+        &["audit", file][..],
+        &["records", file, "--raw"],
+        &["explain", file],
+        &["audit", log, "--baseline", file],
+        &["audit", log, "--server-log", file],
+        &["audit", log, "--schema", file],
+        &["diff", log, log, "--expect", file],
+        &["recover", log, "--backup", file],
+        &["apply", file, "--node=1", log],
+    ] {
+        let ran = kraftlens(line);
+        let output = ran.out + &ran.err;
+        assert!(!output.is_empty() && !output.contains("canary"), "{line:?}: {output}");
+    }
 }

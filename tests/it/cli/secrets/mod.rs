@@ -1,6 +1,8 @@
 //! Plants a canary secret in every place that is masked, and searches every output for it.
 
 mod every_output;
+mod screens;
+mod server_logs;
 
 use super::{arg, kraftlens, write_raw_segment};
 use crate::support::builder;
