@@ -10,7 +10,7 @@ use std::path::Path;
 const HIGH_WATERMARKS: &str = "replication-offset-checkpoint";
 const RECOVERY_POINTS: &str = "recovery-point-offset-checkpoint";
 const LOG_STARTS: &str = "log-start-offset-checkpoint";
-const CLEANER: &str = "cleaner-offset-checkpoint";
+pub(crate) const CLEANER: &str = "cleaner-offset-checkpoint";
 
 /// The offset files that a broker reads when it loads a log directory.
 pub(crate) const OFFSET_CHECKPOINTS: [&str; 3] = [HIGH_WATERMARKS, RECOVERY_POINTS, LOG_STARTS];
@@ -63,9 +63,7 @@ impl OffsetCheckpoints {
 
     fn add_file(&mut self, name: &'static str, entries: Option<Vec<Entry>>) {
         let Some(entries) = entries else {
-            if name != CLEANER {
-                self.malformed.push(name);
-            }
+            self.malformed.push(name);
             return;
         };
         for ((topic, partition), offset) in entries {

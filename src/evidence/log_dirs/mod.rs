@@ -18,8 +18,10 @@ mod segment_sizes;
 mod wrong_epochs;
 
 pub(crate) use batch_search::find_batches;
+pub(crate) use checkpoints::{
+    CLEANER, OFFSET_CHECKPOINTS, parse_offset_checkpoint, read_offset_checkpoint,
+};
 pub use checkpoints::{Checkpointed, OffsetCheckpoints};
-pub(crate) use checkpoints::{OFFSET_CHECKPOINTS, parse_offset_checkpoint, read_offset_checkpoint};
 pub(crate) use deleted_topics::{StateWithDeletedTopics, missing_records_error};
 pub use dir_name::DirSuffix;
 pub(crate) use dir_name::{DirName, METADATA_TOPIC};

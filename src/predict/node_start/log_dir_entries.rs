@@ -4,7 +4,7 @@
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, DefectSpecialCase, Severity, StartupEffect};
 use crate::evidence::log_dirs::{
-    LogDir, METADATA_TOPIC, PartitionDir, TopicIdFile, registered_dirs,
+    CLEANER, LogDir, METADATA_TOPIC, PartitionDir, TopicIdFile, registered_dirs,
 };
 use crate::evidence::{Node, NodeProfile};
 use crate::image::Image;
@@ -31,7 +31,7 @@ pub(super) fn check_entries(
             defects.push(defect.special_case(DefectSpecialCase::ForeignLogDir));
             continue;
         }
-        check_files(disk, &mut defects);
+        check_files(node, disk, &mut defects);
         if !image.is_some_and(|image| is_only_for_metadata(node, profile, disk, image)) {
             check_unexpected_dirs(disk, &mut defects);
         }
@@ -42,7 +42,14 @@ pub(super) fn check_entries(
     defects
 }
 
-fn check_files(disk: &LogDir, defects: &mut Vec<Defect>) {
+/// The cleaner reads its checkpoint right after the start, even if no topic is compacted.
+// Checked with Kafka 4.4.0: "Shutdown broker because all log dirs have failed".
+fn runs_log_cleaner(node: &Node) -> bool {
+    let Some(config) = &node.config else { return true };
+    !config.get("log.cleaner.enable").is_some_and(|value| value.eq_ignore_ascii_case("false"))
+}
+
+fn check_files(node: &Node, disk: &LogDir, defects: &mut Vec<Defect>) {
     for path in disk.misnamed_files() {
         let name = file_name(&path);
         let summary = format!("{name} is not named after its offset, as Kafka requires");
@@ -51,7 +58,9 @@ fn check_files(disk: &LogDir, defects: &mut Vec<Defect>) {
     }
 
     // Checked with Kafka 4.4.0: a missing or empty file does no harm.
-    let checkpoints = disk.checkpoints.malformed.iter().map(|name| disk.path.join(name));
+    let mut names = disk.checkpoints.malformed.clone();
+    names.retain(|name| *name != CLEANER || runs_log_cleaner(node));
+    let checkpoints = names.into_iter().map(|name| disk.path.join(name));
     for path in checkpoints.chain(disk.malformed_epoch_files()) {
         let name = path.strip_prefix(&disk.path).unwrap_or(&path);
         let mut summary = format!("{} is malformed", name.display());
