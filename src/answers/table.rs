@@ -487,6 +487,12 @@ fn missing_static_configs(derived: &DerivedState<'_>) -> Vec<Caveat> {
         remarks.push(Caveat::remark(CaveatCode::UnknownConfigs, summary));
     }
 
+    for file in derived.server_properties().iter().filter(|file| file.is_utf16()) {
+        let summary =
+            format!("ignored {}: it is in UTF-16; convert it to UTF-8", file.path.display());
+        remarks.push(Caveat::remark(CaveatCode::NotRead, summary));
+    }
+
     let mut ignored = Vec::from_iter(derived.server_properties());
     ignored.retain(|file| file.node_id().and_then(|id| configs.file(id)).is_none());
     if !ignored.is_empty() {

@@ -9,7 +9,8 @@ use std::ops::Range;
 /// A set of offsets. As text it is `40 to 41 and 50`, and as JSON `[[40, 41], [50, 50]]`.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OffsetSet {
-    /// Sorted. None is empty, and no two touch.
+    /// Sorted. None is empty, and no two touch. Each replica has several sets, mostly of one range,
+    /// for which the B-tree of `rangemap` would take ten times the memory.
     ranges: Vec<Range<Offset>>,
 }
 

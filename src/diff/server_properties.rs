@@ -21,8 +21,8 @@ pub(crate) fn server_properties_differences(
     after: &ServerProperties,
 ) -> Vec<Difference> {
     let Some(node) = after.node_id() else { return Vec::new() };
-    // Its values are unknown, so none of the later ones is known to be new.
-    if before.is_utf16() {
+    // The values of such a file are unknown, so no key is known to be new or gone.
+    if before.is_utf16() || after.is_utf16() {
         return Vec::new();
     }
 

@@ -68,7 +68,7 @@ pub(crate) fn join_all_with_noun(noun: &str, items: &[impl fmt::Display]) -> Str
     format!("{noun}{} {}", if items.len() == 1 { "" } else { "s" }, join_all(items))
 }
 
-/// A number of bytes: `1.4 MiB`, or below 1024 `331 B`.
+/// A number of bytes: `1.4 MiB`, or below 1024 `331 B`. `bytesize` can print `1024.0 KiB`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ByteSize(pub u64);
 
@@ -83,7 +83,7 @@ impl fmt::Display for ByteSize {
         let mut size = bytes as f64;
         let mut unit = None;
         for next in ["KiB", "MiB", "GiB", "TiB", "PiB", "EiB"] {
-            // With one decimal, 1023.95 and above would round to 1024.0, as in `bytesize`.
+            // With one decimal, 1023.95 and above would round to 1024.0.
             if size < if unit.is_none() { 1024.0 } else { 1023.95 } {
                 break;
             }

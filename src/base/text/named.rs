@@ -1,4 +1,7 @@
 //! Enums whose variants have names.
+//!
+//! `strum` would need three derives and an attribute on each variant, and would accept a variant
+//! without a name or a label. Here, a renamed variant cannot change a name in JSON.
 
 /// Declares an enum as `Variant = "name"`, with `ALL`, `name()` and `Display`. With
 /// `Variant = "name" => "label"` it also has `label()`.

@@ -21,8 +21,11 @@ pub(super) fn describe_obstacle(defect: &Defect, node: &Node, cluster: &Cluster)
             }
 
             let disk = node.log_dirs.iter().find(|disk| path.starts_with(&disk.path));
-            let dir = disk.map_or(path, |disk| &disk.path).to_string_lossy();
-            let chmod = Command::needing_no_cluster(["chmod", "-R", "u+rwX", &dir]);
+            // A command cannot hold a name that is not in UTF-8.
+            let Some(dir) = disk.map_or(path, |disk| &disk.path).to_str() else {
+                return problem.fix(fix);
+            };
+            let chmod = Command::needing_no_cluster(["chmod", "-R", "u+rwX", dir]);
             problem.fix(fix.command(chmod))
         }
         (Code::BadSideFile, Some(_)) => problem.fix(Fix::edit_files(

@@ -159,11 +159,11 @@ impl DiffQuestion<'_, '_> {
         new: &ServerProperties,
     ) -> Option<String> {
         let node = new.node_id()?;
-        if old.is_utf16() && self.selects_file(node, new) {
-            return Some(format!(
-                "not compared: {} is in UTF-16; convert it to UTF-8",
-                old.path.display()
-            ));
+        for (file, other) in [(old, new), (new, old)] {
+            if file.is_utf16() && self.selects_file(node, other) {
+                let path = file.path.display();
+                return Some(format!("not compared: {path} is in UTF-16; convert it to UTF-8"));
+            }
         }
 
         let mut keys = new.entries().map(|(key, _)| key);

@@ -274,9 +274,12 @@ impl Collector<'_> {
         if let Some((first, others)) = files.split_first() {
             let is_packed = self.storage_for(&first.path).archive().is_some();
             let advice = if is_packed { "unpack it and pass it" } else { "pass it" };
-            let mut reason = format!(
-                "no log directory here is known to use it; {advice} with --server-properties"
-            );
+            let cause = if first.has_invalid_node_id() {
+                "its node ID is not a number"
+            } else {
+                "no log directory here is known to use it"
+            };
+            let mut reason = format!("{cause}; {advice} with --server-properties");
             if !others.is_empty() {
                 let paths = others.iter().map(|file| file.path.display());
                 reason += &format!(" (likewise {})", join_and(paths));

@@ -176,6 +176,10 @@ pub(super) fn find_archive_fault(
         return None;
     }
     let Some(archive) = storage.archive() else {
+        if storage.head_and_size(path, 2).is_ok_and(|(start, _)| start == b"\xff\xfe") {
+            let fault = "it was converted to UTF-16, as by `>` in Windows PowerShell";
+            return Some(format!("{fault}; copy it again as a binary file"));
+        }
         let content = sniff_content(storage, path).unwrap_or(FileContent::Unknown);
         let fault = match content {
             FileContent::Empty => "it is empty",

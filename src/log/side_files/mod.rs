@@ -445,7 +445,7 @@ fn parse_quorum_state(path: Arc<Path>, bytes: &[u8]) -> ParseResult<QuorumState>
     let json = values.next().ok_or("its first line is empty")?;
     let json = json.map_err(|error| match serde_json::from_slice::<Value>(bytes) {
         Ok(_) => "its JSON has several lines, and Kafka reads only the first".to_owned(),
-        Err(_) => error.to_string(),
+        Err(_) => format!("it is not valid JSON: {error}"),
     })?;
     let missing = |name: &str| format!("{name} is missing or has the wrong type");
     let integer = |name: &str| json.get(name).and_then(Value::as_i64).ok_or_else(|| missing(name));
@@ -507,7 +507,9 @@ fn parse_leader_epochs(path: Arc<Path>, bytes: &[u8]) -> ParseResult<LeaderEpoch
         let mut fields = java_text::fields(line);
         let (Some(epoch), Some(offset), None) = (fields.next(), fields.next(), fields.next())
         else {
-            return Err(format!("entry {} is not an epoch and an offset", found.saturating_add(1)));
+            let entry = found.saturating_add(1);
+            let reason = format!("entry {entry} is not an epoch and an offset");
+            return Err(java_text::describe_editing(bytes).unwrap_or(reason));
         };
         let entry = (Epoch(parse_number(epoch, "epoch")?), Offset(parse_number(offset, "offset")?));
         found = found.saturating_add(1);

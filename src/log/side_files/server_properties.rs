@@ -356,6 +356,11 @@ impl ServerProperties {
         id.or_else(|| ID_KEYS.iter().find_map(after_mark))?.parse().ok()
     }
 
+    /// Whether it sets an ID that is no number, such as one in quotes or a template's variable.
+    pub(crate) fn has_invalid_node_id(&self) -> bool {
+        self.node_id().is_none() && ID_KEYS.iter().any(|key| self.get(key).is_some())
+    }
+
     /// Whether it has an ID or roles. The configs of clients share other keys with those of a node.
     pub(crate) fn names_a_node(&self) -> bool {
         self.node_id().is_some() || self.has_roles()

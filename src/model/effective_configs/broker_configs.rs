@@ -226,9 +226,10 @@ impl<'a> BrokerConfigs<'a> {
         }
     }
 
-    /// Whether a broker reported any static configs, or its file was given.
+    /// Whether a broker reported any static configs, or a file with readable values was given.
     pub(crate) fn knows_static_configs(&self, broker: i32) -> bool {
-        self.reported_static_configs(broker).is_some() || self.file(broker).is_some()
+        self.reported_static_configs(broker).is_some()
+            || self.file(broker).is_some_and(|file| !file.is_utf16())
     }
 
     /// Whether a broker may set keys that neither its report nor a complete file shows.

@@ -5,7 +5,7 @@ use super::node::{BlockingNode, RegisteredNode};
 use super::request::{FeatureChange, Request};
 use crate::image::Image;
 use crate::kafka::admin_commands::UpgradeType;
-use crate::kafka::configs::checks::{Mistake, MistakeCertainty, Settings};
+use crate::kafka::configs::checks::{Check, Mistake, MistakeCertainty, Settings};
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::levels;
 use crate::kafka::releases::{NEWEST_RELEASE, Release};
@@ -56,6 +56,9 @@ pub(crate) struct ConfigProblem {
     pub value: String,
     /// Why the release refuses it, as a clause; null for a removed key.
     pub reason: Option<String>,
+    /// Whether the fault is in the encoding of the whole file, and not in a setting.
+    #[serde(skip)]
+    pub is_about_whole_file: bool,
 }
 
 impl ConfigProblem {
@@ -74,6 +77,7 @@ impl ConfigProblem {
             key: key.to_owned(),
             value: value.trim_ascii().to_owned(),
             reason: None,
+            is_about_whole_file: false,
         }
     }
 
@@ -82,7 +86,7 @@ impl ConfigProblem {
             Some(_) => is_secret_property(&self.key, &self.value),
             None => is_secret_static_config(&self.key, &self.value),
         };
-        if is_secret {
+        if is_secret && !self.is_about_whole_file {
             self.value = REDACTED.to_owned();
         }
     }
@@ -229,7 +233,12 @@ impl StaticConfigCheck {
                     value.unwrap_or_default(),
                 );
                 let reason = Some(describe_refusal(&mistake));
-                self.refused.push(ConfigProblem { line: mistake.line, reason, ..problem });
+                self.refused.push(ConfigProblem {
+                    line: mistake.line,
+                    reason,
+                    is_about_whole_file: mistake.check == Check::Utf16,
+                    ..problem
+                });
             }
         }
     }

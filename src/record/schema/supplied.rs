@@ -95,7 +95,11 @@ impl SuppliedSchemas {
             }
         }
         if records.is_empty() {
-            return Err(schema_error(path, "found no metadata record schema here"));
+            let mut message = "found no metadata record schema here".to_owned();
+            if let [only] = skipped.as_slice() {
+                message += &format!(", but {}", only.reason);
+            }
+            return Err(schema_error(path, message));
         }
         let records = records.into_iter().map(|(record, _)| record).collect();
         Ok(Self { schemas: Arc::new(Schemas::builtin().with_supplied(records)), skipped })

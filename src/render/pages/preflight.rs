@@ -395,11 +395,13 @@ impl PreflightPageBuilder<'_> {
             } else {
                 join_and(&files)
             };
-            let message = format!(
-                "On {}, change {setting} in {source}: {}",
-                format_nodes_with_configs(&problems),
-                reason.as_deref().unwrap_or_default()
-            );
+            let nodes = format_nodes_with_configs(&problems);
+            let reason = reason.as_deref().unwrap_or_default();
+            let message = if problems.iter().all(|problem| problem.is_about_whole_file) {
+                format!("On {nodes}, {reason}")
+            } else {
+                format!("On {nodes}, change {setting} in {source}: {reason}")
+            };
             Row::prose("help:", to_sentence(&message)).with_tone(Tone::Error)
         });
         capped_rows(rows)

@@ -251,6 +251,7 @@ fn encoding_of_a_refused_side_file_is_named() {
 fn stray_white_space_in_a_refused_side_file_is_named() {
     for (file, end, cause) in [
         ("replication-offset-checkpoint", "\n", "is blank"),
+        ("__cluster_metadata-0/leader-epoch-checkpoint", "\n", "is blank"),
         ("meta.properties", "node.id=1 \n", "node.id has white space"),
     ] {
         let nodes = Nodes::new();
@@ -264,4 +265,57 @@ fn indented_quorum_state_is_named() {
     let nodes = Nodes::new();
     nodes.edit("data/__cluster_metadata-0/quorum-state", |text| text.replace(',', ",\n").into());
     assert!(find(&nodes.root(), "bad-side-file").1.contains("several lines"));
+}
+
+#[test]
+fn file_in_utf16_is_not_compared_and_passes_no_gate() {
+    let clean = Nodes::new();
+    let converted = Nodes::new();
+    converted
+        .edit("server.properties", |text| text.encode_utf16().flat_map(u16::to_le_bytes).collect());
+    let roots = [clean.root(), converted.root()];
+    let [clean, converted] = roots.each_ref().map(|root| arg(root));
+
+    for [before, after] in [[clean, converted], [converted, clean]] {
+        let ran = kraftlens(["diff", before, after]);
+        assert_eq!((ran.status, ran.out.contains("no longer set")), (2, false), "{}", ran.out);
+        assert!(ran.err.contains("is in UTF-16"), "{}", ran.err);
+    }
+
+    let query = |path: &str| {
+        let condition = "--where=broker = 1 and name = log.roll.jitter.ms";
+        kraftlens(["list", path, "static-configs", condition, "--fail-on-match"])
+    };
+    assert_eq!(query(clean).status, 0);
+    let ran = query(converted);
+    assert!(ran.status == 2 && ran.err.contains("is in UTF-16"), "{}", ran.err);
+
+    let out = kraftlens(["preflight", converted, "4.4"]).out;
+    assert!(out.contains("save it as UTF-8") && !out.contains("encoding="), "{out}");
+}
+
+#[test]
+fn malformed_checkpoint_of_the_cleaner_matters_only_if_that_runs() {
+    const CHECKPOINT: &str = "node-1/data/cleaner-offset-checkpoint";
+    for (setting, content, status) in [
+        ("log.cleaner.enable=true", "0\n0\n\n", 1),
+        ("log.cleaner.enable=true", "0\n0\n", 0),
+        ("log.cleaner.enable=false", "0\n0\n\n", 0),
+    ] {
+        let nodes = Nodes::with_added(setting);
+        fs::write(nodes.root().join(CHECKPOINT), content).unwrap();
+        for path in nodes.both_forms() {
+            let audit = only_cluster(&["audit", arg(&path)]);
+            assert_eq!(codes(&audit).contains(&"bad-side-file"), status == 1, "{setting}");
+        }
+        assert_eq!(start_gate(&nodes.root()), status, "{setting}: {content:?}");
+    }
+}
+
+#[test]
+fn node_id_in_quotes_is_named() {
+    let nodes = Nodes::with_replaced("node.id=1", "node.id=\"1\"");
+    let ran = kraftlens(["verify", arg(&nodes.root()), "--require-safe-start"]);
+    let output = ran.out + &ran.err;
+    assert!(ran.status != 0 && output.contains("not a number"), "{output}");
 }

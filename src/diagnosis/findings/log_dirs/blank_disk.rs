@@ -45,8 +45,8 @@ impl BlankDisk {
 fn format_command(facts: &NodeFacts<'_>, is_controller: bool) -> Option<Command> {
     let config = facts.node.config.as_ref()?;
     let cluster_id = facts.image()?.log().side_files().cluster_id()?;
-    // A path in an archive does not exist on the node.
-    if facts.cluster.has_archive_or_bundle() {
+    // A path in an archive does not exist on the node, and a command holds only UTF-8.
+    if facts.cluster.has_archive_or_bundle() || config.path.to_str().is_none() {
         return None;
     }
 

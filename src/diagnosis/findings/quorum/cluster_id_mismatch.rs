@@ -66,6 +66,7 @@ impl Report for ClusterIdMismatch {
             )
         } else {
             let others = cluster.node_names(&self.others);
+            let found = if found.is_empty() { "empty" } else { found.as_str() };
             format!("the cluster.id is {found} on {names}, but {expected} on {others}")
         };
 

@@ -157,3 +157,12 @@ fn baseline_may_have_a_byte_order_mark_or_be_in_utf16() {
         assert_eq!(audit(), expected);
     }
 }
+
+#[test]
+fn archive_that_powershell_has_converted_is_named() {
+    let temp = tempfile::tempdir().unwrap();
+    let path = temp.path().join("node.tar.gz");
+    fs::write(&path, b"\xff\xfe\x1f\0\xef\0\x08\0\0\0\0\0\0\0\0\0").unwrap();
+    let ran = kraftlens(["verify", arg(&path)]);
+    assert!(ran.status == 2 && ran.err.contains("converted to UTF-16"), "{}", ran.err);
+}
