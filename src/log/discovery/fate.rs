@@ -354,10 +354,8 @@ fn is_server_log(storage: &Storage, path: &Path) -> bool {
     if name.ends_with("server.log") || name.starts_with("server.log.") {
         return storage.size(path) > Some(0);
     }
-    if ![".log", ".out", ".txt"].iter().any(|suffix| name.ends_with(suffix)) {
-        return false;
-    }
 
     let (head, _) = storage.head_and_size(path, FIRST_LINES_BYTES).unwrap_or_default();
-    memchr::memmem::find(&head, b" (kafka.").is_some()
+    let has = |words: &[u8]| memchr::memmem::find(&head, words).is_some();
+    has(b" (kafka.") && [&b"INFO"[..], b"WARN", b"ERROR"].into_iter().any(has)
 }

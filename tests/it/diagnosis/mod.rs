@@ -27,6 +27,7 @@ mod separate_causes;
 #[cfg(feature = "cli")]
 pub(crate) mod server_log;
 #[cfg(feature = "cli")]
+mod server_log_endings;
 mod server_log_runs;
 #[cfg(feature = "cli")]
 mod shared_causes;

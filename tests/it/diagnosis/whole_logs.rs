@@ -110,7 +110,7 @@ fn no_cause_holds_after_a_healthy_start_or_restart() {
                 items(&answer["failures"]).iter().all(|it| it["known"].is_object()),
                 "{answer}"
             );
-            assert!(answer["failed"] == false || answer["explained"] == true, "{answer}");
+            assert_eq!(answer["failed"], false, "{answer}");
         }
     }
 }

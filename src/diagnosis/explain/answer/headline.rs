@@ -49,6 +49,20 @@ pub(super) fn of_incident(incident: &Incident, entries: &Entries, is_only_error:
     format!("{} {verdict}", incident.describe())
 }
 
+/// Why the log still counts as failed, after a sentence that calls an error over.
+pub(super) fn of_open_failure(failure: &LoggedFailure, is_leading: bool) -> String {
+    let line = failure.line;
+    if failure.message.is_none() {
+        format!("However, kraftlens does not know the error at {line}, which may still matter.")
+    } else if failure.has_ended_run {
+        format!("However, no later start is known for the node that failed at {line}.")
+    } else if is_leading {
+        "However, that is not certain for every entry with this message.".to_owned()
+    } else {
+        format!("However, the error at {line} may not be over.")
+    }
+}
+
 /// `error` is how the sentence refers to the failure.
 pub(super) fn of_cause(
     Audited { cluster, diagnosis }: Audited<'_>,

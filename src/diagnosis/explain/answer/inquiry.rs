@@ -69,6 +69,8 @@ enum Claim {
     /// It is no error, but the files show a lasting reason for it, and no error came with it.
     ExplainedRetry,
     Other,
+    /// It no longer matters.
+    Over,
 }
 
 impl Claim {
@@ -132,6 +134,9 @@ impl<'a> Inquiry<'a> {
             if claim == Claim::ExplainedRetry && has_concurrent_error(failures, reason.as_ref()) {
                 claim = Claim::Other;
             }
+            if claim != Claim::Explained && self.has_ended(failure) {
+                claim = Claim::Over;
+            }
             if claim == Claim::Explained {
                 return (position, reason);
             }
@@ -140,6 +145,33 @@ impl<'a> Inquiry<'a> {
 
         let best = candidates.into_iter().min_by_key(|(rank, ..)| *rank);
         best.map_or((0, None), |(_, position, reason)| (position, reason))
+    }
+
+    /// Whether a failure makes the audit fail. An unknown error does, wherever it is.
+    pub(super) fn is_open(&self, failure: &LoggedFailure) -> bool {
+        if failure.message.is_none() {
+            return true;
+        }
+        !failure.is_harmless()
+            && failure.timing != Timing::BeforeSuccessfulStart
+            && !self.has_ended(failure)
+    }
+
+    /// Whether a failure is over although its node has not started since.
+    pub(super) fn has_ended(&self, failure: &LoggedFailure) -> bool {
+        if failure.has_ended_run || failure.message.is_none() {
+            return false;
+        }
+        if self.history.has_ended(failure) {
+            return !self.find_reason(failure).is_some_and(|reason| reason.still_holds());
+        }
+        // Only the object of its first entry is looked up.
+        failure.subjects.topic.is_some()
+            && !failure.has_other_objects
+            && matches!(
+                self.find_reason(failure),
+                Some(Reason::Witnessed(Witnessed { status: Status::Over, .. }))
+            )
     }
 
     fn is_in_files(&self, reason: &Reason) -> bool {

@@ -67,6 +67,9 @@ pub(crate) struct ServerLogAnswer {
     /// Whether the headline says what the first failure means.
     #[serde(skip)]
     pub has_meaning_in_headline: bool,
+    /// Whether it says that this failure is over.
+    #[serde(skip)]
+    pub has_end_in_headline: bool,
 }
 
 /// A problem that need not explain the failure.
@@ -115,7 +118,7 @@ impl ServerLogAnswer {
             reason = Some(Reason::Incident(incident.clone(), incident.entries[0].clone()));
         }
 
-        let mut answer = Self::from_log(log);
+        let mut answer = Self::from_log(log, &inquiry);
         // What explains this error need not explain one that would otherwise have come first.
         let mut error = "the error in the server log".to_owned();
         if position > 0 {
@@ -134,15 +137,12 @@ impl ServerLogAnswer {
         }
         answer.lead_with_read_only_disk(clusters);
         answer.add_sequel(&history);
+        answer.add_what_is_open(&inquiry);
         answer.history = history;
         answer
     }
 
-    fn from_log(log: ServerLog) -> Self {
-        let is_open = |failure: &LoggedFailure| {
-            failure.message.is_none()
-                || (!failure.is_harmless() && failure.timing != Timing::BeforeSuccessfulStart)
-        };
+    fn from_log(log: ServerLog, inquiry: &Inquiry<'_>) -> Self {
         let is_no_log = log.failures.is_empty() && !log.has_log_entries;
         Self {
             headline: headline::of_log(&log),
@@ -150,7 +150,7 @@ impl ServerLogAnswer {
             cluster: None,
             answers: Vec::new(),
             related: Vec::new(),
-            has_open_failure: is_no_log || log.failures.iter().any(is_open),
+            has_open_failure: is_no_log || log.failures.iter().any(|it| inquiry.is_open(it)),
             failures: log.failures,
             runs: log.runs,
             is_explained: false,
@@ -158,6 +158,7 @@ impl ServerLogAnswer {
             incident: None,
             next_step: None,
             has_meaning_in_headline: false,
+            has_end_in_headline: false,
         }
     }
 
@@ -175,6 +176,7 @@ impl ServerLogAnswer {
                 let LogHistory { incidents, unexplained, .. } = inquiry.history;
                 let is_only = incidents.len() + unexplained.len() <= 1 && self.failures.len() <= 1;
                 self.headline = headline::of_incident(&incident, &entries, is_only);
+                self.has_end_in_headline = incident.is_over();
                 self.is_explained = entries.is_time_known();
                 self.incident = Some((incident, entries));
             }
@@ -194,6 +196,7 @@ impl ServerLogAnswer {
                     Status::Holds | Status::Changed => format!("{sentence} This explains {error}."),
                     Status::Over => format!("{sentence} So {error} is over."),
                 };
+                self.has_end_in_headline = status == Status::Over;
                 self.cause = problem.map(|problem| Cause::new(problem, Scope::Node, []));
                 self.next_step = next_step.map(str::to_owned);
                 self.is_explained = true;
@@ -250,7 +253,12 @@ impl ServerLogAnswer {
             return;
         }
         // The files are from after the next start, so they say nothing about the error.
-        let is_over = failure.timing == Timing::BeforeSuccessfulStart;
+        let mut is_over = failure.timing == Timing::BeforeSuccessfulStart;
+        if !is_over && inquiry.has_ended(failure) {
+            self.headline += " The node has stopped logging this, so it is over.";
+            self.has_end_in_headline = true;
+            is_over = true;
+        }
         if is_over || headline::is_beyond_metadata(failure, inquiry.history) {
             self.answers.fill(CauseAnswer::NotChecked);
         }
@@ -287,6 +295,18 @@ impl ServerLogAnswer {
             None => "The node has started successfully since then.".to_owned(),
         };
         self.headline += &format!(" {sentence}");
+        self.has_end_in_headline = true;
+    }
+
+    /// The first line must not sound like an all-clear if the audit fails because of the log.
+    fn add_what_is_open(&mut self, inquiry: &Inquiry<'_>) {
+        if !self.has_end_in_headline {
+            return;
+        }
+        let mut failures = self.failures.iter().enumerate();
+        if let Some((position, open)) = failures.find(|(_, it)| inquiry.is_open(it)) {
+            self.headline += &format!(" {}", headline::of_open_failure(open, position == 0));
+        }
     }
 }
 
@@ -311,8 +331,12 @@ fn end_by_later_starts(log: &mut ServerLog, history: &LogHistory) {
             let age = failure.last_time.zip(stop).map(|(time, stop)| time.wall.millis_since(stop));
             node == failure.logged_by && age.is_some_and(|ms| ms <= MAX_SHUTDOWN_MS)
         });
-        if is_of_that_run && failure.message.is_none_or(|it| it.kind != MessageKind::Notice) {
+        let is_in_order =
+            failure.unproven_start.is_none() || history.sequels.contains_key(&failure.line);
+        let is_notice = failure.message.is_some_and(|it| it.kind == MessageKind::Notice);
+        if is_of_that_run && is_in_order && !is_notice {
             failure.timing = Timing::BeforeSuccessfulStart;
+            failure.unproven_start = None;
         }
     }
     log.failures.sort_by_key(|failure| (failure.is_harmless(), failure.timing));

@@ -1,6 +1,10 @@
 //! The messages of Kafka that are known, each with what it can mean. They are in the text files
 //! beside this one, whose format docs/dev/extending.md describes.
 
+mod sieve;
+
+pub(super) use sieve::Sieve;
+
 use super::server_log::{RunEnding, compile};
 use crate::base::problem::Code;
 use crate::base::text::named;
@@ -8,7 +12,7 @@ use crate::diagnosis::rule_runner::all_codes;
 use crate::diagnosis::rules::find_rule;
 use crate::diagnosis::rules::partitions::{recovering_partition, unclean_election};
 use crate::kafka::configs::checks::Check;
-use aho_corasick::{AhoCorasick, AhoCorasickKind};
+use aho_corasick::AhoCorasick;
 use itertools::Itertools as _;
 use regex::Regex;
 use serde::Serialize;
@@ -93,6 +97,12 @@ pub struct KnownMessage {
     /// Whether a process logs it if another one of its node is still running.
     #[serde(skip)]
     pub(super) shows_overlap: bool,
+    /// Whether Kafka repeats it for as long as its cause lasts.
+    #[serde(skip)]
+    pub(super) shows_retry: bool,
+    /// Whether it may repeat a part of a setting that no check covers.
+    #[serde(skip)]
+    shows_setting: bool,
     /// Set if it is no text, but the way in which a run ended.
     #[serde(skip)]
     pub ending: Option<RunEnding>,
@@ -168,8 +178,10 @@ pub struct PossibleCause {
 
 pub(super) struct Catalog {
     messages: Vec<KnownMessage>,
-    /// The longest literal of each pattern. This alone rejects most entries.
+    /// The longest literal of each pattern.
     literals: AhoCorasick,
+    /// The same, for rejecting most entries.
+    sieve: Sieve,
     /// For each literal, the index of its message.
     owners: Vec<usize>,
 }
@@ -195,19 +207,14 @@ impl Catalog {
         let (owners, literals): (Vec<usize>, Vec<&str>) = (messages.iter().enumerate())
             .flat_map(|(index, message)| message.longest_literals().map(move |it| (index, it)))
             .unzip();
-        // Every entry of a log passes through it, which pays for the larger automaton.
-        let literals = AhoCorasick::builder()
-            .ascii_case_insensitive(true)
-            .kind(Some(AhoCorasickKind::DFA))
-            .prefilter(false)
-            .build(literals)
-            .map_err(|_| "the literals")?;
-        Ok(Self { messages, literals, owners })
+        let sieve = Sieve::new(&literals).ok_or("a wording without eight letters in a row")?;
+        let literals = AhoCorasick::new(literals).map_err(|_| "the literals")?;
+        Ok(Self { messages, literals, sieve, owners })
     }
 
     /// False if no known message is in the text.
     pub(super) fn may_match(&self, text: &str) -> bool {
-        self.literals.is_match(text)
+        self.sieve.is_match(text)
     }
 
     pub(super) fn find_by_ending(&self, ending: RunEnding) -> Option<&KnownMessage> {
@@ -247,7 +254,7 @@ impl Catalog {
         general.or(wrapper)
     }
 
-    /// The messages that may match a text, in the order of the catalog.
+    /// The messages that may match a text in lower case, in the order of the catalog.
     fn candidates<'a>(&'a self, text: &str) -> impl Iterator<Item = &'a KnownMessage> + use<'a> {
         let found = self.literals.find_overlapping_iter(text);
         let indexes = BTreeSet::from_iter(found.map(|it| self.owners[it.pattern().as_usize()]));
@@ -268,7 +275,9 @@ impl KnownMessage {
 
     /// Whether Kafka may repeat the value of a setting in it, without saying of which.
     pub(super) fn may_quote_setting(&self) -> bool {
-        !self.checks.is_empty() || self.settings.iter().any(|key| key.contains("class"))
+        self.shows_setting
+            || !self.checks.is_empty()
+            || self.settings.iter().any(|key| key.contains("class"))
     }
 
     /// Where a text has the words of this message.
@@ -307,6 +316,8 @@ impl KnownMessage {
             topic_config: None,
             precursors: Vec::new(),
             shows_overlap: false,
+            shows_retry: false,
+            shows_setting: false,
             ending: None,
             effects: Vec::new(),
         };
@@ -337,6 +348,8 @@ impl KnownMessage {
                 }
                 "after" => message.precursors.extend(value.split(' ')),
                 "shows" if value == "overlap" => message.shows_overlap = true,
+                "shows" if value == "retry" => message.shows_retry = true,
+                "shows" if value == "setting" => message.shows_setting = true,
                 "run" => {
                     let ending = RunEnding::ALL.into_iter().find(|it| it.name() == value)?;
                     message.ending = Some(ending);

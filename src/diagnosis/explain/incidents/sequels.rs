@@ -1,14 +1,14 @@
-//! What the metadata shows of a node or a replica after a failure.
+//! What the metadata shows of a node, a replica or an outage after a failure.
 
-use super::LogHistory;
 use super::episodes::Past;
+use super::{Ending, Entries, Incident, LogHistory, MAX_AFTERMATH_MS};
 use crate::base::ids::{NodeId, Timestamp};
 use crate::base::problem::Code;
 use crate::base::text::{HumanTime, active_offset_ms_at_wall_clock};
 use crate::diagnosis::explain::catalog::MessageKind;
-use crate::diagnosis::explain::server_log::{LoggedFailure, Timing, UtcOffset};
+use crate::diagnosis::explain::server_log::{LoggedFailure, Timing, UnprovenStart, UtcOffset};
 use crate::evidence::Cluster;
-use crate::history::{BrokerPhase, IntervalKind};
+use crate::history::{BrokerPhase, ClusterEventKind, ControllerChange, IntervalKind};
 use crate::model::nodes::EventTime;
 
 /// What has ended a failure, although its log does not show that.
@@ -70,13 +70,64 @@ impl LogHistory {
             return has_caught_up(past, (topic, index), id, time).then_some(Sequel::CaughtUp(id));
         }
 
-        let stop = self.latest_possible_time_of(failure)?;
-        let sequel =
-            find_broker_sequel(past, cluster, id).or_else(|| find_controller_start(cluster, id))?;
+        // The files also have a start from before the clock was set back.
+        let mut stop = self.latest_possible_time_of(failure)?;
+        if let Some(UnprovenStart::OutOfOrder { lead_ms, .. }) = failure.unproven_start {
+            stop = Timestamp(stop.0.saturating_add(lead_ms));
+        }
+
+        let sequel = find_broker_sequel(past, cluster, id)
+            .or_else(|| find_controller_removal(past, cluster, id))
+            .or_else(|| find_controller_start(cluster, id))?;
         let (Sequel::Started(_, time) | Sequel::Unregistered(_, time)) = sequel else {
             return None;
         };
         (time > stop).then_some(sequel)
+    }
+
+    /// Whether all entries of a retry or a refusal are from outages that have ended, or have ceased.
+    pub(crate) fn has_ended(&self, failure: &LoggedFailure) -> bool {
+        use MessageKind::{Refusal, Waiting};
+        let Some(message) = failure.message else { return false };
+        if !matches!(message.kind, Refusal | Waiting) || failure.is_of_startup {
+            return false;
+        }
+        let has_ceased = |last: Option<Timestamp>| {
+            last.zip(failure.ceased_before).is_some_and(|(last, limit)| last < limit)
+        };
+        let is_its = |it: &&Entries| {
+            it.failure.has_message_of(failure) && it.failure.process == failure.process
+        };
+
+        let mut is_explained = false;
+        for incident in &self.incidents {
+            for entries in incident.entries.iter().filter(is_its) {
+                let is_past = entries.is_dated() || has_ceased(entries.last_wall_time());
+                if !incident.is_over() || !is_past {
+                    return false;
+                }
+                is_explained = self.omitted_count == 0;
+            }
+        }
+        let mut unexplained = self.unexplained.iter().map(|(_, entries)| entries).filter(is_its);
+        if unexplained.any(|entries| !has_ceased(entries.last_wall_time())) {
+            return false;
+        }
+
+        let last = failure.last_time.map(|time| time.wall);
+        is_explained || has_ceased(last) || (message.shows_retry && self.ends_with_outage(failure))
+    }
+
+    /// Whether its last entry is among those of an outage that has ended.
+    fn ends_with_outage(&self, failure: &LoggedFailure) -> bool {
+        let Some(time) = failure.last_time else { return false };
+        let ended = self.incidents.iter().filter(|incident| incident.is_over());
+        ended.flat_map(|incident| &incident.entries).any(|entries| {
+            let is_within = entries.wall.is_some_and(|(first, last)| {
+                first <= time.wall && time.wall.millis_since(last) <= MAX_AFTERMATH_MS
+            });
+            is_within && entries.is_dated() && entries.failure.process == failure.process
+        })
     }
 
     /// Without a zone, a start counts only if it is later in every zone.
@@ -85,6 +136,20 @@ impl LogHistory {
         let given = active_offset_ms_at_wall_clock(wall).map(|ms| UtcOffset(ms).to_utc(wall));
         let in_any_zone = || UtcOffset::all().map(|zone| zone.to_utc(wall)).max();
         self.last_time_of(failure).or(given).or_else(in_any_zone)
+    }
+}
+
+impl Incident {
+    pub(crate) fn is_over(&self) -> bool {
+        !self.is_lasting() && self.ending() == Some(Ending::Over)
+    }
+}
+
+impl Entries {
+    /// Whether their zone is in the log, or was given with `--time-zone`.
+    fn is_dated(&self) -> bool {
+        let given = self.last_wall_time().and_then(active_offset_ms_at_wall_clock);
+        self.is_time_known() || given.is_some()
     }
 }
 
@@ -103,6 +168,21 @@ fn find_broker_sequel(past: &Past, cluster: &Cluster, id: NodeId) -> Option<Sequ
     let (_, up) = phases.find(|(state, _)| *state == BrokerPhase::Up)?;
     let start = up.start_time();
     start.is_exact.then_some(Sequel::Started(id, start.time))
+}
+
+/// The unregistration of a controller that has not come back.
+fn find_controller_removal(past: &Past, cluster: &Cluster, id: NodeId) -> Option<Sequel> {
+    if cluster.best_node().state().image().cluster().controllers().contains_key(&id.0) {
+        return None;
+    }
+    let removal = past.index.cluster.events.iter().rfind(|event| {
+        matches!(
+            event.kind,
+            ClusterEventKind::Controller(controller, ControllerChange::Unregistered)
+                if controller == id.0
+        )
+    })?;
+    Some(Sequel::Unregistered(id, removal.not_before.unwrap_or(removal.start.time)))
 }
 
 /// A node that is also a broker registers its controller even if its startup then fails.

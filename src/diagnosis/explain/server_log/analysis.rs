@@ -2,10 +2,12 @@
 
 use super::compile;
 use super::entry::{Entry, reports_death};
-use super::subjects::{Target, find_logging_node};
+use super::subjects::{Subjects, Target, find_logging_node};
 use crate::base::ids::NodeId;
 use crate::diagnosis::explain::catalog::{CATALOG, Identified, KnownMessage, MessageKind};
+use foldhash::quality::FixedState;
 use regex::Regex;
+use std::hash::BuildHasher as _;
 use std::rc::Rc;
 use std::sync::LazyLock;
 
@@ -15,7 +17,9 @@ const MAX_CACHED_BYTES: usize = 256 << 10;
 static FATAL: LazyLock<Regex> = LazyLock::new(|| {
     compile(
         "Exiting Kafka|Encountered fatal fault|Fatal error during \\w+ startup|Received a fatal \
-         error|Shutdown broker because|Shutting down because|Exception in thread \"main\"",
+         error|Shutdown broker because|Shutting down because|Exception in thread \"main\"|Halting \
+         (?:Kafka|broker)|Stopping the server as it|Stopped due to fatal error|Unable to \
+         propagate directory failure",
     )
 });
 static FAILED_BEFORE_STARTUP: LazyLock<Regex> =
@@ -32,6 +36,10 @@ pub(super) struct Analysis {
     /// The message and its exceptions, innermost first.
     pub chain: Vec<String>,
     pub found: Option<Identified<'static>>,
+    /// Equal for the innermost causes that begin alike, but for their digits.
+    pub wording: u64,
+    /// Equal for the same topic or partition, where the files can show that its trouble is over.
+    pub object: u64,
     /// What to look up in the history, if that can explain the message.
     pub target: Option<Target>,
     /// The node that wrote it.
@@ -54,6 +62,8 @@ impl Analysis {
         let with_conditions = found.map(|it| it.message).filter(|it| !it.conditions.is_empty());
         let is_fatal = FATAL.is_match(text) || reports_death(text);
         Self {
+            wording: chain.first().map_or(0, |text| hash_wording(text)),
+            object: found.map_or(0, |found| hash_object(found.message, &chain)),
             target: with_conditions.and_then(|message| Target::find(message, &chain)),
             chain,
             found,
@@ -72,6 +82,19 @@ impl Analysis {
     pub(super) fn kind(&self) -> Option<MessageKind> {
         self.message().map(|message| message.kind)
     }
+}
+
+fn hash_wording(text: &str) -> u64 {
+    let letters = Vec::from_iter(text.bytes().filter(|byte| !byte.is_ascii_digit()).take(100));
+    FixedState::default().hash_one(letters)
+}
+
+fn hash_object(message: &KnownMessage, chain: &[String]) -> u64 {
+    if message.kind != MessageKind::Notice && message.names.is_empty() {
+        return 0;
+    }
+    let Subjects { topic, partition, .. } = Subjects::find(Some(message), chain);
+    FixedState::default().hash_one((topic, partition))
 }
 
 /// A node in trouble repeats a few entries millions of times, so each is analyzed only once.

@@ -7,7 +7,7 @@ use regex::Regex;
 use std::sync::LazyLock;
 
 const MINUTE_MS: i64 = 60_000;
-const HOUR_MS: i64 = 60 * MINUTE_MS;
+pub(super) const HOUR_MS: i64 = 60 * MINUTE_MS;
 /// How many anchors are kept for each process.
 const MAX_ANCHORS: usize = 500;
 /// Every anchor has one of these.
@@ -15,7 +15,7 @@ pub(super) const ANCHOR_WORDS: [&str; 3] =
     ["Kafka startTimeMs: ", "Successfully registered broker", "] ISR updated to "];
 
 /// When an entry was logged.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LogTime {
     /// What the entry says, read as if it were UTC.
     pub wall: Timestamp,
@@ -24,7 +24,7 @@ pub struct LogTime {
 }
 
 /// How many milliseconds a time zone is ahead of UTC.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct UtcOffset(pub i64);
 
 /// An entry whose true time can be found out.
@@ -81,6 +81,15 @@ impl LogTime {
     /// The true time, if the zone is known.
     pub(super) fn utc(self) -> Option<Timestamp> {
         Some(self.zone?.to_utc(self.wall))
+    }
+}
+
+/// Whether both times are known, and the first is the earlier one.
+pub(super) fn is_before(one: Option<LogTime>, other: Option<LogTime>) -> bool {
+    let Some((one, other)) = one.zip(other) else { return false };
+    match one.utc().zip(other.utc()) {
+        Some((one, other)) => one < other,
+        None => one.wall < other.wall,
     }
 }
 

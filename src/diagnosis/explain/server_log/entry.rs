@@ -73,12 +73,12 @@ impl Entry {
 
     /// Takes the next line, or returns false if that begins another entry.
     pub(super) fn try_append(&mut self, line: &str) -> bool {
+        // Every start lists hundreds of configs.
+        if self.level == Level::Info && is_listed_config(line) {
+            return true;
+        }
         if find_default_header(line).is_some() {
             return false;
-        }
-        // Every start lists hundreds of configs.
-        if self.level == Level::Info && line.starts_with('\t') && line.contains(" = ") {
-            return true;
         }
 
         let text = line.trim();
@@ -127,9 +127,9 @@ impl Entry {
         self.level == Level::Error || (self.level == Level::Absent && self.has_exception)
     }
 
-    /// The zone is unknown, so only differences mean something.
-    pub(super) fn time(&self) -> Option<Timestamp> {
-        Some(LogTime::find(&self.header)?.wall)
+    /// `None` if neither it nor the prefix of its line has one.
+    pub(super) fn time(&self) -> Option<LogTime> {
+        LogTime::of_entry(&self.header, self.prefix_time)
     }
 
     /// The class that wrote it, if the layout shows that.
@@ -157,6 +157,12 @@ impl Entry {
         }
         chain
     }
+}
+
+/// `\tnode.id = 1`.
+fn is_listed_config(line: &str) -> bool {
+    let bytes = line.as_bytes();
+    bytes.starts_with(b"\t") && memchr::memchr(b'=', bytes).is_some_and(|at| bytes[at - 1] == b' ')
 }
 
 /// Whether the JVM, the kernel or systemd says that Kafka's process has died.

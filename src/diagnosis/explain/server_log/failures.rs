@@ -1,24 +1,26 @@
 //! The failures of one stream, each with the run that it belongs to, and their order.
 
+use super::clock::is_before;
+use super::endings::{self, MAX_MS_BETWEEN_RETRIES};
 use super::runs::{Launch, OpenRun, RunEnding, Runs};
 use super::{EarlierCause, LogLine, LogTime, LoggedFailure, NodeRun, Strength, Timing};
 use crate::base::ids::{NodeId, Timestamp};
 use crate::diagnosis::explain::catalog::{CATALOG, KnownMessage, MessageKind};
 use std::cmp::Reverse;
 
-/// How many different unknown errors are kept.
-const MAX_UNKNOWN_ERRORS: usize = 5;
+/// How many different unknown errors are kept, besides those that ended a run. The rest is counted.
+const MAX_UNKNOWN_ERRORS: usize = 100;
 /// The catalog bounds the failures of one node, but a stream can name any number of nodes.
 const MAX_FAILURES: usize = 1_000;
 /// A failure that was last logged this long before a stop did not cause it. Kafka's timeouts for
 /// registering and for reporting a failed disk are much shorter.
 const MAX_MS_FROM_CAUSE_TO_STOP: i64 = 10 * 60 * 1000;
-/// Kafka retries a connection at least every 30 seconds. After a longer silence it has succeeded.
-const MAX_MS_BETWEEN_RETRIES: i64 = 45 * 1000;
 /// Kafka: the default of initial.broker.registration.timeout.ms.
 const MAX_MS_OF_STARTUP_RETRIES: i64 = 60 * 1000;
 /// Every healthy start logs such messages until the other nodes answer.
 pub(super) const RETRIED: [MessageKind; 2] = [MessageKind::Peer, MessageKind::Waiting];
+/// The message for an epoch without a leader. Every election begins with one of these.
+pub(super) const FAILED_ELECTIONS: &str = "no-leader-elected";
 
 /// Sorts the failure to look at first to the front.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -45,6 +47,9 @@ struct Tracked {
     failure: LoggedFailure,
     /// The run in which it was last logged.
     launch: Launch,
+    /// See [`Sighting`].
+    wording: u64,
+    object: u64,
 }
 
 impl Tracked {
@@ -58,20 +63,36 @@ impl Tracked {
 
     /// Whether the node of a run logged it, in that run or before.
     fn is_up_to(&self, run: &OpenRun) -> bool {
-        self.launch <= run.launch && may_be_same(self.failure.logged_by, run.node)
+        (self.is_in(run) || run.launch.is_surely_after(self.launch))
+            && may_be_same(self.failure.logged_by, run.node)
     }
 
-    fn is_like(&self, message: Option<&KnownMessage>, text: &str, node: Option<NodeId>) -> bool {
+    /// Whether it is known if it came before a run or after it.
+    fn is_ordered_with(&self, run: &OpenRun) -> bool {
+        run.launch.is_surely_after(self.launch) || self.launch.is_surely_after(run.launch)
+    }
+
+    fn is_survived_unknown(&self) -> bool {
+        self.failure.strength == Strength::UnknownError && !self.failure.has_ended_run
+    }
+
+    fn is_like(&self, message: Option<&KnownMessage>, wording: u64, node: Option<NodeId>) -> bool {
         let has_same_text = match self.failure.message {
             Some(known) => message.is_some_and(|message| std::ptr::eq(message, known)),
-            None => message.is_none() && is_same_but_for_digits(&self.failure.full_text.0, text),
+            None => message.is_none() && self.wording == wording,
         };
         has_same_text && may_be_same(self.failure.logged_by, node)
     }
 
     fn repeats(&self, other: &Self) -> bool {
-        let failure = &other.failure;
-        self.is_like(failure.message, &failure.full_text.0, failure.logged_by)
+        self.is_like(other.failure.message, other.wording, other.failure.logged_by)
+    }
+
+    /// Counts the entries of a repetition as its own.
+    fn absorb(&mut self, other: &Self) {
+        self.failure.count += other.failure.count;
+        self.failure.has_other_objects |=
+            other.failure.has_other_objects || other.object != self.object;
     }
 
     fn set_aside(&mut self) {
@@ -85,7 +106,7 @@ impl Tracked {
             Strength::Retry => {
                 let times = self.failure.last_time.zip(self.launch.time);
                 times.is_none_or(|(last, launch)| {
-                    last.wall.millis_since(launch) > MAX_MS_OF_STARTUP_RETRIES
+                    last.wall.millis_since(launch.wall) > MAX_MS_OF_STARTUP_RETRIES
                 })
             }
             Strength::Known(_) | Strength::UnknownError | Strength::WrapperOnly => true,
@@ -97,19 +118,15 @@ fn may_be_same(one: Option<NodeId>, other: Option<NodeId>) -> bool {
     one.zip(other).is_none_or(|(one, other)| one == other)
 }
 
-/// Compares the beginnings of two messages.
-fn is_same_but_for_digits(one: &str, other: &str) -> bool {
-    fn letters(text: &str) -> impl Iterator<Item = char> {
-        text.chars().filter(|c| !c.is_ascii_digit()).take(100)
-    }
-    letters(one).eq(letters(other))
-}
-
 /// An entry that is a failure, before it has been quoted.
 pub(super) struct Sighting<'a> {
     pub message: Option<&'static KnownMessage>,
     /// Its innermost cause.
     pub text: &'a str,
+    /// Tells unknown errors apart.
+    pub wording: u64,
+    /// Tells the topics or partitions of one message apart.
+    pub object: u64,
     pub strength: Strength,
     pub time: Option<LogTime>,
 }
@@ -117,6 +134,8 @@ pub(super) struct Sighting<'a> {
 #[derive(Default)]
 pub(super) struct Failures {
     all: Vec<Tracked>,
+    /// The first of the entries for which there was no room, and how many there are.
+    remainder: Option<(LogLine, u64)>,
 }
 
 impl Failures {
@@ -129,48 +148,63 @@ impl Failures {
     ) {
         // What ended a run stays as it is, whatever the next one logs while it starts.
         let same = self.all.iter().rposition(|tracked| {
-            (tracked.is_in(run) || !tracked.failure.has_ended_run)
-                && tracked.is_like(sighting.message, sighting.text, run.node)
+            tracked.is_like(sighting.message, sighting.wording, run.node)
+                && (tracked.is_in(run)
+                    || (!tracked.failure.has_ended_run && tracked.is_ordered_with(run)))
         });
 
-        let mut count = 1;
+        let mut replaced = None;
         if let Some(index) = same {
             let tracked = &mut self.all[index];
-            tracked.failure.count += 1;
-            if tracked.launch > run.launch {
-                return;
-            }
-            tracked.failure.last_time = sighting.time;
+            let is_older = tracked.launch.is_surely_after(run.launch);
             let is_current = tracked.is_in(run) && tracked.failure.timing == Timing::Latest;
-            if is_current && tracked.failure.strength <= sighting.strength {
+            if is_older || (is_current && tracked.failure.strength <= sighting.strength) {
+                let failure = &mut tracked.failure;
+                failure.count += 1;
+                failure.has_other_objects |= tracked.object != sighting.object;
+                if !is_older && !is_before(sighting.time, failure.last_time) {
+                    failure.last_time = sighting.time;
+                }
                 return;
             }
-            count = self.all.remove(index).failure.count;
+            replaced = Some(self.all.remove(index));
         }
 
-        let failure = LoggedFailure { count, ..describe() };
-        self.all.push(Tracked { failure, launch: run.launch });
+        let Sighting { wording, object, .. } = *sighting;
+        let mut tracked = Tracked { failure: describe(), launch: run.launch, wording, object };
+        if let Some(replaced) = replaced {
+            tracked.absorb(&replaced);
+        }
+        self.all.push(tracked);
         self.limit_count();
     }
 
-    /// Drops the least useful failure if there are too many.
+    /// If there are too many failures, keeps only the count of the least useful one.
     fn limit_count(&mut self) {
-        let unknown_count = self.all.iter().filter(|it| it.failure.message.is_none()).count();
-        let has_too_many_unknown = unknown_count > MAX_UNKNOWN_ERRORS;
-        if !has_too_many_unknown && self.all.len() <= MAX_FAILURES {
-            return;
+        let Some(index) = self.find_surplus() else { return };
+        let LoggedFailure { line, count, .. } = self.all.remove(index).failure;
+        let (first, sum) = self.remainder.unwrap_or((line, 0));
+        self.remainder = Some((first.min(line), sum + count));
+    }
+
+    fn find_surplus(&self) -> Option<usize> {
+        let all = self.all.iter().enumerate();
+        let unknown = all.clone().filter(|(_, it)| it.is_survived_unknown());
+        if unknown.clone().count() > MAX_UNKNOWN_ERRORS {
+            // The first and the last errors of a run are those that can have ended it.
+            let oldest = unknown.clone().map(|(_, it)| it.launch).min()?;
+            let mut of_run = unknown.filter(|(_, it)| it.launch == oldest);
+            let middle = of_run.clone().count() / 2;
+            return of_run.nth(middle).map(|(index, _)| index);
+        }
+        if self.all.len() <= MAX_FAILURES {
+            return None;
         }
 
-        let all = self.all.iter().enumerate();
-        let candidates =
-            all.filter(|(_, it)| !has_too_many_unknown || it.failure.message.is_none());
-        let least = candidates.max_by_key(|(_, Tracked { failure, launch })| {
-            let is_fatal = failure.has_ended_run || failure.strength < Strength::UnknownError;
-            (!is_fatal, Reverse(*launch), failure.strength)
+        let least = all.max_by_key(|(_, Tracked { failure, launch, .. })| {
+            (failure.strength >= Strength::UnknownError, Reverse(*launch), failure.strength)
         });
-        if let Some((index, _)) = least {
-            self.all.remove(index);
-        }
+        least.map(|(index, _)| index)
     }
 
     /// Gives the failures of a run what the log shows only after them.
@@ -192,9 +226,10 @@ impl Failures {
     }
 
     /// Drops what is normal while a node starts, unless it ended a run.
-    pub(super) fn forget(&mut self, kinds: &[MessageKind], run: &OpenRun) {
+    pub(super) fn forget(&mut self, is_normal: impl Fn(&KnownMessage) -> bool, run: &OpenRun) {
         self.all.retain(|tracked| {
-            tracked.failure.has_ended_run || !tracked.is_up_to(run) || !tracked.is_kind(kinds)
+            let LoggedFailure { message, has_ended_run, .. } = tracked.failure;
+            has_ended_run || !message.is_some_and(&is_normal) || !tracked.is_up_to(run)
         });
     }
 
@@ -262,20 +297,31 @@ impl Failures {
             let is_error = !matches!(failure.strength, Strength::Retry | Strength::Routine);
             failure.has_ended_run |= is_error && failure.timing == Timing::Latest;
         }
-        self.merge_repetitions(|one, other| {
-            one.failure.has_ended_run && other.failure.has_ended_run && one.launch >= other.launch
-        });
+
+        // A crash loop is one failure.
+        let is_new = |it: &Tracked| it.is_in(run) && it.failure.has_ended_run;
+        let (mut new, old): (Vec<_>, Vec<_>) = self.all.drain(..).partition(is_new);
+        for tracked in old {
+            let is_replaced = tracked.failure.has_ended_run && tracked.is_up_to(run);
+            let repetition = new.iter_mut().find(|it| {
+                it.failure.logged_by == tracked.failure.logged_by && it.repeats(&tracked)
+            });
+            match repetition {
+                Some(repetition) if is_replaced => repetition.absorb(&tracked),
+                _ => self.all.push(tracked),
+            }
+        }
+        self.all.append(&mut new);
     }
 
-    /// Adds the count of a failure to a repetition of it that `replaces` it.
-    fn merge_repetitions(&mut self, replaces: impl Fn(&Tracked, &Tracked) -> bool) {
-        for index in (0..self.all.len()).rev() {
-            let old = &self.all[index];
-            let mut others = self.all.iter().enumerate().filter(|(other, _)| *other != index);
-            let found = others.find(|(_, new)| replaces(new, old) && new.repeats(old));
-            if let Some((new, _)) = found {
-                self.all[new].failure.count += self.all[index].failure.count;
-                self.all.remove(index);
+    /// Of the failures that repeat each other, keeps the one that matters most.
+    fn merge_repetitions(&mut self) {
+        let mut all = std::mem::take(&mut self.all);
+        all.sort_by_key(|tracked| Rank::of(&tracked.failure));
+        for tracked in all {
+            match self.all.iter_mut().find(|kept| kept.repeats(&tracked)) {
+                Some(kept) => kept.absorb(&tracked),
+                None => self.all.push(tracked),
             }
         }
     }
@@ -303,7 +349,7 @@ impl Failures {
         let (line, time) = run.signal.unwrap_or((summary.line, run.last_time));
         let mut failure = LoggedFailure::of_run(message, summary, line, stream);
         failure.last_time = time;
-        self.all.push(Tracked { failure, launch: run.launch });
+        self.all.push(Tracked { failure, launch: run.launch, wording: 0, object: 0 });
         self.mark_as_fatal(run);
     }
 
@@ -311,11 +357,11 @@ impl Failures {
     /// when it starts, so one from before the previous start is too old.
     fn link_earlier_causes(&mut self, runs: &Runs) {
         for index in 0..self.all.len() {
-            let Tracked { failure, launch } = &self.all[index];
+            let Tracked { failure, launch, .. } = &self.all[index];
             let Some(message) = failure.message.filter(|it| it.kind == MessageKind::Notice) else {
                 continue;
             };
-            let starts = runs.successful_launches(failure.logged_by);
+            let starts = runs.started_by(failure.logged_by).map(|run| run.launch);
             let previous_start = starts.filter(|start| start < launch).max().unwrap_or_default();
 
             let earlier = self.all.iter().filter(|other| {
@@ -335,34 +381,26 @@ impl Failures {
         runs: &Runs,
         stream: usize,
     ) -> (Vec<LoggedFailure>, Vec<NodeRun>) {
+        self.all.retain(|Tracked { failure, .. }| {
+            let is_election = failure.message.is_some_and(|it| it.id == FAILED_ELECTIONS);
+            !(is_election && failure.strength == Strength::Routine && failure.count == 1)
+        });
+
         let closed = runs.close();
         for (run, summary) in &closed {
             self.add_ending(run, summary, stream);
         }
-
-        let only_node = runs.only_node();
-        for tracked in &mut self.all {
-            let is_notice = tracked.is_kind(&[MessageKind::Notice]);
-            let Tracked { failure, launch } = tracked;
-            failure.logged_by = failure.logged_by.or(only_node);
-            if let Some(run) = runs.find(*launch) {
-                failure.unreachable = find_unreachable(run, failure.last_time);
-            }
-
-            // A start does not bring back what Kafka truncated or set aside.
-            let mut starts = runs.successful_launches(failure.logged_by);
-            if !is_notice && starts.any(|start| start > *launch) {
-                failure.timing = Timing::BeforeSuccessfulStart;
-            }
+        for Tracked { failure, launch, .. } in &mut self.all {
+            endings::complete(failure, *launch, runs);
         }
 
         // The log of a crash loop often ends in a run that has not failed yet.
         for index in 0..self.all.len() {
-            let Tracked { failure, launch } = &self.all[index];
+            let Tracked { failure, launch, .. } = &self.all[index];
             let has_failed_since = self.all.iter().any(|later| {
                 later.launch > *launch
                     && later.is_serious()
-                    && later.failure.logged_by == failure.logged_by
+                    && may_be_same(later.failure.logged_by, failure.logged_by)
                     // A start that was cut short says less than the error before it.
                     && (later.failure.run_ending().is_none() || !failure.has_ended_run)
             });
@@ -371,18 +409,12 @@ impl Failures {
             }
         }
 
-        self.merge_repetitions(|one, other| Rank::of(&one.failure) <= Rank::of(&other.failure));
+        self.merge_repetitions();
         self.link_earlier_causes(runs);
-        let failures = self.all.into_iter().map(|tracked| tracked.failure).collect();
+        let mut failures = Vec::from_iter(self.all.into_iter().map(|tracked| tracked.failure));
+        if let Some((line, count)) = self.remainder {
+            failures.push(LoggedFailure::of_remainder(line, count, stream));
+        }
         (failures, closed.into_iter().map(|(_, summary)| summary).collect())
     }
-}
-
-/// The nodes that a run was still failing to reach at a time.
-fn find_unreachable(run: &OpenRun, time: Option<LogTime>) -> Vec<NodeId> {
-    let is_recent = |last: Option<Timestamp>| {
-        let age = time.zip(last).map(|(time, last)| time.wall.millis_since(last));
-        age.is_none_or(|ms| ms <= MAX_MS_BETWEEN_RETRIES)
-    };
-    run.unreachable.iter().filter(|(_, last)| is_recent(**last)).map(|(id, _)| *id).collect()
 }

@@ -6,6 +6,7 @@
 
 mod analysis;
 mod clock;
+mod endings;
 mod entry;
 mod failures;
 mod occurrences;
@@ -18,6 +19,7 @@ mod subjects;
 
 pub(super) use clock::{Anchor, AnchorEvent};
 pub use clock::{LogTime, UtcOffset};
+pub(crate) use endings::UnprovenStart;
 pub(super) use occurrences::{Occurrences, Run, Series};
 pub(crate) use reader::ServerLogReader;
 pub use runs::{NodeRun, RunEnding};
@@ -25,7 +27,7 @@ pub use subjects::Subjects;
 pub(super) use subjects::{DeniedRequest, Target, partition_dir};
 
 use super::catalog::{Condition, KnownMessage, MessageKind};
-use crate::base::ids::NodeId;
+use crate::base::ids::{NodeId, Timestamp};
 use crate::base::text::{capitalize, counted};
 use crate::kafka::secrets::REDACTED;
 use regex::{Regex, RegexBuilder};
@@ -88,6 +90,18 @@ pub struct LoggedFailure {
     /// Whether its run ended with it, or may have.
     #[serde(skip)]
     pub(super) has_ended_run: bool,
+    /// A start that may have ended it, although the log does not prove that.
+    #[serde(skip)]
+    pub(crate) unproven_start: Option<UnprovenStart>,
+    /// If Kafka repeats it while its cause lasts: entries before this time have ceased.
+    #[serde(skip)]
+    pub(super) ceased_before: Option<Timestamp>,
+    /// Whether its other entries name other topics or partitions.
+    #[serde(skip)]
+    pub(super) has_other_objects: bool,
+    /// Whether it only counts the errors for which there was no room.
+    #[serde(skip)]
+    pub(crate) is_remainder: bool,
     /// The nodes that its run could not connect to at that time.
     #[serde(skip)]
     pub(super) unreachable: Vec<NodeId>,
@@ -191,6 +205,10 @@ impl LoggedFailure {
             full_text: FullText::default(),
             is_text_hidden: false,
             has_ended_run: false,
+            unproven_start: None,
+            ceased_before: None,
+            has_other_objects: false,
+            is_remainder: false,
             unreachable: Vec::new(),
             strength,
             process: 0,
@@ -213,6 +231,18 @@ impl LoggedFailure {
             process,
             is_of_startup: true,
             ..Self::new(Some(message), line, Strength::Known(message.kind))
+        }
+    }
+
+    /// Stands for `count` entries, of which the first is at `line`.
+    fn of_remainder(line: LogLine, count: u64, process: usize) -> Self {
+        Self {
+            text: "further errors, which are too many to list".to_owned(),
+            count,
+            timing: Timing::Earlier,
+            is_remainder: true,
+            process,
+            ..Self::new(None, line, Strength::WrapperOnly)
         }
     }
 

@@ -13,6 +13,8 @@ use std::sync::LazyLock;
 pub(super) struct Payload<'a> {
     /// The container, pod or unit that wrote it. Empty if the line does not say.
     pub source: String,
+    /// Whether that is a container, which runs one node. A program on a host may run several.
+    pub is_of_container: bool,
     /// One line, or several if a JSON layout has packed them together.
     pub text: Cow<'a, str>,
     /// Whether the container runtime has split a long line, and the rest follows.
@@ -75,6 +77,8 @@ pub(super) fn unwrap_line(line: &str, is_known_source: impl Fn(&str) -> bool) ->
     for prefix in &*SOURCE_PREFIXES {
         if let Some(found) = prefix.captures(rest) {
             payload.source = found[1].to_owned();
+            // journald names a host and a program.
+            payload.is_of_container = !payload.source.contains(' ');
             rest = &rest[found[0].len()..];
         }
     }
@@ -82,6 +86,7 @@ pub(super) fn unwrap_line(line: &str, is_known_source: impl Fn(&str) -> bool) ->
         && let Some(prefix) = find_stern_prefix(rest, is_known_source)
     {
         payload.source = prefix.to_owned();
+        payload.is_of_container = true;
         rest = &rest[prefix.len()..];
     }
     if let Some(time) = TIME_PREFIX.find(rest) {

@@ -3,49 +3,53 @@
 use super::analysis::{Analyses, Analysis};
 use super::clock::{ANCHOR_WORDS, Anchor, LogTime, collect_anchor};
 use super::entry::{Entry, Level};
-use super::failures::{Failures, RETRIED, Sighting};
+use super::failures::{FAILED_ELECTIONS, Failures, RETRIED, Sighting};
 use super::occurrences::{Occurrences, SeriesKey};
 use super::quote::{Quote, shorten};
 use super::runs::{Beginning, OpenRun, Phase, Runs};
 use super::subjects::{Target, find_logging_node};
-use super::{FullText, LogLine, LoggedFailure, NodeRun, Strength, Timing, compile};
+use super::{FullText, LogLine, LoggedFailure, NodeRun, Strength, Timing};
 use crate::base::ids::{NodeId, Timestamp};
-use crate::diagnosis::explain::catalog::{CATALOG, MessageKind};
+use crate::diagnosis::explain::catalog::{CATALOG, MessageKind, Sieve};
 use crate::query::tree::Secrets;
-use regex::Regex;
 use std::sync::LazyLock;
 
 /// Threads write their entries slightly out of order.
 const MAX_MS_OUT_OF_ORDER: i64 = 60 * 1000;
 
 // Kafka: Log4jControllerRegistration, LoggingSignalHandler, KafkaRaftServer, MetadataLoader,
-// BrokerLifecycleManager, LogManager.
+// BrokerLifecycleManager, LogManager, QuorumController.
 const PROGRAM_LAUNCHED: &str = "kafka:type=kafka.Log4jController";
 const SERVER_LAUNCHED: &str = "Registered signal handlers";
 const STARTING: [&str; 2] = ["] Starting broker", "] Starting controller"];
 const STARTED: &str = "Kafka Server started";
 const REGISTERED: &str = "Successfully registered broker";
 const CAUGHT_UP: &str = "The loader finished catching up";
+const ELECTION: &str = ", the leader is ";
+const NO_LEADER: &str = ", the leader is (none)";
+const LEADING: &str = "Becoming the active controller";
 const SIGNALED: &str = "Terminating process due to signal";
 const SHUTTING_DOWN: &str = "Transition from STARTED to SHUTTING_DOWN";
 const RECOVERING: &str = " since no clean shutdown file was found";
 const RECOVERED: &str = " (unclean log dirs = ";
 
 /// What makes an INFO entry worth reading, apart from the messages of the catalog.
-static PROGRESS: LazyLock<Regex> = LazyLock::new(|| {
+static PROGRESS: LazyLock<Sieve> = LazyLock::new(|| {
     let steps = [
         PROGRAM_LAUNCHED,
         SERVER_LAUNCHED,
         STARTED,
         REGISTERED,
         CAUGHT_UP,
+        ELECTION,
+        LEADING,
         SIGNALED,
         SHUTTING_DOWN,
         RECOVERING,
         RECOVERED,
     ];
     let words = steps.into_iter().chain(STARTING).chain(ANCHOR_WORDS);
-    compile(&Vec::from_iter(words.map(regex::escape)).join("|"))
+    Sieve::new(&Vec::from_iter(words)).expect("the words are long enough")
 });
 
 /// What all streams of a reader add to, or draw on.
@@ -78,8 +82,10 @@ pub(super) struct Process {
 }
 
 impl Process {
-    pub(super) fn new(index: usize) -> Self {
-        Self { index, ..Self::default() }
+    pub(super) fn new(index: usize, is_of_container: bool) -> Self {
+        let mut process = Self { index, ..Self::default() };
+        process.runs.is_of_container = is_of_container;
+        process
     }
 
     /// `prefix_time` is the true time of the line, if its prefix has that.
@@ -123,11 +129,10 @@ impl Process {
 
     /// A tool's output or the report of a death has no time, so it gets that of the entry before.
     fn time_of(&self, entry: &Entry) -> Option<LogTime> {
-        LogTime::of_entry(&entry.header, entry.prefix_time).or_else(|| self.previous_time())
+        entry.time().or_else(|| self.previous_time())
     }
 
     fn add_entry(&mut self, entry: &Entry, shared: &mut Shared) {
-        self.runs.current.line.get_or_insert(entry.line);
         if self.runs.current.launch.time.is_none() {
             self.set_first_time(entry, shared);
         }
@@ -140,8 +145,7 @@ impl Process {
             self.follow_progress(entry);
             collect_anchor(&mut self.anchors, &entry.header, &entry.text);
         }
-        let may_be_failure = entry.is_error() || CATALOG.may_match(&entry.text);
-        if may_be_failure || entry.level != Level::Info {
+        if entry.level != Level::Info || CATALOG.may_match(&entry.text) {
             let analysis = shared.analyses.of(entry);
             self.add_analyzed(entry, &analysis, shared);
         } else if self.runs.current.node.is_none() {
@@ -151,9 +155,12 @@ impl Process {
 
     /// What came before the first entry with a time gets that time.
     fn set_first_time(&mut self, entry: &Entry, shared: &mut Shared) {
-        let Some(time) = LogTime::of_entry(&entry.header, None) else { return };
-        self.runs.current.launch.time = Some(time.wall);
-        let time = self.time_of(entry);
+        // The time in a prefix may be in another zone than those of the entries.
+        let time = LogTime::find(&entry.header).and(entry.time());
+        self.runs.current.set_beginning(entry.line, time);
+        if time.is_none() {
+            return;
+        }
         self.failures.complete(&self.runs.current, time);
         shared.occurrences.set_missing_times(self.index, time);
     }
@@ -165,39 +172,44 @@ impl Process {
         self.failures.complete(&self.runs.current, None);
     }
 
-    fn begin_run(&mut self, entry: &Entry) {
+    fn begin_run(&mut self, entry: &Entry, beginning: Beginning) {
         self.runs.current.last_time = self.previous_time();
-        self.runs.begin(entry.line, entry.time());
+        self.runs.begin(entry.line, entry.time(), beginning);
     }
 
     /// Begins a run whose first lines are not in the log.
     fn continue_in_new_run(&mut self, entry: &Entry) {
         let node = self.runs.current.node;
-        self.begin_run(entry);
+        self.begin_run(entry, Beginning::Missing);
         self.runs.current.node = node;
     }
 
-    /// Whether an older file has begun.
-    fn is_before_launch(&self, time: Option<Timestamp>) -> bool {
-        let times = self.runs.current.launch.time.zip(time);
-        times.is_some_and(|(launch, entry)| launch.millis_since(entry) > MAX_MS_OUT_OF_ORDER)
+    /// Whether an older file has begun, or the clock was set back.
+    fn is_before_launch(&self, time: Option<LogTime>) -> bool {
+        self.runs.current.launch.time.zip(time).is_some_and(|(launch, entry)| {
+            launch.wall.millis_since(entry.wall) > MAX_MS_OUT_OF_ORDER
+        })
     }
 
     fn follow_progress(&mut self, entry: &Entry) {
         let text = &entry.text;
         if text.starts_with("Registered") && text.contains(PROGRAM_LAUNCHED) {
-            self.begin_run(entry);
-            self.runs.current.beginning = Beginning::Program;
-            return;
+            return self.begin_run(entry, Beginning::Program);
         }
+        let run = &mut self.runs.current;
         if text.contains(SERVER_LAUNCHED) {
-            let run = &self.runs.current;
-            if run.beginning != Beginning::Program || run.phase != Phase::Running || run.is_started
-            {
-                self.begin_run(entry);
+            let is_new = run.phase == Phase::Running && !run.is_started();
+            if run.beginning == Beginning::Program && is_new {
+                run.beginning = Beginning::Server;
+                return;
             }
-            self.runs.current.beginning = Beginning::Server;
-            return;
+            return self.begin_run(entry, Beginning::Server);
+        }
+
+        // An excerpt may lack the launch, but a startup does not name the run that failed before.
+        let is_startup = STARTING.iter().chain([&STARTED]).any(|words| text.contains(words));
+        if is_startup && run.phase == Phase::Failed && run.node.is_none() {
+            self.begin_run(entry, Beginning::Missing);
         }
 
         self.switch_to(find_logging_node(text), entry);
@@ -223,7 +235,9 @@ impl Process {
         if STARTING.iter().any(|words| text.contains(words)) {
             run.has_begun_startup = true;
         } else if text.contains(CAUGHT_UP) {
-            self.failures.forget(&[MessageKind::Waiting], run);
+            self.failures.forget(|message| message.kind == MessageKind::Waiting, run);
+        } else if text.contains(LEADING) || (text.contains(ELECTION) && !text.contains(NO_LEADER)) {
+            self.failures.forget(|message| message.id == FAILED_ELECTIONS, run);
         } else if text.contains(REGISTERED) {
             self.failures.set_aside_retries(run);
             run.unreachable.clear();
@@ -245,16 +259,17 @@ impl Process {
             self.continue_in_new_run(entry);
         }
         let run = &mut self.runs.current;
-        run.is_started = true;
+        run.start = Some((entry.line, entry.time()));
         run.unrecovered_logs = None;
         run.unreachable.clear();
-        self.failures.forget(&RETRIED, run);
+        self.failures.forget(|message| RETRIED.contains(&message.kind), run);
     }
 
     fn add_analyzed(&mut self, entry: &Entry, analysis: &Analysis, shared: &mut Shared) {
-        // A launch with a bad config may log nothing before its error.
-        if self.runs.current.phase != Phase::Running && analysis.precedes_startup {
-            self.begin_run(entry);
+        // A launch with a bad config may log nothing before its error, and names no node.
+        let run = &self.runs.current;
+        if analysis.precedes_startup && (run.phase != Phase::Running || run.node.is_some()) {
+            self.begin_run(entry, Beginning::Missing);
         }
         self.switch_to(analysis.node, entry);
 
@@ -263,7 +278,7 @@ impl Process {
             return;
         }
         let time = self.time_of(entry);
-        if !entry.header.is_empty() && self.is_before_launch(time.map(|time| time.wall)) {
+        if !entry.header.is_empty() && self.is_before_launch(time) {
             self.continue_in_new_run(entry);
         }
         if analysis.message().is_some_and(|it| it.shows_overlap) && self.runs.may_overlap() {
@@ -279,18 +294,20 @@ impl Process {
         }
 
         // A rolled log lacks the startup, so there the error has to tell.
-        let was_running = run.is_started || (!run.has_seen_launch() && !analysis.ends_startup);
+        let was_running = run.is_started() || (!run.has_seen_launch() && !analysis.ends_startup);
         let stop = time.map(|time| time.wall);
         self.failures.set_aside_survived(run, analysis.message(), stop, was_running);
         self.add_failure(entry, analysis, time, true, shared);
 
         // A start that ends with a timeout has outlived the errors before it.
+        let has_ambiguous_end = analysis.node.is_none() && self.runs.has_other_writer();
         let run = &mut self.runs.current;
         if !was_running && analysis.kind() != Some(MessageKind::Waiting) {
             self.failures.promote_earliest_error(run);
         }
         self.failures.mark_as_fatal(run);
         run.phase = Phase::Failed;
+        run.has_ambiguous_end = has_ambiguous_end;
         run.last_time = time;
     }
 
@@ -307,7 +324,8 @@ impl Process {
         let Some(strength) = find_strength(entry, analysis.kind(), run, is_fatal) else { return };
         let Some(text) = analysis.chain.first() else { return };
 
-        let sighting = Sighting { message, text, strength, time };
+        let Analysis { wording, object, .. } = *analysis;
+        let sighting = Sighting { message, text, wording, object, strength, time };
         let secrets = shared.secrets;
         let describe = || LoggedFailure {
             process: self.index,
@@ -315,7 +333,7 @@ impl Process {
         };
 
         // Such a message is normal until the other nodes answer.
-        let is_starting = run.has_seen_launch() && !run.is_started;
+        let is_starting = run.has_seen_launch() && !run.is_started();
         if let Some(message) = message.filter(|message| !message.conditions.is_empty())
             && !(is_starting && RETRIED.contains(&message.kind))
         {
@@ -364,12 +382,12 @@ fn describe(
     secrets: Secrets,
 ) -> LoggedFailure {
     use MessageKind::{Failure, General, Peer};
-    let Sighting { message, text, strength, time } = *sighting;
+    let Sighting { message, text, strength, time, .. } = *sighting;
     let quote = Quote::new(analysis, secrets);
 
     // An excerpt lacks the first lines of its run, so there the message has to tell.
     let can_end_startup = message.is_none_or(|it| matches!(it.kind, Failure | General | Peer));
-    let is_starting = !run.is_started && (run.has_seen_launch() || can_end_startup);
+    let is_starting = !run.is_started() && (run.has_seen_launch() || can_end_startup);
     // A replica truncates its log while its broker starts, but that is no error of the start.
     let has_cause_in_history =
         message.is_some_and(|it| !it.conditions.is_empty() && !RETRIED.contains(&it.kind));

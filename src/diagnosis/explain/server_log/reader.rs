@@ -1,6 +1,7 @@
 //! Splits logs into lines, and sorts these by the stream that they came from.
 
 use super::failures::Rank;
+use super::prefix::Payload;
 use super::process::{Process, Shared};
 use super::{LogLine, ServerLog, compile, entry, prefix, subjects};
 use crate::base::ids::NodeId;
@@ -27,8 +28,49 @@ enum Writer {
     Unnamed(Option<usize>),
 }
 
-/// The streams of one writer, by the prefix of their lines.
-type Processes = BTreeMap<String, Process>;
+/// The streams of one writer.
+struct Processes {
+    /// That of the lines without a prefix, which most logs consist of.
+    bare: Process,
+    by_prefix: BTreeMap<String, Process>,
+}
+
+impl Processes {
+    fn new(log: Option<usize>) -> Self {
+        Self { bare: Process::new(first_index(log), false), by_prefix: BTreeMap::new() }
+    }
+
+    fn find(&mut self, payload: &Payload<'_>, log: Option<usize>) -> &mut Process {
+        let source = &payload.source;
+        let count = self.by_prefix.len();
+        if source.is_empty() || (count == MAX_PROCESSES && !self.by_prefix.contains_key(source)) {
+            return &mut self.bare;
+        }
+        let new = || Process::new(first_index(log) + count + 1, payload.is_of_container);
+        self.by_prefix.entry(source.clone()).or_insert_with(new)
+    }
+
+    fn all(&mut self) -> impl Iterator<Item = &mut Process> {
+        std::iter::once(&mut self.bare).chain(self.by_prefix.values_mut())
+    }
+
+    fn into_all(self) -> impl Iterator<Item = Process> {
+        std::iter::once(self.bare).chain(self.by_prefix.into_values())
+    }
+
+    /// The source on a host that was the last to write an entry with a level.
+    fn find_last_logger(&self, host: &str) -> Option<String> {
+        let all = self.by_prefix.iter();
+        let on_host = all.filter(|(source, _)| source.split(' ').next() == Some(host));
+        let loggers = on_host.filter_map(|(source, it)| Some((it.last_entry_line?, source)));
+        loggers.max().map(|(_, source)| source.clone())
+    }
+}
+
+/// Each log has a range of [`Process::index`].
+fn first_index(log: Option<usize>) -> usize {
+    log.unwrap_or(0) * (MAX_PROCESSES + 1)
+}
 
 /// Reads several logs into one [`ServerLog`].
 #[derive(Default)]
@@ -50,26 +92,25 @@ impl ServerLogReader {
         input.by_ref().take(HEAD_BYTES).read_to_end(&mut head)?;
         let node = subjects::find_logging_node(&String::from_utf8_lossy(&head));
         let writer = node.map_or(Writer::Unnamed(log), Writer::Node);
-        let processes = self.processes.entry(writer).or_default();
+        let processes = self.processes.entry(writer).or_insert_with(|| Processes::new(log));
 
         let mut position = LogLine { log, number: 0 };
         for_each_line(head.as_slice().chain(input), |line| {
             position.number += 1;
             if prefix::is_bare(line) {
-                let process = find_process(processes, "", position);
-                process.add_line(position, line, None, &mut self.shared);
+                processes.bare.add_line(position, line, None, &mut self.shared);
             } else {
                 self.user = find_user(line).or(self.user);
                 add_wrapped_line(processes, &mut self.shared, position, line);
             }
         })?;
 
-        for process in processes.values_mut() {
+        for process in processes.all() {
             let unfinished = std::mem::take(&mut process.partial_line);
             process.add_line(position, &unfinished, None, &mut self.shared);
             process.close_entry(&mut self.shared);
         }
-        Ok(processes.values().any(|it| it.last_entry_line.is_some_and(|line| line.log == log)))
+        Ok(processes.all().any(|it| it.last_entry_line.is_some_and(|line| line.log == log)))
     }
 
     pub(crate) fn finish(self) -> ServerLog {
@@ -83,7 +124,7 @@ impl ServerLogReader {
             occurrences,
             anchors: BTreeMap::new(),
         };
-        for mut process in self.processes.into_values().flat_map(BTreeMap::into_values) {
+        for mut process in self.processes.into_values().flat_map(Processes::into_all) {
             log.has_log_entries |= process.last_entry_line.is_some();
             log.anchors.insert(process.index, std::mem::take(&mut process.anchors));
             let (failures, runs) = process.finish();
@@ -97,11 +138,17 @@ impl ServerLogReader {
 
 /// Passes each line without its line break. Only one that spans two buffers is copied.
 fn for_each_line(mut input: impl BufRead, mut add: impl FnMut(&str)) -> io::Result<()> {
-    let mut add_bytes = |bytes: &[u8]| {
-        let bytes = &bytes[..bytes.len().min(MAX_LINE_BYTES)];
+    let mut add_lines = |bytes: &[u8]| {
         // The strict decoder is several times as fast.
-        let line = str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Cow::from);
-        add(line.trim_end_matches('\r'));
+        let text = str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Cow::from);
+        let text = &*text;
+        let mut start = 0;
+        for end in memchr::memchr_iter(b'\n', text.as_bytes()) {
+            let line = &text[start..end];
+            let line = line.trim_end_matches('\r');
+            add(if line.len() > MAX_LINE_BYTES { entry::head(line, MAX_LINE_BYTES) } else { line });
+            start = end + 1;
+        }
     };
 
     let mut unfinished = Vec::new();
@@ -111,26 +158,25 @@ fn for_each_line(mut input: impl BufRead, mut add: impl FnMut(&str)) -> io::Resu
             Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
             result => result?,
         };
-        let mut start = 0;
-        for end in memchr::memchr_iter(b'\n', buffer) {
-            if unfinished.is_empty() {
-                add_bytes(&buffer[start..end]);
-            } else {
-                unfinished.extend_from_slice(&buffer[start..end]);
-                add_bytes(&unfinished);
-                unfinished.clear();
-            }
-            start = end + 1;
+        let mut rest = buffer;
+        let breaks = memchr::memchr(b'\n', buffer).zip(memchr::memrchr(b'\n', buffer));
+        if let Some((first, last)) = breaks {
+            unfinished.extend_from_slice(&buffer[..=first]);
+            add_lines(&unfinished);
+            unfinished.clear();
+            add_lines(&buffer[first + 1..=last]);
+            rest = &buffer[last + 1..];
         }
         if unfinished.len() < MAX_LINE_BYTES {
-            unfinished.extend_from_slice(&buffer[start..]);
+            unfinished.extend_from_slice(rest);
         }
         let length = buffer.len();
         input.consume(length);
     }
 
     if !unfinished.is_empty() {
-        add_bytes(&unfinished);
+        unfinished.push(b'\n');
+        add_lines(&unfinished);
     }
     Ok(())
 }
@@ -142,15 +188,8 @@ fn find_user(line: &str) -> Option<(u32, u32)> {
     Some((found[1].parse().ok()?, found[2].parse().ok()?))
 }
 
-fn find_process<'a>(processes: &'a mut Processes, source: &str, line: LogLine) -> &'a mut Process {
-    let count = processes.len();
-    let source = if count < MAX_PROCESSES || processes.contains_key(source) { source } else { "" };
-    let index = line.log.unwrap_or(0) * (MAX_PROCESSES + 1) + count;
-    processes.entry(source.to_owned()).or_insert_with(|| Process::new(index))
-}
-
 fn add_wrapped_line(processes: &mut Processes, shared: &mut Shared, number: LogLine, line: &str) {
-    let mut payload = prefix::unwrap_line(line, |source| processes.contains_key(source));
+    let mut payload = prefix::unwrap_line(line, |source| processes.by_prefix.contains_key(source));
 
     // These two write about all programs of a host. Kafka's death belongs to Kafka's own log, where
     // a later start can end it.
@@ -158,12 +197,12 @@ fn add_wrapped_line(processes: &mut Processes, shared: &mut Shared, number: LogL
         if !entry::reports_death(&payload.text) {
             return;
         }
-        if let Some(source) = find_last_logger(processes, host) {
+        if let Some(source) = processes.find_last_logger(host) {
             payload.source = source;
         }
     }
 
-    let process = find_process(processes, &payload.source, number);
+    let process = processes.find(&payload, number.log);
     if process.partial_line.len() < MAX_LINE_BYTES {
         process.partial_line.push_str(&payload.text);
     }
@@ -172,11 +211,4 @@ fn add_wrapped_line(processes: &mut Processes, shared: &mut Shared, number: LogL
             process.add_line(number, line, payload.time, shared);
         }
     }
-}
-
-/// The source on a host that was the last to write an entry with a level.
-fn find_last_logger(processes: &Processes, host: &str) -> Option<String> {
-    let on_host = processes.iter().filter(|(source, _)| source.split(' ').next() == Some(host));
-    let loggers = on_host.filter_map(|(source, process)| Some((process.last_entry_line?, source)));
-    loggers.max().map(|(_, source)| source.clone())
 }

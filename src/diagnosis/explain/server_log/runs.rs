@@ -1,7 +1,7 @@
 //! The runs of the nodes in a log, and how each of them ended.
 
 use super::LogLine;
-use super::clock::LogTime;
+use super::clock::{HOUR_MS, LogTime, is_before};
 use crate::base::ids::{NodeId, Timestamp};
 use crate::base::text::{Rfc3339, counted, named};
 use serde::Serialize;
@@ -93,11 +93,28 @@ fn serialize_wall_time<S: serde::Serializer>(
     text.as_deref().map(|text| text.trim_end_matches('Z')).serialize(to)
 }
 
-/// Identifies a run. The time orders them, since `cat server.log*` puts the newest first.
+/// Identifies a run. Their order is the likely one, which is good enough to rank failures. Only
+/// [`Self::is_surely_after`] may end one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Launch {
-    pub time: Option<Timestamp>,
+    /// Its time, but for a clock that was set back by up to an hour.
+    order: Option<Timestamp>,
+    /// Its position in the stream.
     pub number: u64,
+    pub time: Option<LogTime>,
+    log: Option<usize>,
+}
+
+impl Launch {
+    /// Within one log, the position and the clock have to agree. A clock can be set back, and
+    /// `cat server.log*` puts the newest file first, and nothing tells these apart.
+    pub(super) fn is_surely_after(self, earlier: Self) -> bool {
+        if self.number > earlier.number {
+            return !is_before(self.time, earlier.time);
+        }
+        // Several logs may be passed in any order.
+        self.log != earlier.log && is_before(earlier.time, self.time)
+    }
 }
 
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
@@ -133,8 +150,12 @@ pub(super) struct OpenRun {
     /// Whether it has logged the beginning of its startup. If not, its log level may hide the end
     /// too.
     pub has_begun_startup: bool,
-    /// Whether it has come up.
-    pub is_started: bool,
+    /// The entry with which it has come up.
+    pub start: Option<(LogLine, Option<LogTime>)>,
+    /// Whether the last node that the stream named before it had stopped.
+    follows_stop: bool,
+    /// Whether its fatal error may be that of another node which writes to the same file.
+    pub has_ambiguous_end: bool,
     pub last_time: Option<LogTime>,
     /// The entry that reports a signal.
     pub signal: Option<(LogLine, Option<LogTime>)>,
@@ -150,6 +171,34 @@ impl OpenRun {
         self.beginning != Beginning::Missing
     }
 
+    pub(super) fn is_started(&self) -> bool {
+        self.start.is_some()
+    }
+
+    /// Whether it has come up, or may have. A rolled log lacks the startup.
+    fn was_up(&self) -> bool {
+        self.is_started() || !self.has_seen_launch()
+    }
+
+    /// Completes the run with which a stream begins.
+    pub(super) fn set_beginning(&mut self, line: LogLine, time: Option<LogTime>) {
+        self.launch.log = self.line.get_or_insert(line).log;
+        self.launch.time = time;
+        self.launch.order = time.map(|time| time.wall);
+    }
+
+    /// The last time at which it is known to have worked as a server.
+    pub(super) fn last_time_in_service(&self) -> Option<LogTime> {
+        if !self.is_of_server() || !self.was_up() {
+            return None;
+        }
+        match self.phase {
+            Phase::Running => self.last_time,
+            Phase::Terminating => self.signal?.1,
+            Phase::Failed => None,
+        }
+    }
+
     pub(super) fn add_unreachable(&mut self, peer: NodeId, time: Option<LogTime>) {
         if self.unreachable.len() < MAX_PEERS || self.unreachable.contains_key(&peer) {
             self.unreachable.insert(peer, time.map(|time| time.wall));
@@ -157,8 +206,7 @@ impl OpenRun {
     }
 
     fn ending(&self, has_successor: bool) -> RunEnding {
-        // A rolled log lacks the startup.
-        let was_up = self.is_started || !self.has_seen_launch();
+        let was_up = self.was_up();
         match self.phase {
             Phase::Failed if self.is_overlapping => RunEnding::Overlapping,
             Phase::Failed => RunEnding::Fatal,
@@ -173,7 +221,7 @@ impl OpenRun {
 
     /// Whether it is known to be a server, and not a tool or a client.
     fn is_of_server(&self) -> bool {
-        self.beginning == Beginning::Server || self.node.is_some() || self.is_started
+        self.beginning == Beginning::Server || self.node.is_some() || self.is_started()
     }
 }
 
@@ -182,16 +230,42 @@ impl OpenRun {
 pub(super) struct Runs {
     /// The one that wrote the last entry.
     pub current: OpenRun,
+    /// Whether the stream is that of one container, so that all its runs are of one node.
+    pub is_of_container: bool,
+    /// Whether nodes have taken turns in writing to it.
+    is_interleaved: bool,
     others: Vec<OpenRun>,
     count: u64,
 }
 
 impl Runs {
     /// Begins a run, whose node is not known yet.
-    pub(super) fn begin(&mut self, line: LogLine, time: Option<Timestamp>) {
+    pub(super) fn begin(&mut self, line: LogLine, time: Option<LogTime>, beginning: Beginning) {
+        let previous = &self.current;
+        let time = time.or(previous.launch.time);
+
+        // A longer step back, or one without a launch, is more likely to be an older file.
+        let mut order = time.map(|time| time.wall);
+        if beginning != Beginning::Missing
+            && previous.launch.log == line.log
+            && let Some((before, now)) = previous.launch.order.zip(order)
+            && before.millis_since(now) <= HOUR_MS
+        {
+            order = Some(before.max(now));
+        }
+
+        let follows_stop = match previous.node {
+            Some(_) => previous.phase != Phase::Running,
+            None => previous.follows_stop,
+        };
         self.count += 1;
-        let launch = Launch { time: time.or(self.current.launch.time), number: self.count };
-        self.replace_current(OpenRun { launch, line: Some(line), ..OpenRun::default() });
+        self.replace_current(OpenRun {
+            launch: Launch { order, number: self.count, time, log: line.log },
+            line: Some(line),
+            beginning,
+            follows_stop,
+            ..OpenRun::default()
+        });
     }
 
     fn replace_current(&mut self, next: OpenRun) {
@@ -202,8 +276,13 @@ impl Runs {
     }
 
     /// Makes the run of the node that wrote an entry the current one.
-    pub(super) fn switch_to(&mut self, node: NodeId, line: LogLine, time: Option<Timestamp>) {
-        if self.current.node.is_some_and(|current| current != node) {
+    pub(super) fn switch_to(&mut self, node: NodeId, line: LogLine, time: Option<LogTime>) {
+        let is_other_process = match self.current.node {
+            Some(current) => current != node,
+            // It has exited before it got far enough to name its node.
+            None => self.current.phase == Phase::Failed && self.current.has_seen_launch(),
+        };
+        if is_other_process {
             // A launch does not name its node, so it may have been this one's.
             let is_launch = |run: &OpenRun| run.beginning == Beginning::Server;
             let found = self.others.iter().rposition(|run| match run.node {
@@ -214,8 +293,9 @@ impl Runs {
                 Some(index) => {
                     let run = self.others.remove(index);
                     self.replace_current(run);
+                    self.is_interleaved = true;
                 }
-                None => self.begin(line, time),
+                None => self.begin(line, time, Beginning::Missing),
             }
         }
         self.current.node = Some(node);
@@ -236,6 +316,24 @@ impl Runs {
         nodes.all(|node| node == first).then_some(first)
     }
 
+    /// Whether an entry that names no node may be from another one than that of the current run.
+    pub(super) fn has_other_writer(&self) -> bool {
+        let is_other = |run: &OpenRun| run.node.is_some() && run.node != self.current.node;
+        self.is_interleaved
+            && self.others.iter().any(|run| is_other(run) && run.phase == Phase::Running)
+    }
+
+    /// Whether it is known whose run has failed. A bad config ends one before it names its node,
+    /// and nodes on one host may share a file. So such a run is that of the stream's only node only
+    /// if that node had just been stopped.
+    pub(super) fn is_node_known(&self, run: &OpenRun) -> bool {
+        match run.node {
+            _ if self.is_of_container => true,
+            Some(_) => !run.has_ambiguous_end,
+            None => run.follows_stop && self.only_node().is_some(),
+        }
+    }
+
     /// The earlier run of the current node that came up and has shown no end.
     fn find_running_predecessor(&self) -> Option<&OpenRun> {
         let OpenRun { node, launch, .. } = self.current;
@@ -249,7 +347,7 @@ impl Runs {
     /// Whether the current run was launched while another of its node had shown no end.
     pub(super) fn may_overlap(&self) -> bool {
         let run = &self.current;
-        run.has_seen_launch() && !run.is_started && self.find_running_predecessor().is_some()
+        run.has_seen_launch() && !run.is_started() && self.find_running_predecessor().is_some()
     }
 
     /// What is logged after an overlapping run has died is from the run that it overlapped.
@@ -264,12 +362,16 @@ impl Runs {
         }
     }
 
-    /// The launches with which a node has come up.
-    pub(super) fn successful_launches(&self, node: Option<NodeId>) -> impl Iterator<Item = Launch> {
+    /// The runs in which any node has come up.
+    pub(super) fn started(&self) -> impl Iterator<Item = &OpenRun> {
+        self.all().filter(|run| run.is_started())
+    }
+
+    /// The runs in which a node has come up.
+    pub(super) fn started_by(&self, node: Option<NodeId>) -> impl Iterator<Item = &OpenRun> {
         let only_node = self.only_node();
         let node = node.or(only_node);
-        let of_node = self.all().filter(move |run| run.node.or(only_node) == node);
-        of_node.filter(|run| run.is_started).map(|run| run.launch)
+        self.started().filter(move |run| run.node.or(only_node) == node)
     }
 
     /// The runs of servers, oldest first, each with how it ended.
@@ -281,14 +383,17 @@ impl Runs {
         let mut closed = Vec::new();
         for (index, &run) in open.iter().enumerate() {
             let Some(line) = run.line else { continue };
-            let node = run.node.or(only_node);
+            let mut node = run.node;
+            if run.phase != Phase::Failed || self.is_node_known(run) {
+                node = node.or(only_node);
+            }
             let has_successor = open[index + 1..].iter().any(|later| {
                 later.node.or(only_node) == node && later.has_seen_launch() && !later.is_overlapping
             });
             let summary = NodeRun {
                 node,
                 line,
-                first_time: run.launch.time,
+                first_time: run.launch.time.map(|time| time.wall),
                 last_time: run.last_time.map(|time| time.wall),
                 ending: run.ending(has_successor),
                 unrecovered_logs: run.unrecovered_logs,

@@ -57,6 +57,7 @@ impl ServerLogAnswer {
             // That problem is only the effect of how the runs ended.
             Some(cause) => !cause.needs_action() || failure.run_ending().is_some(),
             None if failure.timing == Timing::BeforeSuccessfulStart => is_verbose,
+            None if self.has_end_in_headline && !self.has_open_failure => is_verbose,
             None => !self.is_explained || self.answers.contains(&CauseAnswer::Confirmed),
         };
         let message = if needs_catalog { failure.message } else { None };

@@ -31,6 +31,7 @@ impl Page {
             rows.push(Row::new("Subject", subjects.join(", ")));
         }
         rows.extend(times);
+        rows.extend(failure.unproven_start.map(|start| Row::note(&start.describe())));
         self.paragraph(rows);
     }
 
@@ -131,12 +132,18 @@ impl Page {
 
         let mut others = all.iter().filter(|failure| {
             failure.line != leading.line
+                && !failure.is_remainder
                 && (failure.is_of_startup || !history.has_entries_like(failure))
         });
         for failure in others.by_ref().take(MAX_OTHER_FAILURES) {
             rows.push(failure_row(failure, leading));
         }
         rows.extend(Row::and_n_more(others.count() as u64));
+        let remainder: u64 = all.iter().filter(|it| it.is_remainder).map(|it| it.count).sum();
+        if remainder > 0 {
+            let errors = counted(Thousands(remainder), "further error was", "further errors were");
+            rows.push(Row::new("", format!("{errors} only counted")));
+        }
 
         if !rows.is_empty() {
             self.blank_line();

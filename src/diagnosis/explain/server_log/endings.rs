@@ -1,0 +1,102 @@
+//! Whether a later part of a log has ended a failure.
+
+use super::clock::is_before;
+use super::runs::{Launch, OpenRun, Runs};
+use super::{LogLine, LoggedFailure, Strength, Timing};
+use crate::base::ids::{NodeId, Timestamp};
+use crate::diagnosis::explain::catalog::MessageKind;
+
+/// Kafka retries a connection at least every 30 seconds. After a longer silence it has succeeded.
+pub(super) const MAX_MS_BETWEEN_RETRIES: i64 = 45 * 1000;
+
+/// A successful start that does not prove the end of a fatal error.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum UnprovenStart {
+    /// It is later, but the error may be that of another node.
+    OfAnyNode(LogLine),
+    /// Its position and its time disagree on whether it is later.
+    OutOfOrder {
+        line: LogLine,
+        /// How far its time is ahead of that of the error, or 0.
+        lead_ms: i64,
+    },
+}
+
+impl UnprovenStart {
+    pub(crate) fn describe(self) -> String {
+        match self {
+            Self::OfAnyNode(line) => format!(
+                "This error does not name its node, and several nodes can share a log. It is over \
+                 only if the same node started at {line}."
+            ),
+            Self::OutOfOrder { line, .. } => format!(
+                "The times in this log go backward, so it is unknown whether the start at {line} \
+                 came after this error. If you joined several files, pass them separately."
+            ),
+        }
+    }
+}
+
+/// Sets what the runs of its stream show about a failure that was last logged in `launch`.
+pub(super) fn complete(failure: &mut LoggedFailure, launch: Launch, runs: &Runs) {
+    let kind = failure.message.map(|message| message.kind);
+    let run = runs.find(launch);
+    if let Some(run) = run {
+        failure.unreachable = find_unreachable(run, failure);
+        failure.ceased_before = find_end_of_retries(run, failure);
+    }
+
+    // A refusal that ends a process is that of a tool.
+    let is_fatal = failure.has_ended_run && kind != Some(MessageKind::Refusal);
+    let is_node_known = run.map_or(failure.logged_by.is_some(), |run| runs.is_node_known(run));
+    let time = failure.last_time;
+    let is_later = |start: &&OpenRun| {
+        start.launch.is_surely_after(launch) && !is_before(start.launch.time, time)
+    };
+    if is_fatal && !is_node_known {
+        failure.logged_by = None;
+        let start = runs.started().filter(is_later).find_map(|run| run.start);
+        failure.unproven_start = start.map(|(line, _)| UnprovenStart::OfAnyNode(line));
+        return;
+    }
+
+    failure.logged_by = failure.logged_by.or(runs.only_node());
+    // A start does not bring back what Kafka truncated or set aside.
+    if kind == Some(MessageKind::Notice) {
+        return;
+    }
+    if runs.started_by(failure.logged_by).any(|start| is_later(&start)) {
+        failure.timing = Timing::BeforeSuccessfulStart;
+    } else if is_fatal {
+        failure.unproven_start = find_start_out_of_order(failure, runs);
+    }
+}
+
+/// Of the starts that follow a failure by either their position or their time, the latest.
+fn find_start_out_of_order(failure: &LoggedFailure, runs: &Runs) -> Option<UnprovenStart> {
+    let starts = runs.started_by(failure.logged_by).filter_map(|run| run.start);
+    let disputed = starts.filter(|&(line, time)| {
+        line.log == failure.line.log && (line > failure.line) != is_before(failure.last_time, time)
+    });
+    let (line, time) = disputed.max_by_key(|(_, time)| *time)?;
+    let lead_ms = time?.wall.millis_since(failure.last_time?.wall).max(0);
+    Some(UnprovenStart::OutOfOrder { line, lead_ms })
+}
+
+/// The time before which a retry would have been followed by another.
+fn find_end_of_retries(run: &OpenRun, failure: &LoggedFailure) -> Option<Timestamp> {
+    let is_error = !matches!(failure.strength, Strength::Retry | Strength::Routine);
+    if is_error || !failure.message?.shows_retry {
+        return None;
+    }
+    Some(Timestamp(run.last_time_in_service()?.wall.0.saturating_sub(MAX_MS_BETWEEN_RETRIES)))
+}
+
+/// The nodes that a run was still failing to reach at the time of a failure.
+fn find_unreachable(run: &OpenRun, failure: &LoggedFailure) -> Vec<NodeId> {
+    let is_recent = |last: Option<Timestamp>| {
+        let age = failure.last_time.zip(last).map(|(time, last)| time.wall.millis_since(last));
+        age.is_none_or(|ms| ms <= MAX_MS_BETWEEN_RETRIES)
+    };
+    run.unreachable.iter().filter(|(_, last)| is_recent(**last)).map(|(id, _)| *id).collect()
+}
