@@ -14,7 +14,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-const IF_BACKUP_IS_ENOUGH: &str = "if you accept that only the backup then has those messages";
+const IF_BACKUP_IS_ENOUGH: &str =
+    "if you accept that only the backup keeps the messages that the new leader lacks";
 
 /// Calls `read_and_assess`, and calls it again for as long as it shows new problems in the files of
 /// a cluster that is running on them. `assessments` finds the answers in its result.

@@ -3,12 +3,14 @@
 
 use super::{NoteCode, Reason, RecoveryPlan, Refusal, lockout};
 use crate::base::problem::{Code, Severity};
+use crate::base::text::join_and;
 use crate::diagnosis::{DiagnoseOptions, Diagnosis, Scope, diagnose};
 use crate::evidence::{Cluster, Node};
 use crate::log::{BACKUP_DIR_PREFIX, Log, LogOptions, METADATA_DIR};
 use crate::plan::repair::{Repair, list_offsets};
 use crate::predict::{Obstacle, Outcome, PartitionOutcome, Safety, StartCondition, verdict};
 use crate::source::Overlay;
+use std::collections::BTreeSet;
 use std::fmt::Display;
 use std::path::Path;
 use std::sync::Arc;
@@ -55,6 +57,7 @@ pub(super) fn prove(
     check_losses_are_announced(&diagnosis.outcome, repair)?;
 
     lockout::note_lockouts(metadata.state().image(), &diagnosis, repair);
+    note_short_retention(&diagnosis, repair);
     note_remaining_problems(&diagnosis, repair);
     let causes = diagnosis.actionable_causes();
     Ok(causes.map(|cause| (cause.problem.code, cause.problem.severity)).collect())
@@ -158,6 +161,17 @@ fn check_losses_are_announced(outcome: &Outcome, repair: &Repair<'_>) -> Result<
         }
     }
     Ok(())
+}
+
+fn note_short_retention(diagnosis: &Diagnosis, repair: &mut Repair<'_>) {
+    for overdue in &diagnosis.overdue {
+        let partitions = name_partitions(&overdue.partitions);
+        repair.notes.add(NoteCode::ShortRetention, &overdue.setting, partitions);
+    }
+}
+
+fn name_partitions(partitions: &BTreeSet<(String, i32)>) -> String {
+    join_and(partitions.iter().map(|(topic, number)| format!("{topic}-{number}")))
 }
 
 fn note_remaining_problems(diagnosis: &Diagnosis, repair: &mut Repair<'_>) {

@@ -208,6 +208,14 @@ impl BackupGuard<'_> {
             if !(is_unconditional || is_needed_anyway) || is_left_off_pages(&steps[index]) {
                 backup.only_if.clone_from(only_if);
             }
+
+            // It takes the place of a smaller backup that is only for this step.
+            let smaller = steps[..index].last().filter(|it| it.only_if == *only_if);
+            let smaller = smaller.and_then(Step::fix).filter(|it| self.backup.includes_backup(it));
+            if only_if.is_some() && smaller.is_some() {
+                steps[index - 1] = backup;
+                continue;
+            }
             steps.insert(index, backup);
             inserted += 1;
         }

@@ -73,9 +73,9 @@ impl StartAdvisor<'_> {
             }
 
             // A wait may be for a broker that one of the steps starts.
-            let first_start = steps.iter().position(may_start_nodes);
-            let index = if is_backup { first_start } else { None };
-            steps.insert(index.unwrap_or(steps.len()), step);
+            let stops = steps.iter().take_while(|step| is_stop(step));
+            let index = if is_backup { stops.count() } else { steps.len() };
+            steps.insert(index, step);
         }
     }
 
@@ -125,14 +125,7 @@ fn is_main_start(step: &Step) -> bool {
     }
 }
 
-/// A step with a condition counts too, because it may begin an alternative that ends in a start.
-fn may_start_nodes(step: &Step) -> bool {
-    let starts_nodes = match &step.action {
-        Action::Fix { fix, .. } => matches!(
-            fix.action,
-            FixAction::Start { .. } | FixAction::Restart { .. } | FixAction::Recover(_)
-        ),
-        action => matches!(action, Action::Start { .. } | Action::Recover { .. }),
-    };
-    starts_nodes || step.only_if.is_some()
+fn is_stop(step: &Step) -> bool {
+    let is_fix = step.fix().is_some_and(|fix| matches!(fix.action, FixAction::Stop { .. }));
+    step.only_if.is_none() && (is_fix || matches!(step.action, Action::Stop { .. }))
 }

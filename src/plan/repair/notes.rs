@@ -269,6 +269,9 @@ note_codes! {
     Remaining OverlappingSegments
         "These directories have overlapping segments, which the plan leaves as they are."
         "Consumers could skip messages there. For the next steps, run `kraftlens audit`.";
+    Remaining ShortRetention
+        "These settings could delete messages that Kafka was still keeping."
+        "Before the startup, correct server.properties, or back up these partitions.";
     Remaining UnprovenLevel
         "Recovery has not been tested with this metadata.version."
         "It was tested on Kafka 3.9.2, 4.0.2 and 4.4.0. Try the plan on a copy first.";

@@ -134,11 +134,10 @@ fn next_step_rows(recovery: &Recovery, path: &str, verbose: bool) -> Vec<Row> {
         rows.push(Row::prose("3.", "Start all nodes together, then restart the clients."));
     }
 
-    use NoteCode::{MissingControllerLogin, MissingLogin, MissingNodeAcls};
-    if notes
-        .iter()
-        .any(|it| matches!(it.code, MissingControllerLogin | MissingLogin | MissingNodeAcls))
-    {
+    use NoteCode::{MissingControllerLogin, MissingLogin, MissingNodeAcls, ShortRetention};
+    if notes.iter().any(|it| {
+        matches!(it.code, MissingControllerLogin | MissingLogin | MissingNodeAcls | ShortRetention)
+    }) {
         rows.push(Row::note("before step 3, prepare server.properties as the warnings describe"));
     }
 

@@ -231,11 +231,9 @@ fn bundle_that_records_no_doubts_proves_nothing_about_what_it_left_out() {
     assert_eq!(gate(&[&old]), json!([2, "old-bundle"]));
     assert_eq!(gate_of_bundles(std::slice::from_ref(&old)), json!([2, "old-bundle"]));
 
-    let plain = kraftlens(["verify", arg(&old)]);
-    assert_eq!(plain.status, 0);
-    assert!(plain.out.contains("again with this release"), "{}", plain.out);
-    let steps = outline(&audit(&dir, &["two-files.tar.gz"]));
-    assert_eq!(steps, ["start [1,2,3] configs-unchanged"]);
+    assert_eq!(kraftlens(["verify", arg(&old)]).status, 0);
+    let page = kraftlens(["verify", arg(&old), "--require-safe-start"]).out;
+    assert!(page.contains("Bundle nodes 1, 2 and 3 again"), "{page}");
 }
 
 #[test]
@@ -250,6 +248,18 @@ fn changed_retention_names_the_topic_and_the_setting_and_gets_a_backup() {
         let gate = kraftlens(["verify", arg(&dir), "--require-safe-start"]).err;
         assert!(gate.contains(setting) && gate.contains("topic orders"), "{gate}");
         assert_eq!(outline(&audit(&dir, &["."])), ["backup [4,5]", "start [1,4,5]"]);
+    }
+}
+
+#[test]
+fn recovery_plan_warns_of_a_changed_retention() {
+    for (name, is_changed) in [("time", true), ("near-miss", false)] {
+        let (temp, dir) = saved(&format!("retention/{name}"));
+        fs::remove_dir_all(dir.join("node-1/data/__cluster_metadata-0")).unwrap();
+        let plan = temp.path().join("recovery.plan");
+        let ran = kraftlens(["recover", arg(&dir), "--keep-retention", "--out", arg(&plan)]);
+        assert!(plan.exists(), "{}", ran.err);
+        assert_eq!(ran.out.contains("log.retention.ms=720"), is_changed, "{}", ran.out);
     }
 }
 
@@ -301,7 +311,8 @@ fn another_disk_with_the_same_last_name_is_not_the_one_that_was_checked() {
     assert_unproven(&dir.join("hosts"), "log-dirs");
     assert_eq!(gate(&[&dir.join("bundles")]), json!([2, "log-dirs"]));
     assert_eq!(gate(&[&dir.join("volumes")]), json!([2, "log-dirs"]));
-    assert_eq!(gate(&[&dir.join("near-miss")]), json!([0, null]));
+    // Its paths are right, but 0.1.0 has made these bundles.
+    assert_eq!(gate(&[&dir.join("near-miss")]), json!([2, "old-bundle"]));
 
     // The same edit on every host leaves no difference between the files.
     for host in subdirs(&dir.join("hosts")) {

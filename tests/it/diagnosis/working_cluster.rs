@@ -213,8 +213,14 @@ fn audit_and_preflight_remove_a_voter_with_the_same_steps() {
     let of_audit = fixes(problem(&cluster, "decommissioned-voter"));
     let answer =
         run_json(&["preflight", &files.path(""), "--decommission", "1", "--voters", "none"]);
-    let of_preflight: Vec<_> =
+    let mut of_preflight: Vec<_> =
         items(&answer["steps"]).iter().map(|step| step["summary"].as_str().unwrap()).collect();
+
+    // Node 1 has no replicas left when it stops, but the quorum needs its vote until node 3 is
+    // back. The audit has these steps before its restart.
+    let remedy = Vec::from_iter(of_preflight.drain(2..5));
+    assert!(remedy[2].ends_with("lose its quorum while node 1 is down"), "{remedy:?}");
+    assert!(of_audit.iter().any(|it| it == &remedy[1]), "{of_audit:?}");
 
     // The steps up to the restart are the alternative to retiring it.
     let restart = of_audit.iter().position(|it| it.starts_with("restart")).unwrap();

@@ -399,7 +399,7 @@ fn failed_disk_needs_no_backup_while_its_partitions_have_leaders() {
 fn restore_comes_after_a_backup_of_the_damaged_replica() {
     let (_temp, dir) = saved_cluster("missing-segment");
     let steps = outline(&nodes_in(&dir, &[1, 4]));
-    assert_eq!(steps[..2], ["backup? [4]", "edit-files? [4]"]);
+    assert_eq!(steps[..2], ["backup [4]", "edit-files? [4]"]);
 }
 
 #[test]

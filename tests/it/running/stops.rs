@@ -134,6 +134,23 @@ fn plan_that_fills_an_empty_replica_stops_nothing_after_its_start() {
 }
 
 #[test]
+fn copy_to_a_new_disk_is_compared_with_the_other_replicas() {
+    let (_temp, dir) = saved_cluster("empty-replica-in-stopped-cluster");
+    let source = dir.join("node-5/data/orders-0");
+    fs::remove_dir_all(dir.join("node-4/data/orders-0")).unwrap();
+    crate::support::copy_dir(&source, &dir.join("node-4/data/orders-0"));
+    assert!(assess_path(&dir).diagnosis.verdict.is_safe());
+
+    // Broker 5 has a second batch, which the copy lacks.
+    let segment = source.join("00000000000000000000.log");
+    let batch = fs::read(&segment).unwrap();
+    fs::write(&segment, [&batch[..], &100i64.to_be_bytes(), &batch[8..]].concat()).unwrap();
+    let answer = assess_path(&dir);
+    assert!(!answer.diagnosis.verdict.is_safe());
+    assert_eq!(outline(&answer)[..2], ["backup [5]", "start [4]"], "{}", describe(&answer));
+}
+
+#[test]
 fn empty_replica_is_stopped_at_once_and_then_gets_a_copy() {
     let (_temp, dir) = saved_cluster("empty-replica-running");
     for answer in [assess_running(&dir, &[1, 4, 5]), assess_path(&dir.join("node-1"))] {
@@ -240,7 +257,7 @@ fn broker_that_diverges_from_a_running_leader_starts_after_its_backup() {
     assert!(fixes.any(|(brokers, partitions)| {
         brokers.iter().any(|id| id.0 == 3) && partitions.contains(&"pair-0".to_owned())
     }));
-    assert!(text_of(&answer, "start").contains("only the backup then has those messages"));
+    assert!(text_of(&answer, "start").contains("only the backup keeps the messages"));
 }
 
 /// The metadata alone of a cluster in which broker 1 has come back empty as the last in-sync one of

@@ -13,7 +13,8 @@ pub(crate) const RULE: Rule = rule!("replaced-directory", Severity::Error, Check
          Kafka still counts on that replica, and elects it even if it is empty. Any other replicas \
          then truncate their logs to match. After that election, this is a warning, unless \
          another broker may still have the messages. It is not reported if the new replica \
-         has a leader epoch from before the replacement. Such a copy is assumed to be complete.",
+         has a leader epoch from before the replacement. Such a copy is compared with the other \
+         replicas if you pass them.",
     advice:
         "Find the original disk, and keep it.\n\
          If the partition has no leader yet, stop the broker and mount that disk. If the disk is \

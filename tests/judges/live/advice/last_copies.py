@@ -13,7 +13,7 @@ from judges.live.advice.cluster import BROKER_SETTINGS, SMALL_CLUSTER
 from judges.live.advice.operator import TRUE_CONDITIONS, Operator
 from judges.live.advice.quorum import static_voters
 from judges.live.advice.starts import count_messages_in_cluster
-from judges.live.advice.story import AdviceChanged, story
+from judges.live.advice.story import AdviceChanged, story, story_on_both_releases
 from judges.support import kraftlens
 from judges.support.nodes import initial_controllers
 from judges.support.project import PROJECT
@@ -24,6 +24,9 @@ SETTINGS = PATIENCE | {"offsets.topic.replication.factor": 2}
 # A plan that is still not done after this many audits is a loop.
 MAX_AUDITS = 6
 IN_AN_OUTAGE = "during a planned outage only"
+IF_BACKUP_IS_ENOUGH = (
+    "if you accept that only the backup keeps the messages that the new leader lacks"
+)
 IF_RESTORABLE = "if a backup or another broker has the messages"
 WHEN_READY = "when you are ready to repair or replace the disk"
 RESTORE = "only the .log files whose offsets the replica lacks"
@@ -470,12 +473,8 @@ def shorter_log_elected(c):
     c.check("the backup still has them", most_messages_in(c, [fullest]) == 100)
 
 
-def diverge_behind_links(c):
+def diverge(c):
     """Both brokers have 100 messages. Broker 4 has 50 more, and the new leader has 10 others."""
-    for node in (4, 5):
-        Path(f"live/volumes/{node}").mkdir(parents=True)
-        Path(f"live/node-{node}").mkdir()
-        Path(f"live/node-{node}/data").symlink_to(f"../volumes/{node}")
     c.create([4, 5], brokers=SETTINGS)
     c.topic("orders", "4:5")
     c.given("both brokers take 100 messages", c.can_write("orders", count=100) and c.settle())
@@ -486,6 +485,28 @@ def diverge_behind_links(c):
     c.do("kafka-leader-election --election-type unclean --topic orders --partition 0")
     c.given("it leads", within(30, lambda: c.read("orders") == 100))
     c.given("it takes 10 others", c.can_write("orders", count=10))
+
+
+@story_on_both_releases
+def diverged_broker_of_running_cluster(c):
+    """Broker 4 is down with 50 messages that the running leader has replaced."""
+    diverge(c)
+    rescuer = Rescuer(c, harmful=[4], conditions=[IF_BACKUP_IS_ENOUGH])
+    rescuer.follow(1, 4, 5)
+    c.check("the steps start broker 4, and stop no other", c.running == {1, 4, 5}, rescuer.kinds)
+    c.check("it catches up", rescuer.start_the_rest() and c.settle())
+
+    counts = [count_messages_in_cluster(c), most_messages_in(c, rescuer.backups)]
+    c.check("the cluster has 110 messages, and the backup 150", counts == [110, 150], counts)
+    check_the_end(c, ["unclean-election"])
+
+
+def diverge_behind_links(c):
+    for node in (4, 5):
+        Path(f"live/volumes/{node}").mkdir(parents=True)
+        Path(f"live/node-{node}").mkdir()
+        Path(f"live/node-{node}/data").symlink_to(f"../volumes/{node}")
+    diverge(c)
     c.given("the cluster stops", c.stop(5) and c.stop(1))
 
 

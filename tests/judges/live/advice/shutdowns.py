@@ -20,6 +20,7 @@ from judges.support import kraftlens
 
 LONG_RETENTION = {"log.retention.hours": 720, "log.retention.ms": None}
 SHORT_RETENTION = {"log.retention.hours": None, "log.retention.ms": 720}
+TYPO_KEY = "num.network.threads"
 
 
 class SteadyProducer(threading.Thread):
@@ -70,7 +71,24 @@ def is_start_allowed(c):
     return kraftlens.run(c.binary, "verify", "live", "--require-safe-start").returncode == 0
 
 
-def stop_under_load_and_start(c, pause_seconds):
+def make_typo(c, brokers):
+    """Gives the brokers an error, and returns a rescuer who corrects it.
+
+    No step starts a node then, so the rescuer starts all that no wait holds back.
+    """
+    c.edit(brokers, {TYPO_KEY: "many"})
+    audit = c.audit("typo")
+    c.given("it is an error", "server-properties" in audit.alarms, audit)
+
+    correction = {TYPO_KEY: lambda _audit: c.edit(brokers, {TYPO_KEY: 1})}
+    rescuer = Rescuer(c, harmful=brokers[1:], by_hand=correction)
+    actions = [step["action"] for step in audit.steps]
+    waits = [action for action in actions if action.get("fix") == "wait-for-leaders"]
+    rescuer.unmentioned = [it for it in brokers if not any(it in wait["nodes"] for wait in waits)]
+    return rescuer
+
+
+def stop_under_load_and_start(c, pause_seconds=0, has_typo=False):
     """The pause follows the stop of the first broker. Returns the audit."""
     # Kafka 3.9 has no ELR, so it elects only broker 4.
     has_elr = not c.servers.old_nodes
@@ -89,7 +107,7 @@ def stop_under_load_and_start(c, pause_seconds):
     c.given("broker 5 lacks some of them", on_broker_5 < len(acknowledged), on_broker_5)
     c.check("verify allows a plain start only without ELR", is_start_allowed(c) != has_elr)
 
-    rescuer = Rescuer(c, harmful=[5, 6])
+    rescuer = make_typo(c, [4, 5, 6]) if has_typo else Rescuer(c, harmful=[5, 6])
     audit = rescuer.follow(1, 4, 5, 6)
     has_order = "wait-for-leaders" in rescuer.kinds
     c.check("the steps have an order only with ELR", has_order == has_elr, rescuer.kinds)
@@ -105,7 +123,13 @@ def stop_under_load_and_start(c, pause_seconds):
 @story_on_both_releases
 def rolling_stop_with_acks_1(c):
     """Brokers 6, 5 and 4 stop under a producer. With ELR, 5 can be elected without the end."""
-    stop_under_load_and_start(c, pause_seconds=0)
+    stop_under_load_and_start(c)
+
+
+@story
+def rolling_stop_with_acks_1_and_a_typo(c):
+    """The same, but no broker can start until its server.properties is corrected."""
+    stop_under_load_and_start(c, has_typo=True)
 
 
 @story
@@ -131,15 +155,24 @@ def start_as_advised(c):
     return rescuer
 
 
-@story_on_both_releases
-def retention_shortened_while_down(c):
-    """720 hours become 720 ms. The step offers a correction or a backup, and each is tried."""
+def write_under_long_retention(c):
     c.create([4, 5], brokers=SETTINGS | LONG_RETENTION)
     c.topic("orders", "4:5")
     c.given("100 messages are acknowledged", c.can_write("orders", count=100) and c.settle())
     # The brokers check retention every second.
     time.sleep(5)
 
+
+def check_only_backup_has_messages(c, rescuer):
+    within(30, lambda: c.read("orders") == 0)
+    counts = [count_messages_in_cluster(c), most_messages_in(c, rescuer.backups)]
+    c.check("the messages are lost as announced, and in the backup", counts == [0, 100], counts)
+
+
+@story_on_both_releases
+def retention_shortened_while_down(c):
+    """720 hours become 720 ms. The step offers a correction or a backup, and each is tried."""
+    write_under_long_retention(c)
     audit = stop_and_shorten_retention(c)
     c.check("a correction is offered", "correct server.properties" in audit.steps[0]["summary"])
     c.edit([4, 5], LONG_RETENTION)
@@ -150,7 +183,15 @@ def retention_shortened_while_down(c):
     c.check("the cluster has every message", count == 100, count)
 
     stop_and_shorten_retention(c)
-    rescuer = start_as_advised(c)
-    within(30, lambda: c.read("orders") == 0)
-    counts = [count_messages_in_cluster(c), most_messages_in(c, rescuer.backups)]
-    c.check("the messages are lost as announced, and in the backup", counts == [0, 100], counts)
+    check_only_backup_has_messages(c, start_as_advised(c))
+
+
+@story_on_both_releases
+def retention_shortened_with_a_typo(c):
+    """The same edit has a second mistake, which keeps the brokers from starting."""
+    write_under_long_retention(c)
+    stop_and_shorten_retention(c)
+    rescuer = make_typo(c, [4, 5])
+    rescuer.follow(1, 4, 5)
+    c.check("all nodes are up", rescuer.start_the_rest())
+    check_only_backup_has_messages(c, rescuer)
