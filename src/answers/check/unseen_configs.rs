@@ -8,6 +8,7 @@ use crate::base::text::{join_and, join_with_noun};
 use crate::diagnosis::config_files::{compares_files, reads_only_files};
 use crate::diagnosis::diagnose;
 use crate::diagnosis::rules::framework::Rule;
+use crate::diagnosis::rules::migration::migration_not_enabled;
 use crate::diagnosis::rules::{configs, controllers, security, static_configs, topics, voters};
 use crate::image::{Image, Progress};
 use crate::kafka::configs::THREAD_COUNT_KEYS;
@@ -44,6 +45,11 @@ const RULES_OF_CONFIGS: &[(&Rule, Source, Precondition)] = &[
     (&static_configs::unread_config::RULE, Source::Brokers, |_| true),
     (&configs::refused_thread_count::RULE, Source::Brokers, has_dynamic_thread_count),
     (&controllers::decommissioned_static_voter::RULE, Source::VoterFiles, has_unseen_marked_voter),
+    (
+        &migration_not_enabled::RULE,
+        Source::VoterFiles,
+        migration_not_enabled::may_be_enabled_in_files,
+    ),
     (&security::missing_inter_broker_user::RULE, Source::BrokerFiles, |_| true),
     (&security::unenforced_acls::RULE, Source::BrokerFiles, |image| !image.acls().is_empty()),
     (&topics::no_offsets_topic::RULE, Source::Brokers, may_lack_internal_topic),

@@ -185,7 +185,9 @@ fn settings_come_from_the_file_beside_the_data() {
         (String::new(), [0, 0, 0]),
         ("authorizer.class.name=com.example.OpaAuthorizer".to_owned(), [2, 2, 2]),
     ] {
-        let text = format!("node.id=1\nprocess.roles=broker,controller\n{settings}\n");
+        let text = format!(
+            "node.id=1\nprocess.roles=broker,controller\nlisteners=SSL://:9092\n{settings}\n"
+        );
         fs::write(node.path().join("server.properties"), text).unwrap();
         let statuses = ["User:admin topic:t", "User:eve topic:t", "User:eve topic:u"]
             .map(|question| status(&node, &format!("{question} --operation read")));
@@ -319,7 +321,7 @@ fn redacted_super_users_leave_a_refusal_open() {
     for (users, expected) in [("User:eve", 0), ("User:admin", 1), ("*****", 2)] {
         let text = format!(
             "process.roles=broker,controller\nauthorizer.class.name={STANDARD_AUTHORIZER}\n\
-             super.users={users}\n"
+             super.users={users}\nallow.everyone.if.no.acl.found=false\n"
         );
         fs::write(&file, text).unwrap();
         assert_eq!(status(node, &question), expected, "{users}");

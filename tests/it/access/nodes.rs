@@ -62,7 +62,7 @@ impl Nodes {
         for (id, lines) in settings {
             let role = if *id == 1 { "controller" } else { "broker" };
             let text = format!(
-                "node.id={id}\nprocess.roles={role}\n\
+                "node.id={id}\nprocess.roles={role}\nlisteners=SSL://:9092\n\
                  authorizer.class.name={STANDARD_AUTHORIZER}\n{lines}\n"
             );
             fs::write(files.path().join(format!("{id}.properties")), text).unwrap();

@@ -250,6 +250,6 @@ fn config_on_which_the_nodes_have_begun_to_disagree_is_a_doubt() {
     case.expect(0, "diff ./recreated ./recreated --only configs");
 
     // No topic has the name of this config.
-    let gate = "diff ./absent/node-5 ./absent --only configs --ignore static-configs";
+    let gate = "diff ./absent/node-4 ./absent --only configs --ignore static-configs";
     assert!(case.expect(0, gate).err.contains("disagree on config"));
 }

@@ -346,8 +346,9 @@ fn whatif_lists_candidates_and_sets_exit_status() {
         (&first["topic"], &first["impact"], &first["complete"]),
         (&"__transaction_state".into(), &"no-leader".into(), &serde_json::json!([3]))
     );
+    // The quorum is dynamic, and the brokers may bootstrap only from this voter.
     let (answer, status) = run_whatif("controller:3001", &[]);
-    assert_eq!((&answer["voters"]["hasMajority"], status), (&true.into(), 0));
+    assert_eq!((&answer["voters"]["hasMajority"], status), (&true.into(), 2));
     assert_eq!(run_whatif("3001,3002", &[]).1, 1);
 }
 

@@ -15,7 +15,11 @@ fn sample(state: &str) -> PathBuf {
 }
 
 fn ask(state: &str, request: &str) -> Value {
-    answer(&sample(state), &request.split(' ').collect::<Vec<_>>())
+    // Without a file, it is unknown what enabling eligible leader replicas does to the min ISR.
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, "process.roles=broker,controller\nmin.insync.replicas=1\n").unwrap();
+    let words = request.split(' ').chain(["--server-properties", arg(file.path())]);
+    answer(&sample(state), &Vec::from_iter(words))
 }
 
 /// The arguments for a row of answers.txt; `None` if it is not about the files.

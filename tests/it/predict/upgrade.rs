@@ -14,7 +14,10 @@ pub(super) fn answer(path: &Path, request: &[&str]) -> Value {
     let ran = kraftlens(&args);
     let answer: Value = serde_json::from_str(&ran.out)
         .unwrap_or_else(|e| panic!("{args:?}: {e}: {}{}", ran.out, ran.err));
+    let mut caveats = answer["caveats"].as_array().unwrap().iter();
+    let lacks_configs = caveats.any(|it| it["code"] == "unknown-configs" && it["isDoubt"] == true);
     let status = match answer["accepted"].as_bool() {
+        Some(true) if lacks_configs => 2,
         _ if answer["safe"] != true => 1,
         Some(is_accepted) => i32::from(!is_accepted),
         None => 2,

@@ -1,5 +1,6 @@
 use super::migration_pending::MAX_LEVEL_WITH_ZK_MIGRATION;
 use crate::diagnosis::rules::framework::*;
+use crate::image::Image;
 
 pub(crate) const RULE: Rule = rule!("migration-not-enabled", Severity::Error, Check::State(check), {
     title: "A ZooKeeper migration that cannot start",
@@ -82,6 +83,13 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 /// A controller with the setting exits as soon as it becomes active, before any broker can
 /// register.
 // Kafka: ActivationRecordsGenerator.recordsForNonEmptyLog. Kafka 4.0 has no such setting.
+/// Whether a controller's file could still ask for a migration that has not begun.
+pub(crate) fn may_be_enabled_in_files(image: &Image) -> bool {
+    let level = image.features().metadata_version().map(|(level, _)| level);
+    image.zk_migration().is_some_and(|(state, _)| state == ZkMigrationState::NONE)
+        && level.is_some_and(|level| level <= MAX_LEVEL_WITH_ZK_MIGRATION)
+}
+
 fn check_controllers(context: &Context<'_>, detail: &str, violations: &mut Violations<'_>) {
     let image = context.image();
     let Some((_, record)) = image.zk_migration() else { return };
