@@ -3,7 +3,7 @@
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, StartupEffect};
 use crate::evidence::Node;
-use crate::evidence::log_dirs::{LogDir, OFFSET_CHECKPOINTS, WrongOwner, needed_access};
+use crate::evidence::log_dirs::{CLEANER, LogDir, OFFSET_CHECKPOINTS, WrongOwner, needed_access};
 use crate::source::{EntryKind, FilePermissions};
 use std::path::PathBuf;
 
@@ -27,6 +27,10 @@ pub(super) fn check_owners(node: &Node) -> Vec<Defect> {
         .into_iter()
         .chain(disks.flatten().map(|found| to_defect(found).kafka_behavior(&kafka)))
         .collect()
+}
+
+fn names_that_kafka_opens() -> impl Iterator<Item = &'static str> {
+    ["meta.properties", ".lock", CLEANER].into_iter().chain(OFFSET_CHECKPOINTS)
 }
 
 fn to_defect((path, WrongOwner { name, uid, mode, kafka_uid }): (PathBuf, WrongOwner)) -> Defect {
@@ -72,7 +76,7 @@ fn wrong_owner_in_log_dir(
         .is_some_and(|access| access.uid == 0 && (access.gid == 0 || access.mode & 0o020 == 0));
     let itself = (is_original && is_root_only).then(|| dir.path.to_path_buf());
     let bootstrap = dir.metadata_dir.is_some().then_some("bootstrap.checkpoint");
-    let names = ["meta.properties", ".lock"].into_iter().chain(OFFSET_CHECKPOINTS).chain(bootstrap);
+    let names = names_that_kafka_opens().chain(bootstrap);
     let in_partitions = dir
         .partitions
         .iter()
@@ -96,8 +100,7 @@ pub(super) fn check_modes(node: &Node) -> Vec<Defect> {
 
 fn find_wrong_mode(dir: &LogDir, uid: u32) -> Option<Defect> {
     let mut paths = vec![dir.path.to_path_buf()];
-    let names = ["meta.properties", ".lock"].into_iter().chain(OFFSET_CHECKPOINTS);
-    paths.extend(names.map(|name| dir.path.join(name)));
+    paths.extend(names_that_kafka_opens().map(|name| dir.path.join(name)));
     if let Some(metadata) = &dir.metadata_dir {
         paths.push(metadata.clone());
         paths.extend(dir.storage.list(metadata).unwrap_or_default());

@@ -166,6 +166,12 @@ fn read_only_partition_is_an_error_on_the_node_but_not_in_a_copy() {
 
     fs::set_permissions(data.join("orders-0"), Permissions::from_mode(0o700)).unwrap();
     assert_eq!(alarms(&assess_path(dir.path())), []);
+
+    let cleaner_checkpoint = data.join("cleaner-offset-checkpoint");
+    fs::write(&cleaner_checkpoint, "").unwrap();
+    let _ = chown(&cleaner_checkpoint, Some(1000), None);
+    fs::set_permissions(cleaner_checkpoint, Permissions::from_mode(0o200)).unwrap();
+    assert!(codes(&assess_path(dir.path())).contains(&"wrong-mode"));
 }
 
 #[test]
