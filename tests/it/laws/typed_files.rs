@@ -313,9 +313,13 @@ fn malformed_checkpoint_of_the_cleaner_matters_only_if_that_runs() {
 }
 
 #[test]
-fn node_id_in_quotes_is_named() {
-    let nodes = Nodes::with_replaced("node.id=1", "node.id=\"1\"");
+fn file_that_fits_no_node_because_of_its_quotes_is_named() {
+    let nodes = Nodes::new();
+    nodes.edit("server.properties", |text| {
+        let settings = text.lines().filter_map(|line| line.split_once('='));
+        String::from_iter(settings.map(|(key, value)| format!("{key}=\"{value}\"\n"))).into()
+    });
     let ran = kraftlens(["verify", arg(&nodes.root()), "--require-safe-start"]);
     let output = ran.out + &ran.err;
-    assert!(ran.status != 0 && output.contains("not a number"), "{output}");
+    assert!(ran.status != 0 && output.contains("its node ID is not a number"), "{output}");
 }

@@ -150,10 +150,13 @@ def revert(cluster: Cluster, console: Console) -> None:
     alter = "kafka-configs --alter"
     cluster.create_topic("a.b", "--replica-assignment 4:5 --config retention.ms=86400000")
     cluster.tool(f"{acl} --add")
-    console.expect(f"list {LOG} acls", "Müller")
+    # A value with a space has to go through a file.
+    cluster.tool(f"{alter} --topic orders --add-config 'cleanup.policy=[delete, compact]'")
+    console.expect(f"list {LOG} configs", "delete, compact")
     cluster.save("before")
 
     cluster.tool("kafka-topics --delete --topic a[.]b")
+    cluster.tool(f"{alter} --topic orders --add-config cleanup.policy=delete")
     cluster.create_topic("c.d", "--replica-assignment 4")
     cluster.tool(f"{acl} --remove")
     cluster.tool("kafka-acls --add --deny-principal User:eve --group g --operation Read")
@@ -170,6 +173,7 @@ def revert(cluster: Cluster, console: Console) -> None:
     for table, gone in [("acls", "eve"), ("scram", "eve"), ("quotas", "eve"), ("topics", "c.d")]:
         console.expect(f"list {LOG} {table}", gone, is_there=False)
     console.expect(f"list {LOG} configs", "log.cleanup.policy", is_there=False)
+    console.expect(f"list {LOG} configs", "delete, compact")
     console.expect(f"list {LOG} configs", "a.b +retention.ms +86400000")
     console.expect(f"list {LOG} acls", "Müller")
 
