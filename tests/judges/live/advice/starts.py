@@ -10,7 +10,7 @@ from judges.live.advice.clients import within
 from judges.live.advice.cluster import BROKERS, SMALL_CLUSTER
 from judges.live.advice.operator import Operator
 from judges.live.advice.quorum import static_voters
-from judges.live.advice.story import story
+from judges.live.advice.story import story, story_on_both_releases
 from judges.support.nodes import KAFKA_LOG
 
 ELR = {1: "--feature eligible.leader.replicas.version=1"}
@@ -172,7 +172,7 @@ def follow_without_configs(c, unmentioned):
     c.check("the cluster itself has the messages", c.read("orders") == 150)
 
 
-@story
+@story_on_both_releases
 def unseen_unclean_setting_after_shutdown(c):
     """Files that are not passed allow unclean elections. Broker 6 is behind, and all nodes stop."""
     leave_broker_behind_with_unclean_elections_in_files(c)
