@@ -674,7 +674,7 @@ pub fn server_log(data: &[u8]) {
     use kraftlens::internal::diagnosis::explain::{MessageKind, ServerLog};
 
     let log = ServerLog::read(data).expect("reading from memory");
-    let line_count = data.split(|byte| *byte == b'\n').count() as u64;
+    let line_count = data.split(|byte| matches!(byte, b'\n' | b'\r')).count() as u64;
     for failure in &log.failures {
         assert!((1..=line_count).contains(&failure.line.number), "{failure:?}");
         assert!((1..500).contains(&failure.text.len()), "{failure:?}");

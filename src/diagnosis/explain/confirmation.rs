@@ -29,12 +29,12 @@ use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 pub(crate) struct Confirmation {
     /// Its index in the diagnosis.
     pub index: usize,
-    pub certainty: Certainty,
+    pub certainty: CauseCertainty,
 }
 
 /// Whether the files show that a cause held at the time of a failure, and for its subject.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Certainty {
+pub(crate) enum CauseCertainty {
     Possible,
     /// It holds in the last state, but the message was pasted without its time.
     IfCurrent,
@@ -136,29 +136,29 @@ fn find_moved_listener(
 
     let certainty = match history.last_time_of(failure) {
         Some(logged) if logged < image.log().origin(broker.registration)?.time => return None,
-        Some(_) => Certainty::Certain,
-        None => Certainty::Possible,
+        Some(_) => CauseCertainty::Certain,
+        None => CauseCertainty::Possible,
     };
     Some(Confirmation { index, certainty })
 }
 
-fn find_certainty(problem: &Problem, failure: &LoggedFailure, timing: TimeMatch) -> Certainty {
+fn find_certainty(problem: &Problem, failure: &LoggedFailure, timing: TimeMatch) -> CauseCertainty {
     if may_spare_partition(problem, failure) {
-        return Certainty::Possible;
+        return CauseCertainty::Possible;
     }
     if timing == TimeMatch::Same {
-        return Certainty::Certain;
+        return CauseCertainty::Certain;
     }
     // No record dates this problem, but the topic that the message names still cannot be created.
     if problem.code == no_offsets_topic::RULE.code() && failure.subjects.topic.is_some() {
-        return Certainty::Certain;
+        return CauseCertainty::Certain;
     }
 
     // If the history could have explained this message, it would have.
     if failure.last_time.is_none() && failure.conditions().is_empty() {
-        return Certainty::IfCurrent;
+        return CauseCertainty::IfCurrent;
     }
-    Certainty::Possible
+    CauseCertainty::Possible
 }
 
 /// The index of the cause in `diagnosis` that reports an incident.
@@ -309,7 +309,7 @@ struct Candidate {
     /// Its position among the causes of the message.
     likelihood: usize,
     index: usize,
-    certainty: Certainty,
+    certainty: CauseCertainty,
 }
 
 /// Whether these may be the files of the node that logs under this id.

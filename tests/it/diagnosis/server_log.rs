@@ -88,7 +88,7 @@ fn each_written_input_gives_its_message() {
 fn an_info_entry_is_found_wherever_its_words_are() {
     for padding in 0..16 {
         let start = format!("[2026-01-01 12:00:00,000] INFO {}", "x".repeat(padding));
-        assert_eq!(first_id(&format!("{start}OOMKilled")), "oom-killed");
+        assert_eq!(first_id(&format!("{start}DUPLICATE_VOTER")), "duplicate-voter");
         assert_eq!(first_id(&format!("{start}too MANY open files")), "too-many-files");
         assert_eq!(first_id(&format!("{start}Too many open file")), "healthy");
     }
@@ -144,6 +144,11 @@ fn each_message_is_complete_and_no_other_hides_it() {
         assert!(message.meaning.ends_with('.'), "{message:?}");
         assert_eq!(message.patterns.is_empty(), message.ending.is_some(), "{message:?}");
         assert_eq!(message.causes.is_empty(), message.kind == MessageKind::Wrapper, "{message:?}");
+
+        // Kafka itself never logs what Kubernetes calls a kill, so no INFO entry has that.
+        for pattern in message.patterns.iter().filter(|it| *it != "oomkilled") {
+            assert!(pattern.split('*').any(|literal| literal.len() >= 12), "{pattern}");
+        }
 
         let context = message.contexts.first().map_or("", String::as_str);
         for pattern in &message.patterns {

@@ -162,7 +162,8 @@ fn unknown_errors_that_ended_runs_are_all_kept() {
     let mut log = String::new();
     for number in 0..150 {
         log += &entries("12:00", &[LAUNCH]);
-        log += &unknown_error(number).replace("ERROR", "ERROR Encountered fatal fault:");
+        log += &unknown_error(number)
+            .replace("ERROR", "ERROR Halting Kafka.\njava.lang.IllegalStateException:");
     }
     assert_eq!(read(&log).len(), 150);
 }

@@ -212,7 +212,7 @@ fn a_key_without_its_prefix_is_unread() {
 }
 
 #[test]
-fn colors_and_utf16_change_nothing() {
+fn colors_encodings_and_line_ends_change_nothing() {
     let story = story("erased-errors");
     let log = story.read("failed.log");
     let utf16 = format!("\u{feff}{log}").encode_utf16().flat_map(u16::to_le_bytes).collect();
@@ -220,7 +220,8 @@ fn colors_and_utf16_change_nothing() {
 
     let path = story.dir.join("failed.log");
     let plain = kraftlens(["explain", arg(&path)]).out;
-    for bytes in [utf16, colored] {
+    let pasted = log.replace(' ', "\u{a0}").into_bytes();
+    for bytes in [utf16, colored, pasted, log.replace('\n', "\r").into_bytes()] {
         fs::write(&path, bytes).unwrap();
         assert_eq!(kraftlens(["explain", arg(&path)]).out, plain);
     }

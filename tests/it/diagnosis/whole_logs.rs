@@ -334,6 +334,20 @@ fn a_server_log_is_read_or_named_as_not_read() {
     fs::rename(two, paths[1].join("server.log.2027-01-04-11")).unwrap();
     let rotated = run_json(&["audit", cluster, folder, "--server-log", one, three]);
     assert!(unread(&rotated).contains("server.log.2027-01-04-11"), "{rotated}");
+
+    fs::rename(paths[1].join("server.log.2027-01-04-11"), paths[1].join("pod-2")).unwrap();
+    let renamed = run_json(&["audit", cluster, folder, "--server-log", one, three]);
+    assert!(unread(&renamed).contains("pod-2"), "{renamed}");
+}
+
+#[test]
+fn the_shell_reads_all_logs_after_the_option() {
+    let story = Story::reported("port-in-use");
+    let line = "audit --server-log logs/kafka-1.log logs/kafka-3.log";
+    let mut shell = command();
+    shell.current_dir(&story.dir).args(["shell", "cluster"]).args(line.split(' '));
+    let out = String::from_utf8(shell.output().unwrap().stdout).unwrap();
+    assert!(out.contains("Address already in use"), "{out}");
 }
 
 #[test]

@@ -224,7 +224,7 @@ impl<'a> NativeShell<'a> {
         args.insert(0, "kraftlens".into());
         let matches = self.command.clone().try_get_matches_from(args);
         let parsed = matches.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches)));
-        let (line, matches) = match parsed {
+        let (mut line, matches) = match parsed {
             Ok((line, _)) if line.global.time_zone.as_ref().is_some_and(|it| !it.is_active()) => {
                 writeln!(console.err, "error: --time-zone can only be set when the shell starts")?;
                 return Ok(LineStatus::Failed);
@@ -243,6 +243,11 @@ impl<'a> NativeShell<'a> {
                 return Ok(LineStatus::Failed);
             }
         };
+        if let Some(Command::Audit(args)) = &mut line.command
+            && let Some((_, audit_matches)) = matches.subcommand()
+        {
+            args.take_server_logs_from_paths(audit_matches)?;
+        }
         let mut out = JsonEscaper::new(&mut *console.out, &matches);
         let console = &mut Console { out: &mut out, err: &mut *console.err, ..*console };
         if line.global.schema.is_some() {

@@ -4,7 +4,7 @@ use super::inquiry::{Audited, Inquiry};
 use crate::base::problem::Code;
 use crate::base::text::{join_and, to_sentence};
 use crate::diagnosis::Cause;
-use crate::diagnosis::explain::confirmation::{Certainty, Confirmation, find_named_setting};
+use crate::diagnosis::explain::confirmation::{CauseCertainty, Confirmation, find_named_setting};
 use crate::diagnosis::explain::incidents::{Entries, Incident, LogHistory, Obstacle, Zone};
 use crate::diagnosis::explain::server_log::{LoggedFailure, ServerLog};
 use crate::diagnosis::explain::witness::CauseAnswer;
@@ -63,6 +63,14 @@ pub(super) fn of_open_failure(failure: &LoggedFailure, is_leading: bool) -> Stri
     }
 }
 
+/// The same for entries that an incident explains only if they are from its time.
+pub(super) fn of_unknown_time(entries: &Entries) -> &'static str {
+    match entries.wall {
+        Some(_) => "However, that is certain only if you pass the log's --time-zone.",
+        None => "However, that is not certain, because the error has no time.",
+    }
+}
+
 /// `error` is how the sentence refers to the failure.
 pub(super) fn of_cause(
     Audited { cluster, diagnosis }: Audited<'_>,
@@ -80,9 +88,11 @@ pub(super) fn of_cause(
     let sentence = describe_one_of_several_mistakes(cause, failure)
         .unwrap_or_else(|| cause.headline_lines(cluster, diagnosis).join(" "));
     match certainty {
-        Certainty::Certain => format!("{sentence} This explains {error}."),
-        Certainty::IfCurrent => format!("{sentence} If the error still occurs, this explains it."),
-        Certainty::Possible => format!("{sentence} This may explain {error}."),
+        CauseCertainty::Certain => format!("{sentence} This explains {error}."),
+        CauseCertainty::IfCurrent => {
+            format!("{sentence} If the error still occurs, this explains it.")
+        }
+        CauseCertainty::Possible => format!("{sentence} This may explain {error}."),
     }
 }
 

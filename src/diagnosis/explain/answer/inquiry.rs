@@ -1,7 +1,9 @@
 //! Looks for the explanation of each failure in a server log, and decides which failure leads.
 
 use crate::diagnosis::explain::catalog::MessageKind;
-use crate::diagnosis::explain::confirmation::{Certainty, Confirmation, find_confirming_cause};
+use crate::diagnosis::explain::confirmation::{
+    CauseCertainty, Confirmation, find_confirming_cause,
+};
 use crate::diagnosis::explain::incidents::{Entries, Incident, LogHistory, Obstacle, Sequel, Zone};
 use crate::diagnosis::explain::peers::find_missing_leader;
 use crate::diagnosis::explain::server_log::{LoggedFailure, Strength, Timing};
@@ -49,7 +51,9 @@ impl Reason {
     fn still_holds(&self) -> bool {
         match self {
             Self::Incident(incident, _) => incident.is_lasting(),
-            Self::Diagnosed { confirmation, .. } => confirmation.certainty != Certainty::Possible,
+            Self::Diagnosed { confirmation, .. } => {
+                confirmation.certainty != CauseCertainty::Possible
+            }
             Self::Witnessed(witnessed) => witnessed.status == Status::Holds,
         }
     }

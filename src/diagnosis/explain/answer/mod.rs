@@ -8,7 +8,7 @@ pub(crate) use inquiry::Audited;
 
 use super::catalog::MessageKind;
 use super::confirmation::{
-    Certainty, find_cause_of_incident, is_about_its_node, is_about_named_object,
+    CauseCertainty, find_cause_of_incident, is_about_its_node, is_about_named_object,
 };
 use super::incidents::{Entries, Incident, LogHistory, Sequel};
 use super::server_log::{LoggedFailure, NodeRun, ServerLog, Timing};
@@ -186,7 +186,7 @@ impl ServerLogAnswer {
                 self.has_meaning_in_headline = failure.run_ending().is_some();
                 self.cause = Some(audited.diagnosis.causes[confirmation.index].clone());
                 self.cluster = Some(cluster);
-                self.is_explained = confirmation.certainty == Certainty::Certain;
+                self.is_explained = confirmation.certainty == CauseCertainty::Certain;
                 if let Some(first) = self.failures.first_mut() {
                     *first = LoggedFailure { timing: first.timing, ..failure };
                 }
@@ -303,10 +303,16 @@ impl ServerLogAnswer {
         if !self.has_end_in_headline {
             return;
         }
-        let mut failures = self.failures.iter().enumerate();
-        if let Some((position, open)) = failures.find(|(_, it)| inquiry.is_open(it)) {
-            self.headline += &format!(" {}", headline::of_open_failure(open, position == 0));
-        }
+        let Some(position) = self.failures.iter().position(|it| inquiry.is_open(it)) else {
+            return;
+        };
+        let sentence = match &self.incident {
+            Some((_, entries)) if position == 0 && !entries.is_dated() => {
+                headline::of_unknown_time(entries).to_owned()
+            }
+            _ => headline::of_open_failure(&self.failures[position], position == 0),
+        };
+        self.headline += &format!(" {sentence}");
     }
 }
 

@@ -43,6 +43,10 @@ const NAMED_PARTS: [(&str, &str); 8] = [
     ("class", r"(?:[a-z]\w*\.){2,}[A-Z][\w$]*"),
 ];
 
+/// A wording without this much text in a row is not looked for in INFO entries, because the
+/// shortest one sets the speed of that search.
+const MIN_INFO_LITERAL_BYTES: usize = 12;
+
 pub(super) static CATALOG: LazyLock<Catalog> =
     LazyLock::new(|| Catalog::parse().expect("the catalog is a valid constant"));
 
@@ -180,7 +184,7 @@ pub(super) struct Catalog {
     messages: Vec<KnownMessage>,
     /// The longest literal of each pattern.
     literals: AhoCorasick,
-    /// The same, for rejecting most entries.
+    /// The same, for rejecting most INFO entries.
     sieve: Sieve,
     /// For each literal, the index of its message.
     owners: Vec<usize>,
@@ -207,12 +211,13 @@ impl Catalog {
         let (owners, literals): (Vec<usize>, Vec<&str>) = (messages.iter().enumerate())
             .flat_map(|(index, message)| message.longest_literals().map(move |it| (index, it)))
             .unzip();
-        let sieve = Sieve::new(&literals).ok_or("a wording without eight letters in a row")?;
+        let long = literals.iter().copied().filter(|it| it.len() >= MIN_INFO_LITERAL_BYTES);
+        let sieve = Sieve::new(&Vec::from_iter(long)).ok_or("the literals")?;
         let literals = AhoCorasick::new(literals).map_err(|_| "the literals")?;
         Ok(Self { messages, literals, sieve, owners })
     }
 
-    /// False if no known message is in the text.
+    /// False if no known message is in the text of an INFO entry.
     pub(super) fn may_match(&self, text: &str) -> bool {
         self.sieve.is_match(text)
     }

@@ -147,7 +147,7 @@ impl Incident {
 
 impl Entries {
     /// Whether their zone is in the log, or was given with `--time-zone`.
-    fn is_dated(&self) -> bool {
+    pub(crate) fn is_dated(&self) -> bool {
         let given = self.last_wall_time().and_then(active_offset_ms_at_wall_clock);
         self.is_time_known() || given.is_some()
     }

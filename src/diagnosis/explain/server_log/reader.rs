@@ -90,12 +90,15 @@ impl ServerLogReader {
     pub(crate) fn add(&mut self, mut input: impl BufRead, log: Option<usize>) -> io::Result<bool> {
         let mut head = Vec::new();
         input.by_ref().take(HEAD_BYTES).read_to_end(&mut head)?;
-        let node = subjects::find_logging_node(&String::from_utf8_lossy(&head));
+        let node = subjects::find_logging_node(&decode(&head));
         let writer = node.map_or(Writer::Unnamed(log), Writer::Node);
         let processes = self.processes.entry(writer).or_insert_with(|| Processes::new(log));
 
+        // Beside line feeds, a carriage return is only that of a progress bar.
+        let line_break =
+            if head.contains(&b'\r') && !head.contains(&b'\n') { b'\r' } else { b'\n' };
         let mut position = LogLine { log, number: 0 };
-        for_each_line(head.as_slice().chain(input), |line| {
+        for_each_line(head.as_slice().chain(input), line_break, |line| {
             position.number += 1;
             if prefix::is_bare(line) {
                 processes.bare.add_line(position, line, None, &mut self.shared);
@@ -136,14 +139,26 @@ impl ServerLogReader {
     }
 }
 
+/// A chat program pastes spaces as no-break spaces.
+fn decode(bytes: &[u8]) -> Cow<'_, str> {
+    // The strict decoder is several times as fast.
+    let text = str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Cow::from);
+    if memchr::memchr(0xa0, bytes).is_none() {
+        return text;
+    }
+    text.replace('\u{a0}', " ").into()
+}
+
 /// Passes each line without its line break. Only one that spans two buffers is copied.
-fn for_each_line(mut input: impl BufRead, mut add: impl FnMut(&str)) -> io::Result<()> {
+fn for_each_line(
+    mut input: impl BufRead,
+    line_break: u8,
+    mut add: impl FnMut(&str),
+) -> io::Result<()> {
     let mut add_lines = |bytes: &[u8]| {
-        // The strict decoder is several times as fast.
-        let text = str::from_utf8(bytes).map_or_else(|_| String::from_utf8_lossy(bytes), Cow::from);
-        let text = &*text;
+        let text = &*decode(bytes);
         let mut start = 0;
-        for end in memchr::memchr_iter(b'\n', text.as_bytes()) {
+        for end in memchr::memchr_iter(line_break, text.as_bytes()) {
             let line = &text[start..end];
             let line = line.trim_end_matches('\r');
             add(if line.len() > MAX_LINE_BYTES { entry::head(line, MAX_LINE_BYTES) } else { line });
@@ -159,7 +174,7 @@ fn for_each_line(mut input: impl BufRead, mut add: impl FnMut(&str)) -> io::Resu
             result => result?,
         };
         let mut rest = buffer;
-        let breaks = memchr::memchr(b'\n', buffer).zip(memchr::memrchr(b'\n', buffer));
+        let breaks = memchr::memchr(line_break, buffer).zip(memchr::memrchr(line_break, buffer));
         if let Some((first, last)) = breaks {
             unfinished.extend_from_slice(&buffer[..=first]);
             add_lines(&unfinished);
@@ -175,7 +190,7 @@ fn for_each_line(mut input: impl BufRead, mut add: impl FnMut(&str)) -> io::Resu
     }
 
     if !unfinished.is_empty() {
-        unfinished.push(b'\n');
+        unfinished.push(line_break);
         add_lines(&unfinished);
     }
     Ok(())
