@@ -5,6 +5,7 @@ import re
 import shlex
 import shutil
 import subprocess
+import time
 from pathlib import Path
 
 from judges.live.advice.brokers import count_messages_in, two_disks
@@ -491,8 +492,11 @@ def diverge(c):
 def diverged_broker_of_running_cluster(c):
     """Broker 4 is down with 50 messages that the running leader has replaced."""
     diverge(c)
+    # For a minute, the replicas of a running broker count as still being created.
+    time.sleep(65)
     rescuer = Rescuer(c, harmful=[4], conditions=[IF_BACKUP_IS_ENOUGH])
-    rescuer.follow(1, 4, 5)
+    audit = rescuer.follow(1, 4, 5)
+    c.given("the audit sees both logs", "diverged-replica" in audit.alarms, audit)
     c.check("the steps start broker 4, and stop no other", c.running == {1, 4, 5}, rescuer.kinds)
     c.check("it catches up", rescuer.start_the_rest() and c.settle())
 
