@@ -304,6 +304,23 @@ fn election_is_offered_only_if_it_cannot_choose_a_shorter_replica_or_cost_the_qu
 }
 
 #[test]
+fn election_among_several_followers_needs_their_logs_to_be_equal() {
+    let (_temp, dir) = saved_cluster("empty-replica-and-two-followers");
+    let has_election = |path: &Path| {
+        let answer = assess_running(path, &[1, 4, 5, 6]);
+        let fixes = &find(&answer, "replaced-directory").unwrap().fixes;
+        fixes.iter().any(|fix| matches!(fix.action, FixAction::Run { .. }))
+    };
+    assert!(!has_election(&dir), "broker 5 has only half of the messages");
+
+    let shorter = dir.join("node-5/data/orders-0");
+    fs::remove_dir_all(&shorter).unwrap();
+    crate::support::copy_dir(&dir.join("node-6/data/orders-0"), &shorter);
+    assert!(has_election(&dir));
+    assert!(!has_election(&dir.join("node-1")), "the metadata does not show that they are equal");
+}
+
+#[test]
 fn election_names_only_the_partitions_that_came_back_empty() {
     // t-1 is offline too, but its last replica is on a broker that is merely down.
     let other = [

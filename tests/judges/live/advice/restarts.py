@@ -73,7 +73,7 @@ def old_retention(c):
     purge_and_recreate("stopped")
     c.stop(4)
     audit = c.audit("stopped")
-    audit.advises("orphan-topic-config", "start them with log.initial.task.delay.ms=3600000")
+    audit.advises("orphan-topic-config", "add log.initial.task.delay.ms=3600000")
     c.edit([4], {"log.initial.task.delay.ms": 3600000})
     c.start(4)
     time.sleep(3)
