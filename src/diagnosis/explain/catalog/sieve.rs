@@ -29,12 +29,21 @@ impl Sieve {
         let shortest = phrases.iter().map(|phrase| phrase.len()).min()?;
         let stride = shortest.checked_sub(WINDOW_BYTES)? + 1;
 
+        let mut counts = vec![0_u32; 1 << HASH_BITS];
+        for hash in phrases.iter().flat_map(|phrase| hash_windows(phrase)) {
+            counts[hash] += 1;
+        }
+
         let mut slots = vec![0; 1 << HASH_BITS];
         let mut groups = vec![Vec::new()];
         for phrase in phrases {
-            let middle = (phrase.len() - shortest) / 2;
-            for offset in middle..middle + stride {
-                let slot = &mut slots[hash(*phrase.as_bytes()[offset..].first_chunk()?)];
+            // Words that many phrases have, such as "partition", are frequent in logs too.
+            let hashes = Vec::from_iter(hash_windows(phrase));
+            let frequency = |row: &[usize]| row.iter().map(|hash| counts[*hash]).sum::<u32>();
+            let (first, row) =
+                hashes.windows(stride).enumerate().min_by_key(|it| frequency(it.1))?;
+            for (offset, hash) in (first..).zip(row) {
+                let slot = &mut slots[*hash];
                 if *slot == 0 {
                     *slot = u16::try_from(groups.len()).ok()?;
                     groups.push(Vec::new());
@@ -66,6 +75,10 @@ impl Window {
         let found = text.get(start..start + self.phrase.len());
         found.is_some_and(|found| found.eq_ignore_ascii_case(self.phrase.as_bytes()))
     }
+}
+
+fn hash_windows(phrase: &str) -> impl Iterator<Item = usize> {
+    phrase.as_bytes().windows(WINDOW_BYTES).filter_map(|it| it.first_chunk().copied()).map(hash)
 }
 
 /// Fibonacci hashing, without the bit in which the cases of a letter differ.
