@@ -181,7 +181,8 @@ def revert(cluster: Cluster, console: Console) -> None:
 def after_recovery(cluster: Cluster, console: Console) -> None:
     """The plan is for a copy that has lost its metadata. Its commands run on the original."""
     cluster.create_topic("__transaction_state", "--replica-assignment 4:5")
-    wait_for("the partition", (data(5) / "__transaction_state-0/partition.metadata").exists)
+    for node in (4, 5):
+        wait_for("the replica", (data(node) / "__transaction_state-0/partition.metadata").exists)
     copy = cluster.save("lost")
     for metadata in copy.glob("*/data/__cluster_metadata-0"):
         remove(metadata)
