@@ -27,8 +27,8 @@ nothing   A path without a metadata record passes no gate, and `diff` cannot tel
           only formatted may pass `audit` and `verify`.
 options   `--server-properties` and `--by-name` do not hide a change to server.properties.
 bundles   A masked bundle answers `history`, `diff`, `verify` and `access` like its directory, and
-          does not differ from it, even if an operator rewrites every credential. Across a gap, no
-          gate on credentials passes.
+          does not differ from it, even if an operator rewrites every credential. Only a secret in
+          server.properties is unknown. Across a gap, no gate on credentials passes.
 spoiled   If an archive that makes a check fail is encrypted, emptied, cut or prefixed with text,
           the check still fails, or names that file.
 strangers Loose files of two clusters, in different folders, never give one diagnosis, unless its
@@ -780,6 +780,9 @@ def strimzi_copies(rng, folder):
     return *copies, second_start > first_end
 
 
+SECRET_LINE = re.compile(r"^[\w.-]*(sasl\.jaas\.config|password)=", re.M)
+
+
 def bundles(rng, work):
     cluster = rng.choice(clusters("operation"))
     real = rng.choice([it for it in nodes(cluster) if any(it.glob(f"*/{METADATA}/*.log"))])
@@ -790,8 +793,14 @@ def bundles(rng, work):
     wrong = []
     for directory, bundle in [(real, masked_bundle(real, work)), (new, new_bundle)]:
         wrong += compare_with_bundle(directory, bundle)
-        if full_answer("diff", *rng.sample([directory, bundle], 2)) != (0, []):
+        pair = rng.sample([directory, bundle], 2)
+        # A masked secret in server.properties cannot be compared, and so is not equal.
+        files = directory.rglob("server.properties")
+        has_secret = any(SECRET_LINE.search(file.read_text()) for file in files)
+        if full_answer("diff", *pair) != (2 if has_secret else 0, []):
             wrong.append(f"diff of {directory.name} and its bundle")
+        if full_answer("diff", *pair, "--ignore", "secret-changed") != (0, []):
+            wrong.append(f"diff of {directory.name} and its bundle, without the secrets")
 
     pairs = [(old_bundle, new_bundle), (old_bundle, new), (old, new_bundle)]
     if has_gap:

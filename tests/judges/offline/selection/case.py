@@ -21,7 +21,12 @@ METADATA = "__cluster_metadata-0"
 
 # A record is about its `owners` alone. The answer about an object that it `affects` has it too.
 Fact = collections.namedtuple(
-    "Fact", "type owners affects is_routine", defaults=[frozenset(), False]
+    "Fact", "type owners affects is_routine is_topic_default", defaults=[frozenset(), False, False]
+)
+# The broker configs in these logs that topics inherit.
+TOPIC_DEFAULT = re.compile(
+    r"log\.(retention\.|segment\.|roll\.|cleanup\.policy|cleaner\.(min|max|delete)\.|message\.)"
+    r"|min\.insync\.replicas|compression\.|message\.max\.bytes|unclean\.leader\."
 )
 
 
@@ -65,7 +70,9 @@ class FactFinder:
             return self.topic_fact(record_type, data)
         if "ACCESS_CONTROL" in record_type and data["id"] in self.acls:
             return self.acl_fact(record_type, self.acls[data["id"]])
-        return Fact(record_type, owners_of(record_type, data))
+        is_of_broker = record_type == "CONFIG" and data["resourceType"] == BROKER
+        is_inherited = is_of_broker and bool(TOPIC_DEFAULT.match(data["name"]))
+        return Fact(record_type, owners_of(record_type, data), is_topic_default=is_inherited)
 
     def topic_fact(self, record_type, data):
         topic = self.topics[data["topicId"]]
