@@ -1,6 +1,5 @@
 //! The answer to a question about a table: its rows, and the unknowns that could change them.
 
-use super::check::{UnseenDirectories, doubt_about_rules};
 use crate::base::answer::{Answer, Conclusion, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::problem::Code;
@@ -40,8 +39,8 @@ pub(crate) struct TableQuestion<'a> {
     pub is_in_gap: bool,
     /// The partition directories, for a table of replicas. `None` for a past moment.
     pub replicas: Option<&'a [Replica]>,
-    /// What the diagnosis lacked, for a table of problems.
-    pub unseen_directories: Option<&'a UnseenDirectories>,
+    /// For a table of problems, the doubts about the codes that its conditions name.
+    pub about_codes: Option<&'a Answer>,
 }
 
 impl TableQuestion<'_> {
@@ -57,6 +56,8 @@ impl TableQuestion<'_> {
         answer = answer.with_caveats(find_remarks(table, rows.len(), self));
 
         if self.is_gate {
+            // Even a matching row may vanish with the files. A listing is only flagged for that.
+            answer = answer.with_doubts(self.about_codes.into_iter().flat_map(Answer::doubts));
             let has_gaps = !Gap::in_table(table.kind, table.state().image().log()).is_empty();
             if has_gaps || may_hide_match(table, self) {
                 answer.add_doubt(Doubt::Unseen);
@@ -131,20 +132,17 @@ fn find_doubts(table: &Table<'_>, rows: &[RowIndex], question: &TableQuestion<'_
     doubts
 }
 
+/// The codes of problems that these conditions ask for.
+pub(crate) fn asked_codes(filters: &[Filter]) -> BTreeSet<String> {
+    filters.iter().flat_map(|filter| filter.texts_asked_of("code")).map(str::to_owned).collect()
+}
+
 /// A condition on problems has the doubts of `audit` with `--only` or `--fail-on`.
 fn doubts_about_problems(table: &Table<'_>, question: &TableQuestion<'_>) -> Vec<Caveat> {
-    let is_asked = |code: &str| {
-        question.filters.iter().any(|filter| filter.texts_asked_of("code").contains(&code))
-    };
-    let files = table.derived().server_properties();
     let mut doubts =
-        Vec::from_iter(doubt_about_rules(is_asked, table.state().image(), files, false));
-    doubts.extend(question.unseen_directories.into_iter().flat_map(|it| it.doubts(is_asked)));
-
-    let depends_on_min_isr = question.is_gate
-        || is_tested(table, question, &["severity"])
-        || is_asked(Code::UNDER_MIN_ISR.as_str());
-    if depends_on_min_isr && may_refuse_writes(table.derived()) {
+        Vec::from_iter(question.about_codes.into_iter().flat_map(Answer::caveats).cloned());
+    let depends_on_min_isr = question.is_gate || is_tested(table, question, &["severity"]);
+    if doubts.is_empty() && depends_on_min_isr && may_refuse_writes(table.derived()) {
         let summary = "partitions with one in-sync replica reject writes if min.insync.replicas \
             is 2; pass the brokers' files with --server-properties";
         doubts.push(Caveat::doubt(CaveatCode::UnknownConfigs, summary));

@@ -7,8 +7,6 @@ mod unseen_configs;
 mod unseen_directories;
 
 pub(crate) use blind_spot::BlindSpot;
-pub(crate) use unseen_configs::doubt_about_rules;
-pub(crate) use unseen_directories::UnseenDirectories;
 
 use crate::base::answer::{Answer, Conclusion, Doubt};
 use crate::base::caveat::Caveat;
@@ -19,6 +17,7 @@ use crate::history::Gap;
 use crate::image::Progress;
 use crate::log::ServerProperties;
 use crate::plan::Assessment;
+use std::collections::BTreeSet;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum CheckCommand {
@@ -66,6 +65,40 @@ pub(crate) struct CheckAnswer {
     pub doubt_about_start: Option<String>,
 }
 
+/// The doubts of `audit --only` with these codes, for a table of problems whose conditions name
+/// them. `assessment` has the default options. Returns `None` if `progress` cancels.
+pub(crate) fn doubt_codes(
+    only_codes: BTreeSet<String>,
+    assessment: &Assessment,
+    progress: &dyn Progress,
+) -> Option<Answer> {
+    if only_codes.is_empty() {
+        return Some(Answer::shown());
+    }
+    let check = Check {
+        command: CheckCommand::Audit,
+        filter: &CauseFilter { only_codes, ..CauseFilter::default() },
+        least_severity: Some(Severity::Info),
+        options: &DiagnoseOptions::default(),
+        requires_safe_start: false,
+    };
+
+    let mut answer = Answer::shown()
+        .with_caveats(unseen_configs::of_selected_rules(&check, assessment))
+        .with_caveats(unseen_directories::of_selected_codes(&check, assessment));
+    let is_found = check.worst_selected(&assessment.diagnosis).is_some();
+    if let Some(caveat) = unseen_configs::of_min_isr(&check, assessment, is_found, progress)? {
+        answer.add_doubt(Doubt::Undecided);
+        answer.add_caveat(caveat);
+    }
+    Some(answer)
+}
+
+/// A past state is read from one log. Today's other files say nothing about that time.
+fn is_past(assessment: &Assessment) -> bool {
+    assessment.cluster.best_node().log.cutoff_offset().is_some()
+}
+
 impl Check<'_> {
     /// Returns `None` if `progress` cancels.
     pub(crate) fn answer(
@@ -96,7 +129,7 @@ impl Check<'_> {
             let mut unseen = Vec::new();
             if !has_failed {
                 unseen = unseen_configs::of_selected_rules(self, assessment);
-                unseen.extend(self.find_unseen_directories(assessment));
+                unseen.extend(unseen_directories::of_selected_codes(self, assessment));
             }
             if let Some(caveat) =
                 unseen_configs::of_min_isr(self, assessment, has_failed, progress)?
@@ -126,15 +159,6 @@ impl Check<'_> {
             safe_start::require(&mut judged, findings);
         }
         Some(judged)
-    }
-
-    fn find_unseen_directories(&self, assessment: &Assessment) -> Vec<Caveat> {
-        if self.least_severity.is_none() || self.filter.only_codes.is_empty() {
-            return Vec::new();
-        }
-        let is_past = self.options.audit_options.overrides.is_past_state;
-        UnseenDirectories::of(assessment, is_past)
-            .doubts(|code| self.filter.only_codes.contains(code))
     }
 
     fn is_failed_by(&self, findings: &CheckFindings<'_>) -> bool {

@@ -81,15 +81,14 @@ pub(super) fn of_selected_rules(check: &Check<'_>, assessment: &Assessment) -> V
         return Vec::new();
     }
     let image = assessment.diagnosis.audited_state.image();
-    // Today's files do not show what a node ran with at an earlier time.
-    let is_past = check.options.audit_options.overrides.is_past_state;
+    let is_past = super::is_past(assessment);
     let files = if is_past { Vec::new() } else { assessment.cluster.server_properties(&[]) };
     let is_selected = |code: &str| check.filter.only_codes.contains(code);
     Vec::from_iter(doubt_about_rules(is_selected, image, &files, is_past))
 }
 
 /// A doubt if any of the selected rules needs the configs of a node that `files` do not show.
-pub(crate) fn doubt_about_rules(
+fn doubt_about_rules(
     is_selected: impl Fn(&str) -> bool,
     image: &Image,
     files: &[ServerProperties],

@@ -28,7 +28,7 @@ use crate::image::{ConfigResource, Image, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::{is_masked_value, is_redacted_by_hand, is_secret_config};
 use crate::log::ServerProperties;
-use crate::model::known::{Known, KnownImage, KnownState, Unknown};
+use crate::model::known::{Known, KnownImage, KnownState, NotKnown};
 use crate::model::{Id, Kind, Object, RecordSubject, compare_secrets};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -246,7 +246,7 @@ impl<'a> Comparison<'a> {
                 self.assess(difference, Reach::AllTopics)
             }
             Ok(false) => DifferenceOutcome::Unselected,
-            Err(Unknown) => unrated::unrated(difference, false),
+            Err(NotKnown) => unrated::unrated(difference, false),
         }
     }
 
@@ -330,7 +330,7 @@ impl<'a> Comparison<'a> {
 
         let change = self.assessor.assess(difference.clone(), Reach::AllTopics);
         let is_found = change.risks.iter().any(|risk| risk.code == RiskCode::ClientsCutOff);
-        if is_found || change.is_fully_rated { Ok(is_found) } else { Err(Unknown) }
+        if is_found || change.is_fully_rated { Ok(is_found) } else { Err(NotKnown) }
     }
 
     /// The part of a difference that may be selected, and the topics for which to assess it. These
@@ -351,7 +351,7 @@ impl<'a> Comparison<'a> {
         if certain != possible
             && self.selection.narrow(selected.clone(), object, Some(certain)).is_none()
         {
-            return Some((selected, Err(Unknown)));
+            return Some((selected, Err(NotKnown)));
         }
         let reach =
             if certain.reaches_selected_topic { Reach::SelectedTopics } else { Reach::AllTopics };
@@ -534,7 +534,7 @@ impl<'a> Comparison<'a> {
             None => (is_change && !is_doubtful).then_some(DifferenceOutcome::Unselected),
             Some(_) if is_doubtful => Some(DifferenceOutcome::HiddenByDamage),
             Some((difference, Ok(reach))) => Some(self.assess(difference, reach)),
-            Some((difference, Err(Unknown))) => Some(unrated::unrated(difference, false)),
+            Some((difference, Err(NotKnown))) => Some(unrated::unrated(difference, false)),
         }
     }
 

@@ -12,7 +12,7 @@ use crate::diff::{Action, AssessedDifference, Difference, RiskLevel, SelectionTe
 use crate::image::rewind::Key;
 use crate::image::{FieldSet, Image, RecordResolver, State, Unknowns};
 use crate::kafka::codes::ConfigResourceType;
-use crate::model::known::{Known, Unknown};
+use crate::model::known::{Known, NotKnown};
 use crate::model::{
     Field, FieldChange, Id, Kind, Object, ObjectData, RecordSubject, Value, diff_fields,
     ids_in_image,
@@ -315,7 +315,7 @@ impl<'a> Comparison<'a> {
         }
         self.select(difference.clone(), object).or_else(|| {
             self.may_select_static_configs(&difference, object)
-                .then_some((difference, Err(Unknown)))
+                .then_some((difference, Err(NotKnown)))
         })
     }
 
@@ -344,7 +344,7 @@ impl<'a> Comparison<'a> {
         let is_selected =
             selection.parts_of(&subject, difference.action).has_any(&difference.fields)
                 && !selection.ignore.iter().any(|term| term.can_match(kind));
-        Some((difference, if is_selected { Ok(Reach::AllTopics) } else { Err(Unknown) }))
+        Some((difference, if is_selected { Ok(Reach::AllTopics) } else { Err(NotKnown) }))
     }
 
     /// An unknown registration also stands for the static configs that it reported.

@@ -5,7 +5,7 @@ use crate::base::text::{Thousands, counted};
 use crate::image::KRAFT_VERSION;
 use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
 use crate::model::Id;
-use crate::model::known::{Known, KnownState, Unknown, is_any_true};
+use crate::model::known::{Known, KnownState, NotKnown, is_any_true};
 
 impl RiskAssessor<'_> {
     pub(super) fn assess_broker(
@@ -45,7 +45,7 @@ impl RiskAssessor<'_> {
                 let replicas = counted(Thousands(count), "replica", "replicas");
                 found.add_with_details(R::BrokerRemoved, replicas);
             }
-            Err(Unknown) => {
+            Err(NotKnown) => {
                 let answers = self.after.topics().map(|topic| topic?.has_replica_on(&[id]));
                 found.add_if(is_any_true(answers)?, R::BrokerRemoved);
             }

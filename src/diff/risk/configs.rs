@@ -12,7 +12,7 @@ use crate::kafka::secrets::is_secret_config;
 use crate::model::Id;
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::effective_configs::{ConfigSource, NO_NODE};
-use crate::model::known::{Known, KnownTopic, Unknown, is_any_true};
+use crate::model::known::{Known, KnownTopic, NotKnown, is_any_true};
 use std::sync::Arc;
 
 pub(super) const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
@@ -291,7 +291,7 @@ impl RiskAssessor<'_> {
         }
         let Some(config) = place.inheriting_config() else { return Ok(Vec::new()) };
         if self.side_without_default(config).is_some() {
-            return Err(Unknown);
+            return Err(NotKnown);
         }
         if let ConfigPlace::TopicDefault(_) = place {
             return self.inherited_transitions_by_name(config);

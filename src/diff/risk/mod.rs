@@ -37,7 +37,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::Mistake;
 use crate::model::access::Acl;
 use crate::model::availability::{DirectoryHistory, PastElections};
-use crate::model::known::{Known, KnownImage, KnownState, KnownTopic, Unknown, is_any_true};
+use crate::model::known::{Known, KnownImage, KnownState, KnownTopic, NotKnown, is_any_true};
 use crate::model::{Id, Value};
 use access::{AccessFacts, CheckedPasswords};
 use code::list::RiskList;
@@ -230,7 +230,7 @@ impl<'a> RiskAssessor<'a> {
         let Ok(transitions) = self.transitions(place) else {
             let heirs = selected().map(|topic| self.inherits(topic?, config.name));
             let has_heir = is_any_true(heirs.chain([has_one_sided_heir]))?;
-            return if has_heir { Err(Unknown) } else { Ok(false) };
+            return if has_heir { Err(NotKnown) } else { Ok(false) };
         };
         if has_one_sided_heir == Ok(true) && transitions.iter().any(Transition::may_differ) {
             return Ok(true);
@@ -264,15 +264,15 @@ impl<'a> RiskAssessor<'a> {
         self.after.topics().filter(move |topic| match topic {
             _ if reach == Reach::AllTopics => true,
             Ok(topic) => self.selection.is_some_and(|it| it.names_topic(*topic)),
-            Err(Unknown) => self.may_select_nameless_topic,
+            Err(NotKnown) => self.may_select_nameless_topic,
         })
     }
 
     /// The topic with this name in the second state. A topic of unknown name is older than the
     /// records, so it cannot have the name of one that they delete.
     fn topic_after(&self, name: &str) -> Known<Option<KnownTopic<'a>>> {
-        self.after.topic_named(name).or_else(|Unknown| {
-            let former = self.before.topic_named(name)?.ok_or(Unknown)?;
+        self.after.topic_named(name).or_else(|NotKnown| {
+            let former = self.before.topic_named(name)?.ok_or(NotKnown)?;
             self.after.topic(former.id())
         })
     }
@@ -281,7 +281,7 @@ impl<'a> RiskAssessor<'a> {
     /// of unknown name, it is the deletion of that one which cannot be rated.
     fn is_new(&self, topic: KnownTopic<'_>) -> Known<bool> {
         let former = self.before.topic_named(topic.name());
-        Ok(former.or_else(|Unknown| self.before.topic(topic.id()))?.is_none())
+        Ok(former.or_else(|NotKnown| self.before.topic(topic.id()))?.is_none())
     }
 
     /// For a config that came or went with its topic, the risk of that topic.

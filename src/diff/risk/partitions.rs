@@ -8,7 +8,7 @@ use crate::base::ids::Uuid;
 use crate::base::lazy::get_or_init_parallel;
 use crate::image::BrokerList;
 use crate::model::availability::{DirectoryChange, ElectionLoss, MIN_ISR_KEY, PastElection};
-use crate::model::known::{Known, KnownPartition, KnownState, Unknown};
+use crate::model::known::{Known, KnownPartition, KnownState, NotKnown};
 use crate::model::{FieldChange, Id};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
@@ -76,7 +76,7 @@ impl RiskAssessor<'_> {
         if differs(PAST_ELECTION_FIELD) {
             match self.past_election(new).map(|election| election.loss) {
                 Some(ElectionLoss::Possible) => found.add(R::UncleanElection),
-                _ => rated = Err(Unknown),
+                _ => rated = Err(NotKnown),
             }
         }
         if difference.action == Action::Added {
@@ -361,7 +361,7 @@ impl RiskAssessor<'_> {
             return Ok(false);
         }
         brokers.retain(|id| self.after.has_broker(*id) == Ok(true));
-        if brokers.len() < MIN_SAFE_COPIES { Err(Unknown) } else { Ok(true) }
+        if brokers.len() < MIN_SAFE_COPIES { Err(NotKnown) } else { Ok(true) }
     }
 }
 

@@ -8,7 +8,7 @@ use crate::diff::cross_cluster::topic_default_id;
 use crate::kafka::configs::{self, ConfigKey};
 use crate::kafka::secrets::is_secret_property;
 use crate::model::effective_configs::{MAIN_TOPIC_KEYS, NO_NODE};
-use crate::model::known::{Known, KnownTopic, Unknown};
+use crate::model::known::{Known, KnownTopic, NotKnown};
 use crate::model::{FieldChange, Value};
 use itertools::{Itertools as _, iproduct};
 use std::collections::BTreeSet;
@@ -95,7 +95,7 @@ impl ConfigView<'_> {
             return Ok(vec![DefaultGroup { default, nodes: self.image.possible_broker_ids() }]);
         }
         if is_default_unknown {
-            return Err(Unknown);
+            return Err(NotKnown);
         }
 
         let all = self.groups(config)?;

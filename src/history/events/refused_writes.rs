@@ -14,7 +14,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::log::ServerProperties;
 use crate::model::availability::{MIN_ISR_KEY, inherited_min_isr, topic_min_isr};
 use crate::model::effective_configs::{EffectiveConfigs, NO_NODE};
-use crate::model::known::{Known, KnownImage, Unknown};
+use crate::model::known::{Known, KnownImage, NotKnown};
 use crate::source::RecordRef;
 use foldhash::HashMap;
 use std::sync::Arc;
@@ -119,7 +119,7 @@ impl RefusalTracker {
             return Ok(false);
         }
         if image.unknowns().is_some_and(|it| !it.knows_min_isr_configs(image, topic)) {
-            return Err(Unknown);
+            return Err(NotKnown);
         }
         let Some(partition) = KnownImage::new(image).partition(topic.id(), partition.id())? else {
             return Ok(false);

@@ -1,6 +1,6 @@
 //! What is known of configs. An unknown config never falls through to a default.
 
-use super::{Known, KnownImage, KnownTopic, Unknown};
+use super::{Known, KnownImage, KnownTopic, NotKnown};
 use crate::base::ids::Offset;
 use crate::image::rewind::Key;
 use crate::image::{ConfigResource, FieldSet};
@@ -80,7 +80,7 @@ impl<'a> KnownImage<'a> {
         {
             // At any source, the listener's key would come before the bare one.
             if unknown.is_some() {
-                return Err(Unknown);
+                return Err(NotKnown);
             }
             unknown = self.first_unknown_source(node, &[bare_key], config);
         }
@@ -196,7 +196,7 @@ fn unless_overridden(
     unknown: Option<ConfigSource>,
 ) -> Known<Option<ConfigLink>> {
     if unknown.is_some_and(|source| link.is_none_or(|link| source <= link.setting.source)) {
-        return Err(Unknown);
+        return Err(NotKnown);
     }
     Ok(link.cloned())
 }

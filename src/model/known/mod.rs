@@ -1,4 +1,4 @@
-//! A view of a state that answers [`Unknown`] where the files cannot tell.
+//! A view of a state that answers [`NotKnown`] where the files cannot tell.
 //!
 //! Before the oldest snapshot, an image lacks its unknown objects, and has values from the future
 //! in its unknown fields. Nothing here hands out the image, so code that has only this view cannot
@@ -20,10 +20,10 @@ use crate::record::{MetadataRecord, UserScramCredentialRecord};
 
 /// The answer depends on a value that a later record has overwritten.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Unknown;
+pub(crate) struct NotKnown;
 
 /// An answer, if the files have it. This is not an `Option`, because `None` reads as "absent".
-pub(crate) type Known<T> = Result<T, Unknown>;
+pub(crate) type Known<T> = Result<T, NotKnown>;
 
 /// Whether any answer is yes. One yes is enough, even if other answers are unknown.
 pub(crate) fn is_any_true(answers: impl IntoIterator<Item = Known<bool>>) -> Known<bool> {
@@ -32,7 +32,7 @@ pub(crate) fn is_any_true(answers: impl IntoIterator<Item = Known<bool>>) -> Kno
         match answer {
             Ok(true) => return Ok(true),
             Ok(false) => {}
-            Err(Unknown) => result = Err(Unknown),
+            Err(NotKnown) => result = Err(NotKnown),
         }
     }
     result
@@ -51,7 +51,7 @@ impl<'a> KnownImage<'a> {
 
     #[inline]
     fn unknown_if(self, is_unknown: impl FnOnce(&'a Unknowns) -> bool) -> Known<()> {
-        if self.image.unknowns().is_some_and(is_unknown) { Err(Unknown) } else { Ok(()) }
+        if self.image.unknowns().is_some_and(is_unknown) { Err(NotKnown) } else { Ok(()) }
     }
 
     #[inline]
@@ -69,7 +69,7 @@ impl<'a> KnownImage<'a> {
         match self.image.unknowns().and_then(|unknowns| unknowns.objects().get(key)) {
             None => Ok(false),
             Some(object) if object.exists => Ok(true),
-            Some(_) => Err(Unknown),
+            Some(_) => Err(NotKnown),
         }
     }
 

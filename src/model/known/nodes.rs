@@ -1,6 +1,6 @@
 //! What is known of brokers, controllers and voters.
 
-use super::{Known, KnownImage, Unknown};
+use super::{Known, KnownImage, NotKnown};
 use crate::base::ids::Uuid;
 use crate::image::rewind::Key;
 use crate::image::{Broker, FieldSet};
@@ -60,13 +60,13 @@ impl<'a> KnownImage<'a> {
         }
 
         let unknown = voters.iter().filter(|id| self.is_fenced(id.0).is_err()).count();
-        if (fenced + unknown) * 2 < voters.len() { Ok(true) } else { Err(Unknown) }
+        if (fenced + unknown) * 2 < voters.len() { Ok(true) } else { Err(NotKnown) }
     }
 
     /// `None` if it is not registered. A fenced broker is down, unless more is known.
     pub(crate) fn phase(self, broker: i32) -> Known<Option<BrokerPhase>> {
         let Some(broker) = self.broker(broker, FieldSet::NONE)? else { return Ok(None) };
-        BrokerPhase::if_known(broker, self.image).map(Some).ok_or(Unknown)
+        BrokerPhase::if_known(broker, self.image).map(Some).ok_or(NotKnown)
     }
 
     /// Why a broker cannot lead anything, as the rest of a sentence. `None` if it can.

@@ -1,6 +1,6 @@
 //! The answers that are derived from a whole state, and are computed only once.
 
-use super::{Known, KnownImage, KnownPartition, Unknown};
+use super::{Known, KnownImage, KnownPartition, NotKnown};
 use crate::image::rewind::Key;
 use crate::image::{BrokerList, FieldSet, METADATA_VERSION, State};
 use crate::kafka::configs::ALLOW_EVERYONE_KEY;
@@ -93,7 +93,7 @@ impl<'a, D: Borrow<DerivedState<'a>>> KnownState<'a, D> {
         let inherited_from = |leader| {
             let (value, source) = resolver.resolve(None, leader);
             match view.first_unknown_source(leader, &[MIN_ISR_KEY], None) {
-                Some(unknown) if unknown <= source => Err(Unknown),
+                Some(unknown) if unknown <= source => Err(NotKnown),
                 _ => Ok((value, source)),
             }
         };
@@ -103,7 +103,7 @@ impl<'a, D: Borrow<DerivedState<'a>>> KnownState<'a, D> {
 
         // It rarely matters which replica leads, if any.
         let leaders = partition.list(BrokerList::Replicas)?.iter().chain([NO_NODE]);
-        leaders.map(inherited_from).all_equal_value().unwrap_or(Err(Unknown))
+        leaders.map(inherited_from).all_equal_value().unwrap_or(Err(NotKnown))
     }
 
     /// Whether [`Self::min_isr`] is only a guess, since no input shows the leader's static config.
@@ -126,7 +126,7 @@ impl<'a, D: Borrow<DerivedState<'a>>> KnownState<'a, D> {
     /// How many replicas are assigned to a broker.
     pub(crate) fn replica_count(&self, broker: i32) -> Known<u64> {
         if self.derived().lacks_in_partitions(FieldSet::REPLICAS) {
-            return Err(Unknown);
+            return Err(NotKnown);
         }
         Ok(self.derived().broker_load(broker).replica_count)
     }

@@ -1,6 +1,6 @@
 //! What is known of topics and partitions.
 
-use super::{Known, KnownImage, Unknown, is_any_true};
+use super::{Known, KnownImage, NotKnown, is_any_true};
 use crate::base::ids::{Offset, Uuid};
 use crate::image::rewind::Key;
 use crate::image::{BrokerList, Directories, FieldSet, Partition, Topic, Unknowns};
@@ -118,7 +118,7 @@ impl<'a> KnownPartition<'a> {
     /// The partition, for reading these fields.
     #[inline]
     fn get(self, fields: FieldSet) -> Known<&'a Partition> {
-        if self.unknown.has_any(fields) { Err(Unknown) } else { Ok(self.partition) }
+        if self.unknown.has_any(fields) { Err(NotKnown) } else { Ok(self.partition) }
     }
 
     pub(crate) fn topic(self) -> KnownTopic<'a> {
@@ -141,7 +141,7 @@ impl<'a> KnownPartition<'a> {
 
         let image = self.topic.view.image;
         let partition = image.known_of_partition(self.topic.id(), self.partition);
-        partition.is_offline(image.records()).ok_or(Unknown)
+        partition.is_offline(image.records()).ok_or(NotKnown)
     }
 
     pub(crate) fn list(self, list: BrokerList) -> Known<Array<'a, i32>> {

@@ -231,6 +231,8 @@ fn a_rule_that_had_nothing_to_read_does_not_pass() {
     }
     let drift = "audit @/before --only static-config-drift";
     folder.expect(&format!("{drift} {FILES}/broker-11.properties"), 2, "Cannot tell");
+    folder.expect(&format!("{drift} {FILES} --at 30"), 2, "Cannot tell");
+    folder.expect("list @/before problems --where code=at-min-isr --fail-on-match", 2, "");
     folder.expect("audit @/files --only broker-down", 2, "Cannot tell");
     folder.expect(
         "audit @/files/broker-11.properties --only static-config-drift",

@@ -13,9 +13,9 @@ mod text;
 pub(crate) use args::{AuditArgs, InfoArgs, VerifyArgs};
 
 use crate::answers::check::{
-    BlindSpot, Check, CheckAnswer, CheckCommand, CheckFindings, UnseenDirectories,
+    BlindSpot, Check, CheckAnswer, CheckCommand, CheckFindings, doubt_codes,
 };
-use crate::base::answer::Doubt;
+use crate::base::answer::{Answer, Doubt};
 use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::Timestamp;
 use crate::base::problem::Problem;
@@ -48,6 +48,7 @@ use crate::recover::RecoveryPlan;
 use crate::render::formats::rows::RowFormat;
 use crate::source::Storage;
 use args::{CheckArgs, CheckFormat};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 /// How many unreadable paths are listed individually.
@@ -600,12 +601,13 @@ impl CheckReport<'_> {
 }
 
 /// For `list problems`: the newest state, with the root causes that `audit` finds as its problems,
-/// its doubt, and what was not there to check.
+/// its doubt, and the doubts about these `codes`.
 pub(crate) fn read_diagnosed_state(
     path: &Path,
+    codes: BTreeSet<String>,
     input: &InputRequest,
     ctx: &Context,
-) -> Result<(State, Option<Doubt>, UnseenDirectories), Failure> {
+) -> Result<(State, Option<Doubt>, Answer), Failure> {
     let AssessedClusters { clusters, read_errors, doubt, .. } =
         assess_paths(&[path.to_owned()], &DiagnoseOptions::default(), input, ctx)?;
     if let Some(error) = read_errors.into_iter().find(|it| !is_archive_in_log_dir(it)) {
@@ -613,12 +615,14 @@ pub(crate) fn read_diagnosed_state(
     }
     let first = clusters.first().ok_or_else(|| usage_error("there is no metadata here"))?;
     let state = first.cluster.best_node().state().clone();
-    let unseen = UnseenDirectories::of(first, input.at.is_some());
+    let progress = TerminalProgress::new("checking", &ctx.interrupted);
+    let about_codes = doubt_codes(codes, first, &progress).ok_or_else(interrupted_error)?;
+    drop(progress);
     ctx.warnings.warn_if_incomplete(&state);
 
     // A hostile file has megabytes of problems, so they are moved rather than cloned.
     let causes = clusters.into_iter().flat_map(|it| it.diagnosis.causes);
-    Ok((state.with_defects_from(causes.map(|cause| cause.problem).collect()), doubt, unseen))
+    Ok((state.with_defects_from(causes.map(|cause| cause.problem).collect()), doubt, about_codes))
 }
 
 /// The replicas on all disks at `path`, with the state of the first cluster there.

@@ -1,6 +1,6 @@
 //! `list`: tables for people and scripts.
 
-use crate::answers::table::{TableQuestion, remarks_on_times, select_rows};
+use crate::answers::table::{TableQuestion, asked_codes, remarks_on_times, select_rows};
 use crate::base::answer::{Answer, Conclusion, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{Escaped, counted, join_with_noun, similar_names};
@@ -31,6 +31,7 @@ use crate::render::formats::table::{RowBuffer, TableWriter};
 use crate::render::{stopped_cluster_note, wrap_text};
 use clap::Args;
 use itertools::Itertools as _;
+use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -120,11 +121,13 @@ fn list_table(
     let path = &args.operands.path(ctx)?;
     let input = &ctx.request(kind.table_needs());
     let mut replicas = Vec::new();
-    let mut unseen_directories = None;
+    let mut about_codes = None;
     let (state, diagnosis_doubt) = match kind {
         Kind::Problem => {
-            let (state, doubt, unseen) = super::check::read_diagnosed_state(path, input, ctx)?;
-            unseen_directories = Some(unseen);
+            let codes = asked_codes(&request.filters);
+            let (state, doubt, answer) =
+                super::check::read_diagnosed_state(path, codes, input, ctx)?;
+            about_codes = Some(answer);
             (state, doubt)
         }
         Kind::Replica => {
@@ -150,7 +153,7 @@ fn list_table(
     let question = TableQuestion {
         is_in_gap: !of_state.as_caveats().gaps.is_empty(),
         replicas: ctx.at.is_none().then_some(&replicas),
-        unseen_directories: unseen_directories.as_ref(),
+        about_codes: about_codes.as_ref(),
         ..request.question(name, args)
     };
     let mut answer = question.answer(&table, &rows);
@@ -392,7 +395,7 @@ fn list_kinds(args: &ListArgs, ctx: &Context, console: &mut Console<'_>) -> Comm
     let input = &ctx.request(Needs::Everything);
     let (state, caveats) = ctx.read_state(path, input)?;
     let state = ctx.leak_if_exiting(state);
-    let (diagnosed, ..) = super::check::read_diagnosed_state(path, input, ctx)?;
+    let (diagnosed, ..) = super::check::read_diagnosed_state(path, BTreeSet::new(), input, ctx)?;
     let diagnosed = ctx.leak_if_exiting(diagnosed);
 
     let mut counts = Vec::new();
@@ -486,7 +489,7 @@ impl ListRequest {
             is_gate: args.fail_on_match,
             is_in_gap: false,
             replicas: None,
-            unseen_directories: None,
+            about_codes: None,
         }
     }
 }

@@ -6,7 +6,7 @@ use super::target::Target;
 use super::values::{describe_value, is_as_planned};
 use super::{ExpectedChange, ExpectedField, Source};
 use crate::diff::Action;
-use crate::model::known::{Known, Unknown};
+use crate::model::known::{Known, NotKnown};
 use crate::model::{Kind, Value};
 
 const UNKNOWN_PAST: &str = "this depends on a value from before the oldest snapshot";
@@ -160,7 +160,7 @@ impl Planned<'_> {
         if new.is_unknown() || (old.is_unknown() && !self.is_reassignment()) {
             return report(DeviationKind::Unknown, UNKNOWN_PAST.to_owned());
         }
-        if is_new_value_right == Err(Unknown) {
+        if is_new_value_right == Err(NotKnown) {
             let summary = "the new value is a secret, and cannot be compared; to accept any \
                 value, give only the object and its action";
             return report(DeviationKind::Unknown, summary.to_owned());

@@ -12,7 +12,7 @@ use crate::kafka::features;
 use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::ServerProperties;
 use crate::model::access::AclBinding;
-use crate::model::known::{Known, KnownImage, KnownPartition, KnownTopic, Unknown};
+use crate::model::known::{Known, KnownImage, KnownPartition, KnownTopic, NotKnown};
 use crate::model::{Id, Kind, Object, ObjectData, Value, diff_fields, static_config_ids};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -51,8 +51,8 @@ pub(super) enum Blindness {
     NoServerProperties,
 }
 
-impl From<Unknown> for Blindness {
-    fn from(Unknown: Unknown) -> Self {
+impl From<NotKnown> for Blindness {
+    fn from(NotKnown: NotKnown) -> Self {
         Self::UnknownPast
     }
 }
@@ -138,7 +138,7 @@ impl<'a> States<'a> {
         for (count, side) in counts.iter_mut().zip(&self.0) {
             *count = side.acl_counts.get(binding).copied().unwrap_or(0);
             if *count == 0 && side.state.image().unknowns().is_some_and(|it| it.has_any_acl()) {
-                return Err(Unknown);
+                return Err(NotKnown);
             }
         }
         let action = match counts {
@@ -308,7 +308,7 @@ impl<'a> Side<'a> {
             image.config(resource, key)?;
         }
         if image.has_only_id_of(&id) {
-            return Err(Unknown);
+            return Err(NotKnown);
         }
         Ok(Object::find(self.state, id))
     }
@@ -332,7 +332,7 @@ fn sizes(topic: KnownTopic<'_>, is_kept: bool) -> [Value; 2] {
     let factor = match factors.map(Vec::from_iter) {
         Ok(factors) if factors.len() == 1 => Value::from(factors[0]),
         Ok(factors) => Value::from(factors),
-        Err(Unknown) => Value::Unknown,
+        Err(NotKnown) => Value::Unknown,
     };
     [Value::from(topic.partitions().len()), factor]
 }

@@ -7,7 +7,7 @@ use crate::image::METADATA_VERSION;
 use crate::kafka::codes::SecurityProtocol;
 use crate::kafka::configs::{self, Type};
 use crate::kafka::{levels, secrets};
-use crate::model::known::{Known, Unknown};
+use crate::model::known::{Known, NotKnown};
 use crate::model::{Field, FieldType, Id, Kind, Value, ValueFormat};
 use itertools::Itertools as _;
 use serde_json::Value as Json;
@@ -167,7 +167,7 @@ pub(super) fn is_as_planned(
     reveal: bool,
 ) -> Known<bool> {
     if actual.is_unknown() {
-        return Err(Unknown);
+        return Err(NotKnown);
     }
     if *planned == Value::Null || *actual == Value::Null {
         return Ok(planned.is_empty() && actual.is_empty());
@@ -178,12 +178,12 @@ pub(super) fn is_as_planned(
         _ => false,
     };
     if is_hidden(planned) || is_hidden(actual) {
-        return Err(Unknown);
+        return Err(NotKnown);
     }
     let is_equal = canonical_text(target, field, planned) == canonical_text(target, field, actual);
     // The same password gives other keys with each new salt.
     if !is_equal && target.kind() == Kind::Scram && matches!(actual, Value::Secret(_)) {
-        return Err(Unknown);
+        return Err(NotKnown);
     }
     Ok(is_equal)
 }

@@ -8,7 +8,7 @@ use crate::kafka::configs::SUPER_USERS_KEY;
 use crate::model::access::{
     Acl, Authorization, Authorizer, Deciders, Hosts, Principal, Scope, is_harmless_operation,
 };
-use crate::model::known::{Known, KnownState, Unknown};
+use crate::model::known::{Known, KnownState, NotKnown};
 use crate::source::RecordRef;
 use itertools::Itertools as _;
 
@@ -71,9 +71,9 @@ impl RiskAssessor<'_> {
         difference: &Difference,
         found: &mut RiskList,
     ) -> Known<()> {
-        let added = read_acl(&self.derived_after, difference.after_record)?.ok_or(Unknown)?;
+        let added = read_acl(&self.derived_after, difference.after_record)?.ok_or(NotKnown)?;
         if difference.action != Action::Added || !added.is_allow() {
-            return Err(Unknown);
+            return Err(NotKnown);
         }
 
         let before = self.derived_before.authorizer_of_known_acls()?;
@@ -88,7 +88,7 @@ impl RiskAssessor<'_> {
         }
 
         // If it is the first ACL on its resources, it locks everyone else out.
-        if effect.ended_default.is_some() { Err(Unknown) } else { Ok(()) }
+        if effect.ended_default.is_some() { Err(NotKnown) } else { Ok(()) }
     }
 
     fn assess_denied(&self, access: Access, found: &mut RiskList) -> Known<()> {

@@ -16,7 +16,7 @@ use crate::model::Id;
 use crate::model::access::{
     Authorizer, Credential, Login, Principal, Resources, Scope, find_logins,
 };
-use crate::model::known::{Known, KnownImage, KnownState, Unknown, is_any_true};
+use crate::model::known::{Known, KnownImage, KnownState, NotKnown, is_any_true};
 use lockout::{CLIENT_OPERATIONS, every_topic};
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, OnceLock};
@@ -87,7 +87,7 @@ impl RiskAssessor<'_> {
         };
         let may_have_sasl = |broker| match self.after.endpoints(&Id::Broker(broker)) {
             Ok(endpoints) => endpoints.iter().any(|(.., code)| is_sasl(SecurityProtocol(*code))),
-            Err(Unknown) => true,
+            Err(NotKnown) => true,
         };
         let brokers = || self.after.possible_broker_ids().into_iter();
         *self.access_facts.has_sasl_listener.get_or_init(|| brokers().any(may_have_sasl))

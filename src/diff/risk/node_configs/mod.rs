@@ -18,7 +18,7 @@ use crate::kafka::configs::{self, ALLOW_EVERYONE_KEY, DangerousConfig, SUPER_USE
 use crate::kafka::releases::Release;
 use crate::kafka::secrets::is_masked_or_from_provider;
 use crate::log::ServerProperties;
-use crate::model::known::{Known, Unknown};
+use crate::model::known::{Known, NotKnown};
 use std::path::PathBuf;
 use std::sync::PoisonError;
 
@@ -98,7 +98,7 @@ impl RiskAssessor<'_> {
         if self.side_without_statics == Some(Side::Before)
             && self.configs_before.is_for_other_role(self.former_node(node), key)
         {
-            return Err(Unknown);
+            return Err(NotKnown);
         }
 
         if values.danger == Some(DangerousConfig::LogDirs) {

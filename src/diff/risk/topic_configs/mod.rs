@@ -11,7 +11,7 @@ use crate::base::text::{Thousands, counted};
 use crate::kafka::configs::{DangerousConfig, Scope, exact_definition};
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::effective_configs::NO_NODE;
-use crate::model::known::{Known, KnownPartition, KnownTopic, Unknown, is_any_true};
+use crate::model::known::{Known, KnownPartition, KnownTopic, NotKnown, is_any_true};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 use std::sync::PoisonError;
@@ -216,7 +216,7 @@ impl RiskAssessor<'_> {
                 match (change.topic.has_replica_on(&nodes), outcome) {
                     (Ok(false), _) => continue,
                     (Ok(true), Ok(on_nodes)) => risks.merge(on_nodes),
-                    _ => rated = Err(Unknown),
+                    _ => rated = Err(NotKnown),
                 }
                 is_on_replica = true;
             }
