@@ -188,7 +188,7 @@ fn healthy_node_passes_inside_an_installation_and_among_logs() {
     let log = home.join("logs/server.log");
     let answer = only_cluster(&["audit", arg(&home), "--server-log", arg(&log)]);
     let unread = answer["notSeen"].to_string();
-    assert!(unread.contains("server.log.2026-02-28-23 and 1 other log "), "{unread}");
+    assert!(unread.contains("server.log.2026-02-28-23 and 2 other logs "), "{unread}");
 }
 
 #[test]
