@@ -346,7 +346,7 @@ fn a_setting_may_have_changed_before_an_acl_of_the_same_day() {
             }
             write_copy(dir, &cluster.log);
             let text = format!(
-                "node.id=1\nallow.everyone.if.no.acl.found={}\nauthorizer.class.name=\
+                "node.id=1\nsuper.users=\nallow.everyone.if.no.acl.found={}\nauthorizer.class.name=\
                  org.apache.kafka.metadata.authorizer.StandardAuthorizer\n",
                 if day == 1 { was_open } else { is_open }
             );
@@ -490,7 +490,8 @@ fn each_server_properties_counts_for_its_own_time() {
         let user = if (3..=5).contains(&day) { "eve" } else { "root" };
         let text = format!(
             "node.id=1\nsuper.users=User:{user}\nauthorizer.class.name=\
-             org.apache.kafka.metadata.authorizer.StandardAuthorizer\n"
+             org.apache.kafka.metadata.authorizer.StandardAuthorizer\n\
+             allow.everyone.if.no.acl.found=false\n"
         );
         fs::write(dir.join(format!("day-{day}/server.properties")), text).unwrap();
     }
