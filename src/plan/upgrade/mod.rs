@@ -271,13 +271,20 @@ impl Preflight {
     }
 
     /// Adds the wait for a snapshot, if one of the nodes' `copies` has an earlier level that the
-    /// release of an upgrade stops at.
+    /// release of an upgrade, or that of a temporary node, stops at.
+    // Kafka: a node with an empty log fetches the leader's newest snapshot, or else the whole log.
     fn add_wait_before_upgrade(&mut self, copies: &[&Image]) {
-        let Some(release) = self.request.needed_release() else { return };
+        let mut installed = Vec::from_iter(self.request.needed_release());
+        installed.retain(|release| Some(*release) > self.cluster.newest_release());
+        let mut fixes = self.variant_verdicts.iter().flat_map(|verdict| &verdict.fixes);
+        if fixes.any(temporary_node::starts_temporary_node) {
+            installed.push(NEWEST_RELEASE);
+        }
+        let stopping = installed.into_iter().find(|release| has_superseded_level(copies, *release));
+        let Some(release) = stopping else { return };
+
         let step = UpgradeStep::from(wait_for_snapshot(release));
-        if Some(release) > self.cluster.newest_release()
-            && has_superseded_level(copies, release)
-            && !self.variant_verdicts.iter().any(VariantVerdict::has_intermediate_upgrade)
+        if !self.variant_verdicts.iter().any(VariantVerdict::has_intermediate_upgrade)
             && !self.steps.contains(&step)
         {
             self.steps.push(step);

@@ -63,6 +63,11 @@ pub(super) fn register_again(
     Some(UpgradeStep { steps, ..Fix::new(summary).into() })
 }
 
+/// Whether this is the step of [`register_again`].
+pub(super) fn starts_temporary_node(step: &UpgradeStep) -> bool {
+    step.steps.iter().filter_map(|part| part.file.as_ref()).any(|file| file.name == FILE_NAME)
+}
+
 fn config_file(image: &Image, cluster: &ClusterFeatures, id: i32) -> ConfigFile {
     let (listener, protocol) = voters_listener(image, cluster)
         .unwrap_or_else(|| ("CONTROLLER".to_owned(), SecurityProtocol::PLAINTEXT));

@@ -792,3 +792,24 @@ fn dynamic_configs_that_kafka_4_ignores_get_a_note() {
         assert_eq!([has_note("4.4"), has_note("3.9")], [is_ignored, false], "{key}={value}");
     }
 }
+
+/// Kafka 4.4.0 exits at such a record, also if a later one raises the level.
+#[test]
+fn temporary_node_waits_for_a_snapshot_if_the_log_has_a_level_below_7() {
+    for (first_level, needs_wait) in [(4, true), (7, false)] {
+        let temp = tempfile::tempdir().unwrap();
+        let records = [
+            builder::feature("metadata.version", first_level),
+            builder::feature("metadata.version", 19),
+            builder::voters(&[(1, 1, "a")]),
+            old_node("Controller", 1, 21),
+            old_node("Controller", 9, 19),
+        ];
+        builder::write(temp.path(), &records);
+
+        let request = ["metadata.version=21", "--kafka=stock", "--release=3.9"];
+        let steps = answer(temp.path(), &request)["steps"].to_string();
+        let (earlier, _) = steps.split_once("from a temporary node").expect(&steps);
+        assert_eq!(earlier.contains("has written a snapshot"), needs_wait, "{steps}");
+    }
+}
