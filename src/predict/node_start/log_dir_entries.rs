@@ -42,11 +42,15 @@ pub(super) fn check_entries(
     defects
 }
 
-/// The cleaner reads its checkpoint right after the start, even if no topic is compacted.
+/// Whether a node opens this offset checkpoint. Only a broker opens any, and its cleaner does so
+/// right after the start, even if no topic is compacted.
 // Checked with Kafka 4.4.0: "Shutdown broker because all log dirs have failed".
-fn runs_log_cleaner(node: &Node) -> bool {
+pub(super) fn opens_checkpoint(node: &Node, name: &str) -> bool {
     let Some(config) = &node.config else { return true };
-    !config.get("log.cleaner.enable").is_some_and(|value| value.eq_ignore_ascii_case("false"))
+    let is_only_controller = config.is_controller() && !config.is_broker();
+    let is_cleaner_off =
+        config.get("log.cleaner.enable").is_some_and(|value| value.eq_ignore_ascii_case("false"));
+    !(is_only_controller || (name == CLEANER && is_cleaner_off))
 }
 
 fn check_files(node: &Node, disk: &LogDir, defects: &mut Vec<Defect>) {
@@ -59,7 +63,7 @@ fn check_files(node: &Node, disk: &LogDir, defects: &mut Vec<Defect>) {
 
     // Checked with Kafka 4.4.0: a missing or empty file does no harm.
     let mut names = disk.checkpoints.malformed.clone();
-    names.retain(|name| *name != CLEANER || runs_log_cleaner(node));
+    names.retain(|name| opens_checkpoint(node, name));
     let checkpoints = names.into_iter().map(|name| disk.path.join(name));
     for path in checkpoints.chain(disk.malformed_epoch_files()) {
         let name = path.strip_prefix(&disk.path).unwrap_or(&path);

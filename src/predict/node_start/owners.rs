@@ -1,5 +1,6 @@
 //! The problems of files that Kafka's user may not use.
 
+use super::log_dir_entries::opens_checkpoint;
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, StartupEffect};
 use crate::evidence::Node;
@@ -29,8 +30,10 @@ pub(super) fn check_owners(node: &Node) -> Vec<Defect> {
         .collect()
 }
 
-fn names_that_kafka_opens() -> impl Iterator<Item = &'static str> {
-    ["meta.properties", ".lock", CLEANER].into_iter().chain(OFFSET_CHECKPOINTS)
+fn names_that_kafka_opens(node: &Node) -> Vec<&'static str> {
+    let checkpoints = OFFSET_CHECKPOINTS.into_iter().chain([CLEANER]);
+    let opened = checkpoints.filter(|name| opens_checkpoint(node, name));
+    ["meta.properties", ".lock"].into_iter().chain(opened).collect()
 }
 
 fn to_defect((path, WrongOwner { name, uid, mode, kafka_uid }): (PathBuf, WrongOwner)) -> Defect {
@@ -76,7 +79,7 @@ fn wrong_owner_in_log_dir(
         .is_some_and(|access| access.uid == 0 && (access.gid == 0 || access.mode & 0o020 == 0));
     let itself = (is_original && is_root_only).then(|| dir.path.to_path_buf());
     let bootstrap = dir.metadata_dir.is_some().then_some("bootstrap.checkpoint");
-    let names = names_that_kafka_opens().chain(bootstrap);
+    let names = names_that_kafka_opens(node).into_iter().chain(bootstrap);
     let in_partitions = dir
         .partitions
         .iter()
@@ -95,12 +98,12 @@ pub(super) fn check_modes(node: &Node) -> Vec<Defect> {
     if !node.is_in_place() {
         return Vec::new();
     }
-    node.log_dirs.iter().filter_map(|dir| find_wrong_mode(dir, user.uid)).collect()
+    node.log_dirs.iter().filter_map(|dir| find_wrong_mode(node, dir, user.uid)).collect()
 }
 
-fn find_wrong_mode(dir: &LogDir, uid: u32) -> Option<Defect> {
+fn find_wrong_mode(node: &Node, dir: &LogDir, uid: u32) -> Option<Defect> {
     let mut paths = vec![dir.path.to_path_buf()];
-    paths.extend(names_that_kafka_opens().map(|name| dir.path.join(name)));
+    paths.extend(names_that_kafka_opens(node).into_iter().map(|name| dir.path.join(name)));
     if let Some(metadata) = &dir.metadata_dir {
         paths.push(metadata.clone());
         paths.extend(dir.storage.list(metadata).unwrap_or_default());

@@ -300,6 +300,7 @@ fn malformed_checkpoint_of_the_cleaner_matters_only_if_that_runs() {
     for (setting, content, status) in [
         ("log.cleaner.enable=true", "0\n0\n\n", 1),
         ("log.cleaner.enable=true", "0\n0\n", 0),
+        ("log.cleaner.enable=true", "", 0),
         ("log.cleaner.enable=false", "0\n0\n\n", 0),
     ] {
         let nodes = Nodes::with_added(setting);
@@ -322,4 +323,56 @@ fn file_that_fits_no_node_because_of_its_quotes_is_named() {
     let ran = kraftlens(["verify", arg(&nodes.root()), "--require-safe-start"]);
     let output = ran.out + &ran.err;
     assert!(ran.status != 0 && output.contains("its node ID is not a number"), "{output}");
+}
+
+#[test]
+fn offset_checkpoints_matter_only_on_a_broker() {
+    let temp = tempfile::tempdir().unwrap();
+    Cluster::saved("dynamic", "stopped").write(temp.path());
+    for (node, is_reported) in [("controller-1", false), ("broker-4", true)] {
+        for name in ["cleaner-offset-checkpoint", "log-start-offset-checkpoint"] {
+            fs::write(temp.path().join(node).join("data").join(name), "junk\n").unwrap();
+        }
+        let audit = only_cluster(&["audit", arg(temp.path())]);
+        assert_eq!(codes(&audit).contains(&"bad-side-file"), is_reported, "{node}");
+    }
+}
+
+#[test]
+fn chmod_and_format_commands_need_a_path_in_utf8() {
+    use std::ffi::OsStr;
+    use std::os::unix::ffi::OsStrExt as _;
+    use std::os::unix::fs::{PermissionsExt as _, chown, symlink};
+
+    for (name, has_commands) in [(&b"cafe"[..], true), (&b"caf\xe9"[..], false)] {
+        let nodes = Nodes::new();
+        let root = nodes.0.path().join(OsStr::from_bytes(name));
+        let audit = || kraftlens([OsStr::new("audit"), root.as_os_str(), OsStr::new("-v")]).out;
+        let data = nodes.root().join("node-1/data");
+        symlink(nodes.root(), &root).unwrap();
+
+        nodes.edit("server.properties", |text| text.replace("node-1/data", arg(&data)).into());
+        for file in crate::support::walk(&data) {
+            // No mode keeps root out. For any other user this fails, and is not needed.
+            let _ = chown(&file, Some(1000), None);
+            let _ = chown(file.parent().unwrap(), Some(1000), None);
+        }
+        let set_mode = |mode| {
+            fs::set_permissions(data.join("orders-0"), fs::Permissions::from_mode(mode)).unwrap();
+        };
+        set_mode(0o555);
+        let out = audit();
+        assert!(out.contains("wrong-mode"), "{out}");
+        assert_eq!(out.contains("chmod -R"), has_commands, "{out}");
+        set_mode(0o755);
+
+        let disk = nodes.root().join("node-1/disk-2");
+        fs::create_dir(&disk).unwrap();
+        let _ = chown(&disk, Some(1000), None);
+        let both = format!("\nlog.dirs={},{}\n", arg(&data), arg(&disk));
+        nodes.edit("server.properties", |text| (text + &both).into());
+        let out = audit();
+        assert!(out.contains("kafka-storage.sh"), "{out}");
+        assert_eq!(out.contains("--config="), has_commands, "{out}");
+    }
 }
