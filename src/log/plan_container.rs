@@ -2,7 +2,7 @@
 //!
 //! It is read here so that every command can show the state in it. `recover` interprets the JSON.
 
-use super::FileKind;
+use super::{FileKind, java_text};
 use crate::base::bytes::crc32c;
 use crate::base::ids::{Epoch, Offset};
 use crc32c::crc32c_append;
@@ -11,9 +11,22 @@ use std::path::Path;
 use std::sync::Arc;
 
 /// How a plan of any version begins.
-pub(super) const PLAN_MAGIC: &str = "kraftlens recovery plan ";
+const PLAN_MAGIC: &str = "kraftlens recovery plan ";
 const VERSION: u32 = 2;
 pub(crate) const DAMAGED_PLAN_MESSAGE: &str = "the plan is damaged or was edited";
+
+/// Enough of a file to recognize a plan, also in UTF-16 with a byte order mark.
+pub(super) const PLAN_HEAD_BYTES: usize = 2 * PLAN_MAGIC.len() + 2;
+
+/// Whether a file with this beginning is a plan, or was one until it was converted.
+pub(super) fn starts_like_plan(head: &[u8]) -> bool {
+    head.starts_with(PLAN_MAGIC.as_bytes()) || is_converted_plan(head)
+}
+
+fn is_converted_plan(bytes: &[u8]) -> bool {
+    java_text::is_utf16(bytes)
+        && java_text::ascii_of_utf16(bytes).starts_with(PLAN_MAGIC.as_bytes())
+}
 
 /// What a plan has in place of a node's side files.
 #[derive(Clone, Debug)]
@@ -32,6 +45,10 @@ impl<'a> PlanContainer<'a> {
     /// # Errors
     /// Why the bytes are not an intact plan.
     pub(crate) fn parse(bytes: &'a [u8]) -> Result<Self, &'static str> {
+        if is_converted_plan(bytes) {
+            return Err("this recovery plan was converted to UTF-16, as by `>` in Windows \
+                        PowerShell; copy it again as a binary file");
+        }
         if !bytes.starts_with(format!("{PLAN_MAGIC}{VERSION} ").as_bytes()) {
             return Err("this recovery plan was not written by this version of kraftlens");
         }

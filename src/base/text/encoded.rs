@@ -2,7 +2,7 @@
 
 use base64::display::Base64Display;
 use base64::engine::general_purpose::STANDARD;
-use std::fmt;
+use std::{fmt, io};
 
 /// Bytes as lower-case hexadecimal without separators, as Kafka prints SCRAM salts and keys.
 #[derive(Clone, Copy, Debug)]
@@ -22,6 +22,25 @@ impl fmt::Display for Base64<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         Base64Display::new(self.0, &STANDARD).fmt(f)
     }
+}
+
+/// Whether a file is in UTF-16, with or without a byte order mark.
+pub(crate) fn is_utf16(bytes: &[u8]) -> bool {
+    matches!(
+        bytes,
+        [0xff, 0xfe, ..]
+            | [0xfe, 0xff, ..]
+            | [b'\t'..=b'~', 0, b'\t'..=b'~', 0, ..]
+            | [0, b'\t'..=b'~', 0, b'\t'..=b'~', ..]
+    )
+}
+
+/// Fails for a file in UTF-16, in which a parser would only find a syntax error.
+pub(crate) fn reject_utf16(bytes: &[u8]) -> io::Result<()> {
+    if is_utf16(bytes) {
+        return Err(io::Error::other("it is in UTF-16; convert it to UTF-8"));
+    }
+    Ok(())
 }
 
 #[cfg(test)]

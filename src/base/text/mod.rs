@@ -24,7 +24,7 @@ pub(crate) use amount::{
     join_all_with_noun, join_and, join_with_noun, parse_byte_size,
 };
 pub(crate) use append::{Append, lookup_padded_digits};
-pub(crate) use encoded::{Base64, Hex};
+pub(crate) use encoded::{Base64, Hex, is_utf16, reject_utf16};
 pub use escape::escape;
 pub(crate) use escape::{Escaped, is_plain_ascii};
 pub use glob::GlobPattern;

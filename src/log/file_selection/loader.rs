@@ -17,7 +17,7 @@ use crate::log::checks::segments::{
 use crate::log::checks::snapshot::{check_and_find_replay_start, check_snapshot};
 use crate::log::discovery::file_type::{FileContent, classify, kind_of_snapshot};
 use crate::log::file::file_name;
-use crate::log::plan_container::{PLAN_MAGIC, PlanContainer, PlanIdentity};
+use crate::log::plan_container::{PLAN_HEAD_BYTES, PlanContainer, PlanIdentity, starts_like_plan};
 use crate::log::salvage::tail::salvage_tail;
 use crate::log::salvage::trust_mode::mark_applicable_in_file;
 use crate::log::side_files::{SideFiles, is_data_partition};
@@ -378,8 +378,8 @@ impl LogLoader {
 }
 
 fn is_plan(storage: &Storage, path: &Path) -> bool {
-    let head = storage.head_and_size(path, PLAN_MAGIC.len() as u64);
-    head.is_ok_and(|(head, _)| head == PLAN_MAGIC.as_bytes())
+    let head = storage.head_and_size(path, PLAN_HEAD_BYTES as u64);
+    head.is_ok_and(|(head, _)| starts_like_plan(&head))
 }
 
 /// Excludes batches that claim offsets past the snapshot but are in segments that it covers.

@@ -9,6 +9,7 @@ use super::validate::MAX_SCHEMA_BYTES;
 use super::{RecordSchema, SchemaFile, Schemas, load};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::sort::sort_by_key;
+use crate::base::text::reject_utf16;
 use crate::source::{ArchiveCache, ArchiveOptions, Outlined, RetainDecision, Storage};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -157,6 +158,7 @@ fn read_schema_text(files: &Storage, path: &Path) -> Result<String> {
     // Read one byte past the limit, so that an oversized file is detected.
     let limit = u64::try_from(MAX_SCHEMA_BYTES).unwrap_or(u64::MAX).saturating_add(1);
     let (bytes, _) = files.head_and_size(path, limit).map_err(|e| Error::io(e, path))?;
+    reject_utf16(&bytes).map_err(|e| Error::io(e, path))?;
     let text = String::from_utf8(bytes).map_err(|_| schema_error(path, "the file is not UTF-8"))?;
     Ok(text.strip_prefix('\u{feff}').unwrap_or(&text).to_owned())
 }

@@ -3,7 +3,7 @@
 use super::CheckReport;
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
-use crate::base::text::parse_time;
+use crate::base::text::{parse_time, reject_utf16};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::fail_on::FailOn;
 use crate::cli::args::max_age::MaxAgeArg;
@@ -314,7 +314,10 @@ fn read_baseline(path: &Path) -> Result<Baseline, Error> {
     /// More than ten times the largest baseline that an audit writes.
     const MAX_BYTES: u64 = 64 << 20;
     let text = crate::source::open_stream(path).and_then(|file| {
-        io::read_to_string(encoding_rs_io::DecodeReaderBytes::new(file.take(MAX_BYTES)))
+        let mut bytes = Vec::new();
+        encoding_rs_io::DecodeReaderBytes::new(file.take(MAX_BYTES)).read_to_end(&mut bytes)?;
+        reject_utf16(&bytes)?;
+        io::read_to_string(bytes.as_slice())
     });
     text.and_then(|text| Baseline::parse(&text)).map_err(|error| Error::io(error, path))
 }

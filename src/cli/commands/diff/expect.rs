@@ -3,7 +3,7 @@
 use super::{DiffArgs, DiffFormat, DiffInputs, Run, defects_of_both, json};
 use crate::base::answer::AnswerStatus;
 use crate::base::error::{Error, ErrorKind, Location};
-use crate::base::text::{Escaped, Thousands, counted, join_all};
+use crate::base::text::{Escaped, Thousands, counted, join_all, reject_utf16};
 use crate::cli::exit_status::{CommandResult, Failure, usage_error};
 use crate::cli::output::console::Console;
 use crate::diff::expect::{
@@ -63,6 +63,7 @@ fn read_plan(path: &Path) -> io::Result<Vec<u8>> {
     if bytes.len() as u64 > MAX_PLAN_BYTES {
         return Err(io::ErrorKind::FileTooLarge.into());
     }
+    reject_utf16(&bytes)?;
     Ok(bytes)
 }
 

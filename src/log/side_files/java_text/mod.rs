@@ -7,6 +7,7 @@
 mod flaws;
 mod properties;
 
+pub(crate) use crate::base::text::is_utf16;
 pub(crate) use flaws::{Flaw, FlawKind, as_typed, is_invisible, without_invisible};
 pub(crate) use properties::{Property, format_property, parse_properties};
 
@@ -46,17 +47,6 @@ pub(crate) fn parse_id(text: &str) -> Result<Uuid, ParseUuidError> {
     );
     let decoded = DECODER.decode(text.strip_suffix("==").unwrap_or(text));
     decoded.ok().and_then(|bytes| bytes.try_into().ok()).map(Uuid).ok_or(ParseUuidError)
-}
-
-/// Whether a file is in UTF-16, with or without a byte order mark.
-pub(crate) fn is_utf16(bytes: &[u8]) -> bool {
-    matches!(
-        bytes,
-        [0xff, 0xfe, ..]
-            | [0xfe, 0xff, ..]
-            | [b'\t'..=b'~', 0, b'\t'..=b'~', 0, ..]
-            | [0, b'\t'..=b'~', 0, b'\t'..=b'~', ..]
-    )
 }
 
 /// The ASCII in a file in UTF-16. It shows what kind of file that is and whose, but no value.

@@ -166,3 +166,32 @@ fn archive_that_powershell_has_converted_is_named() {
     let ran = kraftlens(["verify", arg(&path)]);
     assert!(ran.status == 2 && ran.err.contains("converted to UTF-16"), "{}", ran.err);
 }
+
+#[test]
+fn utf16_is_named_in_each_file_that_it_makes_unreadable() {
+    let temp = tempfile::tempdir().unwrap();
+    let path = temp.path().join("file.json");
+    let demo = samples().join("demo");
+    let [file, demo] = [arg(&path), arg(&demo)];
+    let json = "{\"name\": \"M\u{fc}ller\"}";
+    let plan = "kraftlens recovery plan 2 0\n{}\n";
+    let marked_plan = format!("\u{feff}{plan}");
+    let cases: [(&str, &[&str]); 6] = [
+        (json, &["audit", demo, "--baseline", file]),
+        (json, &["info", demo, "--schema", file]),
+        (json, &["diff", demo, demo, "--expect", file]),
+        (plan, &["verify", file]),
+        (&marked_plan, &["verify", file]),
+        (&marked_plan, &["apply", file, "--node", "1", arg(temp.path())]),
+    ];
+    for (text, args) in cases {
+        let little: Vec<u8> = text.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let big: Vec<u8> = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
+        for (bytes, is_utf16) in [(little, true), (big, true), (b"{ not JSON".to_vec(), false)] {
+            fs::write(&path, bytes).unwrap();
+            let ran = kraftlens(args);
+            assert_ne!(ran.status, 0, "{args:?}");
+            assert_eq!(ran.err.contains("UTF-16"), is_utf16, "{args:?}: {}", ran.err);
+        }
+    }
+}
