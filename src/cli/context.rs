@@ -8,7 +8,7 @@ use crate::base::error::Result;
 use crate::base::ids::Timestamp;
 use crate::base::messages::MessageQueue;
 use crate::base::problem::Command;
-use crate::base::text::{HumanTime, join_and};
+use crate::base::text::{HumanTime, join_and, shell_quote_path};
 use crate::evidence::CopyCache;
 use crate::image::Needs;
 use crate::log::{
@@ -16,6 +16,7 @@ use crate::log::{
 };
 use crate::record::schema::{Schemas, SuppliedSchemas};
 use crate::source::ArchiveCache;
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -204,26 +205,58 @@ impl Context {
         }
     }
 
-    /// A ready-to-paste command about the same state.
-    pub(crate) fn suggested_command(&self, tokens: &[&str]) -> String {
-        self.own_command(tokens, &self.request(Needs::Everything)).to_string()
+    /// A ready-to-paste command about the same state: `name`, then `paths`, then `rest`.
+    pub(crate) fn suggested_command(
+        &self,
+        name: &[&str],
+        paths: &[PathBuf],
+        rest: &[&str],
+    ) -> String {
+        self.suggested_command_for(name, paths, rest, &self.request(Needs::Everything))
     }
 
-    /// The same for the state that `input` asks for, before it is quoted for a shell.
+    /// The same for the state that `input` asks for.
+    pub(crate) fn suggested_command_for(
+        &self,
+        name: &[&str],
+        paths: &[PathBuf],
+        rest: &[&str],
+        input: &InputRequest,
+    ) -> String {
+        let words = self.command_words(name, paths, rest, input);
+        Vec::from_iter(words.iter().map(|word| shell_quote_path(word.as_ref()))).join(" ")
+    }
+
+    /// Such a command as data, for a step of a plan.
     pub(crate) fn own_command(&self, tokens: &[&str], input: &InputRequest) -> Command {
-        let mut tokens: Vec<String> = tokens.iter().map(|token| (*token).to_owned()).collect();
+        let words = self.command_words(tokens, &[], &[], input);
+        Command::needing_no_cluster(words.iter().map(Command::text_argument))
+    }
+
+    fn command_words(
+        &self,
+        name: &[&str],
+        paths: &[PathBuf],
+        rest: &[&str],
+        input: &InputRequest,
+    ) -> Vec<OsString> {
+        let tokens = Vec::from_iter(name.iter().chain(rest).map(|token| (*token).to_owned()));
         let mut flags = self.flags.inherited_flags(&tokens, input);
 
+        let mut words = Vec::from_iter(name.iter().map(OsString::from));
+        words.extend(paths.iter().map(OsString::from));
+        words.extend(rest.iter().map(OsString::from));
+
         // A path inside an archive on stdin starts with a hyphen.
-        if tokens.iter().any(|token| token.starts_with("-/")) {
-            flags.push("--".to_owned());
-            tokens.splice(1..1, flags);
+        if words.iter().any(|word| word.as_encoded_bytes().starts_with(b"-/")) {
+            flags.push("--".into());
+            words.splice(1..1, flags);
         } else {
-            tokens.extend(flags);
+            words.extend(flags);
         }
 
-        tokens.insert(0, "kraftlens".to_owned());
-        Command::needing_no_cluster(tokens)
+        words.insert(0, "kraftlens".into());
+        words
     }
 
     /// Whether both lead to the same state.

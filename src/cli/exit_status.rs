@@ -3,7 +3,7 @@
 use crate::base::answer::{Answer, AnswerStatus};
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defects, Severity};
-use crate::base::text::{Escaped, Thousands, shell_quote, without_errno};
+use crate::base::text::{Escaped, Thousands, shell_quote_path, without_errno};
 use crate::cli::output::console::Console;
 use crate::evidence::log_dirs::UNFINISHED_APPLY_MARKER;
 use crate::log::{BACKUP_DIR_PREFIX, file_name};
@@ -146,8 +146,8 @@ pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
             if choices.len() > MAX_LISTED {
                 let _ = writeln!(err, "  and {} more", choices.len() - MAX_LISTED);
             }
-            let path = error.location().file.as_deref().unwrap_or(Path::new("")).to_string_lossy();
-            &format!("`kraftlens verify {}` shows how they differ", shell_quote(&path))
+            let path = error.location().file.as_deref().unwrap_or(Path::new(""));
+            &format!("`kraftlens verify {}` shows how they differ", shell_quote_path(path))
         }
         ErrorKind::NoMetadata if error.location().file.as_deref().is_some_and(is_half_applied) => {
             "`kraftlens apply` was interrupted here. Run it again, with or without --undo. Do not \

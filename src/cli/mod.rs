@@ -496,7 +496,7 @@ mod tests {
             assert!(cli.resolve_at_flag(Path::new("path"), &mut ctx).is_ok());
             let tokens: Vec<String> = tokens.split(' ').map(str::to_owned).collect();
             let inherited = ctx.flags.inherited_flags(&tokens, &ctx.request(Needs::Everything));
-            assert_eq!(inherited.join(" "), flags, "{tokens:?}");
+            assert_eq!(inherited, Vec::from_iter(flags.split_whitespace()), "{tokens:?}");
         }
     }
 

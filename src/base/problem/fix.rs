@@ -634,6 +634,11 @@ impl Command {
     pub(crate) fn needing_no_cluster(argv: impl IntoIterator<Item = impl Into<String>>) -> Self {
         Self { argv: argv.into_iter().map(Into::into).collect(), needs_leader: false }
     }
+
+    /// A path as an argument. JSON holds only UTF-8, so any other name becomes a placeholder.
+    pub(crate) fn text_argument(path: impl AsRef<std::ffi::OsStr>) -> String {
+        path.as_ref().to_str().unwrap_or("PATH").to_owned()
+    }
 }
 
 impl fmt::Display for Command {

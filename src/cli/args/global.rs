@@ -1,5 +1,6 @@
 //! Flags that every command takes.
 
+use crate::base::problem::Command;
 use crate::base::text::{Rfc3339, TimeZone};
 use crate::cli::accepts_flag;
 use crate::cli::context::InputRequest;
@@ -7,6 +8,7 @@ use crate::cli::output::console::ColorWhen;
 use crate::log::{LogOptions, Moment, TrustMode};
 use crate::query::tree::Secrets;
 use clap::Args;
+use std::ffi::OsString;
 use std::path::PathBuf;
 
 /// Options that every command takes.
@@ -120,8 +122,9 @@ impl GlobalArgs {
 
     /// The flags that decide how files and times are read, whatever the moment and the secrets.
     pub(crate) fn file_reading_flags(&self) -> Vec<String> {
-        let mut flags = Self { reveal: false, properties_paths: Vec::new(), ..self.clone() }
+        let inherited = Self { reveal: false, properties_paths: Vec::new(), ..self.clone() }
             .inherited_flags(&[], &InputRequest::default());
+        let mut flags = Vec::from_iter(inherited.iter().map(Command::text_argument));
 
         // It decides what a time in a condition means.
         if let Some(zone) = &self.time_zone {
@@ -132,15 +135,15 @@ impl GlobalArgs {
 
     /// The flags that another command needs to see the same state, unless `tokens` has them
     /// already.
-    pub(crate) fn inherited_flags(&self, tokens: &[String], input: &InputRequest) -> Vec<String> {
+    pub(crate) fn inherited_flags(&self, tokens: &[String], input: &InputRequest) -> Vec<OsString> {
         let has_flag = |flag: &str| {
             let mut tokens = tokens.iter().filter_map(|token| token.strip_prefix(flag));
             tokens.any(|rest| rest.is_empty() || rest.starts_with('='))
         };
         let mut flags = Vec::new();
-        let mut add = |flag: &str, value: Option<String>| {
+        let mut add = |flag: &str, value: Option<OsString>| {
             if !has_flag(flag) {
-                flags.push(flag.to_owned());
+                flags.push(OsString::from(flag));
                 flags.extend(value);
             }
         };
@@ -152,11 +155,11 @@ impl GlobalArgs {
                 Moment::Offset(offset) => offset.to_string(),
                 Moment::Time(time) => Rfc3339(time).to_string(),
             };
-            add("--at", Some(at));
+            add("--at", Some(at.into()));
         }
         if !input.ignores_given_properties {
             for path in &self.properties_paths {
-                add("--server-properties", Some(path.to_string_lossy().into_owned()));
+                add("--server-properties", Some(path.into()));
             }
         }
         if self.deep {
@@ -169,16 +172,16 @@ impl GlobalArgs {
             add("--as-kafka", None);
         }
         if let Some(dir) = &self.schema {
-            add("--schema", Some(dir.to_string_lossy().into_owned()));
+            add("--schema", Some(dir.into()));
         }
         if self.assume_compatible {
             add("--assume-compatible", None);
         }
         if self.max_batch != LogOptions::default().max_batch_bytes {
-            add("--max-batch", Some(self.max_batch.to_string()));
+            add("--max-batch", Some(self.max_batch.to_string().into()));
         }
         if self.max_unpacked != LogOptions::default().max_unpacked_bytes {
-            add("--max-unpacked", Some(self.max_unpacked.to_string()));
+            add("--max-unpacked", Some(self.max_unpacked.to_string().into()));
         }
         if self.reveal {
             add("--reveal", None);

@@ -176,10 +176,10 @@ pub(crate) fn run(args: &WhatifArgs, ctx: &Context, console: &mut Console<'_>) -
     }
     match args.format {
         RowFormat::Text => {
-            let path = args.path.to_string_lossy();
+            let paths = std::slice::from_ref(&args.path);
             let page = match review.brokers_and_racks() {
                 Some((brokers, racks)) => each_outage_page(brokers, racks, |part| {
-                    ctx.suggested_command(&["whatif", &path, part])
+                    ctx.suggested_command(&["whatif"], paths, &[part])
                 }),
                 None => outage_page(&outages[0]),
             };

@@ -2,7 +2,7 @@
 
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::Defect;
-use crate::base::text::shell_quote;
+use crate::base::text::shell_quote_path;
 use crate::log::IgnoredFile;
 use crate::log::discovery::file_type::{
     BZIP2_DESCRIPTION, FileContent, TEXT_DESCRIPTION, XZ_DESCRIPTION, ZIP_DESCRIPTION,
@@ -94,8 +94,7 @@ fn suggest_path_to_open(storage: &Storage, path: &Path, content: FileContent) ->
             }
             _ => return "unpack it and open the metadata directory in it".into(),
         };
-        let name = path.to_string_lossy();
-        let file = if storage.archive().is_some() { "FILE".into() } else { shell_quote(&name) };
+        let file = if storage.archive().is_some() { "FILE".into() } else { shell_quote_path(path) };
         return format!("pipe it through a decompressor: {tool} -dc {file} | kraftlens info -");
     }
     let name = file_name(path);

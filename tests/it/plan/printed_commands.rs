@@ -66,3 +66,18 @@ fn step_keeps_the_bytes_of_a_folder_name_in_latin1() {
     assert!(out.contains(r"caf$'\xe9'/node-1/data"), "{out}");
     assert!(out.contains("kraftlens recover PATH... --out"), "{out}");
 }
+
+#[test]
+fn suggested_command_keeps_the_bytes_of_a_folder_name_in_latin1() {
+    use std::ffi::OsStr;
+    use std::os::unix::ffi::OsStrExt as _;
+    let temp = tempfile::tempdir().unwrap();
+    let folder = temp.path().join(OsStr::from_bytes(b"caf\xe9"));
+    crate::support::copy_dir(&crate::support::samples().join("demo"), &folder);
+
+    for (name, operand) in [("records", "7"), ("ls", "/absent")] {
+        let err = kraftlens([OsStr::new(name), folder.as_os_str(), OsStr::new(operand)]).err;
+        let command = format!(r"kraftlens {name} {}/caf$'\xe9'", arg(temp.path()));
+        assert!(err.contains(&command), "{err}");
+    }
+}

@@ -49,7 +49,7 @@ impl CheckedCluster {
         let assessment = assess_cluster(path, ctx)?;
         ctx.warnings.warn_if_incomplete(assessment.cluster.best_node().state());
 
-        let audit = ctx.own_command(&["audit", &path.to_string_lossy()], input).to_string();
+        let audit = ctx.suggested_command_for(&["audit"], &[path.to_owned()], &[], input);
         let premises = Premises::new(&assessment, &ctx.server_properties);
         match Obstacle::find(&assessment, &premises, prevents_answer(&assessment.diagnosis)) {
             None => {}

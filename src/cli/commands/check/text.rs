@@ -72,10 +72,9 @@ pub(super) fn page(report: &CheckReport<'_>, ctx: &Context) -> Page {
 
 /// A command about the same paths, ready to paste.
 fn command_for_paths(report: &CheckReport<'_>, name: &[&str], ctx: &Context) -> String {
-    let paths = ctx.file_groups.without_repeats(&report.request.check_args.paths);
-    let mut paths: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
-    paths.sort();
-    ctx.suggested_command(&[name, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>()].concat())
+    let mut paths = ctx.file_groups.without_repeats(&report.request.check_args.paths);
+    paths.sort_by(|a, b| a.as_os_str().cmp(b.as_os_str()));
+    ctx.suggested_command(name, &paths, &[])
 }
 
 /// Only the paths, since standard error has the reasons and the advice.
@@ -475,17 +474,14 @@ fn list_partitions_command(
     } else {
         vec![best.path().to_owned()]
     };
-    let paths: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
 
-    let mut arguments = vec!["list"];
-    arguments.extend(paths.iter().map(|path| &**path));
-    arguments.extend(["partitions", "--where", filter]);
+    let mut arguments = vec!["partitions", "--where", filter];
     // The rules judged the state before the shutdown.
     let before = assessment.diagnosis.offset_before_shutdown.map(|offset| offset.to_string());
     if let Some(offset) = &before {
         arguments.extend(["--at", offset]);
     }
-    Some(ctx.suggested_command(&arguments))
+    Some(ctx.suggested_command(&["list"], &paths, &arguments))
 }
 
 /// The filter for the worst of a problem's counts that stands for more partitions than the page

@@ -227,16 +227,14 @@ fn hint_for_offset(
 ) -> Option<String> {
     let offset = name.text.parse::<u64>().ok()?.to_string();
     let paths = ctx.file_groups.without_repeats(&[path.to_owned()]);
-    let paths = Vec::from_iter(paths.iter().map(|path| path.to_string_lossy()));
     let format_name = format.to_possible_value()?;
 
-    let mut words = vec!["records"];
-    words.extend(paths.iter().map(|path| &**path));
-    words.extend(["--from", &offset, "--to", &offset]);
+    let mut words = vec!["--from", offset.as_str(), "--to", offset.as_str()];
     if format != RecordsFormat::Text {
         words.extend(["-o", format_name.get_name()]);
     }
-    Some(format!("for the record at that offset, run: {}", ctx.suggested_command(&words)))
+    let command = ctx.suggested_command(&["records"], &paths, &words);
+    Some(format!("for the record at that offset, run: {command}"))
 }
 
 /// Fails for a name that the files never mention, before a default is printed as its record.

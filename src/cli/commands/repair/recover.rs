@@ -2,7 +2,7 @@
 
 use crate::base::answer::{Answer, Doubt};
 use crate::base::ids::Uuid;
-use crate::base::text::shell_quote;
+use crate::base::text::shell_quote_path;
 use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{CommandResult, Failure, usage_error};
 use crate::cli::output::console::Console;
@@ -207,15 +207,10 @@ impl RecoverArgs {
     ) -> Result<(), Failure> {
         match self.format {
             DocumentFormat::Text => {
-                let paths: Vec<_> = self.paths.iter().map(|path| path.to_string_lossy()).collect();
-                let mut args = vec!["audit"];
-                args.extend(paths.iter().map(|path| &**path));
                 // Without it, `audit` may not read the data in which the damage was found.
-                args.push("--deep");
-                let audit = ctx.suggested_command(&args);
+                let audit = ctx.suggested_command(&["audit"], &self.paths, &["--deep"]);
 
-                let saved = self.out.as_ref().map(|path| path.to_string_lossy());
-                let saved = saved.as_deref().map(shell_quote);
+                let saved = self.out.as_deref().map(shell_quote_path);
                 let page =
                     recovery_page(recovery, alternative, &audit, saved.as_deref(), self.verbose);
                 console.show(&page)?;

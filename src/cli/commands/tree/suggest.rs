@@ -1,6 +1,6 @@
 //! The error for an ENTRY that names nothing in the tree.
 
-use crate::base::text::{Escaped, shell_quote};
+use crate::base::text::{Escaped, shell_quote_path};
 use crate::cli::args::object_name::absence_error;
 use crate::history::{ObjectName, Presence, ResolvedName};
 use crate::model::UnknownPast;
@@ -49,8 +49,7 @@ pub(super) fn report_missing(
         writeln!(err, "error: no topic or path named '{shown}'")
     };
 
-    let input = image.log().path().to_string_lossy();
-    let input = shell_quote(&input);
+    let input = shell_quote_path(image.log().path());
     let _ = match path_with_name(tree, path).or_else(|| similar_path(tree, path)) {
         // Tree paths are safe to print, and escaping would make them unusable as input.
         Some(near) => writeln!(err, "help: did you mean {near}"),

@@ -1,5 +1,5 @@
 use super::fork_sides::ForkSides;
-use crate::base::text::shell_quote;
+use crate::base::text::shell_quote_path;
 use crate::diagnosis::findings::framework::*;
 use crate::evidence::ForkKind;
 
@@ -60,11 +60,11 @@ impl Report for SplitBrain {
         };
         let summary = format!("split brain: {how}");
 
-        let source = cluster.nodes[self.sides.other[0]].path().to_string_lossy();
+        let source = cluster.nodes[self.sides.other[0]].path();
         let keep_other = Fix::from(FixAction::Recover(format!(
             "run `kraftlens recover` on the log directories of all nodes, with --source {}, to keep \
              the metadata of {other}",
-            shell_quote(&source)
+            shell_quote_path(source)
         )));
         let problem = self.sides.problem(Code::SplitBrain, cluster, summary);
         problem.fix(keep_other.when("if you would rather keep the other side"))

@@ -223,7 +223,7 @@ impl Report for DiskFull {
              in __cluster_metadata-0",
         ));
         if !self.topics.is_empty() && self.total.bytes >= self.used_bytes / NOTABLE_FRACTION {
-            let path = self.path.to_string_lossy();
+            let path = Command::text_argument(self.path.as_os_str());
             let list = ["kraftlens", "list", &path, "replicas", "--sort=-size"];
             let action = "lower retention.ms or retention.bytes for the largest topics when the node \
                 is running. To list all replicas by size, run this command";

@@ -309,7 +309,7 @@ impl<'a> Context<'a> {
 
     /// Our own command that shows the history of an object in this log.
     pub(crate) fn history_command(&self, object: &Id) -> Command {
-        let path = self.log().dir().unwrap_or(self.log().path()).to_string_lossy();
+        let path = Command::text_argument(self.log().dir().unwrap_or(self.log().path()));
         let selector = object.selector_text(object.topic_name_unless_taken(self.image()));
         Command::needing_no_cluster(["kraftlens", "history", &path, &selector])
     }
