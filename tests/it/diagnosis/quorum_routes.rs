@@ -97,14 +97,14 @@ fn broker_depends_on_the_only_voter_that_it_lists() {
 }
 
 #[test]
-fn unknown_address_or_missing_file_is_only_an_assumption() {
+fn unknown_address_is_an_assumption_and_a_missing_file_a_doubt() {
     let cluster = Saved::new("one-address");
     cluster.set(11, BOOTSTRAP, "a1.lab:9093,balancer.lab:9093");
     assert_eq!(cluster.without("1"), json!([0, [], [11]]));
     assert_eq!(cluster.severity(), Value::Null);
 
     fs::remove_file(cluster.file(11)).unwrap();
-    assert_eq!(cluster.without("1"), json!([0, [], [11]]));
+    assert_eq!(cluster.without("1"), json!([2, [], [11]]));
 }
 
 #[test]
