@@ -32,8 +32,12 @@ fn is_over(log: &str) -> bool {
 
 /// The exit status and the page of an audit with these logs.
 fn audit(files: &Path, logs: &[&str]) -> (i32, String) {
+    audit_named(files, &["0.log", "1.log", "2.log"], logs)
+}
+
+fn audit_named(files: &Path, names: &[&str], logs: &[&str]) -> (i32, String) {
     let dir = tempfile::tempdir().unwrap();
-    let paths = Vec::from_iter((0..logs.len()).map(|it| dir.path().join(format!("{it}.log"))));
+    let paths = Vec::from_iter(names.iter().map(|name| dir.path().join(name)));
     let mut args = vec!["audit", arg(files)];
     for (path, log) in paths.iter().zip(logs) {
         fs::write(path, log).unwrap();
@@ -85,6 +89,73 @@ fn several_files_are_ordered_by_their_times() {
     // A rolled file continues the run of the file before it, which need not be its own.
     let crashed = entries("14:00", &["INFO [ReplicaManager broker=1] Serving", FATAL]);
     assert!(!is_over(&[&entries("11:00", GOOD_RUN), &crashed, &started]));
+}
+
+#[test]
+fn a_start_in_another_file_ends_nothing_if_the_files_show_that_it_came_first() {
+    let story = Story::recorded("first-start");
+    let status = |names: [&str; 2], failed: &str, started: &str| {
+        let logs = [failed, started].map(|log| log.replace("[2026", "[2126"));
+        let (status, page) = audit_named(&story.dir.join("cluster"), &names, &[&logs[0], &logs[1]]);
+        assert_eq!(page.contains("suggest"), status == 1, "{page}");
+        status
+    };
+    let failed = entries("12:30", BAD_RUN);
+    let started = entries("12:40", GOOD_RUN);
+    for rotated in ["server.log.1", "server.log.2126-01-01-12"] {
+        assert_eq!(status(["server.log", rotated], &failed, &started), 1);
+        assert_eq!(status([rotated, "server.log"], &failed, &started), 0);
+    }
+    assert_eq!(status(["server.log.1", "server.log.2"], &failed, &started), 0);
+
+    let names = ["a.log", "b.log"];
+    for template in [
+        "INFO [BrokerLifecycleManager id=1] Successfully registered broker 1 with broker epoch #",
+        "INFO [QuorumController id=1] In the new epoch #, the leader is 2.",
+    ] {
+        let failed = entries("12:30", &[LAUNCH, &template.replace('#', "20"), FATAL]);
+        for (epoch, expected) in [("10", 1), ("30", 0)] {
+            let started = entries("12:40", &[LAUNCH, &template.replace('#', epoch), STARTED]);
+            assert_eq!(status(names, &failed, &started), expected, "{started}");
+        }
+    }
+
+    for (stop, expected) in [("12:35", 1), ("12:25", 0)] {
+        let restarted = entries("12:00", GOOD_RUN) + &entries(stop, &[SIGNAL]) + &started;
+        assert_eq!(status(names, &failed, &restarted), expected, "{restarted}");
+    }
+}
+
+#[test]
+fn a_start_in_the_files_from_before_the_failed_registration_ends_nothing() {
+    let story = Story::recorded("first-start");
+    for (epoch, expected) in [(1, 0), (900, 1)] {
+        let registered = format!("INFO Successfully registered broker 1 with broker epoch {epoch}");
+        let log = entries("12:30", &[LAUNCH, STARTING, &registered, FATAL]);
+        assert_eq!(audit(&story.dir.join("cluster"), &[&log]).0, expected);
+    }
+}
+
+#[test]
+fn an_error_is_found_in_any_layout() {
+    let zeros = "\0".repeat(400_000);
+    let cut =
+        format!(r#"{{"level":"ERROR","message":"Broken","trace":"{}"}}"#, "x".repeat(200_000));
+    for line in [
+        "2026-01-01 12:01:00,000 [network-thread-1-ListenerName(SSL)-SSL-0] ERROR Broken",
+        "2026-01-01 12:01:00,000 | ERROR | main | Broken",
+        "[2026-01-01T12:01:00,000][ERROR][kafka.Kafka] Broken",
+        "ts=2026-01-01T12:01:00Z level=ERROR msg=Broken",
+        r#"{"severity":"error","msg":"Broken"}"#,
+        "\t[2026-01-01 12:01:00,000] ERROR Broken: a = b",
+        "\u{feff}[2026-01-01 12:01:00,000] ERROR Broken",
+        "10%\r[2026-01-01 12:01:00,000] ERROR Broken",
+        &format!("{zeros}[2026-01-01 12:01:00,000] ERROR Broken"),
+        &cut,
+    ] {
+        let failures = read(&format!("{}{line}\n", entries("12:00", GOOD_RUN)));
+        assert_eq!(failures.len(), 1, "{line:.80}");
+    }
 }
 
 #[test]
@@ -196,7 +267,12 @@ fn the_first_line_and_the_status_agree() {
 fn retries_that_have_ceased_are_over() {
     let story = Story::recorded("first-start");
     let retry = "WARN [RaftManager id=1] Connection to node 9 could not be established";
-    for (text, expected) in [("INFO Rolled new log segment", 0), (retry, 1)] {
+    for (text, expected) in [
+        ("INFO Rolled new log segment", 0),
+        ("INFO [Broker id=1] Transitioning", 0),
+        ("INFO [Broker id=2] Transitioning", 1),
+        (retry, 1),
+    ] {
         let log = entries("12:00", &[LAUNCH, STARTED, retry]) + &entries("12:05", &[text]);
         let (status, page) = audit(&story.dir.join("cluster"), &[&log]);
         assert_eq!((status, page.contains("it is over")), (expected, expected == 0), "{page}");
@@ -213,6 +289,9 @@ fn a_replica_that_has_caught_up_ends_only_its_own_damage() {
     let other = damage.replace("corrupt-me", "settlements");
     let answer = story.audit_text("after", &format!("{log}{other}\n"));
     assert!(answer["failed"] == true && answer["headline"].to_string().contains("However"));
+
+    let earlier = entries("12:00", &[LAUNCH]) + &damage.replace("[2027-01-04", "[2026-01-02");
+    assert_eq!(story.audit_text("after", &format!("{earlier}\n{log}"))["failed"], true);
 }
 
 #[test]

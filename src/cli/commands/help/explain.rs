@@ -8,7 +8,7 @@ use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Failure, usage_error};
 use crate::cli::output::console::{Console, Tone};
 use crate::diagnosis::explain::{
-    Explanation, LogHistory, LoggedFailure, NodeRun, ServerLog, ServerLogReader, Timing,
+    Explanation, LogHistory, LogLine, LoggedFailure, NodeRun, ServerLog, ServerLogReader, Timing,
 };
 use crate::diagnosis::rule_runner::{all_codes, find_rule};
 use crate::diff::RiskCode;
@@ -285,7 +285,7 @@ fn require_failures(subject: &str, is_file: bool, secrets: Secrets) -> Result<Se
 
 fn read_text(text: &str, secrets: Secrets) -> io::Result<ServerLog> {
     let mut reader = ServerLogReader::new(secrets);
-    reader.add(text.as_bytes(), None)?;
+    reader.add(text.as_bytes(), LogLine::default())?;
     Ok(reader.finish())
 }
 
@@ -297,8 +297,7 @@ pub(crate) fn read_server_logs(
 ) -> Result<(ServerLog, Vec<Error>), Error> {
     let mut reader = ServerLogReader::new(secrets);
     let mut skipped = Vec::new();
-    for (number, path) in (1..).zip(paths) {
-        let log = (paths.len() > 1).then_some(number);
+    for (start, path) in order_logs(paths) {
         let to_error = |error: io::Error| match error.kind() {
             io::ErrorKind::NotADirectory => {
                 let reason = "a server log cannot be read inside an archive; unpack it first";
@@ -310,7 +309,7 @@ pub(crate) fn read_server_logs(
         if let Some(mut text) = open_server_log(path).map_err(to_error)? {
             // A crash leaves zeros in a real log too, so they matter only if nothing else is there.
             let has_zeros = text.fill_buf().map_err(to_error)?.contains(&0);
-            if !reader.add(text, log).map_err(to_error)? && has_zeros {
+            if !reader.add(text, start).map_err(to_error)? && has_zeros {
                 let reason = "it is not text in UTF-8, nor in UTF-16 with a byte order mark";
                 return Err(to_error(io::Error::other(reason)));
             }
@@ -324,6 +323,30 @@ pub(crate) fn read_server_logs(
         return Err(skipped.remove(0));
     }
     Ok((reader.finish(), skipped))
+}
+
+/// Line 0 of each log, with rotated logs first. Their own order is left to their times, because
+/// Log4j 2 numbers them from the oldest, and logrotate from the newest.
+fn order_logs(paths: &[PathBuf]) -> Vec<(LogLine, &PathBuf)> {
+    let mut logs = Vec::new();
+    for (number, path) in (1..).zip(paths) {
+        let log = (paths.len() > 1).then_some(number);
+        let current = paths.iter().position(|current| is_rotation_of(path, current));
+        logs.push((LogLine { log, number: 0, rotated_from: current.map(|index| index + 1) }, path));
+    }
+    logs.sort_by_key(|(start, _)| start.rotated_from.is_none());
+    logs
+}
+
+/// `server.log.1` and `server.log.2027-01-05-02.gz` are rotations of `server.log` beside them.
+fn is_rotation_of(path: &Path, current: &Path) -> bool {
+    if current.extension().is_none_or(|extension| extension != "log") {
+        return false;
+    }
+    let absolute = |path: &Path| Some(std::path::absolute(path).ok()?.to_str()?.to_owned());
+    let Some((path, current)) = absolute(path).zip(absolute(current)) else { return false };
+    let stamp = path.strip_prefix(&current).and_then(|suffix| suffix.strip_prefix(['.', '-']));
+    stamp.is_some_and(|stamp| stamp.starts_with(|first: char| first.is_ascii_digit()))
 }
 
 /// `None` if it is empty.

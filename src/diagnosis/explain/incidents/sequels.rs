@@ -1,6 +1,6 @@
 //! What the metadata shows of a node, a replica or an outage after a failure.
 
-use super::episodes::Past;
+use super::episodes::{Circumstance, Past};
 use super::{Ending, Entries, Incident, LogHistory, MAX_AFTERMATH_MS};
 use crate::base::ids::{NodeId, Timestamp};
 use crate::base::problem::Code;
@@ -67,7 +67,9 @@ impl LogHistory {
         let id = failure.logged_by?;
         if let Some((topic, index)) = find_truncated_replica(failure) {
             let time = self.last_time_of(failure)?;
-            return has_caught_up(past, (topic, index), id, time).then_some(Sequel::CaughtUp(id));
+            let is_over = is_in_isr(cluster, (topic, index), id)
+                && has_caught_up(past, (topic, index), id, time);
+            return is_over.then_some(Sequel::CaughtUp(id));
         }
 
         // The files also have a start from before the clock was set back.
@@ -76,7 +78,7 @@ impl LogHistory {
             stop = Timestamp(stop.0.saturating_add(lead_ms));
         }
 
-        let sequel = find_broker_sequel(past, cluster, id)
+        let sequel = find_broker_sequel(past, cluster, id, failure.broker_epoch)
             .or_else(|| find_controller_removal(past, cluster, id))
             .or_else(|| find_controller_start(cluster, id))?;
         let (Sequel::Started(_, time) | Sequel::Unregistered(_, time)) = sequel else {
@@ -121,7 +123,12 @@ impl LogHistory {
     /// Whether its last entry is among those of an outage that has ended.
     fn ends_with_outage(&self, failure: &LoggedFailure) -> bool {
         let Some(time) = failure.last_time else { return false };
-        let ended = self.incidents.iter().filter(|incident| incident.is_over());
+        // The return of some broker does not show that a node has found a controller.
+        let is_refusal = failure.message.is_some_and(|it| it.kind == MessageKind::Refusal);
+        let ended = self.incidents.iter().filter(|incident| {
+            incident.is_over()
+                && (is_refusal || matches!(incident.circumstance, Circumstance::NoController(_)))
+        });
         ended.flat_map(|incident| &incident.entries).any(|entries| {
             let is_within = entries.wall.is_some_and(|(first, last)| {
                 first <= time.wall && time.wall.millis_since(last) <= MAX_AFTERMATH_MS
@@ -153,8 +160,14 @@ impl Entries {
     }
 }
 
-/// The unregistration of a broker, or else the last time that it came up.
-fn find_broker_sequel(past: &Past, cluster: &Cluster, id: NodeId) -> Option<Sequel> {
+/// The unregistration of a broker, or else the last time that it came up. `failed_epoch` is that
+/// of the run that failed.
+fn find_broker_sequel(
+    past: &Past,
+    cluster: &Cluster,
+    id: NodeId,
+    failed_epoch: Option<i64>,
+) -> Option<Sequel> {
     let mut phases = past.index.cluster.intervals.iter().rev().filter_map(|it| match it.kind {
         IntervalKind::Broker { id: broker, state } if broker == id.0 => Some((state, it)),
         _ => None,
@@ -167,7 +180,9 @@ fn find_broker_sequel(past: &Past, cluster: &Cluster, id: NodeId) -> Option<Sequ
 
     let (_, up) = phases.find(|(state, _)| *state == BrokerPhase::Up)?;
     let start = up.start_time();
-    start.is_exact.then_some(Sequel::Started(id, start.time))
+    // A broker epoch is the offset of the registration, so it shows the order without a clock.
+    let is_earlier = failed_epoch.is_some_and(|epoch| start.offset.0 < epoch);
+    (start.is_exact && !is_earlier).then_some(Sequel::Started(id, start.time))
 }
 
 /// The unregistration of a controller that has not come back.
@@ -200,6 +215,13 @@ fn find_controller_start(cluster: &Cluster, id: NodeId) -> Option<Sequel> {
     (start.is_exact && is_by_itself).then_some(Sequel::Started(id, start.time))
 }
 
+/// False too for a replica that was moved away or deleted.
+fn is_in_isr(cluster: &Cluster, (topic, index): (&str, i32), id: NodeId) -> bool {
+    let image = cluster.best_node().state().image();
+    let partition = image.topics().by_name(topic).and_then(|topic| topic.partition(index));
+    partition.is_some_and(|it| image.partition_view(it).isr.iter().any(|replica| replica == id.0))
+}
+
 /// Whether a replica was outside the ISR at a time, and has rejoined it under leaders that had all
 /// messages.
 fn has_caught_up(past: &Past, (topic, index): (&str, i32), id: NodeId, time: Timestamp) -> bool {
@@ -211,5 +233,5 @@ fn has_caught_up(past: &Past, (topic, index): (&str, i32), id: NodeId, time: Tim
     let [first, .., last] = since_then else { return false };
     first.out_of_sync.contains_key(&id.0)
         && last.out_of_sync.is_empty()
-        && since_then.iter().all(|state| !state.is_offline && state.election.is_none())
+        && since_then.iter().all(|state| state.leader.is_some() && state.election.is_none())
 }

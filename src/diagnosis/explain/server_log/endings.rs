@@ -14,7 +14,7 @@ pub(super) const MAX_MS_BETWEEN_RETRIES: i64 = 45 * 1000;
 pub(crate) enum UnprovenStart {
     /// It is later, but the error may be that of another node.
     OfAnyNode(LogLine),
-    /// Its position and its time disagree on whether it is later.
+    /// Its time disagrees with its position, or with what else shows the order.
     OutOfOrder {
         line: LogLine,
         /// How far its time is ahead of that of the error, or 0.
@@ -23,11 +23,15 @@ pub(crate) enum UnprovenStart {
 }
 
 impl UnprovenStart {
-    pub(crate) fn describe(self) -> String {
+    pub(crate) fn describe(self, error: LogLine) -> String {
         match self {
             Self::OfAnyNode(line) => format!(
                 "This error does not name its node, and several nodes can share a log. It is over \
                  only if the same node started at {line}."
+            ),
+            Self::OutOfOrder { line, .. } if line.log != error.log => format!(
+                "The start at {line} has a later time, but the logs suggest that it came before \
+                 this error. The clock may have been set back."
             ),
             Self::OutOfOrder { line, .. } => format!(
                 "The times in this log go backward, so it is unknown whether the start at {line} \
@@ -42,6 +46,7 @@ pub(super) fn complete(failure: &mut LoggedFailure, launch: Launch, runs: &Runs)
     let kind = failure.message.map(|message| message.kind);
     let run = runs.find(launch);
     if let Some(run) = run {
+        failure.broker_epoch = run.broker_epoch;
         failure.unreachable = find_unreachable(run, failure);
         failure.ceased_before = find_end_of_retries(run, failure);
     }
@@ -65,20 +70,58 @@ pub(super) fn complete(failure: &mut LoggedFailure, launch: Launch, runs: &Runs)
     if kind == Some(MessageKind::Notice) {
         return;
     }
-    if runs.started_by(failure.logged_by).any(|start| is_later(&start)) {
+    let mut starts = runs.started_by(failure.logged_by).filter(is_later);
+    if starts.any(|start| !is_clock_contradicted(start, failure, run, runs)) {
         failure.timing = Timing::BeforeSuccessfulStart;
     } else if is_fatal {
-        failure.unproven_start = find_start_out_of_order(failure, runs);
+        failure.unproven_start = find_start_out_of_order(failure, run, runs);
     }
 }
 
-/// Of the starts that follow a failure by either their position or their time, the latest.
-fn find_start_out_of_order(failure: &LoggedFailure, runs: &Runs) -> Option<UnprovenStart> {
-    let starts = runs.started_by(failure.logged_by).filter_map(|run| run.start);
-    let disputed = starts.filter(|&(line, time)| {
-        line.log == failure.line.log && (line > failure.line) != is_before(failure.last_time, time)
+/// Whether a start in another log came before a failure, whatever their times say. `run` is that
+/// of the failure.
+fn is_clock_contradicted(
+    start: &OpenRun,
+    failure: &LoggedFailure,
+    run: Option<&OpenRun>,
+    runs: &Runs,
+) -> bool {
+    let Some((line, _)) = start.start.filter(|(line, _)| line.log != failure.line.log) else {
+        return false;
+    };
+    if line.is_rotated_before(failure.line) {
+        return true;
+    }
+    let Some(run) = run else { return false };
+
+    // Only a second process can be launched and fail while the node is up.
+    let is_second_process = failure.message.is_some_and(|message| message.shows_overlap);
+    let spans_run = |other: &OpenRun| {
+        other.launch.line.log == line.log
+            && other.launch.number < start.launch.number
+            && is_before(other.start.and_then(|(_, time)| time), run.launch.time)
+            && is_before(failure.last_time, other.last_time)
+    };
+    let can_overlap = failure.has_ended_run && run.has_seen_launch() && !is_second_process;
+    start.has_lower_epoch_than(run)
+        || (can_overlap && runs.started_by(failure.logged_by).any(spans_run))
+}
+
+/// Of the starts whose time and order disagree on whether they follow a failure, the latest.
+fn find_start_out_of_order(
+    failure: &LoggedFailure,
+    run: Option<&OpenRun>,
+    runs: &Runs,
+) -> Option<UnprovenStart> {
+    let disputed = runs.started_by(failure.logged_by).filter(|start| {
+        let Some((line, time)) = start.start else { return false };
+        let has_later_time = is_before(failure.last_time, time);
+        if line.log == failure.line.log {
+            return (line > failure.line) != has_later_time;
+        }
+        has_later_time && is_clock_contradicted(start, failure, run, runs)
     });
-    let (line, time) = disputed.max_by_key(|(_, time)| *time)?;
+    let (line, time) = disputed.filter_map(|start| start.start).max_by_key(|(_, time)| *time)?;
     let lead_ms = time?.wall.millis_since(failure.last_time?.wall).max(0);
     Some(UnprovenStart::OutOfOrder { line, lead_ms })
 }

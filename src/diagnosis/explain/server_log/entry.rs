@@ -14,9 +14,9 @@ const FRAME: &str = r"at [\w$./<>@-]+\([\w$.: ]*\)|\.\.\. \d+ (?:more|common fra
 
 /// A level that is first in the line, or follows a time and perhaps a thread.
 static HEADER: LazyLock<Regex> = LazyLock::new(|| {
-    let up_to_time = r"[ -~]*?\d:\d\d[\d:.,+Z-]*\]? +(?:- )?";
-    let thread = r"\[[\w .=|-]*\] +";
-    let level = r"\[?(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL)[\] :]";
+    let up_to_time = r"[ -~\r]*?\d:\d\d[\d:.,+Z-]*(?:\] *| +)(?:[|-] )?";
+    let thread = r"\[[ -\\^-~]*\] *";
+    let level = r"(?:\[|level=)?(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL)[\] :]";
     compile(&format!("^(?:{up_to_time})??(?:{thread})??{level}"))
 });
 static FRAME_LINE: LazyLock<Regex> = LazyLock::new(|| compile(&format!("^(?:{FRAME})")));
@@ -162,7 +162,9 @@ impl Entry {
 /// `\tnode.id = 1`.
 fn is_listed_config(line: &str) -> bool {
     let bytes = line.as_bytes();
-    bytes.starts_with(b"\t") && memchr::memchr(b'=', bytes).is_some_and(|at| bytes[at - 1] == b' ')
+    bytes.starts_with(b"\t")
+        && !bytes.starts_with(b"\t[")
+        && memchr::memchr(b'=', bytes).is_some_and(|at| bytes[at - 1] == b' ')
 }
 
 /// Whether the JVM, the kernel or systemd says that Kafka's process has died.
@@ -179,10 +181,10 @@ pub(super) fn reports_death(line: &str) -> bool {
 
 /// The beginning of a line up to its level, if it has one.
 fn find_header(line: &str) -> Option<(&str, Level)> {
-    const MAX_HEADER_BYTES: usize = 160;
+    const MAX_HEADER_BYTES: usize = 256;
     find_default_header(line).or_else(|| {
         let header = HEADER.find(head(line, MAX_HEADER_BYTES))?.as_str();
-        let name = header.trim_end_matches([']', ' ', ':']).rsplit([' ', '[']).next()?;
+        let name = header.trim_end_matches([']', ' ', ':']).rsplit([' ', '[', ']', '=']).next()?;
         Some((header, parse_level(name.as_bytes())?))
     })
 }

@@ -91,8 +91,11 @@ impl Tracked {
     /// Counts the entries of a repetition as its own.
     fn absorb(&mut self, other: &Self) {
         self.failure.count += other.failure.count;
+        // A replica that has caught up after one truncation may have lost messages in another.
+        let is_other_truncation =
+            self.is_kind(&[MessageKind::Notice]) && other.launch.time != self.launch.time;
         self.failure.has_other_objects |=
-            other.failure.has_other_objects || other.object != self.object;
+            other.failure.has_other_objects || other.object != self.object || is_other_truncation;
     }
 
     fn set_aside(&mut self) {

@@ -93,10 +93,13 @@ pub struct LoggedFailure {
     /// A start that may have ended it, although the log does not prove that.
     #[serde(skip)]
     pub(crate) unproven_start: Option<UnprovenStart>,
+    /// The broker epoch with which its run had registered.
+    #[serde(skip)]
+    pub(super) broker_epoch: Option<i64>,
     /// If Kafka repeats it while its cause lasts: entries before this time have ceased.
     #[serde(skip)]
     pub(super) ceased_before: Option<Timestamp>,
-    /// Whether its other entries name other topics or partitions.
+    /// Whether its other entries name other topics or partitions, or are of another truncation.
     #[serde(skip)]
     pub(super) has_other_objects: bool,
     /// Whether it only counts the errors for which there was no room.
@@ -150,6 +153,16 @@ pub struct LogLine {
     /// The line in that log, counted from 1.
     #[serde(rename = "line")]
     pub number: u64,
+    /// The log that this one was rotated out of, if that was given too.
+    #[serde(skip)]
+    pub(crate) rotated_from: Option<usize>,
+}
+
+impl LogLine {
+    /// Whether the names of their files show that this line is the older one.
+    fn is_rotated_before(self, other: Self) -> bool {
+        self.rotated_from.is_some() && self.rotated_from == other.log
+    }
 }
 
 /// `line 12`, or `log 2, line 12`.
@@ -206,6 +219,7 @@ impl LoggedFailure {
             is_text_hidden: false,
             has_ended_run: false,
             unproven_start: None,
+            broker_epoch: None,
             ceased_before: None,
             has_other_objects: false,
             is_remainder: false,
@@ -298,7 +312,7 @@ impl ServerLog {
     /// If `input` cannot be read.
     pub fn read(input: impl BufRead) -> io::Result<Self> {
         let mut reader = ServerLogReader::default();
-        reader.add(input, None)?;
+        reader.add(input, LogLine::default())?;
         Ok(reader.finish())
     }
 

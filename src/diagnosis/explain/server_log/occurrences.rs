@@ -169,7 +169,7 @@ mod tests {
         for line in 1..=count {
             let key = SeriesKey { process: 0, message: "", target: None };
             let time = LogTime { wall: Timestamp(line as i64 * 5_000), zone: None };
-            let line = LogLine { log: None, number: line };
+            let line = LogLine { number: line, ..LogLine::default() };
             occurrences.add(key, line, Some(time), || failure.clone());
         }
 

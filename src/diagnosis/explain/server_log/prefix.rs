@@ -27,6 +27,8 @@ const SYSLOG_TIME: &str = r"\w{3} [ \d]\d [\d:.]+";
 const TIME: &str = r"\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-][\d:]+)";
 
 static COLOR: LazyLock<Regex> = LazyLock::new(|| compile(r"\x1b\[[\d;]*[mK]"));
+static JSON_ERROR: LazyLock<Regex> =
+    LazyLock::new(|| compile(r#"(?i)(?:level|severity)": ?"(?:error|fatal)""#));
 
 /// In the order in which they nest. The group of each is the source.
 static SOURCE_PREFIXES: LazyLock<[Regex; 4]> = LazyLock::new(|| {
@@ -110,6 +112,11 @@ pub(super) fn unwrap_line(line: &str, is_known_source: impl Fn(&str) -> bool) ->
     {
         payload.text = inner.into();
     }
+
+    // An error in another JSON layout, or one that was cut, is still an error.
+    if payload.text.starts_with('{') && JSON_ERROR.is_match(&payload.text) {
+        payload.text = format!("ERROR {}", payload.text).into();
+    }
     payload
 }
 
@@ -119,13 +126,13 @@ fn unwrap_json(line: &str, prefix_time: &mut Option<Timestamp>) -> Option<String
     let object: Value = serde_json::from_str(line).ok()?;
     let first_of = |paths: &[&str]| paths.iter().find_map(|path| object.pointer(path)?.as_str());
 
-    let mut text = first_of(&["/log", "/MESSAGE", "/message"])?.to_owned();
+    let mut text = first_of(&["/log", "/MESSAGE", "/message", "/msg"])?.to_owned();
     if let Some(time) = first_of(&["/time"]).and_then(LogTime::find) {
         *prefix_time = time.utc();
     }
-    if let Some(level) = first_of(&["/level", "/log.level"]) {
+    if let Some(level) = first_of(&["/level", "/log.level", "/severity"]) {
         let time = first_of(&["/@timestamp", "/timestamp"]).unwrap_or_default();
-        text = format!("[{time}] {level} {text}");
+        text = format!("[{time}] {} {text}", level.to_ascii_uppercase());
     }
     let traces = ["/exception/stacktrace", "/error.stack_trace", "/stack_trace", "/exception"];
     if let Some(trace) = first_of(&traces) {

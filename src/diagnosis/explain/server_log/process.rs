@@ -77,6 +77,8 @@ pub(super) struct Process {
     is_entry_open: bool,
     /// The header of the last entry that had one. Its time is parsed only if it is needed.
     last_header: (String, Option<Timestamp>),
+    /// Whether no INFO entry of the current minute has named its node yet.
+    is_node_check_due: bool,
     runs: Runs,
     failures: Failures,
 }
@@ -150,6 +152,22 @@ impl Process {
             self.add_analyzed(entry, &analysis, shared);
         } else if self.runs.current.node.is_none() {
             self.switch_to(find_logging_node(&entry.text), entry);
+        } else {
+            self.check_node(entry);
+        }
+    }
+
+    /// Notices if another node writes to the stream too. Doing so for every entry would be slow.
+    fn check_node(&mut self, entry: &Entry) {
+        const MINUTE_END: usize = "[2026-01-01 12:00".len();
+        self.is_node_check_due |=
+            entry.header.get(..MINUTE_END) != self.last_header.0.get(..MINUTE_END);
+        if self.is_node_check_due
+            && let Some(node) = find_logging_node(&entry.text)
+        {
+            let run = &mut self.runs.current;
+            run.has_foreign_entries |= run.node != Some(node);
+            self.is_node_check_due = false;
         }
     }
 
@@ -232,6 +250,11 @@ impl Process {
         }
 
         let run = &mut self.runs.current;
+        if text.contains(ELECTION)
+            && let Some(epoch) = find_epoch(text)
+        {
+            run.add_quorum_epoch(epoch);
+        }
         if STARTING.iter().any(|words| text.contains(words)) {
             run.has_begun_startup = true;
         } else if text.contains(CAUGHT_UP) {
@@ -240,6 +263,7 @@ impl Process {
             self.failures.forget(|message| message.id == FAILED_ELECTIONS, run);
         } else if text.contains(REGISTERED) {
             self.failures.set_aside_retries(run);
+            run.broker_epoch = run.broker_epoch.or(find_epoch(text));
             run.unreachable.clear();
         } else if text.contains(SIGNALED) || text.contains(SHUTTING_DOWN) {
             run.phase = Phase::Terminating;
@@ -348,6 +372,12 @@ impl Process {
         self.runs.current.last_time = self.previous_time();
         self.failures.finish(&self.runs, self.index)
     }
+}
+
+/// The number in `with broker epoch 13` or `In the new epoch 7,`.
+fn find_epoch(text: &str) -> Option<i64> {
+    let (_, rest) = text.split_once(" epoch ")?;
+    rest.split([' ', ',']).next()?.parse().ok()
 }
 
 /// `None` for an entry that is not worth reporting.

@@ -85,9 +85,10 @@ impl ServerLogReader {
         Self { shared: Shared { secrets, ..Shared::default() }, ..Self::default() }
     }
 
-    /// Reads any bytes to their end. `log` is their [`LogLine::log`]. Returns whether any of their
+    /// Reads any bytes to their end. `start` is line 0 of their log. Returns whether any of their
     /// lines has a level such as INFO.
-    pub(crate) fn add(&mut self, mut input: impl BufRead, log: Option<usize>) -> io::Result<bool> {
+    pub(crate) fn add(&mut self, mut input: impl BufRead, start: LogLine) -> io::Result<bool> {
+        let log = start.log;
         let mut head = Vec::new();
         input.by_ref().take(HEAD_BYTES).read_to_end(&mut head)?;
         let node = subjects::find_logging_node(&decode(&head));
@@ -97,7 +98,7 @@ impl ServerLogReader {
         // Beside line feeds, a carriage return is only that of a progress bar.
         let line_break =
             if head.contains(&b'\r') && !head.contains(&b'\n') { b'\r' } else { b'\n' };
-        let mut position = LogLine { log, number: 0 };
+        let mut position = start;
         for_each_line(head.as_slice().chain(input), line_break, |line| {
             position.number += 1;
             if prefix::is_bare(line) {
@@ -160,7 +161,7 @@ fn for_each_line(
         let mut start = 0;
         for end in memchr::memchr_iter(line_break, text.as_bytes()) {
             let line = &text[start..end];
-            let line = line.trim_end_matches('\r');
+            let line = line.trim_start_matches(['\0', '\u{feff}']).trim_end_matches('\r');
             add(if line.len() > MAX_LINE_BYTES { entry::head(line, MAX_LINE_BYTES) } else { line });
             start = end + 1;
         }
@@ -181,6 +182,10 @@ fn for_each_line(
             unfinished.clear();
             add_lines(&buffer[first + 1..=last]);
             rest = &buffer[last + 1..];
+        }
+        // A log that was truncated while it was open can begin with any number of zeros.
+        if unfinished.iter().all(|byte| *byte == 0) {
+            unfinished.clear();
         }
         if unfinished.len() < MAX_LINE_BYTES {
             unfinished.extend_from_slice(rest);

@@ -102,18 +102,21 @@ pub(super) struct Launch {
     /// Its position in the stream.
     pub number: u64,
     pub time: Option<LogTime>,
-    log: Option<usize>,
+    pub line: LogLine,
 }
 
 impl Launch {
     /// Within one log, the position and the clock have to agree. A clock can be set back, and
     /// `cat server.log*` puts the newest file first, and nothing tells these apart.
     pub(super) fn is_surely_after(self, earlier: Self) -> bool {
+        if self.line.is_rotated_before(earlier.line) {
+            return false;
+        }
         if self.number > earlier.number {
             return !is_before(self.time, earlier.time);
         }
         // Several logs may be passed in any order.
-        self.log != earlier.log && is_before(earlier.time, self.time)
+        self.line.log != earlier.line.log && is_before(earlier.time, self.time)
     }
 }
 
@@ -156,6 +159,12 @@ pub(super) struct OpenRun {
     follows_stop: bool,
     /// Whether its fatal error may be that of another node which writes to the same file.
     pub has_ambiguous_end: bool,
+    /// Whether another node's entries are among its own, so that these do not show that it lives.
+    pub has_foreign_entries: bool,
+    /// The epoch with which its broker has registered.
+    pub broker_epoch: Option<i64>,
+    /// The first and the highest quorum epoch that its controller has logged.
+    pub quorum_epochs: Option<(i64, i64)>,
     pub last_time: Option<LogTime>,
     /// The entry that reports a signal.
     pub signal: Option<(LogLine, Option<LogTime>)>,
@@ -182,14 +191,14 @@ impl OpenRun {
 
     /// Completes the run with which a stream begins.
     pub(super) fn set_beginning(&mut self, line: LogLine, time: Option<LogTime>) {
-        self.launch.log = self.line.get_or_insert(line).log;
+        self.launch.line = *self.line.get_or_insert(line);
         self.launch.time = time;
         self.launch.order = time.map(|time| time.wall);
     }
 
     /// The last time at which it is known to have worked as a server.
     pub(super) fn last_time_in_service(&self) -> Option<LogTime> {
-        if !self.is_of_server() || !self.was_up() {
+        if !self.is_of_server() || !self.was_up() || self.has_foreign_entries {
             return None;
         }
         match self.phase {
@@ -197,6 +206,19 @@ impl OpenRun {
             Phase::Terminating => self.signal?.1,
             Phase::Failed => None,
         }
+    }
+
+    pub(super) fn add_quorum_epoch(&mut self, epoch: i64) {
+        let (first, highest) = self.quorum_epochs.unwrap_or((epoch, epoch));
+        self.quorum_epochs = Some((first, highest.max(epoch)));
+    }
+
+    /// Epochs only rise, whatever the clock does.
+    pub(super) fn has_lower_epoch_than(&self, other: &Self) -> bool {
+        let broker = self.broker_epoch.zip(other.broker_epoch);
+        let quorum = self.quorum_epochs.zip(other.quorum_epochs);
+        broker.is_some_and(|(epoch, other)| epoch < other)
+            || quorum.is_some_and(|((_, highest), (first, _))| highest < first)
     }
 
     pub(super) fn add_unreachable(&mut self, peer: NodeId, time: Option<LogTime>) {
@@ -247,7 +269,7 @@ impl Runs {
         // A longer step back, or one without a launch, is more likely to be an older file.
         let mut order = time.map(|time| time.wall);
         if beginning != Beginning::Missing
-            && previous.launch.log == line.log
+            && previous.launch.line.log == line.log
             && let Some((before, now)) = previous.launch.order.zip(order)
             && before.millis_since(now) <= HOUR_MS
         {
@@ -260,7 +282,7 @@ impl Runs {
         };
         self.count += 1;
         self.replace_current(OpenRun {
-            launch: Launch { order, number: self.count, time, log: line.log },
+            launch: Launch { order, number: self.count, time, line },
             line: Some(line),
             beginning,
             follows_stop,

@@ -31,7 +31,7 @@ impl Page {
             rows.push(Row::new("Subject", subjects.join(", ")));
         }
         rows.extend(times);
-        rows.extend(failure.unproven_start.map(|start| Row::note(&start.describe())));
+        rows.extend(failure.unproven_start.map(|start| Row::note(&start.describe(failure.line))));
         self.paragraph(rows);
     }
 
