@@ -62,7 +62,7 @@ use node_files::{liveness, metadata_files};
 pub use not_checked::{NotChecked, Unchecked};
 pub(crate) use not_checked::{describe_assumptions, without_older_records};
 pub use proof::Proof;
-pub(crate) use proof::{Doubt, Proofs, is_config_whole};
+pub(crate) use proof::{MissingProof, Proofs, is_config_whole};
 use rule_runner::operations::{Operation, Operations};
 use rule_runner::{Audit, AuditOptions, UnknownPriorState};
 use std::borrow::Cow;
@@ -128,7 +128,7 @@ pub struct Diagnosis {
     /// The same, but it is safe only with every other proof too.
     pub verdict: Verdict<Proof>,
     /// Set exactly if that is unknown.
-    pub(crate) doubt: Option<Doubt>,
+    pub(crate) doubt: Option<MissingProof>,
     pub(crate) proofs: Proofs,
     /// The retention settings under which a start deletes more than the brokers have so far.
     pub overdue: Vec<OverdueSetting>,

@@ -67,9 +67,6 @@ pub(crate) enum PackedDoubt {
     /// A copied log directory had a link whose target was not copied.
     #[serde(rename = "broken-link")]
     BrokenLink,
-    /// The files come from a bundle that has recorded none of these.
-    #[serde(rename = "unrecorded")]
-    Unrecorded,
 }
 
 /// What was found in a node's original files when they were packed.
@@ -101,8 +98,7 @@ impl Node {
     pub(crate) fn has_packed_config(&self) -> bool {
         let (Some(packing), Some(config)) = (&self.packing, &self.config) else { return false };
         let storage = self.log.storage();
-        !packing.doubts.contains(&PackedDoubt::Unrecorded)
-            && storage.canonical(&config.path).starts_with(storage.canonical(&packing.root))
+        storage.canonical(&config.path).starts_with(storage.canonical(&packing.root))
     }
 }
 
@@ -137,15 +133,6 @@ fn hash_file(files: &Storage, path: &Path) -> Result<String, Error> {
 }
 
 impl Manifest {
-    /// The doubts about the node whose first log directory has this key. Release 0.1.0 left out the
-    /// other files beside a node without recording them.
-    pub(super) fn doubts_about(&self, key: &str) -> Option<Vec<PackedDoubt>> {
-        if self.doubts.is_empty() {
-            return Some(vec![PackedDoubt::Unrecorded]);
-        }
-        self.doubts.get(key).cloned()
-    }
-
     pub(crate) const VERSION: u32 = 1;
 
     /// The key of a path in `files`. Bytes that are not UTF-8 are escaped, so that different names

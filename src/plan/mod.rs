@@ -42,7 +42,7 @@ use crate::diagnosis::{DiagnoseOptions, Diagnosis, diagnose};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Progress;
 use crate::log::has_metadata_dir_name;
-use crate::predict::{Loss, MissingInput, Unknown, Verdict, choose_worst_copies};
+use crate::predict::{Loss, MissingInput, UnknownReason, Verdict, choose_worst_copies};
 use crate::source::is_apple_double;
 use itertools::Itertools as _;
 use serde::Serialize;
@@ -469,7 +469,7 @@ impl Plan {
         let proofs = diagnosis.proofs.after_steps(&diagnosis.causes, &self.loss);
         let proof = match simulated {
             Some(Verdict::Safe(no_loss)) => proofs.complete(*no_loss).map_err(|it| it.reason),
-            _ => Err(Unknown::Problems),
+            _ => Err(UnknownReason::Problems),
         };
         if let Err(reason) = proof {
             self.safety = Safety::Unknown;

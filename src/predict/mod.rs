@@ -37,5 +37,5 @@ pub(crate) use retention::time_retention;
 pub use retention::{TopicExpiry, first_topic_to_expire};
 pub(crate) use startup::truncated_ranges;
 pub use startup::{StartupEvent, StartupPrediction, replay_bugs};
-pub use verdict::{MissingInput, NoLoss, Safety, StartFailure, Unknown, Verdict, verdict};
+pub use verdict::{MissingInput, NoLoss, Safety, StartFailure, UnknownReason, Verdict, verdict};
 pub(crate) use worst_copies::choose_worst_copies;

@@ -31,7 +31,7 @@ pub fn verdict(outcome: &Outcome) -> Verdict {
         return Verdict::Unknown(unknown);
     }
     if outcome.lacks_all_segments {
-        return Verdict::Unknown(Unknown::NoSegments);
+        return Verdict::Unknown(UnknownReason::NoSegments);
     }
 
     // Whichever voter is elected must have every change, and know of everything on the disks.
@@ -57,14 +57,14 @@ pub fn verdict(outcome: &Outcome) -> Verdict {
     // All of that must follow from the files, and the files must be those that Kafka would open.
     let needs_absent_leader = loses_metadata || !straying.is_empty();
     if needs_absent_leader || context.absent_voters == AbsentVoters::AreAffected {
-        return Verdict::Unknown(Unknown::AbsentVoters);
+        return Verdict::Unknown(UnknownReason::AbsentVoters);
     }
     if outcome.endangers_messages() {
-        return Verdict::Unknown(Unknown::AlreadyRunning);
+        return Verdict::Unknown(UnknownReason::AlreadyRunning);
     }
     let mut replicas = outcome.incomplete_replicas();
     if let Some(assumption) = replicas.find_map(|(_, replica)| decisive_doubt(replica)) {
-        return Verdict::Unknown(Unknown::Unproven(assumption));
+        return Verdict::Unknown(UnknownReason::Unproven(assumption));
     }
     if let Some(unknown) = context.blind_spot {
         return Verdict::Unknown(unknown);
@@ -83,7 +83,7 @@ pub enum Verdict<P = NoLoss> {
     /// It is safe as far as the proof goes.
     Safe(P),
     /// The files show no loss, but do not rule one out.
-    Unknown(Unknown),
+    Unknown(UnknownReason),
     /// The files show no loss, but Kafka would not come up on them.
     CannotStart(StartFailure),
     /// The start of these brokers can cost messages that a disk still has.
@@ -109,7 +109,7 @@ pub enum StartFailure {
 
 /// Why the files do not show whether a start is safe.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Unknown {
+pub enum UnknownReason {
     /// No node has a segment left, but this may be a copy without them.
     NoSegments,
     /// It depends on voters that are not here.
@@ -163,8 +163,6 @@ pub enum Unknown {
     IncompleteConfigs,
     /// A node is here twice, and nothing proves which copy Kafka uses.
     SeveralCopies,
-    /// A bundle does not record which other files lay beside its node.
-    OldBundle,
     /// The simulation lost nothing, but a step asks for a backup or a check before a start.
     NeedsPrecaution,
     /// The log directories show no risk, but the `server.properties` of a node was not passed.
@@ -227,7 +225,7 @@ impl Verdict<NoLoss> {
     /// The verdict once `prove` has added the other proofs, or has said which one is missing.
     pub(crate) fn and_prove<P>(
         &self,
-        prove: impl FnOnce(NoLoss) -> Result<P, Unknown>,
+        prove: impl FnOnce(NoLoss) -> Result<P, UnknownReason>,
     ) -> Verdict<P> {
         match self {
             Self::Safe(no_loss) => prove(*no_loss).map_or_else(Verdict::Unknown, Verdict::Safe),
@@ -253,7 +251,7 @@ impl<P> Verdict<P> {
         self.forbids_start()
             || matches!(
                 self,
-                Self::Unknown(Unknown::AlreadyRunning)
+                Self::Unknown(UnknownReason::AlreadyRunning)
                     | Self::CannotStart(StartFailure::NoMajority)
             )
     }
@@ -286,7 +284,7 @@ impl<P> Verdict<P> {
     }
 }
 
-impl Unknown {
+impl UnknownReason {
     /// Whether passing a `server.properties` that is missing would settle it.
     pub(crate) fn is_lack_of_configs(self) -> bool {
         matches!(self, Self::PossibleVoters | Self::PossibleUncleanElection | Self::AbsentConfigs)
@@ -328,9 +326,6 @@ impl Unknown {
                 ("incomplete-configs", "a server.properties does not show every setting")
             }
             Self::SeveralCopies => ("several-copies", "you passed several copies of one node"),
-            Self::OldBundle => {
-                ("old-bundle", "an older bundle does not show which files it left out")
-            }
             Self::NeedsPrecaution => ("unproven", "a backup or a check has to come first"),
             Self::AbsentConfigs | Self::PartOfCluster(MissingInput::Configs) => {
                 ("absent-configs", "you did not pass the server.properties of every node")
@@ -380,7 +375,7 @@ pub(super) struct StartContext {
     pub(super) running_nodes: Vec<NodeIndex>,
     /// The nodes whose broker was fenced while the cluster ran.
     down_nodes: Vec<NodeIndex>,
-    blind_spot: Option<Unknown>,
+    blind_spot: Option<UnknownReason>,
 }
 
 impl StartContext {
@@ -424,35 +419,35 @@ impl StartContext {
     }
 }
 
-fn find_blind_spot(original: &Cluster, edited: &Cluster) -> Option<Unknown> {
+fn find_blind_spot(original: &Cluster, edited: &Cluster) -> Option<UnknownReason> {
     let has_damaged_archive = original.nodes.iter().any(|node| node.log.archive_damage().is_some());
     if !original.denied_paths.is_empty() || original.has_unreadable_input || has_damaged_archive {
-        return Some(Unknown::UnreadablePaths);
+        return Some(UnknownReason::UnreadablePaths);
     }
     if original.is_series() || !original.outdated_bundles.is_empty() {
-        return Some(Unknown::Backups);
+        return Some(UnknownReason::Backups);
     }
     if edited.find_reset_between_nodes().is_some() {
-        return Some(Unknown::Contradiction);
+        return Some(UnknownReason::Contradiction);
     }
 
     let best = &edited.nodes[original.best_node_index];
     if best.is_loose() && best.has_records() && !best.log.is_recovery_plan() {
-        return Some(Unknown::SingleFiles);
+        return Some(UnknownReason::SingleFiles);
     }
     if best.defects().counts().any(|(code, ..)| code == Code::MissingLogEnd) {
-        return Some(Unknown::MissingLogEnd);
+        return Some(UnknownReason::MissingLogEnd);
     }
     // The archive may be all that is left of the log.
     if !best.has_records() && original.has_unread_archive {
-        return Some(Unknown::UnreadablePaths);
+        return Some(UnknownReason::UnreadablePaths);
     }
     let has_unformatted_disk = original.log_dirs().any(|disk| disk.properties().is_none());
     if !best.has_records() && has_unformatted_disk {
-        return Some(Unknown::EmptyVolume);
+        return Some(UnknownReason::EmptyVolume);
     }
     if original.unchecked_data().is_some() {
-        return Some(Unknown::UncheckedData);
+        return Some(UnknownReason::UncheckedData);
     }
     None
 }

@@ -6,8 +6,8 @@ use crate::diagnosis::Diagnosis;
 use crate::diagnosis::findings::Finding;
 use crate::evidence::{Cluster, NodeIndex};
 use crate::predict::{
-    AbsentVoters, Outcome, QuorumElection, ReplicaFate, Scenario, StartFailure, Unknown, Verdict,
-    verdict,
+    AbsentVoters, Outcome, QuorumElection, ReplicaFate, Scenario, StartFailure, UnknownReason,
+    Verdict, verdict,
 };
 
 /// `outcome` is that of `scenario`, in which the voters here elect the leader. `causes` are the
@@ -27,7 +27,7 @@ pub(in crate::diagnosis) fn judge(
     // could go ahead and cause it.
     match of_data {
         Verdict::Safe(_) => Verdict::CannotStart(failure),
-        Verdict::Unknown(Unknown::AlreadyRunning | Unknown::NoSegments) => of_data,
+        Verdict::Unknown(UnknownReason::AlreadyRunning | UnknownReason::NoSegments) => of_data,
         Verdict::Unknown(_) if failure == StartFailure::NoMajority => Verdict::CannotStart(failure),
         _ => of_data,
     }

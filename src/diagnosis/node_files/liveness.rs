@@ -4,7 +4,7 @@ use crate::base::ids::{Epoch, NodeId, Timestamp};
 use crate::base::text::{HumanDuration, HumanTime, capitalize};
 use crate::diagnosis::{Diagnosis, Situation};
 use crate::evidence::{Cluster, RunState};
-use crate::predict::{Unknown, Verdict};
+use crate::predict::{UnknownReason, Verdict};
 
 /// How old the last record of a node may be.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -92,7 +92,8 @@ impl Diagnosis {
         } else {
             self.situation.describe()
         };
-        if self.has_several_nodes && self.verdict == Verdict::Unknown(Unknown::UnnamedVoters) {
+        if self.has_several_nodes && self.verdict == Verdict::Unknown(UnknownReason::UnnamedVoters)
+        {
             situation += " None of these files names a voter. A quorum needs \
                 controller.quorum.voters, or controllers that were formatted with --standalone or \
                 --initial-controllers.";

@@ -1,6 +1,6 @@
 //! One entry under "Not checked", and what it means for the proof of a safe start.
 
-use crate::predict::{MissingInput, Unknown};
+use crate::predict::{MissingInput, UnknownReason};
 use serde::{Serialize, Serializer};
 use std::fmt;
 
@@ -16,7 +16,7 @@ pub struct NotChecked {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unchecked {
     /// A part of the proof of a safe start, which is missing for this reason.
-    Proof(Unknown),
+    Proof(UnknownReason),
     /// The current files of nodes that have restarted since they were bundled.
     CurrentFiles,
     /// Which of several copies of a node Kafka uses.
@@ -71,7 +71,7 @@ pub enum Unchecked {
 
 /// What an entry means for the claim that a start is safe.
 pub(in crate::diagnosis) enum Bearing {
-    BlocksProof(Unknown),
+    BlocksProof(UnknownReason),
     OutsideClaim,
 }
 
@@ -80,14 +80,16 @@ impl Unchecked {
         use Bearing::{BlocksProof, OutsideClaim};
         match self {
             Self::Proof(reason) => BlocksProof(reason),
-            Self::CurrentFiles | Self::EarlierTime => BlocksProof(Unknown::Backups),
-            Self::ChoiceOfCopies => BlocksProof(Unknown::SeveralCopies),
-            Self::Voters => BlocksProof(Unknown::AbsentVoters),
-            Self::PartitionData => BlocksProof(Unknown::PartOfCluster(MissingInput::PartitionData)),
-            Self::LogDirs => BlocksProof(Unknown::AbsentLogDirs),
-            Self::UnreadablePartitions => BlocksProof(Unknown::UnreadablePaths),
-            Self::AllConfigs | Self::SomeConfigs => BlocksProof(Unknown::AbsentConfigs),
-            Self::QuorumAddresses => BlocksProof(Unknown::ControllerAddress),
+            Self::CurrentFiles | Self::EarlierTime => BlocksProof(UnknownReason::Backups),
+            Self::ChoiceOfCopies => BlocksProof(UnknownReason::SeveralCopies),
+            Self::Voters => BlocksProof(UnknownReason::AbsentVoters),
+            Self::PartitionData => {
+                BlocksProof(UnknownReason::PartOfCluster(MissingInput::PartitionData))
+            }
+            Self::LogDirs => BlocksProof(UnknownReason::AbsentLogDirs),
+            Self::UnreadablePartitions => BlocksProof(UnknownReason::UnreadablePaths),
+            Self::AllConfigs | Self::SomeConfigs => BlocksProof(UnknownReason::AbsentConfigs),
+            Self::QuorumAddresses => BlocksProof(UnknownReason::ControllerAddress),
 
             // Another proof demands what a start depends on: the values that decide it, and the
             // identity of each node. The rest belongs to no replica and no voter.

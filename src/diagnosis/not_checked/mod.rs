@@ -20,7 +20,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::checks::Settings;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_config};
 use crate::log::{ReadDepth, ServerProperties, file_name};
-use crate::predict::{Outcome, Unknown, Verdict};
+use crate::predict::{Outcome, UnknownReason, Verdict};
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
@@ -78,7 +78,7 @@ pub(super) fn complete(
     entries.extend(others);
 
     // "Safe" must not be taken for a promise about what no file can show.
-    if matches!(verdict, Verdict::Safe(_) | Verdict::Unknown(Unknown::AbsentConfigs)) {
+    if matches!(verdict, Verdict::Safe(_) | Verdict::Unknown(UnknownReason::AbsentConfigs)) {
         let mut places = cluster.log_dirs().filter_map(|disk| disk.place.as_ref());
         if places.any(|place| matches!(place.fit, Fit::Copy(_))) {
             let phrase = "whether these copies were taken from the directories in log.dirs";

@@ -1,13 +1,13 @@
 //! The proofs that the whole cluster is here, has no problem, and needs no precaution.
 
-use super::{Doubt, Facts, Proven};
+use super::{Facts, MissingProof, Proven};
 use crate::base::ids::NodeId;
 use crate::base::problem::{Fix, FixAction, Precaution};
 use crate::base::text::join_with_noun;
 use crate::diagnosis::rules::static_configs::config_mismatch;
 use crate::diagnosis::{Cause, Situation};
 use crate::evidence::{Cluster, NodeIndex};
-use crate::predict::{Outcome, Unknown};
+use crate::predict::{Outcome, UnknownReason};
 
 /// Every voter and every broker with a replica is here, with all of its log directories.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,10 +23,11 @@ pub(super) struct NoPrecaution(());
 
 pub(super) fn prove_whole_cluster(cluster: &Cluster, outcome: &Outcome) -> Proven<WholeCluster> {
     if !cluster.best_node().has_records() && cluster.voters().ids.is_empty() {
-        return Err(Doubt::new(Unknown::UnnamedVoters));
+        return Err(MissingProof::new(UnknownReason::UnnamedVoters));
     }
     if let Some(missing) = outcome.missing_input {
-        return Err(Doubt::new(Unknown::PartOfCluster(missing)).settled_by(ask_for_nodes(cluster)));
+        return Err(MissingProof::new(UnknownReason::PartOfCluster(missing))
+            .settled_by(ask_for_nodes(cluster)));
     }
 
     let partial = find_nodes_with_absent_log_dirs(cluster, outcome);
@@ -35,7 +36,7 @@ pub(super) fn prove_whole_cluster(cluster: &Cluster, outcome: &Outcome) -> Prove
     }
     let nodes = cluster.node_names(&partial);
     let remedy = format!("pass every directory in log.dirs and metadata.log.dir of {nodes}");
-    Err(Doubt::new(Unknown::AbsentLogDirs).settled_by(remedy))
+    Err(MissingProof::new(UnknownReason::AbsentLogDirs).settled_by(remedy))
 }
 
 /// Asking for only the voters would lead to the same answer about the brokers.
@@ -73,7 +74,7 @@ pub(crate) fn find_nodes_with_absent_log_dirs(
 
 pub(super) fn prove_no_problems(cluster: &Cluster, causes: &[Cause]) -> Proven<NoProblems> {
     if causes.iter().any(casts_doubt_on_start) {
-        return Err(Doubt::new(Unknown::Problems));
+        return Err(MissingProof::new(UnknownReason::Problems));
     }
 
     let mut nodes = cluster.one_copy_per_node();
@@ -83,7 +84,7 @@ pub(super) fn prove_no_problems(cluster: &Cluster, causes: &[Cause]) -> Proven<N
     }
     let nodes = cluster.node_names(&nodes);
     let remedy = format!("also pass the directory with the __cluster_metadata-0 of {nodes}");
-    Err(Doubt::new(Unknown::AbsentMetadataLog).settled_by(remedy))
+    Err(MissingProof::new(UnknownReason::AbsentMetadataLog).settled_by(remedy))
 }
 
 fn casts_doubt_on_start(cause: &Cause) -> bool {
@@ -95,7 +96,7 @@ fn casts_doubt_on_start(cause: &Cause) -> bool {
 }
 
 pub(super) fn prove_no_precaution(facts: &Facts<'_>) -> Proven<NoPrecaution> {
-    let doubt = Doubt::new(Unknown::NeedsPrecaution);
+    let doubt = MissingProof::new(UnknownReason::NeedsPrecaution);
     let mut problems = facts.causes.iter().flat_map(Cause::problems);
     if facts.backup_before_start.is_some() || problems.any(|it| has_guarded_start(&it.fixes)) {
         return Err(doubt);
@@ -128,7 +129,7 @@ fn is_backup_or_check(fix: &Fix) -> bool {
 /// Kafka's replay bugs, and so cannot show that their cures work.
 pub(super) fn prove_by_steps(causes: &[Cause]) -> (Proven<NoProblems>, NoPrecaution) {
     if causes.iter().any(Cause::is_replay_bug) {
-        return (Err(Doubt::new(Unknown::Problems)), NoPrecaution(()));
+        return (Err(MissingProof::new(UnknownReason::Problems)), NoPrecaution(()));
     }
     (Ok(NoProblems(())), NoPrecaution(()))
 }

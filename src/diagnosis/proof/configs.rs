@@ -1,11 +1,11 @@
 //! The proofs that the `server.properties` files show what a start depends on. What is unknown is
 //! never read as the default.
 
-use super::{Doubt, Proven};
+use super::{MissingProof, Proven};
 use crate::base::text::{join_and, join_with_noun};
 use crate::evidence::{Cluster, Node, PackedDoubt, find_missing_keys};
 use crate::image::Image;
-use crate::predict::{Unknown, find_exposed_topics};
+use crate::predict::{UnknownReason, find_exposed_topics};
 
 /// Each file that was passed is whole, and hides no value that matters. A file that was not passed
 /// is an entry under "Not checked".
@@ -56,8 +56,8 @@ fn find_gap(node: &Node) -> Option<Gap<'_>> {
 }
 
 impl Gap<'_> {
-    fn to_doubt(&self, node: &str) -> Doubt {
-        let doubt = Doubt::new(Unknown::IncompleteConfigs);
+    fn to_doubt(&self, node: &str) -> MissingProof {
+        let doubt = MissingProof::new(UnknownReason::IncompleteConfigs);
         let file = format!("the server.properties of {node}");
         match self {
             Self::Missing(keys) => doubt
@@ -86,7 +86,7 @@ pub(super) fn prove_elections(
     if !newcomers.is_empty() {
         let remedy =
             format!("pass the server.properties of {}", join_with_noun("node", &newcomers));
-        return Err(Doubt::new(Unknown::PossibleVoters).settled_by(remedy));
+        return Err(MissingProof::new(UnknownReason::PossibleVoters).settled_by(remedy));
     }
     if find_exposed_topics(cluster, before_shutdown).iter().all(|topic| topic.is_setting_known) {
         return Ok(Elections(()));
@@ -97,5 +97,5 @@ pub(super) fn prove_elections(
     if !voters.is_empty() {
         remedy = format!("pass the server.properties of {}", join_with_noun("controller", &voters));
     }
-    Err(Doubt::new(Unknown::PossibleUncleanElection).settled_by(remedy))
+    Err(MissingProof::new(UnknownReason::PossibleUncleanElection).settled_by(remedy))
 }

@@ -1,10 +1,10 @@
 //! The proof that Kafka would start on the files that were checked, and on no others that were
 //! seen with them.
 
-use super::{Doubt, Proven};
+use super::{MissingProof, Proven};
 use crate::base::text::join_and;
 use crate::evidence::{Cluster, Fit, Node, NodeIndex, PackedDoubt};
-use crate::predict::Unknown;
+use crate::predict::UnknownReason;
 
 /// Every `server.properties` and `meta.properties` belongs to exactly one node, and each node has
 /// one copy that Kafka would use.
@@ -19,20 +19,6 @@ pub(super) fn prove_inputs(cluster: &Cluster) -> Proven<Inputs> {
     Ok(Inputs(()))
 }
 
-/// Each bundle has recorded what [`Inputs`] needs to know about the files that it left out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Bundles(());
-
-pub(super) fn prove_bundles(cluster: &Cluster) -> Proven<Bundles> {
-    let nodes = nodes_where(cluster, |node| node.was_packed_with(PackedDoubt::Unrecorded));
-    if nodes.is_empty() {
-        return Ok(Bundles(()));
-    }
-    let nodes = cluster.node_names(&nodes);
-    Err(Doubt::new(Unknown::OldBundle)
-        .settled_by(format!("bundle {nodes} again with this release")))
-}
-
 fn nodes_where(cluster: &Cluster, is_wanted: impl Fn(&Node) -> bool) -> Vec<NodeIndex> {
     let mut nodes = cluster.one_copy_per_node();
     nodes.retain(|&index| is_wanted(&cluster.nodes[index]));
@@ -40,7 +26,7 @@ fn nodes_where(cluster: &Cluster, is_wanted: impl Fn(&Node) -> bool) -> Vec<Node
 }
 
 fn check_configs(cluster: &Cluster) -> Proven<()> {
-    let doubt = Doubt::new(Unknown::IgnoredConfigs);
+    let doubt = MissingProof::new(UnknownReason::IgnoredConfigs);
     if !cluster.ignored_configs.is_empty() {
         let paths = join_and(cluster.ignored_configs.iter().map(|file| file.path.display()));
         return Err(doubt.listed_as(format!("whether a node runs with {paths}")).settled_by(
@@ -62,7 +48,7 @@ fn check_configs(cluster: &Cluster) -> Proven<()> {
 }
 
 fn check_meta_properties(cluster: &Cluster) -> Proven<()> {
-    let doubt = Doubt::new(Unknown::LooseMetaProperties);
+    let doubt = MissingProof::new(UnknownReason::LooseMetaProperties);
     if let Some(dir) = cluster.loose_meta_properties.first().and_then(|file| file.parent()) {
         return Err(doubt.settled_by(format!(
             "move the backups out of {} if Kafka uses it as a log directory. Otherwise, pass only \
@@ -92,7 +78,7 @@ fn check_copies(cluster: &Cluster) -> Proven<()> {
     if nodes.is_empty() {
         return Ok(());
     }
-    Err(Doubt::new(Unknown::SeveralCopies)
+    Err(MissingProof::new(UnknownReason::SeveralCopies)
         .because(format!("you passed several copies of {}", cluster.node_names(&nodes)))
         .settled_by("pass only the directories in log.dirs"))
 }
@@ -109,7 +95,7 @@ fn check_links(cluster: &Cluster) -> Proven<()> {
         return Ok(());
     }
     let nodes = cluster.node_names(&nodes);
-    Err(Doubt::new(Unknown::UnreadablePaths)
+    Err(MissingProof::new(UnknownReason::UnreadablePaths)
         .because(format!("a link in a log directory of {nodes} leads out of this copy"))
         .listed_as(format!("where the links in the log directories of {nodes} lead"))
         .settled_by("run `kraftlens bundle` on the node itself"))

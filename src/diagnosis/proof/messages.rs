@@ -1,8 +1,8 @@
 //! The proofs that a start removes no message in a way that the simulation leaves out.
 
-use super::{Doubt, Proven};
+use super::{MissingProof, Proven};
 use crate::base::text::{Thousands, counted, join_and, join_with_noun};
-use crate::predict::{ExposedTail, OverdueSetting, Unknown};
+use crate::predict::{ExposedTail, OverdueSetting, UnknownReason};
 use itertools::Itertools as _;
 
 /// No election truncates an uncommitted message that may have been acknowledged.
@@ -26,7 +26,7 @@ pub(super) fn prove_tails(tails: &[ExposedTail]) -> Proven<Tails> {
         counted(Thousands(count), "message", "messages"),
         join_and(tails.iter().map(ExposedTail::name))
     );
-    Err(Doubt::new(Unknown::UncommittedMessages).because(cause))
+    Err(MissingProof::new(UnknownReason::UncommittedMessages).because(cause))
 }
 
 pub(super) fn prove_retention(overdue: &[OverdueSetting]) -> Proven<Retention> {
@@ -38,7 +38,7 @@ pub(super) fn prove_retention(overdue: &[OverdueSetting]) -> Proven<Retention> {
     let brokers = join_with_noun("broker", &Vec::from_iter(&first.brokers));
     let topics = Vec::from_iter(first.partitions.iter().map(|(topic, _)| topic).dedup());
     let topics = join_with_noun("topic", &topics);
-    let doubt = Doubt::new(Unknown::Retention);
+    let doubt = MissingProof::new(UnknownReason::Retention);
     if first.lacks_sizes {
         return Err(doubt
             .because(format!("an older bundle does not show whether {topics} fit {setting}"))

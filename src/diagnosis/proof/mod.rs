@@ -3,8 +3,8 @@
 //! Started on these directories with these configs, Kafka would keep every message, except those
 //! past their retention and those that were still being replicated when a broker stopped.
 //!
-//! Each part of it comes from one function, which returns that part or a [`Doubt`]. No part deletes
-//! or stops anything. It can only withhold the word "safe", and then says what settles it.
+//! Each part of it comes from one function, which returns that part or a [`MissingProof`]. No part
+//! deletes or stops anything. It can only withhold the word "safe", and then says what settles it.
 
 mod cluster;
 mod configs;
@@ -20,10 +20,10 @@ use super::not_checked::{Bearing, NotChecked, Unchecked};
 use super::{Cause, Situation};
 use crate::evidence::Cluster;
 use crate::image::Image;
-use crate::predict::{Loss, NoLoss, Outcome, OverdueSetting, Unknown, Verdict};
+use crate::predict::{Loss, NoLoss, Outcome, OverdueSetting, UnknownReason, Verdict};
 use cluster::{NoPrecaution, NoProblems, WholeCluster};
 use configs::{Configs, Elections};
-use inputs::{Bundles, Inputs};
+use inputs::Inputs;
 use messages::{Retention, Tails};
 use places::Places;
 
@@ -41,7 +41,6 @@ pub struct Proof {
     tails: Tails,
     retention: Retention,
     no_precaution: NoPrecaution,
-    bundles: Bundles,
     all_checked: AllChecked,
 }
 
@@ -54,8 +53,8 @@ impl Verdict<Proof> {
 
 /// Why a part of the proof is missing, and what settles it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Doubt {
-    pub(crate) reason: Unknown,
+pub(crate) struct MissingProof {
+    pub(crate) reason: UnknownReason,
     /// A clause that follows "because".
     pub(crate) cause: String,
     /// An instruction. `None` if the problems or the steps say what to do.
@@ -64,8 +63,8 @@ pub(crate) struct Doubt {
     entry: Option<String>,
 }
 
-impl Doubt {
-    pub(super) fn new(reason: Unknown) -> Self {
+impl MissingProof {
+    pub(super) fn new(reason: UnknownReason) -> Self {
         Self { reason, cause: reason.code_and_clause().1.to_owned(), remedy: None, entry: None }
     }
 
@@ -82,7 +81,7 @@ impl Doubt {
     }
 }
 
-type Proven<T> = Result<T, Doubt>;
+type Proven<T> = Result<T, MissingProof>;
 
 /// What the proofs are made from.
 pub(super) struct Facts<'a> {
@@ -109,7 +108,6 @@ pub(crate) struct Proofs {
     tails: Proven<Tails>,
     retention: Proven<Retention>,
     no_precaution: Proven<NoPrecaution>,
-    bundles: Proven<Bundles>,
     all_checked: Proven<AllChecked>,
 }
 
@@ -131,7 +129,6 @@ impl Proofs {
             tails: messages::prove_tails(&facts.outcome.loss.tails),
             retention: messages::prove_retention(facts.overdue),
             no_precaution: cluster::prove_no_precaution(facts),
-            bundles: inputs::prove_bundles(facts.cluster),
             all_checked: prove_all_checked(facts.cluster, facts.not_checked),
         }
     }
@@ -156,21 +153,23 @@ impl Proofs {
             tails: self.tails.clone()?,
             retention: self.retention.clone()?,
             no_precaution: self.no_precaution.clone()?,
-            bundles: self.bundles.clone()?,
             // This comes last, because scripts may accept some of its reasons.
             all_checked: self.all_checked.clone()?,
         })
     }
 
     /// The verdict, and the doubt behind it if it is unknown.
-    pub(super) fn judge(&self, simulated: &Verdict<NoLoss>) -> (Verdict<Proof>, Option<Doubt>) {
+    pub(super) fn judge(
+        &self,
+        simulated: &Verdict<NoLoss>,
+    ) -> (Verdict<Proof>, Option<MissingProof>) {
         let mut doubt = None;
         let verdict = simulated
             .and_prove(|no_loss| self.complete(no_loss).map_err(|it| doubt.insert(it).reason));
 
         if let Verdict::Unknown(reason) = *simulated {
-            let mut unsimulated = Doubt::new(reason);
-            if reason == Unknown::AbsentVoters {
+            let mut unsimulated = MissingProof::new(reason);
+            if reason == UnknownReason::AbsentVoters {
                 unsimulated.remedy = self.whole_cluster.clone().err().and_then(|it| it.remedy);
             }
             doubt = Some(unsimulated);
@@ -184,12 +183,11 @@ impl Proofs {
     }
 
     /// What the proofs about the files leave open. No order and no backup makes up for these.
-    pub(crate) fn doubts_about_files(&self) -> impl Iterator<Item = &Doubt> {
+    pub(crate) fn doubts_about_files(&self) -> impl Iterator<Item = &MissingProof> {
         let doubts = [
             self.configs.as_ref().err(),
             self.places.as_ref().err(),
             self.inputs.as_ref().err(),
-            self.bundles.as_ref().err(),
             self.all_checked.as_ref().err(),
         ];
         doubts.into_iter().flatten()
@@ -214,27 +212,31 @@ fn prove_all_checked(cluster: &Cluster, entries: &[NotChecked]) -> Proven<AllChe
     });
     // Someone who uses a proxy or has no configs can accept these two, so they hide no other.
     let first = blocking.min_by_key(|(reason, _)| {
-        (*reason == Unknown::AbsentConfigs, *reason == Unknown::ControllerAddress)
+        (*reason == UnknownReason::AbsentConfigs, *reason == UnknownReason::ControllerAddress)
     });
 
     match first {
         None => Ok(AllChecked(())),
-        Some((reason @ Unknown::AbsentConfigs, _)) => Err(ask_for_configs(cluster, reason)),
+        Some((reason @ UnknownReason::AbsentConfigs, _)) => Err(ask_for_configs(cluster, reason)),
         // Whoever accepts one of the two has not accepted the other.
-        Some((Unknown::ControllerAddress, _)) if !cluster.nodes_without_config().is_empty() => {
+        Some((UnknownReason::ControllerAddress, _))
+            if !cluster.nodes_without_config().is_empty() =>
+        {
             let cause = "a server.properties is missing, and a node may not reach the quorum";
-            Err(ask_for_configs(cluster, Unknown::IncompleteConfigs).because(cause.to_owned()))
+            Err(ask_for_configs(cluster, UnknownReason::IncompleteConfigs)
+                .because(cause.to_owned()))
         }
-        Some((reason @ Unknown::ControllerAddress, _)) => Err(Doubt::new(reason).settled_by(
-            "confirm that the controllers' addresses in server.properties lead to them",
-        )),
+        Some((reason @ UnknownReason::ControllerAddress, _)) => Err(MissingProof::new(reason)
+            .settled_by(
+                "confirm that the controllers' addresses in server.properties lead to them",
+            )),
         Some((reason, entry)) => {
-            Err(Doubt::new(reason).because(format!("this was not checked: {entry}")))
+            Err(MissingProof::new(reason).because(format!("this was not checked: {entry}")))
         }
     }
 }
 
-fn ask_for_configs(cluster: &Cluster, reason: Unknown) -> Doubt {
+fn ask_for_configs(cluster: &Cluster, reason: UnknownReason) -> MissingProof {
     let nodes = cluster.node_names(&cluster.nodes_without_config());
-    Doubt::new(reason).settled_by(format!("pass the server.properties of {nodes}"))
+    MissingProof::new(reason).settled_by(format!("pass the server.properties of {nodes}"))
 }

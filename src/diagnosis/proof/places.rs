@@ -4,11 +4,11 @@
 //! it came from. It counts if its path has the part in which the nodes' `log.dirs` differ, since
 //! that is where a swap or an edit would show.
 
-use super::{Doubt, Proven};
+use super::{MissingProof, Proven};
 use crate::evidence::{Cluster, Fit, Node, Place, path_names};
 use crate::kafka::hosts::is_wildcard;
 use crate::log::ServerProperties;
-use crate::predict::Unknown;
+use crate::predict::UnknownReason;
 use itertools::Itertools as _;
 use std::collections::HashMap;
 use std::path::Path;
@@ -37,7 +37,7 @@ pub(super) fn prove_places(cluster: &Cluster) -> Proven<Places> {
     }
 
     let names = cluster.node_names(&indexes);
-    Err(Doubt::new(Unknown::LogDirs)
+    Err(MissingProof::new(UnknownReason::LogDirs)
         .because(format!("log.dirs may not point to the files of {names}"))
         .listed_as(format!("whether log.dirs points to the files of {names}"))
         .settled_by(

@@ -515,9 +515,9 @@ fn set_recorded_facts(node: &mut Node, manifest: &Manifest, root: &Path) {
         disk.place = manifest.places.get(&key).cloned();
 
         if index == 0
-            && let Some(doubts) = manifest.doubts_about(&key)
+            && let Some(doubts) = manifest.doubts.get(&key)
         {
-            node.packing = Some(Packing { root: root.to_owned(), doubts });
+            node.packing = Some(Packing { root: root.to_owned(), doubts: doubts.clone() });
         }
     }
 }

@@ -23,9 +23,6 @@ pub(super) fn find_doubts(cluster: &Cluster, node: &Node) -> Vec<PackedDoubt> {
     if node.may_lack_link_targets() {
         doubts.push(PackedDoubt::BrokenLink);
     }
-    if node.was_packed_with(PackedDoubt::Unrecorded) {
-        doubts.push(PackedDoubt::Unrecorded);
-    }
     doubts
 }
 

@@ -8,7 +8,7 @@ use crate::diagnosis::Cause;
 use crate::evidence::Cluster;
 use crate::plan::describe::starts_all_nodes;
 use crate::plan::{Action, Assessment, Condition, Plan, Safety, Step};
-use crate::predict::Unknown;
+use crate::predict::UnknownReason;
 use std::collections::BTreeMap;
 
 /// Puts before each start what it needs. No later pass may add a start.
@@ -157,18 +157,17 @@ impl StartAdvisor<'_> {
 
         let reasons =
             Vec::from_iter(self.diagnosis.proofs.doubts_about_files().map(|it| it.reason));
-        let is_about_configs = |reason: &Unknown| {
+        let is_about_configs = |reason: &UnknownReason| {
             matches!(
                 reason,
-                Unknown::AbsentConfigs
-                    | Unknown::IncompleteConfigs
-                    | Unknown::IgnoredConfigs
-                    | Unknown::OldBundle
+                UnknownReason::AbsentConfigs
+                    | UnknownReason::IncompleteConfigs
+                    | UnknownReason::IgnoredConfigs
             )
         };
         let clause = if reasons.iter().all(is_about_configs) {
             return reasons.first().map(|_| Condition::ConfigsUnchanged);
-        } else if reasons == [Unknown::ControllerAddress] {
+        } else if reasons == [UnknownReason::ControllerAddress] {
             "if the controllers' addresses in each server.properties are right"
         } else {
             "if each node will start on the directories and the config that it last ran with"

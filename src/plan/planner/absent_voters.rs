@@ -11,8 +11,8 @@ use crate::kafka::admin_commands::AdminCommand;
 use crate::model::nodes::admin_endpoints;
 use crate::plan::{Action, Condition, RecoverArgument, Step};
 use crate::predict::{
-    AbsentVoters, Loss, QuorumElection, StartupPrediction, Unknown, Verdict, truncated_ranges,
-    verdict,
+    AbsentVoters, Loss, QuorumElection, StartupPrediction, UnknownReason, Verdict,
+    truncated_ranges, verdict,
 };
 use itertools::Itertools as _;
 use std::sync::Arc;
@@ -102,7 +102,7 @@ impl Planner<'_> {
     }
 
     pub(super) fn is_waiting_for_absent_voters(&self) -> bool {
-        self.verdict == Some(Verdict::Unknown(Unknown::AbsentVoters))
+        self.verdict == Some(Verdict::Unknown(UnknownReason::AbsentVoters))
     }
 
     /// The role of the absent voters if the nodes are started without a repair: either their votes

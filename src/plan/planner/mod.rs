@@ -22,7 +22,7 @@ use crate::base::problem::{Code, DefectSpecialCase, FixAction, Severity};
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, ForkKind, NewVoterList, NodeIndex, Voters, state_changing_records};
 use crate::predict::{
-    AbsentVoters, Loss, Outcome, QuorumElection, Scenario, Unknown, Verdict, verdict,
+    AbsentVoters, Loss, Outcome, QuorumElection, Scenario, UnknownReason, Verdict, verdict,
 };
 use replica_repair::{simulate_replica_repair, simulate_restore};
 
@@ -77,8 +77,10 @@ impl Planner<'_> {
             return self.add_steps_to_finish_apply();
         }
 
-        if matches!(as_they_are, Verdict::Unknown(Unknown::NoSegments) | Verdict::ForeignVoter)
-            || self.awaits_new_list()
+        if matches!(
+            as_they_are,
+            Verdict::Unknown(UnknownReason::NoSegments) | Verdict::ForeignVoter
+        ) || self.awaits_new_list()
         {
             // There is nothing to repair: either the data is gone, or only a setting is wrong.
             self.verdict = Some(as_they_are);
@@ -270,7 +272,7 @@ impl Planner<'_> {
         self.simulation = Simulation::new(self.cluster);
         self.plan_start_without_repair();
         if !self.is_start_forbidden() {
-            self.verdict = Some(Verdict::Unknown(Unknown::Problems));
+            self.verdict = Some(Verdict::Unknown(UnknownReason::Problems));
         }
 
         let recover = "stop all nodes, and run `kraftlens recover`, which follows the log. Moving \

@@ -2,10 +2,12 @@
 
 use crate::base::problem::Code;
 use crate::base::text::{Thousands, counted, to_sentence};
-use crate::diagnosis::{Diagnosis, Doubt, NotChecked, Unchecked};
+use crate::diagnosis::{Diagnosis, MissingProof, NotChecked, Unchecked};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::plan::Assessment;
-use crate::predict::{ConditionStatus, Outcome, StartCondition, StartFailure, Unknown, Verdict};
+use crate::predict::{
+    ConditionStatus, Outcome, StartCondition, StartFailure, UnknownReason, Verdict,
+};
 use crate::render::{Page, Tone};
 use itertools::Itertools as _;
 use std::fmt;
@@ -77,7 +79,7 @@ impl Page {
 
         let shows_no_risk = matches!(
             diagnosis.verdict,
-            Verdict::Safe(_) | Verdict::Unknown(Unknown::AbsentConfigs)
+            Verdict::Safe(_) | Verdict::Unknown(UnknownReason::AbsentConfigs)
         );
         match diagnosis.verdict {
             _ if shows_no_risk && diagnosis.baselined_count > 0 => self.line(
@@ -106,7 +108,7 @@ fn describe_doubt(diagnosis: &Diagnosis, is_required: bool) -> Option<String> {
     let doubt = diagnosis.doubt.as_ref()?;
     let answer = if is_required {
         "Cannot tell whether a start is safe"
-    } else if doubt.reason.calls_for_steps() || doubt.reason == Unknown::NeedsPrecaution {
+    } else if doubt.reason.calls_for_steps() || doubt.reason == UnknownReason::NeedsPrecaution {
         "A start needs a precaution"
     } else if diagnosis.worst_severity().is_some() || !may_be_started(doubt) {
         return None;
@@ -126,15 +128,18 @@ fn describe_doubt(diagnosis: &Diagnosis, is_required: bool) -> Option<String> {
 }
 
 /// Backups are not meant to be started, and unchecked data has lines of its own.
-fn may_be_started(doubt: &Doubt) -> bool {
-    !matches!(doubt.reason, Unknown::Backups | Unknown::SingleFiles | Unknown::UncheckedData)
+fn may_be_started(doubt: &MissingProof) -> bool {
+    !matches!(
+        doubt.reason,
+        UnknownReason::Backups | UnknownReason::SingleFiles | UnknownReason::UncheckedData
+    )
 }
 
 /// The missing proof of a safe start, for an answer whose first lines do not name it.
 pub(crate) fn unproven_start(assessment: &Assessment) -> Option<NotChecked> {
     let doubt = assessment.diagnosis.doubt.as_ref().filter(|doubt| may_be_started(doubt))?;
     let is_named = doubt.reason.calls_for_steps()
-        || matches!(doubt.reason, Unknown::NeedsPrecaution | Unknown::Problems);
+        || matches!(doubt.reason, UnknownReason::NeedsPrecaution | UnknownReason::Problems);
     if is_named || assessment.cluster.one_copy_per_node().is_empty() {
         return None;
     }

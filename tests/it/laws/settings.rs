@@ -5,7 +5,7 @@ use crate::assessed::{alarms, assess_path, codes, describe, find, ids};
 use crate::cli::{arg, kraftlens};
 use crate::support::{sweep, walk};
 use kraftlens::internal::base::problem::Severity::{Error, Warning};
-use kraftlens::internal::predict::{Unknown, Verdict};
+use kraftlens::internal::predict::{UnknownReason, Verdict};
 use std::fs::{self, Permissions};
 use std::os::unix::fs::{PermissionsExt as _, chown};
 use tempfile::TempDir;
@@ -125,7 +125,7 @@ fn start_is_not_safe_if_the_files_differ_in_what_must_match() {
 fn start_is_not_safe_if_a_node_would_look_for_its_data_elsewhere() {
     let dir = cluster_with(1, &["log.dirs"]);
     let answer = assess_path(dir.path());
-    assert_eq!(answer.diagnosis.verdict, Verdict::Unknown(Unknown::Problems));
+    assert_eq!(answer.diagnosis.verdict, Verdict::Unknown(UnknownReason::Problems));
 }
 
 #[test]
@@ -264,7 +264,7 @@ fn given_file_is_compared_with_the_one_that_it_replaces() {
 #[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn start_is_safe_only_if_each_broker_lists_a_known_address_of_a_voter() {
-    let unknown = Verdict::Unknown(Unknown::ControllerAddress);
+    let unknown = Verdict::Unknown(UnknownReason::ControllerAddress);
     for (node, servers, is_safe) in [
         ("broker-4", "old.example:7001", false),
         ("broker-4", "alias.example:9301", false),
@@ -287,7 +287,7 @@ fn start_is_safe_only_if_each_broker_lists_a_known_address_of_a_voter() {
 
 #[test]
 fn start_is_not_safe_if_a_static_voter_is_listed_on_another_machine() {
-    let unknown = Verdict::Unknown(Unknown::ControllerAddress);
+    let unknown = Verdict::Unknown(UnknownReason::ControllerAddress);
     for (host, is_safe) in
         [("localhost", false), ("node-3.example", false), ("alias.example", true)]
     {

@@ -10,7 +10,7 @@ use kraftlens::Timestamp;
 use kraftlens::internal::diagnosis::DiagnoseOptions;
 use kraftlens::internal::plan::RecoverArgument;
 use kraftlens::internal::plan::{Action, Assessment, FileEdit, Safety};
-use kraftlens::internal::predict::{Unknown, Verdict, first_topic_to_expire, verdict};
+use kraftlens::internal::predict::{UnknownReason, Verdict, first_topic_to_expire, verdict};
 use kraftlens::internal::recover::Certainty;
 use std::os::unix::fs::FileExt as _;
 
@@ -93,7 +93,7 @@ fn partition_that_cannot_be_read_after_a_crash_is_unchecked() {
         let answer = assess_path(drill.root());
         let unreadable = answer.cluster.unchecked_data().unwrap().unreadable_dirs;
         assert_eq!(unreadable, [drill.path("broker-6/data/big-0")]);
-        assert_eq!(answer.diagnosis.verdict, Verdict::Unknown(Unknown::UncheckedData));
+        assert_eq!(answer.diagnosis.verdict, Verdict::Unknown(UnknownReason::UncheckedData));
         assert_eq!(kraftlens(["verify", "--deep", arg(drill.root())]).status, 2);
 
         // After a clean shutdown, Kafka does not check it either.
@@ -131,7 +131,7 @@ fn too_much_unflushed_data_leaves_the_verdict_unknown() {
     open_big_segment(&drill, "broker-4").set_len(1 << 30).unwrap();
 
     let answer = assess_path(drill.root());
-    assert_eq!(verdict(&answer.diagnosis.outcome), Verdict::Unknown(Unknown::UncheckedData));
+    assert_eq!(verdict(&answer.diagnosis.outcome), Verdict::Unknown(UnknownReason::UncheckedData));
     let verify = kraftlens(["verify", arg(drill.root())]);
     assert_eq!(verify.status, 2);
     insta::assert_snapshot!(verify.out.lines().take(2).collect::<Vec<_>>().join("\n"), @r"

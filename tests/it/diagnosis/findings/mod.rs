@@ -14,7 +14,7 @@ use kraftlens::internal::base::ids::{NodeId, Offset};
 use kraftlens::internal::base::problem::SubjectId;
 use kraftlens::internal::diagnosis::findings::{FormerTopic, OrphanReason};
 use kraftlens::internal::plan::{Action, Condition, FileEdit, Safety};
-use kraftlens::internal::predict::{Unknown, Verdict};
+use kraftlens::internal::predict::{UnknownReason, Verdict};
 use std::fs;
 
 #[test]
@@ -77,7 +77,7 @@ fn lost_voter_is_replaced_between_a_backup_and_a_wait() {
     let answer = assess_path(&case("quorum/one-voter-left-of-three"));
     let votes = finding!(answer, TooFewVoters);
     assert_eq!((votes.votes, votes.majority, votes.has_newcomer), (1, 2, true));
-    assert_eq!(answer.diagnosis.verdict, Verdict::Unknown(Unknown::AbsentVoters));
+    assert_eq!(answer.diagnosis.verdict, Verdict::Unknown(UnknownReason::AbsentVoters));
 
     let steps = &answer.plan.steps;
     let actions: Vec<&Action> = steps.iter().map(|step| &step.action).collect();

@@ -7,7 +7,7 @@ use crate::support::{case, copy_dir};
 use kraftlens::internal::base::ids::NodeId;
 use kraftlens::internal::diagnosis::findings::LostVote;
 use kraftlens::internal::plan::Action;
-use kraftlens::internal::predict::{StartFailure, Unknown, Verdict};
+use kraftlens::internal::predict::{StartFailure, UnknownReason, Verdict};
 use std::fs;
 use std::process::Command;
 
@@ -59,7 +59,7 @@ fn voters_whose_directories_are_gone_can_start_after_the_steps() {
     // The drill has just deleted a topic, and only that is left to warn of.
     let after = assess_path(drill.root());
     assert_eq!(crate::assessed::codes(&after), ["deleted-topic-data"]);
-    assert_eq!(after.diagnosis.verdict, Verdict::Unknown(Unknown::Problems));
+    assert_eq!(after.diagnosis.verdict, Verdict::Unknown(UnknownReason::Problems));
 }
 
 #[test]
