@@ -58,7 +58,7 @@ fn majority_is_not_promised_for_voters_that_were_not_checked() {
     let args = ["whatif", arg(&node), "2"];
     assert_eq!(run_json(&args)["answers"][0]["voters"]["notSeen"], json!([0, 1]));
     assert_eq!(run_json(&args)["answers"][0]["assumes"]["healthyVoters"], json!([0, 1]));
-    assert!(kraftlens(args).out.contains("voters 0 and 1 are healthy"));
+    assert!(kraftlens(args).out.contains("the other voters are healthy"));
 
     let broken = node.with_file_name("node-0");
     assert_eq!(
