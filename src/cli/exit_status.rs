@@ -3,7 +3,9 @@
 use crate::base::answer::{Answer, AnswerStatus};
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::problem::{Code, Defects, Severity};
-use crate::base::text::{Escaped, Thousands, shell_quote_path, without_errno};
+use crate::base::text::{
+    Escaped, Thousands, escape_keeping_shell_quotes, shell_quote_path, without_errno,
+};
 use crate::cli::output::console::Console;
 use crate::evidence::log_dirs::UNFINISHED_APPLY_MARKER;
 use crate::log::{BACKUP_DIR_PREFIX, file_name};
@@ -56,7 +58,7 @@ impl Failure {
         let _ = match self {
             Self::Error(error) => return print_error(error, err),
             Self::Other { hint: Some(hint), .. } => {
-                writeln!(err, "error: {self}\nhelp: {}", Escaped(hint))
+                writeln!(err, "error: {self}\nhelp: {}", escape_keeping_shell_quotes(hint))
             }
             _ => writeln!(err, "error: {self}"),
         };
@@ -131,7 +133,9 @@ pub(crate) fn print_error(error: &Error, err: &mut dyn Write) {
     const MAX_LISTED: usize = 20;
     let _ = writeln!(err, "error: {}", Escaped(&error.to_string()));
     let hint = match error.kind() {
-        ErrorKind::NotMetadata { hint, .. } if !hint.is_empty() => &Escaped(hint).to_string(),
+        ErrorKind::NotMetadata { hint, .. } if !hint.is_empty() => {
+            &escape_keeping_shell_quotes(hint).into_owned()
+        }
         ErrorKind::PermissionDenied(denied) => &denied.advice(),
         ErrorKind::AmbiguousCopies { choices, .. } => {
             let width =
