@@ -32,7 +32,6 @@ impl Code {
     pub(crate) const FAILED_ELECTIONS: Self = quorum::failed_elections::RULE.code();
     pub(crate) const REPLACED_DIRECTORY: Self =
         directory_assignment::replaced_directory::RULE.code();
-    pub(crate) const FLAPPING_NODE: Self = brokers::flapping_node::RULE.code();
     pub(crate) const SHARED_ENDPOINT: Self = brokers::shared_endpoint::RULE.code();
     pub(crate) const FAILED_DIRECTORY: Self = directory_assignment::failed_directory::RULE.code();
     pub(crate) const FREQUENT_ELECTIONS: Self = quorum::frequent_elections::RULE.code();
@@ -45,6 +44,7 @@ impl Code {
     pub(crate) const NO_VOTERS: Self = voters::no_voters::RULE.code();
     pub(crate) const OFFLINE_PARTITION: Self = partitions::offline_partition::RULE.code();
     pub(crate) const RECOVERING_PARTITION: Self = partitions::recovering_partition::RULE.code();
+    pub(crate) const REFUSED_TOPIC_CONFIG: Self = configs::refused_topic_config::RULE.code();
     pub(crate) const REFUSED_THREAD_COUNT: Self = configs::refused_thread_count::RULE.code();
     pub(crate) const REMOVED_CONTROLLER: Self = voters::removed_controller::RULE.code();
     pub(crate) const REMOVED_DIRECTORY: Self = directory_assignment::removed_directory::RULE.code();

@@ -235,7 +235,9 @@ impl Pricer<'_> {
         // The step before it has said what a planned outage is for.
         let is_in_outage = step.only_if == Some(Condition::Other { clause: Fix::IN_AN_OUTAGE });
         let remedies = Remedies { diagnosis: self.diagnosis, whatif: &self.whatif };
-        if let Some(remedy) = remedies.find(&interruption, &cost, &progress) {
+        if !self.lets_broker_start(&step)
+            && let Some(remedy) = remedies.find(&interruption, &cost, &progress)
+        {
             if is_in_outage && remedy.cost.effect.is_none() {
                 step.only_if = None;
             }
@@ -258,6 +260,15 @@ impl Pricer<'_> {
         cost.effect.is_some()
     }
 
+    /// Whether a step mends what keeps some broker from starting. A wait before it could be for
+    /// that very broker, and would never end.
+    fn lets_broker_start(&self, step: &Step) -> bool {
+        let cause = step.cause_index().and_then(|index| self.diagnosis.causes.get(index));
+        cause.is_some_and(|cause| {
+            matches!(cause.problem.code, Code::SharedDirectoryId | Code::REFUSED_TOPIC_CONFIG)
+        })
+    }
+
     /// The nodes that a step may take down if it names none. It then costs what the worst one does.
     fn possible_nodes(&self, step: &Step) -> Vec<NodeId> {
         let image = self.diagnosis.audited_state.image();
@@ -268,8 +279,9 @@ impl Pricer<'_> {
             return image.quorum().voter_ids();
         }
         match cause.problem.code {
-            Code::FLAPPING_NODE => cause.node_ids(self.cluster),
-            Code::SharedDirectoryId | Code::RecordsAfterAbort => broker_ids(image),
+            Code::SharedDirectoryId | Code::RecordsAfterAbort | Code::REFUSED_TOPIC_CONFIG => {
+                broker_ids(image)
+            }
             // Until a migration has copied the topics, only ZooKeeper knows what a broker is for.
             _ if image.topics().iter().next().is_none() => Vec::new(),
             _ => broker_and_voter_ids(image),

@@ -243,6 +243,39 @@ fn stop_that_names_no_broker_costs_what_the_worst_one_does() {
 }
 
 #[test]
+fn no_step_waits_for_a_broker_that_needs_this_step_to_start() {
+    let refused = config(2, "t", "retention.ms", Some("never"));
+    for (code, level, second_disk, later) in [
+        (Code::SharedDirectoryId.as_str(), 29, OTHER_DISK, None),
+        ("refused-topic-config", 14, DISKS[0], Some(refused)),
+    ] {
+        let mut records = vec![
+            feature("metadata.version", level),
+            broker(1, 3, 33, "a", &[]).set("LogDirs", vec![OTHER_DISK]),
+            broker(2, 3, 33, "b", &[]).set("LogDirs", vec![second_disk]).set("Fenced", true),
+            topic("t", T),
+            partition(T, 0, &[1, 2]).set("Directories", vec![OTHER_DISK, second_disk]),
+            partition_change(0).set("Isr", vec![1]),
+        ];
+        records.extend(later);
+        let temp = tempfile::tempdir().unwrap();
+        builder::write(temp.path(), &records);
+
+        let answer = assess_path(temp.path());
+        let first = find(&answer, code).unwrap().fixes[0].text();
+        let price = "While node 1 is down, t-0 would go offline, unless node 2 has caught up";
+        assert!(first.contains(price), "{first}: {}", describe(&answer));
+    }
+}
+
+#[test]
+fn stop_of_a_second_process_with_the_same_id_costs_nothing() {
+    let answer = assess_path(&project().join("tests/data/cases/brokers/flapping-registration"));
+    let stop = find(&answer, "flapping-node").unwrap().fixes[0].text();
+    assert!(stop.ends_with("before you start it again"), "{stop}");
+}
+
+#[test]
 fn broker_that_diverges_from_a_running_leader_starts_after_its_backup() {
     let (_temp, dir) = saved_cluster("diverged-broker");
     let answer = assess_path(&dir);

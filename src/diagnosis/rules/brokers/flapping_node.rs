@@ -62,7 +62,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             ));
             let stop = "stop all of the processes except the one that has this node's data. Give \
                 each of the others its own node.id before you start it again";
-            let stop = Fix::stop(Downtime::ForRepair, [], stop);
+            // The node itself stays up, so nothing is gained by putting this off.
+            let stop = Fix::stop(Downtime::OutOfService, [], stop);
             violations.add_fix_when("if they are still running", stop);
         }
     }
