@@ -376,8 +376,8 @@ fn unknown_topic_defaults(table: &Table<'_>, question: &TableQuestion<'_>) -> Op
         return None;
     }
     let cause = if brokers.is_subset(&table.derived().topic_defaults().may_have_dropped_retention) {
-        "up to Kafka 3.8.0, it can be 7 days whatever the file says (KAFKA-17584); see `kraftlens \
-         audit -v`"
+        "up to Kafka 3.8.0, it can be 7 days whatever the file says (KAFKA-17584); to be sure, set \
+         log.retention.ms in the files, and restart the brokers"
     } else {
         "use --server-properties to pass the complete files"
     };

@@ -1,5 +1,6 @@
 //! A deleted retention on brokers that may keep seven days, whatever their files say now
-//! (KAFKA-17584). A file that was corrected takes effect only with a restart.
+//! (KAFKA-17584). A file that was corrected takes effect only with a restart, and the log may no
+//! longer have the change that made a broker drop its hours.
 
 use super::DiffQuestion;
 use crate::base::caveat::{Caveat, CaveatCode};
@@ -31,24 +32,40 @@ impl DiffQuestion<'_, '_> {
 
         let history = OnceLock::new();
         let configs = EffectiveConfigs::from_files(after.image(), files).with_history(&history);
-        let mut brokers = Vec::from_iter(after.image().cluster().brokers().keys().copied());
-        brokers.retain(|&broker| {
-            !matches!(configs.duration_source(broker, KEY), DurationSource::Dynamic)
-                && configs.find_default_change_on_old_broker(broker).is_some()
-        });
-        if brokers.is_empty() {
-            return None;
-        }
+        let brokers = Vec::from_iter(after.image().cluster().brokers().keys().copied());
+        let condition = describe_condition(&configs, brokers)?;
 
         let summary = format!(
-            "topic {} may now keep only 7 days, if log.retention.ms was added to the files after \
-             {} started (KAFKA-17584); if it was there before, add --ignore {}",
+            "topic {} may now keep only 7 days, {condition}, add --ignore {}",
             topic.name,
-            join_with_noun("broker", &brokers),
             shell_quote(&format!("config:TOPIC:{}/{KEY}", topic.name))
         );
         Some(Caveat::doubt(CaveatCode::UnknownConfigs, summary))
     }
+}
+
+/// When some of these brokers keep seven days, and when they do not. `None` if none can.
+fn describe_condition(configs: &EffectiveConfigs<'_>, mut brokers: Vec<i32>) -> Option<String> {
+    brokers.retain(|&id| !matches!(configs.duration_source(id, KEY), DurationSource::Dynamic));
+    let (exposed, mut others): (Vec<i32>, Vec<i32>) = brokers
+        .into_iter()
+        .partition(|&id| configs.find_default_change_on_old_broker(id).is_some());
+    if !exposed.is_empty() {
+        return Some(format!(
+            "if log.retention.ms was added to the files after {} started (KAFKA-17584); if it was \
+             there before",
+            join_with_noun("broker", &exposed)
+        ));
+    }
+
+    others.retain(|&id| configs.may_have_dropped_retention_earlier(id));
+    (!others.is_empty()).then(|| {
+        format!(
+            "if a default of topics was deleted after {} started and before this log begins \
+             (KAFKA-17584); if none was",
+            join_with_noun("broker", &others)
+        )
+    })
 }
 
 fn keeps_more_than_default(image: KnownImage<'_>, resource: &ConfigResource) -> bool {

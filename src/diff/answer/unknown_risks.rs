@@ -14,7 +14,7 @@ impl DiffQuestion<'_, '_> {
         let assumptions = totals.unseen.assumptions.iter().map(|it| it.describe());
         if self.gate.is_about_risks() && assumptions.len() > 0 {
             let summary = format!(
-                "without server.properties, the ratings assume that {}",
+                "where no server.properties settles it, the ratings assume that {}",
                 join_all(assumptions)
             );
             caveats.push(Caveat::remark(CaveatCode::AssumedConfigs, summary));

@@ -152,6 +152,8 @@ pub(super) struct RiskAssessor<'a> {
     configured_addresses: OnceLock<Known<BrokersByAddress>>,
     /// Its twin with `allow.everyone.if.no.acl.found=true`, if no input shows that config.
     with_open_default: OnceLock<Option<Box<RiskAssessor<'a>>>>,
+    /// Its twin with only the access that all nodes allow, if their files differ in that.
+    with_strictest_node: OnceLock<Option<Box<RiskAssessor<'a>>>>,
 
     /// Up to the second state. Unlike the values above, its replay does run in parallel.
     directory_history: OnceLock<DirectoryHistory>,
@@ -188,6 +190,7 @@ impl<'a> RiskAssessor<'a> {
             registered_addresses: OnceLock::new(),
             configured_addresses: OnceLock::new(),
             with_open_default: OnceLock::new(),
+            with_strictest_node: OnceLock::new(),
             directory_history: OnceLock::new(),
             past_elections: OnceLock::new(),
         }

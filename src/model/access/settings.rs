@@ -235,6 +235,25 @@ impl RoleSettings {
         settings
     }
 
+    /// Leaves only what all nodes with the role allow.
+    fn restrict(&mut self, nodes: &[NodeSettings], has_role: fn(&NodeSettings) -> bool) {
+        let classes = values_of_role(nodes, has_role, |node| node.authorizer.as_ref());
+        if !self.has_authorizer()
+            && let Some(class) = classes.into_iter().max()
+        {
+            self.authorizer.clone_from(class);
+        }
+
+        for list in values_of_role(nodes, has_role, |node| node.super_users.as_ref()) {
+            self.super_users.retain(|user| list.contains(user));
+            self.hidden_super_users.retain(|user| list.contains(user));
+        }
+
+        let flags =
+            values_of_role(nodes, has_role, |it| it.allow_everyone_if_no_acl_found.as_ref());
+        self.allow_everyone_if_no_acl_found &= !flags.contains(&&false);
+    }
+
     /// Whether ACLs are enforced on all of these nodes.
     pub(crate) fn has_authorizer(&self) -> bool {
         !self.authorizer.is_empty()
@@ -275,6 +294,14 @@ impl AuthorizerSettings {
             nodes.iter().filter_map(|it| it.allow_everyone_if_no_acl_found),
         );
         Self { nodes, ..settings }
+    }
+
+    /// With the least that any node of a role allows, in place of the most.
+    pub(crate) fn strictest(&self) -> Self {
+        let mut strictest = self.clone();
+        strictest.brokers.restrict(&self.nodes, |node| node.is_broker);
+        strictest.controllers.restrict(&self.nodes, |node| node.is_controller);
+        strictest
     }
 
     /// Notes whether a key is unknown, or differs.

@@ -14,6 +14,8 @@ pub(crate) enum ValueCertainty {
     UnlessForgotten,
     /// It applies only if the node's file already had it when KAFKA-17584 struck.
     UnlessAddedLater,
+    /// It applies only if KAFKA-17584 did not strike before the log begins.
+    UnlessDroppedEarlier,
     /// The node's static config is unknown. The value is Kafka's default or that of other brokers,
     /// and differs from nothing.
     Guessed,
@@ -50,7 +52,12 @@ impl ConfigLink {
 
     /// Whether the node may use seven days instead, because of KAFKA-17584.
     pub(crate) fn may_be_dropped(&self) -> bool {
-        matches!(self.certainty, ValueCertainty::UnlessForgotten | ValueCertainty::UnlessAddedLater)
+        matches!(
+            self.certainty,
+            ValueCertainty::UnlessForgotten
+                | ValueCertainty::UnlessAddedLater
+                | ValueCertainty::UnlessDroppedEarlier
+        )
     }
 
     pub(crate) fn is_guessed(&self) -> bool {

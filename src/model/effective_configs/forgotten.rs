@@ -81,11 +81,11 @@ impl ConfigChain {
         })
     }
 
-    /// Makes it the chain of a broker that may not have read its corrected file yet.
-    pub(super) fn doubt_file(&mut self) {
+    /// Makes it the chain of a broker that may not use what its file says.
+    pub(super) fn doubt_file(&mut self, certainty: ValueCertainty) {
         for link in &mut self.links {
             if link.setting.source == ConfigSource::File && link.is_known() {
-                link.certainty = ValueCertainty::UnlessAddedLater;
+                link.certainty = certainty;
             }
         }
     }
@@ -160,6 +160,19 @@ impl EffectiveConfigs<'_> {
         }
         // A default in a snapshot may be much older than the process.
         self.find_default_change_on_old_broker(broker).filter(|time| time.is_exact)
+    }
+
+    /// Whether a deletion that the log no longer has may have made a broker drop its retention.
+    pub(crate) fn may_have_dropped_retention_earlier(&self, broker: i32) -> bool {
+        matches!(self.duration_source(broker, "retention.ms"), DurationSource::Forgettable(_))
+            && self.has_started_before_log(broker)
+    }
+
+    /// Whether the log lacks some of the records since a broker registered.
+    pub(super) fn has_started_before_log(&self, broker: i32) -> bool {
+        let Some(broker) = self.image.cluster().brokers().get(&broker) else { return false };
+        let next_offset = broker.epoch.saturating_add(1);
+        self.read_history().is_some_and(|history| history.first_offset().0 > next_offset)
     }
 
     fn read_history(&self) -> Option<&NodeHistory> {

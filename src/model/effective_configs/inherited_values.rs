@@ -196,6 +196,9 @@ impl InheritedValues {
             ValueCertainty::UnlessAddedLater => {
                 Some(", but 7 days if it was added since the last restart (KAFKA-17584)")
             }
+            ValueCertainty::UnlessDroppedEarlier => {
+                Some(", but 7 days if a default was deleted before this log begins (KAFKA-17584)")
+            }
             _ => None,
         });
         clause.unwrap_or_default()

@@ -241,7 +241,8 @@ impl<'a> EffectiveConfigs<'a> {
     }
 
     /// For a question about what the brokers use right now, rather than about a change or a start.
-    /// A retention is then not known if it may have been added since a broker dropped its hours.
+    /// A retention is then not known if it may have been added since a broker dropped its hours,
+    /// or if the broker may have dropped it before the log begins.
     #[must_use]
     pub(crate) fn doubting_corrected_files(self) -> Self {
         Self { doubts_corrected_files: true, ..self }
@@ -390,15 +391,17 @@ impl<'a> EffectiveConfigs<'a> {
     /// [`Self::chain`], for a caller that has looked up the node already.
     pub(super) fn resolve(&self, node: &NodeStatics<'_>, key: &str) -> ConfigChain {
         let mut chain = self.configured(node, key);
-        if let Some(forgettable) = chain.forgettable_setting(node.releases.newest)
-            && self.has_seen_new_topic_default(node.id)
-        {
-            chain.forget(&forgettable);
+        if let Some(forgettable) = chain.forgettable_setting(node.releases.newest) {
+            if self.has_seen_new_topic_default(node.id) {
+                chain.forget(&forgettable);
+            } else if self.doubts_corrected_files && self.has_started_before_log(node.id) {
+                chain.doubt_file(ValueCertainty::UnlessDroppedEarlier);
+            }
         } else if self.doubts_corrected_files
             && let Some(winner) = chain.winner()
             && self.find_change_awaiting_restart(node.id, &winner.setting).is_some()
         {
-            chain.doubt_file();
+            chain.doubt_file(ValueCertainty::UnlessAddedLater);
         }
         chain
     }

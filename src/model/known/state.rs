@@ -44,11 +44,29 @@ impl<'a> KnownState<'a> {
 
     /// The same state with `allow.everyone.if.no.acl.found=true`, unless an input shows that config.
     pub(crate) fn supposing_open_default(&self) -> Self {
-        let mut authorizer = self.derived.authorizer().clone();
+        let supposed = self.supposed_authorizer.as_deref();
+        let mut authorizer = supposed.unwrap_or(self.derived.authorizer()).clone();
         if self.lacks_authorizer_setting(ALLOW_EVERYONE_KEY) {
             authorizer.settings.brokers.allow_everyone_if_no_acl_found = true;
             authorizer.settings.controllers.allow_everyone_if_no_acl_found = true;
         }
+        self.with_authorizer(authorizer)
+    }
+
+    /// Whether a node allows less than another one with the same role.
+    pub(crate) fn has_stricter_node(&self) -> bool {
+        let settings = &self.derived.authorizer().settings;
+        settings.strictest() != *settings
+    }
+
+    /// The same state with only the access that all nodes allow.
+    pub(crate) fn supposing_strictest_node(&self) -> Self {
+        let mut authorizer = self.derived.authorizer().clone();
+        authorizer.settings = authorizer.settings.strictest();
+        self.with_authorizer(authorizer)
+    }
+
+    fn with_authorizer(&self, authorizer: Authorizer) -> Self {
         let state = Self::new(self.derived.state(), self.server_properties());
         Self { supposed_authorizer: Some(Box::new(authorizer)), ..state }
     }

@@ -132,6 +132,11 @@ impl NodeHistory {
         history
     }
 
+    /// The first record that it knows of.
+    pub(crate) fn first_offset(&self) -> Offset {
+        self.log.first_applied_offset()
+    }
+
     /// Since when a broker has reported its current value for a key, and the setting that it
     /// reported before. The time is an upper bound if the broker has never reported another value.
     pub(crate) fn last_static_config_change(

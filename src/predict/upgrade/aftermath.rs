@@ -100,6 +100,11 @@ impl MinIsrRewrite {
                 None => rewrite.is_assumed = true,
             }
         }
+        // The only broker keeps its value if Kafka takes the default from that same node.
+        let brokers = image.cluster().brokers().keys().copied();
+        if rewrite.is_assumed && brokers.eq(cluster.active_controller.id()) {
+            rewrite.brokers_with_unseen_value.clear();
+        }
         for (resource, configs) in image.configs().for_brokers() {
             if configs.contains_key(MIN_ISR_KEY)
                 && let Ok(broker) = resource.name.parse()

@@ -9,7 +9,7 @@ use crate::support::{case, copy_dir, project, unpack};
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::kafka::features::supported_ranges;
 use kraftlens::internal::kafka::releases::Release;
-use kraftlens::internal::record::{RecordBuilder, fields};
+use kraftlens::internal::record::{RecordBuilder, fields, record};
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use tempfile::TempDir;
@@ -280,6 +280,13 @@ fn a_broker_without_its_file_may_know_only_the_voter_that_stops() {
 }
 
 #[test]
+fn a_broker_that_reports_its_bootstrap_servers_needs_no_file() {
+    let node = project().join("sample-snapshots/demo/controller-3001");
+    let answer = run_json(&["whatif", arg(&node), "controller:3002", "--at", "last-healthy"]);
+    assert!(!has_doubt(&answer), "{answer}");
+}
+
+#[test]
 fn eligible_leader_replicas_may_replace_an_unseen_min_isr() {
     let range = |(name, min, max)| {
         fields().set("Name", name).set("MinSupportedVersion", min).set("MaxSupportedVersion", max)
@@ -287,7 +294,7 @@ fn eligible_leader_replicas_may_replace_an_unseen_min_isr() {
     let features = Vec::from_iter(supported_ranges(Release::new(4, 3)).map(range));
     let start = [
         feature("metadata.version", 30),
-        broker(1, 0, 30, "a", &[]).set("Features", features),
+        broker(1, 0, 30, "a", &[]).set("Features", features.clone()),
         topic("t", T),
         partition(T, 0, &[1]),
     ];
@@ -310,6 +317,13 @@ fn eligible_leader_replicas_may_replace_an_unseen_min_isr() {
     folder.expect(&line_with_files, 0, "Yes");
     write_file(1, "broker", 2);
     folder.expect(&line_with_files, 1, "Accepted, but unsafe");
+
+    // A lone node gives Kafka its own value.
+    let voter = [fields().set("VoterId", 1)];
+    let election = record("LeaderChangeMessage", 0).set("LeaderId", 1).set("Voters", voter);
+    let registration = controller(1, 0, false).set("Features", features);
+    let alone = [&start[..], &[election, registration]].concat();
+    Folder::of_records(&alone).expect(line, 0, "Yes");
 
     for (kind, name) in [(4, ""), (2, "t")] {
         let dynamic = config(kind, name, "min.insync.replicas", Some("1"));

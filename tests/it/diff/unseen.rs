@@ -165,3 +165,54 @@ fn file_of_a_controller_that_has_left_the_quorum_need_not_be_compared() {
         assert_eq!(ran.status, status, "{}", ran.err);
     }
 }
+
+#[test]
+fn one_strict_broker_is_enough_for_a_risk() {
+    let temp = tempfile::tempdir().unwrap();
+    let [before, after, files] = ["before", "after", "files"].map(|name| temp.path().join(name));
+    let first = [base(), vec![acl(D1, ("t", 3), ("User:other", "*"), 3, 3)]].concat();
+    write(&before, &first);
+    write(&after, &[first, vec![remove_acl(ALLOW)]].concat());
+    let gate = |level| {
+        let options = ["--fail-on", level, "--server-properties", arg(&files)];
+        kraftlens([&["diff", arg(&before), arg(&after)], &options[..]].concat())
+    };
+
+    write_files(&files, "super.users=User:app");
+    let ran = gate("high");
+    assert!(ran.status == 0 && !ran.err.contains("like the others"), "{}{}", ran.out, ran.err);
+
+    let third = files.join("3.properties");
+    fs::write(&third, fs::read_to_string(&third).unwrap().replace("User:app", "User:x")).unwrap();
+    assert_eq!(gate("high").status, 1);
+    assert_eq!(gate("locked-out").status, 1);
+
+    fs::remove_file(third).unwrap();
+    let ran = gate("high");
+    assert!(ran.status == 0 && ran.err.contains("like the others"), "{}{}", ran.out, ran.err);
+}
+
+#[test]
+fn one_broker_that_closes_the_topics_without_acls_locks_clients_out() {
+    let temp = tempfile::tempdir().unwrap();
+    let [before, after] = ["before", "after"].map(|name| temp.path().join(name));
+    let later = [base(), vec![config(2, "u", "compression.type", Some("zstd"))]].concat();
+    for (dir, records) in [(&before, base()), (&after, later)] {
+        write_files(dir, "allow.everyone.if.no.acl.found=true");
+        for id in 1..=3 {
+            let node = dir.join(format!("node-{id}"));
+            write(&node.join("data/__cluster_metadata-0"), &records);
+            let identity = format!("version=1\nnode.id={id}\ncluster.id={T}\n");
+            fs::write(node.join("data/meta.properties"), identity).unwrap();
+            let file = dir.join(format!("{id}.properties"));
+            fs::rename(file, node.join("server.properties")).unwrap();
+        }
+    }
+    let gate = || kraftlens(["diff", arg(&before), arg(&after), "--fail-on", "locked-out"]);
+    assert_eq!(gate().status, 0);
+
+    let third = after.join("node-3/server.properties");
+    fs::write(&third, fs::read_to_string(&third).unwrap().replace("=true", "=false")).unwrap();
+    let ran = gate();
+    assert_eq!(ran.status, 1, "{}{}", ran.out, ran.err);
+}

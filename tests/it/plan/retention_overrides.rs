@@ -5,6 +5,7 @@ use super::revert::calls;
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json};
 use crate::support::builder::{self, T, WRITE_TIME, broker, config, feature, partition, topic};
 use crate::support::{has_facts, project, unpack};
+use kraftlens::internal::base::ids::Timestamp;
 use kraftlens::internal::record::RecordBuilder;
 use serde_json::Value;
 use std::fs;
@@ -151,6 +152,51 @@ fn deletion_is_found_before_the_only_snapshot() {
     let snapshot = builder::snapshot(epoch, WRITE_TIME, WRITE_TIME, state).finish();
     fs::write(node.join(name), snapshot).unwrap();
     assert!(warning(&node).is_some());
+}
+
+/// Writes a node whose only snapshot has these records, and whose log has been deleted.
+fn write_aged_node(
+    temp: &TempDir,
+    name: &str,
+    end: u32,
+    state: &[RecordBuilder],
+    line: &str,
+) -> PathBuf {
+    let node = write_node(temp, name, state, line);
+    let dir = node.join("data/__cluster_metadata-0");
+    fs::remove_file(dir.join(format!("{:020}.log", 0))).unwrap();
+    let epoch = builder::state(state).image().provenance().epoch;
+    let time = Timestamp(WRITE_TIME.0 + i64::from(end));
+    let snapshot = builder::snapshot(epoch, time, time, &state[9..]).finish();
+    fs::write(dir.join(format!("{end:020}-{:010}.checkpoint", epoch.0)), snapshot).unwrap();
+    node
+}
+
+#[test]
+fn deletion_that_has_left_the_log_is_not_ruled_out() {
+    let temp = tempfile::tempdir().unwrap();
+    let of_topic = [config(2, "t", "retention.ms", Some("2592000000"))];
+    for (name, release, line, status) in [
+        ("hours", KAFKA_3_7, "log.retention.hours=720", 2),
+        ("fixed-release", KAFKA_3_9, "log.retention.hours=720", 0),
+        ("milliseconds", KAFKA_3_7, "log.retention.ms=2592000000", 0),
+    ] {
+        let write = |end, later: &[RecordBuilder]| {
+            write_aged_node(&temp, &format!("{name}-{end}"), end, &records(release, later), line)
+        };
+        let inheriting = write(100, &[]);
+        let overridden = write(200, &of_topic);
+        let reverted = write(300, &[]);
+
+        let condition = "--where=retention.ms<14d";
+        let table = kraftlens(["list", arg(&reverted), "topics", condition, "--fail-on-match"]);
+        assert_eq!(table.status, status, "{name}: {}", table.err);
+        let gate = kraftlens(["diff", arg(&overridden), arg(&reverted), "--fail-on=high"]);
+        assert_eq!(gate.status, status, "{name}: {}{}", gate.out, gate.err);
+        let steps = count_steps(&inheriting, &overridden);
+        assert_eq!(steps, [usize::from(status == 0), 1], "{name}");
+        assert!(warning(&reverted).is_none(), "{name}");
+    }
 }
 
 #[test]

@@ -80,9 +80,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 }
 
-/// A controller with the setting exits as soon as it becomes active, before any broker can
-/// register.
-// Kafka: ActivationRecordsGenerator.recordsForNonEmptyLog. Kafka 4.0 has no such setting.
 /// Whether a controller's file could still ask for a migration that has not begun.
 pub(crate) fn may_be_enabled_in_files(image: &Image) -> bool {
     let level = image.features().metadata_version().map(|(level, _)| level);
@@ -90,6 +87,9 @@ pub(crate) fn may_be_enabled_in_files(image: &Image) -> bool {
         && level.is_some_and(|level| level <= MAX_LEVEL_WITH_ZK_MIGRATION)
 }
 
+/// A controller with the setting exits as soon as it becomes active, before any broker can
+/// register.
+// Kafka: ActivationRecordsGenerator.recordsForNonEmptyLog. Kafka 4.0 has no such setting.
 fn check_controllers(context: &Context<'_>, detail: &str, violations: &mut Violations<'_>) {
     let image = context.image();
     let Some((_, record)) = image.zk_migration() else { return };

@@ -26,7 +26,7 @@ impl RiskAssessor<'_> {
             found.assume(Assumption::StandardAuthorizer);
             found.assume(Assumption::NoSuperUser);
         }
-        self.for_each_acl_default(found, |it, found| it.assess_acl_effects(difference, found))
+        self.for_each_authorizer(found, |it, found| it.assess_acl_effects(difference, found))
     }
 
     fn assess_acl_effects(&self, difference: &Difference, found: &mut RiskList) -> Known<()> {

@@ -9,7 +9,7 @@ pub(super) use lockout::sorted_topic_names;
 pub(super) use passwords::CheckedPasswords;
 
 use super::values::ValueChange;
-use super::{Action, Difference, RiskAssessor, RiskCode as R, RiskList};
+use super::{Action, Assumption, Difference, RiskAssessor, RiskCode as R, RiskList};
 use crate::kafka::codes::{AclOperation, ScramMechanism, SecurityProtocol};
 use crate::kafka::configs::{ALLOW_EVERYONE_KEY, SUPER_USERS_KEY};
 use crate::model::Id;
@@ -36,6 +36,7 @@ pub(super) struct AccessFacts {
     usable_mechanisms: OnceLock<Known<Vec<ScramMechanism>>>,
     user_counts: OnceLock<Known<UserCounts>>,
     has_sasl_listener: OnceLock<bool>,
+    has_only_some_broker_files: OnceLock<bool>,
 }
 
 /// The SCRAM users of the first state.
@@ -47,6 +48,57 @@ struct UserCounts {
 }
 
 impl RiskAssessor<'_> {
+    /// Runs a rule with each setup of the authorizer that a node has or may have.
+    fn for_each_authorizer(
+        &self,
+        found: &mut RiskList,
+        rule: impl Fn(&Self, &mut RiskList) -> Known<()>,
+    ) -> Known<()> {
+        self.assume_alike_brokers(found);
+        self.for_laxest_and_strictest_node(found, |it, found| it.for_each_acl_default(found, &rule))
+    }
+
+    /// A client that one broker refuses loses its partitions, whatever the others allow.
+    fn for_laxest_and_strictest_node(
+        &self,
+        found: &mut RiskList,
+        rule: impl Fn(&Self, &mut RiskList) -> Known<()>,
+    ) -> Known<()> {
+        let rated = rule(self, found);
+        let twin = self.with_strictest_node.get_or_init(|| {
+            let states = [&self.derived_before, &self.derived_after];
+            if !states.iter().any(|state| state.has_stricter_node()) {
+                return None;
+            }
+            let [before, after] = states.map(KnownState::supposing_strictest_node);
+            let mut twin = Self::new(before, after, self.is_cross_cluster);
+            twin.remaining_topics = self.remaining_topics.clone();
+            Some(Box::new(twin))
+        });
+        let Some(twin) = twin else { return rated };
+
+        let mut on_strictest = RiskList::default();
+        let rated = rated.and(rule(twin, &mut on_strictest));
+        on_strictest.certain.retain(|risk| found.certain.iter().all(|it| it.code != risk.code));
+        found.append(on_strictest);
+        rated
+    }
+
+    /// Notes that the files of some brokers stand for those of the others, if they do.
+    fn assume_alike_brokers(&self, found: &mut RiskList) {
+        let is_unseen = |broker| {
+            self.configs_after.file_of(broker).is_none()
+                && self.after.reports_static_configs(broker) != Ok(true)
+        };
+        let has_only_some = self.access_facts.has_only_some_broker_files.get_or_init(|| {
+            self.configs_after.has_broker_file()
+                && self.after.possible_broker_ids().into_iter().any(is_unseen)
+        });
+        if *has_only_some {
+            found.assume(Assumption::AlikeBrokers);
+        }
+    }
+
     /// Runs a rule with `allow.everyone.if.no.acl.found` as it is, or with both of its values.
     fn for_each_acl_default(
         &self,
@@ -75,7 +127,12 @@ impl RiskAssessor<'_> {
     /// For a credential or a right that the nodes may use. Only their files show whom they log in
     /// as.
     pub(super) fn assess_unseen_logins(&self, found: &mut RiskList) {
-        if !self.is_cross_cluster && !self.configs_after.has_broker_file() && self.may_use_sasl() {
+        if self.is_cross_cluster || !self.may_use_sasl() {
+            return;
+        }
+        if self.configs_after.has_broker_file() {
+            self.assume_alike_brokers(found);
+        } else {
             found.add_possible(R::NodesCutOff, JAAS_KEY);
         }
     }
@@ -116,7 +173,7 @@ impl RiskAssessor<'_> {
                 }
                 self.assess_unseen_logins(found);
                 self.assess_unseen_rights(found);
-                self.for_each_acl_default(found, |it, found| it.assess_deleted_user(user, found))?;
+                self.for_each_authorizer(found, |it, found| it.assess_deleted_user(user, found))?;
             }
             _ => {
                 if difference.has_decreased("iterations") {
@@ -194,8 +251,10 @@ impl RiskAssessor<'_> {
 
     /// For a setting that decides about the resources without ACLs.
     pub(super) fn assess_closed_default(&self, found: &mut RiskList) -> Known<()> {
-        let rated = self.assess_lost_permission(&every_topic(), &CLIENT_OPERATIONS, found);
-        rated.and(self.assess_node_rights(&Principal::Everyone, found))
+        self.for_laxest_and_strictest_node(found, |it, found| {
+            let rated = it.assess_lost_permission(&every_topic(), &CLIENT_OPERATIONS, found);
+            rated.and(it.assess_node_rights(&Principal::Everyone, found))
+        })
     }
 
     /// Reports the nodes among these principals that have lost CLUSTER_ACTION.

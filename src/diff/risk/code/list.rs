@@ -16,6 +16,7 @@ use std::collections::BTreeSet;
 pub(crate) enum Assumption {
     MinIsrAtMostTwo,
     StandardAuthorizer,
+    AlikeBrokers,
     /// Like the next one, it can only raise a risk.
     NoSuperUser,
     DeletePolicy,
@@ -27,6 +28,7 @@ impl Assumption {
         match self {
             Self::MinIsrAtMostTwo => "the brokers' min.insync.replicas is at most 2",
             Self::StandardAuthorizer => "StandardAuthorizer is enabled",
+            Self::AlikeBrokers => "each broker without a file is set up like the others",
             Self::NoSuperUser => "the users in the changed ACLs are not super users",
             Self::DeletePolicy => "the brokers' log.cleanup.policy includes delete",
         }

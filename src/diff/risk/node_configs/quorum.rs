@@ -3,7 +3,7 @@
 
 use crate::base::text::join_with_noun;
 use crate::diff::risk::config_view::ConfigView;
-use crate::diff::risk::{RiskAssessor, RiskCode as R, RiskList};
+use crate::diff::risk::{Assumption, RiskAssessor, RiskCode as R, RiskList};
 use crate::kafka::configs::{BOOTSTRAP_SERVERS_KEY, CONTROLLER_NAMES_KEY, PROTOCOL_MAP_KEY};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::model::known::Known;
@@ -87,8 +87,13 @@ impl RiskAssessor<'_> {
     pub(in crate::diff::risk) fn assess_unseen_quorum_addresses(&self, found: &mut RiskList) {
         let brokers = self.after.possible_broker_ids();
         let is_unseen = |id: &i32| matches!(quorum_settings(&self.configs_after, *id), Ok(None));
-        if !self.is_cross_cluster && !brokers.is_empty() && brokers.iter().all(is_unseen) {
+        if self.is_cross_cluster || !brokers.iter().any(is_unseen) {
+            return;
+        }
+        if brokers.iter().all(is_unseen) {
             found.add_possible(R::NodesCutOff, BOOTSTRAP_SERVERS_KEY);
+        } else {
+            found.assume(Assumption::AlikeBrokers);
         }
     }
 

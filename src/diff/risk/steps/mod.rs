@@ -148,7 +148,7 @@ impl RiskAssessor<'_> {
         }
         is_any_true(transition.nodes.iter().map(|&broker| {
             Ok(!self.configs_after.default_of_topics(broker, transition.config)?.is_dynamic()
-                && self.configs_after.exposed_to_bug_since(broker).is_some())
+                && self.configs_after.may_keep_seven_days(broker))
         }))
     }
 }

@@ -211,7 +211,10 @@ impl<'a> QuorumRoutes<'a> {
     // Checked with Kafka 3.9 to 4.4: a broker that has lost its leader asks only its bootstrap
     // servers, although its log has the addresses of all voters.
     pub(crate) fn contact_without(&self, node: i32, stopped: &BTreeSet<i32>) -> Contact {
-        let Some(file) = self.files.get(&node) else { return Contact::Unknown };
+        let reported = self.reported_bootstrap_servers(node);
+        let Some(file) = self.files.get(&node).copied().or(reported.as_ref()) else {
+            return Contact::Unknown;
+        };
         let remaining = &self.voters - stopped;
         if remaining.is_empty() {
             return Contact::Unknown;
@@ -251,7 +254,23 @@ impl<'a> QuorumRoutes<'a> {
     /// must it have them all.
     pub(crate) fn may_bootstrap_from_any(&self, node: i32) -> bool {
         let has_list = self.files.get(&node).is_some_and(|file| is_set(file, bootstrap_key(file)));
-        self.image.quorum().voters().is_some() && !has_list
+        self.image.quorum().voters().is_some()
+            && !has_list
+            && self.reported_bootstrap_servers(node).is_none()
+    }
+
+    /// The list that a broker of a dynamic quorum has registered (KIP-1326), as an excerpt.
+    fn reported_bootstrap_servers(&self, node: i32) -> Option<ServerProperties> {
+        self.image.quorum().voters()?;
+        let broker = self.image.cluster().brokers().get(&node)?;
+        let records = self.image.records();
+        let list = records.static_configs(broker)?.get(BOOTSTRAP_SERVERS_KEY)??;
+
+        let mut excerpt = ServerProperties::excerpt(node);
+        excerpt.edit(BOOTSTRAP_SERVERS_KEY, Some(&*list));
+        let is_usable =
+            is_set(&excerpt, BOOTSTRAP_SERVERS_KEY) && records.has_valid_crc(broker.registration);
+        is_usable.then_some(excerpt)
     }
 
     /// Whether a node lists one of these controllers, and that may still tell it who the leader is.
