@@ -149,6 +149,7 @@ fn an_error_is_found_in_any_layout() {
         r#"{"severity":"error","msg":"Broken"}"#,
         "\t[2026-01-01 12:01:00,000] ERROR Broken: a = b",
         "\u{feff}[2026-01-01 12:01:00,000] ERROR Broken",
+        "[2026-01-01 12:00:59,000] INFO Rolled n[2026-01-01 12:01:00,000] ERROR Broken",
         "10%\r[2026-01-01 12:01:00,000] ERROR Broken",
         &format!("{zeros}[2026-01-01 12:01:00,000] ERROR Broken"),
         &cut,

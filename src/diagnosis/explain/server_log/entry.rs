@@ -4,6 +4,7 @@ use super::clock::LogTime;
 use super::{LogLine, compile};
 use crate::base::ids::Timestamp;
 use itertools::Itertools as _;
+use memchr::memmem::Finder;
 use regex::Regex;
 use std::sync::LazyLock;
 
@@ -198,6 +199,18 @@ fn find_default_header(line: &str) -> Option<(&str, Level)> {
     }
     let length = rest.iter().take("ERROR ".len()).position(|byte| *byte == b' ')?;
     Some((line.get(..=LEVEL_START + length)?, parse_level(&rest[..length])?))
+}
+
+/// Splits off an error that follows an entry whose line break was never written.
+pub(super) fn split_joined_error(line: &str) -> Option<(&str, &str)> {
+    const TIME_END: usize = "[2026-01-01 12:00:00,000".len();
+    static LEVELS: LazyLock<[Finder<'static>; 2]> =
+        LazyLock::new(|| [Finder::new("] ERROR "), Finder::new("] FATAL ")]);
+
+    let rest = line.as_bytes().get(TIME_END + 1..)?;
+    let start = LEVELS.iter().find_map(|level| level.find(rest))? + 1;
+    let (torn, error) = line.split_at_checked(start)?;
+    find_default_header(error).map(|_| (torn, error))
 }
 
 fn parse_level(name: &[u8]) -> Option<Level> {

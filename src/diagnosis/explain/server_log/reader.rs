@@ -102,7 +102,12 @@ impl ServerLogReader {
         for_each_line(head.as_slice().chain(input), line_break, |line| {
             position.number += 1;
             if prefix::is_bare(line) {
-                processes.bare.add_line(position, line, None, &mut self.shared);
+                let mut rest = line;
+                if let Some((torn, error)) = entry::split_joined_error(line) {
+                    processes.bare.add_line(position, torn, None, &mut self.shared);
+                    rest = error;
+                }
+                processes.bare.add_line(position, rest, None, &mut self.shared);
             } else {
                 self.user = find_user(line).or(self.user);
                 add_wrapped_line(processes, &mut self.shared, position, line);
