@@ -1,7 +1,7 @@
 //! The pages of `recover` and `apply`.
 
 use crate::base::text::{
-    HumanTime, Thousands, counted, join_all, join_and, sentence_to_clause, shell_quote,
+    HumanTime, Thousands, counted, join_all, join_and, sentence_to_clause, shell_quote_path,
 };
 use crate::model::Kind;
 use crate::query::tree::metadata_version_name;
@@ -117,7 +117,7 @@ fn next_step_rows(recovery: &Recovery, path: &str, verbose: bool) -> Vec<Row> {
     if verbose {
         rows.push(command_step("   Its ACLs", format!("kraftlens list {path} acls")));
         if let Some(source) = source {
-            let source = shell_quote(&source.path);
+            let source = shell_quote_path(&source.path);
             let command = format!("kraftlens diff {source} {path} --include-damaged");
             rows.push(command_step("   Its changes", command));
         }
@@ -153,7 +153,8 @@ fn recovery_fact_rows(recovery: &Recovery, verbose: bool) -> Vec<Row> {
     let version = metadata_version_name(cluster.metadata_version);
     let basis = match source {
         Some(source) => {
-            format!("{}, up to offset {} ({})", source.path, source.offset, HumanTime(source.time))
+            let path = source.path.display();
+            format!("{path}, up to offset {} ({})", source.offset, HumanTime(source.time))
         }
         None => "the partition directories alone (no metadata is left)".to_owned(),
     };

@@ -4,7 +4,7 @@
 use super::Focus;
 use super::following::LiveUpdates;
 use crate::base::ids::{Offset, Timestamp};
-use crate::base::text::shell_quote;
+use crate::base::text::shell_quote_path;
 use crate::model::{Id, Kind};
 use crate::query::tree::{Node, Secrets, Tree};
 use crate::render::subject::{Subject, find_named_nodes};
@@ -28,6 +28,7 @@ use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
 use std::collections::BTreeSet;
+use std::ffi::OsString;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -829,7 +830,7 @@ impl Browser {
         let of_detail = detail.and_then(|detail| detail.command_args(ctx));
         let has_filter = self.active_view().has_filter_in_command_line();
         let lacks_filter = of_detail.is_none() && !self.filter_text().is_empty() && !has_filter;
-        let mut arguments = match of_detail {
+        let arguments = match of_detail {
             Some(arguments) => arguments,
             None if self.shows_main_screen(ScreenId::Overview) && !has_filter => {
                 vec!["info".to_owned()]
@@ -855,27 +856,27 @@ impl Browser {
         let has_operand =
             command == "diff" && arguments.get(1).is_some_and(|a| !a.starts_with('-'));
         let index = (1 + usize::from(has_operand)).min(arguments.len());
-        arguments
-            .splice(index..index, paths.iter().map(|path| path.to_string_lossy().into_owned()));
+        let mut arguments = Vec::from_iter(arguments.into_iter().map(OsString::from));
+        arguments.splice(index..index, paths.iter().map(OsString::from));
         if !ctx.log_position.is_end
             && !matches!(&*command, "diff" | "records" | "history" | "verify")
         {
-            arguments.extend(["--at".to_owned(), ctx.log_position.offset.to_string()]);
+            arguments.extend(["--at".into(), ctx.log_position.offset.to_string().into()]);
         }
         if command != "records" {
             for file in &ctx.input.options.server_properties {
-                arguments.push("--server-properties".to_owned());
-                arguments.push(file.path.to_string_lossy().into_owned());
+                arguments.push("--server-properties".into());
+                arguments.push(file.path.as_os_str().to_owned());
             }
         }
-        arguments.extend_from_slice(cli_args);
+        arguments.extend(cli_args.iter().map(OsString::from));
         if ctx.secrets == Secrets::Revealed {
-            arguments.push("--reveal".to_owned());
+            arguments.push("--reveal".into());
         }
 
         let mut line = "kraftlens".to_owned();
         for argument in &arguments {
-            line += &format!(" {}", shell_quote(argument));
+            line += &format!(" {}", shell_quote_path(argument.as_ref()));
         }
         if lacks_filter {
             line += "  # without the filter";

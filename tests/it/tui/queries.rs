@@ -79,6 +79,19 @@ fn a_filtered_table_shows_its_totals() {
 }
 
 #[test]
+fn command_keeps_the_bytes_of_a_folder_name_in_latin1() {
+    use std::os::unix::ffi::OsStrExt as _;
+    let temp = tempfile::tempdir().unwrap();
+    let folder = temp.path().join(std::ffi::OsStr::from_bytes(b"caf\xe9"));
+    crate::support::copy_dir(&project().join("sample-snapshots/demo"), &folder);
+
+    let mut browser = HeadlessApp::open(&folder).unwrap();
+    browser.wait_for_screen();
+    let command = browser.command_line().unwrap();
+    assert!(command.contains(r"/caf$'\xe9'"), "{command}");
+}
+
+#[test]
 fn a_config_has_the_history_of_all_its_layers() {
     let (browser, screen) = open_demo(&["5", "/num.io.threads", "<Enter>", "H"]);
     assert!(screen.contains("num.io.threads 8 -> 2"), "{screen}");

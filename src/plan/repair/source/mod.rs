@@ -7,6 +7,7 @@ use super::topic_ids::DirsByTopic;
 use super::{EPOCH_MARGIN, NoteCode, Notes, Reason, RecoverOptions, Refusal, TopicDefinition};
 use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::base::sort::sort_by_key;
+use crate::base::text::serialize_path;
 use crate::diff::Action;
 use crate::evidence::Cluster;
 use crate::image::Image;
@@ -14,6 +15,7 @@ use copy::MetadataCopy;
 use other_branches::SplitBrain;
 use serde::Serialize;
 use std::cmp::Reverse;
+use std::path::PathBuf;
 
 /// How far the new snapshot is above every known offset.
 const OFFSET_MARGIN: i64 = 1000;
@@ -24,7 +26,8 @@ const OFFSET_MARGIN: i64 = 1000;
 #[serde(rename_all = "camelCase")]
 pub struct SourceCopy {
     /// Where it is.
-    pub path: String,
+    #[serde(serialize_with = "serialize_path")]
+    pub path: PathBuf,
     /// Its last offset.
     pub offset: Offset,
     /// The epoch of that offset.
@@ -199,7 +202,7 @@ impl<'a> MetadataCopies<'a> {
         );
 
         let last = source.image().provenance();
-        let path = source.node.path().display().to_string();
+        let path = source.node.path().to_owned();
         Some(SourceCopy { path, offset: last.offset, epoch: last.epoch, time: last.time, reason })
     }
 
