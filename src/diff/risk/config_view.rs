@@ -9,7 +9,7 @@ use crate::model::effective_configs::{
     ConfigLink, ConfigSource, DynamicEdits, EffectiveConfigs, Setting,
 };
 use crate::model::known::{Known, KnownImage, KnownTopic};
-use crate::model::nodes::NodeHistory;
+use crate::model::nodes::{EventTime, NodeHistory};
 use crate::model::nodes::quorum_routes::QuorumRoutes;
 use std::borrow::Cow;
 use std::collections::HashMap;
@@ -193,11 +193,16 @@ impl<'a> ConfigView<'a> {
         self.image.effective_configs(self.files).with_edits(&self.edits).with_history(&self.history)
     }
 
-    /// Whether a broker may keep seven days because of KAFKA-17584, whatever its file says now.
+    /// When a broker that may have KAFKA-17584 first saw a default of topics change since it
+    /// started. It may then keep seven days, whatever its file says now.
+    pub(super) fn exposed_to_bug_since(&self, broker: i32) -> Option<EventTime> {
+        self.effective().find_default_change_on_old_broker(broker)
+    }
+
+    /// Whether it has seen such a change, or may have before the log begins.
     pub(super) fn may_keep_seven_days(&self, broker: i32) -> bool {
-        let effective = self.effective();
-        effective.find_default_change_on_old_broker(broker).is_some()
-            || effective.may_have_dropped_retention_earlier(broker)
+        self.exposed_to_bug_since(broker).is_some()
+            || self.effective().may_have_dropped_retention_earlier(broker)
     }
 
     /// The value of a broker config on a node.
