@@ -38,7 +38,8 @@ use std::path::PathBuf;
 Examples:
   kraftlens whatif /var/lib/kafka
   kraftlens whatif /var/lib/kafka 3
-  kraftlens whatif /var/lib/kafka rack:zone-a,controller:3001 --server-properties configs")]
+  kraftlens whatif /var/lib/kafka rack:zone-a,controller:3001
+  kraftlens whatif /var/lib/kafka controller:3001 --server-properties configs")]
 pub(crate) struct WhatifArgs {
     /// Directory, file or archive to read, or - for stdin
     #[arg(default_value = ".", hide_default_value = true)]
