@@ -9,8 +9,8 @@ use crate::model::effective_configs::{
     ConfigLink, ConfigSource, DynamicEdits, EffectiveConfigs, Setting,
 };
 use crate::model::known::{Known, KnownImage, KnownTopic};
-use crate::model::nodes::{EventTime, NodeHistory};
 use crate::model::nodes::quorum_routes::QuorumRoutes;
+use crate::model::nodes::{EventTime, NodeHistory};
 use std::borrow::Cow;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};

@@ -112,6 +112,7 @@ fn a_start_in_another_file_ends_nothing_if_the_files_show_that_it_came_first() {
     for template in [
         "INFO [BrokerLifecycleManager id=1] Successfully registered broker 1 with broker epoch #",
         "INFO [QuorumController id=1] In the new epoch #, the leader is 2.",
+        "INFO Kafka startTimeMs: 49229#0000000 (org.apache.kafka.common.utils.AppInfoParser)",
     ] {
         let failed = entries("12:30", &[LAUNCH, &template.replace('#', "20"), FATAL]);
         for (epoch, expected) in [("10", 1), ("30", 0)] {
@@ -262,6 +263,24 @@ fn the_first_line_and_the_status_agree() {
     let retry = "WARN [RaftManager id=1] Connection to node 9 could not be established";
     let (status, line) = first_line(&format!("{log}{time}] {retry}\n"));
     assert!(status == 1 && !line.ends_with("It is over."), "{line}");
+}
+
+#[test]
+fn an_outage_ends_a_refusal_only_if_the_broker_went_on_serving() {
+    let story = Story::recorded("rolling-restart");
+    let log = story.read("node-1.log");
+    let last_retry = log.rfind("could not be established").unwrap();
+    let (before, after) = log.split_at(log[..last_retry].rfind("\n[20").unwrap() + 1);
+    let (time, _) = after.split_once(']').unwrap();
+    let refusal = format!(
+        "{time}] ERROR [ReplicaManager broker=1] Error processing append operation on partition \
+         other-0\norg.apache.kafka.common.errors.OutOfOrderSequenceException: Out of order \
+         sequence number for producer 7\n"
+    );
+
+    let status = |log: &str| audit(&story.dir.join("cluster"), &[log]).0;
+    assert_eq!(status(&format!("{before}{refusal}{after}")), 0);
+    assert_eq!(status(&format!("{before}{refusal}")), 1);
 }
 
 #[test]

@@ -125,6 +125,11 @@ impl LogHistory {
         let Some(time) = failure.last_time else { return false };
         // The return of some broker does not show that a node has found a controller.
         let is_refusal = failure.message.is_some_and(|it| it.kind == MessageKind::Refusal);
+        // The outage may be of another partition, so a client must have had time to be refused again.
+        if is_refusal && !failure.is_followed_by_service {
+            return false;
+        }
+
         let ended = self.incidents.iter().filter(|incident| {
             incident.is_over()
                 && (is_refusal || matches!(incident.circumstance, Circumstance::NoController(_)))

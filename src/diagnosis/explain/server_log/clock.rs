@@ -10,9 +10,10 @@ const MINUTE_MS: i64 = 60_000;
 pub(super) const HOUR_MS: i64 = 60 * MINUTE_MS;
 /// How many anchors are kept for each process.
 const MAX_ANCHORS: usize = 500;
+const START_TIME: &str = "Kafka startTimeMs: ";
 /// Every anchor has one of these.
 pub(super) const ANCHOR_WORDS: [&str; 3] =
-    ["Kafka startTimeMs: ", "Successfully registered broker", "] ISR updated to "];
+    [START_TIME, "Successfully registered broker", "] ISR updated to "];
 
 /// When an entry was logged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -169,6 +170,12 @@ pub(super) fn collect_anchor(anchors: &mut Vec<Anchor>, header: &str, text: &str
         *anchors = anchors.iter().step_by(2).cloned().collect();
     }
     anchors.push(Anchor { wall, event });
+}
+
+/// The time in `Kafka startTimeMs: 1767268800000`.
+pub(super) fn find_utc_start(text: &str) -> Option<Timestamp> {
+    let millis = text.strip_prefix(START_TIME)?.split_whitespace().next()?;
+    millis.parse().ok().map(Timestamp)
 }
 
 fn parse_anchor(found: &regex::Captures<'_>) -> Option<AnchorEvent> {

@@ -8,6 +8,8 @@ use crate::diagnosis::explain::catalog::MessageKind;
 
 /// Kafka retries a connection at least every 30 seconds. After a longer silence it has succeeded.
 pub(super) const MAX_MS_BETWEEN_RETRIES: i64 = 45 * 1000;
+/// Kafka: the default of `retry.backoff.max.ms`, with its jitter.
+const MAX_CLIENT_BACKOFF_MS: i64 = 1200;
 
 /// A successful start that does not prove the end of a fatal error.
 #[derive(Clone, Copy, Debug)]
@@ -49,6 +51,8 @@ pub(super) fn complete(failure: &mut LoggedFailure, launch: Launch, runs: &Runs)
         failure.broker_epoch = run.broker_epoch;
         failure.unreachable = find_unreachable(run, failure);
         failure.ceased_before = find_end_of_retries(run, failure);
+        failure.is_followed_by_service = (run.last_time_in_service().zip(failure.last_time))
+            .is_some_and(|(end, last)| end.wall.millis_since(last.wall) > MAX_CLIENT_BACKOFF_MS);
     }
 
     // A refusal that ends a process is that of a tool.
@@ -104,6 +108,7 @@ fn is_clock_contradicted(
     };
     let can_overlap = failure.has_ended_run && run.has_seen_launch() && !is_second_process;
     start.has_lower_epoch_than(run)
+        || start.utc_start.zip(run.utc_start).is_some_and(|(start, failed)| start < failed)
         || (can_overlap && runs.started_by(failure.logged_by).any(spans_run))
 }
 

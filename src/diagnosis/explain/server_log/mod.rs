@@ -99,6 +99,9 @@ pub struct LoggedFailure {
     /// If Kafka repeats it while its cause lasts: entries before this time have ceased.
     #[serde(skip)]
     pub(super) ceased_before: Option<Timestamp>,
+    /// Whether its node went on serving for longer than a client waits before it tries again.
+    #[serde(skip)]
+    pub(super) is_followed_by_service: bool,
     /// Whether its other entries name other topics or partitions, or are of another truncation.
     #[serde(skip)]
     pub(super) has_other_objects: bool,
@@ -221,6 +224,7 @@ impl LoggedFailure {
             unproven_start: None,
             broker_epoch: None,
             ceased_before: None,
+            is_followed_by_service: false,
             has_other_objects: false,
             is_remainder: false,
             unreachable: Vec::new(),

@@ -1,7 +1,7 @@
 //! Follows the entries of one stream, such as a file or a container, through the runs of its nodes.
 
 use super::analysis::{Analyses, Analysis};
-use super::clock::{ANCHOR_WORDS, Anchor, LogTime, collect_anchor};
+use super::clock::{ANCHOR_WORDS, Anchor, LogTime, collect_anchor, find_utc_start};
 use super::entry::{Entry, Level};
 use super::failures::{FAILED_ELECTIONS, Failures, RETRIED, Sighting};
 use super::occurrences::{Occurrences, SeriesKey};
@@ -250,6 +250,7 @@ impl Process {
         }
 
         let run = &mut self.runs.current;
+        run.utc_start = run.utc_start.or_else(|| find_utc_start(text));
         if text.contains(ELECTION)
             && let Some(epoch) = find_epoch(text)
         {

@@ -163,6 +163,8 @@ pub(super) struct OpenRun {
     pub has_foreign_entries: bool,
     /// The epoch with which its broker has registered.
     pub broker_epoch: Option<i64>,
+    /// The true time of its startup, which a change of the time zone does not affect.
+    pub utc_start: Option<Timestamp>,
     /// The first and the highest quorum epoch that its controller has logged.
     pub quorum_epochs: Option<(i64, i64)>,
     pub last_time: Option<LogTime>,
