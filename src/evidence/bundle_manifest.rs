@@ -124,9 +124,6 @@ pub(crate) fn sha256_hex(bytes: &[u8]) -> String {
 }
 
 fn hash_file(files: &Storage, path: &Path) -> Result<String, Error> {
-    if let Some(digests) = files.known_digests(path) {
-        return Ok(Hex(&digests.sha256).to_string());
-    }
     let source = SourceBuffers::default();
     let buffer = files.load(&source, path, true, &mut Defects::default())?;
     Ok(sha256_hex(source.bytes(buffer)))

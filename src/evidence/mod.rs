@@ -29,7 +29,7 @@ pub(crate) use collect::is_archive_in_log_dir;
 pub(crate) use collect::places::{Fit, Place, path_names};
 pub use collect::unflushed::UncheckedData;
 pub(crate) use collect::unflushed::can_check_unflushed_segments;
-pub use collect::{Evidence, collect, collect_sharing_logs};
+pub use collect::{Evidence, collect};
 pub(crate) use copies::Voters;
 pub(crate) use copies::choices::{ambiguous_copies_error, retain_clusters_with_records};
 pub(crate) use copies::copy_identity::CopyIdentity;

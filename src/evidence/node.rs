@@ -65,7 +65,7 @@ pub struct Node {
     pub(crate) bundled_at: Option<Timestamp>,
     /// Set if that bundle has recorded its doubts, which one of 0.1.0 has not.
     pub(super) packing: Option<Packing>,
-    /// Whether `log` has the files of another node. Its own were checked, and found equal.
+    /// Whether `log` has the very files of another node, as in a simulated recovery.
     pub(crate) has_shared_log: bool,
     state: OnceLock<State>,
     defects: OnceLock<Defects>,
@@ -105,7 +105,11 @@ impl Node {
                 options,
             )?,
         };
-        Ok(Self { log_dirs, ..Self::from_log(Arc::new(log)) })
+        Ok(Self::from_log_and_dirs(log, log_dirs))
+    }
+
+    pub(super) fn from_log_and_dirs(log: Log, log_dirs: Vec<LogDir>) -> Self {
+        Self { log_dirs, ..Self::from_log(Arc::new(log)) }
     }
 
     /// Reads the same directories again, typically through an overlay. Its partitions stay as they
@@ -182,13 +186,6 @@ impl Node {
             defects: self.defects.clone(),
             ..Self::from_log(Arc::new(self.log.with_identity(identity)))
         }
-    }
-
-    /// This node with the records and the state of another, whose log is equal to its own.
-    pub(super) fn sharing_log_of(self, other: &Self) -> Self {
-        let log = Arc::new(self.log.with_records_of(&other.log));
-        let state = other.state().with_log(Arc::clone(&log)).into();
-        Self { log, state, has_shared_log: true, ..self }
     }
 
     /// Its log directory, or its metadata directory or file if that is all there is.

@@ -2,6 +2,7 @@
 
 use crate::base::error::Location;
 use crate::base::ids::{Epoch, Offset, Position, Timestamp};
+use crate::log::batch::scan_cache::SharedRange;
 use crate::source::{BufferId, Bytes};
 use itertools::Itertools as _;
 use std::borrow::Cow;
@@ -233,6 +234,8 @@ pub struct LogFile {
     /// The buffer that holds its bytes.
     pub(crate) buffer: BufferId,
     pub(crate) bytes: Arc<Bytes>,
+    /// Its batches that are known to other logs, in order.
+    pub(crate) shared_ranges: Arc<[SharedRange]>,
     /// Its index range in the batch table.
     pub(crate) batch_indexes: std::ops::Range<usize>,
     /// The position after its last batch. The rest of the file has no batch reachable through

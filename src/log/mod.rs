@@ -134,7 +134,7 @@ pub struct LogOptions {
 /// What the layers above the reader send along with a log. This is not public API.
 #[derive(Clone, Debug, Default)]
 pub struct InternalOptions {
-    /// The large files that were scanned already.
+    /// The batches that were decoded already.
     pub scans: ScanCache,
     /// Which loose files are read together.
     pub file_groups: Arc<FileGroups>,
@@ -264,6 +264,7 @@ impl LogOptions {
             keep_member_policy: discovery::file_type::decide_member_retention,
             inner_member_test: discovery::fate::is_kafka_member,
             segment_outliner: batch::outline::add_to_outline,
+            batch_framer: batch::header::offsets_and_size,
         }
     }
 
@@ -402,27 +403,6 @@ impl Log {
     /// The same files, as if they were not in a node's metadata directory.
     pub(crate) fn as_loose_files(&self) -> Self {
         Self { dir: None, ..self.clone() }
-    }
-
-    /// This directory with the segments and the snapshot of `other`, which must give the same
-    /// state. An archive keeps its own only until `self` is dropped.
-    pub(crate) fn with_records_of(&self, other: &Self) -> Self {
-        let mut storage = self.storage.clone();
-        if let Some(archive) = self.storage.archive() {
-            let segments = self.segments().iter().map(|file| &file.path);
-            let files = segments.chain(self.snapshot_paths());
-            let files: Vec<_> = files.map(|path| path.to_path_buf()).collect();
-            storage =
-                self.options.archives.release(archive, &files, self.options.archive_options());
-        }
-
-        Self {
-            path: self.path.clone(),
-            dir: self.dir.clone(),
-            storage,
-            side_files: self.side_files.clone(),
-            ..other.clone()
-        }
     }
 
     /// Reads the same files as Kafka does at its next start.

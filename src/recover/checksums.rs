@@ -72,10 +72,6 @@ pub(super) struct FileChecksum {
 impl FileChecksum {
     fn read(storage: &Storage, path: &Path) -> std::io::Result<Self> {
         const CHUNK_BYTES: usize = 1 << 20;
-        if let Some((digests, size)) = storage.known_digests(path).zip(storage.size(path)) {
-            return Ok(Self { size, crc: digests.crc32c });
-        }
-
         let file = storage.open(path, Links::Refuse)?;
         let mut crc = 0;
 

@@ -98,6 +98,8 @@ pub(crate) enum Bytes {
     Owned(Box<[u8]>),
     /// The bytes so far of a file that is followed.
     Growing(growing::GrowingBuffer),
+    /// A stretch of a log, which grows while archives are unpacked.
+    Pooled(Vec<u8>),
     /// Some of the bytes of an archive, or of what was expanded from it.
     Slice(Arc<Bytes>, Range<usize>),
 }
@@ -110,6 +112,7 @@ impl Deref for Bytes {
         match self {
             Self::Mapped(map) => map,
             Self::Owned(bytes) => bytes,
+            Self::Pooled(bytes) => bytes,
             Self::Growing(growing) => growing.bytes(),
             Self::Slice(parent, range) => parent.get(range.clone()).unwrap_or_default(),
         }

@@ -1,6 +1,6 @@
 //! Uniform access to files on disk, in archives, and with changes that exist only in memory.
 
-use super::archive::{Archive, ArchiveOptions, Excerpt, FilePermissions, is_archive};
+use super::archive::{Archive, ArchiveOptions, Excerpt, FilePermissions, Pool, is_archive};
 use super::links::{Links, open_regular};
 use super::{
     BudgetLease, BufferId, Bytes, MAX_SEGMENT_SIZE, MemoryBudget, STDIN, SourceBuffers, check_size,
@@ -117,12 +117,6 @@ impl Storage {
     /// Whether only an [`Excerpt`] of the file was kept.
     pub(crate) fn is_excerpt(&self, path: &Path) -> bool {
         self.archive().is_some_and(|archive| archive.excerpt(path).is_some())
-    }
-
-    /// The checksums of a file, if they are known without reading it.
-    pub(crate) fn known_digests(&self, path: &Path) -> Option<&super::archive::Digests> {
-        let Self::Archive(archive) = self else { return None };
-        archive.known_digests(path)
     }
 
     /// The archive defects that affect `path` or anything below it.
@@ -615,7 +609,12 @@ impl std::fmt::Debug for ArchiveCache {
     }
 }
 
-type CachedArchives = BTreeMap<PathBuf, (ArchiveVersion, Arc<Archive>)>;
+#[derive(Default)]
+struct CachedArchives {
+    by_path: BTreeMap<PathBuf, (ArchiveVersion, Arc<Archive>)>,
+    /// Has the bytes that they share.
+    pool: Arc<Pool>,
+}
 
 /// What makes a cached archive stale: its size and modification time, and the mapping and budget it
 /// was read with.
@@ -632,24 +631,9 @@ struct ArchiveVersion {
 static PIPE_CACHE: Mutex<Vec<Arc<Archive>>> = Mutex::new(Vec::new());
 
 impl ArchiveCache {
-    /// Takes the content of some members out of the cache. Their memory is free once the result has
-    /// replaced every use of `archive`.
-    pub(crate) fn release(
-        &self,
-        archive: &Archive,
-        members: &[PathBuf],
-        options: ArchiveOptions,
-    ) -> Storage {
-        let smaller = Arc::new(archive.without(members, options));
-        let mut cache = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, cached)) = cache.get_mut(&**archive.path()) {
-            *cached = Arc::clone(&smaller);
-        }
-        Storage::Archive(smaller)
-    }
-
-    fn has(&self, path: &Path) -> bool {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).contains_key(path)
+    /// Whether the archive at this path has been read.
+    pub(crate) fn has(&self, path: &Path) -> bool {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner).by_path.contains_key(path)
     }
 
     fn load(&self, path: &Path, options: ArchiveOptions) -> io::Result<Arc<Archive>> {
@@ -673,14 +657,19 @@ impl ArchiveCache {
             max_unpacked_bytes: options.max_unpacked_bytes,
         };
         let cache = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, archive)) = cache().get(path).filter(|(cached, _)| *cached == version) {
+        if let Some((_, archive)) =
+            cache().by_path.get(path).filter(|(cached, _)| *cached == version)
+        {
             return Ok(Arc::clone(archive));
         }
         // A stale version is dropped before the new one is read.
-        cache().remove(path);
+        if cache().by_path.remove(path).is_some() {
+            cache().pool = Arc::default();
+        }
+        let pool = Arc::clone(&cache().pool);
         // The lock is not held meanwhile, so that several archives can be read at once.
-        let archive = Arc::new(Archive::load(path, options)?);
-        cache().insert(path.into(), (version, Arc::clone(&archive)));
+        let archive = Arc::new(Archive::load(path, options, pool)?);
+        cache().by_path.insert(path.into(), (version, Arc::clone(&archive)));
         Ok(archive)
     }
 }

@@ -4,7 +4,7 @@ pub(super) mod config_gaps;
 pub(super) mod configs;
 pub(super) mod denied;
 pub(super) mod disks;
-mod equal_logs;
+pub(super) mod parallel_open;
 pub(super) mod places;
 mod unclaimed;
 pub(super) mod unflushed;
@@ -24,8 +24,8 @@ use crate::log::{
     examine, is_named_like_archive,
 };
 use crate::source::Storage;
-use equal_logs::EqualLogs;
 use itertools::Itertools as _;
+use parallel_open::open_logs;
 use rayon::prelude::*;
 use std::collections::HashSet;
 use std::io;
@@ -96,25 +96,6 @@ pub(crate) fn is_archive_in_log_dir(error: &Error) -> bool {
 /// `server.properties` files that were given; they take the place of those that are found. Nothing
 /// is replayed for a single node.
 pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOptions) -> Evidence {
-    collect_with(paths, configs, options, None)
-}
-
-/// Like [`collect`], but bundles of brokers with equal, intact logs share one of them in memory.
-/// Such a node lists the segments of another, so this does not suit a report about files.
-pub fn collect_sharing_logs(
-    paths: &[PathBuf],
-    configs: &[ServerProperties],
-    options: &LogOptions,
-) -> Evidence {
-    collect_with(paths, configs, options, Some(EqualLogs::default()))
-}
-
-fn collect_with(
-    paths: &[PathBuf],
-    configs: &[ServerProperties],
-    options: &LogOptions,
-    equal_logs: Option<EqualLogs>,
-) -> Evidence {
     let options = &options.covering(paths);
     let paths = &options.internal.file_groups.distinct_inputs(paths);
     let discovery = DiscoveredPaths::default();
@@ -123,7 +104,6 @@ fn collect_with(
         given_paths: paths,
         given_configs: configs,
         discovery,
-        equal_logs,
         unopened_archives: Vec::new(),
         unused_configs: Vec::new(),
         evidence: Evidence::default(),
@@ -216,7 +196,6 @@ struct Collector<'a> {
     given_paths: &'a [PathBuf],
     given_configs: &'a [ServerProperties],
     discovery: DiscoveredPaths,
-    equal_logs: Option<EqualLogs>,
     /// Those in the log directories of running nodes.
     unopened_archives: Vec<PathBuf>,
     /// The configs that were found and given to no node.
@@ -226,10 +205,8 @@ struct Collector<'a> {
 
 impl Collector<'_> {
     /// Decompresses the bundles of a cluster in parallel. Errors come back when each is opened.
-    fn preload_archives(&mut self, paths: &[PathBuf]) {
-        if let Some(logs) = &mut self.equal_logs {
-            logs.read_bundles(paths, self.options);
-        } else if paths.len() > 1 {
+    fn preload_archives(&self, paths: &[PathBuf]) {
+        if paths.len() > 1 {
             let files = paths.par_iter().filter(|path| Storage::Disk.is_file(path));
             files.for_each(|path| drop(self.options.open_storage(path)));
         }
@@ -338,16 +315,11 @@ impl Collector<'_> {
         log_dirs.extend(logs.iter().filter_map(|path| self.parent_log_dir(path)));
         let mut dirs = self.read_log_dirs(log_dirs);
 
-        let mut loaded = self.equal_logs.take().unwrap_or_default().into_nodes(&logs);
         let mut nodes = Vec::new();
-        for path in &logs {
-            let log_dir = self.take_parent_log_dir(path, &mut dirs);
-            if let Some(mut node) = loaded.remove(path) {
-                node.log_dirs.extend(log_dir);
-                nodes.push(node);
-            } else {
-                nodes.extend(self.load_node(Some(path), log_dir.into_iter().collect()));
-            }
+        for (path, log) in logs.iter().zip(open_logs(&logs, self.options, |_, log| log)) {
+            let log_dirs = Vec::from_iter(self.take_parent_log_dir(path, &mut dirs));
+            let node = log.map(|log| Node::from_log_and_dirs(log, log_dirs));
+            nodes.extend(self.note_read_error(node));
         }
         if nodes.len() + dirs.len() > 1 {
             self.ignore_recovery_plans(&mut nodes);
@@ -454,7 +426,11 @@ impl Collector<'_> {
     }
 
     fn load_node(&mut self, metadata: Option<&Path>, dirs: Vec<LogDir>) -> Option<Node> {
-        match Node::load(metadata, dirs, self.options) {
+        self.note_read_error(Node::load(metadata, dirs, self.options))
+    }
+
+    fn note_read_error(&mut self, node: Result<Node, Error>) -> Option<Node> {
+        match node {
             Ok(node) => Some(node),
             Err(error) => {
                 // Another disk of the node may lead to the same metadata.

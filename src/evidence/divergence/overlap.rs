@@ -40,9 +40,10 @@ pub struct RecordDifference {
 
 /// Compares the offset range that both logs cover. Only batches with a valid CRC count.
 ///
-/// Replicas store the leader's batches byte for byte, so whole batches are compared first. If the
-/// bytes differ (a log copied record by record, another codec), records are compared by epoch,
-/// control flag, timestamp, key and value.
+/// Replicas store the leader's batches byte for byte, and the ranges that the scan has found equal
+/// are skipped. Elsewhere, whole batches are compared first. If the bytes differ (a log copied
+/// record by record, another codec), records are compared by epoch, control flag, timestamp, key
+/// and value.
 // Kafka: the fetching replica appends the leader's batches as they are (KafkaRaftClient).
 pub fn overlap(left: &Log, right: &Log) -> LogOverlap {
     let mut a = LogCursor::new(left);
@@ -55,9 +56,14 @@ pub fn overlap(left: &Log, right: &Log) -> LogOverlap {
             && let Some(y) = b.batch
             && x.bytes() == y.bytes()
         {
-            let more = count_equal_later_in_runs(&x, &y);
-            let count = u64::try_from(x.header.record_count).unwrap_or(0) + more as u64;
-            overlap.add_common(count, x.header.last_offset().plus(more as i64), x.header.epoch);
+            let shared = x.last_shared_with(&y);
+            let more =
+                shared.map_or_else(|| count_equal_later_in_runs(&x, &y), |it| it.index - x.index);
+            let (later_count, epoch) = shared.map_or((more as i64, x.header.epoch), |last| {
+                (last.header.last_offset().0 - x.header.last_offset().0, last.header.epoch)
+            });
+            let count = u64::try_from(x.header.record_count).unwrap_or(0) + later_count as u64;
+            overlap.add_common(count, x.header.last_offset().plus(later_count), epoch);
             a.skip_batches(1 + more);
             b.skip_batches(1 + more);
             continue;

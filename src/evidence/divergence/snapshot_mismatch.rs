@@ -36,7 +36,7 @@ pub struct SnapshotMismatch {
 /// nodes share.
 pub fn compare_snapshots(cluster: &Cluster) -> Vec<SnapshotMismatch> {
     let mut by_id = BTreeMap::<_, Vec<(NodeIndex, Arc<Path>)>>::new();
-    // Nodes with equal logs may share their files.
+    // The nodes of a simulated recovery share their files.
     let mut seen = HashSet::new();
     for (index, node) in cluster.nodes.iter().enumerate() {
         for path in node.log.snapshot_paths() {

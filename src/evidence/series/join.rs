@@ -288,7 +288,9 @@ impl Harvest {
             |offset| own_snapshot_ends.contains(&offset) || other_snapshot_ends.contains(&offset);
         let known = &self.offsets;
         let mut wanted = log
-            .applicable_batches()
+            .folded_applicable_batches()
+            .filter(|last| !is_run_known(known, last))
+            .flat_map(|last| last.folded().chain([last]))
             .filter(|batch| batch.header.next_offset() <= end && !is_known(known, batch))
             .peekable();
 
@@ -358,6 +360,14 @@ fn is_known(offsets: &OffsetSet, batch: &Batch<'_>) -> bool {
     let ranges = offsets.ranges();
     let index = ranges.partition_point(|range| range.end <= batch.header.base_offset);
     ranges.get(index).is_some_and(|range| range.start <= batch.header.last_offset())
+}
+
+/// Whether that is true of a batch and of all that were folded into it.
+fn is_run_known(offsets: &OffsetSet, last: &Batch<'_>) -> bool {
+    let ranges = offsets.ranges();
+    let index = ranges.partition_point(|range| range.end <= last.header.base_offset);
+    let first = last.header.last_offset().plus(-(last.folded_count as i64));
+    ranges.get(index).is_some_and(|range| range.start <= first)
 }
 
 pub(super) fn is_no_op(batch: &Batch<'_>) -> bool {

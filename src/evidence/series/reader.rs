@@ -1,20 +1,23 @@
-//! Finds and opens copies, with only a few archives unpacked at a time.
+//! Finds and opens copies. Of the backups of a node, only a few archives are unpacked at a time.
 
 use super::period::{BUNDLE_HEAD_BYTES, CopyPeriod};
 use super::{LogCopy, lock};
 use crate::base::error::{Error, Result};
+use crate::evidence::collect::parallel_open::open_logs;
 use crate::evidence::{Manifest, open_unless_damaged_bundle};
 use crate::log::{
     BaseSnapshot, DirListing, Log, LogOptions, Moment, MomentRange, ReadProgress, discover,
     examine, has_metadata_dir_name,
 };
-use crate::source::{ArchiveCache, Storage, UnreadReason};
-use std::collections::{BTreeMap, HashSet, VecDeque};
+use crate::source::{ArchiveCache, Bytes, Storage, UnreadReason};
+use itertools::Itertools as _;
+use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
-/// Up to this many archives stay unpacked, and are shared with the rest of the command.
+/// Up to this many archives stay unpacked, and are shared with the rest of the command. So do any
+/// number that are each of another node.
 const MAX_SHARED_ARCHIVES: usize = 8;
 /// How many of a greater number stay unpacked.
 const MAX_RECENT_ARCHIVES: usize = 3;
@@ -24,6 +27,9 @@ pub(super) struct CopyReader {
     options: LogOptions,
     shares_archives: bool,
     recent_archives: Mutex<VecDeque<(PathBuf, ArchiveCache)>>,
+    /// The segments of the first copy of each node, which is likely to be opened again. Mapping
+    /// them a second time would take about as long as comparing them.
+    mappings: HashMap<Option<i32>, Vec<Arc<Bytes>>>,
     /// The manifests that matched their files, by path.
     verified_bundles: Mutex<BTreeMap<PathBuf, VerifiedBundle>>,
     /// Why each of these paths is not part of a history.
@@ -51,28 +57,43 @@ impl CopyReader {
             LogOptions { at: None, base: BaseSnapshot::Newest, follow: false, ..options.clone() };
         of_one_copy.internal.series = None;
         of_one_copy.internal.period = MomentRange::default();
-        let reader = Self {
+        let mut reader = Self {
             options: of_one_copy,
-            shares_archives: file_count <= MAX_SHARED_ARCHIVES,
+            shares_archives: true,
             recent_archives: Mutex::default(),
+            mappings: HashMap::new(),
             verified_bundles: Mutex::default(),
             left_out: Mutex::default(),
             unread_files: Mutex::new(unread.iter().map(Error::to_string).collect()),
         };
 
         let mut copies = Vec::new();
-        for source in &sources {
-            if let Err(error) = reader.add_copies(source, sources.len() == 1, &mut copies) {
+        let is_alone = sources.len() == 1;
+        // A directory on disk is a single copy, so several can be opened at once.
+        let is_dir = |source: &Path| Storage::Disk.is_dir(source);
+        for group in sources.chunk_by(|one, other| is_dir(one) && is_dir(other)) {
+            let [source] = group else {
+                reader.open_and_add(group, &reader.options.clone(), &mut copies);
+                continue;
+            };
+            if let Err(error) = reader.add_copies(source, is_alone, &mut copies) {
                 if UnreadReason::is_limit(&error) {
                     lock(&reader.unread_files).push(error.to_string());
                 }
                 reader.leave_out(source, error.kind().to_string());
             }
+            reader.shares_archives &= file_count <= MAX_SHARED_ARCHIVES
+                || copies.iter().map(|copy| copy.period.node_id).all_unique();
         }
         (reader, copies)
     }
 
-    fn add_copies(&self, source: &Path, is_alone: bool, copies: &mut Vec<LogCopy>) -> Result<()> {
+    fn add_copies(
+        &mut self,
+        source: &Path,
+        is_alone: bool,
+        copies: &mut Vec<LogCopy>,
+    ) -> Result<()> {
         if let Ok((head, _)) = Storage::Disk.head_and_size(source, BUNDLE_HEAD_BYTES)
             && let Some(periods) = CopyPeriod::read_from_bundle(&head)
         {
@@ -102,26 +123,35 @@ impl CopyReader {
             return Ok(());
         }
 
-        for path in paths {
-            match Log::open(&path, &options).map(|log| (CopyPeriod::of_log(&log), log)) {
-                Ok((Some(period), _)) => copies.push(LogCopy { path, period }),
-                Ok((None, log)) if log.dir().is_none() && log.has_records() => {
-                    self.leave_out(&path, "it has no snapshot to start from".to_owned());
-                }
-                Ok(_) => {}
-                Err(error) => self.leave_out(&path, error.kind().to_string()),
-            }
-        }
+        self.open_and_add(&paths, &options, copies);
         Ok(())
+    }
+
+    fn open_and_add(&mut self, paths: &[PathBuf], options: &LogOptions, copies: &mut Vec<LogCopy>) {
+        let mappings = Mutex::new(std::mem::take(&mut self.mappings));
+        let periods = open_logs(paths, options, |path, log| {
+            let log = log.inspect_err(|it| self.leave_out(path, it.kind().to_string())).ok()?;
+            let period = CopyPeriod::of_log(&log);
+            if let Some(period) = &period {
+                let files = log.segments().iter().map(|file| Arc::clone(&file.bytes));
+                let mapped = files.filter(|bytes| matches!(**bytes, Bytes::Mapped(_)));
+                lock(&mappings).entry(period.node_id).or_insert_with(|| mapped.collect());
+            } else if log.dir().is_none() && log.has_records() {
+                self.leave_out(path, "it has no snapshot to start from".to_owned());
+            }
+            Some(LogCopy { path: path.to_owned(), period: period? })
+        });
+        copies.extend(periods.into_iter().flatten());
+        self.mappings = std::mem::take(&mut *lock(&mappings));
     }
 
     fn options_for(&self, path: &Path) -> LogOptions {
         let mut options = self.options.clone();
-        if self.shares_archives {
+        let archive = enclosing_file(path).unwrap_or(path);
+        if self.shares_archives || options.archives.has(archive) {
             return options;
         }
 
-        let archive = enclosing_file(path).unwrap_or(path);
         let mut recent = lock(&self.recent_archives);
         let known = recent.iter().position(|(other, _)| other == archive);
         let known = known.and_then(|index| recent.remove(index));

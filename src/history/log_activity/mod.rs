@@ -277,7 +277,7 @@ fn span<'a>(batches: impl Iterator<Item = Batch<'a>>) -> Option<LogSpan> {
     })
 }
 
-fn snapshots(log: &Log) -> Vec<SnapshotInfo> {
+pub(crate) fn snapshots(log: &Log) -> Vec<SnapshotInfo> {
     let snapshots = log.snapshot_paths().filter_map(|path| {
         let kind = FileKind::from_finished_snapshot_path(path)?;
         let FileKind::Snapshot { snapshot_end: end, epoch } = kind else { return None };

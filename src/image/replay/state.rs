@@ -74,13 +74,6 @@ impl State {
         pass.finish()
     }
 
-    /// The same state on a log with the same buffers, but other side files.
-    pub(crate) fn with_log(&self, log: Arc<Log>) -> Self {
-        let mut state = self.clone();
-        state.image.log = log;
-        state
-    }
-
     /// The brokers, topics and other objects.
     pub fn image(&self) -> &Image {
         &self.image

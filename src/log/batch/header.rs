@@ -279,6 +279,14 @@ pub(crate) fn parse_offset_size_magic(bytes: &[u8]) -> Option<(Offset, i32, i8)>
     Some((Offset(cursor.i64().ok()?), cursor.i32().ok()?, *bytes.get(MAGIC_POSITION)? as i8))
 }
 
+/// The offsets and the size in bytes that the header at the start of `bytes` declares.
+pub(crate) fn offsets_and_size(bytes: &[u8]) -> Option<(std::ops::Range<i64>, usize)> {
+    let header = BatchHeader::parse(bytes).ok()?;
+    let size = header.length as usize;
+    let offsets = header.base_offset.0..header.next_offset().0;
+    (header.magic == 2 && size >= HEADER_SIZE).then_some((offsets, size))
+}
+
 /// Whether the bytes are a batch whose stored CRC matches them.
 pub(crate) fn has_valid_crc(batch: &[u8]) -> bool {
     BatchHeader::parse_any_magic(batch).is_ok_and(|header| header.crc == header.compute_crc(batch))

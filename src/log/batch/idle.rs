@@ -15,7 +15,7 @@ pub(crate) const IDLE_RECORD_SIZE: u64 = 11;
 pub(crate) const MIN_PAUSE_MS: i64 = 10_000;
 
 /// Keeps the size of a run within the 32 bits of an entry.
-const MAX_RUN_BATCHES: usize = 1 << 24;
+pub(super) const MAX_RUN_BATCHES: usize = 1 << 24;
 
 /// The size field.
 const SIZE: [u8; 4] = [0, 0, 0, 60];

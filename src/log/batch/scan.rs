@@ -8,6 +8,7 @@ use super::header::{
 };
 use super::idle::{IDLE_BATCH_SIZE, count_idle_batches};
 use super::records::{RecordParser, Records};
+use super::scan_cache::SharedRange;
 use super::torn_tail::{Tail, next_batch};
 use crate::base::bytes::Cursor;
 use crate::base::error::Location;
@@ -29,6 +30,8 @@ pub(crate) struct ScannedFile {
     pub(crate) buffer: BufferId,
     pub(crate) size: u64,
     pub(crate) entries: Vec<BatchEntry>,
+    /// The batches that other scans can take from this one, or that it has taken from them.
+    pub(crate) shared_ranges: Arc<[SharedRange]>,
     /// Where the tail begins.
     pub(crate) tail_start: Position,
     pub(crate) tail: Tail,
@@ -58,35 +61,18 @@ impl ScannedFile {
         (from, previous): (Position, Option<&BatchEntry>),
     ) -> Self {
         let mut file = Self::new(source, buffer, path, from);
-        file.scan_to_end(limits, previous);
+        let mut image = ImageCost::default();
+        file.scan_until(u64::MAX, source.bytes(buffer), limits, &mut image, previous);
+        file.describe_content();
         file
     }
 
-    /// Scans a buffer whose first batches are `known` from an earlier scan of the same bytes.
-    pub(crate) fn scan_after_known(
+    pub(super) fn new(
         source: &Arc<SourceBuffers>,
         buffer: BufferId,
         path: &Path,
-        limits: &mut DecompressionLimits,
-        known: &[BatchEntry],
+        from: Position,
     ) -> Self {
-        let bytes = source.bytes(buffer);
-        let mut file = Self::new(source, buffer, path, Position(0));
-        let mut image = ImageCost::default();
-        for entry in known {
-            let batch = slice_or_empty(bytes, entry.position.0, entry.batch(0).end_position().0);
-            // Each log has an image of its own, so the memory for it is charged again.
-            if !limits.try_charge_uncompressed_batch(|| image.count_and_bytes(batch, buffer)) {
-                break;
-            }
-            file.entries.push(BatchEntry { record_buffer: buffer, ..*entry });
-            file.tail_start = entry.end_position();
-        }
-        file.scan_to_end(limits, None);
-        file
-    }
-
-    fn new(source: &Arc<SourceBuffers>, buffer: BufferId, path: &Path, from: Position) -> Self {
         Self {
             path: path.into(),
             kind: FileKind::Segment { base_offset: Offset(0) },
@@ -94,6 +80,7 @@ impl ScannedFile {
             buffer,
             size: source.bytes(buffer).len() as u64,
             entries: Vec::new(),
+            shared_ranges: Arc::default(),
             tail_start: from,
             tail: Tail::None,
             first_salvageable: Vec::new(),
@@ -105,27 +92,41 @@ impl ScannedFile {
         }
     }
 
-    fn scan_to_end(&mut self, limits: &mut DecompressionLimits, previous: Option<&BatchEntry>) {
-        let source = Arc::clone(&self.source);
+    /// Adds the batches of its `bytes` that begin before position `end`. Returns false if it has
+    /// reached the tail, or the end of the budget.
+    pub(super) fn scan_until<'a>(
+        &mut self,
+        end: u64,
+        bytes: &'a [u8],
+        limits: &mut DecompressionLimits,
+        image: &mut ImageCost<'a>,
+        previous: Option<&BatchEntry>,
+    ) -> bool {
         let buffer = self.buffer;
-        let bytes = source.bytes(buffer);
-        let mut image = ImageCost::default();
-        self.tail = loop {
-            let rest = slice_or_empty(bytes, self.tail_start.0, self.size);
+        while self.tail_start.0 < end {
+            let start = self.tail_start;
+            let rest = slice_or_empty(bytes, start.0, self.size);
             let (header, batch) = match next_batch(rest, buffer, self.entries.last().or(previous)) {
                 Ok(found) => found,
-                Err(tail) => break tail,
+                Err(tail) => {
+                    self.tail = tail;
+                    return false;
+                }
             };
             if !limits.try_charge_uncompressed_batch(|| image.count_and_bytes(batch, buffer)) {
                 self.is_over_budget = true;
-                break Tail::None;
+                return false;
             }
-            self.tail_start = self.add_batch(&header, batch, self.tail_start, 0, limits);
+            self.tail_start = self.add_batch(&header, batch, start, 0, limits);
             if batch.len() == IDLE_BATCH_SIZE {
-                self.add_idle_run(rest, limits);
+                self.add_idle_run(slice_or_empty(bytes, start.0, end.min(self.size)), limits);
             }
-        };
+        }
+        true
+    }
 
+    /// Sets what its name and its first and last batches say.
+    pub(super) fn describe_content(&mut self) {
         let base_offset = self.entries.first().map_or(Offset(0), |first| first.base_offset);
         let named_kind = FileKind::find_in_name(&file_name(&self.path));
         self.kind = named_kind.unwrap_or(FileKind::Segment { base_offset });

@@ -114,7 +114,7 @@ impl LogLoader {
         Ok((content, file))
     }
 
-    /// Loads and scans a file, as far as an earlier log has not done that.
+    /// Loads and scans a file, as far as no earlier log has had the same batches.
     fn scan(&mut self, path: &Path, is_growing: bool) -> Result<ScannedFile> {
         let Self { log, limits } = self;
         let LogOptions { mmap, internal, .. } = &log.options;
@@ -129,13 +129,13 @@ impl LogLoader {
             log.storage.load_log_file(&log.buffers, path, *mmap, &mut log.defects)?
         };
 
-        let known = earlier.as_ref().map_or(&[][..], |it| it.entries_of(log.buffers.bytes(buffer)));
-        let file = ScannedFile::scan_after_known(&log.buffers, buffer, path, limits, known);
+        let known = earlier.as_ref().map_or(&[][..], |it| it.ranges_of(log.buffers.bytes(buffer)));
+        let file = internal.scans.scan(&log.buffers, buffer, path, limits, known);
         if file.is_over_budget {
             return Err(stop_at_limit(path));
         }
         if let Some(version) = version {
-            internal.scans.insert(&file, version);
+            internal.scans.insert(&file, version, &log.storage);
         }
         Ok(file)
     }
@@ -424,6 +424,7 @@ impl Log {
                 kind,
                 size,
                 buffer,
+                shared_ranges,
                 tail_start,
                 last_contained_time,
                 has_footer,
@@ -451,6 +452,7 @@ impl Log {
                     size,
                     buffer,
                     bytes,
+                    shared_ranges,
                     batch_indexes,
                     last_batch_end: tail_start,
                     last_contained_time,

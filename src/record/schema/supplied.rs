@@ -57,6 +57,7 @@ impl SuppliedSchemas {
             keep_member_policy: retain_if_json,
             inner_member_test: |_, _| false,
             segment_outliner: |_, _| Outlined::Refused,
+            batch_framer: |_| None,
         };
         let files = Storage::for_path(path, &ArchiveCache::default(), options)?;
         let in_jar = path.join(JAR_SCHEMA_DIR);

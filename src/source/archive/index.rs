@@ -277,17 +277,19 @@ impl Archive {
         }
         let Some(dir) = name.parent() else { return };
 
+        let pool = Arc::clone(&self.pool);
         let plain = self.members_in(dir).filter(|(name, member)| {
             matches!(member.data, MemberData::Plain { damage: None, .. })
                 && member.size >= MIN_SIZE_TO_COMPRESS
                 && is_snapshot(name)
         });
         // Their names sort by offset.
-        let mut plain: Vec<_> = plain.map(|(_, member)| member).collect();
+        let mut plain: Vec<_> = plain.collect();
         plain.pop();
-        for member in plain {
+        for (name, member) in plain {
             if let MemberData::Plain { buffer, .. } = &member.data {
-                member.data = MemberData::Deferred(Arc::new(DeferredMember::compress(buffer)));
+                let compressed = DeferredMember::compress(name, buffer, &pool);
+                member.data = MemberData::Deferred(Arc::new(compressed));
             }
         }
     }
@@ -432,6 +434,7 @@ fn shrink(name: &Path, size: u64, data: &MemberData, budget: &MemoryBudget) -> M
     const TIME_INDEX_END_BYTES: usize = 24;
     let buffer = match data {
         MemberData::Plain { buffer, .. } => Arc::clone(buffer),
+        MemberData::Pooled(segment) => Arc::new(segment.bytes()),
         MemberData::ZeroTailed(file) => match file.expand() {
             Ok(bytes) => Arc::new(bytes),
             Err(_) => return skipped_topic_data(),

@@ -1,9 +1,10 @@
 //! Access to member contents, decompressing on demand.
 
-use super::{Archive, Excerpt, MemberData, UnreadReason, zip};
-use crate::source::{Bytes, MemoryBudget};
+use super::{Archive, Excerpt, MemberData, Pool, PooledSegment, UnreadReason, zip};
+use crate::source::{Bytes, MAX_SEGMENT_SIZE};
+use rayon::prelude::*;
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
 /// A member's bytes and any damage, or why it is unreadable.
@@ -17,7 +18,13 @@ pub(super) struct DeferredMember {
     /// The last decompressed bytes, if known, so that checking an unused snapshot's footer needs no
     /// decompression.
     tail: Box<[u8]>,
-    decompressed: OnceLock<MemberContent<Arc<Bytes>>>,
+    decompressed: OnceLock<MemberContent<Inflated>>,
+}
+
+#[derive(Debug)]
+enum Inflated {
+    File(Arc<Bytes>),
+    Segment(PooledSegment),
 }
 
 impl DeferredMember {
@@ -26,12 +33,12 @@ impl DeferredMember {
     }
 
     /// Compresses bytes that are unlikely to be needed.
-    pub(super) fn compress(plain: &[u8]) -> Self {
+    pub(super) fn compress(name: &Path, plain: &[u8], pool: &Pool) -> Self {
         /// Trailing bytes to keep for the snapshot footer check.
         const TAIL_BYTES: usize = 256;
         let (deflated, raw) = zip::DataLocation::deflate(plain);
         let tail = plain.get(plain.len().saturating_sub(TAIL_BYTES)..).unwrap_or_default();
-        let container = Arc::new(Bytes::Owned(deflated.into()));
+        let container = pool.share_file(name, Bytes::Owned(deflated.into()));
         Self { tail: tail.into(), ..Self::new(container, raw) }
     }
 
@@ -40,18 +47,53 @@ impl DeferredMember {
         self.stored_bytes.get(self.data_location.range.clone()).unwrap_or_default()
     }
 
-    fn decompress_all(&self, size: u64, budget: &MemoryBudget) -> MemberContent {
-        let decompressed = self.decompressed.get_or_init(|| {
-            if !budget.try_take(size) {
+    /// Inflates it once. It has this path and size in `archive`.
+    fn inflate(&self, path: &Path, size: u64, archive: &Archive) -> &MemberContent<Inflated> {
+        self.decompressed.get_or_init(|| {
+            if !archive.budget.try_take(size) {
                 return Err(UnreadReason::OverLimit);
             }
+            if let Some(segment) = self.inflate_into_pool(path, size, archive) {
+                return Ok((Inflated::Segment(segment), None));
+            }
+
             let (bytes, damage) = self.data_location.decompress(&self.stored_bytes, size, size);
-            budget.add(size.saturating_sub(bytes.len() as u64));
-            Ok((Arc::new(Bytes::Owned(bytes.into())), damage.map(Into::into)))
+            archive.budget.add(size.saturating_sub(bytes.len() as u64));
+            let bytes = archive.share_if_snapshot(path, Bytes::Owned(bytes.into()));
+            Ok((Inflated::File(bytes), damage.map(Into::into)))
+        })
+    }
+
+    /// `None` unless it is a segment of the metadata, and the zip is not damaged there.
+    fn inflate_into_pool(
+        &self,
+        path: &Path,
+        size: u64,
+        archive: &Archive,
+    ) -> Option<PooledSegment> {
+        if !super::retain::is_named_like_segment(path) || size > MAX_SEGMENT_SIZE as u64 {
+            return None;
+        }
+
+        let mut segment = PooledSegment::new(&archive.pool, size, archive.batch_framer);
+        let is_intact = self.data_location.stream(&self.stored_bytes, size, &mut |chunk| {
+            (segment.length() > 0 || archive.is_metadata_segment(path, size, chunk))
+                && segment.push(chunk).is_ok()
         });
-        let (bytes, damage) = decompressed.as_ref().map_err(UnreadReason::clone)?;
-        let all = 0..bytes.len();
-        Ok((Bytes::Slice(Arc::clone(bytes), all), damage.clone()))
+        if !is_intact {
+            segment.release_unused_memory();
+        }
+        is_intact.then_some(segment)
+    }
+
+    fn decompress_all(&self, path: &Path, size: u64, archive: &Archive) -> MemberContent {
+        let inflated = self.inflate(path, size, archive);
+        let (inflated, damage) = inflated.as_ref().map_err(UnreadReason::clone)?;
+        let bytes = match inflated {
+            Inflated::File(bytes) => Bytes::Slice(Arc::clone(bytes), 0..bytes.len()),
+            Inflated::Segment(segment) => segment.bytes(),
+        };
+        Ok((bytes, damage.clone()))
     }
 }
 
@@ -109,10 +151,10 @@ impl Archive {
                 None if path.extension().is_some_and(|it| it == "index" || it == "timeindex") => {
                     self.inflate_index(deferred, member.size)
                 }
-                None => deferred.decompress_all(member.size, &self.budget),
+                None => deferred.decompress_all(path, member.size, self),
             },
             MemberData::Excerpt(_) => Err(UnreadReason::TopicData),
-            MemberData::Released(released) => Ok((released.read(&self.path, path)?, None)),
+            MemberData::Pooled(segment) => Ok((segment.bytes(), None)),
             MemberData::Discarded(_) => {
                 Err(UnreadReason::other("it is ignored inside an archive; unpack it"))
             }
@@ -120,6 +162,33 @@ impl Archive {
             MemberData::Link { reason, .. } => Err(UnreadReason::Other(Arc::clone(reason))),
         };
         content.map_err(io::Error::other)
+    }
+
+    /// Inflates the segments of a zip in these directories, before any log keeps the pool from
+    /// growing.
+    pub(crate) fn inflate_segments_in(&self, dirs: &[PathBuf]) {
+        let mut segments = Vec::new();
+        for path in dirs.iter().flat_map(|dir| self.list(dir).unwrap_or_default()) {
+            if let Some(member) = self.member(&path)
+                && let MemberData::Deferred(deferred) = &member.data
+                && deferred.data_location.is_deflated
+                && deferred.decompressed.get().is_none()
+                && path.extension().is_some_and(|extension| extension == "log")
+            {
+                segments.push((path, member.size, deferred));
+            }
+        }
+        // Which file exceeds the budget must not depend on the threads.
+        let total = segments.iter().map(|(_, size, _)| *size).fold(0, u64::saturating_add);
+        if total > self.budget.remaining() {
+            return;
+        }
+
+        // In the order of their offsets, each continues what the pool has.
+        segments.sort_by(|(one, ..), (other, ..)| one.file_name().cmp(&other.file_name()));
+        segments.into_iter().par_bridge().for_each(|(path, size, deferred)| {
+            deferred.inflate(&path, size, self);
+        });
     }
 
     /// A running node preallocates 10 MiB for each active index. If those were kept, a few would

@@ -4,6 +4,7 @@
 //! zip members are decompressed on demand. Everything else is streamed once, keeping only files
 //! relevant to metadata, and an [`Excerpt`] of each segment of a topic. Decompression draws on one
 //! [`MemoryBudget`] that scales with the archive's size, so a small file cannot exhaust memory.
+//! What several nodes have is kept once, in a [`Pool`].
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
@@ -12,7 +13,7 @@ mod excerpt;
 mod index;
 mod member;
 mod member_buffer;
-mod released;
+mod pool;
 mod retain;
 mod survey;
 mod tar;
@@ -31,7 +32,8 @@ pub(crate) use excerpt::{Excerpt, Outlined, Outliner};
 pub(crate) use index::member_cost;
 use member::DeferredMember;
 use member_buffer::ZeroTailed;
-pub(crate) use released::Digests;
+pub(super) use pool::Pool;
+use pool::{BatchFramer, PooledSegment};
 pub(crate) use retain::RetainDecision;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, Read as _};
@@ -63,7 +65,7 @@ const ZSTD_SNIFF_BYTES: usize = 129 << 10;
 const MAX_PIPED_TAR_BYTES: u64 = 256 << 30;
 
 /// An archive. Its members have the paths that they would have if the archive were a directory.
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 pub(crate) struct Archive {
     /// Different each time that an archive is read.
     pub(super) serial_number: u64,
@@ -100,6 +102,8 @@ pub(crate) struct Archive {
     is_over_budget: bool,
     keep_member_policy: fn(&Path, &[u8]) -> RetainDecision,
     segment_outliner: Outliner,
+    batch_framer: BatchFramer,
+    pool: Arc<Pool>,
     /// For damaged segments and the other large files of topics, which must not crowd out the
     /// metadata.
     topic_data_budget: MemoryBudget,
@@ -120,6 +124,8 @@ pub(crate) struct ArchiveOptions {
     pub(crate) inner_member_test: MemberTest,
     /// Shortens the streamed segments of topics.
     pub(crate) segment_outliner: Outliner,
+    /// Finds the offsets in the segments of the metadata.
+    pub(crate) batch_framer: BatchFramer,
 }
 
 /// Who owns a file, and its Unix permission bits.
@@ -159,8 +165,8 @@ enum MemberData {
     Deferred(Arc<DeferredMember>),
     /// What is left of a topic's file.
     Excerpt(Arc<Excerpt>),
-    /// Read from the archive again on demand.
-    Released(Arc<released::ReleasedMember>),
+    /// A segment of the metadata, which other nodes may have in part.
+    Pooled(PooledSegment),
     /// Not kept from a stream. If it was an archive, only this is known of its members.
     Discarded(Survey),
     /// Why it cannot be read.
@@ -249,7 +255,7 @@ pub(crate) fn decompressed_name(path: &Path) -> PathBuf {
 }
 
 impl Archive {
-    fn new(path: &Path, format: ArchiveFormat, options: ArchiveOptions) -> Self {
+    fn new(path: &Path, format: ArchiveFormat, options: ArchiveOptions, pool: Arc<Pool>) -> Self {
         static READ_COUNT: AtomicU64 = AtomicU64::new(0);
         Self {
             serial_number: READ_COUNT.fetch_add(1, Ordering::Relaxed),
@@ -274,17 +280,19 @@ impl Archive {
             is_over_budget: false,
             keep_member_policy: options.keep_member_policy,
             segment_outliner: options.segment_outliner,
+            batch_framer: options.batch_framer,
+            pool,
             topic_data_budget: MemoryBudget::new(INITIAL_TOPIC_DATA_BUDGET),
         }
     }
 
     /// Indexes an archive file.
-    pub(super) fn load(path: &Path, options: ArchiveOptions) -> io::Result<Self> {
+    pub(super) fn load(path: &Path, options: ArchiveOptions, pool: Arc<Pool>) -> io::Result<Self> {
         let contents = Arc::new(read_or_map(path, options.mmap)?);
         let bytes: &[u8] = &contents;
         let format =
             ArchiveFormat::detect(bytes).ok_or_else(|| io::Error::other("not an archive"))?;
-        let mut archive = Self::new(path, format, options);
+        let mut archive = Self::new(path, format, options, pool);
         archive.detect_bundle(bytes);
         archive.grow_budgets(bytes.len() as u64);
         let input: &mut dyn BufRead = &mut { bytes };
@@ -317,7 +325,7 @@ impl Archive {
         let format = format
             .filter(|format| *format != ArchiveFormat::Zip)
             .unwrap_or(ArchiveFormat::PipedFile);
-        let mut archive = Self::new(path, format, options);
+        let mut archive = Self::new(path, format, options, Arc::default());
         archive.detect_bundle(head);
         archive.index_stream(&mut piped, Path::new(""), MAX_PIPED_TAR_BYTES);
         Ok(archive)
@@ -477,7 +485,7 @@ impl Archive {
     /// Whether a member is compressed in the archive.
     pub(super) fn is_compressed(&self, path: &Path) -> bool {
         self.member(path).is_some_and(|member| match &member.data {
-            MemberData::Plain { .. } | MemberData::ZeroTailed(_) | MemberData::Released(_) => {
+            MemberData::Plain { .. } | MemberData::ZeroTailed(_) | MemberData::Pooled(_) => {
                 matches!(
                     self.format,
                     ArchiveFormat::CompressedTar(_) | ArchiveFormat::CompressedFile(_)

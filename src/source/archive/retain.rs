@@ -2,8 +2,11 @@
 //! data.
 
 use super::member_buffer::MemberBuffer;
-use super::{Archive, MemberData, UnreadReason};
-use crate::source::MAX_SEGMENT_SIZE;
+use super::tar::CHUNK_SIZE;
+use super::{
+    Archive, MAX_COUNTED_STREAM_BYTES, MemberData, PooledSegment, UnreadReason, is_apple_double,
+};
+use crate::source::{Bytes, MAX_SEGMENT_SIZE};
 use std::path::Path;
 use std::sync::Arc;
 
@@ -60,6 +63,7 @@ impl Archive {
         let mut decision = RetainDecision::Undecided;
         let mut next_check = FIRST_CLASSIFY_BYTES;
         let mut charged_bytes = 0u64;
+        let mut pooled = None;
 
         let mut add_chunk = |chunk: Chunk<'_>| {
             self.grow_budgets_capped(chunk.archive_position);
@@ -68,6 +72,15 @@ impl Archive {
                 return Err(UnreadReason::OverLimit);
             }
             charged_bytes = charged_bytes.saturating_add(cost);
+
+            if chunk.member_position == 0 && self.is_metadata_segment(name, size, chunk.bytes) {
+                pooled = Some(PooledSegment::new(&self.pool, size, self.batch_framer));
+                decision = RetainDecision::Retain;
+                buffer.is_retained = true;
+            }
+            if self.try_pool(&chunk, &mut pooled, &mut buffer).map_err(to_reason)? {
+                return Ok(true);
+            }
 
             let position = usize::try_from(chunk.member_position).unwrap_or(usize::MAX);
             buffer.push(position, chunk.bytes).map_err(to_reason)?;
@@ -88,6 +101,11 @@ impl Archive {
             wants_more == Ok(true)
         });
         wants_more?;
+        if let Some(segment) = pooled {
+            let length = segment.length() as u64;
+            let data = finish_segment(segment, damage);
+            return Ok(BufferedMember { data, length, decision, charged_bytes });
+        }
 
         // Keep other small files, since they may still be needed.
         if decision == RetainDecision::Undecided
@@ -105,10 +123,54 @@ impl Archive {
             _ => {
                 let bytes = buffer.into_bytes().map_err(to_reason)?;
                 let range = 0..bytes.len();
-                MemberData::Plain { buffer: Arc::new(bytes), range, damage: damage.map(Into::into) }
+                let buffer = self.share_if_snapshot(name, bytes);
+                MemberData::Plain { buffer, range, damage: damage.map(Into::into) }
             }
         };
         Ok(BufferedMember { data, length, decision, charged_bytes })
+    }
+
+    /// Whether a file with this first chunk belongs into the pool.
+    pub(super) fn is_metadata_segment(&self, name: &Path, size: u64, head: &[u8]) -> bool {
+        is_named_like_segment(name)
+            && size <= MAX_SEGMENT_SIZE as u64
+            && head.len() as u64 == size.min(CHUNK_SIZE as u64)
+            && (self.batch_framer)(head).is_some()
+            && (self.keep_member_policy)(name, head) == RetainDecision::Retain
+    }
+
+    /// Adds a chunk to the `pooled` segment, if there is one. At a hole or a page of zeros, the
+    /// segment moves to `buffer` instead, where those take no memory.
+    fn try_pool(
+        &self,
+        chunk: &Chunk<'_>,
+        pooled: &mut Option<PooledSegment>,
+        buffer: &mut MemberBuffer,
+    ) -> std::io::Result<bool> {
+        const MIN_ZERO_BYTES: usize = 4 << 10;
+        let Some(segment) = pooled else { return Ok(false) };
+        let cost = MemberBuffer::cost_of(chunk.bytes) as u64;
+        let is_zeros = cost == 0 && chunk.bytes.len() >= MIN_ZERO_BYTES;
+        if is_zeros || chunk.member_position != segment.length() as u64 {
+            segment.release_unused_memory();
+            buffer.push(0, &segment.bytes())?;
+            *pooled = None;
+            return Ok(false);
+        }
+
+        // A long stream earns no more budget, so it pays only for the memory that it takes.
+        if segment.push(chunk.bytes)? && chunk.archive_position > MAX_COUNTED_STREAM_BYTES {
+            self.budget.add(cost);
+        }
+        Ok(true)
+    }
+
+    /// Nodes that take a snapshot at the same offset may write the same bytes.
+    pub(super) fn share_if_snapshot(&self, name: &Path, bytes: Bytes) -> Arc<Bytes> {
+        if name.extension().is_some_and(|extension| extension == "checkpoint") {
+            return self.pool.share_file(name, bytes);
+        }
+        Arc::new(bytes)
     }
 
     /// Pays for `content` in place of the bytes that were charged, if the budget allows it.
@@ -119,4 +181,17 @@ impl Archive {
         }
         is_paid
     }
+}
+
+/// Also true for one that Kafka is about to delete.
+pub(super) fn is_named_like_segment(path: &Path) -> bool {
+    path.file_name().is_some_and(|name| name.to_string_lossy().contains(".log"))
+        && !is_apple_double(path)
+}
+
+fn finish_segment(segment: PooledSegment, damage: Option<String>) -> MemberData {
+    let Some(damage) = damage else { return MemberData::Pooled(segment) };
+    segment.release_unused_memory();
+    let buffer = Arc::new(segment.bytes());
+    MemberData::Plain { buffer, range: 0..segment.length(), damage: Some(damage.into()) }
 }

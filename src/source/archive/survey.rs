@@ -94,6 +94,7 @@ impl Archive {
             MemberData::Plain { buffer, range, .. } => {
                 surveyor.survey_bytes(buffer.get(range.clone()).unwrap_or_default())
             }
+            MemberData::Pooled(segment) => surveyor.survey_bytes(&segment.bytes()),
             _ => Survey::NotOpened,
         })
     }

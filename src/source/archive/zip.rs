@@ -1,6 +1,8 @@
 //! Reads zip members from the central directory.
 
 use super::ArchiveDamage;
+use super::tar::CHUNK_SIZE;
+use crate::source::fill;
 use flate2::bufread::{DeflateDecoder, DeflateEncoder};
 use flate2::{Compression, Crc};
 use rawzip::{CompressionMethod, ErrorKind, ZipArchive};
@@ -145,6 +147,30 @@ impl DataLocation {
             Ok(_) => self.describe_crc_mismatch(&out),
         };
         (out, damage)
+    }
+
+    /// Inflates the member in chunks, until `consume` returns false. Returns whether it has taken
+    /// all of them, and there was no damage.
+    pub(super) fn stream(
+        &self,
+        bytes: &[u8],
+        declared_size: u64,
+        consume: &mut dyn FnMut(&[u8]) -> bool,
+    ) -> bool {
+        let mut decoder = DeflateDecoder::new(bytes.get(self.range.clone()).unwrap_or_default());
+        let mut buffer = vec![0; CHUNK_SIZE];
+        let mut crc = Crc::new();
+        while let Ok(read) = fill(&mut decoder, &mut buffer) {
+            let chunk = buffer.get(..read).unwrap_or_default();
+            if chunk.is_empty() {
+                return decoder.total_out() == declared_size && crc.sum() == self.expected_crc;
+            }
+            if decoder.total_out() > declared_size || !consume(chunk) {
+                break;
+            }
+            crc.update(chunk);
+        }
+        false
     }
 
     pub(super) fn describe_crc_mismatch(&self, bytes: &[u8]) -> Option<String> {

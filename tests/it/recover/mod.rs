@@ -14,7 +14,6 @@ mod owners;
 mod refusals;
 mod review;
 mod several_disks;
-mod shared_logs;
 pub(crate) mod silent_losses;
 mod voters;
 

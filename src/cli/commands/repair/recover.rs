@@ -9,7 +9,7 @@ use crate::cli::output::console::Console;
 use crate::cli::output::guard::{admit, output_guard};
 use crate::cli::output::progress::start_spinner;
 use crate::diagnosis::describe_running_nodes;
-use crate::evidence::{Evidence, collect, collect_sharing_logs};
+use crate::evidence::{Evidence, collect};
 use crate::export::{OutputFile, OutputOptions};
 use crate::recover::{
     Messages, Note, RecoverOptions, Recovery, RepairedCluster, SimplerRepair, SourceCopy, recover,
@@ -125,13 +125,11 @@ pub(crate) fn run(args: &RecoverArgs, ctx: &Context, console: &mut Console<'_>) 
     }
 
     let progress = start_spinner("planning");
-    // A copy that the operator names is used with its own files.
-    let read = if args.source.is_some() { collect } else { collect_sharing_logs };
     let input = &InputRequest::default();
     // A leader must not be chosen by the end of a log that Kafka would truncate at a hole.
     let mut options = ctx.log_options(input);
     options.internal.unflushed_bytes_limit = Some(u64::MAX);
-    let mut evidence = read(&args.paths, &ctx.server_properties, &options);
+    let mut evidence = collect(&args.paths, &ctx.server_properties, &options);
     let mut backups = collect(&args.backup, &[], &ctx.log_options(input));
     let mut unread = evidence.take_archives_in_log_dirs();
     unread.extend(backups.take_archives_in_log_dirs());

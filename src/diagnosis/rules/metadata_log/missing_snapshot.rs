@@ -1,4 +1,5 @@
 use crate::diagnosis::rules::framework::*;
+use crate::history::log_activity::snapshots;
 use crate::log::has_metadata_dir_name;
 use crate::model::effective_configs::{EffectiveConfigs, NO_NODE};
 
@@ -48,12 +49,25 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let setting = configs.broker_settings(NO_NODE, key).into_iter().next()?;
         context.redacted_value(&setting)?.parse::<u64>().ok()
     };
-    let snapshots = context.activity().snapshots.iter();
-    let since = snapshots.map(|s| s.end).max().unwrap_or(Offset(0));
-    let after = log.folded_batches_with_offsets(since..=Offset(i64::MAX)).filter(|batch| {
-        let base = batch.header.base_offset;
-        base >= since && log.is_within_cutoff(base)
-    });
+    let since = snapshots(log).iter().map(|s| s.end).max().unwrap_or(Offset(0));
+    let after = || {
+        log.folded_batches_with_offsets(since..=Offset(i64::MAX)).filter(|batch| {
+            let base = batch.header.base_offset;
+            base >= since && log.is_within_cutoff(base)
+        })
+    };
+    let far_exceeds = |amount: u64, limit: u64| limit > 0 && amount > limit.saturating_mul(2);
+
+    // Pauses and restarts only lower the amounts, and finding them takes a pass over the whole log.
+    let most_bytes = after().map(|batch| batch.size_with_folded()).sum();
+    let steps = after().map(|batch| batch.header.max_timestamp).tuple_windows();
+    let steps = steps.map(|(from, to)| u64::try_from(to.millis_since(from)).unwrap_or(0));
+    let most_ms = steps.fold(0, u64::saturating_add);
+    let may_exceed = |amount, key| limit(key).is_some_and(|limit| far_exceeds(amount, limit));
+    if !may_exceed(most_bytes, SNAPSHOT_BYTES_KEY) && !may_exceed(most_ms, SNAPSHOT_INTERVAL_KEY) {
+        return;
+    }
+
     let mut bytes = 0u64;
     let mut batches = 0u64;
     // Find how long the node's last process has run. A restart resets the snapshot interval, and a
@@ -69,7 +83,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut longest_run = 0i64;
     let mut current_run = 0i64;
     let mut before = None;
-    for batch in after {
+    for batch in after() {
         let header = batch.header;
         bytes += batch.size_with_folded();
         batches += batch.count_with_folded();
@@ -90,7 +104,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         longest_run = longest_run.max(current_run);
     }
     let longest_run_ms = u64::try_from(longest_run).unwrap_or(0);
-    let far_exceeds = |amount: u64, limit: u64| limit > 0 && amount > limit.saturating_mul(2);
     // A log that nobody writes to needs no snapshot, however much time it spans.
     let is_busy = batches >= longest_run_ms / MINUTE_MS;
     // 3.4, which brought the migration, is also the first release with time-based snapshots.
