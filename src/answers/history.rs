@@ -84,7 +84,8 @@ impl<'a> HistoryQuestion<'a> {
         &self,
         history: &'h ClusterHistory,
     ) -> (Vec<IntervalRow<'h>>, Findings) {
-        let row = |it| IntervalRow::new(it, history.cause(it)).within(self.bounds, self.log());
+        let causes = history.causes();
+        let row = |it| IntervalRow::new(it, causes.of(it)).within(self.bounds, self.log());
         let rows = Vec::from_iter(history.intervals.iter().map(row));
         let missing = self.blind_spots.missing_intervals(self.query, history);
         let mut findings = Findings::new(self.count_matches(&rows), missing);

@@ -2,6 +2,7 @@
 
 use super::args::global::GlobalArgs;
 use super::exit_status::CommandKind;
+use super::kept_reading::KeptReading;
 use super::output::console::Console;
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::error::Result;
@@ -77,6 +78,8 @@ pub(crate) struct Context {
     pub(super) archives: ArchiveCache,
     pub(super) scans: ScanCache,
     pub(super) copies: Arc<CopyCache>,
+    /// Set for the lines of a prompt that answer from its reading of the files.
+    pub(super) kept: Option<Arc<KeptReading>>,
 
     /// Warnings about incomplete states.
     pub(crate) warnings: MessageQueue,
@@ -104,6 +107,7 @@ impl Context {
             archives: ArchiveCache::default(),
             scans: ScanCache::default(),
             copies: Arc::default(),
+            kept: None,
             warnings: MessageQueue::default(),
             notes: MessageQueue::default(),
             requested_time_note: MessageQueue::default(),

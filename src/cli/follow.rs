@@ -40,6 +40,7 @@ impl FollowSession {
 
     /// Waits for new records; None when it is time to stop.
     pub(crate) fn next_update(&mut self) -> Result<Option<LiveUpdate>, Failure> {
+        let _pause = super::output::progress::pause();
         while !self.interrupted.load(Ordering::Relaxed) {
             let update = self.live_state.poll()?;
             if update.is_some() || !sleep_unless_stdout_closes(LiveState::POLL_INTERVAL) {

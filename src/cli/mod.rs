@@ -11,6 +11,7 @@ mod follow;
 mod in_process;
 #[cfg(test)]
 mod json_schemas;
+mod kept_reading;
 pub(crate) mod output;
 mod signal;
 mod threads;
@@ -23,6 +24,7 @@ use crate::image::Needs;
 use crate::kafka::levels::NEXT_RELEASE;
 use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::{FileGroups, Moment};
+use crate::source::STDIN;
 use args::at_flag::{AtArg, MomentSpec, resolve_at, settle};
 use args::global::GlobalArgs;
 use args::input_path;
@@ -37,6 +39,7 @@ use output::json_escapes::JsonEscaper;
 use output::messages::WarningsFirstWriter;
 use output::pager::Pager;
 use output::pipe::DiscardingWriter;
+use output::progress::{self, ProgressAwareWriter};
 use std::ffi::OsString;
 use std::io::{BufWriter, IsTerminal as _};
 use std::path::{Path, PathBuf};
@@ -91,7 +94,7 @@ pub use in_process::run_in_process;
 pub fn main() -> ExitCode {
     signal::install_crash_handlers();
     let stdout = std::io::stdout();
-    let mut stderr = std::io::stderr();
+    let stderr = std::io::stderr();
     let terminal = stdout.is_terminal();
     // A pipe that holds whole chunks saves up to a third of the time. This fails harmlessly if
     // stdout is no pipe.
@@ -101,10 +104,19 @@ pub fn main() -> ExitCode {
         2 * crate::render::formats::parallel::CHUNK_BYTES,
     );
     // Neither stream is locked: the browser's threads and the panic hook write to them too.
-    let mut out = BufWriter::with_capacity(1 << 16, stdout);
+    let mut out = BufWriter::with_capacity(1 << 16, ProgressAwareWriter::new(stdout));
     let is_err_terminal = stderr.is_terminal();
+    let mut stderr = ProgressAwareWriter::new(stderr);
     let mut console = Console { is_err_terminal, ..Console::new(&mut out, &mut stderr, terminal) };
-    ExitCode::from(run(&mut command(), std::env::args_os().collect(), &mut console, true))
+    let status = run(&mut command(), std::env::args_os().collect(), &mut console, true);
+    progress::stop();
+    ExitCode::from(status)
+}
+
+/// Whether an argument names stdin as an input.
+fn reads_stdin(tokens: &[String]) -> bool {
+    let previous = std::iter::once("").chain(tokens.iter().map(String::as_str));
+    previous.zip(tokens).any(|(previous, token)| token == STDIN && previous != "--out")
 }
 
 /// The times among the arguments depend on `--time-zone`, so it is set before they are parsed.
@@ -161,6 +173,9 @@ fn run(
     if exits_after_command {
         threads::start_pool();
         cli.note_unread_stdin(&matches, &ctx);
+        if !ctx.flags.quiet {
+            progress::show_while_silent(reads_stdin(&tokens));
+        }
     }
     console.set_color(cli.global.color);
     // The browser handles signals itself, because it has to restore the terminal.

@@ -99,7 +99,7 @@ impl DiagnoseOptions {
 }
 
 /// Everything that is wrong with one cluster.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Diagnosis {
     /// Whether it ran, was stopped, or never started, according to the copy to keep.
     pub situation: Situation,

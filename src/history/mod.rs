@@ -22,6 +22,7 @@ pub(crate) mod rows;
 pub mod shutdown;
 
 pub use crate::model::nodes::BrokerPhase;
+pub(crate) use cluster::cause_finder::CauseFinder;
 pub(crate) use cluster::importance::{
     EventRanking, Importance, RankedEvent, changed_object, describe_fold, is_short_lived_acl,
     split_into_folds,
@@ -40,6 +41,7 @@ pub(crate) use events::event::{
     BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, ReleaseChange, TopicChange,
 };
 pub use events::index::HistoryIndex;
+pub(crate) use events::index::focus::Focus;
 pub(crate) use events::select::{events_named, has_events_for};
 pub(crate) use events::unseen::describe_removal;
 pub(crate) use log_activity::silence;

@@ -36,9 +36,9 @@ pub struct DerivedState<'a> {
     controller_lifecycles: OnceLock<Vec<ControllerLifecycle>>,
     /// The same state, replayed from the oldest files. `None` if that is not wanted or would add
     /// nothing.
-    fully_replayed_state: Option<OnceLock<State>>,
+    fully_replayed_state: Option<Arc<OnceLock<State>>>,
     /// `None` if the log is not to be read again.
-    lifetimes: Option<OnceLock<Lifetimes>>,
+    lifetimes: Option<Arc<OnceLock<Lifetimes>>>,
     authorizer: OnceLock<Authorizer>,
     access_history: OnceLock<AccessHistory>,
     differing_broker_configs: OnceLock<Vec<KeyComparison>>,
@@ -126,10 +126,20 @@ impl<'a> DerivedState<'a> {
                 .image()
                 .log()
                 .may_have_unread_history()
-                .then(OnceLock::new),
-            lifetimes: Some(OnceLock::new()),
+                .then(Arc::default),
+            lifetimes: Some(Arc::default()),
             ..self
         }
+    }
+
+    /// Like [`Self::with_full_replay`], but shares the replays of `other` if that has the same log.
+    #[must_use]
+    pub(crate) fn with_replays_of(self, other: &DerivedState<'_>) -> Self {
+        if !Arc::ptr_eq(self.state.image().log(), other.state.image().log()) {
+            return self.with_full_replay();
+        }
+        let fully_replayed_state = other.fully_replayed_state.clone();
+        Self { fully_replayed_state, lifetimes: other.lifetimes.clone(), ..self }
     }
 
     /// Whether two objects in one snapshot can have different times.
@@ -185,7 +195,13 @@ impl<'a> DerivedState<'a> {
         let image = self.state.image();
         get_or_init_parallel(&self.access_history, || {
             if self.reads_log_again() {
-                AccessHistory::read(image, self.server_properties)
+                let acls = self.authorizer().acls.clone();
+                AccessHistory::replay_with(
+                    &image.longest_log(),
+                    image,
+                    self.server_properties,
+                    acls,
+                )
             } else {
                 AccessHistory::of_state(image, self.authorizer().clone())
             }

@@ -510,7 +510,7 @@ impl Plan {
 }
 
 /// The whole answer for one cluster. Every command that judges a cluster renders one of these.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Assessment {
     /// What is on the disks.
     pub cluster: Cluster,

@@ -10,7 +10,7 @@ use clap::Args;
 use std::path::PathBuf;
 
 /// Options that every command takes.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, PartialEq, Args)]
 #[command(next_help_heading = "Options for all commands")]
 pub(crate) struct GlobalArgs {
     /// Show passwords, SCRAM keys and other secrets instead of [redacted]

@@ -30,7 +30,8 @@ impl Context {
 
     /// For commands that call [`Self::find_doubts`] themselves.
     pub(crate) fn read_unchecked_state(&self, path: &Path, input: &InputRequest) -> Result<State> {
-        let state = State::read(self.open_log(path, input)?);
+        let state =
+            self.kept_state(path, input, || Ok(State::read(self.open_log(path, input)?)))?;
         self.warnings.warn_if_incomplete(&state);
         self.note_later_segment(state.image().log());
         Ok(state)

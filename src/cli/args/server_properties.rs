@@ -373,7 +373,8 @@ impl Context {
         path: &Path,
         input: &InputRequest,
     ) -> Vec<ServerProperties> {
-        self.with_given_properties(self.server_properties_at(path, input))
+        let search = || self.server_properties_at(path, input);
+        self.with_given_properties(self.kept_server_properties(path, input, search))
     }
 
     /// The files that were copied along with the nodes at `path`.

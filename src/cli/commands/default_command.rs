@@ -34,10 +34,9 @@ pub(crate) fn run(args: BrowseArgs, ctx: &Context, console: &mut Console<'_>) ->
         return check::info(&check::InfoArgs::new(args.path), ctx, console);
     }
     let server_properties = ctx.server_properties.clone();
-    let mut log = ctx.log_options(&ctx.request(Needs::Everything));
-    // A bar on stderr would draw over the screen.
-    log.internal.partition_progress = None;
-    log.internal.copy_progress = None;
+    let log = ctx.log_options(&ctx.request(Needs::Everything));
+    // It would draw over the screen.
+    crate::cli::output::progress::stop();
     let options = tui::Options {
         allowed_secrets_mode: ctx.flags.secrets_mode(),
         theme: if console.paint.is_enabled() { tui::Theme::Color } else { tui::Theme::Monochrome },

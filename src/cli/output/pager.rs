@@ -1,5 +1,6 @@
 //! A pager for answers that are longer than the terminal.
 
+use super::progress;
 use std::io::{self, Write};
 use std::process::{Child, Command, Stdio};
 
@@ -54,6 +55,7 @@ fn spawn_pager() -> Option<Child> {
         // Quits if the text fits, keeps colors, and leaves the text on the screen.
         command.env("LESS", "FRX");
     }
+    progress::stop();
     let child = command.args(args).stdin(Stdio::piped()).spawn().ok()?;
     // Leave Ctrl-C to the pager; if we exited, it would be orphaned on the terminal.
     crate::cli::signal::survive_sigint();

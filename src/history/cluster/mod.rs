@@ -1,5 +1,6 @@
 //! The history of a whole cluster: its events, and the intervals between them.
 
+pub(super) mod cause_finder;
 pub(super) mod event_finder;
 pub(super) mod importance;
 mod unreached;
@@ -7,7 +8,7 @@ pub(crate) mod watched;
 
 use super::events::effects::{MAX_KEPT_NAMES, NamedPartition};
 use super::{ClusterEvent, Coverage, Elapsed, HistoryBounds, PointInTime};
-use crate::base::ids::{Epoch, NodeId, Offset, Timestamp};
+use crate::base::ids::{Epoch, NodeId, Timestamp};
 use crate::base::problem::Severity;
 use crate::base::sort::sort_by_key;
 use crate::diff::Selection;
@@ -388,24 +389,6 @@ impl ClusterHistory {
         }
         sort_by_key(&mut problems, |interval| Reverse(interval.severity()));
         problems
-    }
-
-    /// The event with which an interval began, if the history has it.
-    pub(crate) fn cause(&self, interval: &Interval) -> Option<&ClusterEvent> {
-        fn containing(events: &[ClusterEvent], offset: Offset) -> Option<&ClusterEvent> {
-            let started = &events[..events.partition_point(|event| event.start.offset <= offset)];
-            let mut spanning = started.iter().rev().filter(|event| offset <= event.end.offset);
-            spanning.find_map(|event| {
-                if event.is_aggregate() { containing(&event.children, offset) } else { Some(event) }
-            })
-        }
-        let has_cause = !interval.began_before_log && interval.kind != IntervalKind::NoQuorumLeader;
-        if !has_cause {
-            return None;
-        }
-        let mut logs = self.events.chunk_by(|_, next| !next.is_reset());
-        let events = logs.rfind(|it| !it[0].is_reset() || it[0].start.time <= interval.start.time);
-        containing(events?, interval.start.offset)
     }
 
     /// The periods in which a broker may be up or down, each with its ID. They begin where the

@@ -102,7 +102,7 @@ pub(crate) enum ClusterEventKind {
     /// a slow follower.
     OtherPartitionChanges,
     /// Any other object changed: a config, feature, ACL, quota, credential or token.
-    OtherObject(Box<ObjectUpdate>),
+    OtherObject(Arc<ObjectUpdate>),
     /// These offsets, both inclusive, are not in the files or are damaged.
     MissingOffsets { first: Offset, last: Offset },
     /// The cluster gave up its log. Earlier events are from the former one.
@@ -229,6 +229,13 @@ pub(crate) struct ObjectUpdate {
     pub after: Option<Value>,
 }
 
+/// Makes room for one more. Most lists stay at one event, and `push` would begin with four.
+pub(super) fn reserve_event(events: &mut Vec<ClusterEvent>) {
+    if events.is_empty() {
+        events.reserve_exact(1);
+    }
+}
+
 impl ClusterEvent {
     pub(crate) fn new(kind: ClusterEventKind, point: PointInTime) -> Self {
         Self {
@@ -257,6 +264,7 @@ impl ClusterEvent {
     pub(crate) fn add_child(&mut self, child: Self) {
         self.extend_to(child.start, child.end);
         self.effects.add(&child.effects);
+        reserve_event(&mut self.children);
         self.children.push(child);
     }
 

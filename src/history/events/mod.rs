@@ -26,7 +26,7 @@ use crate::diff::{
     for_each_record_diff,
 };
 use crate::history::events::event::{
-    ClusterEvent, ClusterEventKind, ObjectUpdate, PointInTime, TopicChange,
+    ClusterEvent, ClusterEventKind, ObjectUpdate, PointInTime, TopicChange, reserve_event,
 };
 use crate::history::events::fold::fold_and_select;
 use crate::image::{
@@ -39,11 +39,13 @@ use crate::model::availability::DirectoryHistory;
 use crate::model::{Id, Kind, ObjectKey, Value};
 use crate::source::RecordRef;
 use index::IndexEntries;
+use index::focus::Focus;
 use isr_absences::IsrAbsences;
 use nodes::NodeTracker;
 use partitions::PartitionTracker;
 use reassignments::ReassignmentTracker;
 use refused_writes::RefusalTracker;
+use std::cell::Cell;
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use unseen::UnseenPartitions;
@@ -130,6 +132,18 @@ pub(crate) struct HistoryRecorder {
     unread_snapshot_batches: usize,
     /// `None` unless an index is being built.
     index_entries: Option<IndexEntries>,
+    /// Set if that index is only for a few objects.
+    focus: Option<Focus>,
+    /// Each record is asked for several times in a row, and finding it takes a search.
+    last_located: Cell<Option<(RecordRef, RecordPlace)>>,
+}
+
+/// What a history needs of the origin of a record.
+#[derive(Clone, Copy, Debug, Default)]
+struct RecordPlace {
+    /// `None` in a snapshot.
+    point: Option<PointInTime>,
+    is_migrated: bool,
 }
 
 impl HistoryRecorder {
@@ -169,12 +183,15 @@ impl HistoryRecorder {
             taken_topic_names: BTreeSet::new(),
             unread_snapshot_batches: log.snapshot().map_or(0, |file| file.batch_indexes.len()),
             index_entries: None,
+            focus: None,
+            last_located: Cell::new(None),
         }
     }
 
     /// Continues with the same log after it has grown.
     pub(crate) fn extend_log(&mut self, log: &Arc<Log>) {
         self.empty_image = Image::empty(Arc::clone(log));
+        self.last_located.set(None);
     }
 
     /// Returns the events since the last call. What has not ended yet has no duration.
@@ -231,7 +248,8 @@ impl HistoryRecorder {
     ) -> ClusterHistory {
         coverage.unknown_health = self.periods_of_unknown_health();
         self.mark_late_starts();
-        let events = std::mem::take(&mut self.events);
+        let mut events = std::mem::take(&mut self.events);
+        events.retain(|event| !event.is_placeholder());
         let events = self.select_and_fold(events);
         let mut intervals = std::mem::take(&mut self.intervals);
         // Leaders that the snapshot has outlived are not part of this history.
@@ -326,22 +344,41 @@ impl HistoryRecorder {
 
     /// Where a record is. Everything before the history or its resumption is at that point.
     fn log_point_of(&self, record_ref: RecordRef) -> PointInTime {
-        let origin = self.log().origin(record_ref).filter(|origin| !origin.in_snapshot);
-        origin.map_or(self.stretch_start, |origin| {
-            PointInTime { offset: origin.offset, time: origin.time }.max(self.history_start)
-        })
+        let point = self.locate(record_ref).point;
+        point.map_or(self.stretch_start, |point| point.max(self.history_start))
     }
 
     fn is_migrated(&self, record_ref: RecordRef) -> bool {
-        self.log().origin(record_ref).is_some_and(|origin| origin.is_migrated)
+        self.locate(record_ref).is_migrated
+    }
+
+    fn locate(&self, record_ref: RecordRef) -> RecordPlace {
+        if let Some((last, place)) = self.last_located.get()
+            && last == record_ref
+        {
+            return place;
+        }
+
+        let origin = self.log().origin(record_ref).filter(|origin| !origin.in_snapshot);
+        let place = origin.map_or_else(RecordPlace::default, |origin| RecordPlace {
+            point: Some(PointInTime { offset: origin.offset, time: origin.time }),
+            is_migrated: origin.is_migrated,
+        });
+        self.last_located.set(Some((record_ref, place)));
+        place
     }
 
     /// Adds an event and returns its index.
     fn push_event(&mut self, kind: ClusterEventKind, record_ref: RecordRef) -> usize {
-        self.events.push(ClusterEvent {
+        self.add_event(ClusterEvent {
             is_object_selected: self.selects_event(&kind),
             ..ClusterEvent::new(kind, self.log_point_of(record_ref))
-        });
+        })
+    }
+
+    fn add_event(&mut self, event: ClusterEvent) -> usize {
+        self.drop_last_event_if_outside_focus();
+        self.events.push(event);
         self.events.len() - 1
     }
 
@@ -421,13 +458,18 @@ impl HistoryRecorder {
         }
         self.flush_transitions();
         self.note_certificate_reload(record_ref, change);
-        for event in self.object_events(record_ref, change, false) {
-            let topic = event.object_update().and_then(|update| match &update.id {
-                Id::Config(resource, _) if resource.kind == ConfigResourceType::TOPIC.0 => {
-                    Some(&resource.name)
-                }
-                _ => None,
-            });
+        let events = match self.event_outside_focus(change) {
+            None => self.object_events(record_ref, change, false),
+            Some(true) => vec![ClusterEvent::placeholder(self.log_point_of(record_ref))],
+            Some(false) => return,
+        };
+        let topic = match change {
+            Change::Config { resource, .. } if resource.kind == ConfigResourceType::TOPIC.0 => {
+                Some(&resource.name)
+            }
+            _ => None,
+        };
+        for event in events {
             // The initial configs of a topic are part of its creation.
             let is_creation = |last: &&mut ClusterEvent| {
                 let is_same_topic = match &last.kind {
@@ -439,8 +481,13 @@ impl HistoryRecorder {
                 is_same_topic && last.end.time == event.start.time
             };
             match self.last_unemitted_event().filter(is_creation) {
+                Some(creation) if event.is_placeholder() => {
+                    creation.extend_to(event.start, event.end);
+                }
                 Some(creation) => creation.add_child(event),
-                None => self.events.push(event),
+                None => {
+                    self.add_event(event);
+                }
             }
         }
     }
@@ -466,7 +513,8 @@ impl HistoryRecorder {
                 if self.first_record_of_object == Some(record_ref) {
                     difference.mark_as_set();
                 }
-                let update = Box::new(self.object_update(difference, is_side_effect, is_migrated));
+                let update = Arc::new(self.object_update(difference, is_side_effect, is_migrated));
+                reserve_event(&mut events);
                 events.push(ClusterEvent::new(
                     ClusterEventKind::OtherObject(update),
                     self.log_point_of(record_ref),

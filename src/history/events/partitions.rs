@@ -26,7 +26,7 @@ use std::sync::Arc;
 /// A cause and its effects are at most this many milliseconds apart.
 pub(super) const MAX_CAUSE_DELAY_MS: i64 = 2_000;
 /// How many of the latest events are searched for a cause.
-const MAX_CANDIDATE_CAUSES: usize = 16;
+pub(super) const MAX_CANDIDATE_CAUSES: usize = 16;
 
 #[derive(Debug, Default)]
 pub(super) struct PartitionTracker {
@@ -251,7 +251,9 @@ impl HistoryRecorder {
             let index = self.push_event(kind, record);
             self.events[index].is_object_selected |=
                 self.selects_any_partition(id, topic.partitions());
-            self.events[index].children = self.object_events(record, change, true);
+            if self.is_topic_in_focus(id) {
+                self.events[index].children = self.object_events(record, change, true);
+            }
             self.events[index].had_no_configs =
                 matches!(change, Change::TopicRemoved { configs: None, .. });
         }

@@ -11,7 +11,7 @@ use std::sync::Arc;
 /// default.
 // There may be 100,000 entities, most with one part. A map would use eleven times the memory.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct QuotaEntity(Box<[EntityPart]>);
+pub struct QuotaEntity(Arc<[EntityPart]>);
 
 type EntityPart = (Arc<str>, Option<Arc<str>>);
 

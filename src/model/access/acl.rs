@@ -4,7 +4,7 @@ use super::{Hosts, Period, Principal, Resources, Scope};
 use crate::base::ids::Uuid;
 use crate::image::{Image, RecordResolver};
 use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType, AclResourceType};
-use crate::record::MetadataRecord;
+use crate::record::{AccessControlEntryRecord, MetadataRecord};
 use crate::source::RecordRef;
 use std::sync::Arc;
 
@@ -42,6 +42,18 @@ pub struct AclBinding {
     pub permission: AclPermissionType,
 }
 
+impl AclBinding {
+    pub(super) fn is_that_of(&self, entry: &AccessControlEntryRecord<'_>) -> bool {
+        *self.principal == *entry.principal.to_str()
+            && *self.resource_name == *entry.resource_name.to_str()
+            && *self.host == *entry.host.to_str()
+            && self.resource_type.0 == entry.resource_type
+            && self.pattern_type.0 == entry.pattern_type
+            && self.operation.0 == entry.operation
+            && self.permission.0 == entry.permission_type
+    }
+}
+
 impl Image {
     /// All ACLs with their IDs, in ID order (Kafka's `AclsImage`).
     pub fn acl_bindings(&self) -> impl Iterator<Item = (Uuid, AclBinding)> {
@@ -76,11 +88,15 @@ impl Acl {
             &binding.resource_name,
         );
 
-        let scope = Scope::from(resources);
+        let mut scope = Scope::from(resources);
+        // There may be 200,000 ACLs, so each keeps its texts only once.
+        if scope.resources.name == binding.resource_name {
+            scope.resources.name = Arc::clone(&binding.resource_name);
+        }
         let mut acl =
             Self { id: entry.id, record: Some(record), binding, scope, period: Period::default() };
         if !acl.has_untyped_principal() {
-            acl.scope.principal = Principal::new(&acl.binding.principal);
+            acl.scope.principal = Principal::from_shared(Arc::clone(&acl.binding.principal));
             acl.scope.hosts =
                 Hosts::parse(&acl.binding.host, supports_ranges).unwrap_or(Hosts::Nobody);
         }

@@ -3,20 +3,28 @@
 use super::{Acl, Hosts, Principal, Resources, Scope};
 use crate::base::sort::sort_by;
 use crate::image::{Broker, Image, METADATA_VERSION};
-use crate::kafka::codes::AclOperation;
+use crate::kafka::codes::{AclOperation, AclResourceType};
+use foldhash::HashMap;
 use std::cmp::Ordering;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::sync::Arc;
 
 // Kafka: MetadataVersion.isCidrAclSupported.
 const MIN_LEVEL_FOR_RANGES: i16 = 32;
 
-/// ACLs sorted by resource, principal and host. A lookup costs a binary search for each length of
-/// prefix that is in use.
+/// Where the ACLs of each name are among all.
+type SectionsByName = HashMap<Arc<str>, Range<usize>>;
+
+/// ACLs sorted by resource, principal and host. A lookup costs a hash for each length of prefix
+/// that is in use. Clones share the ACLs.
 #[derive(Clone, Debug, Default)]
 pub struct AclSet {
-    sorted: Vec<Acl>,
+    sorted: Arc<Vec<Acl>>,
     /// Indexes into `sorted`.
-    by_principal: HashMap<Principal, Vec<usize>>,
+    by_principal: Arc<HashMap<Principal, Vec<usize>>>,
+    /// By the type, and whether a name is that of a single resource.
+    by_resources: Arc<BTreeMap<(AclResourceType, bool), SectionsByName>>,
     name_prefix_lengths: BTreeSet<usize>,
     host_prefix_lengths: BTreeSet<u8>,
     /// Whether the brokers match CIDR ranges.
@@ -38,8 +46,13 @@ impl AclSet {
         });
 
         let mut set = Self { supports_ranges, ..Self::default() };
+        let mut by_principal = HashMap::<Principal, Vec<usize>>::default();
+        let mut by_resources = BTreeMap::<_, SectionsByName>::new();
         for (index, Acl { scope, .. }) in sorted.iter().enumerate() {
-            set.by_principal.entry(scope.principal.clone()).or_default().push(index);
+            by_principal.entry(scope.principal.clone()).or_default().push(index);
+            let Resources { resource_type, name, is_single } = &scope.resources;
+            let sections = by_resources.entry((*resource_type, *is_single)).or_default();
+            sections.entry(Arc::clone(name)).or_insert(index..index).end = index + 1;
             if !scope.resources.is_single {
                 set.name_prefix_lengths.insert(scope.resources.name.len());
             }
@@ -47,7 +60,12 @@ impl AclSet {
                 set.host_prefix_lengths.insert(bits);
             }
         }
-        Self { sorted, ..set }
+        Self {
+            sorted: Arc::new(sorted),
+            by_principal: Arc::new(by_principal),
+            by_resources: Arc::new(by_resources),
+            ..set
+        }
     }
 
     /// All ACLs, in order.
@@ -74,23 +92,20 @@ impl AclSet {
     /// The ACLs of each pattern that covers `resources`, the widest pattern first.
     fn sections(&self, resources: &Resources) -> Vec<&[Acl]> {
         let section = |name: &str, is_single: bool| {
-            let wanted = (resources.resource_type, name, is_single);
-            equal_range(&self.sorted, |Scope { resources: found, .. }| {
-                (found.resource_type, &*found.name, found.is_single).cmp(&wanted)
-            })
+            let range = self.by_resources.get(&(resources.resource_type, is_single))?.get(name)?;
+            Some(&self.sorted[range.clone()])
         };
 
         let mut sections = Vec::new();
         let shortest = usize::from(resources.escapes_wildcard());
         for &length in self.name_prefix_lengths.range(shortest..=resources.name.len()) {
             if let Some(prefix) = resources.name.get(..length) {
-                sections.push(section(prefix, false));
+                sections.extend(section(prefix, false));
             }
         }
         if resources.is_single {
-            sections.push(section(&resources.name, true));
+            sections.extend(section(&resources.name, true));
         }
-        sections.retain(|section| !section.is_empty());
         sections
     }
 

@@ -51,8 +51,13 @@ pub enum Reason<'a> {
 impl Authorizer {
     /// `files` are the `server.properties` of any nodes, or empty.
     pub fn new(image: &Image, files: &[ServerProperties]) -> Self {
+        Self::with_acls(image, files, AclSet::from_image(image))
+    }
+
+    /// `acls` are those of `image`.
+    pub(super) fn with_acls(image: &Image, files: &[ServerProperties], acls: AclSet) -> Self {
         Self {
-            acls: AclSet::from_image(image),
+            acls,
             settings: AuthorizerSettings::new(image, files),
             may_lack_acls: image.is_incomplete(),
             has_later_acl: false,

@@ -12,7 +12,7 @@ use crate::image::{
 use crate::kafka::codes::AclOperation;
 use crate::log::{FormerLog, Log, Reset, ServerProperties};
 use crate::model::nodes::EventTime;
-use crate::record::{AccessControlEntryRecord, RegisterBrokerRecord};
+use crate::record::{AccessControlEntryRecord, MetadataRecord, RegisterBrokerRecord};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -46,6 +46,16 @@ impl AccessHistory {
 
     /// Replays `log` as far as `image` goes. A running node may have written more since.
     pub(crate) fn replay(log: &Arc<Log>, image: &Image, files: &[ServerProperties]) -> Self {
+        Self::replay_with(log, image, files, AclSet::from_image(image))
+    }
+
+    /// The same if the `acls` of `image` have been read already.
+    pub(crate) fn replay_with(
+        log: &Arc<Log>,
+        image: &Image,
+        files: &[ServerProperties],
+        acls: AclSet,
+    ) -> Self {
         // A missing file is no evidence of a change, so the last known ones still count.
         let mut last_known = BTreeMap::new();
         let mut settings_assumed_since = None;
@@ -59,7 +69,7 @@ impl AccessHistory {
         let last_known = Vec::from_iter(last_known.into_values());
 
         let mut authorizer =
-            Authorizer::new(image, if files.is_empty() { &last_known } else { files });
+            Authorizer::with_acls(image, if files.is_empty() { &last_known } else { files }, acls);
         if authorizer.is_probably_disabled() {
             authorizer.has_later_acl = gets_acl_before_restart(image);
         }
@@ -143,7 +153,8 @@ struct AccessRecorder<'a> {
     log: &'a Log,
     last_offset: Offset,
     supports_ranges: bool,
-    current_acls: BTreeMap<Uuid, Acl>,
+    /// Each with its record and its start. Most are also in the state, which has them decoded.
+    current_acls: BTreeMap<Uuid, (RecordRef, Option<EventTime>)>,
     removed_acls: Vec<Acl>,
     brokers_without_authorizer: BTreeSet<i32>,
     periods_without_authorizer: Vec<Period>,
@@ -168,17 +179,45 @@ impl<'a> AccessRecorder<'a> {
         Some(Acl { record: None, ..acl })
     }
 
-    fn on_acl(&mut self, before: Option<Acl>, after: Option<Acl>, time: Option<EventTime>) {
-        if before == after {
+    fn read_ended_acl(
+        &self,
+        record: RecordRef,
+        since: Option<EventTime>,
+        until: Option<EventTime>,
+    ) -> Option<Acl> {
+        Some(Acl { period: Period { since, until }, ..self.read_acl(Some(record))? })
+    }
+
+    fn has_binding_of(&self, record: RecordRef, acl: &Acl) -> bool {
+        self.read_entry(record).is_some_and(|entry| acl.binding.is_that_of(&entry))
+    }
+
+    fn read_entry(&self, record: RecordRef) -> Option<AccessControlEntryRecord<'a>> {
+        match RecordResolver::from_log(self.log).read(record)? {
+            MetadataRecord::AccessControlEntry(entry) => Some(entry),
+            _ => None,
+        }
+    }
+
+    fn on_acl(
+        &mut self,
+        before: Option<RecordRef>,
+        after: Option<RecordRef>,
+        time: Option<EventTime>,
+    ) {
+        if before.is_some() && after.is_some() && self.read_acl(before) == self.read_acl(after) {
             return;
         }
-        if let Some(mut acl) = before.and_then(|acl| self.current_acls.remove(&acl.id)) {
-            acl.period.until = time;
-            self.removed_acls.push(acl);
+        if let Some(entry) = before.and_then(|record| self.read_entry(record))
+            && let Some((record, since)) = self.current_acls.remove(&entry.id)
+        {
+            let removed = self.read_ended_acl(record, since, time);
+            self.removed_acls.extend(removed);
         }
-        if let Some(mut acl) = after {
-            acl.period.since = time;
-            self.current_acls.insert(acl.id, acl);
+        if let Some(record) = after
+            && let Some(entry) = self.read_entry(record)
+        {
+            self.current_acls.insert(entry.id, (record, time));
         }
     }
 
@@ -216,10 +255,11 @@ impl<'a> AccessRecorder<'a> {
     /// state. Then the state is right, and the times of what differs are upper bounds.
     fn take_acls(&mut self, in_state: &AclSet, image: &Image) -> Vec<Acl> {
         let mut acls = std::mem::take(&mut self.removed_acls);
+        acls.reserve_exact(in_state.iter().len());
         for mut acl in in_state.iter().cloned() {
-            match self.current_acls.get(&acl.id) {
-                Some(replayed) if replayed.binding == acl.binding => {
-                    acl.period = replayed.period;
+            match self.current_acls.get(&acl.id).copied() {
+                Some((record, since)) if self.has_binding_of(record, &acl) => {
+                    acl.period = Period { since, until: None };
                     self.current_acls.remove(&acl.id);
                 }
                 _ => acl.period.since = acl.record.and_then(|it| record_time(image.log(), it)),
@@ -231,9 +271,8 @@ impl<'a> AccessRecorder<'a> {
         if let Some(unknowns) = image.unknowns() {
             self.current_acls.retain(|id, _| !unknowns.objects().contains_key(&Key::Acl(*id)));
         }
-        for mut acl in std::mem::take(&mut self.current_acls).into_values() {
-            acl.period.until = Some(by_end(image));
-            acls.push(acl);
+        for (record, since) in std::mem::take(&mut self.current_acls).into_values() {
+            acls.extend(self.read_ended_acl(record, since, Some(by_end(image))));
         }
         acls
     }
@@ -269,7 +308,7 @@ impl Observer for AccessRecorder<'_> {
 
         match change {
             Change::AclScramOrToken { before, after } => {
-                self.on_acl(self.read_acl(*before), self.read_acl(*after), time);
+                self.on_acl(*before, *after, time);
             }
             Change::Broker { id, before, after } => {
                 self.on_broker(*id, before.as_deref(), after.as_deref(), time);

@@ -22,7 +22,11 @@ pub enum Principal {
 impl Principal {
     /// Takes `TYPE:NAME` as Kafka does: case matters, and `User:*` is the only wildcard.
     pub fn new(text: &str) -> Self {
-        if text == "User:*" { Self::Everyone } else { Self::Named(text.into()) }
+        Self::from_shared(text.into())
+    }
+
+    pub(super) fn from_shared(text: Arc<str>) -> Self {
+        if *text == *"User:*" { Self::Everyone } else { Self::Named(text) }
     }
 
     pub(super) fn covers(&self, other: &Self) -> bool {

@@ -5,6 +5,7 @@
 //! tool cannot accept, such as a name that it would misparse, is left over.
 
 mod configs;
+mod scope_index;
 mod security;
 mod topics;
 

@@ -3,6 +3,7 @@
 use super::RevertPhase::{
     AddAllowAcls, AddDenyAcls, DeleteCredentials, RemoveAllowAcls, RemoveDenyAcls,
 };
+use super::scope_index::ScopeIndex;
 use super::{Difference, RevertCommand, RevertPhase, RevertPlanner};
 use crate::base::text::capitalize;
 use crate::diff::Action;
@@ -77,12 +78,13 @@ impl RevertPlanner<'_> {
         let settings = AuthorizerSettings::new(self.after, self.server_properties);
         let is_open_by_default = settings.allows_everyone_by_default(Deciders::Both);
 
-        let (mut guarded, mut plain): (Vec<usize>, Vec<usize>) =
+        let (mut guarded, plain): (Vec<usize>, Vec<usize>) =
             (0..steps.len()).partition(|index| steps[*index].command.is_dangerous);
+        let scopes = plain.into_iter().map(|index| (index, &steps[index].scope));
+        let mut plain = ScopeIndex::new(scopes, is_open_by_default);
         while let Some(skipped) = guarded.pop() {
-            let relies =
-                |index: &mut usize| steps[*index].relies_on(&steps[skipped], is_open_by_default);
-            guarded.extend(plain.extract_if(.., relies));
+            let relies = |index: usize| steps[index].relies_on(&steps[skipped], is_open_by_default);
+            guarded.extend(plain.take_overlapping(&steps[skipped].scope, &relies));
             steps[skipped].command.is_dangerous = true;
         }
         for step in steps {

@@ -117,6 +117,10 @@ impl<'a> KafkaShellTree<'a> {
         Self { tree, provenance: shell_provenance(tree.state().image().log()) }
     }
 
+    pub(crate) fn state(&self) -> &'a State {
+        self.tree.state()
+    }
+
     pub(crate) fn is_directory(&self, node: &ShellNode) -> bool {
         matches!(node, ShellNode::Node(node) if node.is_directory())
     }

@@ -33,7 +33,11 @@ use crate::model::{
 use crate::source::RecordRef;
 use itertools::Itertools;
 use std::borrow::Cow;
+use std::collections::HashMap;
 use std::path::Path;
+
+/// Finds the child of a directory by its name.
+type ChildSearch<'s> = dyn FnMut(&Node, &str) -> Option<Node> + 's;
 
 /// Whether secrets are shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -231,6 +235,15 @@ impl<'a> Tree<'a> {
     /// Looks up a child by name. Also resolves unlisted names: `finalized_X` for any feature, and
     /// numbers that Java's `Integer.valueOf` accepts (`+1`, `01`).
     pub(crate) fn child(&self, node: &Node, name: &str) -> Option<Node> {
+        self.child_with(node, name, &mut |node, name| self.search_children(node, name))
+    }
+
+    fn search_children(&self, node: &Node, name: &str) -> Option<Node> {
+        self.child_nodes(node).into_iter().find(|child| self.name(child) == name)
+    }
+
+    /// `search` is for the directories in which a name does not show the key of its child.
+    fn child_with(&self, node: &Node, name: &str, search: &mut ChildSearch<'_>) -> Option<Node> {
         use Node as N;
         let topics = self.state.image().topics();
         let number = || name.parse::<i32>().ok();
@@ -264,7 +277,7 @@ impl<'a> Tree<'a> {
                     None => topic.partition(number()?).map(|p| N::Partition(*by, *id, p.id())),
                 };
             }
-            _ => return self.child_nodes(node).into_iter().find(|child| self.name(child) == name),
+            _ => return search(node, name),
         };
         Object::find(self.state, object.clone()).is_some().then_some(N::Object(object))
     }
@@ -369,22 +382,45 @@ impl<'a> Tree<'a> {
 
     /// The nodes that match a path, in listing order. Only wildcards can match more than one.
     pub fn find(&self, path: &str) -> Vec<Node> {
+        self.find_with(path, &mut |node, name| self.search_children(node, name))
+    }
+
+    /// Like [`Self::find`] for each path, but names the children of a directory only once.
+    pub(crate) fn find_all(&self, paths: &[String]) -> Vec<Node> {
+        if let [path] = paths {
+            return self.find(path);
+        }
+
+        let mut directories = HashMap::<Node, HashMap<Cow<'a, str>, Node>>::new();
+        let mut search = |node: &Node, name: &str| {
+            let children = directories.entry(node.clone()).or_insert_with(|| {
+                // Of two children with the same name, the first one stays.
+                let children = self.child_nodes(node).into_iter().rev();
+                children.map(|child| (self.name(&child), child)).collect()
+            });
+            children.get(name).cloned()
+        };
+        paths.iter().flat_map(|path| self.find_with(path, &mut search)).collect()
+    }
+
+    fn find_with(&self, path: &str, search: &mut ChildSearch<'_>) -> Vec<Node> {
         let mut found = vec![Node::Root];
         for component in split(path) {
             let (name, pattern) = match &component {
                 Component::Quoted(name) => (name, None),
                 Component::Unquoted(name) => (name, GlobPattern::new(name)),
             };
-            let matching_children = |node: &Node| match (self.child(node, name), &pattern) {
-                (None, Some(pattern)) => {
-                    let children = self.children(node).into_iter();
-                    children
-                        .filter(|child| pattern.matches(&child.name))
-                        .map(|child| child.node)
-                        .collect()
-                }
-                (child, _) => Vec::from_iter(child),
-            };
+            let matching_children =
+                |node: &Node| match (self.child_with(node, name, search), &pattern) {
+                    (None, Some(pattern)) => {
+                        let children = self.children(node).into_iter();
+                        children
+                            .filter(|child| pattern.matches(&child.name))
+                            .map(|child| child.node)
+                            .collect()
+                    }
+                    (child, _) => Vec::from_iter(child),
+                };
             found = found.iter().flat_map(matching_children).collect();
         }
         found

@@ -5,7 +5,7 @@ use super::timeline::{BarSeverity, LaneInterval};
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, capitalize, counted, to_sentence};
 use crate::history::{
-    ClusterEvent, ClusterHistory, Coverage, Elapsed, PointInTime, total_duration,
+    CauseFinder, ClusterEvent, ClusterHistory, Coverage, Elapsed, PointInTime, total_duration,
     unwritable_periods,
 };
 use maud::{Markup, html};
@@ -37,21 +37,21 @@ fn rank(outage: &LaneInterval) -> Reverse<(bool, BarSeverity, Elapsed)> {
 }
 
 /// The event that an outage began with, or the rolling restart that includes it.
-fn find_event<'a>(outage: &LaneInterval, history: &'a ClusterHistory) -> Option<&'a ClusterEvent> {
-    let cause = history.cause(&outage.interval)?;
+fn find_event<'a>(
+    outage: &LaneInterval,
+    history: &'a ClusterHistory,
+    causes: &CauseFinder<'_>,
+) -> Option<&'a ClusterEvent> {
     let offset = outage.interval.start.offset;
     let started = history.events.partition_point(|event| event.start.offset <= offset);
-    history.events[..started].iter().rfind(|event| includes(event, cause))
-}
-
-fn includes(event: &ClusterEvent, part: &ClusterEvent) -> bool {
-    std::ptr::eq(event, part) || event.children.iter().any(|child| includes(child, part))
+    history.events[..started].get(causes.index_of(&outage.interval)?)
 }
 
 fn group<'a>(outages: Vec<&'a LaneInterval>, history: &'a ClusterHistory) -> Vec<Incident<'a>> {
     let mut by_start = BTreeMap::<PointInTime, Incident<'a>>::new();
+    let causes = history.causes();
     for outage in outages {
-        let event = find_event(outage, history);
+        let event = find_event(outage, history, &causes);
         let start = event.map_or(outage.interval.start, |event| event.start);
         let incident = by_start.entry(start).or_insert_with(|| Incident {
             events: Vec::from_iter(event),

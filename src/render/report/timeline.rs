@@ -93,6 +93,7 @@ impl Timeline {
     pub(super) fn new(history: &ClusterHistory, log: &Log, bounds: HistoryBounds) -> Option<Self> {
         let (first, last) =
             history.replayed_range.filter(|(first, last)| bounds.overlaps(*first, *last))?;
+        let causes = history.causes();
         let time = |bound: Option<Moment>| match bound? {
             Moment::Time(time) => Some(time),
             Moment::Offset(offset) => Some(log.trusted_batch_at(offset)?.header.max_timestamp),
@@ -124,8 +125,7 @@ impl Timeline {
                 IntervalKind::Reassignment(_) => continue,
                 IntervalKind::ClusterStateUnknown => (Lane::NotRecorded, BarSeverity::Unknown),
             };
-            let cause =
-                if interval.is_partition_problem() { history.cause(interval) } else { None };
+            let cause = if interval.is_partition_problem() { causes.of(interval) } else { None };
             let span = LaneInterval {
                 severity,
                 interval: interval.clone(),

@@ -1,9 +1,10 @@
 //! The lanes and events of one subject.
 
 use super::{PageBuilder, Subject};
+use crate::base::ids::Uuid;
 use crate::base::text::{HumanTime, Thousands, counted, to_sentence};
 use crate::history::{
-    ClusterEvent, ClusterEventKind, ClusterHistory, Coverage, HistoryBounds, HistoryIndex,
+    ClusterEvent, ClusterEventKind, ClusterHistory, Coverage, Focus, HistoryBounds, HistoryIndex,
     HistoryOptions, IntervalKind, PointInTime,
 };
 use crate::image::{Image, Progress, State};
@@ -18,6 +19,8 @@ use crate::render::{Link, Page, Row, Tone};
 const MAX_EVENTS: usize = 50;
 /// This many planned leader changes in a row share a line.
 const MIN_FOLDED_EVENTS: usize = 4;
+/// Each record is matched with each of them, so for more it is faster to index all objects.
+const MAX_FOCUSED_SUBJECTS: usize = 20;
 
 /// The index for the pages of a state. It replays the log. `None` if canceled.
 pub(crate) fn build_history_index(
@@ -30,14 +33,21 @@ pub(crate) fn build_history_index(
     HistoryIndex::replay(&log, &index_options(server_properties, secrets), progress)
 }
 
-/// Like [`build_history_index`]. The same replay also gives `derived` the times of its partitions.
+/// Like [`build_history_index`], or with `subjects` only for their pages. The same replay also
+/// gives `derived` the times of its partitions.
 pub(crate) fn build_history_index_for(
     derived: &DerivedState<'_>,
+    subjects: Option<&[Subject]>,
     secrets: Secrets,
 ) -> Option<HistoryIndex> {
     let log = ClusterHistory::longest_log(derived.state().image().log());
     let options = index_options(derived.server_properties(), secrets);
-    let (index, state) = HistoryIndex::replay_keeping_state(&log, &options, &())?;
+    let focus = subjects.filter(|it| it.len() <= MAX_FOCUSED_SUBJECTS).map(|subjects| {
+        let mut focus = Focus::default();
+        subjects.iter().for_each(|it| it.add_to_focus(derived.state().image(), &mut focus));
+        focus
+    });
+    let (index, state) = HistoryIndex::replay_keeping_state(&log, &options, focus, &())?;
     if let Some(state) = state {
         derived.cache_fully_replayed_state(state);
     }
@@ -58,9 +68,8 @@ impl Subject {
         if !matches!(self, Self::Topic(_) | Self::User(_)) {
             return None;
         }
-        let mut removals = index.cluster.expanded_events();
-        removals.retain(|event| event.kind_removed_by_id() == Some(Kind::Acl));
-        let time = HumanTime(removals.last()?.start.time);
+        let removals = index.unknown_acl_removals();
+        let time = HumanTime(removals.last()?.time);
         let acls = counted(removals.len(), "unknown ACL was", "unknown ACLs were");
         Some(format!("{acls} removed by {time}, and may have applied to it."))
     }
@@ -71,8 +80,7 @@ impl Subject {
         Some(match self {
             Self::Topic(name) => {
                 let Some(topic) = find_topic(image, name) else {
-                    let named = KnownImage::new(image).topic_from_before_gap(name);
-                    let id = named.map(|(id, _)| id).or_else(|| name.parse().ok())?;
+                    let id = id_of_nameless_topic(name, image)?;
                     let is_nameless = KnownImage::new(image).topic(id).is_err()
                         || index.deletion_of_nameless_topic(id).is_some();
                     return is_nameless.then(|| index.of_nameless_topic(id));
@@ -87,16 +95,44 @@ impl Subject {
                 let selector = Selector::Partition((**name).into(), *number);
                 index.of_partitions(find_topic(image, name)?, Some(*number), selector)
             }
-            // A wildcard in the name of a user is none.
-            Self::User(name) => {
-                index.of_objects(Selector::User(name.strip_prefix("User:")?.into()))
-            }
-            Self::Broker(_) | Self::Controller(_) => {
-                index.of_objects(self.to_string().parse().ok()?)
-            }
-            Self::Coordinated(..) => return None,
+            _ => index.of_objects(self.selector_of_user_or_node()?),
         })
     }
+
+    fn selector_of_user_or_node(&self) -> Option<Selector> {
+        match self {
+            // A wildcard in the name of a user is none.
+            Self::User(name) => Some(Selector::User(name.strip_prefix("User:")?.into())),
+            Self::Broker(_) | Self::Controller(_) => self.to_string().parse().ok(),
+            Self::Topic(_) | Self::Partition(..) | Self::Coordinated(..) => None,
+        }
+    }
+
+    /// Adds all that [`Self::history`] may look up.
+    fn add_to_focus(&self, image: &Image, focus: &mut Focus) {
+        let (Self::Topic(name) | Self::Partition(name, _)) = self else {
+            if let Some(partition) = self.coordinating_object(image) {
+                partition.add_to_focus(image, focus);
+            }
+            return focus.selectors.extend(self.selector_of_user_or_node());
+        };
+
+        let (id, name) = match find_topic(image, name) {
+            Some(topic) => (topic.id(), topic.name().to_string()),
+            None => match id_of_nameless_topic(name, image) {
+                Some(id) => (id, id.to_string()),
+                None => return,
+            },
+        };
+        focus.topics.push(id);
+        focus.selectors.push(Selector::Named(Kind::Topic, name.as_str().into()));
+    }
+}
+
+/// The ID that a name may stand for, if `image` has no such topic.
+fn id_of_nameless_topic(name: &str, image: &Image) -> Option<Uuid> {
+    let named = KnownImage::new(image).topic_from_before_gap(name);
+    named.map(|(id, _)| id).or_else(|| name.parse().ok())
 }
 
 impl<'a> PageBuilder<'_, 'a> {

@@ -5,6 +5,7 @@ use crate::base::text::GlobPattern;
 use crate::history::ObjectName;
 use crate::model::{Kind, RecordSubject, Selector};
 use crate::query::tree::{Node, Tree};
+use std::collections::HashSet;
 
 /// The nodes of the objects that a text names, in any form of `kraftlens help objects` but a path.
 /// It reads only the state, so it finds nothing that was deleted.
@@ -15,7 +16,7 @@ pub(crate) fn find_named_nodes(tree: &Tree<'_>, text: &str) -> Vec<Node> {
     let Ok(name) = text.parse::<ObjectName>() else { return Vec::new() };
     for reading in name.readings() {
         let paths = reading.selector.tree_paths(tree.state(), tree.server_properties());
-        let mut nodes: Vec<Node> = paths.iter().flat_map(|path| tree.find(path)).collect();
+        let mut nodes = tree.find_all(&paths);
         nodes.extend(unknown_nodes(tree, &reading.selector, &nodes));
         if !nodes.is_empty() {
             return nodes;
@@ -30,6 +31,7 @@ fn unknown_nodes(tree: &Tree<'_>, selector: &Selector, found: &[Node]) -> Vec<No
     let kinds = Kind::ALL.into_iter().filter(|kind| selector.targets_directly(*kind));
     let ids = kinds.flat_map(|kind| unknowns.ids(kind));
     let named = ids.filter(|id| selector.owns(&RecordSubject::of(id.clone())));
+    let found: HashSet<&Node> = found.iter().collect();
     named.map(|id| tree.node_for_object(id)).filter(|node| !found.contains(node)).collect()
 }
 

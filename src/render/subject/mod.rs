@@ -166,7 +166,8 @@ impl<'a> PageBuilder<'_, 'a> {
         let derived = DerivedState::with_server_properties(&state, files).with_full_replay();
         let mut history = None;
         if self.options.history.is_some() {
-            history = build_history_index_for(&derived, self.options.secrets);
+            let subjects = std::slice::from_ref(self.subject);
+            history = build_history_index_for(&derived, Some(subjects), self.options.secrets);
         }
         let builder = PageBuilder {
             subject: self.subject,

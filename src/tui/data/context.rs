@@ -214,6 +214,11 @@ impl Context {
         }
     }
 
+    /// For a list that builds its rows later, and may outlive this moment.
+    pub(crate) fn without_tables_and_events(&self) -> Self {
+        Self { previous_diagnosis: None, mark: None, ..self.with_secrets(self.secrets) }
+    }
+
     /// Has the history read again, up to the NoOp records that have arrived since.
     pub(crate) fn forget_history_index(&mut self) {
         self.history_index = Arc::default();

@@ -197,10 +197,11 @@ pub(crate) fn history_options(ctx: &Context) -> HistoryOptions {
 }
 
 fn outage_causes(history: &ClusterHistory) -> BTreeMap<Offset, String> {
+    let finder = history.causes();
     let mut causes = BTreeMap::new();
     for interval in &history.intervals {
         if interval.affected_partitions().is_some()
-            && let Some(event) = history.cause(interval)
+            && let Some(event) = finder.of(interval)
         {
             causes.insert(interval.start.offset, event.title_without_duration());
         }

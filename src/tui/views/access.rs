@@ -6,12 +6,12 @@
 //! ⊘ User:billing  topic invoices     WRITE, DESCRIBE  before 09:00:00  15:36:20
 //! ```
 
-use super::list_view::{ListRow, ListView, Listing, SortOrder};
+use super::list_view::{ListRow, ListRows, ListView, Listing, SortOrder, UnbuiltRow};
 use super::table::TableView;
 use super::{Target, View};
 use crate::answers::access::AccessReview;
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{Thousands, counted};
+use crate::base::text::{Thousands, counted, escape};
 use crate::history::is_short_lived_acl;
 use crate::kafka::codes::AclResourceType;
 use crate::model::access::{AccessHistory, Reason, Right};
@@ -33,6 +33,17 @@ use std::cmp::Reverse;
 /// A longer list hides the rights that came and went.
 const MAX_UNFOLDED_RIGHTS: usize = 50;
 
+type Rights<'a> = Vec<Right<'a>>;
+
+self_cell::self_cell!(
+    /// The rights of a list, from which each row is built when it comes into view.
+    struct ListedRights {
+        owner: Context,
+        #[covariant]
+        dependent: Rights,
+    }
+);
+
 /// All rights, or those of one user or on one topic.
 pub(crate) fn open(subject: Option<Subject>) -> Box<dyn View> {
     let mut columns = vec![Column::name("principal"), Column::name("resource")];
@@ -42,8 +53,7 @@ pub(crate) fn open(subject: Option<Subject>) -> Box<dyn View> {
     let commands = &[Command::Sort, Command::ToggleShowAll];
     let is_of_one_subject = subject.is_some();
     let list = ListView::open("Access", columns, commands, move |ctx, shows_all, progress| {
-        let history = ctx.with_derived_state(progress, |derived| derived.access_history())?;
-        load(subject.as_ref(), shows_all, history, ctx, progress)
+        load(subject.as_ref(), shows_all, ctx, progress)
     })
     .accepting_unknowns();
 
@@ -54,47 +64,65 @@ pub(crate) fn open(subject: Option<Subject>) -> Box<dyn View> {
 fn load(
     subject: Option<&Subject>,
     shows_all: bool,
-    history: &AccessHistory,
     ctx: &Context,
     progress: &TaskProgress,
 ) -> Option<Listing> {
     let filter = subject.map(Subject::access_filter).unwrap_or_default();
-    let mut rights = history.rights(&filter);
+    let mut listed = ListedRights::try_new(ctx.without_tables_and_events(), |ctx| {
+        access_history(ctx, progress).map(|history| history.rights(&filter)).ok_or(())
+    })
+    .ok()?;
+    let history = access_history(ctx, progress)?;
     let review = AccessReview::of_state(history, ctx.state.image(), &filter);
     let notes = Vec::from_iter(review.caveats.into_iter().map(|caveat| caveat.summary));
 
     let image = ctx.state.image();
     let may_lack_rules =
         image.is_incomplete() || image.unknowns().is_some_and(|it| it.has_any_acl());
-    let mut summary = count_rights(&rights);
+    let mut summary = count_rights(listed.borrow_dependent());
     if may_lack_rules {
         summary.insert_str(0, "at least ");
     }
 
-    let total = rights.len();
+    let total = listed.borrow_dependent().len();
     if !shows_all && subject.is_none() && total > MAX_UNFOLDED_RIGHTS {
-        rights.retain(|right| !matches!(right.reason, Reason::Acl(acl) if is_short_lived_acl(acl)));
+        listed.with_dependent_mut(|_, rights| {
+            rights.retain(|it| !matches!(it.reason, Reason::Acl(acl) if is_short_lived_acl(acl)));
+        });
     }
 
-    let mut rows = Vec::new();
-    for right in &rights {
+    let rights = listed.borrow_dependent();
+    let mut rows = Vec::with_capacity(rights.len());
+    for right in rights {
         progress.continue_unless_canceled()?;
-        rows.push(right_row(right, &notes, ctx));
+        let cells = right_cells(right, ctx);
+        let texts = cells.iter().map(|cell| escape(cell)).chain([permission(right).into()]);
+        rows.push(UnbuiltRow::new(texts));
     }
 
     let empty = format!("{} {}", review.summary, notes.join(" "));
-    let mut listing = Listing::new(rows, empty).with_summary(summary).with_command_line("access");
+    let mut listing =
+        Listing::new(Vec::new(), empty).with_summary(summary).with_command_line("access");
     if may_lack_rules {
         "No rule is known, but unknown rules may allow or deny access."
             .clone_into(&mut listing.empty_message);
     }
     listing.command_line.extend(subject.map(Subject::to_string));
-    listing.sort_orders = sort_orders(&rights);
+    listing.sort_orders = sort_orders(rights);
     if rights.len() < total {
         let hidden = Thousands((total - rights.len()) as u64);
         listing.legend = format!("{hidden} short-lived not shown · a shows all");
     }
-    Some(listing)
+
+    let build = move |index: usize| {
+        right_row(&listed.borrow_dependent()[index], &notes, listed.borrow_owner())
+    };
+    Some(Listing { rows: ListRows::OnDemand { rows, build: Box::new(build) }, ..listing })
+}
+
+/// None if canceled.
+fn access_history<'c>(ctx: &'c Context, progress: &TaskProgress) -> Option<&'c AccessHistory> {
+    ctx.with_derived_state(progress, |derived| derived.access_history())
 }
 
 fn count_rights(rights: &[Right<'_>]) -> String {
@@ -123,6 +151,23 @@ fn sort_orders(rights: &[Right<'_>]) -> Vec<SortOrder> {
     ]
 }
 
+fn permission(right: &Right<'_>) -> &'static str {
+    if right.reason.is_allow() { "ALLOW" } else { "DENY" }
+}
+
+fn right_cells(right: &Right<'_>, ctx: &Context) -> [String; 6] {
+    let denial = if right.reason.is_allow() { "" } else { "denied: " };
+    let show = |time| short_event_time(time, ctx.time_with_obvious_date());
+    [
+        right.scope.principal.to_string(),
+        describe_resources(right),
+        format!("{denial}{}", right.describe_operations()),
+        right.period.since.map_or("unknown".to_owned(), show),
+        right.period.until.map_or("-".to_owned(), show),
+        describe_rule(right),
+    ]
+}
+
 fn right_row(right: &Right<'_>, notes: &[String], ctx: &Context) -> ListRow {
     let status = if !right.period.is_current() {
         Status::Decommissioned
@@ -131,17 +176,7 @@ fn right_row(right: &Right<'_>, notes: &[String], ctx: &Context) -> ListRow {
     } else {
         Status::Plain
     };
-    let denial = if right.reason.is_allow() { "" } else { "denied: " };
-    let permission = if right.reason.is_allow() { "ALLOW" } else { "DENY" };
-    let show = |time| short_event_time(time, ctx.time_with_obvious_date());
-    let cells = [
-        right.scope.principal.to_string(),
-        describe_resources(right),
-        format!("{denial}{}", right.describe_operations()),
-        right.period.since.map_or("unknown".to_owned(), show),
-        right.period.until.map_or("-".to_owned(), show),
-        describe_rule(right),
-    ];
+    let cells = right_cells(right, ctx);
 
     let acl = match right.reason {
         Reason::Acl(acl) if acl.period.is_current() => Some(Node::Object(Id::Acl(acl.id))),
@@ -152,7 +187,7 @@ fn right_row(right: &Right<'_>, notes: &[String], ctx: &Context) -> ListRow {
     let title = format!("{} on {}", cells[2], cells[1]);
     let mark = acl.as_ref().and_then(|node| ctx.node_mark(node));
     ListRow::new(status.with_mark(mark), &cells)
-        .with_search_texts(vec![permission.to_owned()])
+        .with_search_texts(vec![permission(right).to_owned()])
         .with_copy_items(subject_items(&user, ctx))
         .with_saved_time(3, right.period.since)
         .with_saved_time(4, right.period.until)

@@ -227,7 +227,7 @@ fn load(ctx: &Context, shows_all: bool, progress: &TaskProgress) -> Option<Listi
     let hidden = grid.rows.len() - rows.len();
     let mut listing = grid_listing(&grid, rows, &layer_renderer)?;
     if hidden > 0 {
-        listing.rows.push(ListRow::hint(&format!("Press a to show {hidden} more.")));
+        listing.rows.add_hint(&format!("Press a to show {hidden} more."));
     }
 
     let summary = summarize(&grid, &layer_renderer.configs, ctx);

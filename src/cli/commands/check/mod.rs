@@ -225,6 +225,7 @@ impl<'a> CheckRequest<'a> {
 }
 
 /// The clusters in some paths, each with its diagnosis and plan.
+#[derive(Debug)]
 pub(crate) struct AssessedClusters {
     pub(crate) clusters: Vec<Assessment>,
     pub(crate) cluster_id_collisions: Vec<IdCollision>,
@@ -232,6 +233,19 @@ pub(crate) struct AssessedClusters {
     server_logs: Vec<PathBuf>,
     /// Set if the state of `--at` is in doubt. For the latest state, that is a problem instead.
     pub(crate) doubt: Option<Doubt>,
+}
+
+impl AssessedClusters {
+    /// `None` if a path could not be read. It is then tried again for each answer.
+    pub(crate) fn try_clone(&self) -> Option<Self> {
+        self.read_errors.is_empty().then(|| Self {
+            clusters: self.clusters.clone(),
+            cluster_id_collisions: self.cluster_id_collisions.clone(),
+            read_errors: Vec::new(),
+            server_logs: self.server_logs.clone(),
+            doubt: self.doubt,
+        })
+    }
 }
 
 /// Judges all paths together.
@@ -267,11 +281,13 @@ fn assess_newest_copies(
         let now = *options.audit_options.now.get_or_insert_with(Timestamp::now);
         options.max_age = Some(MaxAge { millis, now });
     }
-    assess_until_confirmed(
-        &ctx.log_options(input),
-        || assess_paths_once(paths, &options, input, ctx),
-        |assessed| &assessed.clusters,
-    )
+    ctx.kept_assessment(paths, &options, input, || {
+        assess_until_confirmed(
+            &ctx.log_options(input),
+            || assess_paths_once(paths, &options, input, ctx),
+            |assessed| &assessed.clusters,
+        )
+    })
 }
 
 fn assess_paths_once(

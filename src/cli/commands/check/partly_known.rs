@@ -46,7 +46,8 @@ pub(super) fn info(args: &CheckArgs, ctx: &Context, console: &mut Console<'_>) -
 
     if args.format == CheckFormat::Json {
         let OpenOutages { history, first_known, .. } = outages;
-        let rows = history.intervals.iter().map(|it| IntervalRow::new(it, history.cause(it)));
+        let causes = history.causes();
+        let rows = history.intervals.iter().map(|it| IntervalRow::new(it, causes.of(it)));
         let entry = PartlyKnownEntry {
             envelope: Envelope::new(&state, caveats.as_caveats()),
             outages: rows.collect(),

@@ -256,8 +256,8 @@ impl Report<'_> {
                 (event_rows(&history.events, &ranking, &mut 0), query.select(rows))
             }
             Rows::Events(rows) => {
-                let all =
-                    history.intervals.iter().map(|it| IntervalRow::new(it, history.cause(it)));
+                let causes = history.causes();
+                let all = history.intervals.iter().map(|it| IntervalRow::new(it, causes.of(it)));
                 (query.select(rows), all.collect())
             }
             Rows::None => return Ok(()),
@@ -515,8 +515,9 @@ pub(super) fn follow(
 
 fn add_intervals(args: &HistoryArgs, history: &ClusterHistory, page: &mut Page) {
     let mut days = DayHeadings::default();
+    let causes = history.causes();
     for interval in history.intervals.iter().filter(|it| is_listed(args, it)) {
-        let cause = match history.cause(interval) {
+        let cause = match causes.of(interval) {
             Some(cause) if interval.is_partition_problem() => {
                 format!("; began with: {}", cause.title_without_duration())
             }

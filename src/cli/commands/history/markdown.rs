@@ -136,8 +136,9 @@ pub(super) fn write_intervals(
     is_listed: &dyn Fn(&Interval) -> bool,
     out: &mut dyn Write,
 ) -> io::Result<()> {
+    let causes = history.causes();
     for interval in history.intervals.iter().filter(|interval| is_listed(interval)) {
-        let cause = if interval.is_partition_problem() { history.cause(interval) } else { None };
+        let cause = if interval.is_partition_problem() { causes.of(interval) } else { None };
         let cells = [
             format_start(interval),
             interval.start.offset.to_string(),

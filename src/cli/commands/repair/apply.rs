@@ -5,7 +5,7 @@ use crate::cli::args::global::GlobalArgs;
 use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Failure, usage_error};
 use crate::cli::output::console::Console;
-use crate::cli::output::progress::start_spinner;
+use crate::cli::output::progress::{pause, start_spinner};
 use crate::recover::apply::NodeRepair;
 use crate::recover::{Messages, RecoveryPlan};
 use crate::render::pages::recovery::{apply_preview_page, apply_result_page};
@@ -126,6 +126,7 @@ fn ask_for_consent(flags: &GlobalArgs, console: &mut Console<'_>) -> Result<bool
         ));
     }
 
+    let _pause = pause();
     write!(console.err, "\nType yes to continue: ")?;
     let mut answer = String::new();
     std::io::stdin().read_line(&mut answer)?;

@@ -12,6 +12,7 @@ use crate::cli::exit_status::{
 };
 use crate::cli::output::console::{Colorizer, Console};
 use crate::cli::output::progress::TerminalProgress;
+use crate::cli::threads::side_by_side;
 use crate::export::tables::{ExportTable, table_dir, write_parquet};
 use crate::export::{OutputFile, OutputOptions};
 use crate::history::rows::{EventRow, IntervalRow, event_rows};
@@ -182,36 +183,41 @@ fn export_cluster(
     let state = node.state().with_defects_from(problems);
     let configs = assessment.cluster.server_properties(&ctx.server_properties);
     let replicas = assessment.cluster.list_replicas();
-    for kind in Kind::tables() {
-        let with_elections = state_with_elections(&state, kind);
-        let state = with_elections.as_ref().unwrap_or(&state);
-        let derived = DerivedState::with_server_properties(state, &configs)
-            .with_replicas(&replicas)
-            .with_full_replay();
-        write(
-            kind.plural(),
-            create(kind.plural())?,
-            ExportTable::from_objects(derived, kind, ctx.flags.reveal),
-        )?;
-    }
     let options = HistoryOptions {
         reveals_secrets: ctx.flags.reveal,
         server_properties: configs.clone(),
         includes_former_logs: true,
         ..HistoryOptions::default()
     };
-    let progress = TerminalProgress::new("reading the history", &ctx.interrupted);
-    let history = ClusterHistory::replay_from_earliest(&node.log, &options, &progress)
-        .ok_or_else(interrupted_error)?;
-    drop(progress);
+    let write_objects = || {
+        let replays = DerivedState::new(&state).with_full_replay();
+        for kind in Kind::tables() {
+            let with_elections = state_with_elections(&state, kind);
+            let of_kind = with_elections.as_ref().unwrap_or(&state);
+            let derived = DerivedState::with_server_properties(of_kind, &configs)
+                .with_replicas(&replicas)
+                .with_replays_of(&replays);
+            write(
+                kind.plural(),
+                create(kind.plural())?,
+                ExportTable::from_objects(derived, kind, ctx.flags.reveal),
+            )?;
+        }
+        Ok::<_, Error>(())
+    };
+    let interrupted = &*ctx.interrupted;
+    let (written, history) = side_by_side(write_objects, || {
+        let progress = TerminalProgress::new("reading the history", interrupted);
+        ClusterHistory::replay_from_earliest(&node.log, &options, &progress)
+    });
+    written?;
+    let history = history.ok_or_else(interrupted_error)?;
     let events = event_rows(&history.events, &EventRanking::new(&history), &mut 0);
     // It would take every partition of every event to name all topics.
     let columns = EventRow::SCHEMA.fields().filter(|column| column.name != "topics");
     write("events", create("events")?, ExportTable::from_query_rows(events, columns))?;
-    let intervals = history
-        .intervals
-        .iter()
-        .map(|interval| IntervalRow::new(interval, history.cause(interval)));
+    let causes = history.causes();
+    let intervals = history.intervals.iter().map(|it| IntervalRow::new(it, causes.of(it)));
     let gaps = history.coverage.gaps(options.bounds);
     let intervals = gaps.iter().map(IntervalRow::from_gap).chain(intervals);
     write(

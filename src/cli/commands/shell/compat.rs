@@ -9,6 +9,7 @@ use crate::base::text::escape;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::listing::{ListingEntry, NameEscaper, write_listing};
+use crate::image::State;
 use crate::query::tree::{KafkaShellTree, ShellEntry, ShellNode};
 use itertools::Itertools as _;
 use rustyline::completion::Pair;
@@ -168,6 +169,10 @@ impl<'a> KafkaShell<'a> {
 }
 
 impl Interpreter for KafkaShell<'_> {
+    fn state(&self) -> &State {
+        self.tree.state()
+    }
+
     fn prompt(&self) -> String {
         ">> ".to_owned()
     }

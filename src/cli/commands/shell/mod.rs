@@ -4,7 +4,9 @@ mod compat;
 pub(crate) mod complete;
 mod native;
 mod prompt;
+mod reading;
 pub(crate) mod tokens;
+mod watched_files;
 
 use crate::base::answer::{Answer, Conclusion, Doubt};
 use crate::cli::args::at_flag::AtArg;
@@ -18,6 +20,7 @@ use crate::source::STDIN;
 use clap::Args;
 use compat::KafkaShell;
 use native::NativeShell;
+use reading::Reading;
 use rustyline::completion::Pair;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -69,11 +72,9 @@ pub(crate) fn run(args: &ShellArgs, ctx: &Context, console: &mut Console<'_>) ->
     }
     if !args.compat {
         let path = input_path::resolve(path);
-        let input = &ctx.request(Needs::Nothing);
-        let (state, caveats) = ctx.read_state(&path, input)?;
-        let files = ctx.find_server_properties(&path, input);
-        let mut shell = NativeShell::new(path, ctx, &state, &files);
-        let answer = run_shell(&mut shell, &tokens, &state, ctx, console)?;
+        let (reading, caveats) = Reading::new(&path, tokens.is_empty(), ctx)?;
+        let mut shell = NativeShell::new(path, ctx, reading);
+        let answer = run_shell(&mut shell, &tokens, ctx, console)?;
         return Ok(answer.with_doubts(caveats.doubts.doubt()).with_doubts(shell.input_doubt));
     }
     let log = ctx.open_log(path, &ctx.request(Needs::Everything))?;
@@ -92,14 +93,13 @@ pub(crate) fn run(args: &ShellArgs, ctx: &Context, console: &mut Console<'_>) ->
     if tokens.is_empty() {
         writeln!(console.out, "Loading...\nStarting...\n[ Kafka Metadata Shell ]")?;
     }
-    run_shell(&mut shell, &tokens, &state, ctx, console)
+    run_shell(&mut shell, &tokens, ctx, console)
 }
 
 /// Runs one command, or the prompt if there are no `tokens`.
 fn run_shell(
     shell: &mut dyn Interpreter,
     tokens: &[String],
-    state: &State,
     ctx: &Context,
     console: &mut Console<'_>,
 ) -> CommandResult {
@@ -109,11 +109,11 @@ fn run_shell(
             LineStatus::PartlyKnown => Some(Doubt::Unseen),
             _ => None,
         };
-        return Ok(state.answer(Conclusion::Shown).with_doubts(doubt));
+        return Ok(shell.state().answer(Conclusion::Shown).with_doubts(doubt));
     }
     // Damage is reported before the first prompt, so leaving the shell is a success.
     ctx.print_queued_messages(console);
-    report_damage(state.defects(), console);
+    report_damage(shell.state().defects(), console);
     console.out.flush()?;
     let has_failed = prompt::run(shell, &ctx.interrupted, console)?;
     Ok(if has_failed { Answer::error() } else { Answer::shown() })
@@ -151,6 +151,9 @@ fn print_failure(result: LineResult, console: &mut Console<'_>) -> LineResult {
 
 /// The commands of a prompt.
 trait Interpreter {
+    /// The state that its tree shows.
+    fn state(&self) -> &State;
+
     /// What is shown before the line that is typed, safe for a terminal.
     fn prompt(&self) -> String;
 

@@ -1,11 +1,13 @@
 //! The commands of our prompt: Kafka's ten, and every command of the command line without its PATH.
 
 use super::complete::{self, CompletionTarget};
+use super::reading::Reading;
 use super::{Interpreter, LineResult, LineStatus, print_failure, tokens};
 use crate::base::answer::Doubt;
 use crate::base::text::{Escaped, HumanTime, shell_quote};
 use crate::cli::args::at_flag::{resolve_at, settle};
 use crate::cli::commands::Command;
+use crate::cli::commands::tree::TreeCommand;
 use crate::cli::commands::tree::entries::WorkingDir;
 use crate::cli::context::Context;
 use crate::cli::exit_status::{Failure, print_clap_error, usage_error};
@@ -14,7 +16,6 @@ use crate::cli::output::json_escapes::JsonEscaper;
 use crate::cli::{self, Cli};
 use crate::image::rewind::require_known;
 use crate::image::{Needs, State};
-use crate::log::ServerProperties;
 use crate::query::tree::Tree;
 use clap::FromArgMatches as _;
 use clap::error::{ContextKind, ErrorKind};
@@ -41,8 +42,7 @@ const UNAVAILABLE_COMMANDS: [&str; 7] =
 pub(super) struct NativeShell<'a> {
     path: PathBuf,
     ctx: &'a Context,
-    state: &'a State,
-    server_properties: &'a [ServerProperties],
+    reading: Reading,
     cwd: String,
     command: clap::Command,
     /// Set if the files have put any answer so far in doubt.
@@ -50,27 +50,14 @@ pub(super) struct NativeShell<'a> {
 }
 
 impl<'a> NativeShell<'a> {
-    pub(super) fn new(
-        path: PathBuf,
-        ctx: &'a Context,
-        state: &'a State,
-        server_properties: &'a [ServerProperties],
-    ) -> Self {
+    pub(super) fn new(path: PathBuf, ctx: &'a Context, reading: Reading) -> Self {
         let command = cli::shell_clap_command();
-        Self {
-            path,
-            ctx,
-            state,
-            server_properties,
-            cwd: "/".to_owned(),
-            command,
-            input_doubt: None,
-        }
+        Self { path, ctx, reading, cwd: "/".to_owned(), command, input_doubt: None }
     }
 
-    fn tree(&self) -> Tree<'a> {
-        Tree::new(self.state, self.ctx.flags.secrets_mode())
-            .with_server_properties(self.server_properties)
+    fn tree(&self) -> Tree<'_> {
+        Tree::new(self.reading.state(), self.ctx.flags.secrets_mode())
+            .with_server_properties(self.reading.server_properties())
     }
 
     fn command_names(&self) -> Vec<&str> {
@@ -90,7 +77,7 @@ impl<'a> NativeShell<'a> {
         let mut words = vec!["shell".to_owned(), self.path.to_string_lossy().into_owned()];
         words.extend(self.ctx.flags.file_reading_flags());
         if self.ctx.at.is_some() {
-            words.push(format!("--at={}", self.state.image().provenance().offset));
+            words.push(format!("--at={}", self.reading.state().image().provenance().offset));
         }
         words.append(&mut tokens);
         let words = words.iter().map(|word| shell_quote(word)).join(" ");
@@ -125,7 +112,7 @@ impl<'a> NativeShell<'a> {
         }
         tokens.remove(0);
 
-        let own_paths = [&self.path, self.state.image().log().path(), Path::new("PATH")];
+        let own_paths = [&self.path, self.reading.state().image().log().path(), Path::new("PATH")];
         if tokens.get(1).is_some_and(|token| own_paths.contains(&Path::new(token))) {
             tokens.remove(1);
         }
@@ -155,15 +142,17 @@ impl<'a> NativeShell<'a> {
         let (nodes, shortfall) =
             WorkingDir::new(tree, &self.cwd).find_or_report_missing(target, "/", console);
         let mut status = LineStatus::from_failed(shortfall.has_failed);
+        let mut cwd = self.cwd.clone();
         for node in nodes {
             let path = tree.path(&node);
             if node.is_directory() {
-                self.cwd = path;
+                cwd = path;
             } else {
                 let _ = writeln!(console.err, "error: {}: not a directory", Escaped(&path));
                 status = LineStatus::Failed;
             }
         }
+        self.cwd = cwd;
         Ok(status)
     }
 
@@ -256,45 +245,131 @@ impl<'a> NativeShell<'a> {
         }
 
         let status = match line.command {
-            Some(Command::Tree(command)) => {
-                let input = &ctx.request(Needs::Nothing);
-                let reread = (!ctx.reads_same_state(self.ctx))
-                    .then(|| ctx.read_unchecked_state(&self.path, input))
-                    .transpose()?;
-                let state = reread.as_ref().unwrap_or(self.state);
-                require_known(state.image().log(), command.needs())?;
-                let caveats =
-                    ctx.check_state(std::slice::from_ref(&self.path), state, &|_| true, input);
-                self.input_doubt = self.input_doubt.or(caveats.doubts.doubt());
-                let files = ctx.with_given_properties(self.server_properties.to_vec());
-                let tree =
-                    Tree::new(state, ctx.flags.secrets_mode()).with_server_properties(&files);
-                let cwd = WorkingDir { tree, path: &self.cwd, caveats: caveats.as_caveats() };
-                let shortfall = command.show(cwd, &ctx, console)?;
-                if shortfall.doubt.is_some() && !shortfall.has_failed {
-                    LineStatus::PartlyKnown
-                } else {
-                    LineStatus::from_failed(shortfall.has_failed)
-                }
-            }
-            Some(command) => {
-                let answer = command.run(&ctx, console)?;
-                if answer.has_doubt(Doubt::Contradiction) {
-                    self.input_doubt = Some(Doubt::Contradiction);
-                }
-                LineStatus::from_failed(answer.is_unknown())
-            }
+            Some(command) => self.run_on_reading(&command, &mut ctx, console)?,
             None => LineStatus::Done,
         };
         ctx.print_queued_messages(console);
         Ok(status)
     }
+
+    /// Runs a command with what the shell has kept, and says if the files have changed since.
+    fn run_on_reading(
+        &mut self,
+        command: &Command,
+        ctx: &mut Context,
+        console: &mut Console<'_>,
+    ) -> LineResult {
+        let usage = KeptUsage::of(command);
+        let reads_like_shell = ctx.flags == self.ctx.flags && ctx.at == self.ctx.at;
+        let mut changes = self.reading.find_changes();
+
+        // The state and the first diagnosis have to be from the same files.
+        let is_first_diagnosis = usage == KeptUsage::Assessment && !self.reading.has_assessment();
+        if reads_like_shell
+            && is_first_diagnosis
+            && let Some(changes) = changes.take_if(|it| it.can_be_read)
+        {
+            self.reading = Reading::new(&self.path, true, self.ctx)?.0;
+            console.note(&format!("{}, so the files were read again", changes.description))?;
+        }
+
+        let may_use_kept = match usage {
+            KeptUsage::State | KeptUsage::Assessment => true,
+            KeptUsage::IfUnchanged => changes.is_none(),
+            KeptUsage::Nothing => false,
+        };
+        if reads_like_shell && may_use_kept {
+            ctx.kept.clone_from(&self.reading.kept);
+        }
+
+        let result = match command {
+            Command::Tree(command) => self.show_tree(command, ctx, console),
+            _ => command.run(ctx, console).map(|answer| {
+                if answer.has_doubt(Doubt::Contradiction) {
+                    self.input_doubt = Some(Doubt::Contradiction);
+                }
+                LineStatus::from_failed(answer.is_unknown())
+            }),
+        };
+
+        let is_from_reading = ctx.kept.as_ref().is_some_and(|kept| kept.take_was_used())
+            || (matches!(command, Command::Tree(_)) && ctx.reads_same_state(self.ctx));
+        if is_from_reading && let Some(changes) = changes {
+            console.out.flush()?;
+            console.note(&format!(
+                "{} since the shell read the files; to see the changes, start a new shell",
+                changes.description
+            ))?;
+        }
+        result
+    }
+
+    fn show_tree(
+        &mut self,
+        command: &TreeCommand,
+        ctx: &Context,
+        console: &mut Console<'_>,
+    ) -> LineResult {
+        let input = &ctx.request(Needs::Nothing);
+        let reread = (!ctx.reads_same_state(self.ctx))
+            .then(|| ctx.read_unchecked_state(&self.path, input))
+            .transpose()?;
+        let state = reread.as_ref().unwrap_or(self.reading.state());
+        require_known(state.image().log(), command.needs())?;
+        let caveats = ctx.check_state(std::slice::from_ref(&self.path), state, &|_| true, input);
+        self.input_doubt = self.input_doubt.or(caveats.doubts.doubt());
+        let files = ctx.with_given_properties(self.reading.server_properties().to_vec());
+        let tree = Tree::new(state, ctx.flags.secrets_mode()).with_server_properties(&files);
+        let cwd = WorkingDir { tree, path: &self.cwd, caveats: caveats.as_caveats() };
+
+        let shortfall = if ctx.kept.is_some() {
+            self.reading.with_pages(|pages| command.show(cwd, Some(pages), ctx, console))?
+        } else {
+            command.show(cwd, None, ctx, console)?
+        };
+        Ok(if shortfall.doubt.is_some() && !shortfall.has_failed {
+            LineStatus::PartlyKnown
+        } else {
+            LineStatus::from_failed(shortfall.has_failed)
+        })
+    }
+}
+
+/// What a command takes from the reading of the shell.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum KeptUsage {
+    State,
+    /// And the state.
+    Assessment,
+    /// It reads the log by itself, and must not mix that with older files.
+    IfUnchanged,
+    /// It vouches for the files as they are, or compares two readings.
+    Nothing,
+}
+
+impl KeptUsage {
+    fn of(command: &Command) -> Self {
+        match command {
+            Command::Tree(TreeCommand::Cat(_))
+            | Command::Info(_)
+            | Command::Audit(_)
+            | Command::Whatif(_)
+            | Command::Preflight(_) => Self::Assessment,
+            Command::Tree(_) | Command::List(_) | Command::Access(_) => Self::State,
+            Command::History(_) => Self::IfUnchanged,
+            _ => Self::Nothing,
+        }
+    }
 }
 
 impl Interpreter for NativeShell<'_> {
+    fn state(&self) -> &State {
+        self.reading.state()
+    }
+
     /// `/image/topics >> `, or with `--at`, `/image/topics @ 2026-01-01 14:00:00 UTC >> `.
     fn prompt(&self) -> String {
-        let position = self.state.image().provenance();
+        let position = self.reading.state().image().provenance();
         match self.ctx.at {
             None => format!("{} >> ", self.cwd),
             Some(_) if position.time.0 > 0 => {

@@ -3,6 +3,7 @@
 use super::{Interpreter, LineStatus};
 use crate::cli::exit_status::Failure;
 use crate::cli::output::console::Console;
+use crate::cli::output::progress::pause;
 use crate::cli::signal::set_flag_on_signal;
 use etcetera::BaseStrategy as _;
 use rustyline::completion::{Completer, Pair};
@@ -30,7 +31,8 @@ pub(super) fn run(
     }
     let mut lines = Vec::new();
     let mut failed = false;
-    for line in io::stdin().lock().split(b'\n') {
+    let mut input = io::stdin().lock().split(b'\n');
+    while let Some(line) = wait_for(|| input.next()) {
         let line = String::from_utf8_lossy(&line?).trim_end_matches('\r').to_owned();
         lines.push(line.clone());
         match shell.run_line(&line, &lines, console)? {
@@ -41,6 +43,12 @@ pub(super) fn run(
         console.out.flush()?;
     }
     Ok(failed)
+}
+
+/// Waiting for a line is no work, so it shows no progress.
+fn wait_for<T>(read_line: impl FnOnce() -> T) -> T {
+    let _pause = pause();
+    read_line()
 }
 
 fn run_interactive(
@@ -62,7 +70,7 @@ fn run_interactive(
     set_flag_on_signal(signal_hook::consts::SIGINT, interrupted)?;
     loop {
         let prompt = shell.borrow().prompt();
-        let line = match editor.readline(&prompt) {
+        let line = match wait_for(|| editor.readline(&prompt)) {
             Ok(line) if !line.trim().is_empty() => line,
             Ok(_) | Err(ReadlineError::Interrupted) => continue,
             Err(ReadlineError::Eof) => return Ok(()),

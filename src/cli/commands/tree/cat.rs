@@ -4,27 +4,18 @@ use super::entries::{
     EntryArgs, Lookup, Shortfall, TreeEntryJson, TreeResult, WorkingDir, begin_tree_entry_rows,
     listing_note,
 };
+use super::page_sources::{PageBackground, PageSources};
 use crate::base::text::escape;
-use crate::cli::commands::check::premises::assess_cluster;
 use crate::cli::context::Context;
 use crate::cli::output::console::{Console, Tone};
-use crate::history::HistoryIndex;
+use crate::model::access::Principal;
 use crate::model::{DerivedState, UnknownPast};
-use crate::plan::Premises;
-use crate::query::tree::{Node, Secrets, Tree};
+use crate::query::tree::{Node, Tree};
 use crate::render::formats::rows::RowFormat;
-use crate::render::subject::{
-    PageOptions, ProblemMarks, StopPredictions, Subject, SubjectPage, build_history_index_for,
-    find_named_subject, subject_page,
-};
+use crate::render::subject::{PageOptions, Subject, SubjectPage, find_named_subject, subject_page};
 use crate::render::{describe_last_record, fields_page};
 use clap::{Args, ValueEnum};
-use std::cell::LazyCell;
 use std::io;
-use std::ops::Deref;
-use std::panic::resume_unwind;
-use std::path::Path;
-use std::thread;
 
 /// For more objects than this, pages have neither a history nor a prediction.
 const MAX_COMPLETE_PAGES: usize = 5;
@@ -89,14 +80,15 @@ impl CatArgs {
 pub(super) fn show(
     args: &CatArgs,
     cwd: WorkingDir<'_>,
+    pages: &PageSources<'_>,
     ctx: &Context,
     console: &mut Console<'_>,
 ) -> TreeResult {
-    let tree = &cwd.tree;
-    let derived = DerivedState::with_server_properties(tree.state(), tree.server_properties())
-        .with_full_replay();
+    let derived = &pages.derived;
+    let tree = &Tree::new(derived.state(), ctx.flags.secrets_mode())
+        .with_server_properties(derived.server_properties());
     if args.is_text() {
-        return show_text(args, cwd, &derived, ctx, console);
+        return show_text(args, cwd, *tree, pages, ctx, console);
     }
 
     // A group has no entry of its own.
@@ -111,7 +103,7 @@ pub(super) fn show(
 
     let (nodes, mut shortfall) = cwd.find_or_report_missing(&entries, ".", console);
     for node in nodes.iter().filter(|node| !is_directory_without_fields(node)) {
-        shortfall.add_doubt(doubt_about_fields(tree, node, &derived));
+        shortfall.add_doubt(doubt_about_fields(tree, node, derived));
     }
 
     let format = if args.format == CatFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
@@ -133,7 +125,7 @@ pub(super) fn show(
             );
             shortfall.has_failed = true;
         } else {
-            let fields = tree.fields(node, &derived);
+            let fields = tree.fields(node, derived);
             let entry = TreeEntryJson::new(tree, node, &path).with_fields(fields);
             rows.write(&entry, console.out)?;
         }
@@ -154,15 +146,15 @@ fn doubt_about_fields<'a>(
 
 fn show_text<'a>(
     args: &CatArgs,
-    cwd: WorkingDir<'a>,
-    derived: &DerivedState<'a>,
+    cwd: WorkingDir<'_>,
+    tree: Tree<'a>,
+    pages: &PageSources<'a>,
     ctx: &Context,
     console: &mut Console<'_>,
 ) -> TreeResult {
-    let tree = cwd.tree;
-    let secrets = if tree.reveals_secrets() { Secrets::Revealed } else { Secrets::Masked };
+    let derived = &pages.derived;
     let options = PageOptions {
-        secrets,
+        secrets: ctx.flags.secrets_mode(),
         history: None,
         lists_all_rows: args.verbose,
         has_date_heading: false,
@@ -171,8 +163,11 @@ fn show_text<'a>(
         is_state_outdated: false,
         has_caveat_above: false,
     };
-    let background =
-        LazyCell::new(|| PageBackground::read(&args.entries.path, derived, secrets, ctx));
+    let lookups =
+        Vec::from_iter(args.entries.nodes.iter().map(|it| (it, look_up(it, cwd, derived))));
+    let subjects = lookups.iter().flat_map(|(it, lookup)| possible_subjects(it, lookup, &tree));
+    let subjects = Vec::from_iter(subjects);
+    let background = || pages.background(&args.entries.path, &subjects, ctx);
     let mut printer = TextPrinter {
         tree,
         derived,
@@ -185,9 +180,8 @@ fn show_text<'a>(
         shortfall: Shortfall::default(),
     };
 
-    for argument in &args.entries.nodes {
+    for (argument, lookup) in lookups {
         // Users and deleted objects have a page, but no node.
-        let lookup = cwd.look_up(argument);
         printer.prints_complete_pages = true;
         if let Some(subject) = named_subject(argument, &lookup)
             && printer.try_print_page(&subject, console)?
@@ -240,30 +234,35 @@ fn named_subject(argument: &str, lookup: &Lookup) -> Option<Subject> {
     }
 }
 
-/// What a complete page needs besides the state.
-struct PageBackground {
-    history: Option<HistoryIndex>,
-    findings: Option<(StopPredictions, ProblemMarks)>,
+/// Like [`WorkingDir::look_up`], but without the nodes of a user that is sure to have a page.
+/// Finding those takes a pass over all ACLs and quotas.
+fn look_up(argument: &str, cwd: WorkingDir<'_>, derived: &DerivedState<'_>) -> Lookup {
+    let is_plain = |name: &str| name.chars().all(|c| c.is_alphanumeric() || "-_.@".contains(c));
+    if let Some(name) = argument.strip_prefix("User:").or_else(|| argument.strip_prefix("user:"))
+        && is_plain(name)
+        && has_credential_or_acl(&format!("User:{name}"), derived)
+    {
+        return Lookup { nodes: Vec::new(), is_path: false, missing_object: None };
+    }
+    cwd.look_up(argument)
 }
 
-impl PageBackground {
-    /// Neither part needs the other, so they are read side by side.
-    fn read(path: &Path, derived: &DerivedState<'_>, secrets: Secrets, ctx: &Context) -> Self {
-        let read_history = || build_history_index_for(derived, secrets);
-        thread::scope(|scope| {
-            let reader = thread::Builder::new().spawn_scoped(scope, read_history);
-            let findings = assess_cluster(path, ctx).ok().map(|assessment| {
-                let premises = Premises::new(&assessment, &ctx.server_properties);
-                (StopPredictions::new(premises), ProblemMarks::new(&assessment))
-            });
+fn has_credential_or_acl(principal: &str, derived: &DerivedState<'_>) -> bool {
+    derived.users().get(principal).is_some_and(|user| {
+        !user.logins.is_empty()
+            || derived.authorizer().acls.with_principal(&Principal::new(principal)).next().is_some()
+    })
+}
 
-            let history = match reader {
-                Ok(reader) => reader.join().unwrap_or_else(|panic| resume_unwind(panic)),
-                Err(_) => read_history(),
-            };
-            Self { history, findings }
-        })
+/// The subjects for which an argument may get a complete page.
+fn possible_subjects(argument: &str, lookup: &Lookup, tree: &Tree<'_>) -> Vec<Subject> {
+    let mut subjects = Vec::from_iter(named_subject(argument, lookup));
+    if lookup.nodes.len() <= MAX_COMPLETE_PAGES {
+        let image = tree.state().image();
+        subjects.extend(lookup.nodes.iter().filter_map(|node| Subject::from_node(node, image)));
     }
+    subjects.dedup();
+    subjects
 }
 
 struct TextPrinter<'p, 'a> {
@@ -271,7 +270,7 @@ struct TextPrinter<'p, 'a> {
     derived: &'p DerivedState<'a>,
     options: PageOptions<'p>,
     /// It takes a replay and a diagnosis, so it is read only when a page asks.
-    background: &'p dyn Deref<Target = PageBackground>,
+    background: &'p dyn Fn() -> &'p PageBackground,
     prints_complete_pages: bool,
     is_first: bool,
     /// Whether the last entry had a title, rather than only a value.
@@ -302,10 +301,10 @@ impl TextPrinter<'_, '_> {
     fn try_print_page(&mut self, subject: &Subject, console: &mut Console<'_>) -> io::Result<bool> {
         let mut options = self.options;
         if self.prints_complete_pages {
-            options.history = self.background.history.as_ref();
+            options.history = (self.background)().history.as_ref();
         }
         if self.prints_complete_pages
-            && let Some((stop_predictions, marks)) = &self.background.findings
+            && let Some((stop_predictions, marks)) = &(self.background)().findings
         {
             options.stop_predictions = Some(stop_predictions);
             options.marks = Some(marks);

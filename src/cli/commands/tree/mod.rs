@@ -4,8 +4,11 @@ mod cat;
 pub(super) mod entries;
 mod find;
 mod ls;
+mod page_sources;
 mod print;
 mod suggest;
+
+pub(crate) use page_sources::PageSources;
 
 use crate::base::answer::{Conclusion, Doubt};
 use crate::cli::args::operands::holds_metadata;
@@ -89,7 +92,7 @@ impl TreeCommand {
         let files = ctx.find_server_properties(path, input);
         let tree = Tree::new(&state, ctx.flags.secrets_mode()).with_server_properties(&files);
         let root = WorkingDir { tree, path: "/", caveats: caveats.as_caveats() };
-        let shortfall = self.show(root, ctx, console)?;
+        let shortfall = self.show(root, None, ctx, console)?;
 
         let mut answer = state.answer(Conclusion::Shown).with_caveats(shortfall.caveats());
         if shortfall.has_failed {
@@ -98,15 +101,25 @@ impl TreeCommand {
         Ok(answer.with_doubts(caveats.doubts.doubt()))
     }
 
+    /// `kept_pages` must be those of the same state and files.
     pub(super) fn show(
         &self,
         cwd: WorkingDir<'_>,
+        kept_pages: Option<&PageSources<'_>>,
         ctx: &Context,
         console: &mut Console<'_>,
     ) -> TreeResult {
         let shortfall = match self {
             Self::Ls(args) => ls::show(args, cwd, console),
-            Self::Cat(args) => cat::show(args, cwd, ctx, console),
+            Self::Cat(args) => match kept_pages {
+                Some(pages) => cat::show(args, cwd, pages, ctx, console),
+                None => {
+                    let tree = cwd.tree;
+                    let pages =
+                        PageSources::for_one_command(tree.state(), tree.server_properties());
+                    cat::show(args, cwd, &ctx.leak_if_exiting(pages), ctx, console)
+                }
+            },
             Self::Find(args) => find::show(args, cwd, console),
             Self::Tree(args) => print::show(args, cwd, console),
         }?;

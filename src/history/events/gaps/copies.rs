@@ -7,6 +7,7 @@ use crate::history::{
 };
 use crate::log::{DatedProperties, FormerLog};
 use std::collections::HashMap;
+use std::sync::Arc;
 
 impl HistoryRecorder {
     /// Adds what changed in a node's `server.properties` from each of its copies to the next.
@@ -28,7 +29,7 @@ impl HistoryRecorder {
 
             for difference in server_properties_differences(&previous.file, &copy.file) {
                 if self.options.selection.selects_difference(&difference, &self.empty_image) {
-                    let update = Box::new(self.object_update(difference, false, false));
+                    let update = Arc::new(self.object_update(difference, false, false));
                     let event = ClusterEvent {
                         not_before: Some(previous.time),
                         ..ClusterEvent::new(ClusterEventKind::OtherObject(update), point(copy))

@@ -354,7 +354,7 @@ impl HistoryRecorder {
             after: None,
         };
         self.flush_transitions();
-        let event = self.push_event(ClusterEventKind::OtherObject(Box::new(update)), record_ref);
+        let event = self.push_event(ClusterEventKind::OtherObject(Arc::new(update)), record_ref);
         self.select_if_uncertain(event);
     }
 

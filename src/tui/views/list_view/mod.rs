@@ -4,10 +4,12 @@
 mod collector;
 mod or_table;
 mod query_table;
+mod rows;
 
 pub(super) use collector::{Collector, total_text};
 pub(super) use or_table::ListOrTable;
 pub(super) use query_table::{Fed, QueryTable, RowKind};
+pub(super) use rows::{ListRows, UnbuiltRow};
 
 use super::table::TableView;
 use super::{CustomDetails, Response, Selection, Target, TitleSummary, View, split_args};
@@ -166,7 +168,7 @@ impl ListRow {
 /// The rows of a list.
 #[derive(Debug, Default)]
 pub(super) struct Listing {
-    pub(super) rows: Vec<ListRow>,
+    pub(super) rows: ListRows,
     /// Follows the title in place of the number of rows. Raw.
     pub(super) title_summary: Option<TitleSummary>,
     /// Shown if there are no rows. Raw.
@@ -198,7 +200,7 @@ pub(super) struct SortOrder {
 
 impl Listing {
     pub(super) fn new(rows: Vec<ListRow>, empty: impl Into<String>) -> Self {
-        Self { rows, empty_message: empty.into(), ..Self::default() }
+        Self { rows: ListRows::Built(rows), empty_message: empty.into(), ..Self::default() }
     }
 
     /// What a list shows that needs more than is known of the state.
@@ -368,7 +370,7 @@ impl ListView {
 
     /// The line to begin with, so that the worst rows are in view.
     fn first_line_to_show(&self, height: usize) -> usize {
-        let rows = self.matching_rows.iter().map(|index| &self.listing.rows[*index]);
+        let rows = self.matching_rows.iter().filter_map(|index| self.listing.rows.get(*index));
         let mut statuses = rows.map(|row| row.grid_row.status);
         let worst = statuses.clone().max().unwrap_or_default();
         let is_hidden = statuses.clone().skip(self.list.page_height(height)).any(|it| it == worst);
@@ -413,15 +415,15 @@ impl ListView {
             Some(order) => order.rows.clone(),
             None => (0..rows.len()).collect(),
         };
-        self.matching_rows.retain(|index| self.matcher.accepts_row(rows[*index].texts()));
+        self.matching_rows.retain(|index| rows.matches(*index, &self.matcher));
         if self.is_reversed {
             self.matching_rows.reverse();
         }
 
         self.list.resize(self.matching_rows.len(), 0);
         let is_same = |line: &usize| {
-            self.row_at_line(*line)
-                .is_some_and(|row| row.grid_row.cells.first() == subject.as_ref())
+            let index = self.matching_rows.get(*line);
+            index.is_some_and(|index| rows.has_first_cell(*index, subject.as_ref()))
         };
         let found =
             std::iter::once(self.list.cursor()).chain(0..self.matching_rows.len()).find(is_same);
@@ -429,7 +431,7 @@ impl ListView {
     }
 
     fn select_problem(&mut self, index: usize) {
-        let mut rows = self.matching_rows.iter().map(|row| &self.listing.rows[*row]);
+        let mut rows = self.matching_rows.iter().filter_map(|row| self.listing.rows.get(*row));
         let found = rows.position(|row| row.problem_index == Some(index));
         self.list.select(found.unwrap_or(0));
     }
@@ -483,7 +485,7 @@ impl View for ListView {
         match self.listing.rows.len() {
             0 => Grid::wrap_empty_message(&self.listing.empty_message, self.width).len(),
             rows => {
-                let first_rows = self.listing.rows.iter().take(MAX_MEASURED_ROWS);
+                let first_rows = (0..MAX_MEASURED_ROWS).map_while(|it| self.listing.rows.get(it));
                 let wrapped =
                     first_rows.map(|row| self.grid.row_height(&row.grid_row, self.width) - 1);
                 rows + wrapped.sum::<usize>() + self.grid.header_height()
@@ -602,7 +604,7 @@ impl View for ListView {
             let saved = columns.iter().filter(|column| !column.is_bar());
             file.write_header(saved.map(|column| &column.name))?;
 
-            let rows = matching_rows.iter().filter_map(|index| listing.rows.get(*index));
+            let rows = matching_rows.iter().filter_map(|index| listing.rows.get_once(*index));
             for row in rows.filter(|row| !row.grid_row.is_hint) {
                 file.write_row(&row.values(&columns))?;
             }

@@ -6,7 +6,7 @@ use crate::image::rewind::longest_log;
 use crate::image::{Change, EventFilter, Observer, PartialChange, RecordResolver, ReplayPass};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::Log;
-use crate::model::access::Authorizer;
+use crate::model::access::AuthorizerSettings;
 use crate::model::effective_configs::BrokerConfigs;
 use crate::model::nodes::EventTime;
 use crate::model::{FieldType, Id, Kind, Object, ObjectData, Value, for_each_changed_object, ids};
@@ -99,7 +99,7 @@ impl Names {
 
         // Only the configs of the brokers name the super users.
         let files = &ctx.input.server_properties;
-        for principal in Authorizer::new(image, files).settings.super_users() {
+        for principal in AuthorizerSettings::new(image, files).super_users() {
             names.add(Meaning::Principal, principal);
         }
         let configs = BrokerConfigs::new(image, files);

@@ -3,13 +3,15 @@
 //! Events only count the partitions that they changed. So the replay also files what happened to
 //! each partition under its topic, and a lookup feeds just those steps to a new recorder.
 
+pub(in crate::history) mod focus;
+
 use super::HistoryRecorder;
 use super::effects::shared_outages::AbsentReplica;
 use super::partitions::PartitionTransition;
 use crate::base::ids::{Offset, Uuid};
 use crate::diff::{Selection, SelectionTerm};
 use crate::history::{
-    ClusterEvent, ClusterEventKind, ClusterHistory, Coverage, HistoryOptions, Interval,
+    ClusterEvent, ClusterEventKind, ClusterHistory, Coverage, Focus, HistoryOptions, Interval,
     IntervalKind, PartitionEffects, PointInTime, TopicChange,
 };
 use crate::image::rewind::{Key, initial_unknowns};
@@ -22,7 +24,7 @@ use crate::source::RecordRef;
 use foldhash::HashMap;
 use std::collections::BTreeMap;
 use std::ops::{Range, RangeInclusive};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 /// The history of a cluster, and what it takes to narrow that to one object without the log.
 #[derive(Debug)]
@@ -32,6 +34,7 @@ pub struct HistoryIndex {
     /// All events before folding. Steps refer to them by position.
     events: Vec<ClusterEvent>,
     entries: IndexEntries,
+    unknown_acl_removals: OnceLock<Vec<PointInTime>>,
 }
 
 /// What a recorder collects for an index.
@@ -127,13 +130,15 @@ impl HistoryIndex {
         options: &HistoryOptions,
         progress: &dyn Progress,
     ) -> Option<Self> {
-        Self::replay_keeping_state(log, options, progress).map(|(index, _)| index)
+        Self::replay_keeping_state(log, options, None, progress).map(|(index, _)| index)
     }
 
     /// Like [`Self::replay`], but also returns the state at the end, if there was a log to replay.
+    /// With a `focus`, only its objects can be looked up, and `options` must select everything.
     pub(crate) fn replay_keeping_state(
         log: &Arc<Log>,
         options: &HistoryOptions,
+        focus: Option<Focus>,
         progress: &dyn Progress,
     ) -> Option<(Self, Option<State>)> {
         if log.segments().is_empty() {
@@ -142,12 +147,14 @@ impl HistoryIndex {
                 cluster: ClusterHistory { coverage: Coverage::of_log(log), ..Default::default() },
                 events: Vec::new(),
                 entries: IndexEntries::default(),
+                unknown_acl_removals: OnceLock::new(),
             };
             return Some((index, None));
         }
 
         let mut recorder = HistoryRecorder::new(log, options.clone());
         recorder.index_entries = Some(IndexEntries::default());
+        recorder.focus = focus;
         let mut pass = ReplayPass::new(log, recorder);
         if !pass.read_unless_canceled(0..log.batch_count(), progress) {
             return None;
@@ -159,7 +166,18 @@ impl HistoryIndex {
         let mut entries = recorder.index_entries.take().unwrap_or_default();
         entries.steps_by_topic.values_mut().for_each(Vec::shrink_to_fit);
         let cluster = recorder.into_history(offline_counts, Coverage::of_log(log));
-        Some((Self { log: Arc::clone(log), cluster, events, entries }, Some(state)))
+        let unknown_acl_removals = OnceLock::new();
+        let index = Self { log: Arc::clone(log), cluster, events, entries, unknown_acl_removals };
+        Some((index, Some(state)))
+    }
+
+    /// When ACLs were removed of which the files have only the ID, in log order.
+    pub(crate) fn unknown_acl_removals(&self) -> &[PointInTime] {
+        self.unknown_acl_removals.get_or_init(|| {
+            let mut removals = self.cluster.expanded_events();
+            removals.retain(|event| event.kind_removed_by_id() == Some(Kind::Acl));
+            removals.iter().map(|event| event.start).collect()
+        })
     }
 
     /// The history of brokers, controllers or users. Events keep their effects on all partitions.
@@ -357,7 +375,9 @@ impl HistoryRecorder {
         record: RecordRef,
         kind: StepKind,
     ) {
-        if let Some(entries) = &mut self.index_entries {
+        if self.is_topic_in_focus(topic)
+            && let Some(entries) = &mut self.index_entries
+        {
             let step = Step { record, partition, is_initial: self.is_loading_initial_state, kind };
             entries.steps_by_topic.entry(topic).or_default().push(step);
         }
@@ -484,7 +504,8 @@ mod tests {
             let log = Log::open(std::path::Path::new(&path), &LogOptions::default()).unwrap();
             let log = ClusterHistory::longest_log(&Arc::new(log));
             let (index, state) =
-                HistoryIndex::replay_keeping_state(&log, &HistoryOptions::default(), &()).unwrap();
+                HistoryIndex::replay_keeping_state(&log, &HistoryOptions::default(), None, &())
+                    .unwrap();
 
             for topic in state.unwrap().image().topics().iter() {
                 for number in topic.partitions().iter().map(|partition| partition.id()) {

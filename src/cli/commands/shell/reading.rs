@@ -1,0 +1,78 @@
+//! The reading of the files that a shell answers from.
+
+use super::watched_files::{Changes, WatchedFiles};
+use crate::base::error::Result;
+use crate::cli::args::contradictions::StateCaveats;
+use crate::cli::commands::tree::PageSources;
+use crate::cli::context::Context;
+use crate::cli::kept_reading::KeptReading;
+use crate::image::{Needs, State};
+use crate::log::ServerProperties;
+use std::path::Path;
+use std::sync::Arc;
+
+self_cell::self_cell!(
+    struct StateWithPages {
+        owner: (State, Vec<ServerProperties>),
+        #[not_covariant]
+        dependent: PageSources,
+    }
+);
+
+pub(super) struct Reading {
+    state: StateWithPages,
+    /// `None` if the shell runs only one command.
+    pub(super) kept: Option<Arc<KeptReading>>,
+    files: WatchedFiles,
+}
+
+impl Reading {
+    /// Reads the state. With `is_for_prompt`, all that later lines read is kept with it.
+    pub(super) fn new(
+        path: &Path,
+        is_for_prompt: bool,
+        ctx: &Context,
+    ) -> Result<(Self, StateCaveats)> {
+        let input = &ctx.request(Needs::Nothing);
+        let mut ctx = ctx.clone();
+        let mut files = WatchedFiles::default();
+        if is_for_prompt {
+            ctx.kept = Some(Arc::default());
+            files = WatchedFiles::new(path, input, &ctx);
+        }
+
+        let (state, caveats) = ctx.read_state(path, input)?;
+        let configs = ctx.find_server_properties(path, input);
+        if is_for_prompt {
+            files.add_found(state.image().log().files().iter().map(|file| &*file.path));
+            files.add_found(configs.iter().map(|file| &*file.path));
+        }
+
+        let state = StateWithPages::new((state, configs), |(state, configs)| {
+            PageSources::for_all_objects(state, configs)
+        });
+        Ok((Self { state, kept: ctx.kept, files }, caveats))
+    }
+
+    pub(super) fn state(&self) -> &State {
+        &self.state.borrow_owner().0
+    }
+
+    pub(super) fn server_properties(&self) -> &[ServerProperties] {
+        &self.state.borrow_owner().1
+    }
+
+    pub(super) fn with_pages<T>(&self, show: impl FnOnce(&PageSources<'_>) -> T) -> T {
+        self.state.with_dependent(|_, pages| show(pages))
+    }
+
+    pub(super) fn find_changes(&self) -> Option<Changes> {
+        self.files.find_changes()
+    }
+
+    /// Whether a page or a check has diagnosed the files.
+    pub(super) fn has_assessment(&self) -> bool {
+        self.kept.as_ref().is_some_and(|kept| kept.has_assessment())
+            || self.with_pages(|pages| pages.has_background())
+    }
+}

@@ -1,0 +1,72 @@
+//! What the pages of `cat` need besides the state. Each part is read when a page first asks.
+
+use crate::cli::commands::check::premises::assess_cluster;
+use crate::cli::context::Context;
+use crate::cli::output::progress::start_spinner;
+use crate::cli::threads::side_by_side;
+use crate::history::HistoryIndex;
+use crate::image::State;
+use crate::log::ServerProperties;
+use crate::model::{DerivedState, Kind};
+use crate::plan::Premises;
+use crate::render::subject::{ProblemMarks, StopPredictions, Subject, build_history_index_for};
+use std::cell::OnceCell;
+use std::path::Path;
+
+pub(crate) struct PageSources<'a> {
+    pub(super) derived: DerivedState<'a>,
+    /// Whether later commands will ask for other pages, as at a prompt.
+    is_for_all_objects: bool,
+    background: OnceCell<PageBackground>,
+}
+
+pub(super) struct PageBackground {
+    pub(super) history: Option<HistoryIndex>,
+    pub(super) findings: Option<(StopPredictions, ProblemMarks)>,
+}
+
+impl<'a> PageSources<'a> {
+    pub(super) fn for_one_command(state: &'a State, files: &'a [ServerProperties]) -> Self {
+        let derived = DerivedState::with_server_properties(state, files).with_full_replay();
+        Self { derived, is_for_all_objects: false, background: OnceCell::new() }
+    }
+
+    pub(crate) fn for_all_objects(state: &'a State, files: &'a [ServerProperties]) -> Self {
+        Self { is_for_all_objects: true, ..Self::for_one_command(state, files) }
+    }
+
+    pub(crate) fn has_background(&self) -> bool {
+        self.background.get().is_some()
+    }
+
+    /// `subjects` are all that the command may show.
+    pub(super) fn background(
+        &self,
+        path: &Path,
+        subjects: &[Subject],
+        ctx: &Context,
+    ) -> &PageBackground {
+        self.background.get_or_init(|| {
+            let _progress = start_spinner("reading the history");
+            let derived = &self.derived;
+            let secrets = ctx.flags.secrets_mode();
+            let wanted = if self.is_for_all_objects { None } else { Some(subjects) };
+            let (findings, history) = side_by_side(
+                || find_problems(path, ctx),
+                || build_history_index_for(derived, wanted, secrets),
+            );
+
+            // The diagnosis has been freed by now, which makes room for these.
+            if subjects.iter().any(|it| matches!(it, Subject::Topic(_) | Subject::User(_))) {
+                side_by_side(|| derived.access_history(), || derived.read_history_of(Kind::Config));
+            }
+            PageBackground { history, findings }
+        })
+    }
+}
+
+fn find_problems(path: &Path, ctx: &Context) -> Option<(StopPredictions, ProblemMarks)> {
+    let assessment = assess_cluster(path, ctx).ok()?;
+    let premises = Premises::new(&assessment, &ctx.server_properties);
+    Some((StopPredictions::new(premises), ProblemMarks::new(&assessment)))
+}

@@ -1,0 +1,120 @@
+//! What the lines of a prompt share, so that they answer from one reading of the files.
+
+use super::commands::check::AssessedClusters;
+use super::context::{Context, InputRequest};
+use super::exit_status::Failure;
+use crate::base::error::Error;
+use crate::diagnosis::DiagnoseOptions;
+use crate::image::State;
+use crate::image::rewind::require_known;
+use crate::log::{Moment, ServerProperties};
+use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+/// Only lines with the flags of the shell get one, so the flags are not among its keys.
+#[derive(Debug, Default)]
+pub(crate) struct KeptReading {
+    /// The flag is [`InputRequest::shows_positions`].
+    states: Slots<(PathBuf, Option<Moment>, bool), State>,
+    server_properties: Slots<(PathBuf, Option<Moment>), Vec<ServerProperties>>,
+    assessments: Slots<String, AssessedClusters>,
+    was_used: AtomicBool,
+}
+
+/// The first value and the latest one. Each may hold all nodes, so there is no room for more.
+#[derive(Debug)]
+struct Slots<K, V>(Mutex<Vec<(K, V)>>);
+
+impl<K, V> Default for Slots<K, V> {
+    fn default() -> Self {
+        Self(Mutex::default())
+    }
+}
+
+impl<K: PartialEq, V> Slots<K, V> {
+    fn lock(&self) -> MutexGuard<'_, Vec<(K, V)>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn insert(&self, key: K, value: V) {
+        let mut slots = self.lock();
+        slots.truncate(1);
+        slots.push((key, value));
+    }
+}
+
+impl KeptReading {
+    pub(crate) fn has_assessment(&self) -> bool {
+        !self.assessments.lock().is_empty()
+    }
+
+    /// Whether it has supplied anything since the last call.
+    pub(crate) fn take_was_used(&self) -> bool {
+        self.was_used.swap(false, Ordering::Relaxed)
+    }
+
+    /// `copy` returns `None` for a value that cannot be kept.
+    fn get_or_read<K: PartialEq, V, E>(
+        &self,
+        slots: &Slots<K, V>,
+        key: K,
+        copy: impl Fn(&V) -> Option<V>,
+        read: impl FnOnce() -> Result<V, E>,
+    ) -> Result<V, E> {
+        let kept = slots.lock().iter().find(|(other, _)| *other == key).and_then(|it| copy(&it.1));
+        if let Some(value) = kept {
+            self.was_used.store(true, Ordering::Relaxed);
+            return Ok(value);
+        }
+
+        let value = read()?;
+        if let Some(copy) = copy(&value) {
+            slots.insert(key, copy);
+        }
+        Ok(value)
+    }
+}
+
+/// Outside a prompt, each of these only calls `read`.
+impl Context {
+    pub(crate) fn kept_state(
+        &self,
+        path: &Path,
+        input: &InputRequest,
+        read: impl FnOnce() -> Result<State, Error>,
+    ) -> Result<State, Error> {
+        let Some(kept) = &self.kept else { return read() };
+        let key = (path.to_owned(), input.at, input.shows_positions);
+        let state = kept.get_or_read(&kept.states, key, |it| Some(it.clone()), read)?;
+        require_known(state.image().log(), input.needs)?;
+        Ok(state)
+    }
+
+    pub(crate) fn kept_server_properties(
+        &self,
+        path: &Path,
+        input: &InputRequest,
+        read: impl FnOnce() -> Vec<ServerProperties>,
+    ) -> Vec<ServerProperties> {
+        let Some(kept) = &self.kept else { return read() };
+        let key = (path.to_owned(), input.at);
+        let read = || Ok::<_, std::convert::Infallible>(read());
+        let Ok(files) = kept.get_or_read(&kept.server_properties, key, |it| Some(it.clone()), read);
+        files
+    }
+
+    pub(crate) fn kept_assessment(
+        &self,
+        paths: &[PathBuf],
+        options: &DiagnoseOptions,
+        input: &InputRequest,
+        read: impl FnOnce() -> Result<AssessedClusters, Failure>,
+    ) -> Result<AssessedClusters, Failure> {
+        let Some(kept) = &self.kept else { return read() };
+        let ignores_files = input.ignores_given_properties && !self.server_properties.is_empty();
+        // The options cannot be compared, since they have room for states. Their text has them all.
+        let key = format!("{:?}", (paths, options, input.at, input.needs, ignores_files));
+        kept.get_or_read(&kept.assessments, key, AssessedClusters::try_clone, read)
+    }
+}

@@ -1,0 +1,94 @@
+//! The rows of a list. Those of a long one are built when they come into view.
+
+use super::ListRow;
+use crate::tui::widgets::text_filter::Matcher;
+use itertools::Itertools as _;
+use ratatui::text::Line;
+use std::borrow::Cow;
+use std::sync::OnceLock;
+
+/// No escaped text has it.
+const TEXT_SEPARATOR: &str = "\n";
+
+pub(in crate::tui::views) enum ListRows {
+    Built(Vec<ListRow>),
+    OnDemand { rows: Vec<UnbuiltRow>, build: Box<dyn Fn(usize) -> ListRow + Send + Sync> },
+}
+
+pub(in crate::tui::views) struct UnbuiltRow {
+    /// What a filter searches, beginning with the cells.
+    texts: Box<str>,
+    built: OnceLock<Box<ListRow>>,
+}
+
+impl UnbuiltRow {
+    /// `texts` are the row's cells and search texts, escaped.
+    pub(in crate::tui::views) fn new<'t>(texts: impl IntoIterator<Item = Cow<'t, str>>) -> Self {
+        let texts = texts.into_iter().join(TEXT_SEPARATOR).as_str().into();
+        Self { texts, built: OnceLock::new() }
+    }
+}
+
+impl Default for ListRows {
+    fn default() -> Self {
+        Self::Built(Vec::new())
+    }
+}
+
+impl std::fmt::Debug for ListRows {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "{} rows", self.len())
+    }
+}
+
+impl ListRows {
+    pub(super) fn len(&self) -> usize {
+        match self {
+            Self::Built(rows) => rows.len(),
+            Self::OnDemand { rows, .. } => rows.len(),
+        }
+    }
+
+    /// A list that is built on demand hides no rows at its end, and gets none.
+    pub(in crate::tui::views) fn add_hint(&mut self, text: &str) {
+        if let Self::Built(rows) = self {
+            rows.push(ListRow::hint(text));
+        }
+    }
+
+    /// For a row on the screen. It stays built.
+    pub(super) fn get(&self, index: usize) -> Option<&ListRow> {
+        match self {
+            Self::Built(rows) => rows.get(index),
+            Self::OnDemand { rows, build } => {
+                Some(&**rows.get(index)?.built.get_or_init(|| Box::new(build(index))))
+            }
+        }
+    }
+
+    /// For a pass over all rows, which must not keep them.
+    pub(super) fn get_once(&self, index: usize) -> Option<Cow<'_, ListRow>> {
+        match self {
+            Self::Built(rows) => rows.get(index).map(Cow::Borrowed),
+            Self::OnDemand { rows, build } => rows.get(index).map(|_| Cow::Owned(build(index))),
+        }
+    }
+
+    pub(super) fn matches(&self, index: usize, matcher: &Matcher) -> bool {
+        match self {
+            Self::Built(rows) => matcher.accepts_row(rows[index].texts()),
+            Self::OnDemand { rows, .. } => {
+                matcher.accepts_row(rows[index].texts.split(TEXT_SEPARATOR))
+            }
+        }
+    }
+
+    pub(super) fn has_first_cell(&self, index: usize, cell: Option<&Line<'static>>) -> bool {
+        match self {
+            Self::Built(rows) => rows[index].grid_row.cells.first() == cell,
+            Self::OnDemand { rows, .. } => cell.is_some_and(|cell| {
+                rows[index].texts.split(TEXT_SEPARATOR).next() == Some(cell.to_string().as_str())
+            }),
+        }
+    }
+}
