@@ -159,6 +159,52 @@ fn shell_commands_free_their_memory() {
     }
 }
 
+/// The memory that `run` needs at its peak.
+#[cfg(feature = "cli")]
+fn peak_of(run: impl FnOnce()) -> usize {
+    let before = HEAP.current_usage();
+    HEAP.reset_peak_usage();
+    run();
+    HEAP.peak_usage() - before
+}
+
+/// `history` describes an event for each of these topics and ACLs, and a page must not.
+#[cfg(feature = "cli")]
+#[test]
+fn one_page_takes_at_most_twice_the_memory_of_info() {
+    let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+    let dir = tempfile::tempdir().unwrap();
+    large::acls::write(dir.path(), 5_000);
+    let path = dir.path().to_str().unwrap();
+    let peak = |args: &[&str]| {
+        peak_of(|| assert!(!kraftlens::internal::cli::run_in_process(args, false).1.is_empty()))
+    };
+
+    let info = peak(&["info", path]);
+    let page = peak(&["cat", path, "topic:topic-7"]);
+    assert!(page <= 2 * info, "{page} bytes for a page, {info} for info");
+}
+
+/// A row with its details takes about 5,000 bytes.
+#[cfg(feature = "cli")]
+#[test]
+fn browser_builds_only_the_rights_in_view() {
+    let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+    let dir = tempfile::tempdir().unwrap();
+    let count = 5_000;
+    large::acls::write(dir.path(), count);
+    let log = Log::open(dir.path(), &LogOptions::default()).unwrap();
+    let state = Arc::new(State::read(Arc::new(log)));
+    let mut browser = kraftlens::internal::tui::HeadlessApp::new(state);
+    browser.wait_for_screen();
+
+    let before = HEAP.current_usage();
+    let screen = browser.press("6").wait_for_screen();
+    assert!(screen.contains("granted by"), "{screen}");
+    let per_acl = HEAP.current_usage().saturating_sub(before) / count as usize;
+    assert!(per_acl < 2_500, "{per_acl} bytes for each ACL");
+}
+
 /// Changes are streamed or grouped, so their number does not matter.
 #[test]
 fn diff_of_all_partitions_retains_few_changes() {

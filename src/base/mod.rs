@@ -12,5 +12,6 @@ pub(crate) mod lazy;
 pub(crate) mod messages;
 pub mod offset_set;
 pub mod problem;
+pub(crate) mod side_by_side;
 pub(crate) mod sort;
 pub mod text;

@@ -116,7 +116,9 @@ pub fn main() -> ExitCode {
 /// Whether an argument names stdin as an input.
 fn reads_stdin(tokens: &[String]) -> bool {
     let previous = std::iter::once("").chain(tokens.iter().map(String::as_str));
-    previous.zip(tokens).any(|(previous, token)| token == STDIN && previous != "--out")
+    previous.zip(tokens).any(|(previous, token)| {
+        [STDIN, "/dev/stdin"].contains(&token.as_str()) && previous != "--out"
+    })
 }
 
 /// The times among the arguments depend on `--time-zone`, so it is set before they are parsed.

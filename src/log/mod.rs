@@ -773,7 +773,10 @@ impl Log {
 
     /// Rereads a record. Returns `None` if it is unreadable.
     pub fn record(&self, reference: RecordRef) -> Option<Record<'_>> {
-        let batch = self.batch_of_record(reference)?;
+        Self::record_in(&self.batch_of_record(reference)?, reference)
+    }
+
+    fn record_in<'a>(batch: &Batch<'a>, reference: RecordRef) -> Option<Record<'a>> {
         let parser = batch::records::RecordParser::new(&batch.header, batch.entry.record_buffer);
         if parser.buffer != reference.buffer() {
             return None;
@@ -788,7 +791,7 @@ impl Log {
     pub fn origin(&self, reference: RecordRef) -> Option<Origin> {
         self.origin_in_snapshot(reference).or_else(|| {
             let batch = self.batch_of_record(reference)?;
-            let record = self.record(reference)?;
+            let record = Self::record_in(&batch, reference)?;
             Some(batch.origin(&record))
         })
     }

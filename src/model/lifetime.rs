@@ -13,7 +13,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::log::{Log, Origin};
 use crate::model::nodes::EventTime;
 use crate::source::RecordRef;
-use std::collections::{HashMap, HashSet};
+use foldhash::{HashMap, HashSet};
 use std::sync::Arc;
 
 /// When an object was created, and when it last changed.

@@ -7,7 +7,8 @@ use crate::history::{ClusterEvent, ClusterEventKind, ClusterHistory, PointInTime
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::Id;
 use crate::model::access::Acl;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use foldhash::{HashMap, HashSet};
+use std::collections::BTreeMap;
 
 /// What exists for longer may have been relied on, so its removal matters.
 const MAX_SHORT_LIFE_MS: i64 = DAY_MS;
@@ -32,9 +33,9 @@ pub(crate) enum Importance {
 }
 
 /// Tells the [`Importance`] of the events of one history. It needs no state.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct EventRanking {
-    short_lived: BTreeSet<(Id, PointInTime)>,
+    short_lived: HashSet<(Id, PointInTime)>,
 }
 
 impl EventRanking {
@@ -194,11 +195,11 @@ fn isolated_risk(event: &ClusterEvent) -> Option<RiskCode> {
 }
 
 /// The changes to objects that were created, and soon removed again.
-fn find_short_lived(events: &[&ClusterEvent]) -> BTreeSet<(Id, PointInTime)> {
-    let mut short_lived = BTreeSet::new();
+fn find_short_lived(events: &[&ClusterEvent]) -> HashSet<(Id, PointInTime)> {
+    let mut short_lived = HashSet::default();
     // The events of each object since it was created.
-    let mut lives: HashMap<Id, Vec<&ClusterEvent>> = HashMap::new();
-    let mut topics_by_name = HashMap::new();
+    let mut lives: HashMap<Id, Vec<&ClusterEvent>> = HashMap::default();
+    let mut topics_by_name = HashMap::default();
 
     for &event in events {
         let Some((id, action)) = changed_object(event) else { continue };

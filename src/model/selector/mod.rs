@@ -5,13 +5,18 @@ mod belonging;
 pub(super) mod subject;
 pub(super) mod suggest;
 
-use super::{DerivedState, Id, Kind, Object, find_data_in_image, ids, ids_in_image};
+use super::{
+    DerivedState, Id, Kind, KnownSubjects, Object, RecordSubject, find_data_in_image, ids,
+    ids_in_image,
+};
 use crate::base::ids::{NodeId, Uuid};
+use crate::base::sort::sort_by;
 use crate::base::text::tree_path::{Component, split};
 use crate::base::text::{GlobPattern, distance_if_similar};
 use crate::image::{Image, KRAFT_VERSION, METADATA_VERSION, State, Topic};
 use crate::kafka::codes::{AclResourceType, ConfigResourceType};
 use crate::log::ServerProperties;
+use crate::model::access::Acl;
 use crate::model::availability::coordinators::CoordinatorType;
 use itertools::Itertools;
 use std::str::FromStr;
@@ -368,11 +373,32 @@ impl Selector {
         let derived = DerivedState::with_server_properties(state, files);
         let ids = kinds.into_iter().flat_map(|kind| match kind {
             Kind::StaticConfig => derived.table_ids(kind),
+            Kind::Acl => self.named_acls(state.image()),
+            // Their IDs say all, and looking one up takes much longer than testing it.
+            Kind::Quota | Kind::Scram if matches!(self, Self::User(_)) => {
+                let mut ids = ids(state, kind);
+                ids.retain(|id| self.names(&RecordSubject::of(id.clone())));
+                ids
+            }
             _ => ids(state, kind),
         });
         let objects = ids.filter_map(|id| Object::find_with_files(state, files, id));
         let named = objects.filter(|it| self.names(&it.subject_with_id(it.id().clone())));
         named.map(|object| path(object.id())).collect()
+    }
+
+    /// The ACLs that it names, in the order of [`ids`], which would sort all of them.
+    fn named_acls(&self, image: &Image) -> Vec<Id> {
+        let records = image.records();
+        let mut acls = Vec::new();
+        for &record in image.acls().values() {
+            let Some(entry) = records.read(record) else { continue };
+            if self.names(&KnownSubjects::default().record_subject(&entry)) {
+                acls.extend(Acl::read(records, record, false));
+            }
+        }
+        sort_by(&mut acls, |a, b| (&a.binding, a.record).cmp(&(&b.binding, b.record)));
+        acls.into_iter().map(|acl| Id::Acl(acl.id)).collect()
     }
 
     /// The objects of `image` that it [names](Self::names), by kind.

@@ -9,7 +9,6 @@ use crate::base::text::{capitalize, counted};
 use crate::diff::{RiskCode, rate_lone_acl};
 use crate::history::{HistoryBounds, Importance, is_short_lived_acl};
 use crate::image::Image;
-use crate::log::ServerProperties;
 use crate::model::Id;
 use crate::model::access::{AccessFilter, AccessHistory, Period, Reason, Right};
 use crate::render::formats::fit::is_name_column;
@@ -19,14 +18,13 @@ use maud::{Markup, html};
 /// The rights at the end of the log, and those that were held within `bounds` but have ended.
 pub(super) fn to_html(
     image: &Image,
-    files: &[ServerProperties],
+    history: &AccessHistory,
     bounds: HistoryBounds,
     ratings: &Ratings,
     zone: HeadingZone,
 ) -> Markup {
-    let history = AccessHistory::read(image, files);
     let filter = AccessFilter::default();
-    let review = AccessReview::of_state(&history, image, &filter);
+    let review = AccessReview::of_state(history, image, &filter);
     let mut ended = history.rights(&filter);
     ended.retain(|right| !right.period.is_current() && bounds.may_overlap(right.period));
     let mut unknown_ends = history.unknown_acl_removals.clone();

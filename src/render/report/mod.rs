@@ -19,6 +19,7 @@ use super::subject::ProblemMarks;
 use super::{Page, Row, describe_not_checked, stopped_cluster_note};
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
+use crate::base::side_by_side::side_by_side;
 use crate::base::text::{Thousands, counted, escape, to_sentence, zone_name};
 use crate::diagnosis::without_older_records;
 use crate::diff::RiskCode;
@@ -205,7 +206,13 @@ impl ClusterReport<'_> {
             .with_full_replay()
             .revealing_secrets(self.reveals_secrets);
         let marks = ProblemMarks::new(self.assessment);
-        let ratings = self.rate_histories();
+        let (ratings, access_history) = side_by_side(
+            || self.rate_histories(),
+            || {
+                derived.read_history_of(Kind::Broker);
+                derived.access_history()
+            },
+        );
         let objects = |kind| object_table(&derived, kind, &marks, &ratings[0], zone);
         let timeline = |(nodes, history): &(Vec<NodeIndex>, _)| {
             Timeline::new(history, &cluster.nodes[nodes[0]].log, self.history_bounds)
@@ -242,7 +249,7 @@ impl ClusterReport<'_> {
             html! {
                 (self.source_nodes_note(&self.histories_by_lineage[0].0, None))
                 (access::to_html(
-                    state.image(), &self.server_properties, self.history_bounds, &ratings[0], zone
+                    state.image(), access_history, self.history_bounds, &ratings[0], zone
                 ))
                 (self.access_changes(&ratings, timelines.iter().any(Option::is_some)))
                 (self.source_nodes_note(&self.histories_by_lineage[0].0, None))

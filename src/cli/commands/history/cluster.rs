@@ -70,6 +70,7 @@ pub(super) fn run(
     ctx.warn_of_contradictions(&doubts.contradictions);
 
     let (state, history, state_at_start) = replay(args, &options, &log);
+    let history = ctx.leak_if_exiting(history);
     ctx.warnings.warn_if_damaged(&state);
     let has_replayed = history.replayed_range.is_some();
     let mut others =
@@ -79,8 +80,7 @@ pub(super) fn run(
     others.extend(ctx.input_caveats(paths, input));
 
     let question = HistoryQuestion::new(query, bounds, &history.coverage, &state);
-    let ranking = EventRanking::new(&history);
-    let events = important_events(args, &history, &ranking);
+    let events;
     let is_query = args.query.is_used() || args.fail_on_match;
     let mut total = None;
     let needs_rows = is_query || args.format.row_format().is_some();
@@ -91,6 +91,8 @@ pub(super) fn run(
         }
         (Rows::Intervals(rows), findings)
     } else if needs_rows {
+        let ranking = EventRanking::new(&history);
+        events = important_events(args, &history, &ranking);
         let (rows, findings) = question.events(&events, &ranking);
         (Rows::Events(rows), findings)
     } else {
@@ -551,7 +553,8 @@ enum Folding {
 }
 
 fn add_events(args: &HistoryArgs, history: &ClusterHistory, folding: Folding, page: &mut Page) {
-    let ranking = EventRanking::new(history);
+    let needs_ranks = args.only_important || folding != Folding::Nothing;
+    let ranking = if needs_ranks { EventRanking::new(history) } else { EventRanking::default() };
     let events = listed_events(args, history, &ranking);
     let ranked = ranking.rank(&events);
     let uncertain_count = events.iter().filter(|event| event.is_uncertain).count();

@@ -3,6 +3,7 @@
 use super::{admit_output, assess_redacting_crcs};
 use crate::base::answer::{Answer, Doubt};
 use crate::base::error::{Error, ErrorKind, Location};
+use crate::base::side_by_side::side_by_side;
 use crate::base::text::{Escaped, Thousands, counted};
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::commands::check::AssessedClusters;
@@ -12,7 +13,6 @@ use crate::cli::exit_status::{
 };
 use crate::cli::output::console::{Colorizer, Console};
 use crate::cli::output::progress::TerminalProgress;
-use crate::cli::threads::side_by_side;
 use crate::export::tables::{ExportTable, table_dir, write_parquet};
 use crate::export::{OutputFile, OutputOptions};
 use crate::history::rows::{EventRow, IntervalRow, event_rows};

@@ -1,9 +1,9 @@
 //! What the pages of `cat` need besides the state. Each part is read when a page first asks.
 
+use crate::base::side_by_side::side_by_side;
 use crate::cli::commands::check::premises::assess_cluster;
 use crate::cli::context::Context;
 use crate::cli::output::progress::start_spinner;
-use crate::cli::threads::side_by_side;
 use crate::history::HistoryIndex;
 use crate::image::State;
 use crate::log::ServerProperties;

@@ -224,8 +224,6 @@ const DEADLINE: Duration = Duration::from_secs(60);
 
 impl Terminal {
     fn open(state: &Path, args: &[&str]) -> Self {
-        let size = PtySize { rows: 24, cols: 80, pixel_width: 0, pixel_height: 0 };
-        let pair = native_pty_system().openpty(size).unwrap();
         let mut command = CommandBuilder::new(env!("CARGO_BIN_EXE_kraftlens"));
         command.env_clear();
         command.env("TERM", "xterm");
@@ -235,6 +233,12 @@ impl Terminal {
         command.arg("shell");
         command.args(args);
         command.arg(snapshot());
+        Self::spawn(command)
+    }
+
+    fn spawn(command: CommandBuilder) -> Self {
+        let size = PtySize { rows: 24, cols: 80, pixel_width: 0, pixel_height: 0 };
+        let pair = native_pty_system().openpty(size).unwrap();
         let child = pair.slave.spawn_command(command).unwrap();
         drop(pair.slave);
         let mut reader = pair.master.try_clone_reader().unwrap();
@@ -297,6 +301,27 @@ impl Terminal {
         let exit_status = self.child.wait().unwrap();
         exit_status.exit_code()
     }
+}
+
+/// The input stalls until the test has seen the spinner, so nothing here depends on a time.
+#[test]
+fn a_waiting_terminal_shows_progress_and_then_only_the_answer() {
+    let script = r#"stty -echo; mkfifo input
+        { read -r go </dev/tty; cat "$1"; } >input &
+        "$0" cat --no-pager input /image/provenance -o kafka; echo done"#;
+    let dir = tempfile::tempdir().unwrap();
+    let mut command = CommandBuilder::new("sh");
+    command.env("TERM", "xterm");
+    command.cwd(dir.path());
+    command.args(["-c", script, env!("CARGO_BIN_EXE_kraftlens")]);
+    command.arg(snapshot());
+    let mut terminal = Terminal::spawn(command);
+
+    terminal.wait_for_suffix("working");
+    terminal.type_in("\n");
+    terminal.wait_for_suffix("done");
+    assert!(terminal.text().starts_with("offset "), "{}", terminal.text());
+    assert!(!terminal.text().contains("working"), "{}", terminal.text());
 }
 
 #[test]

@@ -1,0 +1,171 @@
+//! What the prompt keeps between its lines, and what it says when the files change.
+
+use crate::cli::{arg, command, kraftlens};
+use crate::support::random_history::History;
+use crate::support::{copy_dir, samples};
+use std::collections::BTreeSet;
+use std::fs;
+use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::path::{Path, PathBuf};
+use std::process::{Child, ChildStdout, Stdio};
+
+const NOTICE: &str = "since the shell read the files";
+
+struct Prompt {
+    child: Child,
+    out: BufReader<ChildStdout>,
+    /// What it has printed on stderr, and the test has not looked at yet.
+    notes: fs::File,
+}
+
+impl Prompt {
+    /// Returns once the files have been read.
+    fn open(path: &Path) -> Self {
+        let stderr = tempfile::NamedTempFile::new().unwrap();
+        let mut shell = command();
+        shell.arg("shell").arg(path).stdin(Stdio::piped()).stdout(Stdio::piped());
+        let mut child = shell.stderr(stderr.reopen().unwrap()).spawn().unwrap();
+        let out = BufReader::new(child.stdout.take().unwrap());
+        let mut prompt = Self { child, out, notes: stderr.reopen().unwrap() };
+        prompt.run("");
+        prompt
+    }
+
+    /// Returns stdout and stderr. The answer to a `pwd` shows where the output ends.
+    fn run(&mut self, line: &str) -> (String, String) {
+        writeln!(self.child.stdin.as_mut().unwrap(), "{line}\npwd").unwrap();
+        let lines = (&mut self.out).lines().map(Result::unwrap);
+        let out = lines.take_while(|line| line != "/").map(|line| line + "\n").collect();
+        let mut notes = String::new();
+        self.notes.read_to_string(&mut notes).unwrap();
+        (out, notes)
+    }
+}
+
+impl Drop for Prompt {
+    fn drop(&mut self) {
+        drop(self.child.stdin.take());
+        self.child.wait().unwrap();
+    }
+}
+
+/// Every topic, node and user that has an event, including those that are gone.
+fn objects_with_events(path: &Path) -> BTreeSet<String> {
+    let mut objects = BTreeSet::new();
+    for line in kraftlens(["history", arg(path), "-o", "jsonl"]).out.lines() {
+        let event: serde_json::Value = serde_json::from_str(line).unwrap();
+        objects.extend(event["principal"].as_str().map(str::to_owned));
+        objects.extend(event["topic"].as_str().map(|name| format!("topic:{name}")));
+        objects.extend(event["topic"].as_str().map(|name| format!("partition:{name}-0")));
+        objects.extend(event["node"].as_i64().map(|id| format!("broker:{id}")));
+    }
+    objects.retain(|name| name.chars().all(|c| c.is_ascii_alphanumeric() || ":-_.".contains(c)));
+    objects
+}
+
+/// Returns how many pages there were. A prompt indexes the events of all objects, and a single
+/// command only those of its own.
+fn compare_pages(path: &Path, limit: usize) -> usize {
+    let objects = objects_with_events(path);
+    let mut prompt = Prompt::open(path);
+    let mut count = 0;
+    for object in objects.iter().step_by(objects.len().div_ceil(limit).max(1)) {
+        let alone = kraftlens(["cat", arg(path), object, "-v"]).out;
+        let (kept, _) = prompt.run(&format!("cat {object} -v"));
+        // A warning about the files comes first, and only once at a prompt.
+        assert!(alone.ends_with(&kept), "{object} in {}:\n{alone}\n{kept}", path.display());
+        assert_eq!(alone.contains("History"), kept.contains("History"), "{object}");
+        count += usize::from(kept.contains("History"));
+    }
+    count
+}
+
+#[test]
+fn pages_of_samples_are_the_same_with_an_index_of_all_objects() {
+    for sample in ["demo/controller-3001", "aged/kept"] {
+        assert!(compare_pages(&samples().join(sample), 6) > 2, "{sample}");
+    }
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn pages_of_random_histories_are_the_same_with_an_index_of_all_objects() {
+    let mut count = 0;
+    for seed in 0..40 {
+        let dir = tempfile::tempdir().unwrap();
+        History::new(seed).write(dir.path());
+        count += compare_pages(dir.path(), 12);
+    }
+    assert!(count > 100, "{count}");
+}
+
+#[test]
+fn later_lines_answer_as_the_commands_do() {
+    let path = samples().join("demo");
+    let mut prompt = Prompt::open(&path);
+    for words in ["info", "audit", "list brokers", "whatif 3", "info -v", "info", "audit -v"] {
+        let mut args = Vec::from_iter(words.split(' '));
+        args.insert(1, arg(&path));
+        let (out, notes) = prompt.run(words);
+        assert_eq!(out, kraftlens(args).out, "{words}");
+        assert!(!notes.contains("changed"), "{words}: {notes}");
+    }
+}
+
+/// A copy of a node, with its newest segment and its `server.properties`.
+fn copy_of_node(dir: &Path) -> (PathBuf, PathBuf) {
+    copy_dir(&samples().join("demo/controller-3001"), dir);
+    let config = dir.join("server.properties");
+    fs::write(&config, "process.roles=controller\nnode.id=3001\n").unwrap();
+    let files = fs::read_dir(dir.join("__cluster_metadata-0")).unwrap();
+    let paths = files.map(|entry| entry.unwrap().path());
+    let segments = paths.filter(|path| path.extension().is_some_and(|it| it == "log"));
+    (segments.max().unwrap(), config)
+}
+
+fn append(path: &Path, bytes: &[u8]) {
+    fs::OpenOptions::new().append(true).open(path).unwrap().write_all(bytes).unwrap();
+}
+
+#[test]
+fn a_change_is_named_and_the_answers_stay_those_of_one_reading() {
+    let dir = tempfile::tempdir().unwrap();
+    let (segment, config) = copy_of_node(dir.path());
+    let mut prompt = Prompt::open(dir.path());
+    let lines = ["cat broker:2", "info", "list brokers", "ls /image"];
+    let before = lines.map(|line| prompt.run(line));
+    assert!(before.iter().all(|(_, notes)| !notes.contains("changed")), "{before:?}");
+
+    append(&config, b"num.io.threads=many\n");
+    let (_, notes) = prompt.run("info");
+    assert!(notes.contains(&format!("server.properties has changed {NOTICE}")), "{notes}");
+    assert!(!notes.contains("the metadata"), "{notes}");
+
+    append(&segment, &[0xff; 100]);
+    for (line, (expected, _)) in lines.into_iter().zip(&before) {
+        let (out, notes) = prompt.run(line);
+        assert_eq!(out, *expected, "{line}");
+        assert!(notes.contains("the metadata and ") && notes.contains(NOTICE), "{line}: {notes}");
+    }
+
+    // It vouches for the files as they are.
+    let (out, notes) = prompt.run("verify");
+    assert_eq!(out, kraftlens(["verify", arg(dir.path())]).out);
+    assert!(!notes.contains(NOTICE), "{notes}");
+}
+
+#[test]
+fn the_first_diagnosis_is_not_mixed_with_an_older_state() {
+    let dir = tempfile::tempdir().unwrap();
+    let (_, config) = copy_of_node(dir.path());
+    let mut prompt = Prompt::open(dir.path());
+
+    append(&config, b"num.io.threads=3\n");
+    let (out, notes) = prompt.run("info");
+    assert_eq!(out, kraftlens(["info", arg(dir.path())]).out);
+    assert!(notes.contains("has changed, so the files were read again"), "{notes}");
+
+    let (out, notes) = prompt.run("ls /static-configs/3001");
+    assert!(out.contains("num.io.threads"), "{out}");
+    assert!(!notes.contains("changed"), "{notes}");
+}

@@ -1,0 +1,1 @@
+"""The inputs, the commands and the measuring of the `speed` judge."""
