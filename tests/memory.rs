@@ -5,10 +5,14 @@
 
 #[path = "support/large/mod.rs"]
 mod large;
+#[path = "../fuzz/src/zip.rs"]
+mod zip;
 
+use kraftlens::internal::evidence::collect;
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions};
 use peak_alloc::PeakAlloc;
+use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 #[global_allocator]
@@ -226,4 +230,50 @@ fn diff_of_all_partitions_retains_few_changes() {
     // 1 GB for 2 million partitions is 500 bytes each, and the two states take 130 of them.
     let per_partition = (HEAP.peak_usage() - baseline) / (topics * partitions) as usize;
     assert!(per_partition < 200, "{per_partition} bytes per partition");
+}
+
+/// Twelve nodes take little more than one, although no two of their files are equal.
+#[test]
+fn archives_and_bundles_keep_common_batches_once() {
+    use kraftlens::internal::cli::run_in_process;
+    let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+    let temp = tempfile::tempdir().unwrap();
+    let [nodes, bundles, tar, zip] =
+        ["nodes", "bundles", "nodes.tar.zst", "nodes.zip"].map(|name| temp.path().join(name));
+    std::fs::create_dir(&bundles).unwrap();
+    let log = large::nodes::SharedLog::new(40_000);
+    let mut members = Vec::new();
+    for id in 0..12 {
+        let dir = log.write_node(&nodes, id);
+        let bundle = bundles.join(format!("{id}.tar.gz"));
+        let args = [Path::new("bundle"), dir.parent().unwrap(), Path::new("--out"), &bundle];
+        assert_eq!(run_in_process(args, false).0, 0);
+
+        let files = dir.read_dir().unwrap().map(|entry| entry.unwrap().path());
+        for file in files.chain([dir.with_file_name("meta.properties")]) {
+            let name = file.strip_prefix(&nodes).unwrap().display().to_string();
+            members.push((name, std::fs::read(file).unwrap()));
+        }
+    }
+    std::fs::write(&zip, zip::zip(members, true)).unwrap();
+    let encoder = zstd::Encoder::new(std::fs::File::create(&tar).unwrap(), 1).unwrap();
+    tar::Builder::new(encoder.auto_finish()).append_dir_all(".", &nodes).unwrap();
+
+    for input in [tar, zip, bundles] {
+        let before = HEAP.current_usage();
+        let evidence = collect(std::slice::from_ref(&input), &[], &LogOptions::default());
+        let kept = (HEAP.current_usage() - before) as f64 / log.size() as f64;
+        assert_eq!(evidence.clusters[0].nodes.len(), 12);
+        // Less would mean that the logs are somewhere else than on the heap.
+        assert!((0.9..1.5).contains(&kept), "{input:?} keeps {kept:.2} logs");
+        drop(evidence);
+
+        for command in ["info", "history"] {
+            HEAP.reset_peak_usage();
+            assert!(!run_in_process([Path::new(command), &input], false).1.is_empty());
+            // This allocator grows a buffer by copying it, which the system's does not.
+            let peak = (HEAP.peak_usage() - before) as f64 / log.size() as f64;
+            assert!(peak < 4.0, "{command} of {input:?} takes {peak:.2} logs");
+        }
+    }
 }

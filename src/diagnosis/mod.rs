@@ -58,11 +58,13 @@ use findings::{
     LostUsers, NoSegments, NotPermitted, OldLastRecord, StrayedTopics, TooNewRecord, UnsafeStart,
 };
 pub(crate) use headline::{Impact, count_by_severity, count_strayed_messages};
+use itertools::Itertools as _;
 use node_files::{liveness, metadata_files};
 pub use not_checked::{NotChecked, Unchecked};
 pub(crate) use not_checked::{describe_assumptions, without_older_records};
 pub use proof::Proof;
 pub(crate) use proof::{Doubt, Proofs, is_config_whole};
+use rayon::prelude::*;
 use rule_runner::operations::{Operation, Operations};
 use rule_runner::{Audit, AuditOptions, UnknownPriorState};
 use std::borrow::Cow;
@@ -303,9 +305,13 @@ fn check_nodes(
     let cluster = election.cluster;
     let mut causes = Vec::new();
     let of_dirs = node_files::check_log_dirs(cluster, &Situation::from_audit(audit), outcome);
-    for (index, in_dirs) in of_dirs.into_iter().enumerate() {
+    let of_files = map_nodes(cluster, |index| {
         let node = &cluster.nodes[index];
-        let start = &outcome.nodes[index];
+        let is_checked = node.log.archive_damage().is_none();
+        is_checked.then(|| check_metadata_files(cluster, index, outcome, replayed, options))
+    });
+    for (index, (in_dirs, in_files)) in of_dirs.into_iter().zip(of_files).enumerate() {
+        let node = &cluster.nodes[index];
 
         // Whatever else seems wrong with the contents of such an archive may be fine on the node.
         if let Some(damage) = node.log.archive_damage() {
@@ -317,27 +323,52 @@ fn check_nodes(
             continue;
         }
 
-        let full_replay = if index == cluster.best_node_index {
-            replayed.map(Cow::Borrowed)
-        } else if node.has_shared_log {
-            None
-        } else {
-            reopen_from_earliest(&node.log).map(State::read).map(Cow::Owned)
-        };
-        let mut in_files =
-            metadata_files::check_files(node, start, full_replay.as_deref(), options);
-        if let Some(full_replay) = &full_replay {
-            for lost in LostUsers::find_in_snapshot(cluster, index, full_replay) {
-                in_files.retain_stored(|problem| !lost.reports(problem));
-                causes.push(Cause::from_finding(lost, cluster));
-            }
-        }
+        let (mut in_files, lost_users) = in_files.unwrap_or_default();
+        causes.extend(lost_users);
         if let Some(record) = too_new {
             in_files.retain_stored(|problem| !record.reports(problem));
         }
         causes.extend(node_causes(election, index, &in_files, &in_dirs));
     }
     causes
+}
+
+/// The problems of a node's metadata files, and the users that its snapshot has lost.
+fn check_metadata_files(
+    cluster: &Cluster,
+    index: NodeIndex,
+    outcome: &Outcome,
+    replayed: Option<&State>,
+    options: &DiagnoseOptions,
+) -> (Problems, Vec<Cause>) {
+    let node = &cluster.nodes[index];
+    let start = &outcome.nodes[index];
+    let mut causes = Vec::new();
+    let full_replay = if index == cluster.best_node_index {
+        replayed.map(Cow::Borrowed)
+    } else if node.has_shared_log {
+        None
+    } else {
+        reopen_from_earliest(&node.log).map(State::read).map(Cow::Owned)
+    };
+    let mut in_files = metadata_files::check_files(node, start, full_replay.as_deref(), options);
+    if let Some(full_replay) = &full_replay {
+        for lost in LostUsers::find_in_snapshot(cluster, index, full_replay) {
+            in_files.retain_stored(|problem| !lost.reports(problem));
+            causes.push(Cause::from_finding(lost, cluster));
+        }
+    }
+    (in_files, causes)
+}
+
+/// Calls `check` for each node, on all cores unless two of them draw on the budget of one archive.
+fn map_nodes<T: Send>(cluster: &Cluster, check: impl Fn(NodeIndex) -> T + Send + Sync) -> Vec<T> {
+    let archives = cluster.nodes.iter().filter_map(|node| node.log.storage().archive());
+    if cluster.nodes.len() > 1 && archives.map(|archive| archive.path()).all_unique() {
+        cluster.node_indexes().into_par_iter().map(check).collect()
+    } else {
+        cluster.node_indexes().map(check).collect()
+    }
 }
 
 /// Whether any of a node's files shows that its log once had more records.

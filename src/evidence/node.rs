@@ -538,8 +538,9 @@ impl Node {
 /// The records from offset `from` on that change the state: all but control records and
 /// `NoOpRecord`s.
 pub(crate) fn state_changing_records(log: &Log, from: Offset) -> impl Iterator<Item = Record<'_>> {
-    let batches = log.folded_applicable_batches();
+    let batches = log.folded_batches_from(log.segment_batch_indexes(), from);
     let batches = batches
+        .filter(|batch| batch.may_be_applied())
         .filter(move |batch| batch.header.next_offset() > from && !batch.header.is_control());
     let records = batches.flat_map(|batch| batch.records().map_while(std::result::Result::ok));
     records.filter(move |record| record.offset >= from && !record.is_no_op())

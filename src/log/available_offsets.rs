@@ -73,12 +73,18 @@ impl Log {
     /// The runs of records in the segments, in log order and regardless of the cutoff.
     pub(crate) fn contiguous_ranges(&self) -> Vec<OffsetRange> {
         let mut ranges: Vec<OffsetRange> = Vec::new();
-        for batch in self.folded_applicable_batches() {
+        // A block has no gap, so its last batch continues its first.
+        let blocks = self.shared_blocks().into_iter().map(|block| block.batch_indexes);
+        let inner = blocks.map(|indexes| indexes.start + 1..indexes.end - 1);
+        let inner = Vec::from_iter(inner.filter(|indexes| !indexes.is_empty()));
+        let batches = self.folded_batches_except(self.segment_batch_indexes(), inner.clone());
+        for batch in batches.filter(|batch| batch.may_be_applied()) {
+            let ends_block = inner.binary_search_by_key(&batch.index, |it| it.end).is_ok();
             let first = batch.first_covered_offset().min(batch.header.base_offset);
             let last = batch.header.last_offset();
             let time = Some(batch.header.max_timestamp);
             match ranges.last_mut() {
-                Some(range) if range.last.plus(1) >= first => {
+                Some(range) if ends_block || range.last.plus(1) >= first => {
                     range.last = last;
                     range.last_time = time;
                 }

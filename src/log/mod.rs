@@ -33,6 +33,7 @@ pub(crate) use batch::outline::read_outline;
 pub use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::ScannedFile;
 pub use batch::scan_cache::ScanCache;
+pub(crate) use batch::scan_cache::SharedBlock;
 pub(crate) use batch::table::secret_changes::{SecretChange, may_hide_change};
 pub(crate) use batch::table::transactions::AtomicWrite;
 pub(crate) use batch::torn_tail::Tail;
@@ -449,10 +450,14 @@ impl Log {
         let dir = self.dir().or_else(|| self.files.first()?.path.parent());
         *self.is_masked.get_or_init(|| {
             dir.is_some_and(|dir| self.storage.is_file(&dir.join(MASKED_MARKER_FILE)))
-                || self
-                    .folded_batches()
-                    .any(|batch| batch.header.has_masked_secrets() && batch.has_valid_crc())
+                || self.has_masked_batch()
         })
+    }
+
+    fn has_masked_batch(&self) -> bool {
+        let unmasked = self.shared_blocks().into_iter().filter(|it| !it.has_masked_secrets());
+        self.folded_batches_except(0..self.batch_count(), unmasked.map(|it| it.batch_indexes))
+            .any(|batch| batch.header.has_masked_secrets() && batch.has_valid_crc())
     }
 
     /// Where its files are.

@@ -173,8 +173,6 @@ impl Cluster {
         if cluster.nodes.len() == 1 {
             return cluster;
         }
-        // Choosing the copy to keep replays every log, so do that on all cores first.
-        cluster.nodes.par_iter().for_each(|node| _ = node.state());
 
         let headers = cluster
             .node_indexes()
@@ -383,6 +381,11 @@ impl Cluster {
 pub(super) fn split_lineages(
     nodes: &[Arc<Node>],
 ) -> (Vec<Vec<NodeIndex>>, Vec<(NodeIndex, NodeIndex)>) {
+    // Comparing the copies replays every log, so do that on all cores first.
+    if nodes.len() > 1 {
+        nodes.par_iter().for_each(|node| _ = node.state());
+    }
+
     let mut sorted: Vec<NodeIndex> = (0..nodes.len()).collect();
     // A damaged offset or epoch looks like the newest log, and would draw the shorter copies away
     // from the intact one.

@@ -11,6 +11,7 @@ use crate::log::{
 };
 use crate::source::{ArchiveCache, Bytes, Storage, UnreadReason};
 use itertools::Itertools as _;
+use rayon::prelude::*;
 use std::collections::{BTreeMap, HashMap, HashSet, VecDeque};
 use std::io;
 use std::path::{Path, PathBuf};
@@ -71,7 +72,14 @@ impl CopyReader {
         let is_alone = sources.len() == 1;
         // A directory on disk is a single copy, so several can be opened at once.
         let is_dir = |source: &Path| Storage::Disk.is_dir(source);
-        for group in sources.chunk_by(|one, other| is_dir(one) && is_dir(other)) {
+        let groups = Vec::from_iter(sources.chunk_by(|one, other| is_dir(one) && is_dir(other)));
+        for (index, &group) in groups.iter().enumerate() {
+            if reader.shares_archives && !is_alone && index % MAX_SHARED_ARCHIVES == 0 {
+                // Errors come back when each is opened.
+                let next = groups[index..].par_iter().take(MAX_SHARED_ARCHIVES).map(|it| &it[0]);
+                next.filter(|it| Storage::Disk.is_file(it) && read_bundle_periods(it).is_none())
+                    .for_each(|it| drop(reader.options.open_storage(it)));
+            }
             let [source] = group else {
                 reader.open_and_add(group, &reader.options.clone(), &mut copies);
                 continue;
@@ -94,9 +102,7 @@ impl CopyReader {
         is_alone: bool,
         copies: &mut Vec<LogCopy>,
     ) -> Result<()> {
-        if let Ok((head, _)) = Storage::Disk.head_and_size(source, BUNDLE_HEAD_BYTES)
-            && let Some(periods) = CopyPeriod::read_from_bundle(&head)
-        {
+        if let Some(periods) = read_bundle_periods(source) {
             for (name, period) in periods {
                 copies.push(LogCopy { path: source.join(name), period });
             }
@@ -216,6 +222,12 @@ impl CopyReader {
     pub(super) fn left_out(&self) -> BTreeMap<PathBuf, String> {
         lock(&self.left_out).clone()
     }
+}
+
+/// `None` unless it is a bundle that begins with the period of each of its logs.
+fn read_bundle_periods(path: &Path) -> Option<BTreeMap<PathBuf, CopyPeriod>> {
+    let (head, _) = Storage::Disk.head_and_size(path, BUNDLE_HEAD_BYTES).ok()?;
+    CopyPeriod::read_from_bundle(&head)
 }
 
 /// The archive that a path is in, or the file that it names.

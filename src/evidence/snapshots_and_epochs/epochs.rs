@@ -13,7 +13,10 @@ pub(crate) fn check_epochs(state: &State) -> Defects {
     let log = state.image().log();
     let mut epochs = EpochTracker::default();
     let mut defects = Defects::default();
-    for batch in log.folded_batches_in(log.segment_batch_indexes()) {
+    // Nothing happens to the epoch between the first and the last batch of a block.
+    let blocks = log.shared_blocks().into_iter().map(|block| block.batch_indexes);
+    let inner = blocks.map(|indexes| indexes.start + 1..indexes.end - 1);
+    for batch in log.folded_batches_except(log.segment_batch_indexes(), inner) {
         epochs.add_batch(&batch, &mut defects);
     }
 

@@ -3,16 +3,23 @@
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Defects};
 use crate::image::{DecodedRecord, parse_error_defect, type_name, unknown_tags_defect};
-use crate::log::{Batch, Log, Record};
+use crate::log::{Batch, Log, Record, SharedBlock};
 use crate::record::{
     self, Frame, LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord, SpanSink,
 };
 use rayon::prelude::*;
 
-/// Calls `check` for every trusted batch, on all cores. The defects are in the order of the log.
-fn check_trusted_batches(log: &Log, check: impl Fn(&Batch<'_>, &mut Defects) + Sync) -> Defects {
+/// Calls `check` for every trusted batch outside the `skipped` blocks, on all cores. The defects are
+/// in the order of the log.
+fn check_trusted_batches(
+    log: &Log,
+    skipped: Vec<SharedBlock<'_>>,
+    check: impl Fn(&Batch<'_>, &mut Defects) + Sync,
+) -> Defects {
     // The scan has checked every byte of an idle run.
-    let indexes: Vec<usize> = log.folded_batches().map(|batch| batch.index).collect();
+    let skipped = skipped.into_iter().map(|block| block.batch_indexes);
+    let batches = log.folded_batches_except(0..log.batch_count(), skipped);
+    let indexes: Vec<usize> = batches.map(|batch| batch.index).collect();
     let batches = indexes.into_par_iter().with_min_len(64).filter_map(|index| log.batch(index));
     let parts = batches.filter(Batch::is_trusted).fold(Defects::default, |mut defects, batch| {
         check(&batch, &mut defects);
@@ -26,7 +33,8 @@ fn check_trusted_batches(log: &Log, check: impl Fn(&Batch<'_>, &mut Defects) + S
 
 /// Checks the frames of the records that Kafka replays from the log.
 pub(super) fn check_replayed_framing(log: &Log) -> Defects {
-    check_trusted_batches(log, |batch, defects| {
+    let not_replayed = log.shared_blocks_before(log.first_applied_offset());
+    check_trusted_batches(log, not_replayed, |batch, defects| {
         if is_replayed(batch) {
             batch.check_frames(defects);
         }
@@ -39,18 +47,31 @@ fn is_replayed(batch: &Batch<'_>) -> bool {
 
 /// Decodes every record, and checks the frames that [`check_replayed_framing`] leaves out.
 pub(super) fn check_records(log: &Log) -> Defects {
-    check_trusted_batches(log, |batch, defects| {
-        if !is_replayed(batch) {
-            batch.check_frames(defects);
+    let mut old_blocks = Vec::new();
+    if log.uses_only_builtin_schemas() {
+        old_blocks = log.shared_blocks_before(log.first_applied_offset());
+    }
+    let sound = old_blocks.into_par_iter().filter(|block| {
+        block.has_sound_records(|| {
+            let mut defects = Defects::default();
+            block.batches().for_each(|batch| check_batch(&batch, &mut defects));
+            defects.is_empty()
+        })
+    });
+    check_trusted_batches(log, sound.collect(), check_batch)
+}
+
+fn check_batch(batch: &Batch<'_>, defects: &mut Defects) {
+    if !is_replayed(batch) {
+        batch.check_frames(defects);
+    }
+    for record in batch.records().filter_map(Result::ok) {
+        if batch.header.is_control() {
+            check_control_record(batch, &record, defects);
+        } else {
+            check_data_record(batch, &record, defects);
         }
-        for record in batch.records().filter_map(Result::ok) {
-            if batch.header.is_control() {
-                check_control_record(batch, &record, defects);
-            } else {
-                check_data_record(batch, &record, defects);
-            }
-        }
-    })
+    }
 }
 
 fn check_data_record(batch: &Batch<'_>, record: &Record<'_>, defects: &mut Defects) {

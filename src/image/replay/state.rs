@@ -3,7 +3,7 @@
 use super::context::{ReplayContext, ReplayResult};
 use super::lost_records;
 use super::observer::{ChangeCallback, EventFilter, NoDeferralObserver, NoObserver, Observer};
-use super::tally::Tally;
+use super::tally::{Tally, TypeTally};
 use super::transactions::ImageBuilder;
 use super::unapplied::NewerKafkaRecords;
 use crate::base::answer::{Answer, Conclusion, Doubt};
@@ -47,7 +47,9 @@ impl<'a> UnbrokenState<'a> {
 impl State {
     /// Reads all of a log.
     pub fn read(log: Arc<Log>) -> Self {
-        Self::read_with(log, NoObserver, |_| true)
+        let mut pass = ReplayPass::new(&log, NoObserver);
+        pass.read_all_but_old_blocks();
+        pass.finish()
     }
 
     /// Reads a log, applying only the records that `filter` accepts. Partitions bypass the filter.
@@ -250,6 +252,32 @@ impl PausedPass {
 
     pub(crate) fn replay(&self) -> &ImageBuilder {
         &self.replay
+    }
+}
+
+impl ReplayPass<'_, NoObserver> {
+    /// Like [`Self::read_all`]. The records that the snapshot covers are only counted, so the
+    /// counts of another node's log will do.
+    fn read_all_but_old_blocks(&mut self) {
+        let log = self.log;
+        let after_cutoff = log.cutoff_offset().map(|last| last.plus(1));
+        let end = log.first_applied_offset();
+        let mut next = 0;
+        for block in log.shared_blocks_before(after_cutoff.map_or(end, |it| it.min(end))) {
+            let Some(counts) = block.record_counts() else { continue };
+            if next < block.batch_indexes.start {
+                self.read_batches(next..block.batch_indexes.start);
+            }
+
+            let tally = &mut self.result.log_tally;
+            tally.batch_count += block.batch_indexes.len() as u64;
+            for count in counts {
+                let records = TypeTally { records: count.records, bytes: count.bytes };
+                tally.add(false, count.api_key, records);
+            }
+            next = block.batch_indexes.end;
+        }
+        self.read_batches(next..log.batch_count());
     }
 }
 

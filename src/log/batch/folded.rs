@@ -51,6 +51,19 @@ impl Log {
         }
     }
 
+    /// Like [`Log::folded_batches_in`], but begins with the first entry that reaches this offset.
+    pub(crate) fn folded_batches_from(
+        &self,
+        indexes: Range<usize>,
+        offset: Offset,
+    ) -> impl Iterator<Item = Batch<'_>> {
+        let first = self.batch_table.entry_of(indexes.start).map_or(0, |(_, run)| run.start);
+        let earlier = self.batch_table.entries(indexes.clone());
+        let earlier = earlier.take_while(|entry| entry.next_offset() <= offset);
+        let start = earlier.map(BatchEntry::batch_count).fold(first, usize::saturating_add);
+        self.folded_batches_in(start.max(indexes.start)..indexes.end)
+    }
+
     /// The index that comes `count` batches after `index`, where an idle run counts as one.
     pub(crate) fn skip_folded_batches(&self, index: usize, count: usize) -> usize {
         self.batch_table.skip_entries(index, count)

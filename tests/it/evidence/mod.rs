@@ -2,5 +2,7 @@
 
 pub(crate) mod copies;
 pub(crate) mod log_dirs;
+#[cfg(feature = "cli")]
+mod many_nodes;
 pub(crate) mod partition_summary;
 pub(crate) mod snapshots_and_epochs;

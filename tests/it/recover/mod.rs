@@ -14,6 +14,7 @@ mod owners;
 mod refusals;
 mod review;
 mod several_disks;
+mod shared_logs;
 pub(crate) mod silent_losses;
 mod voters;
 

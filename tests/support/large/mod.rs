@@ -6,6 +6,8 @@ pub(crate) mod acls;
 pub(crate) mod busy;
 #[allow(dead_code, reason = "not every benchmark uses it")]
 pub(crate) mod nights;
+#[allow(dead_code, reason = "only tests use it")]
+pub(crate) mod nodes;
 
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::log::writer::{BatchWriter, SnapshotWriter, segment_name, snapshot_name};

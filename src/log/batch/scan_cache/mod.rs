@@ -5,9 +5,11 @@
 //! begin elsewhere. So a file is remembered as a list of [`SharedRange`]s. A new file is compared
 //! with the known ones, once, and only the bytes that none of them has are decoded.
 
+mod blocks;
 mod shared_range;
 mod shared_scan;
 
+pub(crate) use blocks::SharedBlock;
 pub(crate) use shared_range::SharedRange;
 
 use super::header::{BatchHeader, parse_offset_size_magic};

@@ -1,5 +1,6 @@
 //! Batches that were decoded once, and where a file has exactly their bytes.
 
+use super::blocks::{BlockFacts, ENTRIES_PER_BLOCK};
 use crate::base::ids::{Offset, Position};
 use crate::log::batch::entry::{Batch, BatchEntry, slice_or_empty};
 use crate::log::batch::header::BatchHeader;
@@ -17,6 +18,8 @@ pub(crate) struct SharedRange {
     /// With their positions in the file that they were decoded from. They may begin or end with an
     /// idle run.
     decoded: Arc<[BatchEntry]>,
+    /// One for each block of those entries, if it has only routine batches.
+    blocks: Arc<[Option<BlockFacts>]>,
     /// The bytes of that file that this one has too. They are whole batches.
     part: Range<u64>,
     /// Where this file has them.
@@ -54,7 +57,12 @@ impl SharedRange {
         let ranges = stretches.filter_map(|entries| {
             let part = entries.first()?.position.0..entries.last()?.end_position().0;
             let is_large = part.end.saturating_sub(part.start) >= MIN_RANGE_BYTES;
-            is_large.then(|| Self { decoded: entries.into(), position: part.start, part })
+            is_large.then(|| Self {
+                decoded: entries.into(),
+                blocks: entries.chunks(ENTRIES_PER_BLOCK).map(BlockFacts::new).collect(),
+                position: part.start,
+                part,
+            })
         });
         ranges.collect()
     }
@@ -82,6 +90,23 @@ impl SharedRange {
         })
     }
 
+    /// The blocks that it has in full and that end by this offset, each with its bytes in its file.
+    pub(super) fn blocks_before(
+        &self,
+        end: Offset,
+    ) -> impl Iterator<Item = (Range<u64>, &BlockFacts)> {
+        let blocks = self.decoded.chunks(ENTRIES_PER_BLOCK).zip(self.blocks.iter());
+        blocks.filter_map(move |(entries, facts)| {
+            let from = entries.first()?.position;
+            let last = entries.last()?;
+            let to = last.end_position();
+            if from.0 < self.part.start || to.0 > self.part.end || last.next_offset() > end {
+                return None;
+            }
+            Some((self.position_in_file(from).0..self.position_in_file(to).0, facts.as_ref()?))
+        })
+    }
+
     /// The header that `file` has where this range has its last batch.
     pub(super) fn last_header(&self, file: &[u8]) -> Option<BatchHeader> {
         let last = self.decoded_batch_at(self.part.end.checked_sub(1)?)?;
@@ -94,9 +119,9 @@ impl SharedRange {
             self.decoded.get(self.decoded.partition_point(|it| it.last_offset() < offset))?;
         let first = entry.batch(usize::try_from(offset.0.checked_sub(entry.base_offset.0)?).ok()?);
         (first.base_offset == offset && self.part.contains(&first.position.0)).then(|| Self {
-            decoded: Arc::clone(&self.decoded),
             part: first.position.0..self.part.end,
             position: self.position_in_file(first.position).0,
+            ..self.clone()
         })
     }
 

@@ -38,7 +38,7 @@ pub(super) fn read_deltas(log: &Log, from: Offset) -> Vec<Delta<'_>> {
     let mut deltas = Vec::new();
     for segment in log.segments() {
         let mut delta = Delta::new();
-        for batch in log.folded_batches_in(segment.batch_indexes.clone()) {
+        for batch in log.folded_batches_from(segment.batch_indexes.clone(), from) {
             if batch.header.next_offset() <= from {
                 continue;
             }
