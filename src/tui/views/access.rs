@@ -11,7 +11,7 @@ use super::table::TableView;
 use super::{Target, View};
 use crate::answers::access::AccessReview;
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{Thousands, counted, escape};
+use crate::base::text::{Thousands, counted};
 use crate::history::is_short_lived_acl;
 use crate::kafka::codes::AclResourceType;
 use crate::model::access::{AccessHistory, Reason, Right};
@@ -96,8 +96,7 @@ fn load(
     for right in rights {
         progress.continue_unless_canceled()?;
         let cells = right_cells(right, ctx);
-        let texts = cells.iter().map(|cell| escape(cell)).chain([permission(right).into()]);
-        rows.push(UnbuiltRow::new(texts));
+        rows.push(UnbuiltRow::new(cells.iter().map(String::as_str).chain([permission(right)])));
     }
 
     let empty = format!("{} {}", review.summary, notes.join(" "));

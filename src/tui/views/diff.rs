@@ -2,7 +2,8 @@
 //! and the risks.
 
 use super::list_view::{
-    Collector, Fed, ListOrTable, ListRow, ListView, Listing, QueryTable, RowKind,
+    Collector, Fed, ListOrTable, ListRow, ListRows, ListView, Listing, QueryTable, RowKind,
+    UnbuiltRow,
 };
 use super::{View, split_args};
 use crate::base::ids::Offset;
@@ -348,7 +349,7 @@ impl ComparedStates {
         ];
         let notes: String =
             notes.iter().filter(|(applies, _)| *applies).map(|(_, note)| *note).collect();
-        let rows = lines.iter().take(MAX_LISTED_CHANGES).map(|line| to_row(line, reveal)).collect();
+        let rows = list_rows(lines, reveal);
         let empty = if is_damaged {
             "No differences were found in what could be read."
         } else {
@@ -356,15 +357,27 @@ impl ComparedStates {
         };
         let summary = format!("{}{notes} {}", Thousands(totals.changes), self.description);
         let command_line = self.command_line.clone();
-        Some(Listing { command_line, ..Listing::new(rows, empty).with_summary(summary) })
+        Some(Listing {
+            command_line,
+            rows,
+            ..Listing::new(Vec::new(), empty).with_summary(summary)
+        })
     }
 }
 
-fn to_row(line: &SummaryRow, reveal: bool) -> ListRow {
+fn list_rows(mut lines: Vec<SummaryRow>, reveal: bool) -> ListRows {
+    lines.truncate(MAX_LISTED_CHANGES);
+    let rows = lines.iter().map(|line| UnbuiltRow::new(cells(line))).collect();
+    let build = move |index: usize| {
+        let line = &lines[index];
+        with_details(ListRow::new(Status::Plain, cells(line)), line, reveal)
+    };
+    ListRows::OnDemand { rows, build: Box::new(build) }
+}
+
+fn cells(line: &SummaryRow) -> [String; 3] {
     let (sign, _) = action_mark(line.action);
-    let subject = format!("{sign} {}", line.subject);
-    let row = ListRow::new(Status::Plain, [subject.as_str(), line.risk_label(), &line.message]);
-    with_details(row, line, reveal)
+    [format!("{sign} {}", line.subject), line.risk_label().to_owned(), line.message.clone()]
 }
 
 fn with_details(row: ListRow, line: &SummaryRow, reveal: bool) -> ListRow {

@@ -1,4 +1,4 @@
-"""Times kraftlens on large clusters of many shapes, and prints the table of docs/performance.md.
+"""Times kraftlens on large clusters of many shapes, and prints the tables of docs/performance.md.
 
 Each result is a ratio of two measurements of the same run. The measurements go to stderr.
 A missed goal is reported, but only a crash fails the run: times depend on what else is running.
@@ -54,6 +54,23 @@ HISTORY_QUERIES = [
 CHANGE_QUERIES = [
     "--changes --where 'field = isr and len(after) = 1'",
     "--changes --count-by record,topic",
+]
+
+# The rows whose costs are also printed as they are.
+EXAMPLES = [
+    ("nodes", "info KEPT", "a week on one node"),
+    ("nodes", "history KEPT", ""),
+    ("operator", "history KEPT", "the same under an operator"),
+    ("nodes", "info LOGS", "33 nodes with that week"),
+    ("nodes", "info ALL", "the same with their partition directories"),
+    ("archives", "info all.tar.zst", "their metadata in an archive"),
+    ("acls", "info PATH", "many ACLs"),
+    ("acls", "cat PATH USER", ""),
+    ("topics", "info PATH", "many topics with configs"),
+    ("topics", "cat PATH TOPIC", ""),
+    ("churn", "cat PATH TOPIC", "topics and users that come and go"),
+    ("churn", "history KEPT", ""),
+    ("serverlog", "explain server.log", "a server log"),
 ]
 
 
@@ -312,6 +329,12 @@ def main() -> None:
     for result in [*results, silence(bench)]:
         if result.values:
             print(result.to_markdown())
+
+    print("\n| input | command | seconds | CPU seconds | MiB |\n|---|---|---|---|---|")
+    for shape, command, name in EXAMPLES:
+        if (options.size, shape, command) in bench.costs:
+            cost = bench.cost(shape, command)
+            print(f"| {name} | `{command}` | {cost.wall:.1f} | {cost.cpu:.1f} | {cost.mib:.0f} |")
 
 
 if __name__ == "__main__":

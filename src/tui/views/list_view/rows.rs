@@ -1,6 +1,7 @@
 //! The rows of a list. Those of a long one are built when they come into view.
 
 use super::ListRow;
+use crate::base::text::escape;
 use crate::tui::widgets::text_filter::Matcher;
 use itertools::Itertools as _;
 use ratatui::text::Line;
@@ -22,9 +23,10 @@ pub(in crate::tui::views) struct UnbuiltRow {
 }
 
 impl UnbuiltRow {
-    /// `texts` are the row's cells and search texts, escaped.
-    pub(in crate::tui::views) fn new<'t>(texts: impl IntoIterator<Item = Cow<'t, str>>) -> Self {
-        let texts = texts.into_iter().join(TEXT_SEPARATOR).as_str().into();
+    /// `texts` are the row's cells and search texts, not escaped.
+    pub(in crate::tui::views) fn new(texts: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
+        let mut escaped = texts.into_iter().map(|text| escape(text.as_ref()).into_owned());
+        let texts = escaped.join(TEXT_SEPARATOR).as_str().into();
         Self { texts, built: OnceLock::new() }
     }
 }
