@@ -39,7 +39,7 @@ pub struct DerivedState<'a> {
     fully_replayed_state: Option<Arc<OnceLock<State>>>,
     /// `None` if the log is not to be read again.
     lifetimes: Option<Arc<OnceLock<Lifetimes>>>,
-    authorizer: OnceLock<Authorizer>,
+    authorizer: Arc<OnceLock<Authorizer>>,
     access_history: OnceLock<AccessHistory>,
     differing_broker_configs: OnceLock<Vec<KeyComparison>>,
     /// For each topic config, what applies to a topic that does not set it.
@@ -83,7 +83,7 @@ impl<'a> DerivedState<'a> {
             controller_lifecycles: OnceLock::new(),
             fully_replayed_state: None,
             lifetimes: None,
-            authorizer: OnceLock::new(),
+            authorizer: Arc::default(),
             access_history: OnceLock::new(),
             differing_broker_configs: OnceLock::new(),
             topic_fallbacks: OnceLock::new(),
@@ -175,6 +175,15 @@ impl<'a> DerivedState<'a> {
         if matches!(kind, Kind::Topic | Kind::Partition) {
             self.fully_replayed_state();
         }
+    }
+
+    /// Shares the ACLs of `other`, if that has the same log. It must have the same moment and files.
+    #[must_use]
+    pub(crate) fn with_authorizer_of(self, other: &DerivedState<'_>) -> Self {
+        if !Arc::ptr_eq(self.state.image().log(), other.state.image().log()) {
+            return self;
+        }
+        Self { authorizer: Arc::clone(&other.authorizer), ..self }
     }
 
     pub(crate) fn authorizer(&self) -> &Authorizer {

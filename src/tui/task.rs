@@ -3,9 +3,14 @@
 //! A view starts a [`Task`] and polls it in `update`, so hidden views cost nothing. Dropping the
 //! task cancels the work.
 
+use crate::base::heap::release_free_pages;
 use crate::image::Progress;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+/// A task that takes this long has probably freed many megabytes.
+const LARGE_TASK: Duration = Duration::from_millis(50);
 
 /// What tasks need from the event loop, whose events they do not know.
 pub(crate) trait EventLoop: std::fmt::Debug + Send + Sync {
@@ -32,9 +37,13 @@ impl Executor {
         let slot = Arc::clone(&task.result);
         let progress = task.progress.clone();
         let run = move || {
+            let started = Instant::now();
             let result = work(&progress);
             if let Ok(mut slot) = slot.lock() {
                 *slot = result;
+            }
+            if started.elapsed() >= LARGE_TASK {
+                release_free_pages();
             }
         };
 

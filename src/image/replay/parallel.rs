@@ -3,7 +3,7 @@
 //! its bytes. A busy log is mostly partition changes.
 
 use super::tally::TypeTally;
-use crate::base::huge_pages;
+use crate::base::heap;
 use crate::base::ids::{Offset, Uuid};
 use crate::image::state_machine::partition::Partition;
 use crate::image::state_machine::partition_counts::PartitionCounts;
@@ -53,7 +53,7 @@ pub(crate) enum RunRecords {
 const CHUNK_BYTES: u64 = 1 << 20;
 /// How many chunks a thread may decode ahead of the consumer.
 const MAX_CHUNKS_AHEAD: usize = 2;
-/// The partitions in this many bytes of input fill most of what [`huge_pages::prepare_heap`]
+/// The partitions in this many bytes of input fill most of what [`heap::prepare_heap`]
 /// provides. A smaller input gets no huge pages.
 const INPUT_BYTES_PER_HEAP_BLOCK: u64 = 64 << 20;
 
@@ -82,7 +82,7 @@ fn read_chunks<'a>(
     let total_bytes: u64 = chunks.iter().map(|chunk| size_in_file(log, chunk)).sum();
     let is_large = total_bytes > INPUT_BYTES_PER_HEAP_BLOCK;
     if is_large {
-        huge_pages::prepare_heap();
+        heap::prepare_heap();
     }
 
     std::thread::scope(|scope| {
@@ -94,7 +94,7 @@ fn read_chunks<'a>(
                 let mut prepared_bytes: u64 = 0;
                 for chunk in assigned_chunks {
                     if is_large && prepared_bytes == 0 {
-                        huge_pages::prepare_heap();
+                        heap::prepare_heap();
                         prepared_bytes = INPUT_BYTES_PER_HEAP_BLOCK;
                     }
                     prepared_bytes = prepared_bytes.saturating_sub(size_in_file(log, &chunk));

@@ -64,7 +64,11 @@ impl Model {
         }
 
         let view = browser.active_view();
-        let rows = view.rows_to_save().ok_or("this is not a table; Y copies the selection")?;
+        let rows = view.rows_to_save().ok_or(if view.is_loaded() {
+            "this is not a table; Y copies the selection"
+        } else {
+            "this view is still loading; try again in a moment"
+        })?;
         let description = match view.summary(&browser.ctx) {
             Some(summary) => format!("{}: {summary}", view.title()),
             None => view.title(),

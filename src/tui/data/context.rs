@@ -433,10 +433,11 @@ impl DerivedCache {
         let owner = (state.clone(), input.clone());
         Arc::new(Self::new(owner, |(state, input)| {
             let files = &input.server_properties;
-            DerivedStates {
-                with_replay: DerivedState::with_server_properties(state, files).with_full_replay(),
-                without_replay: DerivedState::with_server_properties(state, files),
-            }
+            let without_replay = DerivedState::with_server_properties(state, files);
+            let with_replay = DerivedState::with_server_properties(state, files)
+                .with_full_replay()
+                .with_authorizer_of(&without_replay);
+            DerivedStates { with_replay, without_replay }
         }))
     }
 }
@@ -460,6 +461,7 @@ impl OwnedTable {
     fn of_state(state: Arc<State>, ctx: &Context, kind: Kind, filters: &[Filter]) -> Self {
         let owned = Self::new((state, ctx.input.clone()), |(state, input)| {
             let derived = DerivedState::with_server_properties(state, &input.server_properties);
+            let derived = ctx.with_state_alone(|shared| derived.with_authorizer_of(shared));
             Table::for_listing(derived, kind, ctx.secrets == Secrets::Revealed, filters)
         });
 

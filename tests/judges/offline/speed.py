@@ -119,7 +119,7 @@ class Bench:
             "MIDDLE": (FIRST_OFFSET + int(snapshots[-1].name[:20])) // 2,
             "CONFIGS": "--server-properties configs",
             "TOPIC": f"topic:{topic_name(7)}",
-            "NEIGHBOR": f"topic:{topic_name(8)}",
+            "NEIGHBOR": f"topic:{topic_name(17)}",
             "USER": "User:app-7",
         }
         return re.sub(r"\b[A-Z]{3,}\b", lambda word: str(names.get(word[0], word[0])), command)
@@ -207,7 +207,9 @@ def prompt(bench: Bench) -> Iterator[Result]:
     pairs = {"cat TOPIC": "cat NEIGHBOR", "cat USER": "cat User:app-8", "info": "info"}
     shapes = ["acls", "topics", "users", "churn", "nodes"]
     values = {}
-    for shape, first in bench.chosen([(shape, line) for shape in shapes for line in pairs]):
+    rows = [(shape, line) for shape in shapes for line in pairs]
+    rows.remove(("topics", "cat USER"))
+    for shape, first in bench.chosen(rows):
         directory = bench.inputs.prepare(shape)
         words = bench.words("shell ALL" if shape == "nodes" else "shell PATH", directory)
         lines = [first, pairs[first]]

@@ -1,5 +1,6 @@
 //! What the pages of `cat` need besides the state. Each part is read when a page first asks.
 
+use crate::base::heap::release_free_pages;
 use crate::base::side_by_side::side_by_side;
 use crate::cli::commands::check::premises::assess_cluster;
 use crate::cli::context::Context;
@@ -56,7 +57,8 @@ impl<'a> PageSources<'a> {
                 || build_history_index_for(derived, wanted, secrets),
             );
 
-            // The diagnosis has been freed by now, which makes room for these.
+            // The diagnosis has been freed by now, which makes room for the other replays.
+            release_free_pages();
             if subjects.iter().any(|it| matches!(it, Subject::Topic(_) | Subject::User(_))) {
                 side_by_side(|| derived.access_history(), || derived.read_history_of(Kind::Config));
             }

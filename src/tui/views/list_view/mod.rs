@@ -38,6 +38,7 @@ use std::sync::Arc;
 pub(super) const MAX_ROWS: usize = 50_000;
 /// A longer list asks for all the room anyway, whether its rows wrap or not.
 const MAX_MEASURED_ROWS: usize = 40;
+const MAX_SCREEN_ROWS: usize = 300;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ListRow {
@@ -596,6 +597,9 @@ impl View for ListView {
     }
 
     fn rows_to_save(&self) -> Option<RowSource> {
+        if matches!(self.listing.rows, ListRows::Outdated(_)) {
+            return None;
+        }
         let columns = self.grid.columns.clone();
         let listing = Arc::clone(&self.listing);
         let matching_rows = self.matching_rows.clone();
@@ -687,6 +691,10 @@ impl View for ListView {
 
     fn on_state_changed(&mut self, _: &Context) {
         self.invalidate();
+        if let Some(listing) = Arc::get_mut(&mut self.listing) {
+            let visible = self.matching_rows.iter().skip(self.list.top()).take(MAX_SCREEN_ROWS);
+            listing.rows.release_source(visible.copied());
+        }
     }
 
     fn command_line(&self, _: &Context) -> Vec<String> {

@@ -13,7 +13,12 @@ const TEXT_SEPARATOR: &str = "\n";
 
 pub(in crate::tui::views) enum ListRows {
     Built(Vec<ListRow>),
-    OnDemand { rows: Vec<UnbuiltRow>, build: Box<dyn Fn(usize) -> ListRow + Send + Sync> },
+    OnDemand {
+        rows: Vec<UnbuiltRow>,
+        build: Box<dyn Fn(usize) -> ListRow + Send + Sync>,
+    },
+    /// Has only the rows that were in view.
+    Outdated(Vec<UnbuiltRow>),
 }
 
 pub(in crate::tui::views) struct UnbuiltRow {
@@ -47,7 +52,7 @@ impl ListRows {
     pub(super) fn len(&self) -> usize {
         match self {
             Self::Built(rows) => rows.len(),
-            Self::OnDemand { rows, .. } => rows.len(),
+            Self::OnDemand { rows, .. } | Self::Outdated(rows) => rows.len(),
         }
     }
 
@@ -58,6 +63,26 @@ impl ListRows {
         }
     }
 
+    /// Frees what the rows are built from, which may be a whole state that is no longer shown.
+    /// `visible` are the indexes of those that stay on the screen until the new ones are there.
+    pub(super) fn release_source(&mut self, visible: impl Iterator<Item = usize>) {
+        /// Up to this many rows are all built, so that nothing is lost.
+        const MAX_KEPT_ROWS: usize = 1_000;
+        if self.len() <= MAX_KEPT_ROWS {
+            if let Self::OnDemand { rows, build } = self {
+                *self = Self::Built((0..rows.len()).map(&**build).collect());
+            }
+            return;
+        }
+
+        for index in visible {
+            self.get(index);
+        }
+        if let Self::OnDemand { rows, .. } = self {
+            *self = Self::Outdated(std::mem::take(rows));
+        }
+    }
+
     /// For a row on the screen. It stays built.
     pub(super) fn get(&self, index: usize) -> Option<&ListRow> {
         match self {
@@ -65,6 +90,7 @@ impl ListRows {
             Self::OnDemand { rows, build } => {
                 Some(&**rows.get(index)?.built.get_or_init(|| Box::new(build(index))))
             }
+            Self::Outdated(rows) => rows.get(index)?.built.get().map(Box::as_ref),
         }
     }
 
@@ -73,13 +99,14 @@ impl ListRows {
         match self {
             Self::Built(rows) => rows.get(index).map(Cow::Borrowed),
             Self::OnDemand { rows, build } => rows.get(index).map(|_| Cow::Owned(build(index))),
+            Self::Outdated(_) => None,
         }
     }
 
     pub(super) fn matches(&self, index: usize, matcher: &Matcher) -> bool {
         match self {
             Self::Built(rows) => matcher.accepts_row(rows[index].texts()),
-            Self::OnDemand { rows, .. } => {
+            Self::OnDemand { rows, .. } | Self::Outdated(rows) => {
                 matcher.accepts_row(rows[index].texts.split(TEXT_SEPARATOR))
             }
         }
@@ -88,7 +115,7 @@ impl ListRows {
     pub(super) fn has_first_cell(&self, index: usize, cell: Option<&Line<'static>>) -> bool {
         match self {
             Self::Built(rows) => rows[index].grid_row.cells.first() == cell,
-            Self::OnDemand { rows, .. } => cell.is_some_and(|cell| {
+            Self::OnDemand { rows, .. } | Self::Outdated(rows) => cell.is_some_and(|cell| {
                 rows[index].texts.split(TEXT_SEPARATOR).next() == Some(cell.to_string().as_str())
             }),
         }

@@ -9,7 +9,9 @@ use crate::log::Log;
 use crate::model::access::AuthorizerSettings;
 use crate::model::effective_configs::BrokerConfigs;
 use crate::model::nodes::EventTime;
-use crate::model::{FieldType, Id, Kind, Object, ObjectData, Value, for_each_changed_object, ids};
+use crate::model::{
+    FieldType, Id, Kind, Object, ObjectData, Value, for_each_changed_object, ids, ids_in_image,
+};
 use crate::query::tree::Node;
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
@@ -90,7 +92,12 @@ impl Names {
 
         // Each topic has a name and an id. A set that grows holds two tables for a moment.
         names.0.reserve(2 * image.topics().iter().count());
-        for id in SEARCHED_KINDS.into_iter().flat_map(|kind| ids(&ctx.state, kind)) {
+        // `ids` would decode and sort the ACLs.
+        let ids_of = |kind| match kind {
+            Kind::Acl => ids_in_image(image, kind),
+            _ => ids(&ctx.state, kind),
+        };
+        for id in SEARCHED_KINDS.into_iter().flat_map(ids_of) {
             progress.continue_unless_canceled()?;
             if let Some(object) = Object::find(&ctx.state, id) {
                 names.add_object(&object);

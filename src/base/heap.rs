@@ -1,10 +1,10 @@
-//! Huge pages for the heap of a thread that is about to allocate many small objects.
-//!
-//! Without them, a quarter of the time to read a large snapshot goes to page faults. An allocator
-//! that always uses them would add more than 10 MiB to every small run, so they are requested only
-//! for large inputs.
+//! Hints for the allocator of glibc.
 
 /// Asks Linux to back the next 30 MiB that this thread allocates with huge pages.
+///
+/// Without them, a quarter of the time to read a large snapshot goes to page faults. An allocator
+/// that always uses them would add more than 10 MiB to every small run, so they are requested only
+/// for large inputs.
 ///
 /// This is only a hint. It advises a large block and frees it again, and relies on glibc to serve
 /// the following allocations from that block.
@@ -32,3 +32,16 @@ pub(crate) fn prepare_heap() {
 /// The static binary's allocator asks for huge pages itself, and other systems have no such hint.
 #[cfg(not(all(target_os = "linux", target_env = "gnu")))]
 pub(crate) fn prepare_heap() {}
+
+/// Returns the free pages of all heaps to the system. glibc has a heap for each thread, so what one
+/// large task has freed is otherwise of no use to the next one.
+#[cfg(all(target_os = "linux", target_env = "gnu"))]
+#[expect(unsafe_code, reason = "the standard library has no such call")]
+pub(crate) fn release_free_pages() {
+    // SAFETY: it takes no pointer, and touches only memory that is not allocated.
+    unsafe { libc::malloc_trim(0) };
+}
+
+/// The other allocators do that by themselves.
+#[cfg(not(all(target_os = "linux", target_env = "gnu")))]
+pub(crate) fn release_free_pages() {}
