@@ -50,7 +50,7 @@ pub(crate) struct LoggedChanges {
     last_config_changes: HashMap<Arc<str>, EventTime>,
     /// The records that replace an unknown object, or repeat it.
     first_kept_offsets: HashSet<Offset>,
-    pub(crate) deleted_topics: HashMap<Uuid, DeletedTopic>,
+    pub(crate) deleted_topics: std::collections::HashMap<Uuid, DeletedTopic>,
 }
 
 impl Lifetimes {
