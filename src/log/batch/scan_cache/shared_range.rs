@@ -12,6 +12,10 @@ use std::sync::Arc;
 /// Fewer bytes are decoded faster than they are looked up.
 const MIN_RANGE_BYTES: u64 = 4 << 10;
 
+/// The ranges copy the entries, so a file of tiny batches shares only its first 10 MiB of them.
+const ENTRIES_IN_ANY_FILE: usize = 1 << 18;
+const MIN_BYTES_PER_ENTRY: usize = 256;
+
 /// Intact, uncompressed batches with one record for each offset, and no offset left out.
 #[derive(Clone)]
 pub(crate) struct SharedRange {
@@ -50,7 +54,8 @@ impl SharedRange {
                 && entry.next_offset() < Offset(i64::MAX)
                 && entry.batch(0).header(bytes).is_some_and(has_all_offsets)
         };
-        let plain: Vec<_> = clip(entries, positions).filter(is_plain).collect();
+        let max_count = (bytes.len() / MIN_BYTES_PER_ENTRY).max(ENTRIES_IN_ANY_FILE);
+        let plain: Vec<_> = clip(entries, positions).filter(is_plain).take(max_count).collect();
         let stretches = plain.chunk_by(|one, next| {
             one.end_position() == next.position && one.next_offset() == next.base_offset
         });
