@@ -105,7 +105,9 @@ fn fault_on_any_node_stays_on_that_node() {
             assert_same_as_alone(root.path(), &dirs, &case);
 
             let shared = overlap(&open_alone(&dirs[odd]), &open_alone(&dirs[3]));
-            let differs = shared.first_difference.map(|difference| difference.offset);
+            // A later record sets the forged config again, so the states end up equal.
+            let differs = shared.first_difference.map(|it| it.offset);
+            let differs = differs.or(shared.first_harmless_difference);
             if matches!(fault, Fault::ForgedBatch | Fault::Fork) {
                 assert_eq!(differs, Some(Offset(CHANGE as i64)), "{case}");
             }
