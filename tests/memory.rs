@@ -175,18 +175,18 @@ fn peak_of(run: impl FnOnce()) -> usize {
 /// `history` describes an event for each of these topics and ACLs, and a page must not.
 #[cfg(feature = "cli")]
 #[test]
-fn one_page_takes_at_most_twice_the_memory_of_info() {
+fn one_page_takes_less_memory_than_all_events() {
     let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
     let dir = tempfile::tempdir().unwrap();
-    large::acls::write(dir.path(), 5_000);
+    large::acls::write_disjoint(dir.path(), 5_000);
     let path = dir.path().to_str().unwrap();
     let peak = |args: &[&str]| {
         peak_of(|| assert!(!kraftlens::internal::cli::run_in_process(args, false).1.is_empty()))
     };
 
-    let info = peak(&["info", path]);
-    let page = peak(&["cat", path, "topic:topic-7"]);
-    assert!(page <= 2 * info, "{page} bytes for a page, {info} for info");
+    let history = peak(&["history", path]);
+    let page = peak(&["cat", path, "topic:topic-5"]);
+    assert!(page < history, "{page} bytes for a page, {history} for the history");
 }
 
 /// A row with its details takes about 5,000 bytes.

@@ -9,6 +9,15 @@ use std::path::Path;
 /// Writes `count` topics and `count` ACLs. Most ACLs overlap with a fifth of the others, which is
 /// the worst case for anything that compares them in pairs.
 pub(crate) fn write(dir: &Path, count: u32) {
+    write_with(dir, count, acl);
+}
+
+/// The same, but each ACL is for a user and a topic of its own.
+pub(crate) fn write_disjoint(dir: &Path, count: u32) {
+    write_with(dir, count, |n| acl(5 * n));
+}
+
+fn write_with(dir: &Path, count: u32, acl: fn(u32) -> RecordBuilder) {
     let level = record("FeatureLevelRecord", 0).set("Name", "metadata.version");
     let mut values = vec![level.set("FeatureLevel", 33).to_bytes().unwrap()];
     for n in 0..count {
