@@ -175,7 +175,8 @@ fn run(
     if exits_after_command {
         threads::start_pool();
         cli.note_unread_stdin(&matches, &ctx);
-        if !ctx.flags.quiet {
+        // During a completion, the line on the screen is the one that is being typed.
+        if !ctx.flags.quiet && !matches!(cli.command, Some(Command::Complete(_))) {
             progress::show_while_silent(reads_stdin(&tokens));
         }
     }

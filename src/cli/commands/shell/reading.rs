@@ -73,6 +73,6 @@ impl Reading {
     /// Whether a page or a check has diagnosed the files.
     pub(super) fn has_assessment(&self) -> bool {
         self.kept.as_ref().is_some_and(|kept| kept.has_assessment())
-            || self.with_pages(|pages| pages.has_background())
+            || self.with_pages(|pages| pages.has_findings())
     }
 }

@@ -270,7 +270,7 @@ struct TextPrinter<'p, 'a> {
     derived: &'p DerivedState<'a>,
     options: PageOptions<'p>,
     /// It takes a replay and a diagnosis, so it is read only when a page asks.
-    background: &'p dyn Fn() -> &'p PageBackground,
+    background: &'p dyn Fn() -> PageBackground<'p>,
     prints_complete_pages: bool,
     is_first: bool,
     /// Whether the last entry had a title, rather than only a value.
@@ -301,14 +301,13 @@ impl TextPrinter<'_, '_> {
     fn try_print_page(&mut self, subject: &Subject, console: &mut Console<'_>) -> io::Result<bool> {
         let mut options = self.options;
         if self.prints_complete_pages {
-            options.history = (self.background)().history.as_ref();
-        }
-        if self.prints_complete_pages
-            && let Some((stop_predictions, marks)) = &(self.background)().findings
-        {
-            options.stop_predictions = Some(stop_predictions);
-            options.marks = Some(marks);
-            options.is_state_outdated = marks.is_state_outdated;
+            let PageBackground { history, findings } = (self.background)();
+            options.history = history;
+            if let Some((stop_predictions, marks)) = findings {
+                options.stop_predictions = Some(stop_predictions);
+                options.marks = Some(marks);
+                options.is_state_outdated = marks.is_state_outdated;
+            }
         }
         let caveat = Some(subject.caveat());
         options.has_caveat_above = self.shortfall.shown_doubt >= caveat;

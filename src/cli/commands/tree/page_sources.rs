@@ -13,31 +13,41 @@ use crate::plan::Premises;
 use crate::render::subject::{ProblemMarks, StopPredictions, Subject, build_history_index_for};
 use std::cell::OnceCell;
 use std::path::Path;
+use std::sync::atomic::Ordering;
 
 pub(crate) struct PageSources<'a> {
     pub(super) derived: DerivedState<'a>,
     /// Whether later commands will ask for other pages, as at a prompt.
     is_for_all_objects: bool,
-    background: OnceCell<PageBackground>,
+    history: OnceCell<Option<HistoryIndex>>,
+    /// `None` inside if the files cannot be diagnosed.
+    findings: OnceCell<Option<Findings>>,
 }
 
-pub(super) struct PageBackground {
-    pub(super) history: Option<HistoryIndex>,
-    pub(super) findings: Option<(StopPredictions, ProblemMarks)>,
+type Findings = (StopPredictions, ProblemMarks);
+
+pub(super) struct PageBackground<'p> {
+    pub(super) history: Option<&'p HistoryIndex>,
+    pub(super) findings: Option<&'p Findings>,
 }
 
 impl<'a> PageSources<'a> {
     pub(super) fn for_one_command(state: &'a State, files: &'a [ServerProperties]) -> Self {
         let derived = DerivedState::with_server_properties(state, files).with_full_replay();
-        Self { derived, is_for_all_objects: false, background: OnceCell::new() }
+        Self {
+            derived,
+            is_for_all_objects: false,
+            history: OnceCell::new(),
+            findings: OnceCell::new(),
+        }
     }
 
     pub(crate) fn for_all_objects(state: &'a State, files: &'a [ServerProperties]) -> Self {
         Self { is_for_all_objects: true, ..Self::for_one_command(state, files) }
     }
 
-    pub(crate) fn has_background(&self) -> bool {
-        self.background.get().is_some()
+    pub(crate) fn has_findings(&self) -> bool {
+        self.findings.get().is_some()
     }
 
     /// `subjects` are all that the command may show.
@@ -46,28 +56,46 @@ impl<'a> PageSources<'a> {
         path: &Path,
         subjects: &[Subject],
         ctx: &Context,
-    ) -> &PageBackground {
-        self.background.get_or_init(|| {
-            let _progress = start_spinner("reading the history");
-            let derived = &self.derived;
-            let secrets = ctx.flags.secrets_mode();
-            let wanted = if self.is_for_all_objects { None } else { Some(subjects) };
-            let (findings, history) = side_by_side(
-                || find_problems(path, ctx),
-                || build_history_index_for(derived, wanted, secrets),
-            );
+    ) -> PageBackground<'_> {
+        if self.history.get().is_none() {
+            self.read(path, subjects, ctx);
+        } else if !self.has_findings() {
+            self.keep_findings(find_problems(path, ctx), ctx);
+        }
+        PageBackground {
+            history: self.history.get().and_then(Option::as_ref),
+            findings: self.findings.get().and_then(Option::as_ref),
+        }
+    }
 
-            // The diagnosis has been freed by now, which makes room for the other replays.
-            release_free_pages();
-            if subjects.iter().any(|it| matches!(it, Subject::Topic(_) | Subject::User(_))) {
-                side_by_side(|| derived.access_history(), || derived.read_history_of(Kind::Config));
-            }
-            PageBackground { history, findings }
-        })
+    fn read(&self, path: &Path, subjects: &[Subject], ctx: &Context) {
+        let _progress = start_spinner("reading the history");
+        let derived = &self.derived;
+        let secrets = ctx.flags.secrets_mode();
+        let wanted = if self.is_for_all_objects { None } else { Some(subjects) };
+        let (findings, history) = side_by_side(
+            || find_problems(path, ctx),
+            || build_history_index_for(derived, wanted, secrets),
+        );
+        self.keep_findings(findings, ctx);
+        self.history.get_or_init(|| history);
+
+        // The diagnosis has been freed by now, which makes room for the other replays.
+        release_free_pages();
+        if subjects.iter().any(|it| matches!(it, Subject::Topic(_) | Subject::User(_))) {
+            side_by_side(|| derived.access_history(), || derived.read_history_of(Kind::Config));
+        }
+    }
+
+    /// After Ctrl-C, the next page tries again. It would otherwise show no problems.
+    fn keep_findings(&self, findings: Option<Findings>, ctx: &Context) {
+        if findings.is_some() || !ctx.interrupted.load(Ordering::Relaxed) {
+            self.findings.get_or_init(|| findings);
+        }
     }
 }
 
-fn find_problems(path: &Path, ctx: &Context) -> Option<(StopPredictions, ProblemMarks)> {
+fn find_problems(path: &Path, ctx: &Context) -> Option<Findings> {
     let assessment = assess_cluster(path, ctx).ok()?;
     let premises = Premises::new(&assessment, &ctx.server_properties);
     Some((StopPredictions::new(premises), ProblemMarks::new(&assessment)))
