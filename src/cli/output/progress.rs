@@ -5,6 +5,7 @@
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 use rustix::event::{PollFd, PollFlags, poll};
+use rustix::termios::{LocalModes, tcgetattr, tcgetpgrp};
 use std::io::{self, IsTerminal as _, Write};
 use std::os::fd::AsFd;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
@@ -49,7 +50,7 @@ fn line() -> MutexGuard<'static, Line> {
 impl Line {
     fn draw(&mut self) {
         let is_due = self.silent_since.is_some_and(|since| since.elapsed() >= SHOW_AFTER);
-        if !is_due || self.pause_count > 0 || self.is_in_output {
+        if !is_due || self.pause_count > 0 || self.is_in_output || is_terminal_taken() {
             return;
         }
 
@@ -90,6 +91,15 @@ impl Line {
     }
 }
 
+/// Whether another program uses the terminal: a pager, a question for a password, or the shell
+/// that has put this process in the background.
+fn is_terminal_taken() -> bool {
+    let stderr = io::stderr();
+    let ordinary = LocalModes::ICANON | LocalModes::ECHO;
+    tcgetattr(&stderr).is_ok_and(|modes| !modes.local_modes.contains(ordinary))
+        || tcgetpgrp(&stderr).is_ok_and(|group| group != rustix::process::getpgrp())
+}
+
 fn new_bar([template, message]: [&'static str; 2]) -> ProgressBar {
     let style = ProgressStyle::with_template(template);
     ProgressBar::with_draw_target(None, ProgressDrawTarget::stderr())
@@ -99,7 +109,7 @@ fn new_bar([template, message]: [&'static str; 2]) -> ProgressBar {
 
 /// From now on, shows the line whenever stderr is a terminal and nothing has been printed for a
 /// while. If the command `reads_stdin`, that waits for its first bytes: until then, the program at
-/// the other end may be asking for a password.
+/// the other end may be asking a question.
 pub(crate) fn show_while_silent(reads_stdin: bool) {
     if !io::stderr().is_terminal() || (reads_stdin && io::stdin().is_terminal()) {
         return;
@@ -152,9 +162,10 @@ pub(crate) struct ProgressAwareWriter<W> {
     reader: Reader,
 }
 
+#[derive(PartialEq, Eq)]
 enum Reader {
     Terminal,
-    /// It may print to the same terminal at any time, as `less` and `grep` do.
+    /// It may pass the output on to the same terminal, as `grep` does.
     Program,
     File,
 }
@@ -174,23 +185,20 @@ impl<W: AsFd> ProgressAwareWriter<W> {
 
 impl<W: Write> Write for ProgressAwareWriter<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        match self.reader {
-            Reader::File => self.out.write(bytes),
-            Reader::Program => {
-                stop();
-                self.out.write(bytes)
-            }
-            Reader::Terminal => {
-                let mut line = line();
-                line.clear();
-                let count = self.out.write(bytes)?;
-                if let Some(last) = bytes[..count].last() {
-                    line.is_in_output = *last != b'\n';
-                }
-                line.restart_silence();
-                Ok(count)
-            }
+        if self.reader == Reader::File {
+            return self.out.write(bytes);
         }
+
+        let mut line = line();
+        line.clear();
+        let count = self.out.write(bytes)?;
+        if self.reader == Reader::Terminal
+            && let Some(last) = bytes[..count].last()
+        {
+            line.is_in_output = *last != b'\n';
+        }
+        line.restart_silence();
+        Ok(count)
     }
 
     fn flush(&mut self) -> io::Result<()> {

@@ -306,20 +306,18 @@ impl Terminal {
 /// The input stalls until the test has seen the spinner, so nothing here depends on a time.
 #[test]
 fn a_waiting_terminal_shows_progress_and_then_only_the_answer() {
-    let script = r#"stty -echo; mkfifo input
-        { read -r go </dev/tty; cat "$1"; } >input &
-        "$0" cat --no-pager input /image/provenance -o kafka; echo done"#;
     let dir = tempfile::tempdir().unwrap();
-    let mut command = CommandBuilder::new("sh");
+    let input = dir.path().join("input");
+    assert!(Command::new("mkfifo").arg(&input).status().unwrap().success());
+    let mut command = CommandBuilder::new(env!("CARGO_BIN_EXE_kraftlens"));
     command.env("TERM", "xterm");
     command.cwd(dir.path());
-    command.args(["-c", script, env!("CARGO_BIN_EXE_kraftlens")]);
-    command.arg(snapshot());
+    command.args(["cat", "--no-pager", "input", "/image/provenance", "-o", "kafka"]);
     let mut terminal = Terminal::spawn(command);
 
     terminal.wait_for_suffix("working");
-    terminal.type_in("\n");
-    terminal.wait_for_suffix("done");
+    std::fs::write(&input, std::fs::read(snapshot()).unwrap()).unwrap();
+    terminal.wait_for_suffix("[UTC]");
     assert!(terminal.text().starts_with("offset "), "{}", terminal.text());
     assert!(!terminal.text().contains("working"), "{}", terminal.text());
 }
