@@ -1,11 +1,12 @@
 //! The answer of `info`, `audit` and `verify`: whether what they select fails the check.
 
 mod blind_spot;
+mod named_rules;
+mod safe_start;
 mod unseen_configs;
-mod unseen_partitions;
+mod unseen_directories;
 
 pub(crate) use blind_spot::BlindSpot;
-pub(crate) use unseen_configs::doubt_about_rules;
 
 use crate::base::answer::{Answer, Conclusion, Doubt};
 use crate::base::caveat::Caveat;
@@ -16,6 +17,7 @@ use crate::history::Gap;
 use crate::image::Progress;
 use crate::log::ServerProperties;
 use crate::plan::Assessment;
+use std::collections::BTreeSet;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum CheckCommand {
@@ -32,6 +34,8 @@ pub(crate) struct Check<'a> {
     pub least_severity: Option<Severity>,
     /// Those with which the clusters were diagnosed.
     pub options: &'a DiagnoseOptions,
+    /// Whether it passes only if a start is proven safe.
+    pub requires_safe_start: bool,
 }
 
 /// What was found in the paths.
@@ -45,6 +49,9 @@ pub(crate) struct CheckFindings<'a> {
     /// The cause of an error in the server log, which no filter hides.
     pub cause_in_server_log: Option<&'a Cause>,
     pub has_unread_file: bool,
+    pub is_recovery_plan: bool,
+    /// Set if files contradict a past state. For the latest state, that is a problem instead.
+    pub doubt_about_moment: Option<Doubt>,
 }
 
 /// The answer of a check, with the reasons why it cannot pass.
@@ -54,6 +61,42 @@ pub(crate) struct CheckAnswer {
     pub blind_spot: Option<BlindSpot>,
     /// For each cluster, what is unknown or assumed about the configs that were not seen.
     pub unseen_by_cluster: Vec<Vec<Caveat>>,
+    /// Why a start that must be safe is not proven so, as a clause. It is not escaped.
+    pub doubt_about_start: Option<String>,
+}
+
+/// The doubts of `audit --only` with these codes, for a table of problems whose conditions name
+/// them. `assessment` has the default options. Returns `None` if `progress` cancels.
+pub(crate) fn doubt_codes(
+    only_codes: BTreeSet<String>,
+    assessment: &Assessment,
+    progress: &dyn Progress,
+) -> Option<Answer> {
+    if only_codes.is_empty() {
+        return Some(Answer::shown());
+    }
+    let check = Check {
+        command: CheckCommand::Audit,
+        filter: &CauseFilter { only_codes, ..CauseFilter::default() },
+        least_severity: Some(Severity::Info),
+        options: &DiagnoseOptions::default(),
+        requires_safe_start: false,
+    };
+
+    let mut answer = Answer::shown()
+        .with_caveats(unseen_configs::of_selected_rules(&check, assessment))
+        .with_caveats(unseen_directories::of_selected_codes(&check, assessment));
+    let is_found = check.worst_selected(&assessment.diagnosis).is_some();
+    if let Some(caveat) = unseen_configs::of_min_isr(&check, assessment, is_found, progress)? {
+        answer.add_doubt(Doubt::Undecided);
+        answer.add_caveat(caveat);
+    }
+    Some(answer)
+}
+
+/// A past state is read from one log. Today's other files say nothing about that time.
+fn is_past(assessment: &Assessment) -> bool {
+    assessment.cluster.best_node().log.cutoff_offset().is_some()
 }
 
 impl Check<'_> {
@@ -64,7 +107,7 @@ impl Check<'_> {
         progress: &dyn Progress,
     ) -> Option<CheckAnswer> {
         let has_failed = self.is_failed_by(findings);
-        let mut answer = Answer::of_check(has_failed);
+        let mut answer = Answer::of_check(has_failed).with_doubts(findings.doubt_about_moment);
         if findings.has_unread_file {
             answer.add_doubt(Doubt::UnreadFile);
         }
@@ -86,7 +129,7 @@ impl Check<'_> {
             let mut unseen = Vec::new();
             if !has_failed {
                 unseen = unseen_configs::of_selected_rules(self, assessment);
-                unseen.extend(unseen_partitions::of_selected_codes(self, assessment));
+                unseen.extend(unseen_directories::of_selected_codes(self, assessment));
             }
             if let Some(caveat) =
                 unseen_configs::of_min_isr(self, assessment, has_failed, progress)?
@@ -109,7 +152,13 @@ impl Check<'_> {
         if blind_spot.is_some() {
             answer.add_doubt(Doubt::LostRecords);
         }
-        Some(CheckAnswer { answer, blind_spot, unseen_by_cluster })
+
+        let mut judged =
+            CheckAnswer { answer, blind_spot, unseen_by_cluster, doubt_about_start: None };
+        if self.requires_safe_start {
+            safe_start::require(&mut judged, findings);
+        }
+        Some(judged)
     }
 
     fn is_failed_by(&self, findings: &CheckFindings<'_>) -> bool {

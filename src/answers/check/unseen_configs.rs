@@ -8,6 +8,7 @@ use crate::base::text::{join_and, join_with_noun};
 use crate::diagnosis::config_files::{compares_files, reads_only_files};
 use crate::diagnosis::diagnose;
 use crate::diagnosis::rules::framework::Rule;
+use crate::diagnosis::rules::migration::migration_not_enabled;
 use crate::diagnosis::rules::{configs, controllers, security, static_configs, topics, voters};
 use crate::image::{Image, Progress};
 use crate::kafka::configs::THREAD_COUNT_KEYS;
@@ -44,6 +45,11 @@ const RULES_OF_CONFIGS: &[(&Rule, Source, Precondition)] = &[
     (&static_configs::unread_config::RULE, Source::Brokers, |_| true),
     (&configs::refused_thread_count::RULE, Source::Brokers, has_dynamic_thread_count),
     (&controllers::decommissioned_static_voter::RULE, Source::VoterFiles, has_unseen_marked_voter),
+    (
+        &migration_not_enabled::RULE,
+        Source::VoterFiles,
+        migration_not_enabled::may_be_enabled_in_files,
+    ),
     (&security::missing_inter_broker_user::RULE, Source::BrokerFiles, |_| true),
     (&security::unenforced_acls::RULE, Source::BrokerFiles, |image| !image.acls().is_empty()),
     (&topics::no_offsets_topic::RULE, Source::Brokers, may_lack_internal_topic),
@@ -75,15 +81,14 @@ pub(super) fn of_selected_rules(check: &Check<'_>, assessment: &Assessment) -> V
         return Vec::new();
     }
     let image = assessment.diagnosis.audited_state.image();
-    // Today's files do not show what a node ran with at an earlier time.
-    let is_past = check.options.audit_options.overrides.is_past_state;
+    let is_past = super::is_past(assessment);
     let files = if is_past { Vec::new() } else { assessment.cluster.server_properties(&[]) };
     let is_selected = |code: &str| check.filter.only_codes.contains(code);
     Vec::from_iter(doubt_about_rules(is_selected, image, &files, is_past))
 }
 
 /// A doubt if any of the selected rules needs the configs of a node that `files` do not show.
-pub(crate) fn doubt_about_rules(
+fn doubt_about_rules(
     is_selected: impl Fn(&str) -> bool,
     image: &Image,
     files: &[ServerProperties],
@@ -108,6 +113,8 @@ pub(crate) fn doubt_about_rules(
 
     let help = if is_past {
         "Only the latest state has files"
+    } else if files.iter().any(|it| it.node_id().is_some_and(|id| nodes.contains(&id))) {
+        "Pass whole files, and not excerpts"
     } else {
         "Pass the files with --server-properties"
     };
@@ -125,13 +132,15 @@ fn find_unseen_nodes(source: Source, image: &Image, files: &[ServerProperties]) 
     let is_any_up = registered.values().any(|broker| !broker.fenced);
     let brokers = registered.values().filter(|it| !it.fenced || !is_any_up).map(|it| it.id);
     let voters = image.quorum().voter_ids().into_iter().map(|id| id.0);
-    let with_file = BTreeSet::from_iter(files.iter().filter_map(ServerProperties::node_id));
+    // An excerpt says nothing about the keys that it lacks.
+    let whole_files = files.iter().filter(|file| file.is_complete());
+    let with_file = BTreeSet::from_iter(whole_files.filter_map(ServerProperties::node_id));
     let lacks_file = |id: &i32| !with_file.contains(id);
 
     match source {
         Source::Brokers => {
             let configs = BrokerConfigs::new(image, files);
-            brokers.filter(|id| !configs.knows_static_configs(*id)).collect()
+            brokers.filter(|id| configs.may_set_other_keys(*id)).collect()
         }
         Source::BrokerFiles => brokers.filter(lacks_file).collect(),
         Source::VoterFiles => voters.filter(lacks_file).collect(),

@@ -172,8 +172,10 @@ pub enum Downtime {
     Together,
     /// The nodes stay down.
     ForGood,
-    /// No client depends on the nodes by then. Earlier steps have moved their work elsewhere, there
-    /// is no quorum, or they have never served this cluster.
+    /// The nodes stay down, and earlier steps have moved their replicas away. Their votes still count.
+    AfterReassignment,
+    /// The nodes have neither a replica nor a vote that counts by then, so the stop costs nothing.
+    /// Earlier steps have taken both away, there is no quorum, or they never served this cluster.
     OutOfService,
 }
 
@@ -631,6 +633,11 @@ impl Command {
     /// `Command::needing_no_cluster(["mv", from, to])`.
     pub(crate) fn needing_no_cluster(argv: impl IntoIterator<Item = impl Into<String>>) -> Self {
         Self { argv: argv.into_iter().map(Into::into).collect(), needs_leader: false }
+    }
+
+    /// A path as an argument. JSON holds only UTF-8, so any other name becomes a placeholder.
+    pub(crate) fn text_argument(path: impl AsRef<std::ffi::OsStr>) -> String {
+        path.as_ref().to_str().unwrap_or("PATH").to_owned()
     }
 }
 

@@ -38,7 +38,7 @@ use std::path::PathBuf;
 Examples:
   kraftlens whatif /var/lib/kafka
   kraftlens whatif /var/lib/kafka 3
-  kraftlens whatif /var/lib/kafka rack:zone-a,controller:3001")]
+  kraftlens whatif /var/lib/kafka rack:zone-a,controller:3001 --server-properties configs")]
 pub(crate) struct WhatifArgs {
     /// Directory, file or archive to read, or - for stdin
     #[arg(default_value = ".", hide_default_value = true)]
@@ -88,7 +88,7 @@ struct Document<'a> {
 struct OutageEntry<'a> {
     #[serde(flatten)]
     outage: &'a Outage<'a>,
-    /// The affected partitions, worst first.
+    /// The affected partitions, worst first. If the outage is not known to be harmful, those that may be.
     #[serde(serialize_with = "serialize_rows")]
     #[cfg_attr(test, schemars(with = "Vec<PartitionRow<'static>>"))]
     partitions: &'a Outage<'a>,
@@ -124,7 +124,7 @@ const CSV_HEADER: &str = "without,object,topic,partition,impact,leaderBefore,lea
 
 /// Builds each row when it is written, since a rack may have a million partitions.
 fn rows<'a>(outage: &'a Outage<'a>) -> impl Iterator<Item = PartitionRow<'a>> {
-    outage.affected_partitions.iter().map(|affected| {
+    outage.partitions_to_list().iter().map(|affected| {
         let topic = affected.topic;
         let partition = affected.partition;
         let election = outage.predict_election(topic, partition);
@@ -176,10 +176,10 @@ pub(crate) fn run(args: &WhatifArgs, ctx: &Context, console: &mut Console<'_>) -
     }
     match args.format {
         RowFormat::Text => {
-            let path = args.path.to_string_lossy();
+            let paths = std::slice::from_ref(&args.path);
             let page = match review.brokers_and_racks() {
                 Some((brokers, racks)) => each_outage_page(brokers, racks, |part| {
-                    ctx.suggested_command(&["whatif", &path, part])
+                    ctx.suggested_command(&["whatif"], paths, &[part])
                 }),
                 None => outage_page(&outages[0]),
             };

@@ -6,7 +6,7 @@ use crate::base::text::{Thousands, counted, join_all};
 use crate::diff::{Difference, RiskCode, Totals};
 use std::collections::BTreeSet;
 
-impl DiffQuestion<'_> {
+impl DiffQuestion<'_, '_> {
     pub(super) fn find_unknown_risks(&self, totals: &Totals) -> Vec<Caveat> {
         let mut caveats = Vec::from_iter(self.partly_known_states(totals));
         caveats.extend(self.unseen_configs(totals));
@@ -14,7 +14,7 @@ impl DiffQuestion<'_> {
         let assumptions = totals.unseen.assumptions.iter().map(|it| it.describe());
         if self.gate.is_about_risks() && assumptions.len() > 0 {
             let summary = format!(
-                "without server.properties, the ratings assume that {}",
+                "where no server.properties settles it, the ratings assume that {}",
                 join_all(assumptions)
             );
             caveats.push(Caveat::remark(CaveatCode::AssumedConfigs, summary));

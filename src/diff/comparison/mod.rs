@@ -28,7 +28,7 @@ use crate::image::{ConfigResource, Image, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::{is_masked_value, is_redacted_by_hand, is_secret_config};
 use crate::log::ServerProperties;
-use crate::model::known::{Known, KnownImage, KnownState, Unknown};
+use crate::model::known::{Known, KnownImage, KnownState, NotKnown};
 use crate::model::{Id, Kind, Object, RecordSubject, compare_secrets};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -246,7 +246,7 @@ impl<'a> Comparison<'a> {
                 self.assess(difference, Reach::AllTopics)
             }
             Ok(false) => DifferenceOutcome::Unselected,
-            Err(Unknown) => unrated::unrated(difference, false),
+            Err(NotKnown) => unrated::unrated(difference, false),
         }
     }
 
@@ -330,7 +330,7 @@ impl<'a> Comparison<'a> {
 
         let change = self.assessor.assess(difference.clone(), Reach::AllTopics);
         let is_found = change.risks.iter().any(|risk| risk.code == RiskCode::ClientsCutOff);
-        if is_found || change.is_fully_rated { Ok(is_found) } else { Err(Unknown) }
+        if is_found || change.is_fully_rated { Ok(is_found) } else { Err(NotKnown) }
     }
 
     /// The part of a difference that may be selected, and the topics for which to assess it. These
@@ -351,7 +351,7 @@ impl<'a> Comparison<'a> {
         if certain != possible
             && self.selection.narrow(selected.clone(), object, Some(certain)).is_none()
         {
-            return Some((selected, Err(Unknown)));
+            return Some((selected, Err(NotKnown)));
         }
         let reach =
             if certain.reaches_selected_topic { Reach::SelectedTopics } else { Reach::AllTopics };
@@ -534,7 +534,7 @@ impl<'a> Comparison<'a> {
             None => (is_change && !is_doubtful).then_some(DifferenceOutcome::Unselected),
             Some(_) if is_doubtful => Some(DifferenceOutcome::HiddenByDamage),
             Some((difference, Ok(reach))) => Some(self.assess(difference, reach)),
-            Some((difference, Err(Unknown))) => Some(unrated::unrated(difference, false)),
+            Some((difference, Err(NotKnown))) => Some(unrated::unrated(difference, false)),
         }
     }
 
@@ -563,6 +563,14 @@ impl<'a> Comparison<'a> {
     /// Stops at the first error from `emit` and returns it.
     pub fn run<E>(
         &self,
+        emit: &mut dyn FnMut(AssessedDifference) -> Result<(), E>,
+    ) -> Result<Totals, E> {
+        self.run_for_kinds(|_| true, emit)
+    }
+
+    fn run_for_kinds<E>(
+        &self,
+        includes: fn(Kind) -> bool,
         emit: &mut dyn FnMut(AssessedDifference) -> Result<(), E>,
     ) -> Result<Totals, E> {
         let judge = |difference: Difference, object: &Object<'_>| {
@@ -600,7 +608,7 @@ impl<'a> Comparison<'a> {
             count_and_emit((part, outcome))
         };
         let is_cross_cluster = self.selection.is_cross_cluster;
-        for_each_difference(self.images, is_cross_cluster, |_| true, judge, &mut merge_or_emit)?;
+        for_each_difference(self.images, is_cross_cluster, includes, judge, &mut merge_or_emit)?;
         let others = self
             .topic_default_outcomes()
             .into_iter()
@@ -644,27 +652,20 @@ impl<'a> Comparison<'a> {
         totals
     }
 
-    /// The worst risk of each changed object that has one. There may be millions of partitions, so
-    /// they are not compared.
-    pub(crate) fn worst_risks_without_partitions(&self) -> HashMap<Id, RiskCode> {
+    /// The worst risk of each changed object that is known to have one. There may be millions of
+    /// partitions, so they are not compared.
+    pub(crate) fn worst_risks_without_partitions(&self) -> (HashMap<Id, RiskCode>, Totals) {
         let mut risks = HashMap::new();
-        let Ok(()) = for_each_difference::<_, Infallible>(
-            self.images,
-            self.selection.is_cross_cluster,
-            |kind| kind != Kind::Partition,
-            |difference, object| self.judge(difference, object),
-            &mut |outcome| {
-                if let DifferenceOutcome::Change(change) =
-                    self.unrated_unless_level_is_known(outcome)
-                    && !change.is_unrated()
+        let Ok(totals) =
+            self.run_for_kinds::<Infallible>(|kind| kind != Kind::Partition, &mut |change| {
+                if !change.is_unrated()
                     && let Some(risk) = change.worst_risk()
                 {
                     risks.insert(change.difference.id, risk);
                 }
                 Ok(())
-            },
-        );
-        risks
+            });
+        (risks, totals)
     }
 
     /// Like [`Self::run`], but by risk level, the worst first. There may be millions of changes, so

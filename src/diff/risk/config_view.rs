@@ -199,6 +199,12 @@ impl<'a> ConfigView<'a> {
         self.effective().find_default_change_on_old_broker(broker)
     }
 
+    /// Whether it has seen such a change, or may have before the log begins.
+    pub(super) fn may_keep_seven_days(&self, broker: i32) -> bool {
+        self.exposed_to_bug_since(broker).is_some()
+            || self.effective().may_have_dropped_retention_earlier(broker)
+    }
+
     /// The value of a broker config on a node.
     pub(super) fn of_node(&self, node: i32, key: &str) -> Known<Resolved> {
         Ok(Resolved::new(self.image.effective_link(self.files, &self.edits, node, key)?))

@@ -63,7 +63,7 @@ pub struct RoleSettings {
 /// What the nodes that decide on a request do not show. Any of it could allow more.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct UnseenSettings {
-    /// The keys whose values are redacted or variables.
+    /// The keys whose values are redacted or variables, or that an excerpt lacks.
     pub hidden_keys: BTreeSet<&'static str>,
     /// The keys of the nodes whose files were not passed.
     pub missing_keys: BTreeSet<&'static str>,
@@ -95,7 +95,7 @@ struct NodeSettings {
     id: Option<i32>,
     is_broker: bool,
     is_controller: bool,
-    /// Whether its file was read, so that a key is unknown only if its value is hidden.
+    /// Whether a file of it was read, which may hide a value or be only an excerpt.
     has_file: bool,
     authorizer: Option<String>,
     super_users: Option<BTreeSet<String>>,
@@ -183,7 +183,9 @@ fn read_nodes(image: &Image, files: &[ServerProperties]) -> Vec<NodeSettings> {
         node.has_file = true;
         node.is_broker = file.may_be_of_broker();
         node.is_controller = file.is_controller() || (!file.has_roles() && node.is_controller);
-        node.fill_in(|key| Some(file.get(key).unwrap_or_default().into()));
+        // An excerpt says nothing about the keys that it lacks.
+        let if_absent = file.is_complete().then_some("");
+        node.fill_in(|key| file.get(key).or(if_absent).map(Cow::from));
         nodes.push(node);
     }
 
@@ -233,6 +235,25 @@ impl RoleSettings {
         settings
     }
 
+    /// Leaves only what all nodes with the role allow.
+    fn restrict(&mut self, nodes: &[NodeSettings], has_role: fn(&NodeSettings) -> bool) {
+        let classes = values_of_role(nodes, has_role, |node| node.authorizer.as_ref());
+        if !self.has_authorizer()
+            && let Some(class) = classes.into_iter().max()
+        {
+            self.authorizer.clone_from(class);
+        }
+
+        for list in values_of_role(nodes, has_role, |node| node.super_users.as_ref()) {
+            self.super_users.retain(|user| list.contains(user));
+            self.hidden_super_users.retain(|user| list.contains(user));
+        }
+
+        let flags =
+            values_of_role(nodes, has_role, |it| it.allow_everyone_if_no_acl_found.as_ref());
+        self.allow_everyone_if_no_acl_found &= !flags.contains(&&false);
+    }
+
     /// Whether ACLs are enforced on all of these nodes.
     pub(crate) fn has_authorizer(&self) -> bool {
         !self.authorizer.is_empty()
@@ -273,6 +294,14 @@ impl AuthorizerSettings {
             nodes.iter().filter_map(|it| it.allow_everyone_if_no_acl_found),
         );
         Self { nodes, ..settings }
+    }
+
+    /// With the least that any node of a role allows, in place of the most.
+    pub(crate) fn strictest(&self) -> Self {
+        let mut strictest = self.clone();
+        strictest.brokers.restrict(&self.nodes, |node| node.is_broker);
+        strictest.controllers.restrict(&self.nodes, |node| node.is_controller);
+        strictest
     }
 
     /// Notes whether a key is unknown, or differs.

@@ -1,7 +1,7 @@
 //! The configs of all brokers side by side, and where each value comes from.
 
 use super::RACK_KEY;
-use super::chain::{Certainty, ConfigChain, ConfigLink};
+use super::chain::{ConfigChain, ConfigLink, ValueCertainty};
 use super::resolution::{NodeStatics, setting_name, static_setting};
 use crate::image::{Broker, ConfigResource, Image};
 use crate::kafka::codes::ConfigResourceType;
@@ -154,6 +154,13 @@ impl<'a> BrokerConfigs<'a> {
         self
     }
 
+    /// See [`EffectiveConfigs::doubting_corrected_files`].
+    #[must_use]
+    pub(crate) fn doubting_corrected_files(mut self) -> Self {
+        self.effective = self.effective.doubting_corrected_files();
+        self
+    }
+
     /// The releases that a node may run.
     pub(crate) fn releases(&self, node: i32) -> ReleaseRange {
         self.releases_by_node.get(&node).copied().unwrap_or(self.broker_releases)
@@ -219,9 +226,10 @@ impl<'a> BrokerConfigs<'a> {
         }
     }
 
-    /// Whether a broker reported any static configs, or its file was given.
+    /// Whether a broker reported any static configs, or a file with readable values was given.
     pub(crate) fn knows_static_configs(&self, broker: i32) -> bool {
-        self.reported_static_configs(broker).is_some() || self.file(broker).is_some()
+        self.reported_static_configs(broker).is_some()
+            || self.file(broker).is_some_and(|file| !file.is_utf16())
     }
 
     /// Whether a broker may set keys that neither its report nor a complete file shows.
@@ -293,7 +301,7 @@ impl<'a> BrokerConfigs<'a> {
                 has_refused_step = true;
             } else if has_refused_step && link.is_known() {
                 // The default may have been changed in several smaller steps.
-                link.certainty = Certainty::Assumed;
+                link.certainty = ValueCertainty::Assumed;
             }
         }
         chain

@@ -1,6 +1,6 @@
 //! The answers that are derived from a whole state, and are computed only once.
 
-use super::{Known, KnownImage, KnownPartition, Unknown};
+use super::{Known, KnownImage, KnownPartition, NotKnown};
 use crate::image::rewind::Key;
 use crate::image::{BrokerList, FieldSet, METADATA_VERSION, State};
 use crate::kafka::configs::ALLOW_EVERYONE_KEY;
@@ -44,11 +44,29 @@ impl<'a> KnownState<'a> {
 
     /// The same state with `allow.everyone.if.no.acl.found=true`, unless an input shows that config.
     pub(crate) fn supposing_open_default(&self) -> Self {
-        let mut authorizer = self.derived.authorizer().clone();
+        let supposed = self.supposed_authorizer.as_deref();
+        let mut authorizer = supposed.unwrap_or(self.derived.authorizer()).clone();
         if self.lacks_authorizer_setting(ALLOW_EVERYONE_KEY) {
             authorizer.settings.brokers.allow_everyone_if_no_acl_found = true;
             authorizer.settings.controllers.allow_everyone_if_no_acl_found = true;
         }
+        self.with_authorizer(authorizer)
+    }
+
+    /// Whether a node allows less than another one with the same role.
+    pub(crate) fn has_stricter_node(&self) -> bool {
+        let settings = &self.derived.authorizer().settings;
+        settings.strictest() != *settings
+    }
+
+    /// The same state with only the access that all nodes allow.
+    pub(crate) fn supposing_strictest_node(&self) -> Self {
+        let mut authorizer = self.derived.authorizer().clone();
+        authorizer.settings = authorizer.settings.strictest();
+        self.with_authorizer(authorizer)
+    }
+
+    fn with_authorizer(&self, authorizer: Authorizer) -> Self {
         let state = Self::new(self.derived.state(), self.server_properties());
         Self { supposed_authorizer: Some(Box::new(authorizer)), ..state }
     }
@@ -93,7 +111,7 @@ impl<'a, D: Borrow<DerivedState<'a>>> KnownState<'a, D> {
         let inherited_from = |leader| {
             let (value, source) = resolver.resolve(None, leader);
             match view.first_unknown_source(leader, &[MIN_ISR_KEY], None) {
-                Some(unknown) if unknown <= source => Err(Unknown),
+                Some(unknown) if unknown <= source => Err(NotKnown),
                 _ => Ok((value, source)),
             }
         };
@@ -103,7 +121,7 @@ impl<'a, D: Borrow<DerivedState<'a>>> KnownState<'a, D> {
 
         // It rarely matters which replica leads, if any.
         let leaders = partition.list(BrokerList::Replicas)?.iter().chain([NO_NODE]);
-        leaders.map(inherited_from).all_equal_value().unwrap_or(Err(Unknown))
+        leaders.map(inherited_from).all_equal_value().unwrap_or(Err(NotKnown))
     }
 
     /// Whether [`Self::min_isr`] is only a guess, since no input shows the leader's static config.
@@ -126,7 +144,7 @@ impl<'a, D: Borrow<DerivedState<'a>>> KnownState<'a, D> {
     /// How many replicas are assigned to a broker.
     pub(crate) fn replica_count(&self, broker: i32) -> Known<u64> {
         if self.derived().lacks_in_partitions(FieldSet::REPLICAS) {
-            return Err(Unknown);
+            return Err(NotKnown);
         }
         Ok(self.derived().broker_load(broker).replica_count)
     }

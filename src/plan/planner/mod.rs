@@ -22,7 +22,7 @@ use crate::base::problem::{Code, DefectSpecialCase, FixAction, Severity};
 use crate::diagnosis::{Cause, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, ForkKind, NewVoterList, NodeIndex, Voters, state_changing_records};
 use crate::predict::{
-    AbsentVoters, Loss, Outcome, QuorumElection, Scenario, Unknown, Verdict, verdict,
+    AbsentVoters, Loss, Outcome, QuorumElection, Scenario, UnknownReason, Verdict, verdict,
 };
 use replica_repair::{simulate_replica_repair, simulate_restore};
 
@@ -77,8 +77,10 @@ impl Planner<'_> {
             return self.add_steps_to_finish_apply();
         }
 
-        if matches!(as_they_are, Verdict::Unknown(Unknown::NoSegments) | Verdict::ForeignVoter)
-            || self.awaits_new_list()
+        if matches!(
+            as_they_are,
+            Verdict::Unknown(UnknownReason::NoSegments) | Verdict::ForeignVoter
+        ) || self.awaits_new_list()
         {
             // There is nothing to repair: either the data is gone, or only a setting is wrong.
             self.verdict = Some(as_they_are);
@@ -199,8 +201,8 @@ impl Planner<'_> {
         }
     }
 
-    /// A problem usually leaves the steps to its own fixes. But a warning must not hide the order or
-    /// the backup without which the start loses messages, and those come with the start.
+    /// A problem usually leaves the steps to its own fixes, and `broker_start` adds the precautions
+    /// for the start after them. If a warning can wait, an order is clearer as numbered steps.
     fn is_start_the_next_step(&self) -> bool {
         let Some(severity) = self.diagnosis.worst_severity_once_started() else { return true };
         let risks_messages = !self.plan.loss.tails.is_empty() || !self.diagnosis.overdue.is_empty();
@@ -270,7 +272,7 @@ impl Planner<'_> {
         self.simulation = Simulation::new(self.cluster);
         self.plan_start_without_repair();
         if !self.is_start_forbidden() {
-            self.verdict = Some(Verdict::Unknown(Unknown::Problems));
+            self.verdict = Some(Verdict::Unknown(UnknownReason::Problems));
         }
 
         let recover = "stop all nodes, and run `kraftlens recover`, which follows the log. Moving \

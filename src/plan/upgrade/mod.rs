@@ -59,7 +59,8 @@ pub(crate) struct Preflight {
     #[serde(skip)]
     pub unconfirmed_controller_release: Option<Release>,
     /// False if a voter would be retired, a node would not start on the target release, the request
-    /// breaks something, or the cluster must not be started at all.
+    /// breaks something or may change an unseen min.insync.replicas, or the cluster must not be
+    /// started at all.
     #[serde(rename = "safe")]
     pub keeps_nodes_running: bool,
     #[serde(skip)]
@@ -255,19 +256,35 @@ impl Preflight {
         ))
     }
 
+    /// Set if the request may change a min.insync.replicas that was not seen.
+    pub(crate) fn describe_unseen_min_isr(&self) -> Option<String> {
+        let nodes = self.afterwards.min_isr.as_ref()?.describe_unseen_nodes()?;
+        Some(format!(
+            "eligible leader replicas could change the brokers' {MIN_ISR_KEY}. Pass the files of \
+             {nodes} with --server-properties, or first set a cluster-wide default"
+        ))
+    }
+
     /// Whether the files cannot show what Kafka would answer.
     pub(crate) fn is_unknown(&self) -> bool {
         self.is_incomplete || self.unconfirmed_controller_release.is_some()
     }
 
     /// Adds the wait for a snapshot, if one of the nodes' `copies` has an earlier level that the
-    /// release of an upgrade stops at.
+    /// release of an upgrade, or that of a temporary node, stops at.
+    // Kafka: a node with an empty log fetches the leader's newest snapshot, or else the whole log.
     fn add_wait_before_upgrade(&mut self, copies: &[&Image]) {
-        let Some(release) = self.request.needed_release() else { return };
+        let mut installed = Vec::from_iter(self.request.needed_release());
+        installed.retain(|release| Some(*release) > self.cluster.newest_release());
+        let mut fixes = self.variant_verdicts.iter().flat_map(|verdict| &verdict.fixes);
+        if fixes.any(temporary_node::starts_temporary_node) {
+            installed.push(NEWEST_RELEASE);
+        }
+        let stopping = installed.into_iter().find(|release| has_superseded_level(copies, *release));
+        let Some(release) = stopping else { return };
+
         let step = UpgradeStep::from(wait_for_snapshot(release));
-        if Some(release) > self.cluster.newest_release()
-            && has_superseded_level(copies, release)
-            && !self.variant_verdicts.iter().any(VariantVerdict::has_intermediate_upgrade)
+        if !self.variant_verdicts.iter().any(VariantVerdict::has_intermediate_upgrade)
             && !self.steps.contains(&step)
         {
             self.steps.push(step);

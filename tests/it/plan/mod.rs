@@ -2,6 +2,7 @@
 
 pub(crate) mod backup_first;
 pub(crate) mod backups;
+mod busybox;
 mod cases;
 mod exceptions;
 mod fault_pairs;
@@ -11,5 +12,6 @@ mod retention_overrides;
 pub(crate) mod revert;
 #[cfg(feature = "cli")]
 mod same_answer;
+pub(crate) mod starts;
 mod steps;
 pub(crate) mod stops;

@@ -15,7 +15,11 @@ fn sample(state: &str) -> PathBuf {
 }
 
 fn ask(state: &str, request: &str) -> Value {
-    answer(&sample(state), &request.split(' ').collect::<Vec<_>>())
+    // Without a file, it is unknown what enabling eligible leader replicas does to the min ISR.
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, "process.roles=broker,controller\nmin.insync.replicas=1\n").unwrap();
+    let words = request.split(' ').chain(["--server-properties", arg(file.path())]);
+    answer(&sample(state), &Vec::from_iter(words))
 }
 
 /// The arguments for a row of answers.txt; `None` if it is not about the files.
@@ -194,7 +198,9 @@ fn min_isr_that_kafka_would_replace_is_unsafe() {
         items(&replaced["steps"][0]["command"]["argv"]).contains(&json!("min.insync.replicas=2"))
     );
 
-    assert_eq!(enable_elr("1", &[])["safe"], true);
+    // The active controller's value was not seen, and may be 2.
+    let unseen = enable_elr("1", &[]);
+    assert_eq!((&unseen["breaks"], &unseen["safe"]), (&json!([]), &json!(false)));
     let default = builder::config(4, "", "min.insync.replicas", Some("2"));
     assert_eq!(enable_elr("2", &[default])["safe"], true);
 }

@@ -14,7 +14,10 @@ pub(super) fn answer(path: &Path, request: &[&str]) -> Value {
     let ran = kraftlens(&args);
     let answer: Value = serde_json::from_str(&ran.out)
         .unwrap_or_else(|e| panic!("{args:?}: {e}: {}{}", ran.out, ran.err));
+    let mut caveats = answer["caveats"].as_array().unwrap().iter();
+    let lacks_configs = caveats.any(|it| it["code"] == "unknown-configs" && it["isDoubt"] == true);
     let status = match answer["accepted"].as_bool() {
+        Some(true) if lacks_configs => 2,
         _ if answer["safe"] != true => 1,
         Some(is_accepted) => i32::from(!is_accepted),
         None => 2,
@@ -787,5 +790,26 @@ fn dynamic_configs_that_kafka_4_ignores_get_a_note() {
             note_codes(&answer(dir.path(), &[release])).contains(&"ignored-dynamic-config")
         };
         assert_eq!([has_note("4.4"), has_note("3.9")], [is_ignored, false], "{key}={value}");
+    }
+}
+
+/// Kafka 4.4.0 exits at such a record, also if a later one raises the level.
+#[test]
+fn temporary_node_waits_for_a_snapshot_if_the_log_has_a_level_below_7() {
+    for (first_level, needs_wait) in [(4, true), (7, false)] {
+        let temp = tempfile::tempdir().unwrap();
+        let records = [
+            builder::feature("metadata.version", first_level),
+            builder::feature("metadata.version", 19),
+            builder::voters(&[(1, 1, "a")]),
+            old_node("Controller", 1, 21),
+            old_node("Controller", 9, 19),
+        ];
+        builder::write(temp.path(), &records);
+
+        let request = ["metadata.version=21", "--kafka=stock", "--release=3.9"];
+        let steps = answer(temp.path(), &request)["steps"].to_string();
+        let (earlier, _) = steps.split_once("from a temporary node").expect(&steps);
+        assert_eq!(earlier.contains("has written a snapshot"), needs_wait, "{steps}");
     }
 }

@@ -134,6 +134,23 @@ fn plan_that_fills_an_empty_replica_stops_nothing_after_its_start() {
 }
 
 #[test]
+fn copy_to_a_new_disk_is_compared_with_the_other_replicas() {
+    let (_temp, dir) = saved_cluster("empty-replica-in-stopped-cluster");
+    let source = dir.join("node-5/data/orders-0");
+    fs::remove_dir_all(dir.join("node-4/data/orders-0")).unwrap();
+    crate::support::copy_dir(&source, &dir.join("node-4/data/orders-0"));
+    assert!(assess_path(&dir).diagnosis.verdict.is_safe());
+
+    // Broker 5 has a second batch, which the copy lacks.
+    let segment = source.join("00000000000000000000.log");
+    let batch = fs::read(&segment).unwrap();
+    fs::write(&segment, [&batch[..], &100i64.to_be_bytes(), &batch[8..]].concat()).unwrap();
+    let answer = assess_path(&dir);
+    assert!(!answer.diagnosis.verdict.is_safe());
+    assert_eq!(outline(&answer)[..2], ["backup [5]", "start [4]"], "{}", describe(&answer));
+}
+
+#[test]
 fn empty_replica_is_stopped_at_once_and_then_gets_a_copy() {
     let (_temp, dir) = saved_cluster("empty-replica-running");
     for answer in [assess_running(&dir, &[1, 4, 5]), assess_path(&dir.join("node-1"))] {
@@ -205,6 +222,77 @@ fn stop_comes_before_a_copied_directory_is_reformatted() {
     assert!(stop.when.is_some_and(When::is_dangerous) && reformat.when == stop.when);
 }
 
+#[test]
+fn stop_that_names_no_broker_costs_what_the_worst_one_does() {
+    let stop_with_replicas = |replicas: &[i32]| {
+        let records = [
+            feature("metadata.version", 29),
+            broker(1, 3, 33, "a", &[]).set("LogDirs", vec![OTHER_DISK]),
+            broker(2, 3, 33, "b", &[]).set("LogDirs", vec![OTHER_DISK]),
+            topic("t", T),
+            partition(T, 0, replicas).set("Directories", vec![OTHER_DISK; replicas.len()]),
+        ];
+        let temp = tempfile::tempdir().unwrap();
+        builder::write(temp.path(), &records);
+        let answer = assess_path(temp.path());
+        find(&answer, Code::SharedDirectoryId.as_str()).unwrap().fixes[0].text()
+    };
+    let costly = stop_with_replicas(&[2]);
+    assert!(costly.ends_with("While node 2 is down, t-0 would go offline"), "{costly}");
+    assert!(!stop_with_replicas(&[1, 2]).contains("would"));
+}
+
+#[test]
+fn no_step_waits_for_a_broker_that_needs_this_step_to_start() {
+    let refused = config(2, "t", "retention.ms", Some("never"));
+    for (code, level, second_disk, later) in [
+        (Code::SharedDirectoryId.as_str(), 29, OTHER_DISK, None),
+        ("refused-topic-config", 14, DISKS[0], Some(refused)),
+    ] {
+        let mut records = vec![
+            feature("metadata.version", level),
+            broker(1, 3, 33, "a", &[]).set("LogDirs", vec![OTHER_DISK]),
+            broker(2, 3, 33, "b", &[]).set("LogDirs", vec![second_disk]).set("Fenced", true),
+            topic("t", T),
+            partition(T, 0, &[1, 2]).set("Directories", vec![OTHER_DISK, second_disk]),
+            partition_change(0).set("Isr", vec![1]),
+        ];
+        records.extend(later);
+        let temp = tempfile::tempdir().unwrap();
+        builder::write(temp.path(), &records);
+
+        let answer = assess_path(temp.path());
+        let first = find(&answer, code).unwrap().fixes[0].text();
+        let price = "While node 1 is down, t-0 would go offline, unless node 2 has caught up";
+        assert!(first.contains(price), "{first}: {}", describe(&answer));
+    }
+}
+
+#[test]
+fn stop_of_a_second_process_with_the_same_id_costs_nothing() {
+    let answer = assess_path(&project().join("tests/data/cases/brokers/flapping-registration"));
+    let stop = find(&answer, "flapping-node").unwrap().fixes[0].text();
+    assert!(stop.ends_with("before you start it again"), "{stop}");
+}
+
+#[test]
+fn broker_that_diverges_from_a_running_leader_starts_after_its_backup() {
+    let (_temp, dir) = saved_cluster("diverged-broker");
+    let answer = assess_path(&dir);
+    let steps = outline(&answer);
+    let start = steps.iter().position(|step| step == "start? [3]");
+    let before = &answer.plan.steps[..start.unwrap_or_else(|| panic!("{}", describe(&answer)))];
+
+    let mut fixes = before.iter().filter_map(|step| match &step.action {
+        Action::Fix { fix, .. } => fix.backup_contents(),
+        _ => None,
+    });
+    assert!(fixes.any(|(brokers, partitions)| {
+        brokers.iter().any(|id| id.0 == 3) && partitions.contains(&"pair-0".to_owned())
+    }));
+    assert!(text_of(&answer, "start").contains("only the backup keeps the messages"));
+}
+
 /// The metadata alone of a cluster in which broker 1 has come back empty as the last in-sync one of
 /// these replicas of t-0.
 fn assess_empty_replica(replicas: &[i32], later: &[RecordBuilder]) -> Assessment {
@@ -246,6 +334,43 @@ fn election_is_offered_only_if_it_cannot_choose_a_shorter_replica_or_cost_the_qu
 
     let text = text_of(&assess_empty_replica(&[1, 2], &combined), "stop");
     assert!(text.contains("Do not wait, although the cluster would lose its quorum"), "{text}");
+}
+
+#[test]
+fn election_among_several_followers_needs_their_logs_to_be_equal() {
+    let (_temp, dir) = saved_cluster("empty-replica-and-two-followers");
+    let has_election = |path: &Path| {
+        let answer = assess_running(path, &[1, 4, 5, 6]);
+        let fixes = &find(&answer, "replaced-directory").unwrap().fixes;
+        fixes.iter().any(|fix| matches!(fix.action, FixAction::Run { .. }))
+    };
+    assert!(!has_election(&dir), "broker 5 has only half of the messages");
+
+    let shorter = dir.join("node-5/data/orders-0");
+    fs::remove_dir_all(&shorter).unwrap();
+    crate::support::copy_dir(&dir.join("node-6/data/orders-0"), &shorter);
+    assert!(has_election(&dir));
+    assert!(!has_election(&dir.join("node-1")), "the metadata does not show that they are equal");
+}
+
+#[test]
+fn election_names_only_the_partitions_that_came_back_empty() {
+    // t-1 is offline too, but its last replica is on a broker that is merely down.
+    let other = [
+        partition(T, 1, &[3, 2]).set("Directories", vec![Uuid([0x44; 16]), OTHER_DISK]),
+        partition_change(1).set("Leader", -1).set("Isr", vec![3]),
+        record("FenceBrokerRecord", 0).set("Id", 3).set("Epoch", 10i64),
+    ];
+    let answer = assess_empty_replica(&[1, 2], &other);
+    let fixes = &find(&answer, "replaced-directory").unwrap().fixes;
+    let commands = fixes.iter().filter_map(|fix| Some(fix.command_to_run()?.to_string()));
+    let commands = Vec::from_iter(commands);
+    assert_eq!(commands.len(), 1, "{commands:?}");
+    assert!(commands[0].ends_with("--topic t --partition 0"), "{commands:?}");
+
+    let election = fixes.iter().position(|fix| fix.command_to_run().is_some()).unwrap();
+    assert!(fixes[election - 1].text().starts_with("wait until broker 1 is fenced"));
+    assert_eq!(fixes[election - 1].when, fixes[election].when);
 }
 
 /// Points each `log.dirs` at the directory beside it.

@@ -72,10 +72,9 @@ pub(super) fn page(report: &CheckReport<'_>, ctx: &Context) -> Page {
 
 /// A command about the same paths, ready to paste.
 fn command_for_paths(report: &CheckReport<'_>, name: &[&str], ctx: &Context) -> String {
-    let paths = ctx.file_groups.without_repeats(&report.request.check_args.paths);
-    let mut paths: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
-    paths.sort();
-    ctx.suggested_command(&[name, &paths.iter().map(AsRef::as_ref).collect::<Vec<_>>()].concat())
+    let mut paths = ctx.file_groups.without_repeats(&report.request.check_args.paths);
+    paths.sort_by(|a, b| a.as_os_str().cmp(b.as_os_str()));
+    ctx.suggested_command(name, &paths, &[])
 }
 
 /// Only the paths, since standard error has the reasons and the advice.
@@ -211,9 +210,15 @@ fn add_check_page(
     let (problems, notes): (Vec<_>, Vec<_>) =
         report.selected_causes(assessment).partition(|(_, cause)| report.is_problem(cause));
     let causes: Vec<&Cause> = problems.iter().map(|(_, cause)| *cause).collect();
-    add_first_lines(report, assessment, &causes, page);
-    if command == CheckCommand::Verify && report.recovery_plan.is_none() {
-        page.add_start_verdict(assessment, report.request.requires_safe_start);
+    if report.judged.doubt_about_start.is_some() && report.recovery_plan.is_none() {
+        // The first line answers the question that the exit status is about.
+        page.add_start_verdict(assessment, true);
+        add_first_lines(report, assessment, &causes, page);
+    } else {
+        add_first_lines(report, assessment, &causes, page);
+        if command == CheckCommand::Verify && report.recovery_plan.is_none() {
+            page.add_start_verdict(assessment, report.request.requires_safe_start);
+        }
     }
     let first_backup = describe_backup_before_start(assessment, &causes);
     page.optional_line(first_backup.clone(), Some(Tone::Warning));
@@ -469,17 +474,14 @@ fn list_partitions_command(
     } else {
         vec![best.path().to_owned()]
     };
-    let paths: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
 
-    let mut arguments = vec!["list"];
-    arguments.extend(paths.iter().map(|path| &**path));
-    arguments.extend(["partitions", "--where", filter]);
+    let mut arguments = vec!["partitions", "--where", filter];
     // The rules judged the state before the shutdown.
     let before = assessment.diagnosis.offset_before_shutdown.map(|offset| offset.to_string());
     if let Some(offset) = &before {
         arguments.extend(["--at", offset]);
     }
-    Some(ctx.suggested_command(&arguments))
+    Some(ctx.suggested_command(&["list"], &paths, &arguments))
 }
 
 /// The filter for the worst of a problem's counts that stands for more partitions than the page

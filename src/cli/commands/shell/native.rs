@@ -21,6 +21,7 @@ use clap::FromArgMatches as _;
 use clap::error::{ContextKind, ErrorKind};
 use itertools::Itertools as _;
 use rustyline::completion::{FilenameCompleter, Pair};
+use std::cell::OnceCell;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
@@ -209,7 +210,7 @@ impl<'a> NativeShell<'a> {
         args.insert(0, "kraftlens".into());
         let matches = self.command.clone().try_get_matches_from(args);
         let parsed = matches.and_then(|matches| Ok((Cli::from_arg_matches(&matches)?, matches)));
-        let (line, matches) = match parsed {
+        let (mut line, matches) = match parsed {
             Ok((line, _)) if line.global.time_zone.as_ref().is_some_and(|it| !it.is_active()) => {
                 writeln!(console.err, "error: --time-zone can only be set when the shell starts")?;
                 return Ok(LineStatus::Failed);
@@ -228,6 +229,11 @@ impl<'a> NativeShell<'a> {
                 return Ok(LineStatus::Failed);
             }
         };
+        if let Some(Command::Audit(args)) = &mut line.command
+            && let Some((_, audit_matches)) = matches.subcommand()
+        {
+            args.take_server_logs_from_paths(audit_matches)?;
+        }
         let mut out = JsonEscaper::new(&mut *console.out, &matches);
         let console = &mut Console { out: &mut out, err: &mut *console.err, ..*console };
         if line.global.schema.is_some() {
@@ -316,7 +322,12 @@ impl<'a> NativeShell<'a> {
             .transpose()?;
         let state = reread.as_ref().unwrap_or(self.reading.state());
         require_known(state.image().log(), command.needs())?;
-        let caveats = ctx.check_state(std::slice::from_ref(&self.path), state, &|_| true, input);
+        let mut caveats =
+            ctx.check_state(std::slice::from_ref(&self.path), state, &|_| true, input);
+        let others = if reread.is_some() { &OnceCell::new() } else { &self.reading.other_configs };
+        let of_nodes = command.compare_nodes(state, &self.cwd, &self.path, others, ctx);
+        caveats.others.extend_from_slice(of_nodes.caveats());
+        self.input_doubt = self.input_doubt.or(of_nodes.doubts().max());
         self.input_doubt = self.input_doubt.or(caveats.doubts.doubt());
         let files = ctx.with_given_properties(self.reading.server_properties().to_vec());
         let tree = Tree::new(state, ctx.flags.secrets_mode()).with_server_properties(&files);

@@ -6,8 +6,10 @@ use crate::cli::args::contradictions::StateCaveats;
 use crate::cli::commands::tree::PageSources;
 use crate::cli::context::Context;
 use crate::cli::kept_reading::KeptReading;
+use crate::evidence::series::OtherConfigs;
 use crate::image::{Needs, State};
 use crate::log::ServerProperties;
+use std::cell::OnceCell;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -23,6 +25,8 @@ pub(super) struct Reading {
     state: StateWithPages,
     /// `None` if the shell runs only one command.
     pub(super) kept: Option<Arc<KeptReading>>,
+    /// The nodes whose topics have other configs than those of the state.
+    pub(super) other_configs: OnceCell<Vec<OtherConfigs>>,
     files: WatchedFiles,
 }
 
@@ -51,7 +55,7 @@ impl Reading {
         let state = StateWithPages::new((state, configs), |(state, configs)| {
             PageSources::for_all_objects(state, configs)
         });
-        Ok((Self { state, kept: ctx.kept, files }, caveats))
+        Ok((Self { state, kept: ctx.kept, other_configs: OnceCell::new(), files }, caveats))
     }
 
     pub(super) fn state(&self) -> &State {

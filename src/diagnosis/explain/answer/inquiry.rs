@@ -1,7 +1,9 @@
 //! Looks for the explanation of each failure in a server log, and decides which failure leads.
 
 use crate::diagnosis::explain::catalog::MessageKind;
-use crate::diagnosis::explain::confirmation::{Certainty, Confirmation, find_confirming_cause};
+use crate::diagnosis::explain::confirmation::{
+    CauseCertainty, Confirmation, find_confirming_cause,
+};
 use crate::diagnosis::explain::incidents::{Entries, Incident, LogHistory, Obstacle, Sequel, Zone};
 use crate::diagnosis::explain::peers::find_missing_leader;
 use crate::diagnosis::explain::server_log::{LoggedFailure, Strength, Timing};
@@ -49,7 +51,9 @@ impl Reason {
     fn still_holds(&self) -> bool {
         match self {
             Self::Incident(incident, _) => incident.is_lasting(),
-            Self::Diagnosed { confirmation, .. } => confirmation.certainty != Certainty::Possible,
+            Self::Diagnosed { confirmation, .. } => {
+                confirmation.certainty != CauseCertainty::Possible
+            }
             Self::Witnessed(witnessed) => witnessed.status == Status::Holds,
         }
     }
@@ -69,6 +73,8 @@ enum Claim {
     /// It is no error, but the files show a lasting reason for it, and no error came with it.
     ExplainedRetry,
     Other,
+    /// It no longer matters.
+    Over,
 }
 
 impl Claim {
@@ -132,6 +138,9 @@ impl<'a> Inquiry<'a> {
             if claim == Claim::ExplainedRetry && has_concurrent_error(failures, reason.as_ref()) {
                 claim = Claim::Other;
             }
+            if claim != Claim::Explained && self.has_ended(failure) {
+                claim = Claim::Over;
+            }
             if claim == Claim::Explained {
                 return (position, reason);
             }
@@ -140,6 +149,33 @@ impl<'a> Inquiry<'a> {
 
         let best = candidates.into_iter().min_by_key(|(rank, ..)| *rank);
         best.map_or((0, None), |(_, position, reason)| (position, reason))
+    }
+
+    /// Whether a failure makes the audit fail. An unknown error does, wherever it is.
+    pub(super) fn is_open(&self, failure: &LoggedFailure) -> bool {
+        if failure.message.is_none() {
+            return true;
+        }
+        !failure.is_harmless()
+            && failure.timing != Timing::BeforeSuccessfulStart
+            && !self.has_ended(failure)
+    }
+
+    /// Whether a failure is over although its node has not started since.
+    pub(super) fn has_ended(&self, failure: &LoggedFailure) -> bool {
+        if failure.has_ended_run || failure.message.is_none() {
+            return false;
+        }
+        if self.history.has_ended(failure) {
+            return !self.find_reason(failure).is_some_and(|reason| reason.still_holds());
+        }
+        // Only the object of its first entry is looked up.
+        failure.subjects.topic.is_some()
+            && !failure.has_other_objects
+            && matches!(
+                self.find_reason(failure),
+                Some(Reason::Witnessed(Witnessed { status: Status::Over, .. }))
+            )
     }
 
     fn is_in_files(&self, reason: &Reason) -> bool {

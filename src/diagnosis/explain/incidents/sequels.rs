@@ -1,14 +1,14 @@
-//! What the metadata shows of a node or a replica after a failure.
+//! What the metadata shows of a node, a replica or an outage after a failure.
 
-use super::LogHistory;
-use super::episodes::Past;
+use super::episodes::{Circumstance, Past};
+use super::{Ending, Entries, Incident, LogHistory, MAX_AFTERMATH_MS};
 use crate::base::ids::{NodeId, Timestamp};
 use crate::base::problem::Code;
 use crate::base::text::{HumanTime, active_offset_ms_at_wall_clock};
 use crate::diagnosis::explain::catalog::MessageKind;
-use crate::diagnosis::explain::server_log::{LoggedFailure, Timing, UtcOffset};
+use crate::diagnosis::explain::server_log::{LoggedFailure, Timing, UnprovenStart, UtcOffset};
 use crate::evidence::Cluster;
-use crate::history::{BrokerPhase, IntervalKind};
+use crate::history::{BrokerPhase, ClusterEventKind, ControllerChange, IntervalKind};
 use crate::model::nodes::EventTime;
 
 /// What has ended a failure, although its log does not show that.
@@ -67,16 +67,74 @@ impl LogHistory {
         let id = failure.logged_by?;
         if let Some((topic, index)) = find_truncated_replica(failure) {
             let time = self.last_time_of(failure)?;
-            return has_caught_up(past, (topic, index), id, time).then_some(Sequel::CaughtUp(id));
+            let is_over = is_in_isr(cluster, (topic, index), id)
+                && has_caught_up(past, (topic, index), id, time);
+            return is_over.then_some(Sequel::CaughtUp(id));
         }
 
-        let stop = self.latest_possible_time_of(failure)?;
-        let sequel =
-            find_broker_sequel(past, cluster, id).or_else(|| find_controller_start(cluster, id))?;
+        // The files also have a start from before the clock was set back.
+        let mut stop = self.latest_possible_time_of(failure)?;
+        if let Some(UnprovenStart::OutOfOrder { lead_ms, .. }) = failure.unproven_start {
+            stop = Timestamp(stop.0.saturating_add(lead_ms));
+        }
+
+        let sequel = find_broker_sequel(past, cluster, id, failure.broker_epoch)
+            .or_else(|| find_controller_removal(past, cluster, id))
+            .or_else(|| find_controller_start(cluster, id))?;
         let (Sequel::Started(_, time) | Sequel::Unregistered(_, time)) = sequel else {
             return None;
         };
         (time > stop).then_some(sequel)
+    }
+
+    /// Whether all entries of a retry or a refusal are from outages that have ended, or have ceased.
+    pub(crate) fn has_ended(&self, failure: &LoggedFailure) -> bool {
+        use MessageKind::{Refusal, Waiting};
+        let Some(message) = failure.message else { return false };
+        if !matches!(message.kind, Refusal | Waiting) || failure.is_of_startup {
+            return false;
+        }
+        let has_ceased = |last: Option<Timestamp>| {
+            last.zip(failure.ceased_before).is_some_and(|(last, limit)| last < limit)
+        };
+        let is_its = |it: &&Entries| {
+            it.failure.has_message_of(failure) && it.failure.process == failure.process
+        };
+
+        let mut is_explained = false;
+        for incident in &self.incidents {
+            for entries in incident.entries.iter().filter(is_its) {
+                let is_past = entries.is_dated() || has_ceased(entries.last_wall_time());
+                if !incident.is_over() || !is_past {
+                    return false;
+                }
+                is_explained = self.omitted_count == 0;
+            }
+        }
+        let mut unexplained = self.unexplained.iter().map(|(_, entries)| entries).filter(is_its);
+        if unexplained.any(|entries| !has_ceased(entries.last_wall_time())) {
+            return false;
+        }
+
+        let last = failure.last_time.map(|time| time.wall);
+        is_explained || has_ceased(last) || (message.shows_retry && self.ends_with_outage(failure))
+    }
+
+    /// Whether its last entry is among those of an outage that has ended.
+    fn ends_with_outage(&self, failure: &LoggedFailure) -> bool {
+        let Some(time) = failure.last_time else { return false };
+        // The return of some broker does not show that a node has found a controller.
+        let is_refusal = failure.message.is_some_and(|it| it.kind == MessageKind::Refusal);
+        let ended = self.incidents.iter().filter(|incident| {
+            incident.is_over()
+                && (is_refusal || matches!(incident.circumstance, Circumstance::NoController(_)))
+        });
+        ended.flat_map(|incident| &incident.entries).any(|entries| {
+            let is_within = entries.wall.is_some_and(|(first, last)| {
+                first <= time.wall && time.wall.millis_since(last) <= MAX_AFTERMATH_MS
+            });
+            is_within && entries.is_dated() && entries.failure.process == failure.process
+        })
     }
 
     /// Without a zone, a start counts only if it is later in every zone.
@@ -88,8 +146,28 @@ impl LogHistory {
     }
 }
 
-/// The unregistration of a broker, or else the last time that it came up.
-fn find_broker_sequel(past: &Past, cluster: &Cluster, id: NodeId) -> Option<Sequel> {
+impl Incident {
+    pub(crate) fn is_over(&self) -> bool {
+        !self.is_lasting() && self.ending() == Some(Ending::Over)
+    }
+}
+
+impl Entries {
+    /// Whether their zone is in the log, or was given with `--time-zone`.
+    pub(crate) fn is_dated(&self) -> bool {
+        let given = self.last_wall_time().and_then(active_offset_ms_at_wall_clock);
+        self.is_time_known() || given.is_some()
+    }
+}
+
+/// The unregistration of a broker, or else the last time that it came up. `failed_epoch` is that
+/// of the run that failed.
+fn find_broker_sequel(
+    past: &Past,
+    cluster: &Cluster,
+    id: NodeId,
+    failed_epoch: Option<i64>,
+) -> Option<Sequel> {
     let mut phases = past.index.cluster.intervals.iter().rev().filter_map(|it| match it.kind {
         IntervalKind::Broker { id: broker, state } if broker == id.0 => Some((state, it)),
         _ => None,
@@ -102,7 +180,24 @@ fn find_broker_sequel(past: &Past, cluster: &Cluster, id: NodeId) -> Option<Sequ
 
     let (_, up) = phases.find(|(state, _)| *state == BrokerPhase::Up)?;
     let start = up.start_time();
-    start.is_exact.then_some(Sequel::Started(id, start.time))
+    // A broker epoch is the offset of the registration, so it shows the order without a clock.
+    let is_earlier = failed_epoch.is_some_and(|epoch| start.offset.0 < epoch);
+    (start.is_exact && !is_earlier).then_some(Sequel::Started(id, start.time))
+}
+
+/// The unregistration of a controller that has not come back.
+fn find_controller_removal(past: &Past, cluster: &Cluster, id: NodeId) -> Option<Sequel> {
+    if cluster.best_node().state().image().cluster().controllers().contains_key(&id.0) {
+        return None;
+    }
+    let removal = past.index.cluster.events.iter().rfind(|event| {
+        matches!(
+            event.kind,
+            ClusterEventKind::Controller(controller, ControllerChange::Unregistered)
+                if controller == id.0
+        )
+    })?;
+    Some(Sequel::Unregistered(id, removal.not_before.unwrap_or(removal.start.time)))
 }
 
 /// A node that is also a broker registers its controller even if its startup then fails.
@@ -120,6 +215,13 @@ fn find_controller_start(cluster: &Cluster, id: NodeId) -> Option<Sequel> {
     (start.is_exact && is_by_itself).then_some(Sequel::Started(id, start.time))
 }
 
+/// False too for a replica that was moved away or deleted.
+fn is_in_isr(cluster: &Cluster, (topic, index): (&str, i32), id: NodeId) -> bool {
+    let image = cluster.best_node().state().image();
+    let partition = image.topics().by_name(topic).and_then(|topic| topic.partition(index));
+    partition.is_some_and(|it| image.partition_view(it).isr.iter().any(|replica| replica == id.0))
+}
+
 /// Whether a replica was outside the ISR at a time, and has rejoined it under leaders that had all
 /// messages.
 fn has_caught_up(past: &Past, (topic, index): (&str, i32), id: NodeId, time: Timestamp) -> bool {
@@ -131,5 +233,5 @@ fn has_caught_up(past: &Past, (topic, index): (&str, i32), id: NodeId, time: Tim
     let [first, .., last] = since_then else { return false };
     first.out_of_sync.contains_key(&id.0)
         && last.out_of_sync.is_empty()
-        && since_then.iter().all(|state| !state.is_offline && state.election.is_none())
+        && since_then.iter().all(|state| state.leader.is_some() && state.election.is_none())
 }

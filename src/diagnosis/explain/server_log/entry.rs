@@ -4,6 +4,7 @@ use super::clock::LogTime;
 use super::{LogLine, compile};
 use crate::base::ids::Timestamp;
 use itertools::Itertools as _;
+use memchr::memmem::Finder;
 use regex::Regex;
 use std::sync::LazyLock;
 
@@ -14,9 +15,9 @@ const FRAME: &str = r"at [\w$./<>@-]+\([\w$.: ]*\)|\.\.\. \d+ (?:more|common fra
 
 /// A level that is first in the line, or follows a time and perhaps a thread.
 static HEADER: LazyLock<Regex> = LazyLock::new(|| {
-    let up_to_time = r"[ -~]*?\d:\d\d[\d:.,+Z-]*\]? +(?:- )?";
-    let thread = r"\[[\w .=|-]*\] +";
-    let level = r"\[?(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL)[\] :]";
+    let up_to_time = r"[ -~\r]*?\d:\d\d[\d:.,+Z-]*(?:\] *| +)(?:[|-] )?";
+    let thread = r"\[[ -\\^-~]*\] *";
+    let level = r"(?:\[|level=)?(?:TRACE|DEBUG|INFO|WARN|ERROR|FATAL)[\] :]";
     compile(&format!("^(?:{up_to_time})??(?:{thread})??{level}"))
 });
 static FRAME_LINE: LazyLock<Regex> = LazyLock::new(|| compile(&format!("^(?:{FRAME})")));
@@ -73,12 +74,12 @@ impl Entry {
 
     /// Takes the next line, or returns false if that begins another entry.
     pub(super) fn try_append(&mut self, line: &str) -> bool {
+        // Every start lists hundreds of configs.
+        if self.level == Level::Info && is_listed_config(line) {
+            return true;
+        }
         if find_default_header(line).is_some() {
             return false;
-        }
-        // Every start lists hundreds of configs.
-        if self.level == Level::Info && line.starts_with('\t') && line.contains(" = ") {
-            return true;
         }
 
         let text = line.trim();
@@ -127,9 +128,9 @@ impl Entry {
         self.level == Level::Error || (self.level == Level::Absent && self.has_exception)
     }
 
-    /// The zone is unknown, so only differences mean something.
-    pub(super) fn time(&self) -> Option<Timestamp> {
-        Some(LogTime::find(&self.header)?.wall)
+    /// `None` if neither it nor the prefix of its line has one.
+    pub(super) fn time(&self) -> Option<LogTime> {
+        LogTime::of_entry(&self.header, self.prefix_time)
     }
 
     /// The class that wrote it, if the layout shows that.
@@ -159,6 +160,14 @@ impl Entry {
     }
 }
 
+/// `\tnode.id = 1`.
+fn is_listed_config(line: &str) -> bool {
+    let bytes = line.as_bytes();
+    bytes.starts_with(b"\t")
+        && !bytes.starts_with(b"\t[")
+        && memchr::memchr(b'=', bytes).is_some_and(|at| bytes[at - 1] == b' ')
+}
+
 /// Whether the JVM, the kernel or systemd says that Kafka's process has died.
 pub(super) fn reports_death(line: &str) -> bool {
     static DEATH: LazyLock<Regex> = LazyLock::new(|| {
@@ -173,10 +182,10 @@ pub(super) fn reports_death(line: &str) -> bool {
 
 /// The beginning of a line up to its level, if it has one.
 fn find_header(line: &str) -> Option<(&str, Level)> {
-    const MAX_HEADER_BYTES: usize = 160;
+    const MAX_HEADER_BYTES: usize = 256;
     find_default_header(line).or_else(|| {
         let header = HEADER.find(head(line, MAX_HEADER_BYTES))?.as_str();
-        let name = header.trim_end_matches([']', ' ', ':']).rsplit([' ', '[']).next()?;
+        let name = header.trim_end_matches([']', ' ', ':']).rsplit([' ', '[', ']', '=']).next()?;
         Some((header, parse_level(name.as_bytes())?))
     })
 }
@@ -190,6 +199,18 @@ fn find_default_header(line: &str) -> Option<(&str, Level)> {
     }
     let length = rest.iter().take("ERROR ".len()).position(|byte| *byte == b' ')?;
     Some((line.get(..=LEVEL_START + length)?, parse_level(&rest[..length])?))
+}
+
+/// Splits off an error that follows an entry whose line break was never written.
+pub(super) fn split_joined_error(line: &str) -> Option<(&str, &str)> {
+    const TIME_END: usize = "[2026-01-01 12:00:00,000".len();
+    static LEVELS: LazyLock<[Finder<'static>; 2]> =
+        LazyLock::new(|| [Finder::new("] ERROR "), Finder::new("] FATAL ")]);
+
+    let rest = line.as_bytes().get(TIME_END + 1..)?;
+    let start = LEVELS.iter().find_map(|level| level.find(rest))? + 1;
+    let (torn, error) = line.split_at_checked(start)?;
+    find_default_header(error).map(|_| (torn, error))
 }
 
 fn parse_level(name: &[u8]) -> Option<Level> {

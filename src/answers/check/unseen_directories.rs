@@ -1,0 +1,82 @@
+//! The problems that only the directories of partitions, or those of all voters, can show. A check
+//! for one of them does not pass without those.
+
+use super::{Check, is_past};
+use crate::base::caveat::{Caveat, CaveatCode};
+use crate::base::problem::Code;
+use crate::base::text::{join_and, join_with_noun};
+use crate::plan::Assessment;
+
+const CODES_OF_PARTITION_DATA: &[Code] = &[
+    Code::CorruptReplica,
+    Code::DeletedTopicData,
+    Code::DivergedReplica,
+    Code::DuplicateDirectory,
+    Code::MetadataBehindData,
+    Code::MisnamedDirectory,
+    Code::MissingReplica,
+    Code::MissingSegments,
+    Code::NoTopicId,
+    Code::OrphanDirectory,
+    Code::OverlappingSegments,
+    Code::StaleTimeIndex,
+    Code::StrayDirectory,
+    Code::StuckRetention,
+    Code::WrongLogDir,
+];
+
+/// What any one voter may have alone, or what takes a comparison between them.
+const CODES_OF_ALL_VOTERS: &[Code] = &[
+    Code::BatchHeadersDiffer,
+    Code::ClusterIdMismatch,
+    Code::DisjointLogs,
+    Code::DuplicateNodeId,
+    Code::EmptyVoter,
+    Code::HarmlessFork,
+    Code::LogEndsInsideBatch,
+    Code::RecordsAtRisk,
+    Code::ReformattedVoter,
+    Code::RolledBackVoter,
+    Code::SnapshotsDisagree,
+    Code::SplitBrain,
+    Code::StandaloneVoter,
+    Code::UncommittedTail,
+    Code::VoterListsDiffer,
+];
+
+/// A doubt for each kind of directory that a code in `--only` needs, and that was not passed.
+pub(super) fn of_selected_codes(check: &Check<'_>, assessment: &Assessment) -> Vec<Caveat> {
+    if check.least_severity.is_none() || check.filter.only_codes.is_empty() {
+        return Vec::new();
+    }
+    let Assessment { cluster, diagnosis, .. } = assessment;
+    let mut needs = Vec::new();
+
+    // If any partition was passed, the question is about those that were.
+    let has_topics = !diagnosis.audited_state.image().topics().is_empty();
+    if has_topics && cluster.nodes.iter().all(|node| node.partition_dirs().next().is_none()) {
+        let help = "Pass the log directories of the brokers";
+        needs.push((CODES_OF_PARTITION_DATA, "partition data".to_owned(), help));
+    }
+
+    let mut absent = cluster.absent_voters();
+    absent.retain(|id| cluster.nodes.iter().all(|node| node.id() != Some(*id)));
+    if !absent.is_empty() {
+        let what = format!("the metadata of {}", join_with_noun("node", &absent));
+        needs.push((CODES_OF_ALL_VOTERS, what, "Pass the log directories of all voters"));
+    }
+
+    let mut doubts = Vec::new();
+    for (codes, what, mut help) in needs {
+        let mut codes = Vec::from_iter(codes.iter().map(|code| code.as_str()));
+        codes.retain(|code| check.filter.only_codes.contains(*code));
+        if is_past(assessment) {
+            help = "That is read only for the latest state";
+        }
+        if !codes.is_empty() {
+            let summary = format!("{} cannot be checked without {what}. {help}", join_and(codes));
+            doubts.push(Caveat::doubt(CaveatCode::NotRead, summary));
+        }
+    }
+    doubts
+}
