@@ -5,10 +5,14 @@
 
 #[path = "support/large/mod.rs"]
 mod large;
+#[path = "../fuzz/src/zip.rs"]
+mod zip;
 
+use kraftlens::internal::evidence::collect;
 use kraftlens::internal::image::State;
 use kraftlens::internal::log::{Log, LogOptions};
 use peak_alloc::PeakAlloc;
+use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 
 #[global_allocator]
@@ -159,6 +163,52 @@ fn shell_commands_free_their_memory() {
     }
 }
 
+/// The memory that `run` needs at its peak.
+#[cfg(feature = "cli")]
+fn peak_of(run: impl FnOnce()) -> usize {
+    let before = HEAP.current_usage();
+    HEAP.reset_peak_usage();
+    run();
+    HEAP.peak_usage() - before
+}
+
+/// `history` describes an event for each of these topics and ACLs, and a page must not.
+#[cfg(feature = "cli")]
+#[test]
+fn one_page_takes_less_memory_than_all_events() {
+    let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+    let dir = tempfile::tempdir().unwrap();
+    large::acls::write_disjoint(dir.path(), 5_000);
+    let path = dir.path().to_str().unwrap();
+    let peak = |args: &[&str]| {
+        peak_of(|| assert!(!kraftlens::internal::cli::run_in_process(args, false).1.is_empty()))
+    };
+
+    let history = peak(&["history", path]);
+    let page = peak(&["cat", path, "topic:topic-5"]);
+    assert!(page < history, "{page} bytes for a page, {history} for the history");
+}
+
+/// A row with its details takes about 5,000 bytes.
+#[cfg(feature = "cli")]
+#[test]
+fn browser_builds_only_the_rights_in_view() {
+    let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+    let dir = tempfile::tempdir().unwrap();
+    let count = 5_000;
+    large::acls::write(dir.path(), count);
+    let log = Log::open(dir.path(), &LogOptions::default()).unwrap();
+    let state = Arc::new(State::read(Arc::new(log)));
+    let mut browser = kraftlens::internal::tui::HeadlessApp::new(state);
+    browser.wait_for_screen();
+
+    let before = HEAP.current_usage();
+    let screen = browser.press("6").wait_for_screen();
+    assert!(screen.contains("granted by"), "{screen}");
+    let per_acl = HEAP.current_usage().saturating_sub(before) / count as usize;
+    assert!(per_acl < 2_500, "{per_acl} bytes for each ACL");
+}
+
 /// Changes are streamed or grouped, so their number does not matter.
 #[test]
 fn diff_of_all_partitions_retains_few_changes() {
@@ -180,4 +230,50 @@ fn diff_of_all_partitions_retains_few_changes() {
     // 1 GB for 2 million partitions is 500 bytes each, and the two states take 130 of them.
     let per_partition = (HEAP.peak_usage() - baseline) / (topics * partitions) as usize;
     assert!(per_partition < 200, "{per_partition} bytes per partition");
+}
+
+/// Twelve nodes take little more than one, although no two of their files are equal.
+#[test]
+fn archives_and_bundles_keep_common_batches_once() {
+    use kraftlens::internal::cli::run_in_process;
+    let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+    let temp = tempfile::tempdir().unwrap();
+    let [nodes, bundles, tar, zip] =
+        ["nodes", "bundles", "nodes.tar.zst", "nodes.zip"].map(|name| temp.path().join(name));
+    std::fs::create_dir(&bundles).unwrap();
+    let log = large::nodes::SharedLog::new(40_000);
+    let mut members = Vec::new();
+    for id in 0..12 {
+        let dir = log.write_node(&nodes, id);
+        let bundle = bundles.join(format!("{id}.tar.gz"));
+        let args = [Path::new("bundle"), dir.parent().unwrap(), Path::new("--out"), &bundle];
+        assert_eq!(run_in_process(args, false).0, 0);
+
+        let files = dir.read_dir().unwrap().map(|entry| entry.unwrap().path());
+        for file in files.chain([dir.with_file_name("meta.properties")]) {
+            let name = file.strip_prefix(&nodes).unwrap().display().to_string();
+            members.push((name, std::fs::read(file).unwrap()));
+        }
+    }
+    std::fs::write(&zip, zip::zip(members, true)).unwrap();
+    let encoder = zstd::Encoder::new(std::fs::File::create(&tar).unwrap(), 1).unwrap();
+    tar::Builder::new(encoder.auto_finish()).append_dir_all(".", &nodes).unwrap();
+
+    for input in [tar, zip, bundles] {
+        let before = HEAP.current_usage();
+        let evidence = collect(std::slice::from_ref(&input), &[], &LogOptions::default());
+        let kept = (HEAP.current_usage() - before) as f64 / log.size() as f64;
+        assert_eq!(evidence.clusters[0].nodes.len(), 12);
+        // Less would mean that the logs are somewhere else than on the heap.
+        assert!((0.9..1.5).contains(&kept), "{input:?} keeps {kept:.2} logs");
+        drop(evidence);
+
+        for command in ["info", "history"] {
+            HEAP.reset_peak_usage();
+            assert!(!run_in_process([Path::new(command), &input], false).1.is_empty());
+            // This allocator grows a buffer by copying it, which the system's does not.
+            let peak = (HEAP.peak_usage() - before) as f64 / log.size() as f64;
+            assert!(peak < 4.0, "{command} of {input:?} takes {peak:.2} logs");
+        }
+    }
 }

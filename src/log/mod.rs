@@ -33,6 +33,7 @@ pub(crate) use batch::outline::read_outline;
 pub use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::ScannedFile;
 pub use batch::scan_cache::ScanCache;
+pub(crate) use batch::scan_cache::SharedBlock;
 pub(crate) use batch::table::secret_changes::{SecretChange, may_hide_change};
 pub(crate) use batch::table::transactions::AtomicWrite;
 pub(crate) use batch::torn_tail::Tail;
@@ -134,7 +135,7 @@ pub struct LogOptions {
 /// What the layers above the reader send along with a log. This is not public API.
 #[derive(Clone, Debug, Default)]
 pub struct InternalOptions {
-    /// The large files that were scanned already.
+    /// The batches that were decoded already.
     pub scans: ScanCache,
     /// Which loose files are read together.
     pub file_groups: Arc<FileGroups>,
@@ -264,6 +265,7 @@ impl LogOptions {
             keep_member_policy: discovery::file_type::decide_member_retention,
             inner_member_test: discovery::fate::is_kafka_member,
             segment_outliner: batch::outline::add_to_outline,
+            batch_framer: batch::header::offsets_and_size,
         }
     }
 
@@ -404,27 +406,6 @@ impl Log {
         Self { dir: None, ..self.clone() }
     }
 
-    /// This directory with the segments and the snapshot of `other`, which must give the same
-    /// state. An archive keeps its own only until `self` is dropped.
-    pub(crate) fn with_records_of(&self, other: &Self) -> Self {
-        let mut storage = self.storage.clone();
-        if let Some(archive) = self.storage.archive() {
-            let segments = self.segments().iter().map(|file| &file.path);
-            let files = segments.chain(self.snapshot_paths());
-            let files: Vec<_> = files.map(|path| path.to_path_buf()).collect();
-            storage =
-                self.options.archives.release(archive, &files, self.options.archive_options());
-        }
-
-        Self {
-            path: self.path.clone(),
-            dir: self.dir.clone(),
-            storage,
-            side_files: self.side_files.clone(),
-            ..other.clone()
-        }
-    }
-
     /// Reads the same files as Kafka does at its next start.
     pub(crate) fn reopen_as_kafka(&self) -> Result<Self> {
         let at = self.cutoff.map(Moment::Offset);
@@ -469,10 +450,14 @@ impl Log {
         let dir = self.dir().or_else(|| self.files.first()?.path.parent());
         *self.is_masked.get_or_init(|| {
             dir.is_some_and(|dir| self.storage.is_file(&dir.join(MASKED_MARKER_FILE)))
-                || self
-                    .folded_batches()
-                    .any(|batch| batch.header.has_masked_secrets() && batch.has_valid_crc())
+                || self.has_masked_batch()
         })
+    }
+
+    fn has_masked_batch(&self) -> bool {
+        let unmasked = self.shared_blocks().into_iter().filter(|it| !it.has_masked_secrets());
+        self.folded_batches_except(0..self.batch_count(), unmasked.map(|it| it.batch_indexes))
+            .any(|batch| batch.header.has_masked_secrets() && batch.has_valid_crc())
     }
 
     /// Where its files are.
@@ -793,7 +778,10 @@ impl Log {
 
     /// Rereads a record. Returns `None` if it is unreadable.
     pub fn record(&self, reference: RecordRef) -> Option<Record<'_>> {
-        let batch = self.batch_of_record(reference)?;
+        Self::record_in(&self.batch_of_record(reference)?, reference)
+    }
+
+    fn record_in<'a>(batch: &Batch<'a>, reference: RecordRef) -> Option<Record<'a>> {
         let parser = batch::records::RecordParser::new(&batch.header, batch.entry.record_buffer);
         if parser.buffer != reference.buffer() {
             return None;
@@ -808,7 +796,7 @@ impl Log {
     pub fn origin(&self, reference: RecordRef) -> Option<Origin> {
         self.origin_in_snapshot(reference).or_else(|| {
             let batch = self.batch_of_record(reference)?;
-            let record = self.record(reference)?;
+            let record = Self::record_in(&batch, reference)?;
             Some(batch.origin(&record))
         })
     }

@@ -13,7 +13,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::log::{Log, Origin};
 use crate::model::nodes::EventTime;
 use crate::source::RecordRef;
-use std::collections::{HashMap, HashSet};
+use foldhash::{HashMap, HashSet};
 use std::sync::Arc;
 
 /// When an object was created, and when it last changed.
@@ -50,7 +50,7 @@ pub(crate) struct LoggedChanges {
     last_config_changes: HashMap<Arc<str>, EventTime>,
     /// The records that replace an unknown object, or repeat it.
     first_kept_offsets: HashSet<Offset>,
-    pub(crate) deleted_topics: HashMap<Uuid, DeletedTopic>,
+    pub(crate) deleted_topics: std::collections::HashMap<Uuid, DeletedTopic>,
 }
 
 impl Lifetimes {

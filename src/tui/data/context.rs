@@ -214,6 +214,11 @@ impl Context {
         }
     }
 
+    /// For a list that builds its rows later, and may outlive this moment.
+    pub(crate) fn without_tables_and_events(&self) -> Self {
+        Self { previous_diagnosis: None, mark: None, ..self.with_secrets(self.secrets) }
+    }
+
     /// Has the history read again, up to the NoOp records that have arrived since.
     pub(crate) fn forget_history_index(&mut self) {
         self.history_index = Arc::default();
@@ -428,10 +433,11 @@ impl DerivedCache {
         let owner = (state.clone(), input.clone());
         Arc::new(Self::new(owner, |(state, input)| {
             let files = &input.server_properties;
-            DerivedStates {
-                with_replay: DerivedState::with_server_properties(state, files).with_full_replay(),
-                without_replay: DerivedState::with_server_properties(state, files),
-            }
+            let without_replay = DerivedState::with_server_properties(state, files);
+            let with_replay = DerivedState::with_server_properties(state, files)
+                .with_full_replay()
+                .with_authorizer_of(&without_replay);
+            DerivedStates { with_replay, without_replay }
         }))
     }
 }
@@ -455,6 +461,7 @@ impl OwnedTable {
     fn of_state(state: Arc<State>, ctx: &Context, kind: Kind, filters: &[Filter]) -> Self {
         let owned = Self::new((state, ctx.input.clone()), |(state, input)| {
             let derived = DerivedState::with_server_properties(state, &input.server_properties);
+            let derived = ctx.with_state_alone(|shared| derived.with_authorizer_of(shared));
             Table::for_listing(derived, kind, ctx.secrets == Secrets::Revealed, filters)
         });
 

@@ -4,8 +4,11 @@ mod cat;
 pub(super) mod entries;
 mod find;
 mod ls;
+mod page_sources;
 mod print;
 mod suggest;
+
+pub(crate) use page_sources::PageSources;
 
 use crate::answers::other_nodes::TreeQuestion;
 use crate::base::answer::{Answer, Conclusion, Doubt};
@@ -94,7 +97,7 @@ impl TreeCommand {
         let of_nodes = self.compare_nodes(&state, "/", path, &OnceCell::new(), ctx);
         caveats.others.extend_from_slice(of_nodes.caveats());
         let root = WorkingDir { tree, path: "/", caveats: caveats.as_caveats() };
-        let shortfall = self.show(root, ctx, console)?;
+        let shortfall = self.show(root, None, ctx, console)?;
 
         let mut answer = state.answer(Conclusion::Shown).with_caveats(shortfall.caveats());
         if shortfall.has_failed {
@@ -114,6 +117,12 @@ impl TreeCommand {
         ctx: &Context,
     ) -> Answer {
         let arguments = &self.entry_args().nodes;
+        // A user has no configs, and finding its entries takes a pass over all ACLs and quotas.
+        let is_user = |name: &String| name.starts_with("User:") || name.starts_with("user:");
+        if !arguments.is_empty() && arguments.iter().all(is_user) {
+            return Answer::shown();
+        }
+
         let find_entries = |state: &State| {
             WorkingDir::new(Tree::new(state, Secrets::Masked), cwd).find_all(arguments)
         };
@@ -135,15 +144,25 @@ impl TreeCommand {
         answer
     }
 
+    /// `kept_pages` must be those of the same state and files.
     pub(super) fn show(
         &self,
         cwd: WorkingDir<'_>,
+        kept_pages: Option<&PageSources<'_>>,
         ctx: &Context,
         console: &mut Console<'_>,
     ) -> TreeResult {
         let shortfall = match self {
             Self::Ls(args) => ls::show(args, cwd, console),
-            Self::Cat(args) => cat::show(args, cwd, ctx, console),
+            Self::Cat(args) => match kept_pages {
+                Some(pages) => cat::show(args, cwd, pages, ctx, console),
+                None => {
+                    let tree = cwd.tree;
+                    let pages =
+                        PageSources::for_one_command(tree.state(), tree.server_properties());
+                    cat::show(args, cwd, &ctx.leak_if_exiting(pages), ctx, console)
+                }
+            },
             Self::Find(args) => find::show(args, cwd, console),
             Self::Tree(args) => print::show(args, cwd, console),
         }?;
