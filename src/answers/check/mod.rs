@@ -36,6 +36,8 @@ pub(crate) struct Check<'a> {
     pub options: &'a DiagnoseOptions,
     /// Whether it passes only if a start is proven safe.
     pub requires_safe_start: bool,
+    /// Whether any defect in the files counts, even one that leaves the state whole.
+    pub is_strict: bool,
 }
 
 /// What was found in the paths.
@@ -157,6 +159,10 @@ impl Check<'_> {
             CheckAnswer { answer, blind_spot, unseen_by_cluster, doubt_about_start: None };
         if self.requires_safe_start {
             safe_start::require(&mut judged, findings);
+        }
+        if self.is_strict {
+            let nodes = findings.clusters.iter().flat_map(|it| &it.cluster.nodes);
+            nodes.for_each(|node| judged.answer.add_defects(node.defects()));
         }
         Some(judged)
     }

@@ -172,7 +172,7 @@ impl EffectiveConfigs<'_> {
     pub(super) fn has_started_before_log(&self, broker: i32) -> bool {
         let Some(broker) = self.image.cluster().brokers().get(&broker) else { return false };
         let next_offset = broker.epoch.saturating_add(1);
-        self.read_history().is_some_and(|history| history.first_offset().0 > next_offset)
+        self.read_history().is_some_and(|history| history.first_unbroken_offset().0 > next_offset)
     }
 
     fn read_history(&self) -> Option<&NodeHistory> {

@@ -4,7 +4,7 @@
 //! brokers disagree, a topic has the least safe of their values.
 
 use super::NO_NODE;
-use super::chain::ConfigLink;
+use super::forgotten::DEFAULT_DURATION_MS;
 use crate::image::{Image, Topic};
 use crate::kafka::configs::{Scope, exact_definition};
 use crate::log::ServerProperties;
@@ -18,6 +18,8 @@ use std::sync::OnceLock;
 
 const POLICY_KEY: &str = "cleanup.policy";
 const UNLIMITED: i64 = -1;
+/// The retention of a broker that has dropped its own (KAFKA-17584).
+const SEVEN_DAYS: Parsed = Parsed::Limit(DEFAULT_DURATION_MS);
 
 /// The topic configs that are columns of the table of topics.
 pub(crate) const MAIN_TOPIC_KEYS: [&str; 4] =
@@ -75,6 +77,15 @@ impl Parsed {
     }
 }
 
+/// What a broker gives the topics that do not set a config.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum BrokerDefault {
+    Known(Parsed),
+    /// This retention, or [`SEVEN_DAYS`].
+    MayBeDropped(Parsed),
+    Unknown,
+}
+
 /// One config on the brokers of a topic's replicas.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct TopicValue {
@@ -83,17 +94,48 @@ pub(crate) struct TopicValue {
     pub differs: bool,
     /// Whether the value of any of these brokers is unknown.
     pub has_unknown_broker: bool,
+    /// Whether such a broker may have any value.
+    is_unbounded: bool,
+    /// The least safe retention of the brokers that may have dropped theirs.
+    droppable: Option<Parsed>,
 }
 
 impl TopicValue {
-    fn add(&mut self, value: Option<Parsed>) {
-        let Some(value) = value else {
-            self.has_unknown_broker = true;
-            return;
-        };
-        let known = self.least_safe.unwrap_or(value);
-        self.differs |= known != value;
-        self.least_safe = Some(known.least_safe(value));
+    fn add(&mut self, default: BrokerDefault) {
+        match default {
+            BrokerDefault::Known(value) => {
+                let known = self.least_safe.unwrap_or(value);
+                self.differs |= known != value;
+                self.least_safe = Some(known.least_safe(value));
+            }
+            BrokerDefault::MayBeDropped(value) => {
+                self.has_unknown_broker = true;
+                self.droppable = Some(self.droppable.unwrap_or(value).least_safe(value));
+            }
+            BrokerDefault::Unknown => {
+                self.has_unknown_broker = true;
+                self.is_unbounded = true;
+            }
+        }
+    }
+
+    /// The range of a retention that is unknown only because brokers may have dropped it.
+    fn possible_retentions(self) -> Option<PossibleValues> {
+        if self.is_unbounded {
+            return None;
+        }
+        let kept = self.droppable?;
+        let shorter = kept.least_safe(SEVEN_DAYS);
+        let longer = if shorter == kept { SEVEN_DAYS } else { kept };
+        let [lowest, highest] =
+            [shorter, longer].map(|it| it.least_safe(self.least_safe.unwrap_or(it)));
+
+        Some(match highest {
+            Parsed::Limit(UNLIMITED) => {
+                PossibleValues::OneOf(vec![lowest.to_value(), highest.to_value()])
+            }
+            _ => PossibleValues::Between(lowest.to_value(), highest.to_value()),
+        })
     }
 
     /// Null if no broker's value is known.
@@ -103,6 +145,9 @@ impl TopicValue {
 
     /// `None` if the value is exact. An unknown broker can only make it less safe.
     pub(crate) fn possible_values(self, key: &str) -> Option<PossibleValues> {
+        if let Some(retentions) = self.possible_retentions() {
+            return Some(retentions);
+        }
         match self.least_safe {
             Some(_) if !self.has_unknown_broker => None,
             None | Some(Parsed::Limit(UNLIMITED)) => Some(PossibleValues::Any),
@@ -140,8 +185,8 @@ fn index_of(key: &str) -> Option<usize> {
     MAIN_TOPIC_KEYS.iter().position(|main| *main == key)
 }
 
-/// What one broker gives the topics, for each of [`MAIN_TOPIC_KEYS`]. `None` if it is unknown.
-type BrokerDefaults = [Option<Parsed>; MAIN_TOPIC_KEYS.len()];
+/// What one broker gives the topics, for each of [`MAIN_TOPIC_KEYS`].
+type BrokerDefaults = [BrokerDefault; MAIN_TOPIC_KEYS.len()];
 
 /// The defaults of all brokers. They are resolved once, since there may be a million topics.
 #[derive(Debug)]
@@ -165,18 +210,24 @@ impl TopicDefaults {
         let mut keys_with_unknown_past = BTreeSet::new();
         let mut may_have_dropped_retention = BTreeSet::new();
         let mut resolve = |broker| {
-            MAIN_TOPIC_KEYS.map(|key| {
+            let defaults = MAIN_TOPIC_KEYS.map(|key| {
                 let config = exact_definition(Scope::Topic, key)?;
                 let Ok(link) = view.inherited_link(effective, broker, config) else {
                     keys_with_unknown_past.insert(key);
                     return None;
                 };
-                if link.as_ref().is_some_and(ConfigLink::may_be_dropped) {
+                let link = link?;
+                let kind: fn(Parsed) -> BrokerDefault = if link.may_be_dropped() {
                     may_have_dropped_retention.insert(broker);
-                }
-                let setting = link.filter(|link| link.is_known())?.setting;
-                Parsed::new(image, key, &setting.value?, setting.record)
-            })
+                    BrokerDefault::MayBeDropped
+                } else if link.is_known() {
+                    BrokerDefault::Known
+                } else {
+                    return None;
+                };
+                Parsed::new(image, key, &link.setting.value?, link.setting.record).map(kind)
+            });
+            defaults.map(|default| default.unwrap_or(BrokerDefault::Unknown))
         };
 
         let brokers = view.possible_broker_ids().into_iter();
@@ -196,7 +247,10 @@ impl TopicDefaults {
     pub(crate) fn unknown_brokers(&self, key: &str) -> impl Iterator<Item = i32> {
         let index = index_of(key);
         let brokers = self.by_broker.iter();
-        brokers.filter_map(move |(id, defaults)| defaults[index?].is_none().then_some(*id))
+        brokers.filter_map(move |(id, defaults)| match defaults[index?] {
+            BrokerDefault::Known(_) => None,
+            BrokerDefault::MayBeDropped(_) | BrokerDefault::Unknown => Some(*id),
+        })
     }
 
     pub(crate) fn of_topic(&self, image: &Image, topic: &Topic) -> TopicValues {

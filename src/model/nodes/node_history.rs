@@ -132,9 +132,12 @@ impl NodeHistory {
         history
     }
 
-    /// The first record that it knows of.
-    pub(crate) fn first_offset(&self) -> Offset {
-        self.log.first_applied_offset()
+    /// The record from which on it knows all.
+    pub(crate) fn first_unbroken_offset(&self) -> Offset {
+        match self.log.bridged_gaps().last() {
+            Some(gap) => Offset(gap.last_offset.0.saturating_add(1)),
+            None => self.log.first_applied_offset(),
+        }
     }
 
     /// Since when a broker has reported its current value for a key, and the setting that it

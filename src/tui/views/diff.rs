@@ -8,6 +8,7 @@ use super::list_view::{
 use super::{View, split_args};
 use crate::base::ids::Offset;
 use crate::base::messages::MessageQueue;
+use crate::base::problem;
 use crate::base::text::{Thousands, counted, truncate_start};
 use crate::diff::{
     ChangeRows, Comparison, DiffQuestion, Gate, RiskLevel, Selection, Sources, SummaryRow,
@@ -248,7 +249,7 @@ impl ComparedStates {
     fn of_path(path: &Path, ctx: &Context) -> Result<Self, String> {
         let other = read_state(path, ctx)?;
         let shown = ctx.state.clone();
-        let operand = path.to_string_lossy().into_owned();
+        let operand = problem::Command::text_argument(path);
         let offset = ctx.log_position.offset;
 
         // Whichever was opened first, time runs forward.
@@ -276,7 +277,7 @@ impl ComparedStates {
         // The browser adds the files that it has open: both, or the one that is shown.
         let mut command_line = vec!["diff".to_owned()];
         if !ctx.input.copies_if_several.is_empty() {
-            command_line.push(old_path.to_string_lossy().into_owned());
+            command_line.push(problem::Command::text_argument(old_path));
         }
         let name = |path: &Path| short_path(path.file_name().map_or(path, Path::new));
         let description = format!("from {} to {}", name(old_path), name(new_path));

@@ -191,6 +191,11 @@ fn deletion_that_has_left_the_log_is_not_ruled_out() {
         let condition = "--where=retention.ms<14d";
         let table = kraftlens(["list", arg(&reverted), "topics", condition, "--fail-on-match"]);
         assert_eq!(table.status, status, "{name}: {}", table.err);
+        // Seven days and thirty give the same answer to these.
+        for (condition, status) in [("retention.ms<1d", 0), ("retention.ms>1d", 1)] {
+            let args = ["list", arg(&reverted), "topics", "--where", condition, "--fail-on-match"];
+            assert_eq!(kraftlens(args).status, status, "{name}: {condition}");
+        }
         let gate = kraftlens(["diff", arg(&overridden), arg(&reverted), "--fail-on=high"]);
         assert_eq!(gate.status, status, "{name}: {}{}", gate.out, gate.err);
         let steps = count_steps(&inheriting, &overridden);

@@ -66,6 +66,7 @@ struct CheckRequest<'a> {
     server_logs: Vec<PathBuf>,
     /// Whether the question is that of `--require-safe-start`.
     requires_safe_start: bool,
+    is_strict: bool,
 }
 
 /// The answer for all clusters in the paths.
@@ -116,6 +117,7 @@ impl<'a> CheckRequest<'a> {
             fail_on,
             server_logs: Vec::new(),
             requires_safe_start: false,
+            is_strict: ctx.flags.strict,
         }
     }
 
@@ -126,6 +128,7 @@ impl<'a> CheckRequest<'a> {
             least_severity: self.fail_on.least_severity(),
             options: &self.options,
             requires_safe_start: self.requires_safe_start,
+            is_strict: self.is_strict,
         }
     }
 
@@ -549,12 +552,9 @@ impl CheckReport<'_> {
         if let more @ 1.. = self.read_errors.len().saturating_sub(MAX_LISTED_UNREADABLE) {
             writeln!(console.err, "error: {more} more paths could not be read")?;
         }
-        let mut answer = self.judged.answer.clone();
+        let answer = self.judged.answer.clone();
         for node in self.clusters.iter().flat_map(|assessment| &assessment.cluster.nodes) {
             ctx.warnings.warn_if_incomplete(node.state());
-            if ctx.flags.strict {
-                answer.add_defects(node.defects());
-            }
         }
         // Rows have no place for it.
         if let Some(answer) = &self.server_log

@@ -4,7 +4,7 @@ use super::complete::{self, CompletionTarget};
 use super::reading::Reading;
 use super::{Interpreter, LineResult, LineStatus, print_failure, tokens};
 use crate::base::answer::Doubt;
-use crate::base::text::{Escaped, HumanTime, shell_quote};
+use crate::base::text::{Escaped, HumanTime, shell_quote, shell_quote_path};
 use crate::cli::args::at_flag::{resolve_at, settle};
 use crate::cli::commands::Command;
 use crate::cli::commands::tree::TreeCommand;
@@ -75,16 +75,19 @@ impl<'a> NativeShell<'a> {
             self.make_entries_absolute(&mut tokens);
         }
 
-        let mut words = vec!["shell".to_owned(), self.path.to_string_lossy().into_owned()];
-        words.extend(self.ctx.flags.file_reading_flags());
+        let mut words = Vec::from_iter(self.ctx.flags.file_reading_flags());
         if self.ctx.at.is_some() {
             words.push(format!("--at={}", self.reading.state().image().provenance().offset));
         }
         words.append(&mut tokens);
         let words = words.iter().map(|word| shell_quote(word)).join(" ");
+        let path = shell_quote_path(&self.path);
         Failure::Other {
             message: "this prompt has no pipes or redirections".to_owned(),
-            hint: Some(format!("run it in your own shell: kraftlens {words} {}", rest.trim())),
+            hint: Some(format!(
+                "run it in your own shell: kraftlens shell {path} {words} {}",
+                rest.trim()
+            )),
         }
     }
 
