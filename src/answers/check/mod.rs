@@ -83,6 +83,7 @@ pub(crate) fn doubt_codes(
         least_severity: Some(Severity::Info),
         options: &DiagnoseOptions::default(),
         requires_safe_start: false,
+        is_strict: false,
     };
 
     let mut answer = Answer::shown()

@@ -200,7 +200,6 @@ impl ClusterReport<'_> {
         let cluster = &self.assessment.cluster;
         let state = cluster.best_node().state();
         let caveats = self.verdict_caveats(report);
-        let end = state.image().provenance();
         let zone = self.zone();
         let derived = DerivedState::with_server_properties(state, &self.server_properties)
             .with_full_replay()
@@ -269,18 +268,7 @@ impl ClusterReport<'_> {
             input_files::to_html(self, report),
         ];
         html! { article #{ "c" (cluster_number) } {
-            header {
-                p.kicker { "Metadata report" }
-                h1 { (text_to_html(&self.title())) }
-                p.intro {
-                    @if end.time.0 > 0 {
-                        "State as of " (zone.format(end.time))
-                        @if let Some(offset) = end.offset.known() { ", up to offset " (offset) }
-                        ". "
-                    }
-                    "All times are in " (zone_name(end.time)) "."
-                }
-            }
+            (self.header())
             (self.verdict(report, &caveats))
             (markup::rows_to_html(&cluster_summary_rows(self.assessment)))
             @if marks.is_state_outdated {
@@ -301,6 +289,22 @@ impl ClusterReport<'_> {
                 section #{ "c" (cluster_number) "-" (index + 1) } {
                     h2 { span { (index + 1) } (name) } (content)
                 }
+            }
+        } }
+    }
+
+    fn header(&self) -> Markup {
+        let end = self.assessment.cluster.best_node().state().image().provenance();
+        html! { header {
+            p.kicker { "Metadata report" }
+            h1 { (text_to_html(&self.title())) }
+            p.intro {
+                @if end.time.0 > 0 {
+                    "State as of " (self.zone().format(end.time))
+                    @if let Some(offset) = end.offset.known() { ", up to offset " (offset) }
+                    ". "
+                }
+                "All times are in " (zone_name(end.time)) "."
             }
         } }
     }

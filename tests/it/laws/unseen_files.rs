@@ -168,7 +168,7 @@ impl<'a> Cluster<'a> {
         Settings {
             has_authorizer: random.percent(80),
             super_user: super_user.to_owned(),
-            cleanup_policy: *random.pick(&["delete", "delete", "compact"]),
+            cleanup_policy: ["delete", "delete", "compact"][random.below(3)],
             bootstrap_voter: lists_one_voter.then(|| *random.pick(&voters)),
             other_lines: vec![
                 format!("min.insync.replicas={min_isr}"),
@@ -270,7 +270,7 @@ impl<'a> Cluster<'a> {
         others.push(*random.pick(CODES_OF_CONFIGS));
         others.push(random.pick(ALL_CODES.as_slice()).as_str());
         for code in others {
-            ask(code, *random.pick(&["info", "warning", "error"]));
+            ask(code, ["info", "warning", "error"][random.below(3)]);
         }
         all
     }

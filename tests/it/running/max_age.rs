@@ -103,3 +103,14 @@ fn voters_that_do_not_run_are_started_if_the_quorum_needs_them() {
         assert_eq!(matches!(silence, Silence::StoppedMajority(_)), !expected.is_empty());
     }
 }
+
+#[test]
+fn limit_also_holds_in_the_shell() {
+    let demo = crate::support::samples().join("demo");
+    let is_stale = |args: &[&str]| {
+        let ran = kraftlens([&["shell", arg(&demo), "verify"], args].concat());
+        !ran.out.starts_with("No damage found")
+    };
+    assert!(is_stale(&["--max-age", "1h"]));
+    assert!(!is_stale(&[]));
+}

@@ -249,6 +249,10 @@ impl<'a> NativeShell<'a> {
             at = settle(when, at, &self.path, &ctx.request(Needs::Everything), &ctx);
         }
         ctx.at = if cli::accepts_flag(name, "at") { at.or(self.ctx.at) } else { None };
+        ctx.max_age_ms = line.command.as_ref().and_then(Command::max_age_ms);
+        if ctx.max_age_ms.is_some() && ctx.at.is_some() {
+            return Err(usage_error("--max-age cannot be used with --at"));
+        }
         if !line.global.properties_paths.is_empty() {
             ctx.load_server_properties()?;
         }
@@ -269,7 +273,8 @@ impl<'a> NativeShell<'a> {
         console: &mut Console<'_>,
     ) -> LineResult {
         let usage = KeptUsage::of(command);
-        let reads_like_shell = ctx.flags == self.ctx.flags && ctx.at == self.ctx.at;
+        let reads_like_shell =
+            ctx.flags == self.ctx.flags && ctx.at == self.ctx.at && ctx.max_age_ms.is_none();
         let mut changes = self.reading.find_changes();
 
         // The state and the first diagnosis have to be from the same files.

@@ -94,8 +94,11 @@ impl CachedScan {
     }
 }
 
+/// The result of [`CachedScan::unchanged_bytes`], once it has been asked for.
+type ScannedBytes = OnceCell<Option<Arc<Bytes>>>;
+
 /// The known files that one new file is compared with.
-struct References(Vec<(Arc<CachedScan>, OnceCell<Option<Arc<Bytes>>>)>);
+struct References(Vec<(Arc<CachedScan>, ScannedBytes)>);
 
 impl References {
     /// The known batches that `bytes` begins with. Forgets the files that end before them.
