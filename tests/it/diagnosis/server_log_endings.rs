@@ -114,7 +114,7 @@ fn a_start_in_another_file_ends_nothing_if_the_files_show_that_it_came_first() {
         "INFO [QuorumController id=1] In the new epoch #, the leader is 2.",
         "INFO Kafka startTimeMs: 49229#0000000 (org.apache.kafka.common.utils.AppInfoParser)",
     ] {
-        let failed = entries("12:30", &[LAUNCH, &template.replace('#', "20"), FATAL]);
+        let failed = entries("12:30", &[LAUNCH, STARTING, &template.replace('#', "20"), FATAL]);
         for (epoch, expected) in [("10", 1), ("30", 0)] {
             let started = entries("12:40", &[LAUNCH, &template.replace('#', epoch), STARTED]);
             assert_eq!(status(names, &failed, &started), expected, "{started}");
