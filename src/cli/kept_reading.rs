@@ -112,6 +112,11 @@ impl Context {
         read: impl FnOnce() -> Result<AssessedClusters, Failure>,
     ) -> Result<AssessedClusters, Failure> {
         let Some(kept) = &self.kept else { return read() };
+        // A line can add paths to that of the shell, and nothing watches those.
+        if paths.len() > 1 && paths != self.several_inputs.as_slice() {
+            return read();
+        }
+
         let ignores_files = input.ignores_given_properties && !self.server_properties.is_empty();
         // The options cannot be compared, since they have room for states. Their text has them all.
         let key = format!("{:?}", (paths, options, input.at, input.needs, ignores_files));

@@ -283,6 +283,8 @@ impl<'a> NativeShell<'a> {
             && is_first_diagnosis
             && let Some(changes) = changes.take_if(|it| it.can_be_read)
         {
+            // Another node may have the newest copy by now.
+            self.ctx.copies.clear();
             self.reading = Reading::new(&self.path, true, self.ctx)?.0;
             console.note(&format!("{}, so the files were read again", changes.description))?;
         }
@@ -362,18 +364,15 @@ enum KeptUsage {
     Assessment,
     /// It reads the log by itself, and must not mix that with older files.
     IfUnchanged,
-    /// It vouches for the files as they are, or compares two readings.
+    /// It compares two readings, or vouches for the files as they are. That includes those of the
+    /// partitions, which are not watched.
     Nothing,
 }
 
 impl KeptUsage {
     fn of(command: &Command) -> Self {
         match command {
-            Command::Tree(TreeCommand::Cat(_))
-            | Command::Info(_)
-            | Command::Audit(_)
-            | Command::Whatif(_)
-            | Command::Preflight(_) => Self::Assessment,
+            Command::Tree(TreeCommand::Cat(_)) | Command::Info(_) => Self::Assessment,
             Command::Tree(_) | Command::List(_) | Command::Access(_) => Self::State,
             Command::History(_) => Self::IfUnchanged,
             _ => Self::Nothing,

@@ -13,12 +13,16 @@ use std::time::SystemTime;
 /// A notice counts the other files.
 const MAX_NAMED_FILES: usize = 3;
 
-/// What changes when a file is written or replaced, or a directory gains or loses an entry.
+/// What changes when a file is written, replaced or given away, or a directory gains or loses an
+/// entry.
 #[derive(Debug, PartialEq, Eq)]
 struct Stamp {
     inode: u64,
     size: u64,
     modified: Option<SystemTime>,
+    /// With the owner, these decide whether Kafka can start on it.
+    permissions: u32,
+    owner: (u32, u32),
 }
 
 impl Stamp {
@@ -26,7 +30,13 @@ impl Stamp {
     #[expect(clippy::disallowed_methods, reason = "only a file on disk can change")]
     fn of(path: &Path) -> Option<Self> {
         let found = path.metadata().ok().filter(|it| it.is_file() || it.is_dir())?;
-        Some(Self { inode: found.ino(), size: found.len(), modified: found.modified().ok() })
+        Some(Self {
+            inode: found.ino(),
+            size: found.len(),
+            modified: found.modified().ok(),
+            permissions: found.mode(),
+            owner: (found.uid(), found.gid()),
+        })
     }
 }
 

@@ -6,6 +6,7 @@ use crate::support::{copy_dir, samples};
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::{Child, ChildStdout, Stdio};
 
@@ -168,4 +169,70 @@ fn the_first_diagnosis_is_not_mixed_with_an_older_state() {
     let (out, notes) = prompt.run("ls /static-configs/3001");
     assert!(out.contains("num.io.threads"), "{out}");
     assert!(!notes.contains("changed"), "{notes}");
+}
+
+#[test]
+fn a_change_of_permissions_is_named() {
+    let dir = tempfile::tempdir().unwrap();
+    let (segment, _) = copy_of_node(dir.path());
+    let mut prompt = Prompt::open(dir.path());
+    prompt.run("info");
+
+    fs::set_permissions(segment, fs::Permissions::from_mode(0o400)).unwrap();
+    let (_, notes) = prompt.run("info");
+    assert!(notes.contains(NOTICE), "{notes}");
+}
+
+#[test]
+fn checks_see_the_files_as_they_are() {
+    let dir = tempfile::tempdir().unwrap();
+    let (segment, _) = copy_of_node(dir.path());
+    let mut prompt = Prompt::open(dir.path());
+    let lines = ["audit", "whatif 3", "preflight 4.4"];
+    let before = lines.map(|line| prompt.run(line).0);
+
+    append(&segment, &[0xff; 100]);
+    for line in lines {
+        let (_, notes) = prompt.run(line);
+        assert!(!notes.contains(NOTICE), "{line}: {notes}");
+    }
+    assert_ne!(prompt.run("audit").0, before[0]);
+}
+
+#[test]
+fn a_path_that_a_line_adds_is_read_each_time() {
+    let other = tempfile::tempdir().unwrap();
+    let (segment, _) = copy_of_node(other.path());
+    let mut prompt = Prompt::open(&samples().join("demo/controller-3002"));
+    let line = format!("info {} -o json", arg(other.path()));
+    let (before, _) = prompt.run(&line);
+
+    append(&segment, &[0xff; 100]);
+    assert_ne!(prompt.run(&line).0, before);
+}
+
+#[test]
+fn another_reading_chooses_the_newest_copy_again() {
+    const IDLE_BATCH_SIZE: usize = 72;
+    let dir = tempfile::tempdir().unwrap();
+    let later = dir.path().join("later");
+    fs::create_dir(&later).unwrap();
+    let (segment, _) = copy_of_node(&later);
+    let whole = fs::read(&segment).unwrap();
+    let cut = |batches: usize| &whole[..whole.len() - batches * IDLE_BATCH_SIZE];
+    fs::write(&segment, cut(4)).unwrap();
+
+    let other = dir.path().join("other");
+    copy_dir(&samples().join("demo/controller-3002"), &other);
+    fs::write(other.join(segment.strip_prefix(&later).unwrap()), cut(2)).unwrap();
+    let mut prompt = Prompt::open(dir.path());
+    let source = |prompt: &mut Prompt| {
+        let (out, _) = prompt.run("list brokers -o json");
+        serde_json::from_str::<serde_json::Value>(&out).unwrap()["source"]["nodeId"].as_i64()
+    };
+    assert_eq!(source(&mut prompt), Some(3002));
+
+    fs::write(&segment, &whole).unwrap();
+    prompt.run("info");
+    assert_eq!(source(&mut prompt), Some(3001));
 }
