@@ -68,7 +68,8 @@ pub(crate) fn is_secret_config(resource: ConfigResourceType, key: &str, value: &
 
 fn is_kafkas_key(resource: ConfigResourceType, key: &str) -> bool {
     /// Kafka's authorizer and drafts define these, outside the broker's own list.
-    const EXTRA_BROKER_KEYS: [&str; 2] = ["super.users", "client.configs.policy.class.name"];
+    const EXTRA_BROKER_KEYS: [&str; 3] =
+        ["super.users", configs::ALLOW_EVERYONE_KEY, "client.configs.policy.class.name"];
 
     match resource {
         ConfigResourceType::BROKER if EXTRA_BROKER_KEYS.contains(&key) => true,

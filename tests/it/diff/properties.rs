@@ -55,7 +55,7 @@ fn is_node_setting(change: &Value, name: &str) -> bool {
         return is_voter || change["action"] == "removed" || cuts_clients_off;
     }
     if !name.starts_with("endpoints.") {
-        return is_voter || name == "rack";
+        return is_voter || ["rack", "decommissioned"].contains(&name);
     }
 
     let field = change["fields"].as_array().unwrap().iter().find(|it| it["name"] == name).unwrap();

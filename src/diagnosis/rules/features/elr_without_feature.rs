@@ -40,7 +40,7 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
              write the ELR.",
         );
         let brokers = broker_ids(context.image());
-        let stop = "once all nodes run Kafka 4.0 or later, shut down the brokers";
+        let stop = "make sure that all nodes run Kafka 4.0 or later, and shut down the brokers";
         violations.add_fix(Fix::stop(Downtime::Together, brokers.clone(), stop));
         violations
             .add_fix(format!("upgrade metadata.version to {}", MetadataVersionText(levels::ELR)));

@@ -62,7 +62,8 @@ impl Target {
     pub(super) fn split(object: &str) -> Result<(Kind, &str), Mistake> {
         let (kind, name) = object.trim().split_once(':').unwrap_or((object.trim(), ""));
         if let Some(kind) = compared_kinds().find(|it| it.name().eq_ignore_ascii_case(kind)) {
-            return Ok((kind, name.trim_start()));
+            // A user's name may begin with white space.
+            return Ok((kind, if kind == Kind::Scram { name } else { name.trim_start() }));
         }
 
         let kinds: Vec<&str> = compared_kinds().map(Kind::name).collect();
