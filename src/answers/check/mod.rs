@@ -38,6 +38,8 @@ pub(crate) struct Check<'a> {
     pub requires_safe_start: bool,
     /// Whether any defect in the files counts, even one that leaves the state whole.
     pub is_strict: bool,
+    /// Whether a code also selects the problems that have it as a symptom. A table has only causes.
+    pub selects_by_symptom: bool,
 }
 
 /// What was found in the paths.
@@ -84,6 +86,7 @@ pub(crate) fn doubt_codes(
         options: &DiagnoseOptions::default(),
         requires_safe_start: false,
         is_strict: false,
+        selects_by_symptom: false,
     };
 
     let mut answer = Answer::shown()
@@ -184,7 +187,10 @@ impl Check<'_> {
     }
 
     fn worst_selected(&self, diagnosis: &Diagnosis) -> Option<Severity> {
-        let selected = diagnosis.causes.iter().filter(|cause| self.filter.selects(cause));
+        let selected = diagnosis.causes.iter().filter(|cause| {
+            let has_code = self.filter.only_codes.contains(cause.problem.code.as_str());
+            self.filter.selects(cause) && (self.selects_by_symptom || has_code)
+        });
         selected.map(|cause| cause.problem.severity).max()
     }
 

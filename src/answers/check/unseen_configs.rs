@@ -184,10 +184,14 @@ pub(super) fn of_min_isr(
         least = Severity::Error;
     }
 
-    // Only at-min-isr can also vanish with a stricter value, or be about a full ISR.
+    // With a stricter value, at-min-isr can also vanish or be about a full ISR, and a lagging
+    // replica can become a symptom.
     let asks_at_min_isr =
         least == Severity::Info && check.filter.only_codes.contains(Code::AT_MIN_ISR.as_str());
-    if check.command == CheckCommand::Verify || (has_failed && !asks_at_min_isr) {
+    let asks_lag_as_cause = !check.selects_by_symptom
+        && check.filter.only_codes.contains(Code::UNDER_REPLICATED_PARTITION.as_str());
+    let can_vanish = asks_at_min_isr || asks_lag_as_cause;
+    if check.command == CheckCommand::Verify || (has_failed && !can_vanish) {
         return Some(None);
     }
     let leaders = find_leaders_with_guess(assessment, asks_at_min_isr);

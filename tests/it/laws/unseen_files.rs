@@ -446,7 +446,8 @@ fn the_files_change_no_definite_answer_about_a_generated_cluster() {
         let bounds = numbers(&range);
         seeds = bounds[0]..=bounds[bounds.len() - 1];
     }
-    for seed in seeds {
+    // With this one, a stricter min ISR turns a problem into a symptom.
+    for seed in seeds.chain([130]) {
         let dir = tempfile::tempdir().unwrap();
         let history = History::new(seed);
         history.write(dir.path());

@@ -82,7 +82,9 @@ fn differences(input: &Path) -> Vec<&'static str> {
         let mut pairs = selected.iter().zip(&expected);
         selected.len() == expected.len()
             && pairs.all(|(some, all)| {
-                some.1 == all.1 && some.0.iter().all(|problem| all.0.contains(problem))
+                // Only `verify` asks whether the copies of a node leave a gap.
+                let mut problems = some.0.iter().filter(|problem| problem[0] != "history-gap");
+                some.1 == all.1 && problems.all(|problem| all.0.contains(problem))
             })
     };
     let unequal = answers.into_iter().filter(|(_, answer)| *answer != expected);

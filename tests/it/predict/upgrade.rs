@@ -657,8 +657,14 @@ fn retirement_follows_stock_and_patched_rules() {
     let before_registration = case("brokers/gone-but-registered");
     let rows = [
         // Below level 33.
-        (&marked.join("stale-unmarked"), "--decommission 3000", "decommissions", true, true),
-        (&marked.join("option-a"), "--decommission 3000", "unchanged", true, true),
+        (
+            &marked.join("stale-unmarked"),
+            "--decommission 3000 --voters none",
+            "decommissions",
+            true,
+            true,
+        ),
+        (&marked.join("option-a"), "--decommission 3000 --voters none", "unchanged", true, true),
         (&marked.join("stale-unmarked"), "--decommission 7", "not-registered", false, true),
         (
             &marked.join("stale-unmarked"),
@@ -672,10 +678,10 @@ fn retirement_follows_stock_and_patched_rules() {
         (&static_log, "--decommission 3002", "active-controller", false, true),
         (&before_registration, "--decommission 1", "level-too-low", false, true),
         // From level 33 on.
-        (&demo, "--decommission 3000", "unregisters", true, true),
-        (&demo, "--unregister 3000", "unregisters", true, true),
+        (&demo, "--decommission 3000 --voters none", "unregisters", true, true),
+        (&demo, "--unregister 3000 --voters none", "unregisters", true, true),
         (&demo, "--unregister 3002", "active-controller", false, true),
-        (&demo, "--unregister 3003", "unregisters", true, false),
+        (&demo, "--unregister 3003 --voters none", "unregisters", true, false),
         (&demo, "--unregister 3000 --voters 3000", "unregisters", true, false),
         (&demo, "--decommission 3000 --voters 3000", "static-voter", false, true),
         (&demo, "--unregister 7", "not-registered", false, true),

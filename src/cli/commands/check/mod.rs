@@ -129,6 +129,7 @@ impl<'a> CheckRequest<'a> {
             options: &self.options,
             requires_safe_start: self.requires_safe_start,
             is_strict: self.is_strict,
+            selects_by_symptom: true,
         }
     }
 
