@@ -121,15 +121,8 @@ fn the_gaps_are_exactly_what_is_missing() {
         inner_gap_count += case.missing().iter().filter(|[first, _]| *first > 0).count();
 
         // What a copy has keeps its exact time, and nothing else gets one.
+        let facts = |it: &Value| json!([it["offset"], it["time"], it["event"], it["object"]]);
         let complete = ask(&case.complete, "history --only acls,quotas,scram");
-        // The record that begins a migration from ZooKeeper may be among the missing ones.
-        let events = items(&complete["events"]).iter().chain(items(&answer["events"]));
-        let migrated = events.filter(|it| it["event"].as_str().unwrap().ends_with("-migrated"));
-        let migrated = Vec::from_iter(migrated.map(|it| &it["offset"]));
-        let facts = |it: &Value| {
-            let event = if migrated.contains(&&it["offset"]) { &Value::Null } else { &it["event"] };
-            json!([it["offset"], it["time"], event, it["object"]])
-        };
         let recorded = items(&complete["events"]).iter();
         let recorded = recorded.filter(|event| case.has(event["offset"].as_i64().unwrap()));
         let exact = items(&answer["events"]).iter().filter(|event| event["notBefore"].is_null());

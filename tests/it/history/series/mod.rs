@@ -111,11 +111,9 @@ fn directories_and_bundles_answer_like_the_complete_log() {
         "diff --from 2026-01-01T10:00:00Z --to 2026-01-02T23:59:30Z -o csv",
     ];
     for question in sweep::one_in(4, rows) {
-        // Only an election names static voters, and the copy of a later night has none.
-        let [expected, of_dirs, of_bundles] = [&complete, &nights.dir, &bundles]
-            .map(|path| text(path, question).replace("nodes 1, 3001, 3002 and 3003", "node 1"));
-        assert_eq!(of_dirs, expected, "{question}");
-        assert_eq!(of_bundles, expected, "{question}");
+        let expected = text(&complete, question);
+        assert_eq!(text(&nights.dir, question), expected, "{question}");
+        assert_eq!(text(&bundles, question), expected, "{question}");
     }
 }
 
