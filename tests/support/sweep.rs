@@ -4,6 +4,8 @@
 
 #![allow(dead_code, reason = "each test binary uses only a part")]
 
+use std::ops::RangeInclusive;
+
 /// Whether all cases are run.
 pub(crate) fn is_full() -> bool {
     cfg!(feature = "exhaustive")
@@ -12,6 +14,13 @@ pub(crate) fn is_full() -> bool {
 /// Chooses a number of cases, a range of seeds or a minimum of coverage.
 pub(crate) fn quick_or_full<T>(quick: T, full: T) -> T {
     if is_full() { full } else { quick }
+}
+
+/// The seeds in `KRAFTLENS_SEEDS`, such as `17` or `0-999`, which replace those of a test.
+pub(crate) fn requested_seeds() -> Option<RangeInclusive<u64>> {
+    let text = std::env::var("KRAFTLENS_SEEDS").ok()?;
+    let (first, last) = text.split_once('-').unwrap_or((&text, &text));
+    Some(first.parse().unwrap()..=last.parse().unwrap())
 }
 
 /// One of every `n` consecutive cases, or all of them in a full run.

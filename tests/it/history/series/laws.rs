@@ -1,4 +1,5 @@
-//! Random histories, cut into copies, against the log that never expired.
+//! Random histories, cut into copies, against the log that never expired. A failure keeps its
+//! files, and `KRAFTLENS_SEEDS=17` repeats it.
 
 use super::random_copies::CompleteLog;
 use super::{ask, text};
@@ -12,21 +13,30 @@ use kraftlens::internal::image::State;
 use kraftlens::internal::log::{BaseSnapshot, Log, LogOptions, Moment};
 use serde_json::{Value, json};
 use std::convert::Infallible;
-use std::ops::Range;
+use std::ops::{Range, RangeInclusive};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-fn seeds() -> Range<u64> {
-    sweep::quick_or_full(16..18, 0..100)
+fn seeds() -> RangeInclusive<u64> {
+    sweep::requested_seeds().unwrap_or(sweep::quick_or_full(16..=17, 0..=99))
 }
 
 struct Case {
-    _temp: tempfile::TempDir,
+    temp: tempfile::TempDir,
     log: CompleteLog,
     complete: PathBuf,
     copies: PathBuf,
     /// The records of each copy, by their end.
     ranges: Vec<Range<i64>>,
+}
+
+impl Drop for Case {
+    fn drop(&mut self) {
+        if std::thread::panicking() {
+            self.temp.disable_cleanup(true);
+            eprintln!("the files are in {}", self.temp.path().display());
+        }
+    }
 }
 
 impl Case {
@@ -55,7 +65,7 @@ impl Case {
             log.write_copy(&dir, 3000 + random.below(3), range.clone());
             ranges.push(range);
         }
-        Self { _temp: temp, log, complete, copies, ranges }
+        Self { temp, log, complete, copies, ranges }
     }
 
     fn end(&self) -> i64 {
