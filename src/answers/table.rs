@@ -132,9 +132,10 @@ fn find_doubts(table: &Table<'_>, rows: &[RowIndex], question: &TableQuestion<'_
     doubts
 }
 
-/// The codes of problems that these conditions ask for.
-pub(crate) fn asked_codes(filters: &[Filter]) -> BTreeSet<String> {
-    filters.iter().flat_map(|filter| filter.texts_asked_of("code")).map(str::to_owned).collect()
+/// The codes of problems that these conditions ask for. `None` if the table is only shown.
+pub(crate) fn asked_codes(filters: &[Filter], is_gate: bool) -> Option<BTreeSet<String>> {
+    let codes = filters.iter().flat_map(|filter| filter.texts_asked_of("code"));
+    (is_gate || !filters.is_empty()).then(|| codes.map(str::to_owned).collect())
 }
 
 /// A condition on problems has the doubts of `audit` with `--only` or `--fail-on`.

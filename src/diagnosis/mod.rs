@@ -42,9 +42,7 @@ use crate::image::rewind::rewind;
 use crate::image::{Progress, State};
 use crate::log::{Break, Log};
 use crate::model::availability::{AvailabilityCounts, ReplacedReplica, ReplicaKey};
-use crate::predict::{
-    NoLoss, Outcome, OverdueSetting, QuorumElection, Scenario, Verdict, find_overdue_segments,
-};
+use crate::predict::{NoLoss, Outcome, QuorumElection, Removal, Scenario, Verdict, find_removals};
 pub(crate) use causes::start_verdict::needs_absent_votes;
 use causes::{cause, disproved, severity_ranking, start_verdict, subjects};
 pub(crate) use consequences::{
@@ -132,8 +130,8 @@ pub struct Diagnosis {
     /// Set exactly if that is unknown.
     pub(crate) doubt: Option<MissingProof>,
     pub(crate) proofs: Proofs,
-    /// The retention settings under which a start deletes more than the brokers have so far.
-    pub overdue: Vec<OverdueSetting>,
+    /// What a start may remove, although the brokers have kept it so far.
+    pub removals: Vec<Removal>,
     /// Set if a broker may have messages that its partitions' leaders lack.
     pub(crate) backup_before_start: Option<BackupBeforeStart>,
     /// The replicas that came back in a new log directory, and are not known to have been copied.
@@ -183,6 +181,7 @@ pub fn diagnose(
         before_shutdown: Some(audit.audited_state().image()),
         history: Some(&audit.history),
         checks: Some(&checks),
+        assumes_unclean_elections: options.audit_options.assumes_unclean_elections,
         ..Scenario::default()
     };
     let outcome = Outcome::new(&election, &scenario);
@@ -214,7 +213,7 @@ pub fn diagnose(
     // Whether that is enough to call a start safe.
     let backup_before_start =
         BackupBeforeStart::new(&audit.pending_truncations, audit.state.image());
-    let overdue = find_overdue_segments(cluster, cluster.best_node().state().image());
+    let removals = find_removals(cluster, cluster.best_node().state().image());
     let unchecked = not_checked::find_not_checked(cluster, &audit, &outcome, options);
     let proofs = Proofs::gather(&proof::Facts {
         cluster,
@@ -223,7 +222,7 @@ pub fn diagnose(
         situation: &situation,
         before_shutdown: audit.shutdown_and_prior_state.as_ref().map(|(_, state)| state.image()),
         backup_before_start: backup_before_start.as_ref(),
-        overdue: &overdue,
+        removals: &removals,
         not_checked: &unchecked,
     });
     let (verdict, doubt) = proofs.judge(&simulated);
@@ -248,7 +247,7 @@ pub fn diagnose(
         verdict,
         doubt,
         proofs,
-        overdue,
+        removals,
         backup_before_start,
         replaced_replicas: audit.replaced_replicas.clone(),
         history: Arc::clone(&audit.history),

@@ -26,13 +26,14 @@ pub use node_start::{ConditionStatus, NodeStart, Obstacle, StartChecks, StartCon
 pub use outcome::{AbsentVoters, Outcome, QuorumOutcome, Scenario, outcome};
 pub(crate) use outcome::{metadata_for_node, take_inventory};
 pub(crate) use partition_start::exposed_topics::{ExposedTopic, find_exposed_topics};
+pub(crate) use partition_start::unclean_setting::has_unseen_unclean_setting;
 pub use partition_start::{
     ExposedTail, IncompleteReplica, PartitionOutcome, ReplicaFault, ReplicaRecovery,
     offsets_after_start,
 };
 pub use quorum_election::QuorumElection;
-pub use retention::overdue_segments::OverdueSetting;
-pub(crate) use retention::overdue_segments::find_overdue_segments;
+pub(crate) use retention::removals::find_removals;
+pub use retention::removals::{Removal, RemovalCause};
 pub(crate) use retention::time_retention;
 pub use retention::{TopicExpiry, first_topic_to_expire};
 pub(crate) use startup::truncated_ranges;

@@ -38,6 +38,8 @@ pub struct Scenario<'a> {
     pub history: Option<&'a Log>,
     /// What is known about configurations and releases.
     pub checks: Option<&'a StartChecks>,
+    /// Whether an unclean.leader.election.enable that was not seen is taken to be true.
+    pub assumes_unclean_elections: bool,
 }
 
 /// The part that voters play in a start if their files are not here.

@@ -3,12 +3,14 @@
 
 use super::{NoteCode, Reason, RecoveryPlan, Refusal, lockout};
 use crate::base::problem::{Code, Severity};
-use crate::base::text::join_and;
+use crate::base::text::{join_and, join_with_noun};
 use crate::diagnosis::{DiagnoseOptions, Diagnosis, Scope, diagnose};
 use crate::evidence::{Cluster, Node};
 use crate::log::{BACKUP_DIR_PREFIX, Log, LogOptions, METADATA_DIR};
 use crate::plan::repair::{Repair, list_offsets};
-use crate::predict::{Obstacle, Outcome, PartitionOutcome, Safety, StartCondition, verdict};
+use crate::predict::{
+    Obstacle, Outcome, PartitionOutcome, RemovalCause, Safety, StartCondition, verdict,
+};
 use crate::source::Overlay;
 use std::collections::BTreeSet;
 use std::fmt::Display;
@@ -57,7 +59,7 @@ pub(super) fn prove(
     check_losses_are_announced(&diagnosis.outcome, repair)?;
 
     lockout::note_lockouts(metadata.state().image(), &diagnosis, repair);
-    note_short_retention(&diagnosis, repair);
+    note_removals(&diagnosis, repair);
     note_remaining_problems(&diagnosis, repair);
     let causes = diagnosis.actionable_causes();
     Ok(causes.map(|cause| (cause.problem.code, cause.problem.severity)).collect())
@@ -163,10 +165,18 @@ fn check_losses_are_announced(outcome: &Outcome, repair: &Repair<'_>) -> Result<
     Ok(())
 }
 
-fn note_short_retention(diagnosis: &Diagnosis, repair: &mut Repair<'_>) {
-    for overdue in &diagnosis.overdue {
-        let partitions = name_partitions(&overdue.partitions);
-        repair.notes.add(NoteCode::ShortRetention, &overdue.setting, partitions);
+fn note_removals(diagnosis: &Diagnosis, repair: &mut Repair<'_>) {
+    for removal in &diagnosis.removals {
+        let partitions = name_partitions(&removal.partitions);
+        match &removal.cause {
+            RemovalCause::Retention(setting) => {
+                repair.notes.add(NoteCode::ShortRetention, setting, partitions);
+            }
+            RemovalCause::SwapFiles => {
+                let brokers = join_with_noun("broker", &Vec::from_iter(&removal.brokers));
+                repair.notes.add(NoteCode::SwapFiles, brokers, partitions);
+            }
+        }
     }
 }
 

@@ -5,6 +5,7 @@ mod named_rules;
 mod safe_start;
 mod unseen_configs;
 mod unseen_directories;
+mod unseen_elections;
 
 pub(crate) use blind_spot::BlindSpot;
 
@@ -70,15 +71,12 @@ pub(crate) struct CheckAnswer {
 }
 
 /// The doubts of `audit --only` with these codes, for a table of problems whose conditions name
-/// them. `assessment` has the default options. Returns `None` if `progress` cancels.
+/// them, or name none. `assessment` has the default options. Returns `None` if `progress` cancels.
 pub(crate) fn doubt_codes(
     only_codes: BTreeSet<String>,
     assessment: &Assessment,
     progress: &dyn Progress,
 ) -> Option<Answer> {
-    if only_codes.is_empty() {
-        return Some(Answer::shown());
-    }
     let check = Check {
         command: CheckCommand::Audit,
         filter: &CauseFilter { only_codes, ..CauseFilter::default() },
@@ -92,8 +90,15 @@ pub(crate) fn doubt_codes(
     let mut answer = Answer::shown()
         .with_caveats(unseen_configs::of_selected_rules(&check, assessment))
         .with_caveats(unseen_directories::of_selected_codes(&check, assessment));
-    let is_found = check.worst_selected(&assessment.diagnosis).is_some();
-    if let Some(caveat) = unseen_configs::of_min_isr(&check, assessment, is_found, progress)? {
+    let rows = |diagnosis: &Diagnosis| {
+        BTreeSet::from_iter(check.select(diagnosis).map(|it| (it.code.as_str(), it.severity)))
+    };
+    let mut doubt = unseen_elections::find_doubt(&check, assessment, rows, progress)?;
+    if doubt.is_none() && !check.filter.only_codes.is_empty() {
+        let is_found = check.worst_selected(&assessment.diagnosis).is_some();
+        doubt = unseen_configs::of_min_isr(&check, assessment, is_found, progress)?;
+    }
+    if let Some(caveat) = doubt {
         answer.add_doubt(Doubt::Undecided);
         answer.add_caveat(caveat);
     }
@@ -137,9 +142,12 @@ impl Check<'_> {
                 unseen = unseen_configs::of_selected_rules(self, assessment);
                 unseen.extend(unseen_directories::of_selected_codes(self, assessment));
             }
-            if let Some(caveat) =
-                unseen_configs::of_min_isr(self, assessment, has_failed, progress)?
-            {
+            let mut doubt = unseen_configs::of_min_isr(self, assessment, has_failed, progress)?;
+            if doubt.is_none() && self.names_rules() {
+                let fails = |diagnosis: &Diagnosis| self.is_failed_by_problems(diagnosis);
+                doubt = unseen_elections::find_doubt(self, assessment, fails, progress)?;
+            }
+            if let Some(caveat) = doubt {
                 answer.add_doubt(Doubt::Undecided);
                 unseen.push(caveat);
             } else if !has_failed {
@@ -181,17 +189,29 @@ impl Check<'_> {
 
         (has_other_error && self.counts(Severity::Error))
             || others.any(|problem| self.counts(problem.severity))
-            || findings.clusters.iter().any(|it| {
-                self.worst_selected(&it.diagnosis).is_some_and(|worst| self.counts(worst))
-            })
+            || findings.clusters.iter().any(|it| self.is_failed_by_problems(&it.diagnosis))
+    }
+
+    fn is_failed_by_problems(&self, diagnosis: &Diagnosis) -> bool {
+        self.worst_selected(diagnosis).is_some_and(|worst| self.counts(worst))
+    }
+
+    /// Whether its status is about the codes of `--only`.
+    fn names_rules(&self) -> bool {
+        self.least_severity.is_some() && !self.filter.only_codes.is_empty()
+    }
+
+    fn select<'d>(&'d self, diagnosis: &'d Diagnosis) -> impl Iterator<Item = &'d Problem> {
+        let codes = &self.filter.only_codes;
+        let selected = diagnosis.causes.iter().filter(move |cause| {
+            let has_code = codes.is_empty() || codes.contains(cause.problem.code.as_str());
+            self.filter.selects(cause) && (self.selects_by_symptom || has_code)
+        });
+        selected.map(|cause| &cause.problem)
     }
 
     fn worst_selected(&self, diagnosis: &Diagnosis) -> Option<Severity> {
-        let selected = diagnosis.causes.iter().filter(|cause| {
-            let has_code = self.filter.only_codes.contains(cause.problem.code.as_str());
-            self.filter.selects(cause) && (self.selects_by_symptom || has_code)
-        });
-        selected.map(|cause| cause.problem.severity).max()
+        self.select(diagnosis).map(|problem| problem.severity).max()
     }
 
     fn counts(&self, severity: Severity) -> bool {

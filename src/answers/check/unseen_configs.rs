@@ -77,7 +77,7 @@ fn may_lack_internal_topic(image: &Image) -> bool {
 
 /// A doubt if `--only` names rules that could not read the configs of every node.
 pub(super) fn of_selected_rules(check: &Check<'_>, assessment: &Assessment) -> Vec<Caveat> {
-    if check.least_severity.is_none() || check.filter.only_codes.is_empty() {
+    if !check.names_rules() {
         return Vec::new();
     }
     let image = assessment.diagnosis.audited_state.image();

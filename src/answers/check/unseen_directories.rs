@@ -46,7 +46,7 @@ const CODES_OF_ALL_VOTERS: &[Code] = &[
 
 /// A doubt for each kind of directory that a code in `--only` needs, and that was not passed.
 pub(super) fn of_selected_codes(check: &Check<'_>, assessment: &Assessment) -> Vec<Caveat> {
-    if check.least_severity.is_none() || check.filter.only_codes.is_empty() {
+    if !check.names_rules() {
         return Vec::new();
     }
     let Assessment { cluster, diagnosis, .. } = assessment;

@@ -2,16 +2,16 @@
 
 use super::{MissingProof, Proven};
 use crate::base::text::{Thousands, counted, join_and, join_with_noun};
-use crate::predict::{ExposedTail, OverdueSetting, UnknownReason};
+use crate::predict::{ExposedTail, Removal, RemovalCause, UnknownReason};
 use itertools::Itertools as _;
 
 /// No election truncates an uncommitted message that may have been acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Tails(());
 
-/// The retention in each `server.properties` agrees with the disks.
+/// The retention in each `server.properties` agrees with the disks, and no `.swap` file is waiting.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) struct Retention(());
+pub(super) struct NoRemovals(());
 
 pub(super) fn prove_tails(tails: &[ExposedTail]) -> Proven<Tails> {
     if tails.is_empty() {
@@ -29,24 +29,30 @@ pub(super) fn prove_tails(tails: &[ExposedTail]) -> Proven<Tails> {
     Err(MissingProof::new(UnknownReason::UncommittedMessages).because(cause))
 }
 
-pub(super) fn prove_retention(overdue: &[OverdueSetting]) -> Proven<Retention> {
-    let Some(first) = overdue.iter().min_by_key(|it| it.lacks_sizes) else {
-        return Ok(Retention(()));
+pub(super) fn prove_no_removals(removals: &[Removal]) -> Proven<NoRemovals> {
+    let Some(first) = removals.iter().min_by_key(|it| it.needs_newer_bundle) else {
+        return Ok(NoRemovals(()));
     };
 
-    let setting = &first.setting;
     let brokers = join_with_noun("broker", &Vec::from_iter(&first.brokers));
     let topics = Vec::from_iter(first.partitions.iter().map(|(topic, _)| topic).dedup());
     let topics = join_with_noun("topic", &topics);
-    let doubt = MissingProof::new(UnknownReason::Retention);
-    if first.lacks_sizes {
-        return Err(doubt
+    let bundle_again = format!("bundle {brokers} again");
+    Err(match (&first.cause, first.needs_newer_bundle) {
+        (RemovalCause::Retention(setting), true) => MissingProof::new(UnknownReason::Retention)
             .because(format!("an older bundle does not show whether {topics} fit {setting}"))
-            .settled_by(format!("bundle {brokers} again")));
-    }
-    Err(doubt
-        .because(format!(
-            "{setting} on {brokers} would delete messages of {topics} that Kafka was still keeping"
-        ))
-        .settled_by("check whether that setting was changed by mistake"))
+            .settled_by(bundle_again),
+        (RemovalCause::Retention(setting), false) => MissingProof::new(UnknownReason::Retention)
+            .because(format!(
+                "{setting} on {brokers} would delete messages of {topics} that Kafka was still \
+                 keeping"
+            ))
+            .settled_by("check whether that setting was changed by mistake"),
+        (RemovalCause::SwapFiles, true) => MissingProof::new(UnknownReason::SwapFiles)
+            .because(format!("an older bundle does not show the leftover files of {topics}"))
+            .settled_by(bundle_again),
+        (RemovalCause::SwapFiles, false) => MissingProof::new(UnknownReason::SwapFiles)
+            .because(format!("{brokers} would replace segments of {topics} with .swap files"))
+            .listed_as(format!("the .swap files of {topics} on {brokers}")),
+    })
 }

@@ -20,11 +20,11 @@ use super::not_checked::{Bearing, NotChecked, Unchecked};
 use super::{Cause, Situation};
 use crate::evidence::Cluster;
 use crate::image::Image;
-use crate::predict::{Loss, NoLoss, Outcome, OverdueSetting, UnknownReason, Verdict};
+use crate::predict::{Loss, NoLoss, Outcome, Removal, UnknownReason, Verdict};
 use cluster::{NoPrecaution, NoProblems, WholeCluster};
 use configs::{Configs, Elections};
 use inputs::Inputs;
-use messages::{Retention, Tails};
+use messages::{NoRemovals, Tails};
 use places::Places;
 
 /// All that it takes to call a start safe. Only `Proofs::complete` builds one, and only the
@@ -39,7 +39,7 @@ pub struct Proof {
     inputs: Inputs,
     elections: Elections,
     tails: Tails,
-    retention: Retention,
+    no_removals: NoRemovals,
     no_precaution: NoPrecaution,
     all_checked: AllChecked,
 }
@@ -92,7 +92,7 @@ pub(super) struct Facts<'a> {
     /// The state before the shutdown with which the log ends.
     pub(super) before_shutdown: Option<&'a Image>,
     pub(super) backup_before_start: Option<&'a BackupBeforeStart>,
-    pub(super) overdue: &'a [OverdueSetting],
+    pub(super) removals: &'a [Removal],
     pub(super) not_checked: &'a [NotChecked],
 }
 
@@ -106,7 +106,7 @@ pub(crate) struct Proofs {
     inputs: Proven<Inputs>,
     elections: Proven<Elections>,
     tails: Proven<Tails>,
-    retention: Proven<Retention>,
+    no_removals: Proven<NoRemovals>,
     no_precaution: Proven<NoPrecaution>,
     all_checked: Proven<AllChecked>,
 }
@@ -127,7 +127,7 @@ impl Proofs {
             inputs: inputs::prove_inputs(facts.cluster),
             elections,
             tails: messages::prove_tails(&facts.outcome.loss.tails),
-            retention: messages::prove_retention(facts.overdue),
+            no_removals: messages::prove_no_removals(facts.removals),
             no_precaution: cluster::prove_no_precaution(facts),
             all_checked: prove_all_checked(facts.cluster, facts.not_checked),
         }
@@ -151,7 +151,7 @@ impl Proofs {
             inputs: self.inputs.clone()?,
             elections: self.elections.clone()?,
             tails: self.tails.clone()?,
-            retention: self.retention.clone()?,
+            no_removals: self.no_removals.clone()?,
             no_precaution: self.no_precaution.clone()?,
             // This comes last, because scripts may accept some of its reasons.
             all_checked: self.all_checked.clone()?,
@@ -195,7 +195,7 @@ impl Proofs {
 
     /// The entries under "Not checked" for the proofs that no other entry stands for.
     pub(super) fn entries(&self) -> Vec<NotChecked> {
-        let doubts = self.doubts_about_files();
+        let doubts = self.doubts_about_files().chain(self.no_removals.as_ref().err());
         let entries = doubts.filter_map(|it| Some((it.reason, it.entry.clone()?)));
         entries.map(|(reason, entry)| NotChecked::new(Unchecked::Proof(reason), entry)).collect()
     }

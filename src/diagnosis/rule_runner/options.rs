@@ -63,6 +63,8 @@ pub struct AuditOptions {
     pub skips_partitions: bool,
     /// Whether a min.insync.replicas that was not seen is taken to be as high as it plausibly is.
     pub assumes_stricter_min_isr: bool,
+    /// Whether an unclean.leader.election.enable that was not seen is taken to be true.
+    pub assumes_unclean_elections: bool,
 }
 
 impl Default for AuditOptions {
@@ -91,6 +93,7 @@ impl Default for AuditOptions {
             lists_every_place: false,
             skips_partitions: false,
             assumes_stricter_min_isr: false,
+            assumes_unclean_elections: false,
         }
     }
 }
@@ -140,6 +143,9 @@ impl AuditOptions {
         context.lists_counted_partitions = self.lists_counted_partitions;
         context.lists_every_place = self.lists_every_place;
         context.assumes_stricter_min_isr = self.assumes_stricter_min_isr;
+        if self.assumes_unclean_elections {
+            context.unclean_elections.assume_enabled();
+        }
         context.node_presence = Some(&self.node_presence);
         if let Some(latest) = &self.latest_state {
             context.use_releases_of(latest.image());

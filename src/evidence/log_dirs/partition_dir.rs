@@ -91,6 +91,9 @@ pub struct PartitionDir {
     /// `None` if there are no such files.
     #[serde(rename = "leftoverBytes", default, skip_serializing_if = "Option::is_none")]
     pub leftover_bytes: Option<u64>,
+    /// Whether it has a `.swap` file. `None` if it has no leftovers, and in a bundle of 0.1.0.
+    #[serde(rename = "hasSwapFile", default, skip_serializing_if = "Option::is_none")]
+    pub has_swap_file: Option<bool>,
     /// The size of its segments that Kafka would check after a crash, and that were not read in
     /// full. Zero after a clean shutdown.
     #[serde(rename = "uncheckedBytes", default, skip_serializing_if = "is_zero")]
@@ -146,6 +149,12 @@ impl PartitionDir {
     pub(crate) fn may_have_messages(&self) -> bool {
         self.newest_base_and_has_bytes
             .is_some_and(|(base, has_bytes)| has_bytes || base > Offset(0))
+    }
+
+    /// Whether Kafka may replace some of its files on startup. A bundle of 0.1.0 does not say what
+    /// its leftovers are.
+    pub(crate) fn may_have_swap_file(&self) -> bool {
+        self.has_swap_file.unwrap_or(self.leftover_bytes.is_some())
     }
 
     /// Whether it has a segment, even an empty one.
@@ -337,6 +346,10 @@ impl PartitionDir {
                 && let Some(size) = storage.size(&file.path)
             {
                 self.leftover_bytes = Some(self.leftover_bytes.unwrap_or(0).saturating_add(size));
+                self.has_swap_file.get_or_insert(false);
+            }
+            if name.ends_with(".swap") && file.kind != EntryKind::Dir {
+                self.has_swap_file = Some(true);
             }
             match parse_log_file_offset(&name) {
                 // One step removes all of these, so they must not hide another misnamed file.

@@ -451,7 +451,7 @@ pub(super) struct PartitionFiles {
     deleted_segments: BTreeSet<Offset>,
     ignored_segments: BTreeSet<Offset>,
     linked_file: Option<Box<str>>,
-    /// Complete segments that were about to replace others. They are not read.
+    /// Segments that were about to replace others. They are not read, so no start is proven safe.
     // Kafka: LogLoader.load finishes the swap.
     swap_segments: BTreeSet<Offset>,
 }

@@ -63,6 +63,11 @@ impl<'a> UncleanElectionPolicy<'a> {
         }
     }
 
+    /// Takes a default that was not seen to enable them.
+    pub(crate) fn assume_enabled(&mut self) {
+        self.enabled_by_default |= !self.is_default_known;
+    }
+
     /// Whether unclean elections are enabled for a topic.
     pub(crate) fn is_enabled(&self, topic: &Topic) -> bool {
         self.controller_honors_config

@@ -83,7 +83,7 @@ impl StartAdvisor<'_> {
     /// An order is of no use if the files have to be repaired first.
     fn guard(&self, nodes: &[NodeId], allows_order: bool) -> Vec<Fix> {
         let cluster = self.prover.cluster;
-        let mut fixes = self.back_up_overdue(nodes);
+        let mut fixes = self.back_up_removals(nodes);
         if !nodes.iter().any(|id| self.at_rest.contains(id)) {
             return fixes;
         }

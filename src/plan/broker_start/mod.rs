@@ -103,7 +103,7 @@ impl<'a> StartAdvisor<'a> {
         if earlier.has_backup {
             asked.precautions.extend(backup.map(|backup| backup.fix.clone()));
         }
-        let mut start = asked.keep_new(self.back_up_overdue(&brokers));
+        let mut start = asked.keep_new(self.back_up_removals(&brokers));
 
         // A last resort, for when the other replicas are lost, has a warning instead of checks and
         // an order. That warning is not about the messages that these backups keep.
@@ -148,7 +148,7 @@ impl<'a> StartAdvisor<'a> {
 
     /// What comes before a step that starts these nodes without saying so, as an upgrade does.
     pub(crate) fn check_first(&mut self, nodes: &[NodeId], earlier: &mut EarlierSteps) -> Vec<Fix> {
-        let mut steps = earlier.keep_new(self.back_up_overdue(nodes));
+        let mut steps = earlier.keep_new(self.back_up_removals(nodes));
         steps.extend(earlier.keep_new(self.back_up_tails(nodes)));
         steps.extend(self.check_together(nodes, Occasion::Advice, earlier));
         earlier.checked.extend(nodes);
@@ -196,10 +196,10 @@ impl<'a> StartAdvisor<'a> {
         )
     }
 
-    fn back_up_overdue(&self, nodes: &[NodeId]) -> Vec<Fix> {
-        let overdue = self.diagnosis.overdue.iter();
-        let affected = overdue.filter(|it| nodes.iter().any(|id| it.brokers.contains(id)));
-        affected.map(wording::back_up_overdue).collect()
+    fn back_up_removals(&self, nodes: &[NodeId]) -> Vec<Fix> {
+        let removals = self.diagnosis.removals.iter();
+        let affected = removals.filter(|it| nodes.iter().any(|id| it.brokers.contains(id)));
+        affected.map(wording::back_up_removal).collect()
     }
 
     fn needs_of_stopped(&mut self, nodes: &[NodeId], occasion: Occasion) -> Rc<NeedsByBroker<'a>> {

@@ -121,7 +121,7 @@ impl StartAdvisor<'_> {
         }
 
         let stopped = self.only_stopped(&ids);
-        let mut backups = self.back_up_overdue(&stopped);
+        let mut backups = self.back_up_removals(&stopped);
         backups.extend(order.protect_tails(cluster, &plan.loss.tails, &stopped, &last_ids));
         backups.retain(|backup| !has_backup(steps, backup, cluster));
 

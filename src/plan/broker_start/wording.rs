@@ -6,7 +6,7 @@ use crate::base::problem::{BrokerReturn, Fix, FixAction, Precaution};
 use crate::base::text::{Thousands, counted, join_all_with_noun, join_and, join_with_noun};
 use crate::diagnosis::{backup_fix, name_backup_contents};
 use crate::evidence::Cluster;
-use crate::predict::{ExposedTail, OverdueSetting};
+use crate::predict::{ExposedTail, Removal, RemovalCause};
 use std::collections::BTreeSet;
 
 /// A start that is proven harmless.
@@ -159,15 +159,19 @@ pub(super) fn back_up_tails(tails: &[&ExposedTail]) -> Fix {
     backup_fix(&partitions, Vec::from_iter(holders), &reason)
 }
 
-/// The backup before brokers start under a retention that may have been shortened.
-pub(super) fn back_up_overdue(overdue: &OverdueSetting) -> Fix {
-    let partitions = overdue.partitions.iter().map(|(topic, number)| (&**topic, *number)).collect();
-    let reason = format!(
-        ", or correct server.properties and audit again. With {}, the start could delete messages \
-         that Kafka was still keeping",
-        overdue.setting
-    );
-    backup_fix(&partitions, overdue.holders.iter().copied().collect(), &reason)
+/// The backup before brokers start that may remove segments.
+pub(super) fn back_up_removal(removal: &Removal) -> Fix {
+    let partitions = removal.partitions.iter().map(|(topic, number)| (&**topic, *number)).collect();
+    let reason = match &removal.cause {
+        RemovalCause::Retention(setting) => format!(
+            ", or correct server.properties and audit again. With {setting}, the start could \
+             delete messages that Kafka was still keeping"
+        ),
+        RemovalCause::SwapFiles => ". The start replaces segments with any .swap files beside \
+            them, which is harmless only if the log cleaner left those intact"
+            .to_owned(),
+    };
+    backup_fix(&partitions, removal.holders.iter().copied().collect(), &reason)
 }
 
 /// Takes the place of the wait for the other brokers if no order works.

@@ -205,7 +205,8 @@ impl Planner<'_> {
     /// for the start after them. If a warning can wait, an order is clearer as numbered steps.
     fn is_start_the_next_step(&self) -> bool {
         let Some(severity) = self.diagnosis.worst_severity_once_started() else { return true };
-        let risks_messages = !self.plan.loss.tails.is_empty() || !self.diagnosis.overdue.is_empty();
+        let risks_messages =
+            !self.plan.loss.tails.is_empty() || !self.diagnosis.removals.is_empty();
 
         // Such a fix would end up after the start, where it is too late.
         let mut fixes = self.diagnosis.actionable_causes().flat_map(|cause| &cause.problem.fixes);

@@ -49,6 +49,8 @@ impl OutageAssumptions {
 pub(crate) enum OpenQuestion {
     /// These partitions are left with one in-sync replica.
     MinIsr { partitions: u64 },
+    /// These offline partitions lose the replica that an unclean election would choose.
+    UncleanElection { partitions: u64 },
     /// The majority needs these voters, which may be only brokers.
     VoterRole(Vec<i32>),
     /// These brokers may know no other voter than those that stop.
@@ -67,6 +69,10 @@ impl OpenQuestion {
                 "{} would reject writes with acks=all if the brokers' min.insync.replicas is \
                  {HIGHEST_UNSEEN_MIN_ISR}",
                 counted(Thousands(*partitions), "partition", "partitions")
+            ),
+            Self::UncleanElection { partitions } => format!(
+                "{} would lose the next leader if the controllers allow unclean elections",
+                counted(Thousands(*partitions), "offline partition", "offline partitions")
             ),
             Self::VoterRole(ids) => format!(
                 "the controllers would lose their majority if {} {}",
@@ -96,6 +102,12 @@ impl OpenQuestion {
                 CaveatCode::UnknownConfigs,
                 "the brokers' min.insync.replicas is unknown. Pass each broker's file with \
                  --server-properties"
+                    .to_owned(),
+            ),
+            Self::UncleanElection { .. } => (
+                CaveatCode::UnknownConfigs,
+                "the controllers' unclean.leader.election.enable is unknown. Pass each \
+                 controller's file with --server-properties"
                     .to_owned(),
             ),
             Self::VoterRole(ids) => (

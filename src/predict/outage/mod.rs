@@ -130,6 +130,9 @@ pub struct Outage<'a> {
     /// The partitions that keep accepting writes only if an unseen min.insync.replicas is 1.
     #[serde(skip)]
     partitions_needing_min_isr_of_one: Vec<AffectedPartition<'a>>,
+    /// How many partitions without a leader are harmed if unclean elections are enabled after all.
+    #[serde(skip)]
+    harmed_if_unclean: u64,
     /// Whether it would do harm if a failed log directory had its broker's metadata log.
     #[serde(skip)]
     is_harmful_if_halted: bool,
@@ -195,6 +198,7 @@ impl<'a> Outage<'a> {
             quorum,
             assumptions,
             partitions_needing_min_isr_of_one: Vec::new(),
+            harmed_if_unclean: 0,
             is_harmful_if_halted: false,
         };
         outage.find_cut_off_nodes();
@@ -289,6 +293,7 @@ impl<'a> Outage<'a> {
     fn merge(&mut self, other: Self) {
         self.partitions_losing_replica += other.partitions_losing_replica;
         self.already_offline += other.already_offline;
+        self.harmed_if_unclean += other.harmed_if_unclean;
         for (impact, count) in other.counts_by_impact {
             *self.counts_by_impact.entry(impact).or_default() += count;
         }
@@ -418,6 +423,9 @@ impl<'a> Outage<'a> {
         if let count @ 1.. = self.partitions_needing_min_isr_of_one.len() {
             questions.push(OpenQuestion::MinIsr { partitions: count as u64 });
         }
+        if let partitions @ 1.. = self.harmed_if_unclean {
+            questions.push(OpenQuestion::UncleanElection { partitions });
+        }
         if self.quorum.needs_possible_brokers() {
             questions.push(OpenQuestion::VoterRole(self.quorum.possible_brokers.clone()));
         }
@@ -526,9 +534,19 @@ fn compare_topics<'a>(
             }
 
             let before = placement.service();
+            // The loss of a leader is harmful under either setting.
+            let before_if_unclean =
+                if before.leader.is_none() { placement.service_if_unclean() } else { None };
             for index in concerned.drain(..) {
                 placement.take_away(&lost_positions[index]);
                 lost_positions[index].clear();
+
+                if let Some(before) = before_if_unclean
+                    && let Some(after) = placement.service_if_unclean()
+                    && after.impact_since(before, partition).is_some()
+                {
+                    outages[index].harmed_if_unclean += 1;
+                }
 
                 let after = placement.service();
                 if let Some(broker) = outages[index].add_difference(topic, partition, before, after)

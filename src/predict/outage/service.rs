@@ -122,10 +122,10 @@ impl Service {
             Some(Impact::UncleanElection)
         } else if loses_leader && !partition.is_offline() {
             Some(Impact::NoLeader)
-        } else if loses_leader
-            || (before.has_complete_replica && !self.has_complete_replica)
-            || (before.has_active_complete_replica && !self.has_active_complete_replica)
-        {
+        } else if loses_leader && before.lacks_messages && !self.loses_complete_replica(before) {
+            // It was about to get a leader, but not a complete one.
+            Some(Impact::NoLeader)
+        } else if loses_leader || self.loses_complete_replica(before) {
             Some(Impact::LosesLastReplica)
         } else if self.lacks_possible_last_copy {
             Some(Impact::PossibleLoss)
@@ -135,6 +135,11 @@ impl Service {
             None
         }
     }
+
+    fn loses_complete_replica(self, before: Self) -> bool {
+        (before.has_complete_replica && !self.has_complete_replica)
+            || (before.has_active_complete_replica && !self.has_active_complete_replica)
+    }
 }
 
 /// The replicas of one partition of a topic after the other. Each is decoded once, however many
@@ -143,6 +148,8 @@ pub(super) struct Placement<'c> {
     cluster: &'c ServingCluster<'c>,
     topic_min_isr: Option<i32>,
     allows_unclean_election: bool,
+    /// Whether that rests on a controller's file that was not seen.
+    is_unclean_setting_assumed: bool,
     /// Its topic id and number.
     id: (Uuid, i32),
     leader: i32,
@@ -155,6 +162,7 @@ impl<'c> Placement<'c> {
             cluster,
             topic_min_isr: cluster.min_isr.topic_override(topic),
             allows_unclean_election: cluster.unclean_policy.is_enabled(topic),
+            is_unclean_setting_assumed: !cluster.unclean_policy.is_setting_known(topic),
             id: (topic.id(), -1),
             leader: -1,
             replicas: Vec::new(),
@@ -235,7 +243,15 @@ impl<'c> Placement<'c> {
 
     /// What clients get once the controller has noticed what is away.
     pub(super) fn service(&self) -> Service {
-        let leader = self.leader();
+        self.service_under(self.leader(self.allows_unclean_election))
+    }
+
+    /// The same if unclean elections are enabled after all. `None` if the setting is known.
+    pub(super) fn service_if_unclean(&self) -> Option<Service> {
+        self.is_unclean_setting_assumed.then(|| self.service_under(self.leader(true)))
+    }
+
+    fn service_under(&self, leader: Option<&Replica>) -> Service {
         let leader_id = leader.map(|leader| leader.broker);
         let deciding_broker = leader_id.unwrap_or(self.leader);
         let min_isr = self.cluster.min_isr.resolve(self.topic_min_isr, deciding_broker);
@@ -272,14 +288,14 @@ impl<'c> Placement<'c> {
         self.topic_min_isr.is_none() && self.cluster.min_isr.is_assumed(leader)
     }
 
-    fn leader(&self) -> Option<&Replica> {
+    fn leader(&self, allows_unclean_election: bool) -> Option<&Replica> {
         if let Some(leader) = self.remaining().find(|replica| replica.broker == self.leader) {
             return Some(leader);
         }
 
         let has_isr = self.remaining().any(|replica| replica.standing == Standing::InSync);
         let standings = self.acceptable_leaders().map(|replica| (replica, replica.standing));
-        elect(standings, has_isr, self.allows_unclean_election)
+        elect(standings, has_isr, allows_unclean_election)
     }
 }
 

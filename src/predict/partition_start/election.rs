@@ -8,12 +8,13 @@ use crate::evidence::{Cluster, NodeIndex, RunState};
 use crate::image::{Image, Partition, State, Topic};
 use crate::kafka::features::ELR_VERSION;
 use crate::model::availability::{Standing, Standings};
+use crate::predict::Scenario;
 
 pub(super) struct LeaderElection<'a> {
     inventory: &'a Inventory<'a>,
     /// The metadata of the other voters that can become the active controller.
     rival_states: &'a [State],
-    /// See [`Scenario::late_brokers`](crate::predict::Scenario::late_brokers).
+    /// See [`Scenario::late_brokers`].
     late_brokers: &'a [NodeIndex],
     unclean_settings: UncleanSettings<'a>,
 }
@@ -23,10 +24,13 @@ impl<'a> LeaderElection<'a> {
         cluster: &'a Cluster,
         inventory: &'a Inventory<'a>,
         rival_states: &'a [State],
-        late_brokers: &'a [NodeIndex],
+        scenario: &Scenario<'a>,
     ) -> Self {
-        let unclean_settings = UncleanSettings::new(cluster, inventory.image);
-        Self { inventory, rival_states, late_brokers, unclean_settings }
+        let mut unclean_settings = UncleanSettings::new(cluster, inventory.image);
+        if scenario.assumes_unclean_elections {
+            unclean_settings.if_unseen = UncleanSetting::Enabled;
+        }
+        Self { inventory, rival_states, late_brokers: scenario.late_brokers, unclean_settings }
     }
 
     /// The ids of the brokers that can lead before they have caught up with another, sorted.

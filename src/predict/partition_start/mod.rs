@@ -7,7 +7,7 @@ mod election;
 pub(super) mod exposed_topics;
 mod incomplete_replica;
 mod tails;
-mod unclean_setting;
+pub(super) mod unclean_setting;
 
 pub use incomplete_replica::{IncompleteReplica, ReplicaFault, ReplicaRecovery};
 pub use tails::ExposedTail;
@@ -116,7 +116,7 @@ pub(super) fn predict_partitions(
         return PartitionPredictions { has_unseen_replica, ..PartitionPredictions::default() };
     }
 
-    let election = LeaderElection::new(cluster, inventory, rival_states, scenario.late_brokers);
+    let election = LeaderElection::new(cluster, inventory, rival_states, scenario);
     // A topic named like the metadata log never gets its directory.
     let topics: Vec<_> =
         image.topics().iter().filter(|topic| **topic.name() != *METADATA_TOPIC).collect();

@@ -19,6 +19,8 @@ pub(super) struct UncleanSettings<'a> {
     policy: UncleanElectionPolicy<'a>,
     /// `None` if the file of every voter shows the setting.
     without_files: Option<UncleanElectionPolicy<'a>>,
+    /// The result for a topic whose setting was not seen.
+    pub(super) if_unseen: UncleanSetting,
 }
 
 impl<'a> UncleanSettings<'a> {
@@ -39,18 +41,25 @@ impl<'a> UncleanSettings<'a> {
         if !has_all_files {
             without_files = Some(UncleanElectionPolicy::from_files(image, []));
         }
-        Self { policy: UncleanElectionPolicy::from_files(image, &files), without_files }
+        let policy = UncleanElectionPolicy::from_files(image, &files);
+        Self { policy, without_files, if_unseen: UncleanSetting::Unknown }
     }
 
     pub(super) fn of(&self, topic: &Topic) -> UncleanSetting {
         if self.policy.is_enabled(topic) {
             UncleanSetting::Enabled
         } else if self.without_files.as_ref().is_some_and(|it| !it.is_setting_known(topic)) {
-            UncleanSetting::Unknown
+            self.if_unseen
         } else {
             UncleanSetting::Disabled
         }
     }
+}
+
+/// Whether some topic may allow unclean elections through a file that was not passed.
+pub(crate) fn has_unseen_unclean_setting(cluster: &Cluster, image: &Image) -> bool {
+    let settings = UncleanSettings::new(cluster, image);
+    image.topics().iter().any(|topic| settings.of(topic) == UncleanSetting::Unknown)
 }
 
 fn shows_setting(file: &ServerProperties) -> bool {

@@ -1,7 +1,8 @@
 //! Retention goes by the clock, so it goes on while Kafka is stopped. A start on an old backup
 //! deletes the very messages that somebody restored it for.
 
-pub(super) mod overdue_segments;
+mod overdue_segments;
+pub(super) mod removals;
 
 use crate::base::ids::Timestamp;
 use crate::evidence::Cluster;

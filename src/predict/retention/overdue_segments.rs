@@ -3,6 +3,7 @@
 //! cluster was keeping. Ages count from the broker's last record, so this needs no clock.
 // Checked with Kafka 4.4.0: a new time, size and policy left 0, 25 and 26 of 100 messages.
 
+use super::removals::{Removal, RemovalCause};
 use crate::base::ids::NodeId;
 use crate::evidence::log_dirs::{LogDir, PartitionDir, PartitionSummary};
 use crate::evidence::{Cluster, Node};
@@ -10,30 +11,15 @@ use crate::image::{Image, Topic};
 use crate::model::effective_configs::{
     ConfigSource, EffectiveConfigs, Setting, topic_config_override,
 };
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 /// No log is expected to grow by this many times its size limit between two retention checks.
 const MAX_GROWTH_FACTOR: u64 = 100;
 
-/// A setting in the brokers' files that their disks do not agree with.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct OverdueSetting {
-    /// Such as `log.retention.ms=720`.
-    pub setting: String,
-    /// The brokers that have it, and such segments.
-    pub brokers: BTreeSet<NodeId>,
-    /// Each with the name of its topic, and its number.
-    pub(crate) partitions: BTreeSet<(String, i32)>,
-    /// The brokers with a replica of those partitions. A follower deletes what its leader has.
-    pub holders: BTreeSet<NodeId>,
-    /// Whether it takes a newer bundle to tell, for all of those partitions.
-    pub(crate) lacks_sizes: bool,
-}
-
 /// The settings that would remove such segments on stopped brokers, sorted.
-pub(crate) fn find_overdue_segments(cluster: &Cluster, image: &Image) -> Vec<OverdueSetting> {
-    let mut by_setting = BTreeMap::<String, OverdueSetting>::new();
+pub(super) fn find_overdue_segments(cluster: &Cluster, image: &Image) -> Vec<Removal> {
+    let mut by_setting = BTreeMap::<String, Removal>::new();
     for node in cluster.one_copy_per_node().into_iter().map(|index| &cluster.nodes[index]) {
         let Some(broker) = BrokerRetention::new(node, image) else { continue };
         let mut by_topic = foldhash::HashMap::default();
@@ -46,14 +32,11 @@ pub(crate) fn find_overdue_segments(cluster: &Cluster, image: &Image) -> Vec<Ove
             let Some(overdue) = broker.check(retention, disk, dir) else { continue };
             let Some(partition) = topic.partition(dir.partition) else { continue };
 
-            let found = by_setting.entry(overdue.setting.to_owned()).or_insert_with(|| {
-                let setting = overdue.setting.to_owned();
-                OverdueSetting { setting, lacks_sizes: true, ..OverdueSetting::default() }
-            });
-            found.lacks_sizes &= overdue.lacks_sizes;
-            found.brokers.insert(broker.id);
-            found.partitions.insert((dir.topic().to_owned(), dir.partition));
-            found.holders.extend(image.partition_view(partition).replicas.iter().map(NodeId));
+            let found = by_setting
+                .entry(overdue.setting.to_owned())
+                .or_insert_with_key(|it| Removal::new(RemovalCause::Retention(it.clone())));
+            found.needs_newer_bundle &= overdue.lacks_sizes;
+            found.add(broker.id, dir, partition, image);
         }
     }
     by_setting.into_values().collect()

@@ -260,12 +260,22 @@ fn controllers_row(quorum: &RemainingVoters) -> Row {
     Row::new("Controllers", text)
 }
 
+/// Whether the partitions that are left without a leader have none yet.
+fn are_all_offline(outage: &Outage<'_>) -> bool {
+    let mut leaderless =
+        outage.affected_partitions.iter().filter(|it| it.impact == Impact::NoLeader);
+    leaderless.all(|it| it.partition.is_offline())
+}
+
 /// The impact in a few words, worst first.
 pub(crate) fn describe_impact(outage: &Outage<'_>) -> String {
     let partitions = outage.counts_by_impact.iter().map(|(impact, count)| {
         let partitions = counted(Thousands(*count), "partition", "partitions");
         match impact {
             Impact::UncleanElection => format!("{partitions} would lose messages"),
+            Impact::NoLeader if are_all_offline(outage) => {
+                format!("{partitions} would stay offline")
+            }
             Impact::NoLeader => format!("{partitions} would go offline"),
             Impact::LosesLastReplica => {
                 let offline = counted(Thousands(*count), "offline partition", "offline partitions");

@@ -9,6 +9,7 @@ use crate::support::{copy_dir, project, subdirs, unpack};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use tempfile::TempDir;
 
 const BROKERS: [&str; 3] = ["node-4", "node-5", "node-6"];
@@ -244,6 +245,40 @@ fn changed_retention_names_the_topic_and_the_setting_and_gets_a_backup() {
         let gate = kraftlens(["verify", arg(&dir), "--require-safe-start"]).err;
         assert!(gate.contains(setting) && gate.contains("topic orders"), "{gate}");
         assert_eq!(outline(&audit(&dir, &["."])), ["backup [4,5]", "start [1,4,5]"]);
+    }
+}
+
+#[test]
+fn file_that_kafka_would_swap_in_gets_a_backup() {
+    let with_file = |suffix: &str| {
+        let (temp, dir) = healthy();
+        let name = format!("node-5/data/orders-0/00000000000000000000.{suffix}");
+        fs::write(dir.join(name), [7; 300]).unwrap();
+        (temp, dir)
+    };
+    for suffix in ["log.swap", "timeindex.swap"] {
+        let (temp, dir) = with_file(suffix);
+        assert_unproven(&dir, "swap-files");
+        assert_eq!(outline(&audit(&dir, &["."])), ["backup [4,5]", "start [1,4,5]"]);
+        let page = kraftlens(["verify", arg(&dir)]).out;
+        assert!(page.contains(".swap files of topic orders on broker 5"), "{page}");
+
+        let archive = temp.path().join("copy.tar");
+        let packed =
+            Command::new("tar").args(["-cf", arg(&archive), "-C", arg(&dir), "."]).status();
+        assert!(packed.unwrap().success());
+        assert_eq!(gate(&[&archive]), json!([2, "swap-files"]));
+
+        fs::remove_dir_all(dir.join("node-1/data/__cluster_metadata-0")).unwrap();
+        let plan = temp.path().join("recovery.plan");
+        let ran = kraftlens(["recover", arg(&dir), "--keep-retention", "--out", arg(&plan)]);
+        assert!(ran.out.contains(".swap files"), "{}{}", ran.out, ran.err);
+    }
+
+    // Kafka only deletes these.
+    for suffix in ["log.cleaned", "log.deleted"] {
+        let (_temp, dir) = with_file(suffix);
+        assert_safe(&dir);
     }
 }
 

@@ -217,6 +217,47 @@ fn a_guessed_min_isr_is_a_doubt_only_with_one_replica_in_sync() {
 }
 
 #[test]
+fn a_replica_that_is_behind_is_a_doubt_where_it_may_be_elected() {
+    let folder = Folder::of_archive("answers/starts", "unclean-in-a-file");
+    for line in [
+        "audit @/shutdown --only missing-replica",
+        "list @/shutdown problems --where code=missing-replica --fail-on-match",
+        "list @/shutdown problems --where severity=error --fail-on-match",
+    ] {
+        let (text, _) = folder.expect(line, 2, "");
+        assert!((text.out + &text.err).contains("unclean.leader.election.enable"), "{line}");
+        folder.expect(&format!("{line} --server-properties @/configs/shutdown"), 1, "");
+    }
+    folder.expect("audit @/shutdown --only corrupt-replica", 0, "");
+    folder.expect("list @/shutdown problems", 0, "");
+}
+
+#[test]
+fn an_offline_partition_may_be_waiting_for_an_unclean_election() {
+    let unfenced = |id| broker(id, 0, 30, "a", &[]).set("Fenced", false);
+    let offline = partition(T, 0, &[1, 2]).set("Isr", [1]).set("Leader", -1);
+    let fenced = broker(1, 0, 30, "a", &[]).set("Fenced", true);
+    let start = [feature("metadata.version", 21), fenced, unfenced(2), unfenced(3), topic("t", T)];
+    let with_setting = |value: Option<&str>| {
+        let setting = config(2, "t", "unclean.leader.election.enable", value);
+        Folder::of_records(&[&start[..], &[offline.clone(), setting]].concat())
+    };
+
+    let unseen = with_setting(None);
+    unseen.expect("whatif @/log 2", 2, "Unknown: without node 2, 1 offline partition");
+    unseen.expect("whatif @/log 3", 0, "Without node 3, nothing");
+    let enabled = with_setting(Some("true"));
+    enabled.expect("whatif @/log 2", 1, "Without node 2, 1 partition would stay offline");
+    let disabled = with_setting(Some("false"));
+    disabled.expect("whatif @/log 2", 0, "Without node 2, nothing");
+
+    let gate = "list @/log problems --where code=offline-partition --fail-on-match";
+    for (folder, status) in [(unseen, 2), (enabled, 1), (disabled, 0)] {
+        folder.expect(gate, status, "");
+    }
+}
+
+#[test]
 fn a_rule_that_had_nothing_to_read_does_not_pass() {
     let folder = Folder::new("guessed");
     for code in ["static-config-drift", "unenforced-acls", "config-mismatch", "repeated-config"] {

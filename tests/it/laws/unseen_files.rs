@@ -446,8 +446,9 @@ fn the_files_change_no_definite_answer_about_a_generated_cluster() {
         let bounds = numbers(&range);
         seeds = bounds[0]..=bounds[bounds.len() - 1];
     }
-    // With this one, a stricter min ISR turns a problem into a symptom.
-    for seed in seeds.chain([130]) {
+    // In the first of these, a stricter min ISR turns a problem into a symptom. In the others, an
+    // unclean election would end an outage.
+    for seed in seeds.chain([130, 138, 141]) {
         let dir = tempfile::tempdir().unwrap();
         let history = History::new(seed);
         history.write(dir.path());

@@ -122,9 +122,9 @@ impl Taken {
         let running = answer.cluster.nodes.iter().filter(|node| node.is_running());
         let running = Vec::from_iter(running.filter_map(|node| node.id()));
         for id in nodes.iter().filter(|id| !running.contains(id)) {
-            for overdue in answer.diagnosis.overdue.iter().filter(|it| it.brokers.contains(id)) {
-                let has_backup = overdue.holders.is_subset(&self.backed_up);
-                assert!(has_backup, "{id} starts with {}: {}", overdue.setting, describe(answer));
+            for removal in answer.diagnosis.removals.iter().filter(|it| it.brokers.contains(id)) {
+                let has_backup = removal.holders.is_subset(&self.backed_up);
+                assert!(has_backup, "{id} starts with {:?}: {}", removal.cause, describe(answer));
             }
             for tail in tails.iter().filter(|it| it.lacking.contains(id)) {
                 let is_kept = tail.current_leader.is_some()

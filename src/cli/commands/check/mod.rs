@@ -621,7 +621,7 @@ impl CheckReport<'_> {
 /// its doubt, and the doubts about these `codes`.
 pub(crate) fn read_diagnosed_state(
     path: &Path,
-    codes: BTreeSet<String>,
+    codes: Option<BTreeSet<String>>,
     input: &InputRequest,
     ctx: &Context,
 ) -> Result<(State, Option<Doubt>, Answer), Failure> {
@@ -633,7 +633,10 @@ pub(crate) fn read_diagnosed_state(
     let first = clusters.first().ok_or_else(|| usage_error("there is no metadata here"))?;
     let state = first.cluster.best_node().state().clone();
     let progress = TerminalProgress::new("checking", &ctx.interrupted);
-    let about_codes = doubt_codes(codes, first, &progress).ok_or_else(interrupted_error)?;
+    let about_codes = match codes {
+        Some(codes) => doubt_codes(codes, first, &progress).ok_or_else(interrupted_error)?,
+        None => Answer::shown(),
+    };
     drop(progress);
     ctx.warnings.warn_if_incomplete(&state);
 

@@ -31,7 +31,6 @@ use crate::render::formats::table::{RowBuffer, TableWriter};
 use crate::render::{stopped_cluster_note, wrap_text};
 use clap::Args;
 use itertools::Itertools as _;
-use std::collections::BTreeSet;
 use std::io;
 use std::path::Path;
 use std::sync::Arc;
@@ -124,7 +123,7 @@ fn list_table(
     let mut about_codes = None;
     let (state, diagnosis_doubt) = match kind {
         Kind::Problem => {
-            let codes = asked_codes(&request.filters);
+            let codes = asked_codes(&request.filters, args.fail_on_match);
             let (state, doubt, answer) =
                 super::check::read_diagnosed_state(path, codes, input, ctx)?;
             about_codes = Some(answer);
@@ -395,7 +394,7 @@ fn list_kinds(args: &ListArgs, ctx: &Context, console: &mut Console<'_>) -> Comm
     let input = &ctx.request(Needs::Everything);
     let (state, caveats) = ctx.read_state(path, input)?;
     let state = ctx.leak_if_exiting(state);
-    let (diagnosed, ..) = super::check::read_diagnosed_state(path, BTreeSet::new(), input, ctx)?;
+    let (diagnosed, ..) = super::check::read_diagnosed_state(path, None, input, ctx)?;
     let diagnosed = ctx.leak_if_exiting(diagnosed);
 
     let mut counts = Vec::new();
