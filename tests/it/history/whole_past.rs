@@ -1,9 +1,12 @@
 //! An answer about the past uses all records that were passed, and claims no more than they show.
 
 use crate::cli::{arg, codes, kraftlens, only_cluster};
-use crate::support::builder::{self, acl, broker, config, feature, partition, topic};
+use crate::support::builder::{
+    self, LogBuilder, WRITE_TIME, acl, broker, config, feature, partition, topic,
+};
 use crate::support::{project, samples, unpack};
-use kraftlens::internal::base::ids::Uuid;
+use kraftlens::internal::base::ids::{Epoch, Offset, Uuid};
+use kraftlens::internal::log::writer::snapshot_name;
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::path::PathBuf;
 use std::time::{Duration, UNIX_EPOCH};
@@ -12,6 +15,7 @@ use tempfile::{TempDir, tempdir};
 const BROKER_CONFIG: i8 = 4;
 const MIGRATION: i8 = 1;
 const PRE_MIGRATION: i8 = 2;
+const POST_MIGRATION: i8 = 3;
 
 fn saved(name: &str, into: &TempDir) -> PathBuf {
     unpack(&project().join("tests/data/history/logs.tar.zst"), name, into.path())
@@ -73,23 +77,66 @@ fn topic_has_the_changes_of_a_default_on_one_broker() {
     assert!(!out.contains("num.io.threads"), "{out}");
 }
 
+fn migration_state(state: i8) -> RecordBuilder {
+    record("ZkMigrationStateRecord", 0).set("ZkMigrationState", state)
+}
+
+fn zk_broker() -> RecordBuilder {
+    broker(1, 3, 33, "a", &[]).set("IsMigratingZkBroker", true)
+}
+
 #[test]
 fn migration_without_a_transaction_creates_nothing() {
-    let state = |state: i8| record("ZkMigrationStateRecord", 0).set("ZkMigrationState", state);
-    let zk_broker = broker(1, 3, 33, "a", &[]).set("IsMigratingZkBroker", true);
-
-    // Kafka 3.5 marks the beginning, and Kafka 3.4 does not.
-    for beginning in [state(PRE_MIGRATION), zk_broker] {
-        let mut records = vec![feature("metadata.version", 11), beginning];
+    // Kafka 3.5 marks the beginning. Kafka 3.4 does not, and has the two states swapped.
+    for (level, beginning, end) in [
+        (11, migration_state(PRE_MIGRATION), MIGRATION),
+        (8, zk_broker(), MIGRATION),
+        (8, zk_broker(), PRE_MIGRATION),
+    ] {
+        let mut records = vec![feature("metadata.version", level), beginning];
         records.extend(new_topic("orders", 7));
         records.push(acl(Uuid([1; 16]), ("orders", 3), ("User:billing", "*"), 3, 3));
-        records.push(state(MIGRATION));
+        records.push(migration_state(end));
         records.extend(new_topic("later", 8));
 
         let out = history(&records, &[]);
         for line in ["topic orders migrated", "ACL migrated", "topic later created"] {
             assert!(out.contains(line), "{line}: {out}");
         }
+    }
+}
+
+#[test]
+fn migration_removes_nothing() {
+    let quota = |value| builder::quota(&[("user", Some("bob"))], "producer_byte_rate", value);
+    let mut records = vec![feature("metadata.version", 11), migration_state(PRE_MIGRATION)];
+    records.extend([quota(Some(1.0)), quota(None), migration_state(MIGRATION)]);
+
+    let out = history(&records, &["--only", "quotas", "-o", "csv"]);
+    assert!(out.matches("quota-migrated").count() == 1 && out.contains("quota-removed"), "{out}");
+}
+
+#[test]
+fn snapshot_shows_whether_a_migration_is_under_way() {
+    for (state, end, line) in [
+        (PRE_MIGRATION, MIGRATION, "topic orders migrated"),
+        (MIGRATION, POST_MIGRATION, "topic orders created"),
+    ] {
+        let dir = tempdir().unwrap();
+        let mut log = LogBuilder { end: Offset(10), ..LogBuilder::default() };
+        // A broker that restarts in ZooKeeper mode begins no migration.
+        if state == MIGRATION {
+            log.append(WRITE_TIME, &[zk_broker()]);
+        }
+        log.append(WRITE_TIME, &new_topic("orders", 7));
+        log.append(WRITE_TIME, &[migration_state(end)]);
+        log.write(dir.path());
+
+        let records = [feature("metadata.version", 11), migration_state(state), zk_broker()];
+        let snapshot = builder::snapshot(Epoch(1), WRITE_TIME, WRITE_TIME, &records).finish();
+        std::fs::write(dir.path().join(snapshot_name(Offset(10), Epoch(1))), snapshot).unwrap();
+        let out = kraftlens(["history", arg(dir.path()), "-v"]).out;
+        assert!(out.contains(line), "{line}: {out}");
     }
 }
 

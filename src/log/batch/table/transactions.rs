@@ -4,26 +4,21 @@ use crate::base::ids::Offset;
 use crate::log::{Batch, Log, Record};
 use crate::record::{
     self, AbortTransactionRecord, AccessControlEntryRecord, BeginTransactionRecord,
-    ClientQuotaRecord, ConfigRecord, DelegationTokenRecord, EndTransactionRecord, MetadataRecord,
-    PartitionChangeRecord, PartitionRecord, RegisterBrokerRecord, TopicRecord,
-    UserScramCredentialRecord, ZkMigrationStateRecord,
+    ClientQuotaRecord, ConfigRecord, DelegationTokenRecord, EndTransactionRecord,
+    FeatureLevelRecord, MetadataRecord, PartitionChangeRecord, PartitionRecord,
+    RegisterBrokerRecord, TopicRecord, UserScramCredentialRecord, ZkMigrationStateRecord,
 };
 use std::ops::RangeInclusive;
 
 // Kafka: KRaftMigrationDriver, through QuorumController.MigrationRecordConsumer.beginMigration.
 const MIGRATION_NAME: &str = "ZK Migration";
-// Kafka: ZkMigrationState.
+// Kafka: ZkMigrationState. In 3.4, these two are the other way around.
+const MIGRATION: i8 = 1;
 const PRE_MIGRATION: i8 = 2;
-/// The records with which a migration copies objects from ZooKeeper.
-const MIGRATED_TYPES: [i16; 7] = [
-    TopicRecord::API_KEY,
-    PartitionRecord::API_KEY,
-    ConfigRecord::API_KEY,
-    AccessControlEntryRecord::API_KEY,
-    ClientQuotaRecord::API_KEY,
-    UserScramCredentialRecord::API_KEY,
-    DelegationTokenRecord::API_KEY,
-];
+/// The highest metadata.version of Kafka 3.4.
+const LEVEL_OF_3_4: i16 = 8;
+/// The records of a snapshot precede those of all segments.
+const IN_SNAPSHOT: Offset = Offset(-1);
 const END_TYPES: [i16; 2] = [EndTransactionRecord::API_KEY, AbortTransactionRecord::API_KEY];
 
 /// Records that take effect together. No node ever has the state between two of them.
@@ -91,43 +86,97 @@ impl Log {
     pub(crate) fn is_migrated(&self, record: &Record<'_>) -> bool {
         let offsets = self.batch_table.migration.get_or_init(|| self.find_migration());
         offsets.as_ref().is_some_and(|offsets| offsets.contains(&record.offset))
-            && record.api_key().is_some_and(|key| MIGRATED_TYPES.contains(&key))
+            && sets_migrated_object(record)
     }
 
-    /// No topic can be created or changed before a migration, so most logs are ruled out at once.
+    /// The snapshot shows whether a migration was under way where it ends. One that was over by
+    /// then can only be in older segments.
     fn find_migration(&self) -> Option<RangeInclusive<Offset>> {
-        let mut begin = None;
-        let mut first_zk_broker = None;
-        for batch in self.folded_applicable_batches().filter(|it| !it.header.is_control()) {
-            for record in batch.records().flatten() {
-                // The records of a snapshot precede those of all segments.
-                let offset = if batch.in_snapshot() { Offset(0) } else { record.offset };
-                match migration_step(&record) {
-                    // After an abort, the migration begins again.
-                    Some(MigrationStep::Begins) => begin = begin.or(Some(offset)),
-                    Some(MigrationStep::ZkBrokerRegisters) => {
-                        first_zk_broker = first_zk_broker.or(Some(offset));
-                    }
-                    Some(MigrationStep::Ends) => return Some(begin.or(first_zk_broker)?..=offset),
-                    Some(MigrationStep::TopicChanges) if begin.or(first_zk_broker).is_none() => {
-                        return None;
-                    }
-                    _ => {}
+        let after_snapshot = scan_for_migration(self.folded_batches());
+        if after_snapshot.as_ref().is_some_and(|offsets| *offsets.end() > IN_SNAPSHOT) {
+            return after_snapshot;
+        }
+
+        let snapshot_end = self.snapshot()?.kind.snapshot_end()?;
+        if self.folded_applicable_batches().next()?.header.base_offset >= snapshot_end {
+            return None;
+        }
+        scan_for_migration(self.folded_applicable_batches())
+    }
+}
+
+/// No topic can be created or changed before a migration, so most logs are ruled out at once.
+fn scan_for_migration<'a>(
+    batches: impl Iterator<Item = Batch<'a>>,
+) -> Option<RangeInclusive<Offset>> {
+    let mut begin = None;
+    let mut first_zk_broker = None;
+    let mut may_be_3_4 = true;
+    let mut has_topics = false;
+    for batch in batches.filter(|it| it.may_be_applied() && !it.header.is_control()) {
+        for record in batch.records().flatten() {
+            let offset = if batch.in_snapshot() { IN_SNAPSHOT } else { record.offset };
+            match migration_step(&record) {
+                // After an abort, the migration begins again.
+                Some(MigrationStep::Begins | MigrationStep::State(PRE_MIGRATION))
+                    if begin.is_some() || !has_topics =>
+                {
+                    begin.get_or_insert(offset);
                 }
+                Some(MigrationStep::State(MIGRATION | PRE_MIGRATION)) => {
+                    return Some(begin.or(first_zk_broker)?..=offset);
+                }
+                Some(MigrationStep::State(_)) => return Some(begin?..=offset),
+                Some(MigrationStep::ZkBrokerRegisters) if may_be_3_4 => {
+                    first_zk_broker.get_or_insert(offset);
+                }
+                Some(MigrationStep::NeedsLaterRelease) => {
+                    may_be_3_4 = false;
+                    first_zk_broker = None;
+                }
+                Some(MigrationStep::TopicChanges) => has_topics = true,
+                _ => {}
+            }
+            if has_topics && begin.or(first_zk_broker).is_none() {
+                return None;
             }
         }
-        Some(begin?..=Offset(i64::MAX))
+    }
+    Some(begin?..=Offset(i64::MAX))
+}
+
+/// Whether a record sets an object of a kind that ZooKeeper has. A migration removes nothing.
+fn sets_migrated_object(record: &Record<'_>) -> bool {
+    match record.api_key() {
+        Some(
+            TopicRecord::API_KEY
+            | PartitionRecord::API_KEY
+            | AccessControlEntryRecord::API_KEY
+            | UserScramCredentialRecord::API_KEY
+            | DelegationTokenRecord::API_KEY,
+        ) => true,
+        Some(ConfigRecord::API_KEY | ClientQuotaRecord::API_KEY) => {
+            match record.value.and_then(|value| record::read(value).ok()).map(|it| it.record) {
+                Some(MetadataRecord::Config(config)) => config.value.is_some(),
+                Some(MetadataRecord::ClientQuota(quota)) => !quota.remove,
+                _ => false,
+            }
+        }
+        _ => false,
     }
 }
 
 /// What a record shows about a migration from ZooKeeper.
 enum MigrationStep {
-    /// Until it ends, the controller refuses all other changes.
+    /// Its transaction begins.
     Begins,
+    /// Until the migration has left `PRE_MIGRATION`, the controller refuses all other changes.
+    State(i8),
     /// Kafka 3.4 marks only the end of a migration, but waits for these brokers.
     ZkBrokerRegisters,
+    /// Kafka 3.4 does not support this metadata.version.
+    NeedsLaterRelease,
     TopicChanges,
-    Ends,
 }
 
 fn migration_step(record: &Record<'_>) -> Option<MigrationStep> {
@@ -136,6 +185,7 @@ fn migration_step(record: &Record<'_>) -> Option<MigrationStep> {
             return Some(MigrationStep::TopicChanges);
         }
         BeginTransactionRecord::API_KEY
+        | FeatureLevelRecord::API_KEY
         | RegisterBrokerRecord::API_KEY
         | ZkMigrationStateRecord::API_KEY => {}
         _ => return None,
@@ -145,13 +195,15 @@ fn migration_step(record: &Record<'_>) -> Option<MigrationStep> {
         MetadataRecord::BeginTransaction(begin) => {
             (begin.name.value()? == *MIGRATION_NAME).then_some(MigrationStep::Begins)
         }
+        MetadataRecord::FeatureLevel(feature) => {
+            let is_later =
+                feature.name == *"metadata.version" && feature.feature_level > LEVEL_OF_3_4;
+            is_later.then_some(MigrationStep::NeedsLaterRelease)
+        }
         MetadataRecord::RegisterBroker(broker) => {
             broker.is_migrating_zk_broker.value().then_some(MigrationStep::ZkBrokerRegisters)
         }
-        MetadataRecord::ZkMigrationState(state) if state.zk_migration_state == PRE_MIGRATION => {
-            Some(MigrationStep::Begins)
-        }
-        MetadataRecord::ZkMigrationState(_) => Some(MigrationStep::Ends),
+        MetadataRecord::ZkMigrationState(it) => Some(MigrationStep::State(it.zk_migration_state)),
         _ => None,
     }
 }

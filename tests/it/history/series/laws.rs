@@ -13,12 +13,14 @@ use kraftlens::internal::image::State;
 use kraftlens::internal::log::{BaseSnapshot, Log, LogOptions, Moment};
 use serde_json::{Value, json};
 use std::convert::Infallible;
-use std::ops::{Range, RangeInclusive};
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-fn seeds() -> RangeInclusive<u64> {
-    sweep::requested_seeds().unwrap_or(sweep::quick_or_full(16..=17, 0..=99))
+fn seeds() -> Vec<u64> {
+    // The histories 8 and 86 have brokers in ZooKeeper mode.
+    let usual = sweep::quick_or_full(vec![8, 16, 17, 86], Vec::from_iter(0..100));
+    sweep::requested_seeds().map_or(usual, Vec::from_iter)
 }
 
 struct Case {
