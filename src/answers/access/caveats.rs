@@ -27,10 +27,13 @@ pub(super) fn doubts_about(unseen: &UnseenSettings) -> Vec<Caveat> {
     }
 
     if !unseen.missing_keys.is_empty() {
-        let mut nodes = "the nodes".to_owned();
-        if !unseen.nodes.is_empty() {
-            nodes = join_with_noun("node", &Vec::from_iter(&unseen.nodes));
-        }
+        let named = join_with_noun("node", &Vec::from_iter(&unseen.nodes));
+        let nodes = match (unseen.nodes.is_empty(), unseen.has_unknown_controllers) {
+            (true, false) => "the nodes".to_owned(),
+            (true, true) => "the controllers".to_owned(),
+            (false, false) => named,
+            (false, true) => format!("the controllers and on {named}"),
+        };
         let keys = join_and(unseen.keys().filter(|key| unseen.missing_keys.contains(key)));
         let (values, are) =
             if unseen.missing_keys.len() == 1 { ("value", "is") } else { ("values", "are") };

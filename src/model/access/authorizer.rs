@@ -51,17 +51,12 @@ pub enum Reason<'a> {
 impl Authorizer {
     /// `files` are the `server.properties` of any nodes, or empty.
     pub fn new(image: &Image, files: &[ServerProperties]) -> Self {
-        Self::with_acls(image, files, AclSet::from_image(image))
+        Self::with_parts(image, AuthorizerSettings::new(image, files), AclSet::from_image(image))
     }
 
-    /// `acls` are those of `image`.
-    pub(super) fn with_acls(image: &Image, files: &[ServerProperties], acls: AclSet) -> Self {
-        Self {
-            acls,
-            settings: AuthorizerSettings::new(image, files),
-            may_lack_acls: image.is_incomplete(),
-            has_later_acl: false,
-        }
+    /// `settings` and `acls` are those of `image`.
+    pub(super) fn with_parts(image: &Image, settings: AuthorizerSettings, acls: AclSet) -> Self {
+        Self { acls, settings, may_lack_acls: image.is_incomplete(), has_later_acl: false }
     }
 
     /// Decides on a request: one principal, resource and address. For a wider scope, this is the

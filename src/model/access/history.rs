@@ -2,8 +2,8 @@
 
 use super::past_settings::{PastSettings, RolePeriods};
 use super::settings::AUTHORIZER_KEY;
-use super::{Acl, AclSet, Authorizer, Deciders, Period, Scope};
-use crate::base::ids::{Offset, Timestamp, Uuid};
+use super::{Acl, AclSet, Authorizer, AuthorizerSettings, Deciders, Period, Scope};
+use crate::base::ids::{NodeId, Offset, Timestamp, Uuid};
 use crate::image::rewind::{Key, removals_of_unknown};
 use crate::image::{
     Broker, Change, EventFilter, FieldSet, Image, Observer, PartialChange, RecordResolver,
@@ -68,18 +68,18 @@ impl AccessHistory {
         }
         let last_known = Vec::from_iter(last_known.into_values());
 
-        let mut authorizer =
-            Authorizer::with_acls(image, if files.is_empty() { &last_known } else { files }, acls);
+        let recorder = AccessRecorder::new(log, image.provenance().offset, acls.supports_ranges);
+        let mut pass = ReplayPass::new(log, recorder);
+        pass.read_all();
+        let (_, recorder) = pass.pause();
+
+        let current_files = if files.is_empty() { &last_known } else { files };
+        let settings =
+            AuthorizerSettings::with_earlier_voters(image, current_files, &recorder.voters);
+        let mut authorizer = Authorizer::with_parts(image, settings, acls);
         if authorizer.is_probably_disabled() {
             authorizer.has_later_acl = gets_acl_before_restart(image);
         }
-        let supports_ranges = authorizer.acls.supports_ranges;
-        let mut pass = ReplayPass::new(
-            log,
-            AccessRecorder::new(log, image.provenance().offset, supports_ranges),
-        );
-        pass.read_all();
-        let (_, recorder) = pass.pause();
         let former = log.former().map(|it| Box::new((it.reset, Self::replay_former(it, files))));
         Self { settings_assumed_since, former, ..Self::from_recorder(recorder, authorizer, image) }
     }
@@ -116,7 +116,8 @@ impl AccessHistory {
         let acls = recorder.take_acls(&authorizer.acls, image);
         let denies = acls.iter().filter(|acl| !acl.is_allow()).cloned().collect();
 
-        let past_settings = PastSettings::new(recorder.log, image, &authorizer.settings);
+        let past_settings =
+            PastSettings::new(recorder.log, image, &authorizer.settings, &recorder.voters);
         let mut periods = past_settings.periods_by_role(|role| !role.has_authorizer());
 
         // The brokers' reports have exact times. Controllers report nothing, so they are taken to
@@ -158,6 +159,8 @@ struct AccessRecorder<'a> {
     removed_acls: Vec<Acl>,
     brokers_without_authorizer: BTreeSet<i32>,
     periods_without_authorizer: Vec<Period>,
+    /// Those of the last election.
+    voters: Vec<NodeId>,
 }
 
 impl<'a> AccessRecorder<'a> {
@@ -170,6 +173,7 @@ impl<'a> AccessRecorder<'a> {
             removed_acls: Vec::new(),
             brokers_without_authorizer: BTreeSet::new(),
             periods_without_authorizer: Vec::new(),
+            voters: Vec::new(),
         }
     }
 
@@ -313,6 +317,7 @@ impl Observer for AccessRecorder<'_> {
             Change::Broker { id, before, after } => {
                 self.on_broker(*id, before.as_deref(), after.as_deref(), time);
             }
+            Change::QuorumLeader { after } => self.voters.clone_from(&after.voters),
             _ => {}
         }
     }

@@ -1,6 +1,7 @@
 //! The authorizer's settings over time, as the `server.properties` of nightly copies show them.
 
 use super::{AuthorizerSettings, Deciders, Period, RoleSettings};
+use crate::base::ids::NodeId;
 use crate::image::Image;
 use crate::log::{Log, ServerProperties};
 use crate::model::nodes::EventTime;
@@ -18,8 +19,14 @@ pub(super) struct PastSettings {
 }
 
 impl PastSettings {
-    /// `current` are the settings of `image`, which is a state of `log`.
-    pub(super) fn new(log: &Log, image: &Image, current: &AuthorizerSettings) -> Self {
+    /// `current` are the settings of `image`, which is a state of `log`. `voters` are those of the
+    /// last election in it.
+    pub(super) fn new(
+        log: &Log,
+        image: &Image,
+        current: &AuthorizerSettings,
+        voters: &[NodeId],
+    ) -> Self {
         let end = image.provenance();
         let copies = log.dated_properties();
         let past = Vec::from_iter(copies.iter().take_while(|copy| copy.offset <= end.offset));
@@ -36,7 +43,7 @@ impl PastSettings {
                 latest_by_node.values().map(|it| it.file.clone()).collect();
             let after = Some(previous.unwrap_or(past[0]).time);
             let since = EventTime { offset: copy.offset, time: copy.time, is_exact: false, after };
-            settings.push(since, AuthorizerSettings::new(image, &files));
+            settings.push(since, AuthorizerSettings::with_earlier_voters(image, &files, voters));
         }
 
         let next = copies.get(past.len());

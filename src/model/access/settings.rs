@@ -69,6 +69,8 @@ pub(crate) struct UnseenSettings {
     pub missing_keys: BTreeSet<&'static str>,
     /// Those nodes, as far as their IDs are known.
     pub nodes: BTreeSet<i32>,
+    /// Whether the controllers are among them, and no file has their IDs.
+    pub has_unknown_controllers: bool,
 }
 
 impl UnseenSettings {
@@ -154,8 +156,21 @@ impl NodeSettings {
 }
 
 /// What each registered broker reported (KIP-1326), and what each file says.
-fn read_nodes(image: &Image, files: &[ServerProperties]) -> Vec<NodeSettings> {
-    let voters = image.quorum().voter_ids();
+fn read_nodes(
+    image: &Image,
+    files: &[ServerProperties],
+    earlier_voters: &[NodeId],
+) -> Vec<NodeSettings> {
+    // A snapshot does not have the voters of a static quorum.
+    let mut voters = image.quorum().voter_ids();
+    if voters.is_empty() {
+        voters = earlier_voters.to_vec();
+    }
+    if voters.is_empty() {
+        let listed = files.iter().filter_map(|file| file.static_voters().ok());
+        voters = listed.flatten().map(NodeId).collect();
+    }
+
     let mut reports = BTreeMap::new();
     for broker in image.cluster().brokers().values() {
         let mut node = NodeSettings {
@@ -277,7 +292,16 @@ impl AuthorizerSettings {
     /// Reads what brokers reported (KIP-1326), and the `server.properties` of any nodes.
     // Kafka: StandardAuthorizer.configure. None of the three can be changed dynamically.
     pub(crate) fn new(image: &Image, files: &[ServerProperties]) -> Self {
-        let nodes = read_nodes(image, files);
+        Self::with_earlier_voters(image, files, &[])
+    }
+
+    /// The same for a state whose last election may be only in older copies.
+    pub(super) fn with_earlier_voters(
+        image: &Image,
+        files: &[ServerProperties],
+        voters: &[NodeId],
+    ) -> Self {
+        let nodes = read_nodes(image, files, voters);
         let mut settings = Self {
             brokers: RoleSettings::new(&nodes, |node| node.is_broker),
             controllers: RoleSettings::new(&nodes, |node| node.is_controller),
@@ -405,6 +429,11 @@ impl AuthorizerSettings {
         let mut unseen = UnseenSettings::default();
         if !self.nodes.iter().any(|node| node.decides(deciders)) {
             unseen.missing_keys.extend(KEYS);
+        } else if matches!(deciders, Deciders::Both)
+            && !self.nodes.iter().any(|node| node.is_controller)
+        {
+            unseen.missing_keys.extend(KEYS);
+            unseen.has_unknown_controllers = true;
         }
 
         // A file without an ID is passed in place of those of all nodes with its role.
