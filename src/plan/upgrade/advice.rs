@@ -88,9 +88,33 @@ pub(super) struct Adviser<'a> {
     pub(super) request: &'a Request,
     pub(super) endpoints: &'a Endpoints,
     pub(super) files: &'a [ServerProperties],
+    /// See [`super::Preflight::needs_draft`].
+    pub(super) needs_draft: bool,
 }
 
 impl Adviser<'_> {
+    /// What to install on a node that needs `release`.
+    pub(super) fn describe_software(&self, release: Release) -> String {
+        if self.needs_draft {
+            format!("a build that has the draft and supports all levels of Kafka {release}")
+        } else {
+            format!("Kafka {release} or later")
+        }
+    }
+
+    /// Whether the patch for KAFKA-20295 exists for what the nodes run once the request is possible.
+    /// A mark shows that it exists for what they run now.
+    pub(super) fn may_run_patch(&self) -> bool {
+        let current = self.cluster.newest_release();
+        let needed = self.request.needed_release();
+        let mut controllers = self.image.cluster().controllers().values();
+        if needed <= current && controllers.any(|it| it.decommission_record.is_some()) {
+            return true;
+        }
+        let patched = FIRST_PATCHED_RELEASE..=LAST_PATCHED_RELEASE;
+        current.max(needed).is_none_or(|release| patched.contains(&release))
+    }
+
     /// The commands that send the request, as the remedy has edited it; none if they would fail or
     /// change nothing.
     pub(super) fn feature_commands(
@@ -277,16 +301,16 @@ impl Adviser<'_> {
         let action = match (task, release) {
             (NodeTask::Upgrade, Some(release)) => {
                 let ids = nodes.iter().filter_map(|node| node.id()).map(NodeId);
-                let upgrade = format!("upgrade {names} to Kafka {release} or later");
+                let upgrade = format!("upgrade {names} to {}", self.describe_software(release));
                 return vec![Fix::restart(ids, upgrade).into()];
             }
             (NodeTask::RegisterAgain, Some(release)) => {
                 let ids: Vec<i32> = nodes.iter().filter_map(|node| node.id()).collect();
-                return Vec::from_iter(register_again(self.voter_changes(), &ids, release));
+                return Vec::from_iter(register_again(self, &ids, release));
             }
             (NodeTask::StartToRegister, Some(release)) => {
                 let registers = if nodes.len() == 1 { "it registers" } else { "they register" };
-                format!("start {names} on Kafka {release} or later, so that {registers}")
+                format!("start {names} on {}, so that {registers}", self.describe_software(release))
             }
             (NodeTask::LeaveStaticVoters, _) => {
                 let ids = nodes.iter().filter_map(|node| node.id());
@@ -436,7 +460,9 @@ impl Adviser<'_> {
             let mut advice =
                 "upgrade to 4.4 first. To check that, pass the target 4.4 without --unregister"
                     .to_owned();
-            if self.cluster.controllers.get(&id).is_some_and(|it| !it.decommissioned) {
+            if self.cluster.controllers.get(&id).is_some_and(|it| !it.decommissioned)
+                && self.may_run_patch()
+            {
                 advice += &format!(
                     ". Until then, it stays registered. Only patched Kafka can decommission it \
                      (--decommission {id})"

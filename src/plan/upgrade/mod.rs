@@ -14,7 +14,7 @@ pub(crate) use remedy::RemedyAction;
 pub(crate) use step::UpgradeStep;
 
 use crate::base::ids::NodeId;
-use crate::base::problem::{Code, Command, Fix, When};
+use crate::base::problem::{Code, Command, Fix, FixAction, When};
 use crate::base::text::{join_and, join_with_noun};
 use crate::diagnosis::rules::Property;
 use crate::diagnosis::rules::features::unsupported_feature::{
@@ -33,9 +33,9 @@ use crate::predict::config_hazards::ConfiguredCluster;
 use crate::predict::upgrade::{
     Aftermath, Blocker, BlockingNode, ClusterFeatures, ClusterOverrides, DowngradeLoss,
     FeatureChange, FeatureVerdict, KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, MinIsrRewrite, Note,
-    Request, Retirement, StaticConfigCheck, UpgradeType, collect_notes, decide_updates,
-    find_blockers, find_downgrade_losses, format_nodes, note_on_broker_voters, note_on_log_dirs,
-    note_on_oauth,
+    Request, Retirement, RetirementKind, StaticConfigCheck, UpgradeType, collect_notes,
+    decide_updates, find_blockers, find_downgrade_losses, format_nodes, note_on_broker_voters,
+    note_on_log_dirs, note_on_oauth,
 };
 use advice::Adviser;
 use remedy::{Remedy, find_remedy, simulate_actions};
@@ -55,6 +55,9 @@ pub(crate) struct Preflight {
     /// Whether records that could not be applied may change a yes.
     #[serde(skip)]
     pub is_incomplete: bool,
+    /// Whether the log has draft records, which only a development build can read.
+    #[serde(skip)]
+    pub needs_draft: bool,
     /// The release that the controllers need, if the answer depends on whether they run it.
     #[serde(skip)]
     pub unconfirmed_controller_release: Option<Release>,
@@ -157,10 +160,9 @@ impl Preflight {
     pub(crate) fn decide_starts(&mut self, assessment: &Assessment) {
         let Assessment { cluster, diagnosis, plan } = assessment;
 
-        // A retirement restarts all brokers, to point them at the voters that remain.
         if let Some(backup) = &plan.backup
             && !self.steps.is_empty()
-            && (!self.retirements.is_empty() || self.is_blocked_by_any(backup.nodes()))
+            && (self.retirement_may_restart_brokers() || self.is_blocked_by_any(backup.nodes()))
         {
             // The start of such a broker would otherwise get the same backup again.
             let of_start = diagnosis.backup_before_start.as_ref().map(|it| &it.fix);
@@ -189,6 +191,18 @@ impl Preflight {
             }
             *steps = step::price_stops(assessment, std::mem::take(steps));
         }
+    }
+
+    /// The brokers may have to be pointed at the voters that remain. The command that retires a
+    /// controller touches none by itself.
+    fn retirement_may_restart_brokers(&self) -> bool {
+        let spares_brokers = |step: &UpgradeStep| match &step.fix.action {
+            FixAction::Retire { stop_first, .. } => {
+                stop_first.as_ref().is_none_or(|(id, _)| !self.cluster.brokers.contains_key(&id.0))
+            }
+            _ => false,
+        };
+        !self.retirements.is_empty() && !self.steps.iter().all(spares_brokers)
     }
 
     /// The nodes whose broker is down, and starts as part of their upgrade.
@@ -332,9 +346,9 @@ impl Preflight {
             );
         }
 
-        // Once the nodes run a release that the patch does not exist for, only stock Kafka is left.
+        // If the nodes run a release that the patch does not exist for, only stock Kafka is left.
         let mut answers: Vec<&VariantVerdict> = self.variant_verdicts.iter().collect();
-        if self.request.needed_release() > Some(LAST_PATCHED_RELEASE) && answers.len() > 1 {
+        if !adviser.may_run_patch() && answers.len() > 1 {
             answers.retain(|answer| answer.variant == KafkaVariant::Stock);
         }
 
@@ -423,10 +437,23 @@ impl Preflight {
     }
 
     /// Adds what to know before following the steps.
-    fn add_notes_on_steps(&mut self, state: &State) {
+    fn add_notes_on_steps(&mut self, adviser: &Adviser<'_>) {
+        if let Some(release) = self.cluster.newest_release()
+            && release > LAST_PATCHED_RELEASE
+            && !adviser.may_run_patch()
+            && self.retirements.iter().any(|it| it.kind == RetirementKind::Decommission)
+        {
+            let message = format!(
+                "the patch exists only for Kafka {FIRST_PATCHED_RELEASE} to \
+                 {LAST_PATCHED_RELEASE}, but this cluster runs Kafka {release}. From \
+                 metadata.version 4.4-IV2 on, use --unregister instead"
+            );
+            self.notes.push(Note { name: "no-patch", message });
+        }
+
         let mut actions = self.variant_verdicts.iter().flat_map(VariantVerdict::remedy_actions);
         if actions.any(|action| matches!(action, RemedyAction::RunRelease { .. }))
-            && state.defects().stored().iter().any(|defect| defect.code == Code::DraftVersion)
+            && self.needs_draft
         {
             let message = format!(
                 "the log has draft records that no release up to {NEWEST_RELEASE} can read, so the \
@@ -496,6 +523,7 @@ pub(crate) fn preflight(
     files: &[ServerProperties],
 ) -> Preflight {
     let image = state.image();
+    let needs_draft = state.defects().stored().iter().any(|it| it.code == Code::DraftVersion);
     let retired_ids: Vec<i32> = request.retirements.iter().map(|(_, id)| *id).collect();
     let endpoints = &admin_endpoints_without(image, &retired_ids);
     let mut cluster = ClusterFeatures::from_image(image, overrides);
@@ -509,13 +537,13 @@ pub(crate) fn preflight(
     let mut steps = Vec::new();
     for &(kind, id) in &request.retirements {
         let retirement = Retirement::decide(kind, id, variants, &mut cluster);
-        let adviser = Adviser { image, cluster: &prepared, request, endpoints, files };
+        let adviser = Adviser { image, cluster: &prepared, request, endpoints, files, needs_draft };
         steps.extend(adviser.retirement_steps(&retirement).into_iter().map(UpgradeStep::from));
         retirement.carry_out(&mut prepared);
         retirements.push(retirement);
     }
 
-    let adviser = Adviser { image, cluster: &prepared, request, endpoints, files };
+    let adviser = Adviser { image, cluster: &prepared, request, endpoints, files, needs_draft };
     let variant_verdicts: Vec<_> =
         variants.iter().map(|&variant| decide_for_variant(&cluster, &adviser, variant)).collect();
     let is_possible = !retirements.iter().any(Retirement::is_impossible);
@@ -528,6 +556,7 @@ pub(crate) fn preflight(
     let mut preflight = Preflight {
         accepted: None,
         is_incomplete: false,
+        needs_draft,
         unconfirmed_controller_release: None,
         keeps_nodes_running: false,
         request: request.clone(),
@@ -549,7 +578,7 @@ pub(crate) fn preflight(
     preflight.decide(state);
 
     preflight.add_hazards(&adviser);
-    preflight.add_notes_on_steps(state);
+    preflight.add_notes_on_steps(&adviser);
     if preflight.retirements.iter().all(Retirement::is_accepted) {
         preflight.add_side_effects(state, overrides);
     }

@@ -3,6 +3,7 @@
 //!
 //! `tests/judges/live/retired_controller.py` carries these steps out with real Kafka.
 
+use super::advice::Adviser;
 use super::step::{ConfigFile, UpgradeStep};
 use crate::base::ids::NodeId;
 use crate::base::problem::Fix;
@@ -24,10 +25,11 @@ const ADDRESS: &str = "HOST:9093";
 /// The step that registers each of these controllers again, from a node of the newest release. The
 /// `needed` one would do for now, but its registration would block the next upgrade again.
 pub(super) fn register_again(
-    changes: VoterChanges<'_>,
+    adviser: &Adviser<'_>,
     ids: &[i32],
     needed: Release,
 ) -> Option<UpgradeStep> {
+    let changes = adviser.voter_changes();
     let VoterChanges { image, cluster, .. } = changes;
     let (&id, others) = ids.split_first()?;
     let is_dynamic = cluster.live_voters.is_some();
@@ -55,11 +57,14 @@ pub(super) fn register_again(
         steps.push(Fix::new(repeat).into());
     }
 
-    let summary = format!(
-        "register {} again from a temporary node on the newest release ({} or later)",
-        join_all_with_noun("controller", ids),
-        needed.max(NEWEST_RELEASE)
-    );
+    let release = needed.max(NEWEST_RELEASE);
+    let software = if adviser.needs_draft {
+        adviser.describe_software(release)
+    } else {
+        format!("the newest release ({release} or later)")
+    };
+    let controllers = join_all_with_noun("controller", ids);
+    let summary = format!("register {controllers} again from a temporary node on {software}");
     Some(UpgradeStep { steps, ..Fix::new(summary).into() })
 }
 

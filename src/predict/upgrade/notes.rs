@@ -41,6 +41,7 @@ impl Note {
                 | "broker-voters"
                 | "new-or-retired"
                 | "draft-records"
+                | "no-patch"
                 | "ignored-dynamic-config"
                 | "oauth-url"
                 | "refused-topic-config"

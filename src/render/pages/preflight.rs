@@ -282,9 +282,14 @@ impl PreflightPageBuilder<'_> {
             {
                 let is_unknown = self.preflight.cluster.is_controller_release_unknown();
                 let more = if is_unknown { " and on the controllers" } else { "" };
+                let software = if self.preflight.needs_draft {
+                    "a newer development build".to_owned()
+                } else {
+                    format!("Kafka {needed}")
+                };
                 format!(
-                    "Not yet: first run Kafka {needed} on {nodes}{more}, then raise the cluster \
-                     to {target}."
+                    "Not yet: first run {software} on {nodes}{more}, then raise the cluster to \
+                     {target}."
                 )
             }
             _ => format!(

@@ -2,8 +2,8 @@
 
 use crate::cli::{arg, items, kraftlens, run_json};
 use crate::recover::Drill;
-use crate::support::builder::{T, broker, config, feature, partition, topic, write};
-use crate::support::case;
+use crate::support::builder::{T, broker, config, controller, feature, partition, topic, write};
+use crate::support::{case, samples};
 use kraftlens::internal::base::ids::Uuid;
 use serde_json::{Value, json};
 use std::fs;
@@ -181,5 +181,56 @@ fn racks_are_covered_unasked() {
         let rack = &run_json(&["whatif", arg(dir.path())])["answers"][3];
         assert_eq!(rack["failed"]["components"], json!(["rack a"]));
         assert_eq!(rack["impacts"], impacts);
+    }
+}
+
+fn preflight_text(sample: &str, args: &[&str]) -> String {
+    kraftlens([&["preflight", arg(&samples().join(sample))], args].concat()).out
+}
+
+#[test]
+fn no_release_is_advised_that_cannot_read_the_log() {
+    let draft = preflight_text("static-configs-by-draft/after", &["4.4"]);
+    assert!(draft.starts_with("Not yet: first run a newer development build"), "{draft}");
+    assert!(draft.contains("to a build that has the draft") && !draft.contains("4.4 or later"));
+
+    let released = preflight_text("kafka-4.3.1-dynamic", &["4.4"]);
+    assert!(
+        released.contains("to Kafka 4.4 or later") && !released.contains("draft"),
+        "{released}"
+    );
+}
+
+#[test]
+fn retirement_needs_a_backup_only_if_it_restarts_nodes() {
+    // audit-0 is offline. Controller 3000 has left the quorum, but 3003 is a voter.
+    for (id, needs_backup) in [("3000", false), ("3003", true)] {
+        let out = preflight_text("demo", &["--unregister", id]);
+        assert_eq!(out.contains("Back up audit-0"), needs_backup, "{out}");
+        assert!(out.contains("unregister-controller"), "{out}");
+    }
+}
+
+#[test]
+fn patch_is_suggested_only_for_releases_that_have_it() {
+    let ranges = |max| [crate::support::builder::feature_range("metadata.version", 7, max)];
+    let voters = crate::support::builder::voters(&[(1, 1, "a")]);
+
+    // The levels of Kafka 3.9, 4.3 and 4.4.
+    for (max_level, target, has_patch) in
+        [(21, "3.9", false), (30, "4.3", true), (33, "4.3", false)]
+    {
+        let temp = tempfile::tempdir().unwrap();
+        let records = [
+            voters.clone(),
+            feature("metadata.version", 19),
+            controller(1, 0, false).set("Features", ranges(max_level)),
+            controller(2, 0, false).set("Features", ranges(19)),
+        ];
+        write(temp.path(), &records);
+
+        let out = kraftlens(["preflight", arg(temp.path()), &format!("metadata.version={target}")]);
+        assert!(out.out.contains("temporary node"), "{}{}", out.out, out.err);
+        assert_eq!(out.out.contains("Aiven's patch"), has_patch, "{}", out.out);
     }
 }
