@@ -420,8 +420,10 @@ fn add_footer(report: &CheckReport<'_>, assessment: &Assessment, page: &mut Page
         left_out.push(format!("Use -v to see {}.", more.join(" and ")));
     }
     if let accepted @ 1.. = report.baseline_accepted_count(assessment) {
-        let subject = counted(Thousands(accepted), "known problem is", "known problems are");
-        left_out.push(format!("{subject} accepted by the baseline."));
+        let cases = counted(Thousands(accepted), "known case", "known cases");
+        left_out.push(format!(
+            "The baseline accepts {cases}, counting each object that a problem affects."
+        ));
     }
 
     if !problems.is_empty() && assessment.cluster.best_node().log.cutoff_offset().is_some() {

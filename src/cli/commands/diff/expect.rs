@@ -148,7 +148,10 @@ impl Output<'_> {
             (Some(true), 0) => "Nothing had to change, and nothing did.".to_owned(),
             (Some(true), 1) => "The planned change happened, and no other.".to_owned(),
             (Some(true), count) => {
-                format!("All {} planned changes happened, and no others.", Thousands(count))
+                format!(
+                    "All {} objects in the plan changed as planned, and nothing else did.",
+                    Thousands(count)
+                )
             }
             (Some(false), _) => format!("The changes do not match the plan: {counts}."),
             (None, _) if running > 0 => {
@@ -192,16 +195,16 @@ impl Output<'_> {
         let PlanReport { planned, as_planned, already_in_place, unselected, .. } = *self.report;
         let mut sentences = Vec::new();
         if self.matches != Some(true) && planned > 0 {
-            let changes = counted(Thousands(planned), "change", "changes");
-            sentences.push(format!("As planned: {} of {changes}.", Thousands(as_planned)));
+            let objects = counted(Thousands(planned), "object", "objects");
+            sentences.push(format!("As planned: {} of {objects}.", Thousands(as_planned)));
         }
         if already_in_place > 0 {
             let count = counted(Thousands(already_in_place), "partition was", "partitions were");
             sentences.push(format!("{count} already on the planned brokers."));
         }
         if unselected > 0 {
-            let changes = counted(Thousands(unselected), "change", "changes");
-            sentences.push(format!("Not selected: {changes} in the plan."));
+            let objects = counted(Thousands(unselected), "object", "objects");
+            sentences.push(format!("Not selected: {objects} in the plan."));
         }
         (!sentences.is_empty()).then(|| sentences.join(" "))
     }
