@@ -167,13 +167,13 @@ impl Cluster {
         indexes.retain(|&index| {
             index != self.best_node_index
                 && self.agrees_with_best(index)
-                && self.has_registered_since_bundled(&self.nodes[index])
+                && self.has_run_since_bundled(&self.nodes[index])
         });
         indexes
     }
 
-    /// A node that was restored from a backup is bundled after its last registration.
-    fn has_registered_since_bundled(&self, node: &Node) -> bool {
+    /// A node that was restored from a backup is bundled after its last registration or election.
+    fn has_run_since_bundled(&self, node: &Node) -> bool {
         let (Some(bundled_at), Some(id)) = (node.bundled_at, node.id()) else { return false };
 
         // What an earlier bundle or the same one has is not newer, whatever the clocks say.
@@ -191,7 +191,11 @@ impl Cluster {
         let origin = controller.and_then(|controller| log.origin(controller.registration));
         let controller = origin.filter(|origin| !origin.in_snapshot).map(|origin| origin.offset);
 
-        let Some(offset) = broker.max(controller).filter(|offset| *offset >= end) else {
+        let won = image.quorum().leader_history().iter().rfind(|election| election.leader == id);
+        let election = won.and_then(|it| log.origin(it.record)).map(|origin| origin.offset);
+
+        let Some(offset) = broker.max(controller).max(election).filter(|offset| *offset >= end)
+        else {
             return false;
         };
         log.trusted_batch_at(offset).is_some_and(|batch| batch.header.max_timestamp > bundled_at)

@@ -12,6 +12,7 @@ pub(super) mod opener;
 pub(super) mod placement;
 pub(super) mod profile;
 pub(super) mod restored_copy;
+mod turns;
 
 use super::log_dirs::LogDir;
 use super::node::{Node, NodeIndex, normalize_cluster_id};
@@ -45,7 +46,8 @@ pub struct Cluster {
     pub damaged_headers: BTreeMap<NodeIndex, Location>,
     /// The copy to keep: the newest intact one of the history that has the best claim.
     pub best_node_index: NodeIndex,
-    /// Bundles of nodes that have registered again since. They do not show what a start would do.
+    /// Bundles of nodes that have registered or won an election since. They do not show what a
+    /// start would do.
     pub outdated_bundles: Vec<NodeIndex>,
     /// Copies whose node's `server.properties` names another one, or may name an empty or restored
     /// one.
@@ -60,8 +62,8 @@ pub struct Cluster {
     pub(crate) ignored_configs: Vec<ServerProperties>,
     /// Each `meta.properties` that was ignored because it lies beside the folders of nodes.
     pub(crate) loose_meta_properties: Vec<PathBuf>,
-    /// The nodes that have only such copies, each with the last record and the path of its newest.
-    pub superseded_nodes: BTreeMap<NodeId, (Timestamp, PathBuf)>,
+    /// Those of the superseded copies that have a node ID, newest first.
+    pub(crate) superseded_copies: Vec<SupersededCopy>,
     /// What this user may not read of it.
     pub denied_paths: BTreeMap<PathBuf, PermissionDenied>,
     /// Whether a path that was given with it could not be read. That may be one of its nodes.
@@ -73,6 +75,14 @@ pub struct Cluster {
     /// The nodes of other clusters that the `server.properties` of its nodes list as voters, each
     /// with its path.
     pub(crate) foreign_voters: BTreeMap<NodeId, PathBuf>,
+}
+
+/// An older copy in a series.
+#[derive(Clone, Debug)]
+pub(crate) struct SupersededCopy {
+    pub id: NodeId,
+    pub last_record: Timestamp,
+    pub path: PathBuf,
 }
 
 /// Nodes whose logs differ only in length.
@@ -162,7 +172,7 @@ impl Cluster {
             other_configs: Vec::new(),
             ignored_configs: Vec::new(),
             loose_meta_properties: Vec::new(),
-            superseded_nodes: BTreeMap::new(),
+            superseded_copies: Vec::new(),
             denied_paths: BTreeMap::new(),
             has_unreadable_input: false,
             has_unread_archive: false,
@@ -303,6 +313,17 @@ impl Cluster {
             }
         }
         false
+    }
+
+    /// The newest copy of each node that has only superseded ones, by ID.
+    pub(crate) fn superseded_nodes(&self) -> impl Iterator<Item = &SupersededCopy> {
+        let mut newest = BTreeMap::new();
+        for copy in &self.superseded_copies {
+            if self.nodes.iter().all(|node| node.id() != Some(copy.id)) {
+                newest.entry(copy.id).or_insert(copy);
+            }
+        }
+        newest.into_values()
     }
 
     /// The log directories of all nodes.

@@ -130,7 +130,7 @@ impl Assumption {
             Self::NeverCommitted => "the last metadata records were never committed",
             Self::UnusedCopy => "Kafka would not be started on this copy of the node",
             Self::RestartedSinceBundled => {
-                "a node that has restarted no longer has the files in its bundle"
+                "a node that has restarted or been elected no longer has the files in its bundle"
             }
             Self::OthersMayRun => "another in-sync replica is running",
             Self::CopiedWhileRunning => "the files were copied while Kafka was running",

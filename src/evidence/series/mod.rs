@@ -24,11 +24,12 @@ pub(crate) use period::{BUNDLE_PERIODS, CopyPeriod};
 pub(crate) use receipt::{CopyReceipt, Receipt};
 
 use super::cluster_membership::is_join_assumed;
+use super::copies::SupersededCopy;
 use super::copies::placement::PathMatch;
 use super::copies::restored_copy::{DatedCopy, find_restored_copies};
 use super::{Cluster, Evidence, Node, collect};
 use crate::base::error::Location;
-use crate::base::ids::{NodeId, Offset, Timestamp};
+use crate::base::ids::{NodeId, Offset};
 use crate::base::problem::{Code, DataLoss, Defect, Defects};
 use crate::base::sort::sort_by_key;
 use crate::image::State;
@@ -103,11 +104,10 @@ impl LogCopy {
     /// The copies of a node must come newest first.
     fn count_as_superseded(&self, cluster: &mut Cluster) {
         cluster.superseded_copy_count += 1;
-        if let Some(id) = self.period.node_id.map(NodeId)
-            && cluster.nodes.iter().all(|node| node.id() != Some(id))
-        {
-            let last = Timestamp(self.period.end().time_ms);
-            cluster.superseded_nodes.entry(id).or_insert_with(|| (last, self.path.clone()));
+        if let Some(id) = self.period.node_id.map(NodeId) {
+            let last_record = self.period.end().time();
+            let path = self.path.clone();
+            cluster.superseded_copies.push(SupersededCopy { id, last_record, path });
         }
     }
 

@@ -12,9 +12,8 @@ pub struct LogReset {
 
 impl LogReset {
     pub(in crate::diagnosis) fn new(reset: Reset, cluster: &Cluster) -> Self {
-        let nodes = cluster.superseded_nodes.iter();
-        let behind = nodes.filter(|(_, (last, _))| *last <= reset.from);
-        Self { left_behind: behind.map(|(id, _)| *id).collect(), reset }
+        let behind = cluster.superseded_nodes().filter(|copy| copy.last_record <= reset.from);
+        Self { left_behind: behind.map(|copy| copy.id).collect(), reset }
     }
 }
 

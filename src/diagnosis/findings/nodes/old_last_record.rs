@@ -54,8 +54,10 @@ impl OldLastRecord {
 
 fn find_old_copies(cluster: &Cluster, max_age: MaxAge) -> Vec<OldLastRecord> {
     let mut all = Vec::new();
-    let mut check = |path: &Path, node, id, last: Option<Timestamp>| {
-        if last.is_none_or(|last| max_age.now.millis_since(last) > max_age.millis) {
+    let mut check = |path: &Path, node, id: Option<NodeId>, last: Option<Timestamp>| {
+        if last.is_none_or(|last| max_age.now.millis_since(last) > max_age.millis)
+            && !id.is_some_and(|id| cluster.takes_turns(id, max_age.millis))
+        {
             let silence = Silence::TooOld { node, id, last, max_age };
             all.push(OldLastRecord { path: path.into(), silence });
         }
@@ -73,9 +75,9 @@ fn find_old_copies(cluster: &Cluster, max_age: MaxAge) -> Vec<OldLastRecord> {
     // The copies of one node can stop while those of the others continue.
     let brokers = cluster.best_node().state().image().cluster().brokers();
     let voters = cluster.voters().ids;
-    for (id, (last, path)) in &cluster.superseded_nodes {
-        if voters.contains(id) || brokers.contains_key(&id.0) {
-            check(path, None, Some(*id), Some(*last));
+    for copy in cluster.superseded_nodes() {
+        if voters.contains(&copy.id) || brokers.contains_key(&copy.id.0) {
+            check(&copy.path, None, Some(copy.id), Some(copy.last_record));
         }
     }
     all

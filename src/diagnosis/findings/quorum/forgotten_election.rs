@@ -1,5 +1,5 @@
 use crate::diagnosis::findings::framework::*;
-use crate::evidence::RunState;
+use crate::evidence::{Node, RunState};
 
 /// A voter that was the last leader, and whose quorum-state no longer shows that.
 #[derive(Clone, Debug, PartialEq)]
@@ -26,6 +26,7 @@ impl QuorumCheck for ForgottenElection {
                 && node.log.storage().is_file(&dir.join("quorum-state"));
             if node.has_records()
                 && !is_unreadable
+                && !is_earlier_bundle_of_trail(cluster, node)
                 && !election.forgotten_followers(index).is_empty()
             {
                 all.push(Self { node: index, is_needed: voters.ids.len() <= voters.majority() });
@@ -33,6 +34,17 @@ impl QuorumCheck for ForgottenElection {
         }
         all
     }
+}
+
+/// The bundles of a trail are from different times, so one may simply predate an election. Its
+/// quorum-state then fits its log.
+fn is_earlier_bundle_of_trail(cluster: &Cluster, node: &Node) -> bool {
+    let (last_epoch, _) = node.log_end();
+    let state = node.log.side_files().quorum_state.as_ref();
+    cluster.is_series()
+        && node.bundled_at.is_some()
+        && node.bundled_at < cluster.best_node().bundled_at
+        && state.is_some_and(|state| state.leader_epoch >= last_epoch)
 }
 
 impl Report for ForgottenElection {

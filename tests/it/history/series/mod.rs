@@ -4,6 +4,7 @@ mod after_a_gap;
 mod irregular;
 mod laws;
 mod random_copies;
+mod turns;
 
 use crate::cli::{RunOutput, arg, codes, items, kraftlens};
 use crate::support::builder::{ALLOW, LogBuilder, acl, batch_bytes, cluster, snapshot};
