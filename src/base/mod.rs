@@ -6,7 +6,6 @@ pub(crate) mod broker_map;
 pub mod bytes;
 pub(crate) mod caveat;
 pub mod error;
-pub(crate) mod heap;
 pub mod ids;
 pub(crate) mod lazy;
 pub(crate) mod messages;

@@ -34,7 +34,8 @@ use crate::base::ids::Offset;
 use crate::base::problem::{BoundedProblemList, Code, Problems, Severity};
 use crate::base::sort::sorted_by_key;
 use crate::evidence::snapshots_and_epochs::{
-    check_snapshot_content, log_and_snapshots_size, reopen_from_earliest,
+    PassedChecks, check_snapshot_content, log_and_snapshots_size, reopen_from_earliest,
+    replay_unless_it_agrees,
 };
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::history::PointInTime;
@@ -304,10 +305,12 @@ fn check_nodes(
     let cluster = election.cluster;
     let mut causes = Vec::new();
     let of_dirs = node_files::check_log_dirs(cluster, &Situation::from_audit(audit), outcome);
+    let passed = PassedChecks::default();
     let of_files = map_nodes(cluster, |index| {
         let node = &cluster.nodes[index];
         let is_checked = node.log.archive_damage().is_none();
-        is_checked.then(|| check_metadata_files(cluster, index, outcome, replayed, options))
+        is_checked
+            .then(|| check_metadata_files(cluster, index, outcome, replayed, &passed, options))
     });
     for (index, (in_dirs, in_files)) in of_dirs.into_iter().zip(of_files).enumerate() {
         let node = &cluster.nodes[index];
@@ -338,6 +341,7 @@ fn check_metadata_files(
     index: NodeIndex,
     outcome: &Outcome,
     replayed: Option<&State>,
+    passed: &PassedChecks,
     options: &DiagnoseOptions,
 ) -> (Problems, Vec<Cause>) {
     let node = &cluster.nodes[index];
@@ -348,9 +352,10 @@ fn check_metadata_files(
     } else if node.has_shared_log {
         None
     } else {
-        reopen_from_earliest(&node.log).map(State::read).map(Cow::Owned)
+        replay_unless_it_agrees(node.state(), passed).map(Cow::Owned)
     };
-    let mut in_files = metadata_files::check_files(node, start, full_replay.as_deref(), options);
+    let mut in_files =
+        metadata_files::check_files(node, start, full_replay.as_deref(), passed, options);
     if let Some(full_replay) = &full_replay {
         for lost in LostUsers::find_in_snapshot(cluster, index, full_replay) {
             in_files.retain_stored(|problem| !lost.reports(problem));

@@ -8,6 +8,7 @@ use crate::model::{
     ids_in_image,
 };
 use crate::record::MetadataRecord;
+use crate::source::RecordRef;
 use itertools::merge_join_by;
 use rayon::prelude::*;
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -87,6 +88,7 @@ impl<'a> ImagePair<'a> {
                 Kind::Topic => Box::new(self.topic_and_partition_pairs(true, partitions)),
                 Kind::Partition if topics => Box::new(std::iter::empty()),
                 Kind::Partition => Box::new(self.topic_and_partition_pairs(false, true)),
+                kind if self.have_identical_records_of(kind) => Box::new(std::iter::empty()),
                 Kind::Acl => Box::new(self.acl_pairs()),
                 Kind::Voter => Box::new(self.voter_pairs().into_iter()),
                 kind => Box::new(self.pairs_of_kind(kind)),
@@ -103,6 +105,41 @@ impl<'a> ImagePair<'a> {
         after: ObjectData<'_>,
     ) -> bool {
         have_identical_record((self.before.log(), before), (self.after.log(), after))
+    }
+
+    /// Whether both states have the same objects of a numerous kind, from byte-identical records.
+    /// That is far quicker than to pair them up.
+    fn have_identical_records_of(self, kind: Kind) -> bool {
+        let images = [self.before, self.after];
+        match kind {
+            Kind::Config => self.are_identical(images.map(|image| {
+                image.configs().iter().flat_map(|(resource, configs)| {
+                    configs.iter().map(move |(key, record)| ((resource, key), record))
+                })
+            })),
+            Kind::Quota => self.are_identical(images.map(|image| {
+                image.quotas().iter().flat_map(|(entity, quotas)| {
+                    quotas.iter().map(move |(key, quota)| ((entity, key), &quota.record))
+                })
+            })),
+            Kind::Acl => self.are_identical(images.map(|image| image.acls().iter())),
+            Kind::Scram => self.are_identical(images.map(|image| image.scram().iter())),
+            _ => false,
+        }
+    }
+
+    fn are_identical<K: PartialEq>(
+        self,
+        [before, mut after]: [impl Iterator<Item = (K, &'a RecordRef)>; 2],
+    ) -> bool {
+        for (key, old) in before {
+            let Some((new_key, new)) = after.next() else { return false };
+            let [old, new] = [*old, *new].map(ObjectData::SingleRecord);
+            if key != new_key || !self.have_identical_record(old, new) {
+                return false;
+            }
+        }
+        after.next().is_none()
     }
 
     fn pairs_of_kind(self, kind: Kind) -> impl Iterator<Item = ObjectPair<'a>> {

@@ -7,7 +7,6 @@ use crate::base::sort::{sort_by, sort_by_key};
 use crate::diff::{are_different_clusters, share_any_id};
 use crate::evidence::copies::split_lineages;
 use crate::evidence::divergence::fork::are_clones;
-use crate::evidence::divergence::overlap::overlap;
 use crate::evidence::log_dirs::registered_dirs;
 use crate::kafka::hosts::is_loopback;
 use crate::log::{Fit, LogFile, STATIC_VOTERS_KEY};
@@ -111,7 +110,7 @@ pub(super) fn group_by_cluster(mut nodes: NodeGroup) -> Vec<NodeGroup> {
 
 /// Whether the records of two nodes show one cluster or two. `None` if they show neither.
 fn is_same_cluster_by_records(one: &Node, other: &Node) -> Option<bool> {
-    let shared = overlap(&one.log, &other.log);
+    let shared = one.overlap_with(other);
     let ids = cluster_id(one).zip(cluster_id(other));
     let diverge = shared.first_difference.is_some() || shared.first_harmless_difference.is_some();
     match shared.first_difference {
@@ -332,7 +331,7 @@ fn find_collision(
     let time_span = cluster_time_span(one)?;
     let other_time_span = cluster_time_span(other)?;
     let last_common =
-        overlap(&one.best_node().log, &other.best_node().log).last_common.map(|(offset, _)| offset);
+        one.best_node().overlap_with(other.best_node()).last_common.map(|(offset, _)| offset);
     if id.is_none() && last_common.is_none() {
         return None;
     }

@@ -40,7 +40,6 @@ pub(crate) use copies::profile::NodeProfile;
 pub use copies::{Cluster, CommitProof, LogLineage};
 pub(crate) use divergence::altered::find_altered_records;
 pub use divergence::fork::{Fork, ForkKind};
-pub(crate) use divergence::overlap::first_difference;
 pub use divergence::overlap::overlap;
 pub use divergence::snapshot_mismatch::compare_snapshots;
 pub(crate) use incomplete_state::{IncompleteState, describe_lost_records};

@@ -2,6 +2,7 @@
 
 use super::Sighting;
 use super::bundle_manifest::Packing;
+use super::divergence::kept_overlaps::{KeptOverlaps, LogAddress};
 use super::running::NewPartitions;
 use crate::base::error::Result;
 use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
@@ -67,6 +68,7 @@ pub struct Node {
     pub(super) packing: Option<Packing>,
     /// Whether `log` has the very files of another node, as in a simulated recovery.
     pub(crate) has_shared_log: bool,
+    pub(super) overlaps: KeptOverlaps<LogAddress>,
     state: OnceLock<State>,
     defects: OnceLock<Defects>,
     contradicting_log: OnceLock<Option<Box<ContradictingLog>>>,
@@ -86,6 +88,7 @@ impl Node {
             bundled_at: None,
             packing: None,
             has_shared_log: false,
+            overlaps: KeptOverlaps::default(),
             state: OnceLock::new(),
             defects: OnceLock::new(),
             contradicting_log: OnceLock::new(),

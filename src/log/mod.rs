@@ -47,8 +47,8 @@ pub(crate) use discovery::listing::{DirListing, has_kafka_name, is_log_file};
 pub(crate) use discovery::search::{
     BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLE_TOP_FILES, BUNDLED_PARTITIONS_DIR,
     BUNDLED_PARTITIONS_FILE, DiscoveredPaths, LOG_DIR_ONLY_FILES, MAC_ATTRIBUTES_DIR,
-    SINGLE_FILES_SUFFIX, STRAY_FILE_REASON, UnreadFile, contains_metadata, discover, examine,
-    is_discovery_marker, is_skipped_by_search, may_be_config,
+    SINGLE_FILES_SUFFIX, STRAY_FILE_REASON, UnreadFile, contains_metadata, discover,
+    discover_until, examine, is_discovery_marker, is_skipped_by_search, may_be_config,
 };
 pub(crate) use file::{
     BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_name, has_metadata_dir_name,
@@ -257,6 +257,17 @@ impl LogOptions {
         options
     }
 
+    /// The default options, except that no archive has to be unpacked again for them.
+    fn for_same_archives(&self) -> Self {
+        Self {
+            archives: self.archives.clone(),
+            mmap: self.mmap,
+            max_unpacked_bytes: self.max_unpacked_bytes,
+            base_decompression_budget: self.base_decompression_budget,
+            ..Self::default()
+        }
+    }
+
     fn archive_options(&self) -> ArchiveOptions {
         ArchiveOptions {
             mmap: self.mmap,
@@ -428,9 +439,7 @@ impl Log {
         let first_snapshot = dir.join("00000000000000000000-0000000000.checkpoint");
         let mut paths = beside.into_iter().chain([first_snapshot]);
         let path = paths.find(|path| self.storage().is_file(path))?;
-        let options =
-            LogOptions { archives: self.options.archives.clone(), ..LogOptions::default() };
-        Self::open(&path, &options).ok()
+        Self::open(&path, &self.options.for_same_archives()).ok()
     }
 
     /// The path that it was opened with.

@@ -7,7 +7,7 @@ use super::StartupPrediction;
 use crate::base::ids::Offset;
 use crate::base::problem::{Code, Severity};
 use crate::base::sort::sort_by_key;
-use crate::evidence::{Cluster, NodeIndex, Voters, first_difference, state_changing_records};
+use crate::evidence::{Cluster, NodeIndex, Voters, state_changing_records};
 use crate::history::shutdown::Shutdown;
 use crate::image::DecodedRecord;
 use crate::log::Record;
@@ -106,7 +106,7 @@ impl<'a> QuorumElection<'a> {
 
         // A follower truncates its log where it diverges from the leader's.
         if !self.cluster.lineage_of(source).nodes.contains(&node)
-            && let Some(fork) = first_difference(log, &copy.log)
+            && let Some(fork) = self.cluster.nodes[source].first_difference_from(copy)
         {
             from = from.min(fork);
         }

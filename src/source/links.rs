@@ -104,8 +104,7 @@ fn open_permitted(path: &Path, links: Links, expected: Expected) -> io::Result<(
     let dir = match parent.parent().zip(parent.file_name()) {
         _ if is_outside_log_dirs => open_each_dir(parent, &mut trail)?,
         Some((log_dir, partition)) if is_partition_file(name) => {
-            let log_dir = sys::open(default_to_current_dir(log_dir), SEARCH, Mode::empty())?;
-            open_entry(&log_dir, partition, Expected::Dir, Links::FollowIfPermitted, &mut trail)?
+            open_partition_dir(parent, default_to_current_dir(log_dir), partition, &mut trail)?
         }
         _ => sys::open(parent, SEARCH, Mode::empty())?,
     };
@@ -128,6 +127,22 @@ fn open_permitted(path: &Path, links: Links, expected: Expected) -> io::Result<(
         return Err(io::Error::other(LinkError::NotPermitted(user.uid)));
     }
     Ok((file.into(), stat))
+}
+
+/// Opens the directory at `path`, which is `name` in `log_dir`. If it is a link, adds it to `trail`.
+fn open_partition_dir(
+    path: &Path,
+    log_dir: &Path,
+    name: &OsStr,
+    trail: &mut Trail,
+) -> io::Result<OwnedFd> {
+    match sys::open(path, SEARCH | OFlags::NOFOLLOW, Mode::empty()) {
+        Err(Errno::LOOP | Errno::NOTDIR) => {
+            let log_dir = sys::open(log_dir, SEARCH, Mode::empty())?;
+            open_entry(&log_dir, name, Expected::Dir, Links::FollowIfPermitted, trail)
+        }
+        opened => Ok(opened?),
+    }
 }
 
 /// Opens a directory name by name, so that `trail` learns of every link on the way.

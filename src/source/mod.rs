@@ -15,6 +15,7 @@ mod archive;
 mod budget;
 mod exhaustion;
 mod growing;
+pub(crate) mod heap;
 mod links;
 mod live_files;
 mod live_probe;
@@ -26,6 +27,7 @@ pub(crate) use archive::{
     UnreadReason, decompress_head, decompressed_name, is_apple_double, is_archive,
     is_compressed_stream, is_packed, is_tar, member_cost,
 };
+pub use archive::{ArchiveCache, unpack_count};
 pub(crate) use budget::{
     BUDGET_PER_INPUT_BYTE, BudgetLease, INPUT_BYTES_IN_INITIAL_BUDGET, MemoryBudget,
 };
@@ -37,7 +39,7 @@ pub(crate) use links::{
 };
 pub use live_files::Volume;
 pub use live_probe::{LiveProbe, SystemProbe};
-pub use storage::{ArchiveCache, Overlay};
+pub use storage::Overlay;
 pub(crate) use storage::{
     DirEntry, EntryKind, FileReader, FileVersion, Storage, default_to_current_dir,
 };

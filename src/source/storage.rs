@@ -1,6 +1,6 @@
 //! Uniform access to files on disk, in archives, and with changes that exist only in memory.
 
-use super::archive::{Archive, ArchiveOptions, Excerpt, FilePermissions, Pool, is_archive};
+use super::archive::{Archive, ArchiveCache, ArchiveOptions, Excerpt, FilePermissions, is_archive};
 use super::links::{Links, open_regular};
 use super::{
     BudgetLease, BufferId, Bytes, MAX_SEGMENT_SIZE, MemoryBudget, STDIN, SourceBuffers, check_size,
@@ -14,8 +14,7 @@ use std::fs::File;
 use std::io;
 use std::os::unix::fs::{FileExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
-use std::time::SystemTime;
+use std::sync::Arc;
 
 /// A read-only file system.
 #[derive(Clone, Debug, Default)]
@@ -595,81 +594,5 @@ impl Overlay {
             Some((OverlayEntry::NewDir, rest)) if rest == Path::new("") => ResolvedPath::MemoryDir,
             Some(_) => ResolvedPath::Missing,
         }
-    }
-}
-
-/// The archives that were opened, so that each is read once while a command runs.
-#[derive(Clone, Default)]
-pub struct ArchiveCache(Arc<Mutex<CachedArchives>>);
-
-// The contents can include secrets.
-impl std::fmt::Debug for ArchiveCache {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.debug_struct("ArchiveCache").finish_non_exhaustive()
-    }
-}
-
-#[derive(Default)]
-struct CachedArchives {
-    by_path: BTreeMap<PathBuf, (ArchiveVersion, Arc<Archive>)>,
-    /// Has the bytes that they share.
-    pool: Arc<Pool>,
-}
-
-/// What makes a cached archive stale: its size and modification time, and the mapping and budget it
-/// was read with.
-#[derive(Debug, PartialEq, Eq)]
-struct ArchiveVersion {
-    size: u64,
-    modified: Option<SystemTime>,
-    mmap: bool,
-    initial_memory_budget: u64,
-    max_unpacked_bytes: u64,
-}
-
-/// Piped input can be read only once, so it is cached for the whole process.
-static PIPE_CACHE: Mutex<Vec<Arc<Archive>>> = Mutex::new(Vec::new());
-
-impl ArchiveCache {
-    /// Whether the archive at this path has been read.
-    pub(crate) fn has(&self, path: &Path) -> bool {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).by_path.contains_key(path)
-    }
-
-    fn load(&self, path: &Path, options: ArchiveOptions) -> io::Result<Arc<Archive>> {
-        if path == Path::new(STDIN)
-            || checked(path.metadata()).is_ok_and(|metadata| is_pipe(&metadata))
-        {
-            let mut piped = PIPE_CACHE.lock().unwrap_or_else(PoisonError::into_inner);
-            if let Some(archive) = piped.iter().find(|archive| **archive.path() == *path) {
-                return Ok(Arc::clone(archive));
-            }
-            let archive = Arc::new(Archive::read_pipe(path, options)?);
-            piped.push(Arc::clone(&archive));
-            return Ok(archive);
-        }
-        let metadata = checked(path.metadata())?;
-        let version = ArchiveVersion {
-            size: metadata.len(),
-            modified: metadata.modified().ok(),
-            mmap: options.mmap,
-            initial_memory_budget: options.initial_memory_budget,
-            max_unpacked_bytes: options.max_unpacked_bytes,
-        };
-        let cache = || self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        if let Some((_, archive)) =
-            cache().by_path.get(path).filter(|(cached, _)| *cached == version)
-        {
-            return Ok(Arc::clone(archive));
-        }
-        // A stale version is dropped before the new one is read.
-        if cache().by_path.remove(path).is_some() {
-            cache().pool = Arc::default();
-        }
-        let pool = Arc::clone(&cache().pool);
-        // The lock is not held meanwhile, so that several archives can be read at once.
-        let archive = Arc::new(Archive::load(path, options, pool)?);
-        cache().by_path.insert(path.into(), (version, Arc::clone(&archive)));
-        Ok(archive)
     }
 }

@@ -3,8 +3,8 @@
 //! A view starts a [`Task`] and polls it in `update`, so hidden views cost nothing. Dropping the
 //! task cancels the work.
 
-use crate::base::heap::release_free_pages;
 use crate::image::Progress;
+use crate::source::heap::release_free_pages;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};

@@ -11,8 +11,8 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::definition;
 use crate::log::java_text;
 use crate::log::{
-    LogOptions, METADATA_DIR, ReadDepth, discover, examine, file_name, has_kafka_name,
-    is_unrelated_archive, may_be_config,
+    DiscoveredPaths, LogOptions, METADATA_DIR, ReadDepth, discover, discover_until, examine,
+    file_name, has_kafka_name, is_unrelated_archive, may_be_config,
 };
 use crate::log::{ServerProperties, parse_voter_ids};
 use crate::source::{STDIN, Storage, default_to_current_dir, is_archive};
@@ -179,7 +179,8 @@ impl Context {
         if !Storage::Disk.is_dir(dir) || is_log_dir(dir) {
             return Ok(Vec::new());
         }
-        let Ok(found) = discover(&Storage::Disk, dir) else { return Ok(Vec::new()) };
+        let found = discover_until(&Storage::Disk, dir, DiscoveredPaths::has_kafka_data);
+        let Ok(found) = found else { return Ok(Vec::new()) };
         let options = self.log_options(&self.request(Needs::Everything));
         if found.has_kafka_data()
             || !found.unread.is_empty()

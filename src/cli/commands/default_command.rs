@@ -35,6 +35,7 @@ pub(crate) fn run(args: BrowseArgs, ctx: &Context, console: &mut Console<'_>) ->
     }
     let server_properties = ctx.server_properties.clone();
     let log = ctx.log_options(&ctx.request(Needs::Everything));
+    log.archives.set_interactive();
     // It would draw over the screen.
     crate::cli::output::progress::stop();
     let options = tui::Options {

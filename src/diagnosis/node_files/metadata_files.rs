@@ -7,7 +7,9 @@ use crate::base::problem::{
 use crate::base::sort::sort_by_key;
 use crate::base::text::to_sentence;
 use crate::diagnosis::DiagnoseOptions;
-use crate::evidence::snapshots_and_epochs::{check_every_record, check_snapshot_content};
+use crate::evidence::snapshots_and_epochs::{
+    PassedChecks, check_every_record, check_snapshot_content,
+};
 use crate::evidence::{Cluster, Node, NodeIndex};
 use crate::image::State;
 use crate::log::{Log, file_name};
@@ -21,6 +23,7 @@ pub(crate) fn check_files(
     node: &Node,
     start: &NodeStart,
     full_replay: Option<&State>,
+    passed: &PassedChecks,
     options: &DiagnoseOptions,
 ) -> Problems {
     let mut problems = node.defects().clone();
@@ -32,7 +35,7 @@ pub(crate) fn check_files(
         problems.extend(check_snapshot_content(full_replay, node.state()));
     }
     if options.reads_every_record(node) {
-        problems.extend(check_every_record(&node.log).without(&problems));
+        problems.extend(check_every_record(&node.log, passed).without(&problems));
     }
     let obstacles = start.obstacles.iter().map(|obstacle| &obstacle.defect);
     for problem in obstacles.filter(|defect| defect.code == Code::WrongOwner).cloned() {

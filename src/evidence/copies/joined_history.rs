@@ -45,7 +45,7 @@ impl Cluster {
         options.follow = false;
         options.internal.series = None;
         options.internal.copy_progress = None;
-        let catalog = Catalog::find(&paths, &options);
+        let catalog = Catalog::find(&paths, &options).without_snapshot_checks();
         if !catalog.extends(best.path()) {
             return None;
         }

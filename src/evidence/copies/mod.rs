@@ -20,7 +20,6 @@ use crate::base::error::{Location, PermissionDenied};
 use crate::base::ids::{NodeId, Offset, Timestamp, Uuid};
 use crate::evidence::divergence::damaged_header::find_damaged_header;
 use crate::evidence::divergence::fork::{Fork, find_fork};
-use crate::evidence::divergence::overlap::overlap;
 use crate::log::{Break, ServerProperties};
 use itertools::Itertools;
 use rayon::prelude::*;
@@ -418,9 +417,9 @@ pub(super) fn split_lineages(
     let mut unconnected = Vec::new();
     for node in sorted {
         let agrees = |history: &mut Vec<NodeIndex>| {
-            let shared = overlap(&nodes[history[0]].log, &nodes[node].log);
+            let shared = nodes[history[0]].overlap_with(&nodes[node]);
             let is_connected = |other: &NodeIndex| {
-                overlap(&nodes[*other].log, &nodes[node].log).common_record_count > 0
+                nodes[*other].overlap_with(&nodes[node]).common_record_count > 0
             };
             if shared.first_difference.is_some() {
                 return false;

@@ -2,7 +2,7 @@
 
 use crate::base::ids::{NodeId, Offset};
 use crate::base::text::join_and;
-use crate::evidence::divergence::overlap::{RecordDifference, have_equal_states, overlap};
+use crate::evidence::divergence::overlap::{RecordDifference, have_equal_states};
 use crate::evidence::{Node, NodeIndex};
 use crate::image::EpochLeader;
 use itertools::Itertools as _;
@@ -60,7 +60,7 @@ pub enum ForkKind {
 pub(crate) fn are_clones(left: &[Arc<Node>], right: &[Arc<Node>]) -> bool {
     let left_node = &left[0];
     let right_node = &right[0];
-    let Some(difference) = overlap(&left_node.log, &right_node.log).first_difference else {
+    let Some(difference) = left_node.overlap_with(right_node).first_difference else {
         return false;
     };
     let ids = |side: &[Arc<Node>]| -> HashSet<Option<NodeId>> {
@@ -131,7 +131,7 @@ pub(crate) fn find_fork(
     let nodes = [left[0], right[0]];
     let left_node = &all_nodes[left[0]];
     let right_node = &all_nodes[right[0]];
-    let shared = overlap(&left_node.log, &right_node.log);
+    let shared = left_node.overlap_with(right_node);
     let difference = shared.first_difference?;
     let offset = difference.offset;
     let mut fork = Fork {

@@ -4,5 +4,6 @@
 pub(super) mod altered;
 pub(super) mod damaged_header;
 pub(super) mod fork;
+pub(super) mod kept_overlaps;
 pub(super) mod overlap;
 pub(super) mod snapshot_mismatch;

@@ -43,7 +43,7 @@ pub struct RecordDifference {
 /// Replicas store the leader's batches byte for byte, and the ranges that the scan has found equal
 /// are skipped. Elsewhere, whole batches are compared first. If the bytes differ (a log copied
 /// record by record, another codec), records are compared by epoch, control flag, timestamp, key
-/// and value.
+/// and value. Call it through `Node::overlap_with`, which keeps the result.
 // Kafka: the fetching replica appends the leader's batches as they are (KafkaRaftClient).
 pub fn overlap(left: &Log, right: &Log) -> LogOverlap {
     let mut a = LogCursor::new(left);
@@ -163,6 +163,13 @@ pub(super) fn have_equal_states(left: &State, right: &State) -> bool {
 }
 
 impl LogOverlap {
+    /// With the left and the right log exchanged.
+    pub(super) fn mirrored(&self) -> Self {
+        let mirror =
+            |it: RecordDifference| RecordDifference { left: it.right, right: it.left, ..it };
+        Self { first_difference: self.first_difference.map(mirror), ..self.clone() }
+    }
+
     fn add_common(&mut self, count: u64, last: Offset, epoch: Epoch) {
         self.first_harmless_difference = self
             .first_harmless_difference
@@ -170,11 +177,6 @@ impl LogOverlap {
         self.common_record_count += count;
         self.last_common = Some((last, epoch));
     }
-}
-
-/// The first offset at which two copies of a log hold different records.
-pub(crate) fn first_difference(left: &Log, right: &Log) -> Option<Offset> {
-    Some(overlap(left, right).first_difference?.offset)
 }
 
 fn records_equal(x: &Record<'_>, batch_x: &Batch<'_>, y: &Record<'_>, batch_y: &Batch<'_>) -> bool {

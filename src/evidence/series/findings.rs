@@ -101,7 +101,7 @@ impl Catalog {
     /// [`Self::contradictions`], which finds them.
     pub(crate) fn describe_leftover_configs(&self, log: &Log) -> Option<String> {
         let series = self.series.iter().find(|series| series.contains(log.path()))?;
-        let check = lock(&series.snapshot_check);
+        let check = lock(series.snapshot_check.as_ref()?);
         let (config, file) = check.leftover_configs.first_key_value()?;
 
         let mut text = format!("{} has {config}, which other nodes lack", file.display());
@@ -153,17 +153,18 @@ impl Cluster {
         if self.non_overlapping_pairs.is_empty() || !self.forks.is_empty() {
             return None;
         }
-        let logs = self.nodes.iter().map(|node| &node.log);
+        let nodes = self.nodes.iter();
         let mut copies: Vec<_> =
-            logs.filter_map(|log| Some((log, CopyPeriod::of_log(log)?))).collect();
+            nodes.filter_map(|node| Some((node, CopyPeriod::of_log(&node.log)?))).collect();
         sort_by_key(&mut copies, |(_, period)| period.end().time());
 
-        let ((latest_log, latest), earlier) = copies.split_last()?;
-        for (log, period) in earlier.iter().rev() {
-            if latest.may_have_rewritten(period)
-                && let Some(reset) = find_reset_between((*log, period), (*latest_log, latest))
-            {
-                return Some(describe_reset_in_quorum(reset, log.path(), latest_log.path()));
+        let ((latest_node, latest), earlier) = copies.split_last()?;
+        let latest_log = &latest_node.log;
+        for (node, period) in earlier.iter().rev().filter(|it| latest.may_have_rewritten(&it.1)) {
+            let shared = latest_node.overlap_with(node);
+            let reset = find_reset_between((&node.log, period), (latest_log, latest), &shared);
+            if let Some(reset) = reset {
+                return Some(describe_reset_in_quorum(reset, node.log.path(), latest_log.path()));
             }
         }
         None
@@ -178,7 +179,7 @@ impl Series {
         copy: &LogCopy,
         log: &Arc<Log>,
     ) -> Relation {
-        let relation = lineage.add(log, &copy.period);
+        let relation = lineage.add(log, &copy.period, &self.overlaps);
         match &relation {
             Relation::Altered(found) => lock(&self.findings).add((**found).clone()),
             // A fork within a quorum is for the diagnosis, which knows the voters.
@@ -194,7 +195,8 @@ impl Series {
     }
 
     pub(super) fn check_snapshots(&self, log: &Log) {
-        let found = lock(&self.snapshot_check).check(log);
+        let Some(snapshot_check) = &self.snapshot_check else { return };
+        let found = lock(snapshot_check).check(log);
         for mut contradiction in found {
             end_if_resolved(&mut contradiction, log);
             lock(&self.findings).add(contradiction);

@@ -18,7 +18,10 @@ use crate::log::{
     JoinedParts, Log, LogFile, MIN_PAUSE_MS, Moment, MomentRange, Reset, Resumption,
     ServerProperties,
 };
+use std::cell::Cell;
+use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -100,6 +103,32 @@ impl Series {
         later.iter().position(is_needed).unwrap_or(0)
     }
 
+    /// The backups of which only the history of `period` is wanted. The others also have the state
+    /// at one of its ends.
+    fn inner_indexes(&self, period: MomentRange) -> Range<usize> {
+        if !self.repeats_a_node() {
+            return 0..0;
+        }
+        let newest = &self.copies[self.newest_intact_index()].period;
+        let mut copies = self.copies.iter();
+        let last_for_end = match period.to {
+            Some(_) => copies.position(|copy| copy.is_last_needed_from(period.to)),
+            None => copies.position(|copy| newest.ends_long_after(&copy.period)),
+        };
+        let first_for_start = match period.from {
+            Some(_) => self.newest_index_needed_until(period.from),
+            None => self.copies.len(),
+        };
+        last_for_end.map_or(0..0, |last| last + 1..first_for_start)
+    }
+
+    /// If not, the history needs a snapshot of this copy, to begin with or to end a gap.
+    fn is_reached_by_older_copy(&self, index: usize) -> bool {
+        let period = &self.copies[index].period;
+        let mut older = self.copies[index + 1..].iter();
+        period.earlier.is_empty() && older.any(|it| it.period.has_state_at(period.start().offset))
+    }
+
     /// Joins all copies, and shows each that can be read to `inspect`.
     pub(super) fn join_all(
         &self,
@@ -128,11 +157,15 @@ impl Series {
         let oldest_snapshot_ends: BTreeSet<_> =
             ranges.map(|range| range.first.offset.plus(1)).collect();
 
+        let inner = self.inner_indexes(period);
         let mut harvest = Harvest::default();
         let mut lineage = self.new_lineage();
         for (index, copy) in self.copies.iter().enumerate().skip(first) {
             if let Some(progress) = progress {
                 progress.advance();
+            }
+            if inner.contains(&index) && self.is_reached_by_older_copy(index) {
+                self.reader.expect_single_use(&copy.path);
             }
             let Some(log) = self.open_or_leave_out(copy) else {
                 harvest.has_unreadable_copy = true;
@@ -283,14 +316,14 @@ impl Harvest {
         moment: Option<Moment>,
         other_snapshot_ends: &BTreeSet<Offset>,
     ) {
-        let own_snapshot_ends: BTreeSet<_> = snapshot_ids(log).map(|(end, _)| end).collect();
-        let is_snapshot_end =
-            |offset| own_snapshot_ends.contains(&offset) || other_snapshot_ends.contains(&offset);
+        let mut snapshot_ends = other_snapshot_ends.clone();
+        snapshot_ends.extend(snapshot_ids(log).map(|(end, _)| end));
         let known = &self.offsets;
+        let resume_index = Cell::new(0);
         let mut wanted = log
             .folded_applicable_batches()
             .filter(|last| !is_run_known(known, last))
-            .flat_map(|last| last.folded().chain([last]))
+            .flat_map(|last| unfold_from(last, &resume_index))
             .filter(|batch| batch.header.next_offset() <= end && !is_known(known, batch))
             .peekable();
 
@@ -306,19 +339,34 @@ impl Harvest {
                     && next.header.max_timestamp.millis_since(header.max_timestamp) < MIN_PAUSE_MS
                     && !is_between(&batch, moment, next)
             });
-            let is_due = taken.last().is_none_or(|last| {
-                header.max_timestamp.millis_since(last.time) >= KEPT_NO_OP_INTERVAL_MS
-            });
+            let next_index = next.map(|next| next.index);
+            let is_due = |batch: &Batch<'_>| {
+                taken.last().is_none_or(|last| {
+                    batch.header.max_timestamp.millis_since(last.time) >= KEPT_NO_OP_INTERVAL_MS
+                })
+            };
 
             // The ends of an idle time show how long there was no leader.
             let is_inside_idle_time = is_after_no_op && is_before_no_op;
             is_after_no_op = is_before_no_op && is_no_op(&batch);
             if is_inside_idle_time
-                && !is_due
-                && !is_snapshot_end(header.base_offset)
-                && !is_snapshot_end(header.next_offset())
+                && !is_due(&batch)
+                && !snapshot_ends.contains(&header.base_offset)
+                && !snapshot_ends.contains(&header.next_offset())
             {
                 first_skipped.get_or_insert(header.base_offset);
+
+                // The same goes for the following batches of its run, until anything changes.
+                let limit = next_boundary(header.base_offset, &snapshot_ends, known).min(end);
+                let last_alike = batch.last_index_in_run_where(|later| {
+                    later.header.base_offset < limit
+                        && !is_due(later)
+                        && !is_between(&batch, moment, later)
+                });
+                if Some(last_alike) > next_index {
+                    resume_index.set(last_alike);
+                    wanted.next();
+                }
                 continue;
             }
 
@@ -354,6 +402,28 @@ impl Harvest {
             }
         }
     }
+}
+
+/// The batches that `last` stands for, except those before `resume_index`, which may move meanwhile.
+fn unfold_from<'a>(last: Batch<'a>, resume_index: &Cell<usize>) -> impl Iterator<Item = Batch<'a>> {
+    let mut next_index = last.index - last.folded_count;
+    std::iter::from_fn(move || {
+        let index = next_index.max(resume_index.get());
+        next_index = index + 1;
+        match index.cmp(&last.index) {
+            Ordering::Less => last.log.batch(index),
+            Ordering::Equal => Some(last),
+            Ordering::Greater => None,
+        }
+    })
+}
+
+/// The first offset after this one at which a snapshot ends, or `known` offsets begin.
+fn next_boundary(offset: Offset, snapshot_ends: &BTreeSet<Offset>, known: &OffsetSet) -> Offset {
+    let ranges = known.ranges();
+    let next_known = ranges.get(ranges.partition_point(|range| range.start <= offset));
+    let next_known = next_known.map_or(Offset(i64::MAX), |range| range.start);
+    snapshot_ends.range(offset..).next().map_or(next_known, |end| next_known.min(*end))
 }
 
 fn is_known(offsets: &OffsetSet, batch: &Batch<'_>) -> bool {

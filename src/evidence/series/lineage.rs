@@ -6,12 +6,14 @@ use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::diff::are_different_clusters;
 use crate::evidence::divergence::altered::{find_altered_records, version_of};
 use crate::evidence::divergence::fork::MAX_RESIGNATION_MS;
-use crate::evidence::divergence::overlap::{LogOverlap, overlap};
+use crate::evidence::divergence::kept_overlaps::KeptOverlaps;
+use crate::evidence::divergence::overlap::LogOverlap;
 use crate::history::{Contradiction, ContradictionKind, Version};
 use crate::image::State;
 use crate::log::{BaseSnapshot, FileKind, Log, Reset};
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::sync::Arc;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -28,6 +30,17 @@ pub(super) enum Relation {
     OverwrittenFrom(Offset),
     /// It is not of this history, for this reason.
     Unrelated(String),
+}
+
+/// What the copies of a series have in common. They are opened anew for each pass, so they are known
+/// by their paths, and by their ends, since the log of a running node grows.
+#[derive(Debug, Default)]
+pub(super) struct CopyOverlaps(KeptOverlaps<(PathBuf, Option<Offset>)>);
+
+impl CopyOverlaps {
+    pub(super) fn compare(&self, newer: &Arc<Log>, older: &Arc<Log>) -> LogOverlap {
+        self.0.compare(newer, older, |log| (log.path().to_owned(), log.end_offset()))
+    }
 }
 
 /// The copies that were accepted so far, going back in time.
@@ -92,10 +105,15 @@ impl Lineage {
     }
 
     /// Judges the next older copy.
-    pub(super) fn add(&mut self, log: &Arc<Log>, period: &CopyPeriod) -> Relation {
+    pub(super) fn add(
+        &mut self,
+        log: &Arc<Log>,
+        period: &CopyPeriod,
+        overlaps: &CopyOverlaps,
+    ) -> Relation {
         let copy = OpenCopy::new(log, period);
         let relation = match &self.successor {
-            Some(newer) => self.compare(&copy, newer),
+            Some(newer) => self.compare(&copy, newer, &overlaps.compare(&newer.log, log)),
             None => Relation::Ancestor,
         };
         match relation {
@@ -128,8 +146,7 @@ impl Lineage {
         proven
     }
 
-    fn compare(&self, older: &OpenCopy, newer: &OpenCopy) -> Relation {
-        let shared = overlap(&newer.log, &older.log);
+    fn compare(&self, older: &OpenCopy, newer: &OpenCopy, shared: &LogOverlap) -> Relation {
         let differs =
             shared.first_difference.is_some() || shared.first_harmless_difference.is_some();
         if differs && let Some(contradiction) = find_altered_records(&newer.log, &older.log) {
@@ -138,7 +155,7 @@ impl Lineage {
 
         // Nodes that were copied together may be the two sides of a split brain.
         let is_succession = !self.is_quorum || newer.period.ends_long_after(&older.period);
-        if is_succession && let Some(reset) = find_reset(older, newer, &shared) {
+        if is_succession && let Some(reset) = find_reset(older, newer, shared) {
             return Relation::Former(reset);
         }
 
@@ -214,9 +231,9 @@ fn topic_and_acl_records(log: &Log, offset: Offset) -> Option<BTreeSet<Vec<u8>>>
 pub(super) fn find_reset_between(
     older: (&Arc<Log>, &CopyPeriod),
     newer: (&Arc<Log>, &CopyPeriod),
+    shared: &LogOverlap,
 ) -> Option<Reset> {
-    let shared = overlap(newer.0, older.0);
-    find_reset(&OpenCopy::new(older.0, older.1), &OpenCopy::new(newer.0, newer.1), &shared)
+    find_reset(&OpenCopy::new(older.0, older.1), &OpenCopy::new(newer.0, newer.1), shared)
 }
 
 fn find_reset(older: &OpenCopy, newer: &OpenCopy, shared: &LogOverlap) -> Option<Reset> {

@@ -40,7 +40,7 @@ use crate::log::{
 use crate::source::Storage;
 use itertools::Itertools as _;
 use join::JoinedHistory;
-use lineage::{Lineage, Relation, find_reset_between};
+use lineage::{CopyOverlaps, Lineage, Relation, find_reset_between};
 use reader::CopyReader;
 use snapshot_check::SnapshotCheck;
 use std::cmp::Reverse;
@@ -71,7 +71,9 @@ pub struct Series {
     undisputed_newest: OnceLock<Option<NewestCopies>>,
     complete_history: Mutex<Option<Arc<JoinedHistory>>>,
     findings: Mutex<Findings>,
-    snapshot_check: Mutex<SnapshotCheck>,
+    overlaps: CopyOverlaps,
+    /// `None` if nobody will ask what it finds.
+    snapshot_check: Option<Mutex<SnapshotCheck>>,
     compared_nodes: OnceLock<()>,
 }
 
@@ -148,6 +150,14 @@ impl Catalog {
             }
         }
         Self { paths: paths.to_vec(), reader, series, undated_paths, extended_copies }
+    }
+
+    /// For a caller that wants only the joined records, and checks the snapshots itself.
+    pub(super) fn without_snapshot_checks(mut self) -> Self {
+        for series in &mut self.series {
+            series.snapshot_check = None;
+        }
+        self
     }
 
     /// The cluster that most of the copies are of, if they are from different times.
@@ -379,7 +389,8 @@ impl Series {
             undisputed_newest: OnceLock::new(),
             complete_history: Mutex::default(),
             findings: Mutex::default(),
-            snapshot_check: Mutex::default(),
+            overlaps: CopyOverlaps::default(),
+            snapshot_check: Some(Mutex::default()),
             compared_nodes: OnceLock::new(),
         };
         if series.repeats_a_node() {
@@ -408,7 +419,8 @@ impl Series {
         }
         let older_log = Arc::new(self.reader.open(&older.path).ok()?);
         let newer_log = Arc::new(self.reader.open(&newer.path).ok()?);
-        find_reset_between((&older_log, &older.period), (&newer_log, &newer.period))
+        let shared = self.overlaps.compare(&newer_log, &older_log);
+        find_reset_between((&older_log, &older.period), (&newer_log, &newer.period), &shared)
     }
 
     fn new_lineage(&self) -> Lineage {

@@ -1,4 +1,5 @@
-//! Finds and opens copies. Of the backups of a node, only a few archives are unpacked at a time.
+//! Finds and opens copies. An archive stays unpacked for the rest of the command, unless it is one
+//! of many backups, and either will not be needed again or does not fit.
 
 use super::period::{BUNDLE_HEAD_BYTES, CopyPeriod};
 use super::{LogCopy, lock};
@@ -17,16 +18,17 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 
-/// Up to this many archives stay unpacked, and are shared with the rest of the command. So do any
-/// number that are each of another node.
-const MAX_SHARED_ARCHIVES: usize = 8;
-/// How many of a greater number stay unpacked.
+/// Up to this many archives always stay unpacked. So do any number that are each of another node.
+const MAX_FEW_ARCHIVES: usize = 8;
+/// More stay unpacked until they take this much memory. A year of backups may take 20 times that.
+const MAX_KEPT_BYTES: u64 = 1 << 30;
+/// How many of those that do not stay are held at a time.
 const MAX_RECENT_ARCHIVES: usize = 3;
 
 #[derive(Debug)]
 pub(super) struct CopyReader {
     options: LogOptions,
-    shares_archives: bool,
+    has_many_backups: bool,
     recent_archives: Mutex<VecDeque<(PathBuf, ArchiveCache)>>,
     /// The segments of the first copy of each node, which is likely to be opened again. Mapping
     /// them a second time would take about as long as comparing them.
@@ -60,7 +62,7 @@ impl CopyReader {
         of_one_copy.internal.period = MomentRange::default();
         let mut reader = Self {
             options: of_one_copy,
-            shares_archives: true,
+            has_many_backups: false,
             recent_archives: Mutex::default(),
             mappings: HashMap::new(),
             verified_bundles: Mutex::default(),
@@ -74,9 +76,9 @@ impl CopyReader {
         let is_dir = |source: &Path| Storage::Disk.is_dir(source);
         let groups = Vec::from_iter(sources.chunk_by(|one, other| is_dir(one) && is_dir(other)));
         for (index, &group) in groups.iter().enumerate() {
-            if reader.shares_archives && !is_alone && index % MAX_SHARED_ARCHIVES == 0 {
+            if !is_alone && index % MAX_FEW_ARCHIVES == 0 && reader.has_room() {
                 // Errors come back when each is opened.
-                let next = groups[index..].par_iter().take(MAX_SHARED_ARCHIVES).map(|it| &it[0]);
+                let next = groups[index..].par_iter().take(MAX_FEW_ARCHIVES).map(|it| &it[0]);
                 next.filter(|it| Storage::Disk.is_file(it) && read_bundle_periods(it).is_none())
                     .for_each(|it| drop(reader.options.open_storage(it)));
             }
@@ -90,8 +92,8 @@ impl CopyReader {
                 }
                 reader.leave_out(source, error.kind().to_string());
             }
-            reader.shares_archives &= file_count <= MAX_SHARED_ARCHIVES
-                || copies.iter().map(|copy| copy.period.node_id).all_unique();
+            reader.has_many_backups |= file_count > MAX_FEW_ARCHIVES
+                && !copies.iter().map(|copy| copy.period.node_id).all_unique();
         }
         (reader, copies)
     }
@@ -151,20 +153,41 @@ impl CopyReader {
         self.mappings = std::mem::take(&mut *lock(&mappings));
     }
 
-    fn options_for(&self, path: &Path) -> LogOptions {
-        let mut options = self.options.clone();
-        let archive = enclosing_file(path).unwrap_or(path);
-        if self.shares_archives || options.archives.has(archive) {
-            return options;
-        }
+    fn has_room(&self) -> bool {
+        !self.has_many_backups || self.options.archives.kept_bytes() < MAX_KEPT_BYTES
+    }
 
+    /// Options with which the archive around a path is found, or else is unpacked.
+    fn options_for(&self, path: &Path) -> LogOptions {
+        let archive = enclosing_file(path).unwrap_or(path);
+        let is_recent = || lock(&self.recent_archives).iter().any(|(other, _)| other == archive);
+        if !self.options.archives.has(archive) && (is_recent() || !self.has_room()) {
+            return LogOptions { archives: self.hold_briefly(archive), ..self.options.clone() };
+        }
+        self.options.clone()
+    }
+
+    /// Says that a copy will be opened next, and probably never again.
+    pub(super) fn expect_single_use(&self, path: &Path) {
+        let archives = &self.options.archives;
+        if self.has_many_backups
+            && !archives.is_interactive()
+            && let Some(archive) = enclosing_file(path)
+            && !archives.has(archive)
+        {
+            self.hold_briefly(archive);
+        }
+    }
+
+    /// A cache for only this archive, which is dropped after a few others.
+    fn hold_briefly(&self, archive: &Path) -> ArchiveCache {
         let mut recent = lock(&self.recent_archives);
         let known = recent.iter().position(|(other, _)| other == archive);
         let known = known.and_then(|index| recent.remove(index));
-        options.archives = known.map(|(_, cache)| cache).unwrap_or_default();
-        recent.push_front((archive.to_owned(), options.archives.clone()));
+        let cache = known.map(|(_, cache)| cache).unwrap_or_default();
+        recent.push_front((archive.to_owned(), cache.clone()));
         recent.truncate(MAX_RECENT_ARCHIVES);
-        options
+        cache
     }
 
     pub(super) fn progress(&self) -> Option<&dyn ReadProgress> {

@@ -8,11 +8,12 @@ use crate::base::ids::{NodeId, Offset, Timestamp};
 use crate::diff::Difference;
 use crate::evidence::divergence::altered::version_of;
 use crate::evidence::snapshots_and_epochs::{
-    find_configs_of_only_one, find_unexplained_differences, topic_with_extra_config,
+    Check, Fingerprint, PassedChecks, find_configs_of_only_one, find_unexplained_differences,
+    topic_with_extra_config,
 };
 use crate::history::{Contradiction, ContradictionKind, PointInTime, Version};
 use crate::image::State;
-use crate::log::{BatchSource, FileKind, JoinedBatch, JoinedParts, Log, LogFile};
+use crate::log::{Batch, BatchSource, FileKind, JoinedBatch, JoinedParts, Log, LogFile};
 use crate::model::Id;
 use crate::source::RecordRef;
 use itertools::Itertools as _;
@@ -28,6 +29,7 @@ pub(super) struct SnapshotCheck {
     hasher: foldhash::quality::RandomState,
     /// The fingerprints of two states that were compared. `None` is the empty state.
     compared: HashSet<(Option<u64>, u64)>,
+    passed: PassedChecks,
     /// Those of the copy that was checked last.
     recent: Vec<Snapshot>,
     /// The topic configs that only some nodes have, each with a snapshot that has it.
@@ -42,6 +44,8 @@ struct Snapshot {
     last: PointInTime,
     /// Of its end and its records, in any order: nodes write them in different orders.
     fingerprint: u64,
+    /// Of its bytes, wherever it ends.
+    content: Option<Fingerprint>,
 }
 
 impl SnapshotCheck {
@@ -61,10 +65,7 @@ impl SnapshotCheck {
                 && let Some(batches) = batches_between(log, base, snapshot)
             {
                 self.compared.insert(pair);
-                let expected = replay(log, base, batches);
-                let loaded = replay(log, Some(snapshot), Vec::new());
-                let differences = find_differences(&expected, &loaded);
-                found.extend(to_contradiction(differences, [&expected, &loaded], snapshot));
+                found.extend(self.compare_with_replay(log, base, &batches, snapshot));
             }
 
             // A snapshot id can recur after a restore, but not with the same time.
@@ -77,6 +78,35 @@ impl SnapshotCheck {
             base = Some(snapshot);
         }
         self.recent = snapshots;
+        found
+    }
+
+    /// Compares a snapshot with the state that `batches` lead to from `base`.
+    fn compare_with_replay(
+        &self,
+        log: &Log,
+        base: Option<&Snapshot>,
+        batches: &[Batch<'_>],
+        snapshot: &Snapshot,
+    ) -> Option<Contradiction> {
+        let key = || {
+            let base = match base {
+                Some(base) => Some(base.content?),
+                None => None,
+            };
+            let end = snapshot.last.offset.plus(1);
+            let changes = self.passed.fingerprint_changes(batches.iter().copied(), end);
+            Some(Check::Succession { base, changes, snapshot: snapshot.content? })
+        };
+
+        let mut found = None;
+        self.passed.passes(key(), || {
+            let expected = replay(log, base, batches.iter().map(to_joined).collect());
+            let loaded = replay(log, Some(snapshot), Vec::new());
+            let differences = find_differences(&expected, &loaded);
+            found = to_contradiction(differences, [&expected, &loaded], snapshot);
+            found.is_none()
+        });
         found
     }
 
@@ -102,13 +132,18 @@ impl SnapshotCheck {
             }
         }
         let last = PointInTime { offset: end.plus(-1), time: file.last_contained_time? };
-        Some(Snapshot { file: file.clone(), node, last, fingerprint })
+        let content = self.passed.fingerprint_snapshot(log);
+        Some(Snapshot { file: file.clone(), node, last, fingerprint, content })
     }
 }
 
 /// The batches that lead from `base`, or from offset 0, to a snapshot, without the NoOpRecords.
 /// `None` unless the log has all of them.
-fn batches_between(log: &Log, base: Option<&Snapshot>, to: &Snapshot) -> Option<Vec<JoinedBatch>> {
+fn batches_between<'a>(
+    log: &'a Log,
+    base: Option<&Snapshot>,
+    to: &Snapshot,
+) -> Option<Vec<Batch<'a>>> {
     let mut next = base.map_or(Offset(0), |it| it.last.offset.plus(1));
     let first_index = log.trusted_batch_at(next)?.index;
     let last_index = log.trusted_batch_at(to.last.offset).map(|batch| batch.index);
@@ -119,17 +154,21 @@ fn batches_between(log: &Log, base: Option<&Snapshot>, to: &Snapshot) -> Option<
             return None;
         }
         if !is_no_op(&batch) {
-            batches.push(JoinedBatch {
-                file: Arc::clone(&batch.file.path),
-                source: BatchSource { position: batch.position(), first_offset: next },
-                last_offset: batch.header.last_offset(),
-                time: batch.header.max_timestamp,
-                bytes: batch.bytes().into(),
-            });
+            batches.push(batch);
         }
         next = batch.header.next_offset();
     }
     (next == to.last.offset.plus(1)).then_some(batches)
+}
+
+fn to_joined(batch: &Batch<'_>) -> JoinedBatch {
+    JoinedBatch {
+        file: Arc::clone(&batch.file.path),
+        source: BatchSource { position: batch.position(), first_offset: batch.header.base_offset },
+        last_offset: batch.header.last_offset(),
+        time: batch.header.max_timestamp,
+        bytes: batch.bytes().into(),
+    }
 }
 
 fn replay(log: &Log, base: Option<&Snapshot>, batches: Vec<JoinedBatch>) -> State {

@@ -5,6 +5,7 @@
 
 mod epochs;
 mod leftover_configs;
+mod passed_checks;
 mod records;
 mod snapshot_against_replay;
 mod snapshot_structure;
@@ -13,9 +14,11 @@ pub(crate) use epochs::check_epochs;
 pub(crate) use leftover_configs::{
     TopicConfigKey, find_configs_of_only_one, topic_with_extra_config,
 };
+pub use passed_checks::PassedChecks;
+pub(super) use passed_checks::{Check, Fingerprint};
 pub use snapshot_against_replay::check_snapshot_content;
 pub(crate) use snapshot_against_replay::{
-    ContradictingLog, find_unexplained_differences, reopen_from_earliest,
+    ContradictingLog, find_unexplained_differences, reopen_from_earliest, replay_unless_it_agrees,
 };
 
 use crate::base::error::Location;
@@ -68,7 +71,7 @@ fn find_skipped_snapshot(log: &Log) -> Option<&Arc<Path>> {
 fn check_skipped_snapshot(log: &Log) -> Defects {
     use Code::{CrcMismatch, NoHeader, NotABatch, UnsupportedMagic, ZeroTail};
     let Some(path) = find_skipped_snapshot(log) else { return Defects::default() };
-    let mut defects = check_snapshot_file(path, log);
+    let mut defects = check_snapshot_file(path, log, &PassedChecks::default());
     defects.retain_codes(|code| {
         matches!(code, CrcMismatch | NoHeader | NotABatch | UnsupportedMagic | ZeroTail)
     });
@@ -87,8 +90,8 @@ fn unused_snapshots(log: &Log) -> impl Iterator<Item = &Arc<Path>> {
 
 /// Decodes every record, including those of older snapshots and of the log before the newest one.
 /// Kafka loads none of these, so nothing here is worse than a warning.
-pub fn check_every_record(log: &Log) -> Defects {
-    let mut defects = records::check_records(log);
+pub fn check_every_record(log: &Log, passed: &PassedChecks) -> Defects {
+    let mut defects = records::check_records(log, passed);
     // Damage that made a snapshot unusable was reported when the log was opened.
     let is_reported = |path: &Path| {
         log.defects().stored().iter().any(|defect| {
@@ -100,13 +103,13 @@ pub fn check_every_record(log: &Log) -> Defects {
         if skipped == Some(path) && !check_skipped_snapshot(log).is_empty() {
             continue;
         }
-        defects.extend(check_unused_snapshot(path, log));
+        defects.extend(check_unused_snapshot(path, log, passed));
     }
     defects.update_each(|defect| defect.severity = defect.severity.min(Severity::Warning));
     defects
 }
 
-fn check_snapshot_file(path: &Arc<Path>, log: &Log) -> Defects {
+fn check_snapshot_file(path: &Arc<Path>, log: &Log, passed: &PassedChecks) -> Defects {
     let snapshot = match Log::open(path, &LogOptions { at: None, ..log.options().clone() }) {
         Ok(snapshot) => Arc::new(snapshot),
         // A running node deletes old snapshots at any time.
@@ -123,12 +126,21 @@ fn check_snapshot_file(path: &Arc<Path>, log: &Log) -> Defects {
                 .map_or_else(unreadable, |denied| Defect::permission_denied(path, denied))]);
         }
     };
-    let mut defects = State::read(Arc::clone(&snapshot)).defects().clone();
     // The snapshot shares its small files with the log.
-    defects.retain_stored(|defect| {
+    let is_damage = |defect: &Defect| {
         defect.location.file.as_ref() == Some(path) && defect.code.is_data_damage()
+    };
+    let mut key = None;
+    if snapshot.segments().is_empty() && !snapshot.defects().stored().iter().any(is_damage) {
+        key = passed.fingerprint_snapshot(&snapshot).map(Check::Replay);
+    }
+    let mut defects = Defects::default();
+    passed.passes(key, || {
+        defects = State::read(Arc::clone(&snapshot)).defects().clone();
+        defects.retain_stored(is_damage);
+        defects.is_empty()
     });
-    defects.extend(records::check_records(&snapshot));
+    defects.extend(records::check_records(&snapshot, passed));
     for file in snapshot.files() {
         snapshot_structure::check_header_and_footer(file, &snapshot, &mut defects);
         snapshot_structure::check_against_log(file, log, &mut defects);
@@ -136,8 +148,8 @@ fn check_snapshot_file(path: &Arc<Path>, log: &Log) -> Defects {
     defects
 }
 
-fn check_unused_snapshot(path: &Arc<Path>, log: &Log) -> Defects {
-    let mut defects = check_snapshot_file(path, log);
+fn check_unused_snapshot(path: &Arc<Path>, log: &Log, passed: &PassedChecks) -> Defects {
+    let mut defects = check_snapshot_file(path, log, passed);
     defects.update_each(|defect| {
         defect.summary = format!("in an older snapshot, {}", defect.summary);
         defect.add_identifying_facts(());

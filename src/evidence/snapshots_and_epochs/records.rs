@@ -1,5 +1,6 @@
 //! Walks the batches and records of a file, and reports what a replay skips or does not look for.
 
+use super::{Check, PassedChecks};
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, Defects};
 use crate::image::{DecodedRecord, parse_error_defect, type_name, unknown_tags_defect};
@@ -8,17 +9,19 @@ use crate::record::{
     self, Frame, LeaderChangeMessage, SnapshotFooterRecord, SnapshotHeaderRecord, SpanSink,
 };
 use rayon::prelude::*;
+use std::ops::Range;
 
-/// Calls `check` for every trusted batch outside the `skipped` blocks, on all cores. The defects are
-/// in the order of the log.
+/// Calls `check` for the trusted batches with these indexes, except in the `skipped` blocks, on all
+/// cores. The defects are in the order of the log.
 fn check_trusted_batches(
     log: &Log,
+    indexes: Range<usize>,
     skipped: Vec<SharedBlock<'_>>,
     check: impl Fn(&Batch<'_>, &mut Defects) + Sync,
 ) -> Defects {
     // The scan has checked every byte of an idle run.
     let skipped = skipped.into_iter().map(|block| block.batch_indexes);
-    let batches = log.folded_batches_except(0..log.batch_count(), skipped);
+    let batches = log.folded_batches_except(indexes, skipped);
     let indexes: Vec<usize> = batches.map(|batch| batch.index).collect();
     let batches = indexes.into_par_iter().with_min_len(64).filter_map(|index| log.batch(index));
     let parts = batches.filter(Batch::is_trusted).fold(Defects::default, |mut defects, batch| {
@@ -34,7 +37,7 @@ fn check_trusted_batches(
 /// Checks the frames of the records that Kafka replays from the log.
 pub(super) fn check_replayed_framing(log: &Log) -> Defects {
     let not_replayed = log.shared_blocks_before(log.first_applied_offset());
-    check_trusted_batches(log, not_replayed, |batch, defects| {
+    check_trusted_batches(log, log.segment_batch_indexes(), not_replayed, |batch, defects| {
         if is_replayed(batch) {
             batch.check_frames(defects);
         }
@@ -46,7 +49,14 @@ fn is_replayed(batch: &Batch<'_>) -> bool {
 }
 
 /// Decodes every record, and checks the frames that [`check_replayed_framing`] leaves out.
-pub(super) fn check_records(log: &Log) -> Defects {
+pub(super) fn check_records(log: &Log, passed: &PassedChecks) -> Defects {
+    let in_segments = log.segment_batch_indexes();
+    let mut defects = Defects::default();
+    passed.passes(passed.fingerprint_snapshot(log).map(Check::Records), || {
+        defects = check_trusted_batches(log, 0..in_segments.start, Vec::new(), check_batch);
+        defects.is_empty()
+    });
+
     let mut old_blocks = Vec::new();
     if log.uses_only_builtin_schemas() {
         old_blocks = log.shared_blocks_before(log.first_applied_offset());
@@ -58,7 +68,8 @@ pub(super) fn check_records(log: &Log) -> Defects {
             defects.is_empty()
         })
     });
-    check_trusted_batches(log, sound.collect(), check_batch)
+    defects.extend(check_trusted_batches(log, in_segments, sound.collect(), check_batch));
+    defects
 }
 
 fn check_batch(batch: &Batch<'_>, defects: &mut Defects) {

@@ -4,7 +4,7 @@
 //! If they differ, nodes that start from the snapshot diverge from nodes that replay the log. Kafka
 //! never compares the two.
 
-use super::topic_with_extra_config;
+use super::{Check, PassedChecks, topic_with_extra_config};
 use crate::base::error::Location;
 use crate::base::problem::{Code, Defect, DefectSpecialCase, Defects, Layer, Severity};
 use crate::diff::{Action, Difference, Selection, diff};
@@ -31,6 +31,39 @@ pub(crate) fn reopen_from_earliest(log: &Log) -> Option<Arc<Log>> {
     let earliest = earliest.without_batches_after(log);
     let is_intact = !earliest.defects().has_damaged_records() && earliest.find_break().is_none();
     (base(&earliest) != base(log) && is_intact).then(|| Arc::new(earliest))
+}
+
+/// The state as read from the earliest base. `None` if there is none, or if that replay has no
+/// defect and ends in `loaded`, the state as read from the newest snapshot.
+pub(crate) fn replay_unless_it_agrees(loaded: &State, passed: &PassedChecks) -> Option<State> {
+    let log = loaded.image().log();
+    let earliest = reopen_from_earliest(log)?;
+    let is_sound = loaded.defects().is_empty() && earliest.defects().is_empty();
+    if !is_sound || log.cutoff_offset().is_some() {
+        return Some(State::read(earliest));
+    }
+
+    let mut replayed = None;
+    let agrees = passed.passes(succession(&earliest, log, passed), || {
+        let state = replayed.insert(State::read(Arc::clone(&earliest)));
+        state.image().provenance().offset == loaded.image().provenance().offset
+            && state.defects().is_empty()
+            && check_snapshot_content(state, loaded).is_empty()
+    });
+    if agrees { None } else { replayed }
+}
+
+/// The key for comparing the states of one log from two bases.
+fn succession(earliest: &Log, newest: &Log, passed: &PassedChecks) -> Option<Check> {
+    let mut base = None;
+    if earliest.snapshot().is_some() {
+        base = Some(passed.fingerprint_snapshot(earliest)?);
+    }
+    let snapshot = passed.fingerprint_snapshot(newest)?;
+    let start = earliest.first_applied_offset();
+    let batches = earliest.folded_batches_from(earliest.segment_batch_indexes(), start);
+    let changes = passed.fingerprint_changes(batches, newest.first_applied_offset());
+    Some(Check::Succession { base, changes, snapshot })
 }
 
 /// What a node's log gives, where its newest snapshot contradicts that.

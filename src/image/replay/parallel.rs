@@ -3,13 +3,13 @@
 //! its bytes. A busy log is mostly partition changes.
 
 use super::tally::TypeTally;
-use crate::base::heap;
 use crate::base::ids::{Offset, Uuid};
 use crate::image::state_machine::partition::Partition;
 use crate::image::state_machine::partition_counts::PartitionCounts;
 use crate::log::{Batch, Log, Record, RecordError, Records};
 use crate::record::{self, Frame, NoOpRecord, PartitionChangeRecord, PartitionRecord};
 use crate::source::RecordRef;
+use crate::source::heap;
 use std::num::NonZeroUsize;
 use std::ops::Range;
 use std::sync::mpsc;

@@ -196,6 +196,14 @@ impl<'a> Batch<'a> {
         entry.map_or(self.index..self.index.saturating_add(1), |(_, indexes)| indexes)
     }
 
+    /// The index of the last batch of its idle run that passes `test`, or else its own. The later
+    /// batches that pass must all come before those that fail.
+    pub(crate) fn last_index_in_run_where(&self, test: impl Fn(&Batch<'_>) -> bool) -> usize {
+        let later = self.index.saturating_add(1)..self.run_indexes().end;
+        let passes = |index| self.log.batch(index).is_some_and(|batch| test(&batch));
+        partition_point(later, passes).saturating_sub(1)
+    }
+
     /// Its bytes, followed by those of the later batches of its idle run.
     pub(crate) fn bytes_to_end_of_run(&self) -> &'a [u8] {
         let Some((entry, _)) = self.log.batch_table.entry_of(self.index) else { return &[] };

@@ -487,11 +487,22 @@ fn is_partition_data(storage: &Storage, dir: &Path, is_in_log_dir: bool) -> bool
 /// # Errors
 /// When `path` itself cannot be listed.
 pub(crate) fn discover(storage: &Storage, path: &Path) -> Result<DiscoveredPaths> {
+    discover_until(storage, path, |_| false)
+}
+
+/// Like [`discover`], but stops as soon as what it has found `is_enough`.
+pub(crate) fn discover_until(
+    storage: &Storage,
+    path: &Path,
+    is_enough: impl Fn(&DiscoveredPaths) -> bool,
+) -> Result<DiscoveredPaths> {
     let mut found = DiscoveredPaths::default();
     let mut direct = VecDeque::from([(path.to_owned(), 0u32)]);
     let mut links = VecDeque::new();
     let mut seen = HashSet::new();
-    while let Some((dir, depth)) = direct.pop_front().or_else(|| links.pop_front()) {
+    while !is_enough(&found)
+        && let Some((dir, depth)) = direct.pop_front().or_else(|| links.pop_front())
+    {
         if depth > MAX_DEPTH || seen.len() >= MAX_DIRECTORIES {
             let reason = "it has too many directories to search; pass a subdirectory";
             found.unread.insert(path.to_owned(), UnreadFile::Unusable(reason.to_owned()));

@@ -11,9 +11,7 @@ use crate::base::offset_set::{OffsetRange, OffsetSet};
 use crate::base::problem::{Code, Severity};
 use crate::base::sort::sort_by_key;
 use crate::evidence::log_dirs::{DirSuffix, PartitionDir, StateWithDeletedTopics};
-use crate::evidence::{
-    Cluster, ForkKind, Node, NodeIndex, first_difference, state_changing_records,
-};
+use crate::evidence::{Cluster, ForkKind, Node, NodeIndex, state_changing_records};
 use crate::history::shutdown::Shutdown;
 use crate::image::{DecodedRecord, State};
 use crate::kafka::codes::NO_LEADER_CHANGE;
@@ -150,7 +148,7 @@ impl Loss {
             let mut from = end;
             if !has_damaged_header
                 && cluster.lineages.len() > 1
-                && let Some(fork) = first_difference(surviving.image().log(), &node.log)
+                && let Some(fork) = node.first_difference_from_log(surviving.image().log())
             {
                 from = fork.min(end);
             }

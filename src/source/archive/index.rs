@@ -2,7 +2,7 @@
 
 use super::excerpt::{Excerpt, ExcerptBuilder};
 use super::member::DeferredMember;
-use super::retain::{Chunk, RetainDecision};
+use super::retain::{Chunk, RetainDecision, is_named_like_snapshot};
 use super::survey::Surveyor;
 use super::tar::{self, TarEntry, TarEntryKind, TarInput, TarReader};
 use super::{
@@ -270,9 +270,7 @@ impl Archive {
     fn compress_older_snapshots(&mut self, name: &Path) {
         /// Smaller ones are left as they are.
         const MIN_SIZE_TO_COMPRESS: u64 = 256 << 10;
-        let is_snapshot =
-            |name: &Path| name.extension().is_some_and(|extension| extension == "checkpoint");
-        if !is_snapshot(name) {
+        if !is_named_like_snapshot(name) {
             return;
         }
         let Some(dir) = name.parent() else { return };
@@ -281,7 +279,7 @@ impl Archive {
         let plain = self.members_in(dir).filter(|(name, member)| {
             matches!(member.data, MemberData::Plain { damage: None, .. })
                 && member.size >= MIN_SIZE_TO_COMPRESS
-                && is_snapshot(name)
+                && is_named_like_snapshot(name)
         });
         // Their names sort by offset.
         let mut plain: Vec<_> = plain.collect();

@@ -1,5 +1,6 @@
 //! Access to member contents, decompressing on demand.
 
+use super::retain::{is_named_like_segment, is_named_like_snapshot};
 use super::{Archive, Excerpt, MemberData, Pool, PooledSegment, UnreadReason, zip};
 use crate::source::{Bytes, MAX_SEGMENT_SIZE};
 use rayon::prelude::*;
@@ -71,7 +72,7 @@ impl DeferredMember {
         size: u64,
         archive: &Archive,
     ) -> Option<PooledSegment> {
-        if !super::retain::is_named_like_segment(path) || size > MAX_SEGMENT_SIZE as u64 {
+        if !is_named_like_segment(path) || size > MAX_SEGMENT_SIZE as u64 {
             return None;
         }
 
@@ -111,6 +112,24 @@ impl MemberData {
 }
 
 impl Archive {
+    /// About how much memory it takes outside the pool, in bytes.
+    pub(super) fn unshared_bytes(&self) -> u64 {
+        /// Its name and its place in the index.
+        const BYTES_PER_MEMBER: u64 = 400;
+        let content = self.members.iter().map(|(name, member)| match &member.data {
+            MemberData::Plain { buffer, .. }
+                if !matches!(**buffer, Bytes::Mapped(_)) && !is_named_like_snapshot(name) =>
+            {
+                member.size
+            }
+            MemberData::ZeroTailed(file) => file.content.len() as u64,
+            MemberData::Excerpt(it) => it.kept_bytes().saturating_add(it.outline.len() as u64),
+            _ => 0,
+        });
+        let index = BYTES_PER_MEMBER.saturating_mul(self.members.len() as u64);
+        content.fold(index, u64::saturating_add)
+    }
+
     /// Returns a member's bytes and any damage. With `prefix_len`, only that many leading bytes are
     /// needed.
     pub(crate) fn read_member(
@@ -137,6 +156,9 @@ impl Archive {
             }
             MemberData::Deferred(deferred) => match prefix_len.filter(|limit| *limit < member.size)
             {
+                Some(_) if deferred.decompressed.get().is_some_and(Result::is_ok) => {
+                    deferred.decompress_all(path, member.size, self).map(|(all, _)| (all, None))
+                }
                 Some(limit) if !self.member_probe_budget.try_take(limit) => {
                     Err(UnreadReason::OverLimit)
                 }

@@ -8,6 +8,7 @@
 
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
+mod cache;
 mod compressed;
 mod excerpt;
 mod index;
@@ -27,19 +28,18 @@ use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::ids::Position;
 use crate::base::problem::{Code, Defect, Defects, Severity};
 use crate::base::text::ByteSize;
+pub use cache::{ArchiveCache, unpack_count};
 use compressed::{Compression, Decompressor};
 pub(crate) use excerpt::{Excerpt, Outlined, Outliner};
 pub(crate) use index::member_cost;
 use member::DeferredMember;
 use member_buffer::ZeroTailed;
-pub(super) use pool::Pool;
-use pool::{BatchFramer, PooledSegment};
+use pool::{BatchFramer, Pool, PooledSegment};
 pub(crate) use retain::RetainDecision;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufRead, Read as _};
 use std::ops::{Bound, Range};
 use std::path::{Component, Path, PathBuf};
-use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 pub(crate) use survey::is_packed;
 pub(crate) use survey::{MemberTest, Survey};
@@ -67,7 +67,7 @@ const MAX_PIPED_TAR_BYTES: u64 = 256 << 30;
 /// An archive. Its members have the paths that they would have if the archive were a directory.
 #[derive(Debug)]
 pub(crate) struct Archive {
-    /// Different each time that an archive is read.
+    /// Different each time that the archive at its path is read.
     pub(super) serial_number: u64,
     path: Arc<Path>,
     format: ArchiveFormat,
@@ -256,9 +256,8 @@ pub(crate) fn decompressed_name(path: &Path) -> PathBuf {
 
 impl Archive {
     fn new(path: &Path, format: ArchiveFormat, options: ArchiveOptions, pool: Arc<Pool>) -> Self {
-        static READ_COUNT: AtomicU64 = AtomicU64::new(0);
         Self {
-            serial_number: READ_COUNT.fetch_add(1, Ordering::Relaxed),
+            serial_number: cache::count_unpacking(path),
             path: path.into(),
             format,
             is_bundle: false,
@@ -287,7 +286,7 @@ impl Archive {
     }
 
     /// Indexes an archive file.
-    pub(super) fn load(path: &Path, options: ArchiveOptions, pool: Arc<Pool>) -> io::Result<Self> {
+    fn load(path: &Path, options: ArchiveOptions, pool: Arc<Pool>) -> io::Result<Self> {
         let contents = Arc::new(read_or_map(path, options.mmap)?);
         let bytes: &[u8] = &contents;
         let format =
@@ -307,7 +306,7 @@ impl Archive {
     }
 
     /// Reads piped input: a tar or a single file, optionally compressed.
-    pub(super) fn read_pipe(path: &Path, options: ArchiveOptions) -> io::Result<Self> {
+    fn read_pipe(path: &Path, options: ArchiveOptions) -> io::Result<Self> {
         let mut piped = PipeReader::open(path)?;
         let is_zstd = Compression::detect(piped.peek(SNIFF_BYTES)?) == Some(Compression::Zstd);
         let head = piped.peek(if is_zstd { ZSTD_SNIFF_BYTES } else { SNIFF_BYTES })?;

@@ -28,7 +28,7 @@ const MAX_JOINED_RATIO: usize = 8;
 const INDEX_INTERVAL_BYTES: usize = 64 << 10;
 
 #[derive(Default)]
-pub(in crate::source) struct Pool {
+pub(super) struct Pool {
     stretches: Mutex<Stretches>,
     whole_files: Mutex<FilesByNameAndSize>,
 }
@@ -58,6 +58,14 @@ impl Pool {
             known.push(Arc::downgrade(&bytes));
         }
         bytes
+    }
+
+    /// The memory that it takes, in bytes.
+    pub(super) fn kept_bytes(&self) -> u64 {
+        let in_stretches: usize = self.lock().all.iter().map(|it| it.bytes.len()).sum();
+        let files = self.whole_files.lock().unwrap_or_else(PoisonError::into_inner);
+        let in_use = files.values().flatten().filter_map(Weak::upgrade);
+        in_use.map(|file| file.len()).fold(in_stretches, usize::saturating_add) as u64
     }
 
     fn lock(&self) -> MutexGuard<'_, Stretches> {
@@ -98,6 +106,11 @@ impl PooledSegment {
 
     pub(super) fn length(&self) -> usize {
         self.length
+    }
+
+    /// Whether less is left of its declared size than it has so far.
+    pub(super) fn is_past_middle(&self) -> bool {
+        self.declared_size.saturating_sub(self.length) <= self.length
     }
 
     /// While the result is in use, its stretch can neither grow nor be joined. So all archives

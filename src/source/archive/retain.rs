@@ -139,23 +139,31 @@ impl Archive {
             && (self.keep_member_policy)(name, head) == RetainDecision::Retain
     }
 
-    /// Adds a chunk to the `pooled` segment, if there is one. At a hole or a page of zeros, the
-    /// segment moves to `buffer` instead, where those take no memory.
+    /// Adds a chunk to the `pooled` segment, if there is one.
+    ///
+    /// Holes and pages of zeros take no memory in `buffer`, so the segment moves there if it is
+    /// mostly those. What it had so far stays in the pool too, which costs less than the zeros.
     fn try_pool(
         &self,
         chunk: &Chunk<'_>,
         pooled: &mut Option<PooledSegment>,
         buffer: &mut MemberBuffer,
     ) -> std::io::Result<bool> {
-        const MIN_ZERO_BYTES: usize = 4 << 10;
+        static ZERO_PAGE: [u8; 4 << 10] = [0; 4 << 10];
         let Some(segment) = pooled else { return Ok(false) };
         let cost = MemberBuffer::cost_of(chunk.bytes) as u64;
-        let is_zeros = cost == 0 && chunk.bytes.len() >= MIN_ZERO_BYTES;
-        if is_zeros || chunk.member_position != segment.length() as u64 {
+        let is_zeros = cost == 0 && chunk.bytes.len() >= ZERO_PAGE.len();
+        let hole_before = |segment: &PooledSegment| {
+            (chunk.member_position as usize).saturating_sub(segment.length())
+        };
+        if (is_zeros || hole_before(segment) > 0) && !segment.is_past_middle() {
             segment.release_unused_memory();
             buffer.push(0, &segment.bytes())?;
             *pooled = None;
             return Ok(false);
+        }
+        while let count @ 1.. = hole_before(segment) {
+            segment.push(ZERO_PAGE.get(..count).unwrap_or(&ZERO_PAGE))?;
         }
 
         // A long stream earns no more budget, so it pays only for the memory that it takes.
@@ -167,7 +175,7 @@ impl Archive {
 
     /// Nodes that take a snapshot at the same offset may write the same bytes.
     pub(super) fn share_if_snapshot(&self, name: &Path, bytes: Bytes) -> Arc<Bytes> {
-        if name.extension().is_some_and(|extension| extension == "checkpoint") {
+        if is_named_like_snapshot(name) {
             return self.pool.share_file(name, bytes);
         }
         Arc::new(bytes)
@@ -181,6 +189,10 @@ impl Archive {
         }
         is_paid
     }
+}
+
+pub(super) fn is_named_like_snapshot(path: &Path) -> bool {
+    path.extension().is_some_and(|extension| extension == "checkpoint")
 }
 
 /// Also true for one that Kafka is about to delete.

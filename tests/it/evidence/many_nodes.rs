@@ -3,7 +3,9 @@
 //! The reference is each node read by itself from its directory.
 
 use crate::cli::{arg, kraftlens};
-use crate::support::large::nodes::{CHANGE_INTERVAL, SharedLog, batch, config_record};
+use crate::support::large::nodes::{
+    CHANGE_INTERVAL, SharedLog, batch, config_record, version_record, write_snapshot,
+};
 use crate::support::random_history::random::Random;
 use crate::support::walk;
 use kraftlens::internal::base::ids::Offset;
@@ -88,7 +90,8 @@ fn assert_same_as_alone(path: &Path, dirs: &[PathBuf], case: &str) {
         let reopened = node.log.reopen(None, BaseSnapshot::Newest).unwrap();
         assert_same_content(&reopened, expected, case);
         for (other, other_alone) in nodes.iter().zip(&alone) {
-            assert_eq!(overlap(&node.log, &other.log), overlap(expected, other_alone), "{case}");
+            // Half of the pairs were compared before, in the other order.
+            assert_eq!(node.overlap_with(other), overlap(expected, other_alone), "{case}");
         }
     }
 }
@@ -130,6 +133,73 @@ fn verify_reports_each_fault() {
     assert!(!healthy.contains(&offset), "{healthy}");
     for report in [flipped, forged, forked] {
         assert!(report.contains(&offset), "{report}");
+    }
+}
+
+/// Gives each node two older snapshots. Only idle batches lie between those of different nodes, so
+/// they have the same records, except that `records` supplies those of snapshot `nth` of node 2.
+fn write_cluster_with_equal_snapshots(root: &Path, nth: usize, records: &[Vec<u8>]) {
+    let log = SharedLog::new(BATCH_COUNT);
+    for (id, dir) in write_cluster(root, &log, 0, Fault::None).iter().enumerate() {
+        let files = dir.read_dir().unwrap().map(|entry| entry.unwrap().path());
+        for file in files.filter(|path| path.extension().unwrap() == "checkpoint") {
+            fs::remove_file(file).unwrap();
+        }
+        for (index, change) in [4, 8, 12].map(|it| it * CHANGE_INTERVAL).into_iter().enumerate() {
+            let sound = [version_record(), config_record(change)];
+            let records = if (id, index) == (2, nth) { records } else { &sound };
+            write_snapshot(dir, change + 10 * (id + 1), records);
+        }
+    }
+}
+
+#[test]
+fn each_snapshot_is_checked_although_the_others_are_equal() {
+    let run = |command, nth, records: &[Vec<u8>]| {
+        let root = tempfile::tempdir().unwrap();
+        write_cluster_with_equal_snapshots(root.path(), nth, records);
+        let output = kraftlens([command, arg(root.path()), "-o", "json"]);
+        output.out + &output.err
+    };
+    let name_of = |nth: usize| format!("{:020}-", (nth + 1) * 4 * CHANGE_INTERVAL + 31);
+
+    let sound = [version_record(), config_record(12 * CHANGE_INTERVAL)];
+    assert!(!run("verify", 2, &sound).contains("snapshot-differs-from-log"));
+    assert!(!run("history", 2, &sound).contains(&name_of(2)));
+
+    let forged = [version_record(), config_record(1)];
+    assert!(run("verify", 2, &forged).contains("snapshot-differs-from-log"));
+    for nth in [1, 2] {
+        let history = run("history", nth, &forged);
+        assert!(history.contains(&name_of(nth)), "{history}");
+    }
+
+    let undecodable = [version_record(), config_record(1)[..8].to_vec()];
+    let report = run("verify", 1, &undecodable);
+    assert!(report.contains("in an older snapshot") && report.contains(&name_of(1)), "{report}");
+}
+
+/// A crash can leave zeros at the end of a segment. Few stay in the pool, and many move it out.
+#[test]
+fn archived_segment_keeps_the_zeros_at_its_end() {
+    let log = SharedLog::new(BATCH_COUNT);
+    for zero_count in [70_000, 5_000_000] {
+        let temp = tempfile::tempdir().unwrap();
+        let root = temp.path().join("nodes");
+        let dirs = write_cluster(&root, &log, 0, Fault::None);
+        let segments = walk(&dirs[1]).into_iter().filter(|it| it.extension().unwrap() == "log");
+        let file = fs::File::options().append(true).open(segments.max().unwrap()).unwrap();
+        file.set_len(file.metadata().unwrap().len() + zero_count).unwrap();
+
+        for is_sparse in [false, true] {
+            let tar = temp.path().join(format!("{is_sparse}.tar.zst"));
+            let encoder = zstd::Encoder::new(fs::File::create(&tar).unwrap(), 1).unwrap();
+            let mut builder = tar::Builder::new(encoder.auto_finish());
+            builder.sparse(is_sparse);
+            builder.append_dir_all(".", &root).unwrap();
+            drop(builder);
+            assert_same_as_alone(&tar, &dirs, &format!("{zero_count} zeros, sparse: {is_sparse}"));
+        }
     }
 }
 

@@ -6,3 +6,6 @@ pub(crate) mod log_dirs;
 mod many_nodes;
 pub(crate) mod partition_summary;
 pub(crate) mod snapshots_and_epochs;
+#[cfg(feature = "cli")]
+mod unpacking;
+mod unpacking;

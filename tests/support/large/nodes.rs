@@ -21,7 +21,7 @@ fn time_of(offset: usize) -> Timestamp {
     Timestamp(1_767_225_600_000 + offset as i64 * 500)
 }
 
-fn version_record() -> Vec<u8> {
+pub(crate) fn version_record() -> Vec<u8> {
     let feature = record("FeatureLevelRecord", 0).set("Name", "metadata.version");
     feature.set("FeatureLevel", 22).to_bytes().unwrap()
 }
@@ -39,6 +39,16 @@ pub(crate) fn batch(offset: usize, value: &[u8]) -> Vec<u8> {
     let writer = BatchWriter::new(Offset(offset as i64), EPOCH, time_of(offset));
     writer.record(None, Some(value)).write(&mut bytes);
     bytes
+}
+
+/// Writes a snapshot with these records, as taken after the offset `last`.
+pub(crate) fn write_snapshot(dir: &Path, last: usize, records: &[Vec<u8>]) {
+    let mut snapshot = SnapshotWriter::new(EPOCH, time_of(last), time_of(last), &[]);
+    for record in records {
+        snapshot.push(record);
+    }
+    let name = snapshot_name(Offset(last as i64 + 1), EPOCH);
+    fs::write(dir.join(name), snapshot.finish()).unwrap();
 }
 
 impl SharedLog {
@@ -76,11 +86,11 @@ impl SharedLog {
         }
 
         let last = 9 * tenth + pick(613, tenth / 2);
-        let mut snapshot = SnapshotWriter::new(EPOCH, time_of(last), time_of(last), &[]);
-        snapshot.push(&version_record());
-        snapshot.push(&config_record(last - last % CHANGE_INTERVAL));
-        let name = snapshot_name(Offset(last as i64 + 1), EPOCH);
-        fs::write(dir.join(name), snapshot.finish()).unwrap();
+        write_snapshot(
+            &dir,
+            last,
+            &[version_record(), config_record(last - last % CHANGE_INTERVAL)],
+        );
         dir
     }
 }

@@ -70,6 +70,9 @@ pub(crate) fn run(args: &ShellArgs, ctx: &Context, console: &mut Console<'_>) ->
             "stdin is used for the metadata, so there is no prompt: add a COMMAND",
         ));
     }
+    if tokens.is_empty() {
+        ctx.archives.set_interactive();
+    }
     if !args.compat {
         let path = input_path::resolve(path);
         let (reading, caveats) = Reading::new(&path, tokens.is_empty(), ctx)?;

@@ -1,6 +1,5 @@
 //! What the pages of `cat` need besides the state. Each part is read when a page first asks.
 
-use crate::base::heap::release_free_pages;
 use crate::base::side_by_side::side_by_side;
 use crate::cli::commands::check::premises::assess_cluster;
 use crate::cli::context::Context;
@@ -11,6 +10,7 @@ use crate::log::ServerProperties;
 use crate::model::{DerivedState, Kind};
 use crate::plan::Premises;
 use crate::render::subject::{ProblemMarks, StopPredictions, Subject, build_history_index_for};
+use crate::source::heap::release_free_pages;
 use std::cell::OnceCell;
 use std::path::Path;
 use std::sync::atomic::Ordering;

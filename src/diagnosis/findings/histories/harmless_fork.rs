@@ -1,6 +1,6 @@
 use super::fork_sides::ForkSides;
 use crate::diagnosis::findings::framework::*;
-use crate::evidence::{ForkKind, find_altered_records, overlap};
+use crate::evidence::{ForkKind, find_altered_records};
 
 /// Logs that differ, but lead to the same state.
 #[derive(Clone, Debug, PartialEq)]
@@ -35,7 +35,7 @@ impl QuorumCheck for HarmlessFork {
 pub(super) fn find_passing_difference(cluster: &Cluster) -> Option<(NodeIndex, Offset)> {
     let mut others = cluster.node_indexes().filter(|&node| node != cluster.best_node_index);
     others.find_map(|node| {
-        let shared = overlap(&cluster.best_node().log, &cluster.nodes[node].log);
+        let shared = cluster.best_node().overlap_with(&cluster.nodes[node]);
         Some((node, shared.first_harmless_difference?))
     })
 }

@@ -3,7 +3,7 @@
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::base::problem::{Code, Defect, Layer, Severity};
 use crate::evidence::log_dirs::registered_dirs;
-use crate::evidence::{LogEnd, Node, first_difference, overlap};
+use crate::evidence::{LogEnd, Node};
 use crate::image::{Change, Image, RecordResolver, State};
 use crate::log::BaseSnapshot;
 use crate::plan::repair::topic_ids::{DirsByTopic, FoundDir};
@@ -72,7 +72,7 @@ impl<'a> MetadataCopy<'a> {
     /// Whether both come from one cluster's life, and not from before and after formatting.
     pub(super) fn shares_history(&self, other: &Self) -> bool {
         self.image().topics().iter().any(|topic| other.has_topic(topic.id()))
-            || overlap(&self.node.log, &other.node.log).common_record_count > 0
+            || self.node.overlap_with(other.node).common_record_count > 0
     }
 
     /// Whether `other` has all that this copy has.
@@ -87,7 +87,7 @@ impl<'a> MetadataCopy<'a> {
 
     /// Whether both are of one history, and no record of one contradicts the other.
     pub(super) fn agrees_with(&self, other: &Self) -> bool {
-        first_difference(&self.node.log, &other.node.log).is_none() && self.shares_history(other)
+        self.node.first_difference_from(other.node).is_none() && self.shares_history(other)
     }
 
     pub(super) fn match_disk_topics(&mut self, dirs: &DirsByTopic<'_>) {

@@ -3,7 +3,7 @@
 use super::{MetadataCopies, MetadataCopy};
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::diff::{Action, Difference, Selection, diff};
-use crate::evidence::{Cluster, Fork, ForkKind, Node, first_difference};
+use crate::evidence::{Cluster, Fork, ForkKind, Node};
 use crate::image::State;
 use crate::log::BaseSnapshot;
 use crate::model::{Id, Kind};
@@ -91,7 +91,7 @@ fn find_fork(source: &MetadataCopy<'_>, other: &MetadataCopy<'_>) -> Option<Offs
         return None;
     }
     let (_, end) = source.complete_until;
-    Some(first_difference(&source.node.log, &other.node.log).map_or(end, |first| first.min(end)))
+    Some(source.node.first_difference_from(other.node).map_or(end, |first| first.min(end)))
 }
 
 struct Branch<'a> {

@@ -14,7 +14,7 @@ mod startup;
 use crate::support::{project, samples, trees};
 use kraftlens::internal::base::problem::{Code, Defect, Defects, Severity, StartupEffect};
 use kraftlens::internal::evidence::Node;
-use kraftlens::internal::evidence::snapshots_and_epochs::check_every_record;
+use kraftlens::internal::evidence::snapshots_and_epochs::{PassedChecks, check_every_record};
 use kraftlens::internal::log::{Log, LogOptions};
 use kraftlens::internal::predict::{StartupEvent, StartupPrediction};
 use std::collections::BTreeSet;
@@ -48,7 +48,7 @@ fn report(path: &Path) -> Report {
         .unwrap_or_else(|error| panic!("{}: {error}", path.display()));
     let node = Node::from_log(Arc::new(log));
     let mut problems = node.defects().clone();
-    problems.extend(check_every_record(&node.log).without(&problems));
+    problems.extend(check_every_record(&node.log, &PassedChecks::default()).without(&problems));
     Report {
         problems,
         at_start: StartupPrediction::predict(&node).events,

@@ -1,0 +1,101 @@
+//! No command unpacks an archive twice, however many backups there are.
+
+use crate::cli::arg;
+use crate::support::large::nights::{days, write_night};
+use kraftlens::internal::cli::run_in_process;
+use kraftlens::internal::source::unpack_count;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// Many more than the archives that are kept in any case.
+const NIGHT_COUNT: usize = 16;
+
+const COMMANDS: [&str; 22] = [
+    "info PATH",
+    "info PATH --no-mmap --max-unpacked 1G",
+    "audit PATH",
+    "audit PATH --at 2026-01-08",
+    "verify PATH",
+    "history PATH",
+    "history PATH --from 2026-01-03 --to 2026-01-14",
+    "list PATH topics",
+    "list PATH topics --at 2026-01-08",
+    "records PATH",
+    "growth PATH",
+    "access PATH --from 2026-01-03",
+    "cat PATH broker:1",
+    "cat PATH broker:1 --at 2026-01-08",
+    "diff PATH --from 2026-01-03",
+    "diff PATH --from 2026-01-03 --to 2026-01-14",
+    "whatif PATH",
+    "recover PATH",
+    "report PATH --out OUT",
+    "report PATH --from 2026-01-03 --out OUT",
+    "export PATH --out OUT",
+    "bundle PATH --out OUT",
+];
+
+/// Packs every `step`th night into `root/backups`, and returns the archives.
+fn write_backups(root: &Path, step: usize, pack: fn(&Path, &Path)) -> Vec<PathBuf> {
+    let all = Vec::from_iter(days(20).take(NIGHT_COUNT * step));
+    fs::create_dir(root.join("backups")).unwrap();
+    let mut archives = Vec::new();
+    for number in (1..=NIGHT_COUNT).map(|nth| nth * step) {
+        let archive = root.join(format!("backups/night-{number:03}.tar.gz"));
+        pack(&write_night(root, number, &all[..number]), &archive);
+        archives.push(archive);
+    }
+    archives
+}
+
+fn pack_as_tar(dir: &Path, archive: &Path) {
+    let file = fs::File::create(archive).unwrap();
+    let mut tar = tar::Builder::new(flate2::write::GzEncoder::new(file, Default::default()));
+    tar.append_dir_all("data", dir).unwrap();
+    tar.into_inner().unwrap().finish().unwrap();
+}
+
+fn pack_as_bundle(dir: &Path, archive: &Path) {
+    let args = ["bundle", arg(dir), "--reveal", "--out", arg(archive)];
+    assert_eq!(run_in_process(args, false).0, 0);
+}
+
+fn assert_each_is_unpacked_once(step: usize, pack: fn(&Path, &Path)) {
+    let temp = tempfile::tempdir().unwrap();
+    let archives = write_backups(temp.path(), step, pack);
+    let backups = temp.path().join("backups");
+
+    let mut repeats = Vec::new();
+    for (index, command) in COMMANDS.into_iter().enumerate() {
+        let out = temp.path().join(format!("out-{index}"));
+        let args = command.split(' ').map(|word| match word {
+            "PATH" => arg(&backups),
+            "OUT" => arg(&out),
+            word => word,
+        });
+        let before = Vec::from_iter(archives.iter().map(|path| unpack_count(path)));
+        run_in_process(args, false);
+        let counts = archives.iter().zip(before).map(|(path, before)| unpack_count(path) - before);
+        let counts = Vec::from_iter(counts);
+        if counts.iter().max() != Some(&1) {
+            repeats.push(format!("{command}: {counts:?}"));
+        }
+    }
+    assert!(repeats.is_empty(), "{}", repeats.join("\n"));
+}
+
+#[test]
+fn nightly_tars() {
+    assert_each_is_unpacked_once(1, pack_as_tar);
+}
+
+#[test]
+fn nightly_bundles() {
+    assert_each_is_unpacked_once(1, pack_as_bundle);
+}
+
+/// The history needs a snapshot of each, once all records have been read.
+#[test]
+fn bundles_with_gaps_between_them() {
+    assert_each_is_unpacked_once(4, pack_as_bundle);
+}
