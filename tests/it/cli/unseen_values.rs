@@ -234,9 +234,11 @@ fn a_replica_that_is_behind_is_a_doubt_where_it_may_be_elected() {
 
 #[test]
 fn an_offline_partition_may_be_waiting_for_an_unclean_election() {
-    let unfenced = |id| broker(id, 0, 30, "a", &[]).set("Fenced", false);
+    let disk = |id: u8| Uuid([id; 16]);
+    let unfenced = |id: u8| broker(id.into(), 0, 30, "a", &[]).set("LogDirs", vec![disk(id)]);
     let offline = partition(T, 0, &[1, 2]).set("Isr", [1]).set("Leader", -1);
-    let fenced = broker(1, 0, 30, "a", &[]).set("Fenced", true);
+    let offline = offline.set("Directories", vec![disk(1), disk(2)]);
+    let fenced = unfenced(1).set("Fenced", true);
     let start = [feature("metadata.version", 21), fenced, unfenced(2), unfenced(3), topic("t", T)];
     let with_setting = |value: Option<&str>| {
         let setting = config(2, "t", "unclean.leader.election.enable", value);
