@@ -19,12 +19,15 @@ use crate::base::problem::{
 use crate::base::text::join_all_with_noun;
 use crate::diagnosis::{Cause, Diagnosis, Situation, backup_fix};
 use crate::evidence::Cluster;
+use crate::kafka::codes::ZkMigrationState;
 use crate::model::nodes::ids::{broker_and_voter_ids, broker_ids};
 use cost::Cost;
 use remedy::Remedies;
 use std::collections::BTreeSet;
 
 const IF_LOSS_IS_ACCEPTED: &str = "if you accept that this loses messages";
+const PRICE_IN_ZOOKEEPER_MODE: &str = "Only ZooKeeper knows which partitions need a broker, so \
+    restart one at a time, and only while all replicas are in sync";
 
 /// Prices the stops in the plan, and in the fixes of every problem. The starts must have been
 /// decided, because only a proven one may come before a stop.
@@ -221,6 +224,11 @@ impl Pricer<'_> {
         if interruption.nodes.is_empty() && interruption.is_rolling {
             interruption.nodes = self.possible_nodes(&step).iter().map(|id| id.0).collect();
         }
+        if interruption.nodes.is_empty() && self.awaits_topics_from_zookeeper() {
+            step.set_price(Some(PRICE_IN_ZOOKEEPER_MODE.to_owned()));
+            steps.push(step);
+            return false;
+        }
         let progress = self.progress_before(&step, steps, is_one_list);
         interruption.caught_up.clone_from(&progress.caught_up);
         interruption.restarted.clone_from(&progress.restarted);
@@ -258,6 +266,11 @@ impl Pricer<'_> {
         }
         steps.push(step);
         cost.effect.is_some()
+    }
+
+    fn awaits_topics_from_zookeeper(&self) -> bool {
+        let migration = self.diagnosis.audited_state.image().zk_migration();
+        migration.is_some_and(|(state, _)| state == ZkMigrationState::PRE_MIGRATION)
     }
 
     /// Whether a step mends what keeps some broker from starting. A wait before it could be for

@@ -3,6 +3,7 @@
 import itertools
 import threading
 import time
+from pathlib import Path
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 
@@ -195,3 +196,15 @@ def retention_shortened_with_a_typo(c):
     rescuer.follow(1, 4, 5)
     c.check("all nodes are up", rescuer.start_the_rest())
     check_only_backup_has_messages(c, rescuer)
+
+
+@story_on_both_releases
+def emptied_swap_file(c):
+    """Each replica has a .swap file without its contents, as after a copy to a full disk."""
+    write_under_long_retention(c)
+    c.given("the cluster stops", c.stop(5) and c.stop(4) and c.stop(1))
+    c.given("verify allows the start so far", is_start_allowed(c))
+    for segment in list(Path("live").rglob("orders-0/*.log")):
+        segment.with_suffix(".log.swap").touch()
+    c.check("verify does not allow the start", not is_start_allowed(c))
+    check_only_backup_has_messages(c, start_as_advised(c))
