@@ -8,4 +8,3 @@ pub(crate) mod partition_summary;
 pub(crate) mod snapshots_and_epochs;
 #[cfg(feature = "cli")]
 mod unpacking;
-mod unpacking;
