@@ -201,8 +201,17 @@ pub(super) fn find_archive_fault(
     if archive.is_compressed_file() && is_named_like_archive(path) {
         return Some("what it contains does not begin like a tar; copy it again".to_owned());
     }
-    let is_empty = storage.list(archive.path()).is_ok_and(|members| members.is_empty());
-    is_empty.then(|| "the archive is empty; copy it again".to_owned())
+    if storage.list(archive.path()).is_ok_and(|members| members.is_empty()) {
+        return Some("the archive is empty; copy it again".to_owned());
+    }
+
+    // It may be the backup of a volume that was not mounted.
+    let is_blank = archive.is_blank() && !found.has_kafka_data() && found.unread.is_empty();
+    is_blank.then(|| {
+        "the archive has only directories and empty files; copy it again or, if the node's disk is \
+         really blank, pack its server.properties with it"
+            .to_owned()
+    })
 }
 
 /// Whether a `meta.properties` names a cluster or a node.

@@ -439,6 +439,12 @@ impl Archive {
         self.members.len()
     }
 
+    /// Whether it is a tar or zip of nothing but directories and empty files.
+    pub(crate) fn is_blank(&self) -> bool {
+        let is_empty = |it: &Member| it.size == 0 && !matches!(it.data, MemberData::Link { .. });
+        !self.is_compressed_file() && !self.is_piped_file() && self.members.values().all(is_empty)
+    }
+
     /// Whether unpacking it on Linux would leave `._*` files in or below a directory.
     pub(crate) fn has_apple_doubles_in(&self, dir: &Path) -> bool {
         let Ok(relative) = dir.strip_prefix(&self.path) else { return false };

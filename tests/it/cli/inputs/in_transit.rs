@@ -388,3 +388,19 @@ fn archive_of_a_blank_volume_does_not_pass_beside_a_config() {
     write_file(&volume.join("data/ca.pem"), "text");
     assert_eq!(statuses(), [0; 3]);
 }
+
+#[test]
+fn archive_of_a_blank_volume_does_not_pass_beside_another_node() {
+    let temp = tempfile::tempdir().unwrap();
+    let node = healthy_node(temp.path());
+    let volume = temp.path().join("volume");
+    let verify = || pack_all(&volume).map(|it| kraftlens(["verify", arg(&node), arg(&it)]));
+
+    write_file(&volume.join("data/placeholder"), "");
+    for output in verify() {
+        assert!(output.status == 2 && output.err.contains("empty files"), "{}", output.err);
+    }
+
+    write_file(&volume.join("data/ca.pem"), "text");
+    assert_eq!(verify().map(|output| output.status), [0; 3]);
+}
