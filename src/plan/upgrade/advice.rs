@@ -102,8 +102,8 @@ impl Adviser<'_> {
         }
     }
 
-    /// Whether the patch for KAFKA-20295 exists for what the nodes run once the request is possible.
-    /// A mark shows that it exists for what they run now.
+    /// Whether the patch for KAFKA-20295 exists for what the nodes run once the request is
+    /// possible. A mark shows that it exists for what they run now.
     pub(super) fn may_run_patch(&self) -> bool {
         let current = self.cluster.newest_release();
         let needed = self.request.needed_release();

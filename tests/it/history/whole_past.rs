@@ -5,7 +5,7 @@ use crate::support::builder::{
     self, LogBuilder, WRITE_TIME, acl, broker, config, feature, partition, topic,
 };
 use crate::support::{project, samples, unpack};
-use kraftlens::internal::base::ids::{Epoch, Offset, Uuid};
+use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::log::writer::snapshot_name;
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::path::PathBuf;
@@ -174,4 +174,30 @@ fn gap_in_a_trail_fails_verify_until_it_is_accepted_or_old() {
 
     let whole = samples().join("aged/whole");
     assert_eq!(kraftlens(["verify", arg(&whole), arg(&first)]).status, 0);
+}
+
+#[test]
+fn lag_may_be_a_restart_that_a_recent_snapshot_hides() {
+    let id = Uuid([7; 16]);
+    let records = [
+        feature("metadata.version", 29),
+        broker(1, 3, 33, "a", &[]),
+        broker(2, 3, 33, "b", &[]).set("LogDirs", vec![Uuid([0x33; 16])]),
+        topic("orders", id),
+        partition(id, 0, &[1, 2]).set("Isr", vec![1]),
+    ];
+    for (seconds, is_unknown) in [(30, true), (180, false)] {
+        let dir = tempdir().unwrap();
+        let mut log = LogBuilder { end: Offset(10), ..LogBuilder::default() };
+        for second in 0..seconds {
+            log.append(Timestamp(WRITE_TIME.0 + second * 1000), &[record("NoOpRecord", 0)]);
+        }
+        log.write(dir.path());
+        let snapshot = builder::snapshot(Epoch(1), WRITE_TIME, WRITE_TIME, &records).finish();
+        std::fs::write(dir.path().join(snapshot_name(Offset(10), Epoch(1))), snapshot).unwrap();
+
+        let out = kraftlens(["audit", arg(dir.path())]).out;
+        assert!(out.contains("under-replicated-partition"), "{out}");
+        assert_eq!(out.contains("do not show when broker 2 came up"), is_unknown, "{out}");
+    }
 }

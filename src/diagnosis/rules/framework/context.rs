@@ -35,6 +35,8 @@ use std::collections::{BTreeMap, HashMap};
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
+const RECENT_MS: i64 = 120_000;
+
 /// A state, plus derived data that the rules share.
 #[derive(Debug)]
 pub struct Context<'a> {
@@ -409,7 +411,13 @@ impl<'a> Context<'a> {
     /// it.
     pub(crate) fn is_recent(&self, record: RecordRef) -> bool {
         self.log().origin(record).is_some_and(|origin| !origin.in_snapshot)
-            && self.cluster_uptime_ms_since(record) < 120_000
+            && self.cluster_uptime_ms_since(record) < RECENT_MS
+    }
+
+    /// Whether a record has only the time of a recent snapshot, or of the end of a gap.
+    pub(crate) fn may_be_recent(&self, record: RecordRef) -> bool {
+        self.log().origin(record).is_some_and(|origin| !origin.is_logged())
+            && self.cluster_uptime_ms_since(record) < RECENT_MS
     }
 
     /// Whether the broker came up recently, and after `record` was written.

@@ -43,6 +43,7 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
     if explain_by_refill(context, violations, awaits_refill) {
         return;
     }
+    note_possible_restarts(context, violations);
 
     // If no follower at all is in sync, they do not reach their leaders, and no disk is to blame.
     let image = context.image();
@@ -64,4 +65,31 @@ fn add_fixes(context: &Context<'_>, violations: &mut Violations<'_>) {
              advertised.listeners, because nothing is replicating"
         },
     ));
+}
+
+/// A snapshot or a gap hides when a broker came up, so it may not have had the time to catch up.
+fn note_possible_restarts(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let mut ids = BTreeSet::new();
+    for broker in context.registered_brokers() {
+        if !broker.fenced && context.may_be_recent(broker.fenced_change_record) {
+            ids.insert(broker.id);
+        }
+    }
+    if ids.is_empty() {
+        return;
+    }
+
+    let mut lagging = BTreeSet::new();
+    for partition in PartitionContext::of_each(context, &context.degraded_partitions) {
+        if partition.has_lagging_replica() {
+            lagging.extend(partition.out_of_sync_replicas().filter(|id| ids.contains(id)));
+        }
+    }
+    if !lagging.is_empty() {
+        violations.add_note(format!(
+            "These files do not show when {} came up. After a restart, this is normal for a few \
+             minutes.",
+            join_with_noun("broker", &Vec::from_iter(lagging))
+        ));
+    }
 }

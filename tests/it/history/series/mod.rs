@@ -9,7 +9,7 @@ mod turns;
 use crate::cli::{RunOutput, arg, codes, items, kraftlens};
 use crate::support::builder::{ALLOW, LogBuilder, acl, batch_bytes, cluster, snapshot};
 use crate::support::large::nights::{self, Day, time, write_log_dir, write_night};
-use crate::support::{case, copy_dir, has_facts, subdirs, sweep, walk};
+use crate::support::{case, copy_dir, has_facts, subdirs, walk};
 use kraftlens::internal::base::ids::{Epoch, Offset, Uuid};
 use kraftlens::internal::base::problem::Code;
 use kraftlens::internal::evidence::series::Catalog;
@@ -111,7 +111,7 @@ fn directories_and_bundles_answer_like_the_complete_log() {
         "tree --at 2026-01-01T05:05:00Z -o kafka",
         "diff --from 2026-01-01T10:00:00Z --to 2026-01-02T23:59:30Z -o csv",
     ];
-    for question in sweep::one_in(4, rows) {
+    for question in rows {
         let expected = text(&complete, question);
         assert_eq!(text(&nights.dir, question), expected, "{question}");
         assert_eq!(text(&bundles, question), expected, "{question}");
