@@ -154,6 +154,8 @@ pub struct Diagnosis {
     pub ends_without_leader: bool,
     /// Whether the files are those of more than one node.
     has_several_nodes: bool,
+    /// Those with which it was made.
+    pub(crate) options: DiagnoseOptions,
     /// How many objects the baseline of the rules accepted.
     pub baselined_count: u64,
     /// The worst cause, and what a start would cost besides.
@@ -249,6 +251,7 @@ pub fn diagnose(
         doubt,
         proofs,
         removals,
+        options: options.clone(),
         backup_before_start,
         replaced_replicas: audit.replaced_replicas.clone(),
         history: Arc::clone(&audit.history),

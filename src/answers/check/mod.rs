@@ -12,7 +12,8 @@ pub(crate) use blind_spot::BlindSpot;
 use crate::base::answer::{Answer, Conclusion, Doubt};
 use crate::base::caveat::Caveat;
 use crate::base::problem::{Problem, Severity};
-use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, Diagnosis};
+use crate::diagnosis::rule_runner::AuditOptions;
+use crate::diagnosis::{Cause, CauseFilter, Diagnosis, diagnose};
 use crate::evidence::series::{CopyReceipt, Receipt};
 use crate::history::Gap;
 use crate::image::Progress;
@@ -33,8 +34,6 @@ pub(crate) struct Check<'a> {
     pub filter: &'a CauseFilter,
     /// Of the problems that fail the check. `None` if none does.
     pub least_severity: Option<Severity>,
-    /// Those with which the clusters were diagnosed.
-    pub options: &'a DiagnoseOptions,
     /// Whether it passes only if a start is proven safe.
     pub requires_safe_start: bool,
     /// Whether any defect in the files counts, even one that leaves the state whole.
@@ -71,7 +70,7 @@ pub(crate) struct CheckAnswer {
 }
 
 /// The doubts of `audit --only` with these codes, for a table of problems whose conditions name
-/// them, or name none. `assessment` has the default options. Returns `None` if `progress` cancels.
+/// them, or name none. Returns `None` if `progress` cancels.
 pub(crate) fn doubt_codes(
     only_codes: BTreeSet<String>,
     assessment: &Assessment,
@@ -81,7 +80,6 @@ pub(crate) fn doubt_codes(
         command: CheckCommand::Audit,
         filter: &CauseFilter { only_codes, ..CauseFilter::default() },
         least_severity: Some(Severity::Info),
-        options: &DiagnoseOptions::default(),
         requires_safe_start: false,
         is_strict: false,
         selects_by_symptom: false,
@@ -93,7 +91,7 @@ pub(crate) fn doubt_codes(
     let rows = |diagnosis: &Diagnosis| {
         BTreeSet::from_iter(check.select(diagnosis).map(|it| (it.code.as_str(), it.severity)))
     };
-    let mut doubt = unseen_elections::find_doubt(&check, assessment, rows, progress)?;
+    let mut doubt = unseen_elections::find_doubt(assessment, rows, progress)?;
     if doubt.is_none() && !check.filter.only_codes.is_empty() {
         let is_found = check.worst_selected(&assessment.diagnosis).is_some();
         doubt = unseen_configs::of_min_isr(&check, assessment, is_found, progress)?;
@@ -103,6 +101,24 @@ pub(crate) fn doubt_codes(
         answer.add_caveat(caveat);
     }
     Some(answer)
+}
+
+/// Whether `result` would be another if an unseen config had the value that `assume` gives it.
+/// Returns `None` if `progress` cancels.
+fn depends_on<T: PartialEq>(
+    Assessment { cluster, diagnosis, .. }: &Assessment,
+    assume: impl FnOnce(&mut AuditOptions),
+    result: impl Fn(&Diagnosis) -> T,
+    progress: &dyn Progress,
+) -> Option<bool> {
+    let mut options = diagnosis.options.clone();
+    options.lists_disproved = false;
+    let mut assumed = options.clone();
+    assume(&mut assumed.audit_options);
+
+    let other = result(&diagnose(cluster, &assumed, progress)?);
+    // The plan and the older copies have added to `diagnosis`, which may be the whole difference.
+    Some(other != result(diagnosis) && other != result(&diagnose(cluster, &options, progress)?))
 }
 
 /// A past state is read from one log. Today's other files say nothing about that time.
@@ -145,7 +161,7 @@ impl Check<'_> {
             let mut doubt = unseen_configs::of_min_isr(self, assessment, has_failed, progress)?;
             if doubt.is_none() && self.names_rules() {
                 let fails = |diagnosis: &Diagnosis| self.is_failed_by_problems(diagnosis);
-                doubt = unseen_elections::find_doubt(self, assessment, fails, progress)?;
+                doubt = unseen_elections::find_doubt(assessment, fails, progress)?;
             }
             if let Some(caveat) = doubt {
                 answer.add_doubt(Doubt::Undecided);

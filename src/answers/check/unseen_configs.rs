@@ -1,12 +1,13 @@
 //! The static configs that a check would have needed. Without `--only`, an audit reports what it
 //! finds and lists the rest as not checked, so only an error that a guess may hide is a doubt.
 
-use super::{Check, CheckCommand};
+use super::{Check, CheckCommand, depends_on};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::problem::{Code, Severity};
 use crate::base::text::{join_and, join_with_noun};
+use crate::diagnosis::Diagnosis;
 use crate::diagnosis::config_files::{compares_files, reads_only_files};
-use crate::diagnosis::diagnose;
+use crate::diagnosis::rule_runner::AuditOptions;
 use crate::diagnosis::rules::framework::Rule;
 use crate::diagnosis::rules::migration::migration_not_enabled;
 use crate::diagnosis::rules::{configs, controllers, security, static_configs, topics, voters};
@@ -199,12 +200,9 @@ pub(super) fn of_min_isr(
         return Some(None);
     }
 
-    let mut options = check.options.clone();
-    options.audit_options.assumes_stricter_min_isr = true;
-    options.lists_disproved = false;
-    let stricter = diagnose(&assessment.cluster, &options, progress)?;
-    let fails = |diagnosis| check.worst_selected(diagnosis) >= Some(least);
-    if fails(&stricter) == fails(&assessment.diagnosis) {
+    let assume = |options: &mut AuditOptions| options.assumes_stricter_min_isr = true;
+    let fails = |diagnosis: &Diagnosis| check.worst_selected(diagnosis) >= Some(least);
+    if !depends_on(assessment, assume, fails, progress)? {
         return Some(None);
     }
 

@@ -1,9 +1,10 @@
 //! The controllers' `unclean.leader.election.enable`, if their files were not passed. It decides
 //! whether an offline partition waits for a broker, and whether a replica that is behind can lead.
 
-use super::Check;
+use super::depends_on;
 use crate::base::caveat::{Caveat, CaveatCode};
-use crate::diagnosis::{Diagnosis, diagnose};
+use crate::diagnosis::Diagnosis;
+use crate::diagnosis::rule_runner::AuditOptions;
 use crate::image::Progress;
 use crate::plan::Assessment;
 use crate::predict::has_unseen_unclean_setting;
@@ -11,20 +12,12 @@ use crate::predict::has_unseen_unclean_setting;
 /// A doubt if the `result` of the check would differ with unclean elections. The outer `None` is
 /// for a cancellation.
 pub(super) fn find_doubt<T: PartialEq>(
-    check: &Check<'_>,
     assessment: &Assessment,
     result: impl Fn(&Diagnosis) -> T,
     progress: &dyn Progress,
 ) -> Option<Option<Caveat>> {
-    if !may_matter(assessment) {
-        return Some(None);
-    }
-
-    let mut options = check.options.clone();
-    options.audit_options.assumes_unclean_elections = true;
-    options.lists_disproved = false;
-    let unclean = diagnose(&assessment.cluster, &options, progress)?;
-    if result(&unclean) == result(&assessment.diagnosis) {
+    let assume = |options: &mut AuditOptions| options.assumes_unclean_elections = true;
+    if !may_matter(assessment) || !depends_on(assessment, assume, result, progress)? {
         return Some(None);
     }
 

@@ -126,7 +126,6 @@ impl<'a> CheckRequest<'a> {
             command: self.command,
             filter: &self.filter,
             least_severity: self.fail_on.least_severity(),
-            options: &self.options,
             requires_safe_start: self.requires_safe_start,
             is_strict: self.is_strict,
             selects_by_symptom: true,
