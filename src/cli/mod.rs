@@ -24,7 +24,7 @@ use crate::image::Needs;
 use crate::kafka::levels::NEXT_RELEASE;
 use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::{FileGroups, Moment};
-use crate::source::STDIN;
+use crate::source::{ArchiveCache, STDIN};
 use args::at_flag::{AtArg, MomentSpec, resolve_at, settle};
 use args::global::GlobalArgs;
 use args::input_path;
@@ -144,7 +144,8 @@ fn run(
     console: &mut Console<'_>,
     exits_after_command: bool,
 ) -> u8 {
-    let taken_paths = args::operands::take_more_paths(program, &mut args);
+    let archives = ArchiveCache::default();
+    let taken_paths = args::operands::take_more_paths(program, &mut args, &archives);
     let tokens: Vec<String> = args.iter().skip(1).map(|arg| arg.to_string_lossy().into()).collect();
     let name = tokens
         .iter()
@@ -172,6 +173,7 @@ fn run(
     };
     let mut ctx = cli.context();
     ctx.exits_after_command = exits_after_command;
+    ctx.archives = archives;
     if exits_after_command {
         threads::start_pool();
         cli.note_unread_stdin(&matches, &ctx);
@@ -280,7 +282,8 @@ impl Cli {
         };
         let mut inputs = Vec::new();
         if !paths.is_empty() {
-            let mut groups = FileGroups::new(&paths);
+            let options = ctx.log_options(&ctx.request(Needs::Nothing));
+            let mut groups = FileGroups::new(&paths).sharing_archives_with(&options);
             for path in ctx.take_server_properties(&paths)? {
                 groups.add_server_properties(path);
             }

@@ -252,7 +252,8 @@ impl LogOptions {
     pub(crate) fn covering(&self, paths: &[PathBuf]) -> Self {
         let mut options = self.clone();
         if !paths.iter().any(|path| self.internal.file_groups.covers(path)) {
-            options.internal.file_groups = Arc::new(FileGroups::new(paths));
+            options.internal.file_groups =
+                Arc::new(FileGroups::new(paths).sharing_archives_with(self));
         }
         options
     }

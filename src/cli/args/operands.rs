@@ -6,9 +6,10 @@ use crate::cli::context::Context;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::history::ObjectName;
 use crate::log::{
-    FileGroups, FileKind, discover, has_kafka_name, is_log_file, may_be_config, may_be_log_file,
+    FileGroups, FileKind, LogOptions, discover, has_kafka_name, is_log_file, may_be_config,
+    may_be_log_file,
 };
-use crate::source::{Storage, is_archive};
+use crate::source::{ArchiveCache, Storage, is_archive};
 use clap::Command;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
@@ -59,7 +60,11 @@ pub(crate) fn first_input(paths: &[PathBuf], ctx: &Context) -> Result<PathBuf, F
 ///
 /// This runs before clap, which cannot tell two lists of operands apart, and would take the options
 /// after a second path of `shell` for part of its command.
-pub(crate) fn take_more_paths(program: &Command, args: &mut Vec<OsString>) -> Vec<PathBuf> {
+pub(crate) fn take_more_paths(
+    program: &Command,
+    args: &mut Vec<OsString>,
+    archives: &ArchiveCache,
+) -> Vec<PathBuf> {
     let after_program = operand_indexes(program, args.get(1..).unwrap_or_default());
     let operands: Vec<usize> = after_program.into_iter().map(|index| index + 1).collect();
     let [name, path, ref words @ ..] = operands[..] else { return Vec::new() };
@@ -89,7 +94,9 @@ pub(crate) fn take_more_paths(program: &Command, args: &mut Vec<OsString>) -> Ve
     for index in more.into_iter().rev() {
         args.remove(index);
     }
-    if let Some(first) = FileGroups::new(&paths).distinct_inputs(&paths).into_iter().next() {
+    let options = LogOptions { archives: archives.clone(), ..LogOptions::default() };
+    let groups = FileGroups::new(&paths).sharing_archives_with(&options);
+    if let Some(first) = groups.distinct_inputs(&paths).into_iter().next() {
         args[path] = first.into();
     }
     paths

@@ -21,7 +21,6 @@ use crate::log::{
 use std::cell::Cell;
 use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -103,30 +102,14 @@ impl Series {
         later.iter().position(is_needed).unwrap_or(0)
     }
 
-    /// The backups of which only the history of `period` is wanted. The others also have the state
-    /// at one of its ends.
-    fn inner_indexes(&self, period: MomentRange) -> Range<usize> {
-        if !self.repeats_a_node() {
-            return 0..0;
-        }
-        let newest = &self.copies[self.newest_intact_index()].period;
-        let mut copies = self.copies.iter();
-        let last_for_end = match period.to {
-            Some(_) => copies.position(|copy| copy.is_last_needed_from(period.to)),
-            None => copies.position(|copy| newest.ends_long_after(&copy.period)),
-        };
-        let first_for_start = match period.from {
-            Some(_) => self.newest_index_needed_until(period.from),
-            None => self.copies.len(),
-        };
-        last_for_end.map_or(0..0, |last| last + 1..first_for_start)
-    }
-
-    /// If not, the history needs a snapshot of this copy, to begin with or to end a gap.
-    fn is_reached_by_older_copy(&self, index: usize) -> bool {
+    /// Whether the complete history is all that is wanted of a copy. Those of the newest night also
+    /// have the present, and one that no older copy reaches has a snapshot to go on from.
+    fn has_only_history(&self, index: usize) -> bool {
         let period = &self.copies[index].period;
         let mut older = self.copies[index + 1..].iter();
-        period.earlier.is_empty() && older.any(|it| it.period.has_state_at(period.start().offset))
+        self.copies[self.newest_intact_index()].period.ends_long_after(period)
+            && period.earlier.is_empty()
+            && older.any(|it| it.period.has_state_at(period.start().offset))
     }
 
     /// Joins all copies, and shows each that can be read to `inspect`.
@@ -157,14 +140,15 @@ impl Series {
         let oldest_snapshot_ends: BTreeSet<_> =
             ranges.map(|range| range.first.offset.plus(1)).collect();
 
-        let inner = self.inner_indexes(period);
+        // The complete history is kept. A part of it may be joined again, with a wider period.
+        let is_last_pass = period == MomentRange::default() && self.repeats_a_node();
         let mut harvest = Harvest::default();
         let mut lineage = self.new_lineage();
         for (index, copy) in self.copies.iter().enumerate().skip(first) {
             if let Some(progress) = progress {
                 progress.advance();
             }
-            if inner.contains(&index) && self.is_reached_by_older_copy(index) {
+            if is_last_pass && self.has_only_history(index) {
                 self.reader.expect_single_use(&copy.path);
             }
             let Some(log) = self.open_or_leave_out(copy) else {

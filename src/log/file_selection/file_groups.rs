@@ -50,6 +50,8 @@ pub struct FileGroups {
     config_paths: HashSet<PathBuf>,
     /// By the path of the archive, or `None` for the files on disk.
     groupings: Mutex<HashMap<Option<PathBuf>, Arc<Grouping>>>,
+    /// For reading segments, where only their records show which snapshots they go with.
+    options: Option<LogOptions>,
 }
 
 impl FileGroups {
@@ -67,6 +69,11 @@ impl FileGroups {
         }
         groups.inputs = groups.without_repeats(paths);
         groups
+    }
+
+    /// Makes the compressed files that it has to read stay unpacked for `options`.
+    pub(crate) fn sharing_archives_with(self, options: &LogOptions) -> Self {
+        Self { options: Some(options.for_same_archives()), ..self }
     }
 
     /// Notes that a path is read along with the others, and is no input by itself.
@@ -151,13 +158,16 @@ impl FileGroups {
         }
 
         // The lock is not held meanwhile, because segments are scanned in the shared thread pool.
+        let options = &self.options.clone().unwrap_or_default();
         let grouping = match &archive {
-            None => Grouping::find(&Storage::Disk, &self.inputs),
-            Some(path) if self.covers(path) => Grouping::find(storage, std::slice::from_ref(path)),
+            None => Grouping::find(&Storage::Disk, &self.inputs, options),
+            Some(path) if self.covers(path) => {
+                Grouping::find(storage, std::slice::from_ref(path), options)
+            }
             Some(path) => {
                 let mut roots = self.inputs.clone();
                 roots.retain(|input| input.starts_with(path));
-                Grouping::find(storage, &roots)
+                Grouping::find(storage, &roots, options)
             }
         };
         Arc::clone(groupings().entry(archive).or_insert(Arc::new(grouping)))
@@ -183,7 +193,7 @@ struct Folder {
 }
 
 impl Grouping {
-    fn find(storage: &Storage, roots: &[PathBuf]) -> Self {
+    fn find(storage: &Storage, roots: &[PathBuf], options: &LogOptions) -> Self {
         // A folder stands for all of its files, including those that only get a note.
         let mut paths = Vec::new();
         let mut given = HashSet::new();
@@ -228,7 +238,7 @@ impl Grouping {
             folders.into_iter().partition(|folder| !folder.listing.segments.is_empty());
         let borrowers = logs.iter_mut().filter(|folder| !folder.listing.has_snapshots());
         for folder in borrowers.take(MAX_BORROWING_FOLDERS) {
-            folder.borrow_snapshots(storage, &lenders);
+            folder.borrow_snapshots(storage, &lenders, options);
         }
 
         let counts = count_below_folders(&found, roots);
@@ -285,10 +295,10 @@ impl Grouping {
 }
 
 impl Folder {
-    fn borrow_snapshots(&mut self, storage: &Storage, lenders: &[Self]) {
+    fn borrow_snapshots(&mut self, storage: &Storage, lenders: &[Self], options: &LogOptions) {
         let mut willing: Vec<_> = lenders.iter().filter(|it| self.may_borrow_from(it)).collect();
         if !willing.is_empty()
-            && let Some(log) = self.read_segments(storage)
+            && let Some(log) = self.read_segments(storage, options)
         {
             willing.retain(|lender| !lender.contradicts(storage, &log));
         }
@@ -302,11 +312,10 @@ impl Folder {
     }
 
     /// `None` on an error, which comes back when the log is opened.
-    fn read_segments(&self, storage: &Storage) -> Option<Log> {
+    fn read_segments(&self, storage: &Storage, options: &LogOptions) -> Option<Log> {
         let mut listing = self.listing.clone();
         listing.segments.dedup_by_key(|(base, _)| *base);
-        let options = LogOptions::default();
-        let loader = compressed_files::loader_for(storage, &self.place, &mut listing, &options);
+        let loader = compressed_files::loader_for(storage, &self.place, &mut listing, options);
         load_files(loader.ok()?, &mut listing).ok()
     }
 

@@ -164,11 +164,11 @@ fn each_snapshot_is_checked_although_the_others_are_equal() {
     let name_of = |nth: usize| format!("{:020}-", (nth + 1) * 4 * CHANGE_INTERVAL + 31);
 
     let sound = [version_record(), config_record(12 * CHANGE_INTERVAL)];
-    assert!(!run("verify", 2, &sound).contains("snapshot-differs-from-log"));
+    assert!(!run("verify", 2, &sound).contains("snapshot-differs"));
     assert!(!run("history", 2, &sound).contains(&name_of(2)));
 
     let forged = [version_record(), config_record(1)];
-    assert!(run("verify", 2, &forged).contains("snapshot-differs-from-log"));
+    assert!(run("verify", 2, &forged).contains("snapshot-differs"));
     for nth in [1, 2] {
         let history = run("history", nth, &forged);
         assert!(history.contains(&name_of(nth)), "{history}");

@@ -2,9 +2,12 @@
 
 use crate::cli::arg;
 use crate::support::large::nights::{days, write_night};
+use kraftlens::internal::base::ids::Epoch;
 use kraftlens::internal::cli::run_in_process;
+use kraftlens::internal::log::writer::{segment_name, snapshot_name};
 use kraftlens::internal::source::unpack_count;
 use std::fs;
+use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 /// Many more than the archives that are kept in any case.
@@ -92,6 +95,29 @@ fn nightly_tars() {
 #[test]
 fn nightly_bundles() {
     assert_each_is_unpacked_once(1, pack_as_bundle);
+}
+
+/// Only the records show whether a snapshot in another folder belongs to the segments.
+#[test]
+fn compressed_segment_beside_a_folder_of_snapshots() {
+    let temp = tempfile::tempdir().unwrap();
+    let all = Vec::from_iter(days(20).take(2));
+    let [segments, snapshots] = ["segments", "snapshots"].map(|name| temp.path().join(name));
+    let segment = segments.join(segment_name(all[1].start) + ".gz");
+    let snapshot = snapshots.join(snapshot_name(all[0].end, Epoch(1)));
+    let mut packed = Vec::new();
+    flate2::read::GzEncoder::new(&*all[1].segment, Default::default())
+        .read_to_end(&mut packed)
+        .unwrap();
+    for (path, bytes) in [(&segment, &packed), (&snapshot, &all[0].snapshot)] {
+        fs::create_dir(path.parent().unwrap()).unwrap();
+        fs::write(path, bytes).unwrap();
+    }
+
+    for (count, command) in (1..).zip(["info", "history", "access"]) {
+        assert_eq!(run_in_process([command, arg(&segment), arg(&snapshot)], false).0, 0);
+        assert_eq!(unpack_count(&segment), count, "{command}");
+    }
 }
 
 /// The history needs a snapshot of each, once all records have been read.

@@ -195,8 +195,9 @@ impl DiffArgs {
         snapshot: &Path,
         ctx: &Context,
     ) -> Result<bool, Failure> {
-        let request = InputRequest { needs: Needs::Everything, ..request_for(history, self) };
-        let from = resolve_period(self.from, None, history, &request_for(history, self), ctx)?.from;
+        let request = InputRequest { needs: Needs::Everything, ..request_for(history, self, ctx) };
+        let from =
+            resolve_period(self.from, None, history, &request_for(history, self, ctx), ctx)?.from;
         let Err(error) = ctx.open_log(history, &request.with_moment(from)) else {
             return Ok(false);
         };
@@ -207,7 +208,7 @@ impl DiffArgs {
             return Ok(false);
         }
 
-        let log = ctx.open_log(snapshot, &request_for(snapshot, self))?;
+        let log = ctx.open_log(snapshot, &request_for(snapshot, self, ctx))?;
         let is_older = match from {
             Some(Moment::Offset(from)) => log.first_applied_offset() <= from,
             Some(Moment::Time(from)) => log
@@ -233,13 +234,15 @@ impl DiffArgs {
 }
 
 /// Each state is read without regard to the path of the other.
-fn request_for(path: &Path, args: &DiffArgs) -> InputRequest {
+fn request_for(path: &Path, args: &DiffArgs, ctx: &Context) -> InputRequest {
     // A script cannot restore a value that is unknown.
     let needs =
         if args.format == DiffFormat::Commands { Needs::Everything } else { Needs::Nothing };
     let mut own_file_groups = None;
     if !args.has_older_snapshot {
-        own_file_groups = Some(Arc::new(FileGroups::new(&[path.to_owned()])));
+        let options = ctx.log_options(&InputRequest::default());
+        let groups = FileGroups::new(&[path.to_owned()]).sharing_archives_with(&options);
+        own_file_groups = Some(Arc::new(groups));
     }
     InputRequest { needs, own_file_groups, ..InputRequest::default() }
 }
@@ -276,8 +279,8 @@ impl<'a> DiffInputs<'a> {
             }
             paths => (&paths[0], &paths[paths.len() - 1]),
         };
-        let of_first = &request_for(first, args);
-        let of_second = &request_for(second, args);
+        let of_first = &request_for(first, args, ctx);
+        let of_second = &request_for(second, args, ctx);
         let period = if first == second {
             resolve_period(args.from, args.to, first, of_first, ctx)?
         } else {
