@@ -33,9 +33,9 @@ use crate::predict::config_hazards::ConfiguredCluster;
 use crate::predict::upgrade::{
     Aftermath, Blocker, BlockingNode, ClusterFeatures, ClusterOverrides, DowngradeLoss,
     FeatureChange, FeatureVerdict, KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, MinIsrRewrite, Note,
-    Request, Retirement, RetirementKind, StaticConfigCheck, UpgradeType, collect_notes,
-    decide_updates, find_blockers, find_downgrade_losses, format_nodes, note_on_broker_voters,
-    note_on_log_dirs, note_on_oauth,
+    Request, Retirement, StaticConfigCheck, UpgradeType, collect_notes, decide_updates,
+    find_blockers, find_downgrade_losses, format_nodes, note_on_broker_voters, note_on_log_dirs,
+    note_on_oauth,
 };
 use advice::Adviser;
 use remedy::{Remedy, find_remedy, simulate_actions};
@@ -437,20 +437,7 @@ impl Preflight {
     }
 
     /// Adds what to know before following the steps.
-    fn add_notes_on_steps(&mut self, adviser: &Adviser<'_>) {
-        if let Some(release) = self.cluster.newest_release()
-            && release > LAST_PATCHED_RELEASE
-            && !adviser.may_run_patch()
-            && self.retirements.iter().any(|it| it.kind == RetirementKind::Decommission)
-        {
-            let message = format!(
-                "the patch exists only for Kafka {FIRST_PATCHED_RELEASE} to \
-                 {LAST_PATCHED_RELEASE}, but this cluster runs Kafka {release}. From \
-                 metadata.version 4.4-IV2 on, use --unregister instead"
-            );
-            self.notes.push(Note { name: "no-patch", message });
-        }
-
+    fn add_notes_on_steps(&mut self) {
         let mut actions = self.variant_verdicts.iter().flat_map(VariantVerdict::remedy_actions);
         if actions.any(|action| matches!(action, RemedyAction::RunRelease { .. }))
             && self.needs_draft
@@ -578,7 +565,7 @@ pub(crate) fn preflight(
     preflight.decide(state);
 
     preflight.add_hazards(&adviser);
-    preflight.add_notes_on_steps(&adviser);
+    preflight.add_notes_on_steps();
     if preflight.retirements.iter().all(Retirement::is_accepted) {
         preflight.add_side_effects(state, overrides);
     }

@@ -41,7 +41,6 @@ impl Note {
                 | "broker-voters"
                 | "new-or-retired"
                 | "draft-records"
-                | "no-patch"
                 | "ignored-dynamic-config"
                 | "oauth-url"
                 | "refused-topic-config"
