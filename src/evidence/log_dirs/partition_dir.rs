@@ -263,7 +263,8 @@ impl PartitionDir {
 
         dir.topic_id = read_topic_id(storage, path)?;
         dir.read_leader_epochs(storage, path);
-        let segments = dir.read_listing(storage, path);
+        let entries = storage.entries(path);
+        let segments = dir.read_listing(storage, entries.as_deref().unwrap_or_default());
         if let Some(user) = disk.kafka_user {
             let newest = segments.values().next_back();
             dir.wrong_owner = find_wrong_owner(storage, path, newest, user).map(Box::new);
@@ -282,7 +283,7 @@ impl PartitionDir {
         }
 
         if depth > ReadDepth::Listing {
-            match PartitionSummary::load(storage, path, depth, checked_from) {
+            match PartitionSummary::load_listed(storage, path, entries, depth, checked_from) {
                 Ok(summary) => dir.summary = Some(Arc::new(Ok(summary))),
                 Err(reason) if dir.recovery_point(disk).is_some() => {
                     dir.summary = Some(Arc::new(Err(reason)));
@@ -337,9 +338,13 @@ impl PartitionDir {
     }
 
     /// Returns the paths of its segments by base offset. Of some, only the index may be left.
-    fn read_listing(&mut self, storage: &Storage, path: &Path) -> BTreeMap<Offset, PathBuf> {
+    fn read_listing(
+        &mut self,
+        storage: &Storage,
+        entries: &[DirEntry],
+    ) -> BTreeMap<Offset, PathBuf> {
         let mut segments = BTreeMap::new();
-        for file in storage.entries(path).unwrap_or_default() {
+        for file in entries {
             let name = file_name(&file.path);
             if file.kind == EntryKind::File
                 && is_leftover(&name)

@@ -235,11 +235,23 @@ impl PartitionSummary {
         depth: ReadDepth,
         checked_from: Option<Offset>,
     ) -> Result<Self, String> {
-        let mut result = Self::scan(storage, dir, depth, checked_from);
+        Self::load_listed(storage, dir, storage.entries(dir), depth, checked_from)
+    }
+
+    /// Like [`Self::load`], for a caller that has listed the directory already.
+    pub(super) fn load_listed(
+        storage: &Storage,
+        dir: &Path,
+        entries: io::Result<Vec<DirEntry>>,
+        depth: ReadDepth,
+        checked_from: Option<Offset>,
+    ) -> Result<Self, String> {
+        let scan = |entries| Self::scan(storage, dir, entries, depth, checked_from);
+        let mut result = entries.and_then(scan);
         // A running broker deletes segments at any time.
         for _ in 0..3 {
             if result.as_ref().is_err_and(|error| error.kind() == io::ErrorKind::NotFound) {
-                result = Self::scan(storage, dir, depth, checked_from);
+                result = storage.entries(dir).and_then(scan);
             }
         }
         result.map_err(|error| without_errno(&error))
@@ -248,10 +260,11 @@ impl PartitionSummary {
     fn scan(
         storage: &Storage,
         dir: &Path,
+        entries: Vec<DirEntry>,
         depth: ReadDepth,
         checked_from: Option<Offset>,
     ) -> io::Result<Self> {
-        let files = PartitionFiles::list(storage, dir)?;
+        let files = PartitionFiles::new(storage, entries);
         let first_segment = files.segments.first().map_or(Offset(0), |(base, _)| *base);
         let first_swap = files.swap_segments.first().copied();
         let start_offset = first_swap.map_or(first_segment, |base| base.min(first_segment));
@@ -458,8 +471,12 @@ pub(super) struct PartitionFiles {
 
 impl PartitionFiles {
     pub(super) fn list(storage: &Storage, dir: &Path) -> io::Result<Self> {
+        Ok(Self::new(storage, storage.entries(dir)?))
+    }
+
+    fn new(storage: &Storage, entries: Vec<DirEntry>) -> Self {
         let mut files = Self::default();
-        for entry in storage.entries(dir)? {
+        for entry in entries {
             let is_ignored = is_ignored_by_kafka(storage, &entry);
             let path = entry.path;
             let name = crate::log::file_name(&path);
@@ -488,7 +505,7 @@ impl PartitionFiles {
         }
         sort_by(&mut files.segments, Ord::cmp);
         sort_by(&mut files.producer_snapshots, Ord::cmp);
-        Ok(files)
+        files
     }
 
     /// Finds messages after those of `scan` of which only an index is left. Compaction leaves gaps

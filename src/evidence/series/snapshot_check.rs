@@ -17,7 +17,7 @@ use crate::log::{Batch, BatchSource, FileKind, JoinedBatch, JoinedParts, Log, Lo
 use crate::model::Id;
 use crate::source::RecordRef;
 use itertools::Itertools as _;
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, HashMap, HashSet};
 use std::hash::BuildHasher as _;
 use std::path::Path;
 use std::sync::Arc;
@@ -30,6 +30,8 @@ pub(super) struct SnapshotCheck {
     /// The fingerprints of two states that were compared. `None` is the empty state.
     compared: HashSet<(Option<u64>, u64)>,
     passed: PassedChecks,
+    /// The sum of the hashes of a snapshot's records, by its content.
+    record_hashes: HashMap<Fingerprint, u64>,
     /// Those of the copy that was checked last.
     recent: Vec<Snapshot>,
     /// The topic configs that only some nodes have, each with a snapshot that has it.
@@ -111,7 +113,7 @@ impl SnapshotCheck {
     }
 
     /// `None` for a damaged snapshot, which is reported as such.
-    fn open(&self, log: &Log, path: &Path) -> Option<Snapshot> {
+    fn open(&mut self, log: &Log, path: &Path) -> Option<Snapshot> {
         let end = FileKind::from_finished_snapshot_path(path)?.snapshot_end()?;
         let node = log.side_files().meta_properties.as_ref().and_then(|file| file.node_id);
         let opened;
@@ -125,15 +127,26 @@ impl SnapshotCheck {
         }
 
         let file = log.snapshot()?;
-        let mut fingerprint = self.hasher.hash_one(end.0);
-        for batch in log.file_batches(file).filter(|batch| !batch.header.is_control()) {
+        let content = self.passed.fingerprint_snapshot(log);
+        let fingerprint =
+            self.hash_records(log, content)?.wrapping_add(self.hasher.hash_one(end.0));
+        let last = PointInTime { offset: end.plus(-1), time: file.last_contained_time? };
+        Some(Snapshot { file: file.clone(), node, last, fingerprint, content })
+    }
+
+    /// `None` if a record is malformed.
+    fn hash_records(&mut self, log: &Log, content: Option<Fingerprint>) -> Option<u64> {
+        if let Some(known) = content.and_then(|content| self.record_hashes.get(&content)) {
+            return Some(*known);
+        }
+        let mut sum = 0u64;
+        for batch in log.file_batches(log.snapshot()?).filter(|batch| !batch.header.is_control()) {
             for record in batch.records() {
-                fingerprint = fingerprint.wrapping_add(self.hasher.hash_one(record.ok()?.value));
+                sum = sum.wrapping_add(self.hasher.hash_one(record.ok()?.value));
             }
         }
-        let last = PointInTime { offset: end.plus(-1), time: file.last_contained_time? };
-        let content = self.passed.fingerprint_snapshot(log);
-        Some(Snapshot { file: file.clone(), node, last, fingerprint, content })
+        self.record_hashes.extend(content.map(|content| (content, sum)));
+        Some(sum)
     }
 }
 
