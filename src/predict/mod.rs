@@ -34,6 +34,7 @@ pub use partition_start::{
 pub use quorum_election::QuorumElection;
 pub(crate) use retention::removals::find_removals;
 pub use retention::removals::{Removal, RemovalCause};
+pub use retention::risky_files::RiskyFile;
 pub(crate) use retention::time_retention;
 pub use retention::{TopicExpiry, first_topic_to_expire};
 pub(crate) use startup::truncated_ranges;

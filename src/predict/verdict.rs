@@ -159,8 +159,8 @@ pub enum UnknownReason {
     UncommittedMessages,
     /// A `server.properties` has a retention under which Kafka would have deleted more.
     Retention,
-    /// A broker would replace segments with `.swap` files, which were not read.
-    SwapFiles,
+    /// A broker would trust a file that can cost it segments, such as a `.swap` file.
+    ReplicaFiles,
     /// A `server.properties` is an excerpt, or has a value that is masked or comes from a provider.
     IncompleteConfigs,
     /// A node is here twice, and nothing proves which copy Kafka uses.
@@ -300,7 +300,7 @@ impl UnknownReason {
                 | Self::PossibleUncleanElection
                 | Self::UncommittedMessages
                 | Self::Retention
-                | Self::SwapFiles
+                | Self::ReplicaFiles
         )
     }
 
@@ -325,7 +325,9 @@ impl UnknownReason {
                 ("uncommitted-messages", "a broker could be elected without the last messages")
             }
             Self::Retention => ("retention", "a retention may have been shortened"),
-            Self::SwapFiles => ("swap-files", "a broker would replace segments with .swap files"),
+            Self::ReplicaFiles => {
+                ("replica-files", "a file beside the segments could cost messages")
+            }
             Self::IncompleteConfigs => {
                 ("incomplete-configs", "a server.properties does not show every setting")
             }

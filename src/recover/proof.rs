@@ -172,9 +172,10 @@ fn note_removals(diagnosis: &Diagnosis, repair: &mut Repair<'_>) {
             RemovalCause::Retention(setting) => {
                 repair.notes.add(NoteCode::ShortRetention, setting, partitions);
             }
-            RemovalCause::SwapFiles => {
+            RemovalCause::File(kind) => {
                 let brokers = join_with_noun("broker", &Vec::from_iter(&removal.brokers));
-                repair.notes.add(NoteCode::SwapFiles, brokers, partitions);
+                let files = format!("{} on {brokers}", kind.name());
+                repair.notes.add(NoteCode::ReplicaFiles, files, partitions);
             }
         }
     }

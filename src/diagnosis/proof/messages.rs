@@ -2,14 +2,14 @@
 
 use super::{MissingProof, Proven};
 use crate::base::text::{Thousands, counted, join_and, join_with_noun};
-use crate::predict::{ExposedTail, Removal, RemovalCause, UnknownReason};
+use crate::predict::{ExposedTail, Removal, RemovalCause, RiskyFile, UnknownReason};
 use itertools::Itertools as _;
 
 /// No election truncates an uncommitted message that may have been acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Tails(());
 
-/// The retention in each `server.properties` agrees with the disks, and no `.swap` file is waiting.
+/// The retention in each `server.properties` agrees with the disks, and no file endangers segments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct NoRemovals(());
 
@@ -48,11 +48,27 @@ pub(super) fn prove_no_removals(removals: &[Removal]) -> Proven<NoRemovals> {
                  keeping"
             ))
             .settled_by("check whether that setting was changed by mistake"),
-        (RemovalCause::SwapFiles, true) => MissingProof::new(UnknownReason::SwapFiles)
+        (RemovalCause::File(_), true) => MissingProof::new(UnknownReason::ReplicaFiles)
             .because(format!("an older bundle does not show the leftover files of {topics}"))
             .settled_by(bundle_again),
-        (RemovalCause::SwapFiles, false) => MissingProof::new(UnknownReason::SwapFiles)
-            .because(format!("{brokers} would replace segments of {topics} with .swap files"))
-            .listed_as(format!("the .swap files of {topics} on {brokers}")),
+        (RemovalCause::File(kind), false) => MissingProof::new(UnknownReason::ReplicaFiles)
+            .because(format!("{brokers} {}", describe_risk(*kind, &topics)))
+            .listed_as(format!("the {} of {topics} on {brokers}", kind.name())),
     })
+}
+
+fn describe_risk(kind: RiskyFile, topics: &str) -> String {
+    match kind {
+        RiskyFile::Swap => format!("would replace segments of {topics} with .swap files"),
+        RiskyFile::FutureReplica => {
+            format!("would replace replicas of {topics} with their -future directories")
+        }
+        RiskyFile::LogStart => format!(
+            "would delete messages of {topics} because of an entry in \
+             log-start-offset-checkpoint that the replica does not confirm"
+        ),
+        RiskyFile::OffsetIndex => {
+            format!("would look for the end of {topics} with a wrong offset index")
+        }
+    }
 }

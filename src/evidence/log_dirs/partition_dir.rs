@@ -4,7 +4,7 @@ use super::dir_name::{DirName, DirSuffix};
 use super::log_dir::LogDir;
 use super::ownership::WrongOwner;
 use super::partition_summary::{PartitionSummary, is_unflushed};
-use super::segment_scan::TAIL_READ_BYTES;
+use super::segment_scan::{Segment, TAIL_READ_BYTES};
 use crate::base::error::{Error, Result};
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::log::{
@@ -94,6 +94,9 @@ pub struct PartitionDir {
     /// Whether it has a `.swap` file. `None` if it has no leftovers, and in a bundle of 0.1.0.
     #[serde(rename = "hasSwapFile", default, skip_serializing_if = "Option::is_none")]
     pub has_swap_file: Option<bool>,
+    /// Whether Kafka would trust the offset index of its newest segment, and that is wrong.
+    #[serde(rename = "hasWrongOffsetIndex", default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_wrong_offset_index: bool,
     /// The size of its segments that Kafka would check after a crash, and that were not read in
     /// full. Zero after a clean shutdown.
     #[serde(rename = "uncheckedBytes", default, skip_serializing_if = "is_zero")]
@@ -292,7 +295,22 @@ impl PartitionDir {
                 Err(_) => {}
             }
         }
+
+        if disk.has_clean_shutdown_file && !disk.is_locked {
+            dir.has_wrong_offset_index = dir.check_offset_index(storage, &segments) == Some(false);
+        }
         Some(dir)
+    }
+
+    /// Whether the index of its newest segment leads to the end. `None` if there is nothing to ask.
+    fn check_offset_index(
+        &self,
+        storage: &Storage,
+        segments: &BTreeMap<Offset, PathBuf>,
+    ) -> Option<bool> {
+        let end = self.loaded_summary()?.end_offset;
+        let (&base, path) = segments.last_key_value().filter(|(base, _)| **base < end)?;
+        Segment { path, base, next_base: None }.is_last_index_entry_before(storage, end)
     }
 
     /// From where Kafka would check its log on startup. `None` if it would trust the log, or runs.
@@ -365,7 +383,9 @@ impl PartitionDir {
                     self.misnamed_file = Some(name.into());
                 }
                 Some(Ok(base)) if name.ends_with(".log") || name.ends_with(".index") => {
-                    segments.entry(base).or_insert_with(|| file.path.with_extension("log"));
+                    segments
+                        .entry(base)
+                        .or_insert_with(|| path.join(format!("{:020}.log", base.0)));
                 }
                 _ => {}
             }

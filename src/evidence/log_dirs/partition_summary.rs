@@ -493,6 +493,10 @@ impl PartitionFiles {
                 files.ignored_segments.insert(offset);
                 // Like an index, its name proves that there was a segment.
                 files.indexes.insert(offset);
+            } else if name.ends_with(".log") && name != format!("{:020}.log", offset.0) {
+                // Kafka: LogSegment.open takes only the offset from such a name. It opens the file
+                // with the usual one, and creates that if it is missing.
+                files.indexes.insert(offset);
             } else if name.ends_with(".log") {
                 files.segments.push((offset, path));
             } else if name.ends_with(".log.swap") && !is_ignored {

@@ -149,6 +149,29 @@ impl Segment<'_> {
         self.scan_from(&mut reader, 0, self.base)
     }
 
+    /// Whether the last entry of its offset index names a batch, and an offset before `end`. `None`
+    /// if there is no such entry, or it cannot be read.
+    pub(super) fn is_last_index_entry_before(
+        &self,
+        storage: &Storage,
+        end: Offset,
+    ) -> Option<bool> {
+        let index = storage.reader(&self.path.with_extension("index")).ok()?;
+        let last = (index.size() / INDEX_ENTRY_BYTES).checked_sub(1)?;
+        let bytes = index.read_at(last * INDEX_ENTRY_BYTES, INDEX_ENTRY_BYTES).ok()?;
+        let mut cursor = Cursor::new(&bytes);
+        let offset = self.base.plus(i64::from(cursor.u32().ok()?));
+        let position = u64::from(cursor.u32().ok()?);
+
+        let file = storage.reader(self.path).ok()?;
+        if offset >= end || position >= file.size() {
+            return Some(false);
+        }
+        let header = BatchReader::new(file, ReadDepth::SegmentEnds).header_at(position);
+        let offsets = self.base..end;
+        Some(header.ok().flatten().is_some_and(|it| offsets.contains(&it.base_offset)))
+    }
+
     /// Follows the batches from `position`, where the one with offset `start` is expected.
     // Kafka: LogSegment.recover, which stops at the first invalid batch.
     fn scan_from(

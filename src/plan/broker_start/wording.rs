@@ -6,7 +6,7 @@ use crate::base::problem::{BrokerReturn, Fix, FixAction, Precaution};
 use crate::base::text::{Thousands, counted, join_all_with_noun, join_and, join_with_noun};
 use crate::diagnosis::{backup_fix, name_backup_contents};
 use crate::evidence::Cluster;
-use crate::predict::{ExposedTail, Removal, RemovalCause};
+use crate::predict::{ExposedTail, Removal, RemovalCause, RiskyFile};
 use std::collections::BTreeSet;
 
 /// A start that is proven harmless.
@@ -167,11 +167,30 @@ pub(super) fn back_up_removal(removal: &Removal) -> Fix {
             ", or correct server.properties and audit again. With {setting}, the start could \
              delete messages that Kafka was still keeping"
         ),
-        RemovalCause::SwapFiles => ". The start replaces segments with any .swap files beside \
-            them, which is harmless only if the log cleaner left those intact"
-            .to_owned(),
+        RemovalCause::File(kind) => format!(". {}", explain_risky_file(*kind)),
     };
     backup_fix(&partitions, removal.holders.iter().copied().collect(), &reason)
+}
+
+fn explain_risky_file(kind: RiskyFile) -> &'static str {
+    match kind {
+        RiskyFile::Swap => {
+            "The start replaces segments with any .swap files beside them, which is harmless only \
+             if the log cleaner left those intact"
+        }
+        RiskyFile::FutureReplica => {
+            "The start replaces a replica with its -future directory, which is harmless only if \
+             that has caught up"
+        }
+        RiskyFile::LogStart => {
+            "The start deletes the messages below the offset in log-start-offset-checkpoint. To \
+             keep them, set that offset to 0 on each broker, and audit again"
+        }
+        RiskyFile::OffsetIndex => {
+            "Kafka could take the newest segment for empty. To have its .index file rebuilt, move \
+             that file elsewhere, and audit again with --deep"
+        }
+    }
 }
 
 /// Takes the place of the wait for the other brokers if no order works.

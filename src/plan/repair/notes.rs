@@ -272,9 +272,9 @@ note_codes! {
     Remaining ShortRetention
         "These settings could delete messages that Kafka was still keeping."
         "Before the startup, correct server.properties, or back up these partitions.";
-    Remaining SwapFiles
-        "These partitions may have .swap files, with which Kafka replaces segments."
-        "Those were not checked. Before the startup, back up these partitions.";
+    Remaining ReplicaFiles
+        "Kafka trusts these files, although they could cost messages."
+        "Before the startup, back up these partitions.";
     Remaining UnprovenLevel
         "Recovery has not been tested with this metadata.version."
         "It was tested on Kafka 3.9.2, 4.0.2 and 4.4.0. Try the plan on a copy first.";

@@ -3,6 +3,7 @@
 
 mod overdue_segments;
 pub(super) mod removals;
+pub(super) mod risky_files;
 
 use crate::base::ids::Timestamp;
 use crate::evidence::Cluster;

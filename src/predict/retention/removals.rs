@@ -1,9 +1,10 @@
 //! What Kafka removes from the replicas of a broker as it starts, whoever is elected.
 
 use super::overdue_segments::find_overdue_segments;
+use super::risky_files::{RiskyFile, find_risky_files};
 use crate::base::ids::NodeId;
 use crate::evidence::Cluster;
-use crate::evidence::log_dirs::{DirSuffix, PartitionDir};
+use crate::evidence::log_dirs::PartitionDir;
 use crate::image::{Image, Partition};
 use std::collections::BTreeSet;
 
@@ -13,9 +14,8 @@ pub enum RemovalCause {
     /// A setting in the brokers' files that their disks do not agree with, such as
     /// `log.retention.ms=720`.
     Retention(String),
-    /// `.swap` files, which take the place of segments. Kafka does not check them first.
-    // Kafka: LogLoader.load deletes the segments that they cover, and renames them.
-    SwapFiles,
+    /// A file beside the segments, which Kafka trusts more than those.
+    File(RiskyFile),
 }
 
 /// The replicas that may lose messages for one cause.
@@ -60,24 +60,6 @@ impl Removal {
 
 pub(crate) fn find_removals(cluster: &Cluster, image: &Image) -> Vec<Removal> {
     let mut removals = find_overdue_segments(cluster, image);
-    removals.extend(find_swap_files(cluster, image));
+    removals.extend(find_risky_files(cluster, image));
     removals
-}
-
-fn find_swap_files(cluster: &Cluster, image: &Image) -> Option<Removal> {
-    let mut found = Removal::new(RemovalCause::SwapFiles);
-    for node in cluster.one_copy_per_node().into_iter().map(|index| &cluster.nodes[index]) {
-        let Some(broker) = node.id() else { continue };
-        for (_, dir) in node.partition_dirs() {
-            if dir.may_have_swap_file()
-                && let Some(topic) = image.topics().by_name(dir.topic())
-                && let Some(partition) = topic.partition(dir.partition)
-                && matches!(dir.suffix, None | Some(DirSuffix::Future))
-            {
-                found.add(broker, dir, partition, image);
-                found.needs_newer_bundle &= dir.has_swap_file.is_none();
-            }
-        }
-    }
-    (!found.brokers.is_empty()).then_some(found)
 }

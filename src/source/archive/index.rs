@@ -221,7 +221,7 @@ impl Archive {
             tar.read_and_describe_damage(entry, &mut |chunk| builder.push(&chunk));
             return self.keep_excerpt(builder, entry.size);
         }
-        if entry.size > MAX_ALWAYS_RETAINED_SIZE && !is_read_by_checks(&entry.name) {
+        if entry.size > MAX_ALWAYS_RETAINED_SIZE && !is_read_by_checks(&entry.name, entry.size) {
             return skipped_topic_data();
         }
 
@@ -420,16 +420,19 @@ fn is_partition_file(path: &Path) -> bool {
     }
 }
 
-/// Whether a topic's file matters. With an outline, no offset index is needed.
-fn is_read_by_checks(name: &Path) -> bool {
+/// Whether a topic's file matters.
+fn is_read_by_checks(name: &Path, size: u64) -> bool {
+    /// The offset index of the largest segment. One that is larger ends in padding.
+    const MAX_TRIMMED_INDEX_BYTES: u64 = 4 << 20;
     name.ends_with("leader-epoch-checkpoint")
+        || (has_extension(name, "index") && size <= MAX_TRIMMED_INDEX_BYTES)
         || ["log", "timeindex", "snapshot"].iter().any(|extension| has_extension(name, extension))
 }
 
 /// What to keep of a topic's large file that was read in full.
 fn shrink(name: &Path, size: u64, data: &MemberData, budget: &MemoryBudget) -> MemberData {
     /// Its last entry, and a torn one after that.
-    const TIME_INDEX_END_BYTES: usize = 24;
+    const INDEX_END_BYTES: usize = 24;
     let buffer = match data {
         MemberData::Plain { buffer, .. } => Arc::clone(buffer),
         MemberData::Pooled(segment) => Arc::new(segment.bytes()),
@@ -440,10 +443,10 @@ fn shrink(name: &Path, size: u64, data: &MemberData, budget: &MemoryBudget) -> M
         _ => return data.clone(),
     };
 
-    if buffer.len() as u64 != size || !is_read_by_checks(name) {
+    if buffer.len() as u64 != size || !is_read_by_checks(name, size) {
         skipped_topic_data()
-    } else if has_extension(name, "timeindex") {
-        MemberData::Excerpt(Arc::new(Excerpt::from_end(&buffer, TIME_INDEX_END_BYTES)))
+    } else if has_extension(name, "timeindex") || has_extension(name, "index") {
+        MemberData::Excerpt(Arc::new(Excerpt::from_end(&buffer, INDEX_END_BYTES)))
     } else if budget.try_take(size) {
         data.clone()
     } else {

@@ -248,6 +248,88 @@ fn changed_retention_names_the_topic_and_the_setting_and_gets_a_backup() {
     }
 }
 
+/// The folder, its bundles and an archive of it all have a file that can cost messages.
+#[track_caller]
+fn assert_needs_backup(dir: &Path, temp: &TempDir) {
+    assert_unproven(dir, "replica-files");
+    assert_eq!(outline(&audit(dir, &["."])), ["backup [4,5]", "start [1,4,5]"]);
+
+    let archive = temp.path().join("copy.tar.gz");
+    let packed = Command::new("tar").args(["-Sczf", arg(&archive), "-C", arg(dir), "."]).status();
+    assert!(packed.unwrap().success());
+    assert_eq!(gate(&[&archive]), json!([2, "replica-files"]));
+}
+
+#[test]
+fn future_replica_that_would_replace_its_source_gets_a_backup() {
+    let (temp, dir) = healthy();
+    let replica = dir.join("node-5/data/orders-0");
+    let future = dir.join("node-5/data/orders-0.26c13a46b2188ad7f01d83e2bfe25a77-future");
+    fs::create_dir(&future).unwrap();
+    fs::copy(replica.join("partition.metadata"), future.join("partition.metadata")).unwrap();
+    fs::write(future.join("00000000000000000000.log"), "").unwrap();
+    assert_needs_backup(&dir, &temp);
+
+    // The move was complete, and only the name is left to change.
+    fs::remove_dir_all(&future).unwrap();
+    fs::rename(replica, future).unwrap();
+    assert_ne!(gate(&[&dir])[1], "replica-files");
+}
+
+#[test]
+fn log_start_that_the_replica_does_not_confirm_gets_a_backup() {
+    let (temp, dir) = healthy();
+    let data = dir.join("node-5/data");
+    let epochs = data.join("orders-0/leader-epoch-checkpoint");
+    fs::write(data.join("log-start-offset-checkpoint"), "0\n1\norders 0 50\n").unwrap();
+    assert_needs_backup(&dir, &temp);
+
+    // This is what DeleteRecords leaves, and what a restart leaves if that has removed everything.
+    fs::write(&epochs, "0\n1\n0 50\n").unwrap();
+    assert_safe(&dir);
+    fs::write(data.join("log-start-offset-checkpoint"), "0\n1\norders 0 100\n").unwrap();
+    fs::write(&epochs, "0\n0\n").unwrap();
+    assert_safe(&dir);
+}
+
+#[test]
+fn offset_index_that_misses_the_end_gets_a_backup() {
+    let (temp, dir) = healthy();
+    let write_index = |offset: u32, position: u32| {
+        let entry = [offset.to_be_bytes(), position.to_be_bytes()].concat();
+        // An archive keeps only the end of a file of this size.
+        let path = dir.join("node-5/data/orders-0/00000000000000000000.index");
+        fs::write(path, entry.repeat(1000)).unwrap();
+    };
+    for (offset, position) in [(100, 0), (99, 50), (99, 4096)] {
+        write_index(offset, position);
+        assert_needs_backup(&dir, &temp);
+    }
+
+    // After a crash, Kafka rebuilds it.
+    let marker = dir.join("node-5/data/.kafka_cleanshutdown");
+    let aside = temp.path().join("marker");
+    fs::rename(&marker, &aside).unwrap();
+    assert_eq!(gate(&[&dir]), json!([0, null]));
+    fs::rename(aside, marker).unwrap();
+
+    for offset in [99, 0] {
+        write_index(offset, 0);
+        assert_safe(&dir);
+    }
+}
+
+#[test]
+fn segment_under_another_name_is_not_loaded() {
+    let (_temp, dir) = healthy();
+    let segment = dir.join("node-5/data/orders-0/00000000000000000000.log");
+    fs::write(segment.with_extension("old.log"), &fs::read(&segment).unwrap()[..100]).unwrap();
+    assert_safe(&dir);
+
+    fs::rename(&segment, segment.with_extension("old.log")).unwrap();
+    assert_eq!(gate(&[&dir])[0], 1);
+}
+
 #[test]
 fn file_that_kafka_would_swap_in_gets_a_backup() {
     let with_file = |suffix: &str| {
@@ -258,16 +340,9 @@ fn file_that_kafka_would_swap_in_gets_a_backup() {
     };
     for suffix in ["log.swap", "timeindex.swap"] {
         let (temp, dir) = with_file(suffix);
-        assert_unproven(&dir, "swap-files");
-        assert_eq!(outline(&audit(&dir, &["."])), ["backup [4,5]", "start [1,4,5]"]);
+        assert_needs_backup(&dir, &temp);
         let page = kraftlens(["verify", arg(&dir)]).out;
         assert!(page.contains(".swap files of topic orders on broker 5"), "{page}");
-
-        let archive = temp.path().join("copy.tar");
-        let packed =
-            Command::new("tar").args(["-cf", arg(&archive), "-C", arg(&dir), "."]).status();
-        assert!(packed.unwrap().success());
-        assert_eq!(gate(&[&archive]), json!([2, "swap-files"]));
 
         fs::remove_dir_all(dir.join("node-1/data/__cluster_metadata-0")).unwrap();
         let plan = temp.path().join("recovery.plan");
