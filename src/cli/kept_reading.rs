@@ -4,13 +4,15 @@ use super::commands::check::AssessedClusters;
 use super::context::{Context, InputRequest};
 use super::exit_status::Failure;
 use crate::base::error::Error;
+use crate::base::ids::Timestamp;
 use crate::diagnosis::DiagnoseOptions;
 use crate::image::State;
 use crate::image::rewind::require_known;
 use crate::log::{Moment, ServerProperties};
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 /// Only lines with the flags of the shell get one, so the flags are not among its keys.
 #[derive(Debug, Default)]
@@ -19,7 +21,12 @@ pub(crate) struct KeptReading {
     states: Slots<(PathBuf, Option<Moment>, bool), State>,
     server_properties: Slots<(PathBuf, Option<Moment>), Vec<ServerProperties>>,
     assessments: Slots<String, AssessedClusters>,
+    /// The log directories on disk that its diagnoses have read.
+    log_dirs: Mutex<BTreeSet<Arc<Path>>>,
+    /// When the first of them began.
+    diagnosed_at: OnceLock<Timestamp>,
     was_used: AtomicBool,
+    was_diagnosis_used: AtomicBool,
 }
 
 /// The first value and the latest one. Each may hold all nodes, so there is no room for more.
@@ -52,6 +59,29 @@ impl KeptReading {
     /// Whether it has supplied anything since the last call.
     pub(crate) fn take_was_used(&self) -> bool {
         self.was_used.swap(false, Ordering::Relaxed)
+    }
+
+    pub(crate) fn note_use_of_diagnosis(&self) {
+        self.was_diagnosis_used.store(true, Ordering::Relaxed);
+    }
+
+    /// If an earlier diagnosis has been used since the last call, when that was made.
+    pub(crate) fn take_time_of_used_diagnosis(&self) -> Option<Timestamp> {
+        if !self.was_diagnosis_used.swap(false, Ordering::Relaxed) {
+            return None;
+        }
+        self.diagnosed_at.get().copied()
+    }
+
+    pub(crate) fn log_dirs(&self) -> MutexGuard<'_, BTreeSet<Arc<Path>>> {
+        self.log_dirs.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn note_log_dirs(&self, assessed: &AssessedClusters) {
+        let nodes = assessed.clusters.iter().flat_map(|it| &it.cluster.nodes);
+        let dirs = nodes.flat_map(|node| &node.log_dirs);
+        let on_disk = dirs.filter(|dir| dir.exists && dir.storage.archive().is_none());
+        self.log_dirs().extend(on_disk.map(|dir| Arc::clone(&dir.path)));
     }
 
     /// `copy` returns `None` for a value that cannot be kept.
@@ -120,6 +150,16 @@ impl Context {
         let ignores_files = input.ignores_given_properties && !self.server_properties.is_empty();
         // The options cannot be compared, since they have room for states. Their text has them all.
         let key = format!("{:?}", (paths, options, input.at, input.needs, ignores_files));
-        kept.get_or_read(&kept.assessments, key, AssessedClusters::try_clone, read)
+        let mut is_new = false;
+        let assessed =
+            kept.get_or_read(&kept.assessments, key, AssessedClusters::try_clone, || {
+                is_new = true;
+                kept.diagnosed_at.get_or_init(Timestamp::now);
+                read().inspect(|assessed| kept.note_log_dirs(assessed))
+            });
+        if !is_new {
+            kept.note_use_of_diagnosis();
+        }
+        assessed
     }
 }

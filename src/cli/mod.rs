@@ -24,7 +24,7 @@ use crate::image::Needs;
 use crate::kafka::levels::NEXT_RELEASE;
 use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::{FileGroups, Moment};
-use crate::source::{ArchiveCache, STDIN};
+use crate::source::{ArchiveCache, STDIN, Storage};
 use args::at_flag::{AtArg, MomentSpec, resolve_at, settle};
 use args::global::GlobalArgs;
 use args::input_path;
@@ -34,6 +34,7 @@ use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser};
 use commands::Command;
 use context::Context;
 use exit_status::{CommandKind, CommandResult, Failure};
+use itertools::Itertools as _;
 use output::console::Console;
 use output::json_escapes::JsonEscaper;
 use output::messages::WarningsFirstWriter;
@@ -113,12 +114,16 @@ pub fn main() -> ExitCode {
     ExitCode::from(status)
 }
 
-/// Whether an argument names stdin as an input.
-fn reads_stdin(tokens: &[String]) -> bool {
+/// How many inputs come from other programs, or from the keyboard.
+fn count_piped_inputs(tokens: &[String]) -> usize {
     let previous = std::iter::once("").chain(tokens.iter().map(String::as_str));
-    previous.zip(tokens).any(|(previous, token)| {
-        [STDIN, "/dev/stdin"].contains(&token.as_str()) && previous != "--out"
-    })
+    let paths = previous.zip(tokens).filter_map(|(previous, token)| {
+        let joined = token.split_once('=').filter(|(option, _)| option.starts_with("--"));
+        let (option, value) = joined.unwrap_or((previous, token));
+        (option != "--out").then_some(if value == STDIN { "/dev/stdin" } else { value })
+    });
+    let is_typed = |path| path == "/dev/stdin" && std::io::stdin().is_terminal();
+    paths.unique().filter(|&path| is_typed(path) || Storage::Disk.is_pipe(path.as_ref())).count()
 }
 
 /// The times among the arguments depend on `--time-zone`, so it is set before they are parsed.
@@ -179,13 +184,13 @@ fn run(
         cli.note_unread_stdin(&matches, &ctx);
         // During a completion, the line on the screen is the one that is being typed.
         if !ctx.flags.quiet && !matches!(cli.command, Some(Command::Complete(_))) {
-            progress::show_while_silent(reads_stdin(&tokens));
+            progress::show_while_silent(count_piped_inputs(&tokens));
         }
     }
     console.set_color(cli.global.color);
     // The browser handles signals itself, because it has to restore the terminal.
     if cli.command.is_some() {
-        signal::handle_signals_as_init();
+        signal::handle_ending_signals();
     }
 
     let is_at_misplaced = cli.command.is_some() && cli.at.at.is_some();

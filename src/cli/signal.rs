@@ -2,18 +2,20 @@
 //! would die without a message, and leave the terminal in raw mode. Also catches Ctrl-C for
 //! commands that can stop in an orderly way.
 
+use super::output::progress;
 use crate::tui::{exit_by_signal, is_init_process};
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::iterator::Signals;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, mpsc};
 
-/// Whether Ctrl-C belongs to the prompt or the pager, and so must not end the process.
-static SURVIVES_SIGINT: AtomicBool = AtomicBool::new(false);
+/// A bit for each signal that belongs to the prompt, the pager or `--follow`, and so must not end
+/// the process.
+static SURVIVED_SIGNALS: AtomicU64 = AtomicU64::new(0);
 
 /// Leaves Ctrl-C to a child process.
 pub(super) fn survive_sigint() {
-    SURVIVES_SIGINT.store(true, Ordering::Relaxed);
+    SURVIVED_SIGNALS.fetch_or(1 << SIGINT, Ordering::Relaxed);
     drop(signal_hook::flag::register(SIGINT, Arc::default()));
 }
 
@@ -30,7 +32,8 @@ pub(super) fn remove_partial_files_on_signal() -> std::io::Result<()> {
         let Ok(mut signals) = receiver.recv() else { return };
         for signal in &mut signals {
             crate::export::remove_partial_files(|| {
-                if signal != SIGINT || !SURVIVES_SIGINT.load(Ordering::Relaxed) {
+                if SURVIVED_SIGNALS.load(Ordering::Relaxed) & (1 << signal) == 0 {
+                    progress::erase_before_exit();
                     exit_by_signal(signal);
                 }
             });
@@ -43,11 +46,11 @@ pub(super) fn remove_partial_files_on_signal() -> std::io::Result<()> {
     Ok(())
 }
 
-/// Lets Ctrl-C and SIGTERM end the first process of a container. Otherwise a debug container would
-/// delay the restart of Kafka's pod for all of its grace period.
-pub(super) fn handle_signals_as_init() {
-    if is_init_process() {
-        // If this fails, the container is only slower to stop.
+/// Lets Ctrl-C and SIGTERM erase the progress line, and end the first process of a container.
+/// Otherwise a debug container would delay the restart of Kafka's pod for all of its grace period.
+pub(super) fn handle_ending_signals() {
+    if is_init_process() || progress::may_be_shown() {
+        // If this fails, the line stays, or the container is slower to stop.
         drop(remove_partial_files_on_signal());
     }
 }
@@ -65,9 +68,7 @@ fn is_ignored(signal: i32) -> bool {
 
 /// Makes a signal set `flag`. If the flag is set already, the signal ends the process.
 pub(super) fn set_flag_on_signal(signal: i32, flag: &Arc<AtomicBool>) -> std::io::Result<()> {
-    if signal == SIGINT {
-        SURVIVES_SIGINT.store(true, Ordering::Relaxed);
-    }
+    SURVIVED_SIGNALS.fetch_or(1 << signal, Ordering::Relaxed);
     signal_hook::flag::register_conditional_shutdown(signal, 128 + signal, Arc::clone(flag))?;
     signal_hook::flag::register(signal, Arc::clone(flag)).map(drop)
 }
@@ -134,6 +135,7 @@ fn exit_with_error(message: &[u8]) -> ! {
     crate::tui::stop_drawing();
     crate::tui::restore_terminal();
     crate::export::try_remove_partial_files();
+    progress::erase_before_exit();
     write_stderr(message);
     signal_hook::low_level::exit(i32::from(super::exit_status::EXIT_ERROR))
 }

@@ -48,9 +48,9 @@ pub use state_machine::topics::{Topic, Topics};
 
 pub use progress::Progress;
 pub use record_data::{DecodeError, RecordData};
-pub(crate) use replay::state::ReplayPass;
 pub use replay::state::State;
 pub(crate) use replay::state::UnbrokenState;
+pub(crate) use replay::state::{PausedPass, ReplayPass};
 pub use replay::tally::{Tally, TypeTally};
 pub use replay::unapplied::NewerKafkaRecords;
 pub use state_machine::transaction::{Transaction, TransactionEnd};

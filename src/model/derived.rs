@@ -1,13 +1,13 @@
 //! Values derived from a whole state, computed once on first use.
 
-use super::{Id, Kind, Lifetimes, Object, ObjectData, Replica};
+use super::{Id, Kind, LifetimeFocus, Lifetimes, Object, ObjectData, Replica};
 use crate::base::lazy::get_or_init_parallel;
 use crate::base::sort::sorted_by_key;
 use crate::base::text::humanize_config_value;
-use crate::image::{ConfigResource, FieldSet, State};
+use crate::image::{ConfigResource, FieldSet, NoObserver, Observer, PausedPass, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self as kafka_configs, Scope};
-use crate::log::ServerProperties;
+use crate::log::{Log, ServerProperties};
 use crate::model::access::{AccessHistory, Authorizer, User, find_users};
 use crate::model::availability::MinIsrResolver;
 use crate::model::effective_configs::{
@@ -39,6 +39,7 @@ pub struct DerivedState<'a> {
     fully_replayed_state: Option<Arc<OnceLock<State>>>,
     /// `None` if the log is not to be read again.
     lifetimes: Option<Arc<OnceLock<Lifetimes>>>,
+    focused_lifetimes: OnceLock<Lifetimes>,
     authorizer: Arc<OnceLock<Authorizer>>,
     access_history: OnceLock<AccessHistory>,
     differing_broker_configs: OnceLock<Vec<KeyComparison>>,
@@ -83,6 +84,7 @@ impl<'a> DerivedState<'a> {
             controller_lifecycles: OnceLock::new(),
             fully_replayed_state: None,
             lifetimes: None,
+            focused_lifetimes: OnceLock::new(),
             authorizer: Arc::default(),
             access_history: OnceLock::new(),
             differing_broker_configs: OnceLock::new(),
@@ -166,6 +168,12 @@ impl<'a> DerivedState<'a> {
         Some(get_or_init_parallel(lifetimes, || Lifetimes::read(self.state.image())))
     }
 
+    /// Lifetimes that are sure to have that of an object, and perhaps no others.
+    pub(super) fn lifetimes_with(&self, id: &Id) -> Option<&Lifetimes> {
+        let focused = self.focused_lifetimes.get().filter(|it| it.focus.has(id));
+        focused.or_else(|| self.lifetimes())
+    }
+
     /// Does the replays that the fields of a kind would otherwise do when they first need them.
     pub(crate) fn read_history_of(&self, kind: Kind) {
         if kind != Kind::Partition {
@@ -204,17 +212,31 @@ impl<'a> DerivedState<'a> {
         let image = self.state.image();
         get_or_init_parallel(&self.access_history, || {
             if self.reads_log_again() {
-                let acls = self.authorizer().acls.clone();
-                AccessHistory::replay_with(
-                    &image.longest_log(),
-                    image,
-                    self.server_properties,
-                    acls,
-                )
+                self.replay_access(&image.longest_log(), &mut NoObserver).0
             } else {
                 AccessHistory::of_state(image, self.authorizer().clone())
             }
         })
+    }
+
+    fn replay_access(
+        &self,
+        log: &Arc<Log>,
+        other: &mut dyn Observer,
+    ) -> (AccessHistory, PausedPass) {
+        let acls = self.authorizer().acls.clone();
+        AccessHistory::replay_with(log, self.state.image(), self.server_properties, acls, other)
+    }
+
+    /// Reads the access history, and the lifetimes of a few objects, in one replay.
+    pub(crate) fn read_access_and_lifetimes(&self, focus: LifetimeFocus) {
+        self.focused_lifetimes.get_or_init(|| {
+            Lifetimes::read_during(self.state.image(), focus, |log, recorder| {
+                let (history, pass) = self.replay_access(log, recorder);
+                self.access_history.get_or_init(|| history);
+                pass
+            })
+        });
     }
 
     /// The keys in which nodes differ, may differ, or would without an override, in that order.

@@ -7,7 +7,8 @@ use super::{
 };
 use crate::base::ids::{Offset, Uuid};
 use crate::image::{
-    Change, EventFilter, Image, Observer, PartialChange, RecordResolver, ReplayPass, State, Topic,
+    Change, ConfigResource, EventFilter, Image, Observer, PartialChange, PausedPass,
+    RecordResolver, ReplayPass, State, Topic,
 };
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::{Log, Origin};
@@ -34,12 +35,53 @@ pub(crate) struct DeletedTopic {
 }
 
 /// The past of all objects but partitions, which know their own records.
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub(crate) struct Lifetimes {
     /// What the oldest files lead to, without partitions. `None` if the state itself was read
     /// from them.
     pub(crate) state: Option<State>,
     pub(crate) changes: LoggedChanges,
+    pub(super) focus: LifetimeFocus,
+}
+
+/// The objects whose lifetimes are read. A busy cluster has far more than a page shows.
+#[derive(Debug, Default)]
+pub(crate) struct LifetimeFocus {
+    /// With their configs. `None` for all.
+    pub(crate) topics: Option<Vec<(Uuid, Arc<str>)>>,
+    /// Whether ACLs, credentials, tokens and quotas are left out.
+    pub(crate) skips_users: bool,
+}
+
+impl LifetimeFocus {
+    pub(super) fn has(&self, id: &Id) -> bool {
+        match id {
+            Id::Topic(id) => self.has_topic(Some(*id), None),
+            Id::Config(resource, _) => self.has_configs_of(resource),
+            Id::Acl(_) | Id::Scram(..) | Id::Token(_) | Id::Quota(..) => !self.skips_users,
+            _ => true,
+        }
+    }
+
+    fn has_change(&self, change: &Change) -> bool {
+        match change {
+            Change::Topic { after: topic, .. } | Change::TopicRemoved { before: topic, .. } => {
+                self.has_topic(Some(topic.id()), Some(&**topic.name()))
+            }
+            Change::Config { resource, .. } => self.has_configs_of(resource),
+            Change::AclScramOrToken { .. } | Change::Quota { .. } => !self.skips_users,
+            _ => true,
+        }
+    }
+
+    fn has_configs_of(&self, resource: &ConfigResource) -> bool {
+        resource.kind != ConfigResourceType::TOPIC.0 || self.has_topic(None, Some(&*resource.name))
+    }
+
+    fn has_topic(&self, id: Option<Uuid>, name: Option<&str>) -> bool {
+        let Some(topics) = &self.topics else { return true };
+        topics.iter().any(|topic| Some(topic.0) == id || Some(&*topic.1) == name)
+    }
 }
 
 /// What happened after the oldest snapshot.
@@ -58,25 +100,44 @@ impl Lifetimes {
     pub(crate) fn read(image: &Image) -> Self {
         let has_older_files = image.log().may_have_unread_history();
         if !has_older_files && image.log().segments().is_empty() {
-            return Self { state: None, changes: LoggedChanges::default() };
+            return Self::default();
         }
 
         let log = image.longest_log();
-        let recorder = Recorder { log: &log, changes: LoggedChanges::default() };
-        let mut pass = ReplayPass::new(&log, recorder);
+        let mut pass = ReplayPass::new(&log, Recorder::new(&log, LifetimeFocus::default()));
         pass.read_all();
+        Self::finish(pass, image)
+    }
 
-        let (state, recorder) = pass.finish_with_observer();
-        Self { state: has_older_files.then_some(state), changes: recorder.changes }
+    /// The same, during a `replay` of that log which is needed anyway.
+    pub(super) fn read_during(
+        image: &Image,
+        focus: LifetimeFocus,
+        replay: impl FnOnce(&Arc<Log>, &mut dyn Observer) -> PausedPass,
+    ) -> Self {
+        let log = image.longest_log();
+        let mut recorder = Recorder::new(&log, focus);
+        let paused = replay(&log, &mut recorder);
+        Self::finish(paused.resume(&log, recorder), image)
+    }
+
+    fn finish(pass: ReplayPass<'_, Recorder<'_>>, image: &Image) -> Self {
+        let (state, Recorder { changes, focus, .. }) = pass.finish_with_observer();
+        Self { state: image.log().may_have_unread_history().then_some(state), changes, focus }
     }
 }
 
 struct Recorder<'a> {
     log: &'a Log,
+    focus: LifetimeFocus,
     changes: LoggedChanges,
 }
 
-impl Recorder<'_> {
+impl<'a> Recorder<'a> {
+    fn new(log: &'a Log, focus: LifetimeFocus) -> Self {
+        Self { log, focus, changes: LoggedChanges::default() }
+    }
+
     fn object_changed(&mut self, change: ObjectChange<'_>, time: EventTime) {
         let before = change.before.map(|data| Object::new(self.log, change.id.clone(), data));
         let after = change.after.map(|data| Object::new(self.log, change.id.clone(), data));
@@ -175,6 +236,9 @@ impl Observer for Recorder<'_> {
     }
 
     fn on_change(&mut self, record: RecordRef, change: &Change) {
+        if !self.focus.has_change(change) {
+            return;
+        }
         let Some(origin) = self.log.origin(record).filter(|origin| !origin.in_snapshot) else {
             return;
         };
@@ -232,7 +296,7 @@ impl<'a> DerivedState<'a> {
         // Without a record there is nothing to date, and no reason to read the log again.
         object.origin_record()?;
 
-        let changes = &self.lifetimes()?.changes;
+        let changes = &self.lifetimes_with(object.id())?.changes;
         let Some(replayed) = self.replayed_object(object) else {
             return upper_bounds(object);
         };
@@ -256,14 +320,14 @@ impl<'a> DerivedState<'a> {
         !time.is_exact
             && id.kind() != Kind::Partition
             && self
-                .lifetimes()
+                .lifetimes_with(id)
                 .is_some_and(|all| all.changes.first_kept_offsets.contains(&time.offset))
     }
 
     /// When its configs last changed, and when its last partition was added.
     fn topic_changes(&self, topic: &'a Topic) -> [Option<EventTime>; 2] {
-        let configs =
-            self.lifetimes().and_then(|all| all.changes.last_config_changes.get(topic.name()));
+        let lifetimes = self.lifetimes_with(&Id::Topic(topic.id()));
+        let configs = lifetimes.and_then(|all| all.changes.last_config_changes.get(topic.name()));
         let last = topic
             .partitions()
             .last()
@@ -298,7 +362,7 @@ impl<'a> DerivedState<'a> {
     pub(super) fn replayed_object(&self, object: &Object<'a>) -> Option<Object<'_>> {
         let state = match object.partition() {
             Some(_) => self.fully_replayed_state()?,
-            None => self.lifetimes()?.state.as_ref().unwrap_or(self.state()),
+            None => self.lifetimes_with(object.id())?.state.as_ref().unwrap_or(self.state()),
         };
         Object::find(state, object.id().clone()).filter(|other| are_equal(object, other))
     }

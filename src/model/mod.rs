@@ -33,7 +33,7 @@ pub use id::Id;
 pub(crate) use id::{mechanism_dir_name, quota_entity_name};
 pub use kind::Kind;
 pub use lifetime::Lifetime;
-pub(crate) use lifetime::{DeletedTopic, Lifetimes};
+pub(crate) use lifetime::{DeletedTopic, LifetimeFocus, Lifetimes};
 pub use lookup::ids;
 pub(crate) use lookup::{find_data_in_image, ids_in_image, static_config_ids};
 pub use object::Object;

@@ -66,7 +66,8 @@ pub(super) fn open_regular(path: &Path, links: Links) -> io::Result<(File, u64)>
 /// Opens a file that may be a pipe, such as a server log, and waits for its writer. Every link on
 /// the way must be permitted.
 pub(crate) fn open_stream(path: &Path) -> io::Result<File> {
-    Ok(checked(open_permitted(path, Links::FollowIfPermitted, Expected::Stream))?.0)
+    let (file, _) = checked(open_permitted(path, Links::FollowIfPermitted, Expected::Stream))?;
+    super::pipe::wait_for_start(file)
 }
 
 /// Whether only root and this user can change where a path leads, so that it is safe to write to.

@@ -39,6 +39,7 @@ pub(crate) use links::{
 };
 pub use live_files::Volume;
 pub use live_probe::{LiveProbe, SystemProbe};
+pub(crate) use pipe::{open_stdin, started_pipe_count};
 pub use storage::Overlay;
 pub(crate) use storage::{
     DirEntry, EntryKind, FileReader, FileVersion, Storage, default_to_current_dir,
@@ -231,8 +232,7 @@ const PIPE_OPEN_TIMEOUT: Duration = Duration::from_secs(2);
 /// Opens a file, with a timeout for named pipes, which block until there is a writer.
 fn open_with_pipe_timeout(path: &Path) -> io::Result<File> {
     if path == Path::new(STDIN) {
-        let stdin = std::os::fd::AsFd::as_fd(&io::stdin()).try_clone_to_owned();
-        return checked(stdin).map(File::from);
+        return open_stdin();
     }
     if !is_pipe(&checked(path.metadata())?) {
         return Ok(links::open_regular(path, Links::FollowIfPermitted)?.0);
@@ -242,9 +242,8 @@ fn open_with_pipe_timeout(path: &Path) -> io::Result<File> {
     // If no writer appears, the thread blocks until the process exits.
     std::thread::Builder::new().spawn(move || sender.send(checked(File::open(path))))?;
     let message = "nothing is writing to this pipe";
-    receiver
-        .recv_timeout(PIPE_OPEN_TIMEOUT)
-        .map_err(|_| io::Error::new(io::ErrorKind::TimedOut, message))?
+    let opened = receiver.recv_timeout(PIPE_OPEN_TIMEOUT);
+    pipe::wait_for_start(opened.map_err(|_| io::Error::new(io::ErrorKind::TimedOut, message))??)
 }
 
 fn is_pipe(metadata: &std::fs::Metadata) -> bool {

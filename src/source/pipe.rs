@@ -1,13 +1,39 @@
 //! Piped input, which can be read only once and may never end.
 
-use super::open_with_pipe_timeout;
+use super::{checked, is_pipe, open_with_pipe_timeout};
+use rustix::event::{PollFd, PollFlags, poll};
+use rustix::io::retry_on_intr;
+use std::fs::File;
 use std::io::{self, BufRead, Read};
+use std::os::fd::AsFd as _;
 use std::path::Path;
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::Duration;
 
 /// How long a writer may pause once it has begun. A failing disk needs half a minute for a block.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(120);
+
+static STARTED_PIPES: AtomicUsize = AtomicUsize::new(0);
+
+/// How many pipes have had their first bytes, or their end. Until then, the program at the other
+/// end may be asking the user a question.
+pub(crate) fn started_pipe_count() -> usize {
+    STARTED_PIPES.load(Ordering::Relaxed)
+}
+
+/// Returns a pipe once it can be read, and any other file at once.
+pub(super) fn wait_for_start(file: File) -> io::Result<File> {
+    if is_pipe(&checked(file.metadata())?) {
+        retry_on_intr(|| poll(&mut [PollFd::new(&file, PollFlags::IN)], None))?;
+        STARTED_PIPES.fetch_add(1, Ordering::Relaxed);
+    }
+    Ok(file)
+}
+
+pub(crate) fn open_stdin() -> io::Result<File> {
+    wait_for_start(checked(io::stdin().as_fd().try_clone_to_owned())?.into())
+}
 
 /// Reads ahead on a thread, so that a stalled writer can be detected.
 pub(super) struct PipeReader {
@@ -33,7 +59,7 @@ impl PipeReader {
         std::thread::Builder::new().spawn(move || {
             loop {
                 let mut chunk = vec![0; CHUNK_SIZE];
-                let read = match super::checked(file.read(&mut chunk)) {
+                let read = match checked(file.read(&mut chunk)) {
                     Err(error) if error.kind() == io::ErrorKind::Interrupted => continue,
                     read => read,
                 };

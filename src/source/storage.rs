@@ -279,6 +279,11 @@ impl Storage {
         self.stat(path).is_some_and(|(kind, _)| kind == EntryKind::Dir)
     }
 
+    /// Whether there is a pipe or a socket at a path.
+    pub(crate) fn is_pipe(&self, path: &Path) -> bool {
+        matches!(self, Self::Disk) && checked(path.metadata()).is_ok_and(|it| is_pipe(&it))
+    }
+
     /// Whether the path is something other than a regular file, such as a directory or a pipe.
     pub(crate) fn is_non_regular(&self, path: &Path) -> bool {
         self.stat(path).is_some_and(|(kind, _)| kind != EntryKind::File)

@@ -10,7 +10,9 @@ pub(crate) struct Hex<'a>(pub &'a [u8]);
 
 impl fmt::Display for Hex<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.0.iter().try_for_each(|byte| write!(f, "{byte:02x}"))
+        // Formatting each byte by itself takes ten times as long.
+        let digits = self.0.iter().flat_map(|byte| [byte >> 4, byte & 0xf]);
+        f.write_str(&String::from_iter(digits.filter_map(|it| char::from_digit(it.into(), 16))))
     }
 }
 

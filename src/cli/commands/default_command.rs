@@ -6,7 +6,7 @@ use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Failure};
 use crate::cli::output::console::Console;
 use crate::cli::output::guard::output_guard;
-use crate::cli::signal::handle_signals_as_init;
+use crate::cli::signal::handle_ending_signals;
 use crate::export::remove_partial_files;
 use crate::image::Needs;
 use crate::source::STDIN;
@@ -30,7 +30,7 @@ pub(crate) fn run(args: BrowseArgs, ctx: &Context, console: &mut Console<'_>) ->
         || args.path.iter().any(|path| path.as_os_str() == STDIN)
             && std::fs::File::open("/dev/tty").is_ok();
     if is_dumb_terminal || !console.is_terminal || !has_keyboard {
-        handle_signals_as_init();
+        handle_ending_signals();
         return check::info(&check::InfoArgs::new(args.path), ctx, console);
     }
     let server_properties = ctx.server_properties.clone();

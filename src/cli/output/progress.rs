@@ -3,8 +3,8 @@
 //! Work only registers a [`Job`] and counts. One thread draws, so the line also moves while the
 //! work reports nothing, and [`ProgressAwareWriter`] removes it before anything else is printed.
 
+use crate::source::started_pipe_count;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
-use rustix::event::{PollFd, PollFlags, poll};
 use rustix::termios::{LocalModes, tcgetattr, tcgetpgrp};
 use std::io::{self, IsTerminal as _, Write};
 use std::os::fd::AsFd;
@@ -30,6 +30,9 @@ static LINE: Mutex<Line> = Mutex::new(Line {
     pause_count: 0,
     is_in_output: false,
 });
+
+/// Whether [`Line::drawn`] is set, for those who cannot wait for the lock.
+static IS_DRAWN: AtomicBool = AtomicBool::new(false);
 
 struct Line {
     /// In the order in which they began.
@@ -67,6 +70,7 @@ impl Line {
             self.clear();
         }
 
+        IS_DRAWN.store(true, Relaxed);
         let (bar, _) = self.drawn.get_or_insert_with(|| (new_bar(look), look));
         if let Some(job) = counting {
             bar.update(|state| {
@@ -76,11 +80,14 @@ impl Line {
         } else {
             bar.tick();
         }
+        // At the end of the line, the echo of Ctrl-C would wrap, and leave the line behind.
+        let _ = io::stderr().write_all(b"\r");
     }
 
     fn clear(&mut self) {
         if let Some((bar, _)) = self.drawn.take() {
             bar.finish_and_clear();
+            IS_DRAWN.store(false, Relaxed);
         }
     }
 
@@ -108,24 +115,34 @@ fn new_bar([template, message]: [&'static str; 2]) -> ProgressBar {
 }
 
 /// From now on, shows the line whenever stderr is a terminal and nothing has been printed for a
-/// while. If the command `reads_stdin`, that waits for its first bytes: until then, the program at
-/// the other end may be asking a question.
-pub(crate) fn show_while_silent(reads_stdin: bool) {
-    if !io::stderr().is_terminal() || (reads_stdin && io::stdin().is_terminal()) {
+/// while. That waits for the first bytes of all piped inputs: until then, a program at the other
+/// end may be asking a question.
+pub(crate) fn show_while_silent(piped_input_count: usize) {
+    if !io::stderr().is_terminal() {
         return;
     }
     line().silent_since = Some(Instant::now());
 
     // Without a spare thread, the command runs without the line.
     let _ = std::thread::Builder::new().spawn(move || {
-        if reads_stdin {
-            let _ = poll(&mut [PollFd::new(&io::stdin(), PollFlags::IN)], None);
-        }
         loop {
             std::thread::sleep(REDRAW_EVERY);
-            line().draw();
+            if started_pipe_count() >= piped_input_count {
+                line().draw();
+            }
         }
     });
+}
+
+pub(crate) fn may_be_shown() -> bool {
+    line().silent_since.is_some()
+}
+
+/// For a process that ends at once. It takes no lock, so it is safe in a signal handler.
+pub(crate) fn erase_before_exit() {
+    if IS_DRAWN.swap(false, Relaxed) {
+        let _ = rustix::io::write(io::stderr(), b"\r\x1b[2K");
+    }
 }
 
 /// Removes the line for the rest of the process.

@@ -6,8 +6,8 @@ use super::{Acl, AclSet, Authorizer, AuthorizerSettings, Deciders, Period, Scope
 use crate::base::ids::{NodeId, Offset, Timestamp, Uuid};
 use crate::image::rewind::{Key, removals_of_unknown};
 use crate::image::{
-    Broker, Change, EventFilter, FieldSet, Image, Observer, PartialChange, RecordResolver,
-    ReplayPass, State,
+    Broker, Change, EventFilter, FieldSet, Image, NoObserver, Observer, PartialChange, PausedPass,
+    RecordResolver, ReplayPass, State,
 };
 use crate::kafka::codes::AclOperation;
 use crate::log::{FormerLog, Log, Reset, ServerProperties};
@@ -46,16 +46,18 @@ impl AccessHistory {
 
     /// Replays `log` as far as `image` goes. A running node may have written more since.
     pub(crate) fn replay(log: &Arc<Log>, image: &Image, files: &[ServerProperties]) -> Self {
-        Self::replay_with(log, image, files, AclSet::from_image(image))
+        Self::replay_with(log, image, files, AclSet::from_image(image), &mut NoObserver).0
     }
 
-    /// The same if the `acls` of `image` have been read already.
+    /// The same if the `acls` of `image` have been read already. `other` is told of the changes as
+    /// well, without those of partitions, and can finish the pass.
     pub(crate) fn replay_with(
         log: &Arc<Log>,
         image: &Image,
         files: &[ServerProperties],
         acls: AclSet,
-    ) -> Self {
+        other: &mut dyn Observer,
+    ) -> (Self, PausedPass) {
         // A missing file is no evidence of a change, so the last known ones still count.
         let mut last_known = BTreeMap::new();
         let mut settings_assumed_since = None;
@@ -69,9 +71,9 @@ impl AccessHistory {
         let last_known = Vec::from_iter(last_known.into_values());
 
         let recorder = AccessRecorder::new(log, image.provenance().offset, acls.supports_ranges);
-        let mut pass = ReplayPass::new(log, recorder);
+        let mut pass = ReplayPass::new(log, (recorder, other));
         pass.read_all();
-        let (_, recorder) = pass.pause();
+        let (paused, (recorder, _)) = pass.pause();
 
         let current_files = if files.is_empty() { &last_known } else { files };
         let settings =
@@ -81,7 +83,8 @@ impl AccessHistory {
             authorizer.has_later_acl = gets_acl_before_restart(image);
         }
         let former = log.former().map(|it| Box::new((it.reset, Self::replay_former(it, files))));
-        Self { settings_assumed_since, former, ..Self::from_recorder(recorder, authorizer, image) }
+        let history = Self::from_recorder(recorder, authorizer, image);
+        (Self { settings_assumed_since, former, ..history }, paused)
     }
 
     fn replay_former(former: &FormerLog, files: &[ServerProperties]) -> Self {
@@ -282,7 +285,23 @@ impl<'a> AccessRecorder<'a> {
     }
 }
 
-impl Observer for AccessRecorder<'_> {
+impl Observer for (AccessRecorder<'_>, &mut dyn Observer) {
+    fn on_partial_change(&mut self, record: RecordRef, change: PartialChange<'_>) {
+        self.0.on_partial_change(record, change);
+        self.1.on_partial_change(record, change);
+    }
+
+    fn event_filter(&self) -> EventFilter {
+        EventFilter::NoPartitions
+    }
+
+    fn on_change(&mut self, handle: RecordRef, change: &Change) {
+        self.0.on_change(handle, change);
+        self.1.on_change(handle, change);
+    }
+}
+
+impl AccessRecorder<'_> {
     fn on_partial_change(&mut self, record: RecordRef, change: PartialChange<'_>) {
         let broker = match change {
             PartialChange::Set(Change::Broker { after, .. }) => after.as_deref(),
@@ -300,11 +319,19 @@ impl Observer for AccessRecorder<'_> {
         }
     }
 
-    fn event_filter(&self) -> EventFilter {
-        EventFilter::NoPartitions
-    }
-
     fn on_change(&mut self, handle: RecordRef, change: &Change) {
+        // Finding the time of a record takes a search.
+        let is_relevant = match change {
+            Change::AclScramOrToken { before, after } => {
+                [before, after].into_iter().flatten().any(|it| self.read_entry(*it).is_some())
+            }
+            Change::Topic { .. } | Change::TopicRemoved { .. } | Change::Config { .. } => false,
+            _ => true,
+        };
+        if !is_relevant {
+            return;
+        }
+
         let time = record_time(self.log, handle);
         if time.is_some_and(|it| it.is_exact && it.offset > self.last_offset) {
             return;

@@ -67,7 +67,9 @@ impl<'a> KnownState<'a> {
     }
 
     fn with_authorizer(&self, authorizer: Authorizer) -> Self {
-        let state = Self::new(self.derived.state(), self.server_properties());
+        let derived =
+            DerivedState::with_server_properties(self.derived.state(), self.server_properties());
+        let state = Self::of(derived.with_authorizer_of(&self.derived));
         Self { supposed_authorizer: Some(Box::new(authorizer)), ..state }
     }
 }

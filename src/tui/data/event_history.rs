@@ -3,25 +3,23 @@
 use super::context::Context;
 use crate::base::ids::Offset;
 use crate::history::{
-    ClusterEvent, ClusterEventKind, ClusterHistory, EventRanking, HistoryOptions, Interval,
-    IntervalKind, PointInTime, RankedEvent, describe_fold, split_into_folds,
+    ClusterEvent, ClusterEventKind, ClusterHistory, EventRanking, HistoryOptions, IntervalKind,
+    PointInTime, RankedEvent, describe_fold, split_into_folds,
 };
 use crate::image::rewind::longest_log;
 use crate::query::tree::Secrets;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::collections::BTreeSet;
+use std::sync::{Arc, OnceLock};
 
 #[derive(Debug, Default)]
 pub(crate) struct EventHistory {
-    /// Each event, followed by what it unfolds to.
+    pub(crate) cluster: Arc<ClusterHistory>,
+    /// Each event or fold, followed by the events that it unfolds to.
     pub(crate) rows: Vec<EventRow>,
-    pub(crate) intervals: Vec<Interval>,
-    /// The titles of the events that began outages, by the first offset of the outage.
-    pub(crate) outage_causes: BTreeMap<Offset, String>,
-    /// How many partitions are offline from each point on.
-    pub(crate) offline_counts: Vec<(PointInTime, u64)>,
+    /// For each row, its text while it is folded, and then its effects. Only a filter reads them.
+    search_texts: OnceLock<Vec<Box<[String]>>>,
     /// The times of all events, unfolded and sorted, in milliseconds.
     pub(crate) event_times_ms: Vec<i64>,
     /// What a step in time goes through, ordered by the last offset.
@@ -39,7 +37,7 @@ pub(crate) struct EventHistory {
     pub(crate) unknown_phases: Vec<(i32, PointInTime, PointInTime)>,
 }
 
-/// An event, one of its effects, or a fold. Texts are raw.
+/// An event or a fold. [`EventHistory`] words it when it comes into view.
 #[derive(Debug)]
 pub(crate) struct EventRow {
     pub(crate) depth: usize,
@@ -47,24 +45,37 @@ pub(crate) struct EventRow {
     pub(crate) subtree_end: usize,
     pub(crate) start: PointInTime,
     pub(crate) end: PointInTime,
-    pub(crate) status: Status,
-    /// The text while it is folded, with its effects.
-    pub(crate) folded_text: String,
-    /// The text while it is unfolded; None for an effect.
-    pub(crate) event_title: Option<String>,
-    /// As `kraftlens history` takes it: `broker:2`.
-    pub(crate) object_selector: Option<String>,
-    /// Whether it only stands for the less important events between two others.
-    pub(crate) is_fold: bool,
+    content: RowContent,
+}
+
+#[derive(Debug)]
+enum RowContent {
+    Event(EventPlace),
+    /// Counts the less important events between two others.
+    Fold(Box<str>),
+}
+
+#[derive(Clone, Copy, Debug)]
+struct EventPlace {
+    /// The row of the event that it is a part of.
+    parent: Option<usize>,
+    /// Among the parts of that, or among the events of the history.
+    position: usize,
+}
+
+impl EventRow {
+    pub(crate) fn is_fold(&self) -> bool {
+        matches!(self.content, RowContent::Fold(_))
+    }
 }
 
 /// An event of the timeline, or a phase of a restart.
-#[derive(Clone, Debug)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct EventStep {
     pub(crate) start: PointInTime,
     pub(crate) last_offset: Offset,
-    /// Raw.
-    pub(crate) title: String,
+    /// An index into [`EventHistory::rows`].
+    pub(crate) row: usize,
 }
 
 impl EventHistory {
@@ -80,36 +91,39 @@ impl EventHistory {
     pub(crate) fn load(ctx: &Context, progress: &TaskProgress) -> Option<Self> {
         // At the end of the log, one replay serves the timeline and all pages.
         if ctx.log_position.is_end {
-            return Some(Self::new(&ctx.history_index(progress)?.cluster));
+            return Some(Self::new(Arc::clone(&ctx.history_index(progress)?.cluster)));
         }
 
         // If the files are gone, the history begins where the state does.
         let state_log = ctx.state.image().log();
         let log = longest_log(state_log, None);
-        Some(Self::new(&ClusterHistory::replay(&log, &history_options(ctx), progress)?))
+        Some(Self::new(ClusterHistory::replay(&log, &history_options(ctx), progress)?.into()))
     }
 
     /// Replays the log up to the state, so that no event tells what came later. None if canceled.
     pub(crate) fn load_past(ctx: &Context, progress: &TaskProgress) -> Option<Self> {
         let log = ctx.state.image().log();
-        Some(Self::new(&ClusterHistory::replay_from_earliest(
-            log,
-            &history_options(ctx),
-            progress,
-        )?))
+        let history = ClusterHistory::replay_from_earliest(log, &history_options(ctx), progress)?;
+        Some(Self::new(history.into()))
     }
 
-    fn new(history: &ClusterHistory) -> Self {
+    fn new(cluster: Arc<ClusterHistory>) -> Self {
+        let history = &*cluster;
         let mut event_times_ms: Vec<i64> =
             history.expanded_events().iter().map(|event| event.start.time.0).collect();
         event_times_ms.sort_unstable();
-        let mut rows = Vec::new();
+        let mut layout = Layout::default();
         let mut ranked = EventRanking::new(history).rank(&history.events);
         // The last event is what one sees while following a node, or stepping through time.
         let last = ranked.pop();
-        append_folded_rows(&ranked, 0, &mut rows);
+        layout.append_folded(&ranked, 0, 0);
         if let Some((_, event)) = last {
-            append_event_rows(event, 0, &mut rows);
+            layout.append_event(
+                event,
+                EventPlace { parent: None, position: ranked.len() },
+                0,
+                true,
+            );
         }
 
         let lane_broker_ids = history.intervals.iter().filter_map(|interval| match interval.kind {
@@ -118,29 +132,88 @@ impl EventHistory {
         });
         let lane_broker_ids = lane_broker_ids.collect();
 
-        let mut steps = Vec::new();
-        append_steps(&history.events, &mut steps);
+        let Layout { rows, mut steps } = layout;
         steps.sort_by_key(|step| step.last_offset);
         Self {
             rows,
             steps,
             event_times_ms,
             lane_broker_ids,
-            outage_causes: outage_causes(history),
-            intervals: history.intervals.clone(),
-            offline_counts: history.offline_counts.clone(),
+            search_texts: OnceLock::new(),
             log_range: history.replayed_range,
             has_ordinal_offsets: history.coverage.has_ordinal_offsets,
             may_miss_outages: history.coverage.may_miss_outages,
             unknown_health: history.coverage.unknown_health.clone(),
             unknown_phases: history.unknown_phases(),
+            cluster,
         }
+    }
+
+    /// `None` for a fold.
+    pub(crate) fn event(&self, row: &EventRow) -> Option<&ClusterEvent> {
+        let RowContent::Event(place) = row.content else { return None };
+        let siblings = match place.parent {
+            Some(parent) => &self.event(&self.rows[parent])?.children,
+            None => &self.cluster.events,
+        };
+        siblings.get(place.position)
+    }
+
+    pub(crate) fn status(&self, row: &EventRow) -> Status {
+        self.event(row).and_then(ClusterEvent::severity).map_or(Status::Plain, Status::from)
+    }
+
+    /// The text of a row while it is unfolded. Raw, like the next two.
+    pub(crate) fn title(&self, row: &EventRow) -> String {
+        self.describe(row, ClusterEvent::title)
+    }
+
+    /// Its text while it is folded, with its effects.
+    pub(crate) fn summary(&self, row: &EventRow) -> String {
+        self.describe(row, ClusterEvent::summary)
+    }
+
+    /// The lines that it unfolds to, before its events.
+    pub(crate) fn effects(&self, row: &EventRow) -> Vec<String> {
+        match self.event(row) {
+            // The details of a topic's event repeat its children.
+            Some(event) if event.is_aggregate() || event.children.is_empty() => event.details(),
+            _ => Vec::new(),
+        }
+    }
+
+    pub(crate) fn step_title(&self, step: &EventStep) -> String {
+        self.describe(&self.rows[step.row], ClusterEvent::title_without_duration)
+    }
+
+    fn describe(&self, row: &EventRow, of_event: fn(&ClusterEvent) -> String) -> String {
+        match &row.content {
+            RowContent::Fold(title) => title.to_string(),
+            RowContent::Event(_) => self.event(row).map(of_event).unwrap_or_default(),
+        }
+    }
+
+    /// For each row, its summary and then its effects, once they have been read.
+    pub(crate) fn search_texts(&self) -> Option<&[Box<[String]>]> {
+        self.search_texts.get().map(Vec::as_slice)
+    }
+
+    /// Slow, so call it from a task. None if canceled.
+    pub(crate) fn read_search_texts(&self, progress: &TaskProgress) -> Option<()> {
+        let mut texts: Vec<Box<[String]>> = Vec::with_capacity(self.rows.len());
+        for row in &self.rows {
+            progress.continue_unless_canceled()?;
+            texts.push(std::iter::once(self.summary(row)).chain(self.effects(row)).collect());
+        }
+        self.search_texts.get_or_init(|| texts);
+        Some(())
     }
 
     /// The moment that shows what an event did: its end, unless its first outage is over by then.
     pub(crate) fn telling_offset(&self, event: &EventRow) -> Offset {
         let offsets = event.start.offset..=event.end.offset;
-        let mut outages = self.intervals.iter().filter(|it| it.affected_partitions().is_some());
+        let mut outages =
+            self.cluster.intervals.iter().filter(|it| it.affected_partitions().is_some());
         let first = outages.find(|it| !it.began_before_log && offsets.contains(&it.start.offset));
         let Some(outage) = first else { return event.end.offset };
         if outage.is_ongoing || outage.end.offset > event.end.offset {
@@ -167,7 +240,7 @@ impl EventHistory {
     pub(crate) fn folds_around(&self, offset: Offset) -> impl Iterator<Item = usize> {
         (0..self.rows.len()).filter(move |index| {
             let row = &self.rows[*index];
-            row.is_fold && row.start.offset < offset && offset <= row.end.offset
+            row.is_fold() && row.start.offset < offset && offset <= row.end.offset
         })
     }
 
@@ -177,7 +250,7 @@ impl EventHistory {
         let mut rows = Vec::new();
         while index < end {
             let row = &self.rows[index];
-            if row.is_fold {
+            if row.is_fold() {
                 index += 1;
             } else {
                 rows.push(row);
@@ -196,93 +269,57 @@ pub(crate) fn history_options(ctx: &Context) -> HistoryOptions {
     }
 }
 
-fn outage_causes(history: &ClusterHistory) -> BTreeMap<Offset, String> {
-    let finder = history.causes();
-    let mut causes = BTreeMap::new();
-    for interval in &history.intervals {
-        if interval.affected_partitions().is_some()
-            && let Some(event) = finder.of(interval)
-        {
-            causes.insert(interval.start.offset, event.title_without_duration());
-        }
-    }
-    causes
+#[derive(Default)]
+struct Layout {
+    rows: Vec<EventRow>,
+    steps: Vec<EventStep>,
 }
 
-fn append_steps(events: &[ClusterEvent], steps: &mut Vec<EventStep>) {
-    for event in events {
+impl Layout {
+    /// Lists the most important events, and folds those between them. The first of `events` has
+    /// this position in the history.
+    fn append_folded(&mut self, events: &[RankedEvent<'_>], mut position: usize, depth: usize) {
+        for run in split_into_folds(events) {
+            if let [(_, event)] = run {
+                self.append_event(event, EventPlace { parent: None, position }, depth, true);
+            } else {
+                let index = self.rows.len();
+                let start = run[0].1.start;
+                let end = run.iter().map(|(_, event)| event.end).fold(start, PointInTime::max);
+                let content = RowContent::Fold(describe_fold(run).into());
+                self.rows.push(EventRow { depth, subtree_end: 0, start, end, content });
+                self.append_folded(run, position, depth + 1);
+                self.rows[index].subtree_end = self.rows.len();
+            }
+            position += run.len();
+        }
+    }
+
+    /// `needs_step` is false for the parts of an event that is a step itself.
+    fn append_event(
+        &mut self,
+        event: &ClusterEvent,
+        place: EventPlace,
+        depth: usize,
+        needs_step: bool,
+    ) {
+        let row = self.rows.len();
+        let ClusterEvent { start, end, .. } = *event;
+        let content = RowContent::Event(place);
+        self.rows.push(EventRow { depth, subtree_end: 0, start, end, content });
+
         // A restart ends in the state that it began in, so a step over it would show nothing.
-        if matches!(event.kind, ClusterEventKind::Restart { .. } | ClusterEventKind::RollingRestart)
-        {
-            append_steps(&event.children, steps);
-        } else {
-            let title = event.title_without_duration();
-            steps.push(EventStep { start: event.start, last_offset: event.end.offset, title });
+        let is_restart = matches!(
+            event.kind,
+            ClusterEventKind::Restart { .. } | ClusterEventKind::RollingRestart
+        );
+        if needs_step && !is_restart {
+            self.steps.push(EventStep { start, last_offset: end.offset, row });
         }
-    }
-}
-
-/// Lists the most important events, and folds those between them.
-fn append_folded_rows(events: &[RankedEvent<'_>], depth: usize, rows: &mut Vec<EventRow>) {
-    for run in split_into_folds(events) {
-        if let [(_, event)] = run {
-            append_event_rows(event, depth, rows);
-            continue;
+        for (position, child) in event.children.iter().enumerate() {
+            let place = EventPlace { parent: Some(row), position };
+            self.append_event(child, place, depth + 1, needs_step && is_restart);
         }
-
-        let index = rows.len();
-        rows.push(fold_row(run, depth));
-        append_folded_rows(run, depth + 1, rows);
-        rows[index].subtree_end = rows.len();
+        self.rows[row].subtree_end = self.rows.len();
     }
-}
-
-fn fold_row(events: &[RankedEvent<'_>], depth: usize) -> EventRow {
-    let start = events[0].1.start;
-    let title = describe_fold(events);
-    EventRow {
-        depth,
-        subtree_end: 0,
-        start,
-        end: events.iter().map(|(_, event)| event.end).fold(start, PointInTime::max),
-        status: Status::Plain,
-        folded_text: title.clone(),
-        event_title: Some(title),
-        object_selector: None,
-        is_fold: true,
-    }
-}
-
-fn append_event_rows(event: &ClusterEvent, depth: usize, rows: &mut Vec<EventRow>) {
-    let index = rows.len();
-    let start = event.start;
-    let end = event.end;
-    let status = event.severity().map_or(Status::Plain, Status::from);
-    let plain_row = |depth, subtree_end, folded_text| EventRow {
-        depth,
-        subtree_end,
-        start,
-        end,
-        status: Status::Plain,
-        folded_text,
-        event_title: None,
-        object_selector: None,
-        is_fold: false,
-    };
-    let event_title = Some(event.title());
-    let object_selector = event.selector_text();
-    rows.push(EventRow {
-        status,
-        event_title,
-        object_selector,
-        ..plain_row(depth, 0, event.summary())
-    });
-    // The details of a topic's event repeat its children.
-    if event.is_aggregate() || event.children.is_empty() {
-        for detail in event.details() {
-            rows.push(plain_row(depth + 1, rows.len() + 1, detail));
-        }
-    }
-    event.children.iter().for_each(|child| append_event_rows(child, depth + 1, rows));
-    rows[index].subtree_end = rows.len();
 }

@@ -346,7 +346,7 @@ fn step_by_event(
             // The events of one batch are one step.
             let batch = timeline.log().trusted_batch_at(step.last_offset);
             let last_offset = batch.map_or(step.last_offset, |it| it.header.last_offset());
-            available.push(EventStep { last_offset, ..step.clone() });
+            available.push(EventStep { last_offset, ..*step });
         }
     }
     if let Some(event) = adjacent_event(&available, from, forward) {

@@ -46,7 +46,8 @@ fn worst_row_is_first_and_only_the_wrong_cell_has_color() {
 fn verdict_is_that_of_the_moment() {
     let mut model = open_overview(DEMO, (120, 40));
     let history = browser(&model).ctx.event_history.clone().unwrap();
-    let outage = history.intervals.iter().find(|it| it.affected_partitions().is_some()).unwrap();
+    let outage =
+        history.cluster.intervals.iter().find(|it| it.affected_partitions().is_some()).unwrap();
     let first_seconds = Timestamp(outage.start.time.0 + 10_000);
 
     for (moment, subject, color) in [

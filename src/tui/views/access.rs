@@ -6,12 +6,12 @@
 //! ⊘ User:billing  topic invoices     WRITE, DESCRIBE  before 09:00:00  15:36:20
 //! ```
 
-use super::list_view::{ListRow, ListRows, ListView, Listing, SortOrder, UnbuiltRow};
+use super::list_view::{ListRow, ListRows, ListView, Listing, RowBuilder, SortOrder};
 use super::table::TableView;
 use super::{Target, View};
 use crate::answers::access::AccessReview;
 use crate::base::sort::sorted_by_key;
-use crate::base::text::{Thousands, counted};
+use crate::base::text::{Thousands, counted, escape};
 use crate::history::is_short_lived_acl;
 use crate::kafka::codes::AclResourceType;
 use crate::model::access::{AccessHistory, Reason, Right};
@@ -43,6 +43,33 @@ self_cell::self_cell!(
         dependent: Rights,
     }
 );
+
+struct RightRows {
+    listed: ListedRights,
+    notes: Vec<String>,
+}
+
+impl RowBuilder for RightRows {
+    fn row_count(&self) -> usize {
+        self.listed.borrow_dependent().len()
+    }
+
+    fn row(&self, index: usize) -> ListRow {
+        right_row(&self.listed.borrow_dependent()[index], &self.notes, self.listed.borrow_owner())
+    }
+
+    fn texts(&self, index: usize) -> Vec<String> {
+        let right = &self.listed.borrow_dependent()[index];
+        let cells = right_cells(right, self.listed.borrow_owner());
+        let texts = cells.iter().map(String::as_str).chain([permission(right)]);
+        texts.map(|text| escape(text).into_owned()).collect()
+    }
+
+    fn first_cell(&self, index: usize) -> Option<String> {
+        let principal = &self.listed.borrow_dependent()[index].scope.principal;
+        Some(escape(&principal.to_string()).into_owned())
+    }
+}
 
 /// All rights, or those of one user or on one topic.
 pub(crate) fn open(subject: Option<Subject>) -> Box<dyn View> {
@@ -92,13 +119,6 @@ fn load(
     }
 
     let rights = listed.borrow_dependent();
-    let mut rows = Vec::with_capacity(rights.len());
-    for right in rights {
-        progress.continue_unless_canceled()?;
-        let cells = right_cells(right, ctx);
-        rows.push(UnbuiltRow::new(cells.iter().map(String::as_str).chain([permission(right)])));
-    }
-
     let empty = format!("{} {}", review.summary, notes.join(" "));
     let mut listing =
         Listing::new(Vec::new(), empty).with_summary(summary).with_command_line("access");
@@ -113,10 +133,7 @@ fn load(
         listing.legend = format!("{hidden} short-lived not shown · a shows all");
     }
 
-    let build = move |index: usize| {
-        right_row(&listed.borrow_dependent()[index], &notes, listed.borrow_owner())
-    };
-    Some(Listing { rows: ListRows::OnDemand { rows, build: Box::new(build) }, ..listing })
+    Some(Listing { rows: ListRows::on_demand(RightRows { listed, notes }), ..listing })
 }
 
 /// None if canceled.

@@ -3,7 +3,6 @@
 
 use super::list_view::{
     Collector, Fed, ListOrTable, ListRow, ListRows, ListView, Listing, QueryTable, RowKind,
-    UnbuiltRow,
 };
 use super::{View, split_args};
 use crate::base::ids::Offset;
@@ -160,9 +159,9 @@ fn states_around_last_change(
 
         let time = short_time(event.start.time, ctx.time_with_obvious_date());
         states.description = if position < event.last_offset {
-            format!("since {time}, part of an event: {}", event.title)
+            format!("since {time}, part of an event: {}", history.step_title(event))
         } else {
-            format!("at {time}, the last event: {}", event.title)
+            format!("at {time}, the last event: {}", history.step_title(event))
         };
         if states.differ(ctx) {
             return Ok(Some(states));
@@ -357,11 +356,7 @@ impl ComparedStates {
         let empty = answer.describe_equality();
         let summary = format!("{}{notes} {}", Thousands(totals.changes), self.description);
         let command_line = self.command_line.clone();
-        Some(Listing {
-            command_line,
-            rows,
-            ..Listing::new(Vec::new(), empty).with_summary(summary)
-        })
+        Some(Listing { command_line, ..Listing::new(rows, empty).with_summary(summary) })
     }
 }
 
@@ -372,12 +367,9 @@ fn ask<T>(comparison: &Comparison<'_>, read: impl FnOnce(&DiffQuestion<'_, '_>) 
 
 fn list_rows(mut lines: Vec<SummaryRow>, reveal: bool) -> ListRows {
     lines.truncate(MAX_LISTED_CHANGES);
-    let rows = lines.iter().map(|line| UnbuiltRow::new(cells(line))).collect();
-    let build = move |index: usize| {
-        let line = &lines[index];
+    ListRows::of_items(lines, move |line| {
         with_details(ListRow::new(Status::Plain, cells(line)), line, reveal)
-    };
-    ListRows::OnDemand { rows, build: Box::new(build) }
+    })
 }
 
 fn cells(line: &SummaryRow) -> [String; 3] {

@@ -196,7 +196,7 @@ pub(crate) fn describe_broker_state(broker: &Broker, ctx: &Context) -> (Status, 
 /// ` 48m`, or ` > 48m`. `None` if it is unknown, or less than a second.
 fn describe_time_in_phase(broker: &Broker, phase: BrokerPhase, ctx: &Context) -> Option<String> {
     // The history may reach back before the snapshot that the state is built on.
-    let mut intervals = ctx.event_history.iter().flat_map(|events| events.intervals.iter().rev());
+    let mut intervals = ctx.event_history.iter().flat_map(|it| it.cluster.intervals.iter().rev());
     let interval = intervals.find(|interval| {
         matches!(interval.kind, IntervalKind::Broker { id, .. } if id == broker.id)
             && interval.start.offset <= ctx.log_position.offset

@@ -1,6 +1,6 @@
 //! The problems, a line each. The details have their consequences, fixes and objects.
 
-use super::list_view::{ListRow, ListView, Listing, MAX_ROWS};
+use super::list_view::{ListRow, ListRows, ListView, Listing, MAX_ROWS};
 use super::table::TableView;
 use super::{Target, View};
 use crate::base::problem::Severity;
@@ -94,11 +94,11 @@ pub(crate) fn open_affected(
     Some(
         ListView::open(code, columns, &[], move |ctx, _, progress| {
             let affected = list_affected_objects(code, consequence, MAX_ROWS, ctx, progress)?;
-            let rows = affected.listed.into_iter().map(|object| {
-                ListRow::new(Status::Plain, [object.name, object.description])
-                    .with_target(Target::PathOrSelector(object.tree_path))
+            let rows = ListRows::of_items(affected.listed, |object| {
+                ListRow::new(Status::Plain, [&object.name, &object.description])
+                    .with_target(Target::PathOrSelector(object.tree_path.clone()))
             });
-            let listing = Listing::new(rows.collect(), "Nothing has this problem at this moment.");
+            let listing = Listing::new(rows, "Nothing has this problem at this moment.");
             Some(listing.with_total(affected.count).with_command_line("audit -v"))
         })
         .needing(Needs::Health),

@@ -15,7 +15,7 @@ use crate::render::formats::caveats::{CaveatColumns, Caveats};
 use crate::render::formats::markdown::{write_header, write_page, write_row};
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::{Page, Row, Tone};
-use crate::source::open_stream;
+use crate::source::{open_stdin, open_stream};
 use encoding_rs_io::DecodeReaderBytes;
 use itertools::Itertools as _;
 use serde::Serialize;
@@ -55,8 +55,7 @@ pub(super) fn prepare(args: &mut DiffArgs) -> Result<Option<PlanFile>, Failure> 
 }
 
 fn read_plan(path: &Path) -> io::Result<Vec<u8>> {
-    let input: Box<dyn Read> =
-        if path == Path::new("-") { Box::new(io::stdin()) } else { Box::new(open_stream(path)?) };
+    let input = if path == Path::new("-") { open_stdin() } else { open_stream(path) }?;
     let mut bytes = Vec::new();
     // `diff -o jsonl > FILE` writes UTF-16 in Windows PowerShell.
     DecodeReaderBytes::new(input).take(MAX_PLAN_BYTES + 1).read_to_end(&mut bytes)?;

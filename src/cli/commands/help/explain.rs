@@ -16,7 +16,7 @@ use crate::query::tree::Secrets;
 use crate::render::formats::json;
 use crate::render::formats::rows::DocumentFormat;
 use crate::render::{Page, Row};
-use crate::source::{STDIN, Storage, open_stream};
+use crate::source::{STDIN, Storage, open_stdin, open_stream};
 use clap::Args;
 use encoding_rs_io::DecodeReaderBytesBuilder;
 use flate2::bufread::MultiGzDecoder;
@@ -351,11 +351,8 @@ fn is_rotation_of(path: &Path, current: &Path) -> bool {
 
 /// `None` if it is empty.
 fn open_server_log(path: &Path) -> io::Result<Option<Box<dyn BufRead>>> {
-    let mut input: Box<dyn BufRead> = if path == Path::new(STDIN) {
-        Box::new(io::stdin().lock())
-    } else {
-        Box::new(BufReader::new(open_stream(path)?))
-    };
+    let file = if path == Path::new(STDIN) { open_stdin() } else { open_stream(path) }?;
+    let mut input: Box<dyn BufRead> = Box::new(BufReader::new(file));
     if input.fill_buf()?.starts_with(&[0x1f, 0x8b]) {
         input = Box::new(BufReader::new(MultiGzDecoder::new(input)));
     }

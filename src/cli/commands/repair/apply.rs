@@ -105,7 +105,7 @@ fn read_plan(path: &Path) -> Result<RecoveryPlan, Failure> {
         return Ok(RecoveryPlan::parse(&bytes)?);
     }
 
-    let mut stdin = std::io::stdin();
+    let mut stdin = crate::source::open_stdin().map_err(read_error)?;
     let mut bytes = Vec::new();
     if !stdin.is_terminal() {
         stdin.read_to_end(&mut bytes).map_err(read_error)?;

@@ -310,11 +310,19 @@ impl<'a> NativeShell<'a> {
 
         let is_from_reading = ctx.kept.as_ref().is_some_and(|kept| kept.take_was_used())
             || (matches!(command, Command::Tree(_)) && ctx.reads_same_state(self.ctx));
+        let unwatched_since = self.reading.take_time_of_unwatched_diagnosis();
         if is_from_reading && let Some(changes) = changes {
             console.out.flush()?;
             console.note(&format!(
                 "{} since the shell read the files; to see the changes, start a new shell",
                 changes.description
+            ))?;
+        } else if let Some(time) = unwatched_since {
+            console.out.flush()?;
+            console.note(&format!(
+                "the partition directories were read at {}, and may have changed since; `audit` \
+                 checks them as they are now",
+                HumanTime(time)
             ))?;
         }
         result
@@ -364,8 +372,7 @@ enum KeptUsage {
     Assessment,
     /// It reads the log by itself, and must not mix that with older files.
     IfUnchanged,
-    /// It compares two readings, or vouches for the files as they are. That includes those of the
-    /// partitions, which are not watched.
+    /// It compares two readings, or vouches for the files as they are.
     Nothing,
 }
 

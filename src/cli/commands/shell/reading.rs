@@ -2,6 +2,7 @@
 
 use super::watched_files::{Changes, WatchedFiles};
 use crate::base::error::Result;
+use crate::base::ids::Timestamp;
 use crate::cli::args::contradictions::StateCaveats;
 use crate::cli::commands::tree::PageSources;
 use crate::cli::context::Context;
@@ -72,6 +73,15 @@ impl Reading {
 
     pub(super) fn find_changes(&self) -> Option<Changes> {
         self.files.find_changes()
+    }
+
+    /// If an answer since the last call has come from an earlier diagnosis, and its files could
+    /// have changed unnoticed, when that diagnosis was made.
+    pub(super) fn take_time_of_unwatched_diagnosis(&self) -> Option<Timestamp> {
+        let kept = self.kept.as_ref()?;
+        let time = kept.take_time_of_used_diagnosis()?;
+        let is_watched = kept.log_dirs().iter().all(|dir| self.files.covers(dir));
+        (!is_watched).then_some(time)
     }
 
     /// Whether a page or a check has diagnosed the files.

@@ -3,39 +3,41 @@
 use crate::base::text::join_and;
 use crate::cli::context::{Context, InputRequest};
 use crate::log::{METADATA_DIR, ServerProperties, has_kafka_name};
-use crate::source::Storage;
+use crate::source::{FileVersion, Storage, default_to_current_dir};
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
-use std::os::unix::fs::MetadataExt as _;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::path::{Path, PathBuf};
-use std::time::SystemTime;
 
 /// A notice counts the other files.
 const MAX_NAMED_FILES: usize = 3;
+const META_PROPERTIES: &str = "meta.properties";
 
-/// What changes when a file is written, replaced or given away, or a directory gains or loses an
-/// entry.
+/// Beside the metadata and the configs. Each line looks at all of them, and a broker can have
+/// millions.
+const MAX_OTHER_FILES: usize = 3_000;
+
+/// All that a diagnosis can learn from a path.
 #[derive(Debug, PartialEq, Eq)]
 struct Stamp {
-    inode: u64,
-    size: u64,
-    modified: Option<SystemTime>,
-    /// With the owner, these decide whether Kafka can start on it.
-    permissions: u32,
-    owner: (u32, u32),
+    /// It also changes with the owner, the mode, and the entries of a directory.
+    version: FileVersion,
+    /// These three change without a write.
+    is_locked: bool,
+    is_disk_full: bool,
+    is_disk_read_only: bool,
 }
 
 impl Stamp {
-    /// `None` for a missing file, a pipe, or a member of an archive.
-    #[expect(clippy::disallowed_methods, reason = "only a file on disk can change")]
+    /// `None` for a missing file, or a member of an archive.
     fn of(path: &Path) -> Option<Self> {
-        let found = path.metadata().ok().filter(|it| it.is_file() || it.is_dir())?;
+        let disk = Storage::Disk;
+        // Each log directory has one of these.
+        let volume = if path.ends_with(META_PROPERTIES) { disk.volume(path) } else { None };
         Some(Self {
-            inode: found.ino(),
-            size: found.len(),
-            modified: found.modified().ok(),
-            permissions: found.mode(),
-            owner: (found.uid(), found.gid()),
+            version: disk.version(path)?,
+            is_locked: path.ends_with(".lock") && disk.is_locked(path),
+            is_disk_full: volume.is_some_and(|it| it.is_full()),
+            is_disk_read_only: volume.is_some_and(|it| it.is_read_only),
         })
     }
 }
@@ -47,10 +49,13 @@ struct WatchedFile {
     is_read_once: bool,
 }
 
-/// The metadata, the configs and the listings of the log directories. The files of partitions are
-/// too many to look at before each line.
+/// The metadata and the configs, and all other files of the inputs if they are few.
 #[derive(Debug, Default)]
-pub(super) struct WatchedFiles(BTreeMap<PathBuf, WatchedFile>);
+pub(super) struct WatchedFiles {
+    files: BTreeMap<PathBuf, WatchedFile>,
+    /// The canonical paths below which every file is watched.
+    whole_dirs: BTreeSet<PathBuf>,
+}
 
 /// The files that have changed.
 pub(super) struct Changes {
@@ -67,13 +72,42 @@ impl WatchedFiles {
         for file in &ctx.server_properties {
             files.watch(&file.path, true);
         }
+        let mut roots = Vec::new();
         for given in ctx.several_inputs.iter().map(PathBuf::as_path).chain([path]) {
             files.watch(given, Storage::Disk.is_file(given) && !has_kafka_name(given));
+            roots.push(given.to_owned());
         }
         for copy in ctx.catalog(&[path.to_owned()], input).copy_dirs() {
             files.watch_copy(copy);
+            roots.push(copy.to_owned());
         }
+        files.watch_trees(&roots);
         files
+    }
+
+    /// The upper levels come first, since that is where a new node would show.
+    fn watch_trees(&mut self, roots: &[PathBuf]) {
+        let max_count = self.files.len() + MAX_OTHER_FILES;
+        let mut pending = VecDeque::from(roots.to_vec());
+        let mut listed = BTreeSet::new();
+        while let Some(dir) = pending.pop_front() {
+            if !Storage::Disk.is_dir(&dir) || !listed.insert(Storage::Disk.canonical(&dir)) {
+                continue;
+            }
+            for path in Storage::Disk.list(&dir).unwrap_or_default() {
+                if self.files.len() == max_count {
+                    return;
+                }
+                self.watch(&path, false);
+                pending.push_back(path);
+            }
+        }
+        self.whole_dirs = listed;
+    }
+
+    /// Whether every change below a directory is noticed.
+    pub(super) fn covers(&self, dir: &Path) -> bool {
+        self.whole_dirs.contains(&Storage::Disk.canonical(default_to_current_dir(dir)))
     }
 
     /// `copy` is a log directory, a metadata directory, a folder of loose files, or one of these.
@@ -86,7 +120,7 @@ impl WatchedFiles {
         }
 
         self.watch(copy, false);
-        self.watch(&copy.join("meta.properties"), false);
+        self.watch(&copy.join(META_PROPERTIES), false);
         for around in dir.ancestors().take(3) {
             for name in ServerProperties::USUAL_PATHS {
                 self.watch(&around.join(name), false);
@@ -102,12 +136,16 @@ impl WatchedFiles {
     }
 
     fn watch(&mut self, path: &Path, is_read_once: bool) {
+        // A pipe changes by being read.
+        if Storage::Disk.is_pipe(path) {
+            return;
+        }
         let file = || WatchedFile { stamp: Stamp::of(path), is_read_once };
-        self.0.entry(path.to_owned()).or_insert_with(file);
+        self.files.entry(path.to_owned()).or_insert_with(file);
     }
 
     pub(super) fn find_changes(&self) -> Option<Changes> {
-        let changed = self.0.iter().filter(|(path, file)| Stamp::of(path) != file.stamp);
+        let changed = self.files.iter().filter(|(path, file)| Stamp::of(path) != file.stamp);
         let (paths, files): (Vec<&Path>, Vec<&WatchedFile>) =
             changed.map(|(path, file)| (path.as_path(), file)).unzip();
         if paths.is_empty() {
@@ -122,7 +160,8 @@ fn describe(changed: &[&Path]) -> String {
     let (metadata, mut others): (Vec<&Path>, Vec<&Path>) =
         changed.iter().copied().partition(|path| is_metadata(path));
     // Saving a file also changes its directory.
-    others.retain(|dir| !changed.iter().any(|path| path.parent() == Some(*dir)));
+    let parents = BTreeSet::from_iter(changed.iter().filter_map(|path| path.parent()));
+    others.retain(|dir| !parents.contains(dir));
 
     let mut names = Vec::new();
     if !metadata.is_empty() {
@@ -138,8 +177,6 @@ fn describe(changed: &[&Path]) -> String {
 }
 
 fn is_metadata(path: &Path) -> bool {
-    let has_extension = |wanted: &str| path.extension().is_some_and(|found| found == wanted);
     path.ancestors().take(2).any(|it| it.ends_with(METADATA_DIR))
-        || has_extension("log")
-        || has_extension("checkpoint")
+        || path.extension().is_some_and(|it| it == "checkpoint")
 }

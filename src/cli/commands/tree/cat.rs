@@ -167,7 +167,13 @@ fn show_text<'a>(
         Vec::from_iter(args.entries.nodes.iter().map(|it| (it, look_up(it, cwd, derived))));
     let subjects = lookups.iter().flat_map(|(it, lookup)| possible_subjects(it, lookup, &tree));
     let subjects = Vec::from_iter(subjects);
-    let background = || pages.background(&args.entries.path, &subjects, ctx);
+    let has_earlier_findings = pages.has_findings();
+    let background = || {
+        if has_earlier_findings && let Some(kept) = &ctx.kept {
+            kept.note_use_of_diagnosis();
+        }
+        pages.background(&args.entries.path, &subjects, ctx)
+    };
     let mut printer = TextPrinter {
         tree,
         derived,

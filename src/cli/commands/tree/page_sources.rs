@@ -5,9 +5,9 @@ use crate::cli::commands::check::premises::assess_cluster;
 use crate::cli::context::Context;
 use crate::cli::output::progress::start_spinner;
 use crate::history::HistoryIndex;
-use crate::image::State;
+use crate::image::{Image, State};
 use crate::log::ServerProperties;
-use crate::model::{DerivedState, Kind};
+use crate::model::{DerivedState, LifetimeFocus};
 use crate::plan::Premises;
 use crate::render::subject::{ProblemMarks, StopPredictions, Subject, build_history_index_for};
 use crate::source::heap::release_free_pages;
@@ -80,10 +80,11 @@ impl<'a> PageSources<'a> {
         self.keep_findings(findings, ctx);
         self.history.get_or_init(|| history);
 
-        // The diagnosis has been freed by now, which makes room for the other replays.
+        // The diagnosis has been freed by now, which makes room for the other replay.
         release_free_pages();
         if subjects.iter().any(|it| matches!(it, Subject::Topic(_) | Subject::User(_))) {
-            side_by_side(|| derived.access_history(), || derived.read_history_of(Kind::Config));
+            let focus = wanted.map(|it| lifetime_focus(it, derived.state().image()));
+            derived.read_access_and_lifetimes(focus.unwrap_or_default());
         }
     }
 
@@ -92,6 +93,17 @@ impl<'a> PageSources<'a> {
         if findings.is_some() || !ctx.interrupted.load(Ordering::Relaxed) {
             self.findings.get_or_init(|| findings);
         }
+    }
+}
+
+fn lifetime_focus(subjects: &[Subject], image: &Image) -> LifetimeFocus {
+    let topics = subjects.iter().filter_map(|subject| match subject {
+        Subject::Topic(name) | Subject::Partition(name, _) => image.topics().by_name(name),
+        _ => None,
+    });
+    LifetimeFocus {
+        topics: Some(topics.map(|topic| (topic.id(), topic.name().clone())).collect()),
+        skips_users: !subjects.iter().any(|it| matches!(it, Subject::User(_))),
     }
 }
 

@@ -30,7 +30,7 @@ use std::sync::{Arc, OnceLock};
 #[derive(Debug)]
 pub struct HistoryIndex {
     log: Arc<Log>,
-    pub(crate) cluster: ClusterHistory,
+    pub(crate) cluster: Arc<ClusterHistory>,
     /// All events before folding. Steps refer to them by position.
     events: Vec<ClusterEvent>,
     entries: IndexEntries,
@@ -142,9 +142,10 @@ impl HistoryIndex {
         progress: &dyn Progress,
     ) -> Option<(Self, Option<State>)> {
         if log.segments().is_empty() {
+            let cluster = ClusterHistory { coverage: Coverage::of_log(log), ..Default::default() };
             let index = Self {
                 log: Arc::clone(log),
-                cluster: ClusterHistory { coverage: Coverage::of_log(log), ..Default::default() },
+                cluster: Arc::new(cluster),
                 events: Vec::new(),
                 entries: IndexEntries::default(),
                 unknown_acl_removals: OnceLock::new(),
@@ -165,7 +166,7 @@ impl HistoryIndex {
         let events = recorder.events.clone();
         let mut entries = recorder.index_entries.take().unwrap_or_default();
         entries.steps_by_topic.values_mut().for_each(Vec::shrink_to_fit);
-        let cluster = recorder.into_history(offline_counts, Coverage::of_log(log));
+        let cluster = Arc::new(recorder.into_history(offline_counts, Coverage::of_log(log)));
         let unknown_acl_removals = OnceLock::new();
         let index = Self { log: Arc::clone(log), cluster, events, entries, unknown_acl_removals };
         Some((index, Some(state)))

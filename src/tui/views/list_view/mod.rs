@@ -9,7 +9,7 @@ mod rows;
 pub(super) use collector::{Collector, total_text};
 pub(super) use or_table::ListOrTable;
 pub(super) use query_table::{Fed, QueryTable, RowKind};
-pub(super) use rows::{ListRows, UnbuiltRow};
+pub(super) use rows::{ListRows, RowBuilder};
 
 use super::table::TableView;
 use super::{CustomDetails, Response, Selection, Target, TitleSummary, View, split_args};
@@ -33,12 +33,12 @@ use crate::tui::widgets::text_filter::{Matcher, looks_like_condition, split_afte
 use ratatui::text::Line;
 use std::sync::Arc;
 
-/// The most rows of a list that could have one for each partition. Unlike those of a table, they
-/// all have their texts.
+/// The most rows of a list that could have one for each partition.
 pub(super) const MAX_ROWS: usize = 50_000;
 /// A longer list asks for all the room anyway, whether its rows wrap or not.
 const MAX_MEASURED_ROWS: usize = 40;
-const MAX_SCREEN_ROWS: usize = 300;
+/// How many rows around the cursor stay after a move in time, until the new ones are there.
+const MAX_KEPT_ROWS: usize = 600;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct ListRow {
@@ -200,8 +200,8 @@ pub(super) struct SortOrder {
 }
 
 impl Listing {
-    pub(super) fn new(rows: Vec<ListRow>, empty: impl Into<String>) -> Self {
-        Self { rows: ListRows::Built(rows), empty_message: empty.into(), ..Self::default() }
+    pub(super) fn new(rows: impl Into<ListRows>, empty: impl Into<String>) -> Self {
+        Self { rows: rows.into(), empty_message: empty.into(), ..Self::default() }
     }
 
     /// What a list shows that needs more than is known of the state.
@@ -410,7 +410,7 @@ impl ListView {
     }
 
     /// Applies the filter, and selects the row whose first cell is `subject` if there is one.
-    fn apply_filter(&mut self, subject: Option<Line<'static>>) {
+    fn apply_filter(&mut self, subject: Option<String>) {
         let rows = &self.listing.rows;
         self.matching_rows = match self.listing.sort_orders.get(self.sort_order) {
             Some(order) => order.rows.clone(),
@@ -422,12 +422,12 @@ impl ListView {
         }
 
         self.list.resize(self.matching_rows.len(), 0);
-        let is_same = |line: &usize| {
-            let index = self.matching_rows.get(*line);
-            index.is_some_and(|index| rows.has_first_cell(*index, subject.as_ref()))
-        };
-        let found =
-            std::iter::once(self.list.cursor()).chain(0..self.matching_rows.len()).find(is_same);
+        let mut lines = std::iter::once(self.list.cursor()).chain(0..self.matching_rows.len());
+        let found = subject.and_then(|cell| {
+            lines.find(|line| {
+                self.matching_rows.get(*line).is_some_and(|it| rows.has_first_cell(*it, &cell))
+            })
+        });
         self.list.select(found.unwrap_or(0));
     }
 
@@ -437,8 +437,8 @@ impl ListView {
         self.list.select(found.unwrap_or(0));
     }
 
-    fn selected_first_cell(&self) -> Option<Line<'static>> {
-        self.row_at_line(self.list.cursor())?.grid_row.cells.first().cloned()
+    fn selected_first_cell(&self) -> Option<String> {
+        self.row_at_line(self.list.cursor())?.texts().next()
     }
 }
 
@@ -558,9 +558,16 @@ impl View for ListView {
             self.requested_second = ctx.present_second();
             // A filter also searches the rows that are usually hidden.
             let load = self.load.clone();
-            let all = self.show_all || !self.matcher.is_empty();
+            let has_filter = !self.matcher.is_empty();
+            let all = self.show_all || has_filter;
             self.task = if ctx.knows(self.needs) {
-                ctx.spawn(move |ctx, progress| load(ctx, all, progress))
+                ctx.spawn(move |ctx, progress| {
+                    let mut listing = load(ctx, all, progress)?;
+                    if has_filter {
+                        listing.rows.read_texts(progress)?;
+                    }
+                    Some(listing)
+                })
             } else {
                 ctx.spawn(|_, _| Some(Listing::unknown()))
             };
@@ -597,7 +604,7 @@ impl View for ListView {
     }
 
     fn rows_to_save(&self) -> Option<RowSource> {
-        if matches!(self.listing.rows, ListRows::Outdated(_)) {
+        if self.listing.rows.is_outdated() {
             return None;
         }
         let columns = self.grid.columns.clone();
@@ -660,10 +667,10 @@ impl View for ListView {
     fn set_filter(&mut self, text: &str) {
         self.was_moved_by_user |= !text.is_empty();
         let was_empty = std::mem::replace(&mut self.matcher, Matcher::new(text)).is_empty();
-        if was_empty != self.matcher.is_empty()
-            && !self.show_all
-            && self.own_commands().contains(&Command::ToggleShowAll)
-        {
+        let hides_rows = !self.show_all && self.own_commands().contains(&Command::ToggleShowAll);
+        // Rows that are loaded without a filter may come without their texts.
+        let needs_texts = was_empty && (self.task.is_some() || self.listing.rows.lacks_texts());
+        if was_empty != self.matcher.is_empty() && (hides_rows || needs_texts) {
             self.invalidate();
         }
         self.apply_filter(self.selected_first_cell());
@@ -692,7 +699,8 @@ impl View for ListView {
     fn on_state_changed(&mut self, _: &Context) {
         self.invalidate();
         if let Some(listing) = Arc::get_mut(&mut self.listing) {
-            let visible = self.matching_rows.iter().skip(self.list.top()).take(MAX_SCREEN_ROWS);
+            let first = self.list.cursor().saturating_sub(MAX_KEPT_ROWS / 2);
+            let visible = self.matching_rows.iter().skip(first).take(MAX_KEPT_ROWS);
             listing.rows.release_source(visible.copied());
         }
     }

@@ -1,44 +1,58 @@
 //! The rows of a list. Those of a long one are built when they come into view.
 
 use super::ListRow;
-use crate::base::text::escape;
+use crate::tui::task::TaskProgress;
 use crate::tui::widgets::text_filter::Matcher;
 use itertools::Itertools as _;
-use ratatui::text::Line;
 use std::borrow::Cow;
 use std::sync::OnceLock;
 
 /// No escaped text has it.
 const TEXT_SEPARATOR: &str = "\n";
 
-pub(in crate::tui::views) enum ListRows {
-    Built(Vec<ListRow>),
-    OnDemand {
-        rows: Vec<UnbuiltRow>,
-        build: Box<dyn Fn(usize) -> ListRow + Send + Sync>,
-    },
-    /// Has only the rows that were in view.
-    Outdated(Vec<UnbuiltRow>),
-}
+/// Builds any row of a list, by its index.
+pub(in crate::tui::views) trait RowBuilder: Send + Sync {
+    fn row_count(&self) -> usize;
 
-pub(in crate::tui::views) struct UnbuiltRow {
-    /// What a filter searches, beginning with the cells.
-    texts: Box<str>,
-    built: OnceLock<Box<ListRow>>,
-}
+    fn row(&self, index: usize) -> ListRow;
 
-impl UnbuiltRow {
-    /// `texts` are the row's cells and search texts, not escaped.
-    pub(in crate::tui::views) fn new(texts: impl IntoIterator<Item = impl AsRef<str>>) -> Self {
-        let mut escaped = texts.into_iter().map(|text| escape(text.as_ref()).into_owned());
-        let texts = escaped.join(TEXT_SEPARATOR).as_str().into();
-        Self { texts, built: OnceLock::new() }
+    /// The row's cells and then its search texts, escaped.
+    fn texts(&self, index: usize) -> Vec<String> {
+        self.row(index).texts().collect()
+    }
+
+    /// Escaped.
+    fn first_cell(&self, index: usize) -> Option<String> {
+        self.texts(index).into_iter().next()
     }
 }
 
-impl Default for ListRows {
-    fn default() -> Self {
-        Self::Built(Vec::new())
+struct RowPerItem<T, F>(Vec<T>, F);
+
+impl<T: Send + Sync, F: Fn(&T) -> ListRow + Send + Sync> RowBuilder for RowPerItem<T, F> {
+    fn row_count(&self) -> usize {
+        self.0.len()
+    }
+
+    fn row(&self, index: usize) -> ListRow {
+        (self.1)(&self.0[index])
+    }
+}
+
+#[derive(Default)]
+pub(in crate::tui::views) struct ListRows {
+    rows: Vec<OnceLock<Box<ListRow>>>,
+    /// `None` if all rows are built, or the list is outdated.
+    builder: Option<Box<dyn RowBuilder>>,
+    /// Whether it has only the rows that were in view.
+    is_outdated: bool,
+    /// What a filter searches in each row. Empty until there is a filter.
+    texts: Vec<Box<str>>,
+}
+
+impl From<Vec<ListRow>> for ListRows {
+    fn from(rows: Vec<ListRow>) -> Self {
+        Self { rows: rows.into_iter().map(|row| Box::new(row).into()).collect(), ..Self::default() }
     }
 }
 
@@ -49,75 +63,95 @@ impl std::fmt::Debug for ListRows {
 }
 
 impl ListRows {
-    pub(super) fn len(&self) -> usize {
-        match self {
-            Self::Built(rows) => rows.len(),
-            Self::OnDemand { rows, .. } | Self::Outdated(rows) => rows.len(),
-        }
+    pub(in crate::tui::views) fn on_demand(builder: impl RowBuilder + 'static) -> Self {
+        let rows = vec![OnceLock::new(); builder.row_count()];
+        Self { rows, builder: Some(Box::new(builder)), ..Self::default() }
     }
 
-    /// A list that is built on demand hides no rows at its end, and gets none.
+    /// A row for each item.
+    pub(in crate::tui::views) fn of_items<T: Send + Sync + 'static>(
+        items: Vec<T>,
+        build: impl Fn(&T) -> ListRow + Send + Sync + 'static,
+    ) -> Self {
+        Self::on_demand(RowPerItem(items, build))
+    }
+
+    pub(super) fn len(&self) -> usize {
+        self.rows.len()
+    }
+
+    pub(super) fn is_outdated(&self) -> bool {
+        self.is_outdated
+    }
+
     pub(in crate::tui::views) fn add_hint(&mut self, text: &str) {
-        if let Self::Built(rows) = self {
-            rows.push(ListRow::hint(text));
+        self.rows.push(Box::new(ListRow::hint(text)).into());
+    }
+
+    /// Whether [`Self::read_texts`] has to come before a filter.
+    pub(super) fn lacks_texts(&self) -> bool {
+        (self.builder.is_some() || self.is_outdated) && self.texts.len() < self.len()
+    }
+
+    /// Slow, so call it from a task. None if canceled.
+    pub(super) fn read_texts(&mut self, progress: &TaskProgress) -> Option<()> {
+        let Some(builder) = &self.builder else { return Some(()) };
+        for (index, row) in self.rows.iter().enumerate() {
+            progress.continue_unless_canceled()?;
+            let texts = match row.get() {
+                Some(row) => row.texts().join(TEXT_SEPARATOR),
+                None => builder.texts(index).join(TEXT_SEPARATOR),
+            };
+            self.texts.push(texts.as_str().into());
         }
+        Some(())
     }
 
     /// Frees what the rows are built from, which may be a whole state that is no longer shown.
     /// `visible` are the indexes of those that stay on the screen until the new ones are there.
     pub(super) fn release_source(&mut self, visible: impl Iterator<Item = usize>) {
-        /// Up to this many rows are all built, so that nothing is lost.
-        const MAX_KEPT_ROWS: usize = 1_000;
-        if self.len() <= MAX_KEPT_ROWS {
-            if let Self::OnDemand { rows, build } = self {
-                *self = Self::Built((0..rows.len()).map(&**build).collect());
-            }
-            return;
-        }
-
         for index in visible {
             self.get(index);
         }
-        if let Self::OnDemand { rows, .. } = self {
-            *self = Self::Outdated(std::mem::take(rows));
-        }
+        self.builder = None;
+        self.texts = Vec::new();
+        self.is_outdated = self.rows.iter().any(|row| row.get().is_none());
     }
 
     /// For a row on the screen. It stays built.
     pub(super) fn get(&self, index: usize) -> Option<&ListRow> {
-        match self {
-            Self::Built(rows) => rows.get(index),
-            Self::OnDemand { rows, build } => {
-                Some(&**rows.get(index)?.built.get_or_init(|| Box::new(build(index))))
-            }
-            Self::Outdated(rows) => rows.get(index)?.built.get().map(Box::as_ref),
+        let row = self.rows.get(index)?;
+        match &self.builder {
+            Some(builder) => Some(&**row.get_or_init(|| Box::new(builder.row(index)))),
+            None => row.get().map(Box::as_ref),
         }
     }
 
     /// For a pass over all rows, which must not keep them.
     pub(super) fn get_once(&self, index: usize) -> Option<Cow<'_, ListRow>> {
-        match self {
-            Self::Built(rows) => rows.get(index).map(Cow::Borrowed),
-            Self::OnDemand { rows, build } => rows.get(index).map(|_| Cow::Owned(build(index))),
-            Self::Outdated(_) => None,
+        match self.rows.get(index)?.get() {
+            Some(row) => Some(Cow::Borrowed(&**row)),
+            None => Some(Cow::Owned(self.builder.as_ref()?.row(index))),
         }
     }
 
+    /// While the texts are being read, every row matches.
     pub(super) fn matches(&self, index: usize, matcher: &Matcher) -> bool {
-        match self {
-            Self::Built(rows) => matcher.accepts_row(rows[index].texts()),
-            Self::OnDemand { rows, .. } | Self::Outdated(rows) => {
-                matcher.accepts_row(rows[index].texts.split(TEXT_SEPARATOR))
-            }
+        if let Some(texts) = self.texts.get(index) {
+            return matcher.accepts_row(texts.split(TEXT_SEPARATOR));
         }
+        self.lacks_texts() || self.get(index).is_some_and(|row| matcher.accepts_row(row.texts()))
     }
 
-    pub(super) fn has_first_cell(&self, index: usize, cell: Option<&Line<'static>>) -> bool {
-        match self {
-            Self::Built(rows) => rows[index].grid_row.cells.first() == cell,
-            Self::OnDemand { rows, .. } | Self::Outdated(rows) => cell.is_some_and(|cell| {
-                rows[index].texts.split(TEXT_SEPARATOR).next() == Some(cell.to_string().as_str())
-            }),
+    /// `cell` is escaped.
+    pub(super) fn has_first_cell(&self, index: usize, cell: &str) -> bool {
+        if let Some(texts) = self.texts.get(index) {
+            return texts.split(TEXT_SEPARATOR).next() == Some(cell);
         }
+        let first = match self.rows[index].get() {
+            Some(row) => row.texts().next(),
+            None => self.builder.as_ref().and_then(|builder| builder.first_cell(index)),
+        };
+        first.as_deref() == Some(cell)
     }
 }

@@ -100,7 +100,7 @@ fn load(ctx: &Context) -> Listing {
             .with_details(name, details, None)
             .with_target(Target::LogCopy(copy.path.clone()))
     };
-    let listing = Listing::new(copies.iter().enumerate().map(row).collect(), "");
+    let listing = Listing::new(Vec::from_iter(copies.iter().enumerate().map(row)), "");
     if copies.is_empty() {
         listing.with_summary("only this one; open a directory with several nodes")
     } else {

@@ -21,7 +21,7 @@ pub(crate) fn open_nodes() -> Box<dyn View> {
         |ctx, _, _| {
             let rows =
                 nodes(ctx).into_iter().map(|(id, it)| row(it, &[&id.to_string(), &it.title]));
-            Some(Listing::new(rows.collect(), "None.").with_command_line("audit"))
+            Some(Listing::new(Vec::from_iter(rows), "None.").with_command_line("audit"))
         },
     )
     .needing(Needs::Health)
@@ -32,7 +32,7 @@ pub(crate) fn open_topics() -> Box<dyn View> {
     let is_empty = |ctx: &Context| topics(ctx).next().is_none();
     ListView::open_unless_empty("Not in the metadata", columns, is_empty, |ctx, _, _| {
         let rows = topics(ctx).map(|(name, mark)| row(mark, &[name, &mark.title]));
-        Some(Listing::new(rows.collect(), "None.").with_command_line("audit"))
+        Some(Listing::new(Vec::from_iter(rows), "None.").with_command_line("audit"))
     })
     .needing(Needs::Health)
 }

@@ -2,16 +2,17 @@
 
 use crate::image::Needs;
 use crate::model::Id;
-use crate::predict::outage::Impact;
+use crate::predict::outage::{Impact, Outage};
 use crate::render::pages::whatif::partition_row;
 use crate::render::subject::simulate_stop;
 use crate::tui::data::context::Context;
 use crate::tui::data::diagnosis::DiagnosisSummary;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
-use crate::tui::views::list_view::{ListRow, ListView, Listing, MAX_ROWS};
+use crate::tui::views::list_view::{ListRow, ListRows, ListView, Listing, MAX_ROWS, RowBuilder};
 use crate::tui::views::{Target, View};
 use crate::tui::widgets::grid::Column;
+use std::sync::Arc;
 
 pub(crate) fn open(broker: i32) -> Box<dyn View> {
     let columns = vec![Column::name("partition"), Column::text("effect").with_status_color()];
@@ -23,25 +24,45 @@ pub(crate) fn open(broker: i32) -> Box<dyn View> {
 
 fn load(broker: i32, ctx: &Context, progress: &TaskProgress) -> Option<Listing> {
     let diagnosis = DiagnosisSummary::get_or_diagnose(ctx, progress)?;
-    let Some(outage) =
-        simulate_stop(broker, &ctx.state, &diagnosis.stop_predictions.as_ref()?.premises)
-    else {
+    diagnosis.stop_predictions.as_ref()?;
+    let owner = (ctx.without_tables_and_events(), diagnosis);
+    let simulated = SimulatedStop::try_new(owner, |(ctx, diagnosis)| {
+        let predictions = diagnosis.stop_predictions.as_ref().ok_or(())?;
+        simulate_stop(broker, &ctx.state, &predictions.premises).ok_or(())
+    });
+    let Ok(stop) = simulated else {
         return Some(Listing::new(Vec::new(), "The broker is not registered at this moment."));
     };
 
-    let mut rows = Vec::new();
-    for affected in outage.affected_partitions.iter().take(MAX_ROWS) {
-        progress.continue_unless_canceled()?;
-        let status = match affected.impact {
-            Impact::UnderMinIsr => Status::Warning,
-            _ => Status::Error,
-        };
-        let id = Id::Partition(affected.topic.id(), affected.partition.id());
-        let target = Target::Node(ctx.tree().node_for_object(id));
-        let row = partition_row(&outage, affected);
-        rows.push(ListRow::new(status, [row.label, row.text]).with_target(target));
+    let total = stop.with_dependent(|_, outage| outage.affected_partitions.len() as u64);
+    let listing = Listing::new(ListRows::on_demand(stop), "No partitions would be affected.");
+    Some(listing.with_total(total))
+}
+
+self_cell::self_cell!(
+    struct SimulatedStop {
+        owner: (Context, Arc<DiagnosisSummary>),
+        #[not_covariant]
+        dependent: Outage,
+    }
+);
+
+impl RowBuilder for SimulatedStop {
+    fn row_count(&self) -> usize {
+        self.with_dependent(|_, outage| outage.affected_partitions.len().min(MAX_ROWS))
     }
 
-    let total = outage.affected_partitions.len() as u64;
-    Some(Listing::new(rows, "No partitions would be affected.").with_total(total))
+    fn row(&self, index: usize) -> ListRow {
+        self.with_dependent(|(ctx, _), outage| {
+            let affected = &outage.affected_partitions[index];
+            let status = match affected.impact {
+                Impact::UnderMinIsr => Status::Warning,
+                _ => Status::Error,
+            };
+            let id = Id::Partition(affected.topic.id(), affected.partition.id());
+            let target = Target::Node(ctx.tree().node_for_object(id));
+            let row = partition_row(outage, affected);
+            ListRow::new(status, [row.label, row.text]).with_target(target)
+        })
+    }
 }

@@ -72,6 +72,7 @@ pub(super) fn draw(
     canvas: &mut Canvas<'_>,
 ) {
     let visible: Vec<(&Interval, RangeInclusive<usize>)> = events
+        .cluster
         .intervals
         .iter()
         .filter_map(|interval| Some((interval, window.column_range(interval.start, interval.end)?)))
@@ -123,9 +124,9 @@ pub(super) fn draw(
             }
             Lane::Offline => {
                 let mut counts = vec![0; window.column_count];
-                let later = events.offline_counts.iter().skip(1).map(|(point, _)| *point);
+                let later = events.cluster.offline_counts.iter().skip(1).map(|(point, _)| *point);
                 let ends = later.chain(events.log_range.map(|(_, last)| last));
-                for ((start, count), end) in events.offline_counts.iter().zip(ends) {
+                for ((start, count), end) in events.cluster.offline_counts.iter().zip(ends) {
                     if let Some(columns) = window.column_range(*start, end) {
                         raise_cells_to_at_least(&mut counts, &columns, *count);
                     }

@@ -2,6 +2,7 @@
 //! both.
 
 mod lanes;
+mod lines;
 pub(crate) mod outages;
 mod panels;
 mod queries;
@@ -15,7 +16,7 @@ use super::{
 };
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::{BareTime, Rfc3339, Thousands, counted, escape, zone_label};
-use crate::history::PointInTime;
+use crate::history::{ClusterEvent, PointInTime};
 use crate::model::Value;
 use crate::model::nodes::EventTime;
 use crate::render::time_axis::short_time;
@@ -26,6 +27,7 @@ use crate::tui::data::event_history::{EventHistory, EventRow};
 use crate::tui::data::table_file::RowSource;
 use crate::tui::data::time_travel::Destination;
 use crate::tui::keymap::Command;
+use crate::tui::task::{Task, take_if_finished};
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
@@ -33,6 +35,7 @@ use crate::tui::widgets::grid::{Column, Grid, GridRow};
 use crate::tui::widgets::layout::DetailPlacement;
 use crate::tui::widgets::text_filter::Matcher;
 use lanes::{LABEL_WIDTH, NON_BROKER_LINES, TimeWindow};
+use lines::{Line, can_unfold, list_lines};
 use ratatui::layout::Rect;
 use ratatui::text::Span;
 use std::collections::HashSet;
@@ -44,15 +47,18 @@ const MIN_WINDOW_MS: i64 = 2000;
 const MAX_DETAIL_ROWS: usize = 200;
 const READING_LOG: &str = "reading the log …";
 
-#[derive(Debug, Default)]
+#[derive(Default)]
 struct TimelineView {
     history: Option<Arc<EventHistory>>,
     /// The indexes of the rows whose folding differs from the default: folded, or unfolded where a
     /// filter matches something inside.
     fold_toggled_rows: HashSet<usize>,
     matcher: Matcher,
-    /// The visible rows by index, each with whether it is unfolded.
-    listed_and_unfolded: Vec<(usize, bool)>,
+    /// Reads the texts that the filter searches, and returns the history that has them.
+    search_task: Option<Task<Arc<EventHistory>>>,
+    /// Whether `lines` ignore the filter, since those texts were not there yet.
+    is_filter_pending: bool,
+    lines: Vec<Line>,
     /// How many rows there are while nothing is unfolded or filtered.
     top_level_count: usize,
     list: ListCursor,
@@ -106,8 +112,9 @@ fn empty_message(ctx: &Context) -> &'static str {
 }
 
 impl TimelineView {
+    /// For an effect, that of its event.
     fn row_at_line(&self, line: usize) -> Option<&EventRow> {
-        self.history.as_ref()?.rows.get(self.listed_and_unfolded.get(line)?.0)
+        self.history.as_ref()?.rows.get(self.lines.get(line)?.row)
     }
 
     fn cursor_time(&self) -> Option<i64> {
@@ -131,53 +138,43 @@ impl TimelineView {
     /// before it.
     fn rebuild_listed_rows(&mut self) {
         let Some(history) = &self.history else { return };
-        let selected = self
-            .listed_and_unfolded
-            .get(self.list.cursor())
-            .map_or(usize::MAX, |(index, _)| *index);
-        let mut hits = Vec::new();
-        if !self.matcher.is_empty() {
-            hits = count_hits(&history.rows, std::slice::from_ref(&self.matcher));
-        }
-        // The phrase comes first, since the words of `broker 2` are in many other rows.
-        if hits.last() == Some(&0)
-            && let Some(words) = self.matcher.split_into_words()
-        {
-            hits = count_hits(&history.rows, &words);
+        let selected = self.lines.get(self.list.cursor()).map(|line| (line.row, line.effect));
+        self.is_filter_pending = !self.matcher.is_empty() && history.search_texts().is_none();
+        self.lines = list_lines(history, &self.matcher, &self.fold_toggled_rows);
+        self.list.resize(self.lines.len(), 0);
+
+        let is_up_to_selected = |it: &Line| selected.is_none_or(|last| (it.row, it.effect) <= last);
+        self.list.select(self.lines.partition_point(is_up_to_selected).saturating_sub(1));
+    }
+
+    /// With a filter, a newer history has to wait until its texts have been read.
+    fn latest_usable_history(&mut self, ctx: &Context) -> Option<Arc<EventHistory>> {
+        let Some(latest) = &ctx.event_history else {
+            self.search_task = None;
+            return None;
+        };
+        if self.matcher.is_empty() || latest.search_texts().is_some() {
+            self.search_task = None;
+            return Some(Arc::clone(latest));
         }
 
-        let has_hit =
-            |from: usize, to: usize| self.matcher.is_empty() || hits.get(from) < hits.get(to);
-        self.listed_and_unfolded.clear();
-        // Everything inside a matching event is shown when that is unfolded.
-        let mut index = 0;
-        let mut inside_match = 0;
-        while let Some(row) = history.rows.get(index) {
-            let matches = index < inside_match || has_hit(index, index + 1);
-            let is_shown = matches || !self.matcher.negated && has_hit(index, row.subtree_end);
-            let is_unfolded = is_shown
-                && row.subtree_end > index + 1
-                && matches == self.fold_toggled_rows.contains(&index);
-            if is_shown {
-                self.listed_and_unfolded.push((index, is_unfolded));
-            }
-            inside_match = inside_match.max(if matches { row.subtree_end } else { 0 });
-            index = if is_unfolded { index + 1 } else { row.subtree_end };
+        if self.search_task.is_none() {
+            let history = Arc::clone(latest);
+            self.search_task = Some(ctx.executor.spawn(move |progress| {
+                history.read_search_texts(progress)?;
+                Some(history)
+            }));
         }
-        self.list.resize(self.listed_and_unfolded.len(), 0);
-        self.list.select(
-            self.listed_and_unfolded
-                .partition_point(|(index, _)| *index <= selected)
-                .saturating_sub(1),
-        );
+        let searchable = take_if_finished(&mut self.search_task);
+        searchable.or_else(|| self.history.clone()).or_else(|| Some(Arc::clone(latest)))
     }
 
     /// Selects the last visible event that passes a test, or else the first.
     fn select_last_event_where(&mut self, predicate: impl Fn(&EventRow) -> bool) {
         let is_match = |line: &usize| {
-            self.row_at_line(*line).is_some_and(|row| row.event_title.is_some() && predicate(row))
+            self.lines[*line].effect.is_none() && self.row_at_line(*line).is_some_and(&predicate)
         };
-        self.list.select((0..self.listed_and_unfolded.len()).rfind(is_match).unwrap_or(0));
+        self.list.select((0..self.lines.len()).rfind(is_match).unwrap_or(0));
     }
 
     /// Selects the last event up to an offset, and opens the folds that hide it.
@@ -206,42 +203,46 @@ impl TimelineView {
         let history = self.history.as_ref()?;
         let cursor = self.list.cursor();
         // On a row that has nothing inside, fold the event that it belongs to.
-        let index = self.listed_and_unfolded.get(cursor)?.0;
-        let mut above =
-            self.listed_and_unfolded.get(..=cursor)?.iter().rev().map(|(index, _)| *index);
-        let index = above.find(|above| {
-            history.rows.get(*above).is_some_and(|row| row.subtree_end > index.max(above + 1))
-        })?;
+        let mut index = self.lines.get(cursor)?.row;
+        if !can_unfold(history, index) {
+            let mut above = self.lines.get(..cursor)?.iter().rev().map(|line| line.row);
+            index = above.find(|above| history.rows[*above].subtree_end > index)?;
+        }
         if !self.fold_toggled_rows.remove(&index) {
             self.fold_toggled_rows.insert(index);
         }
-        let before = self.listed_and_unfolded.len();
+        let before = self.lines.len();
         self.rebuild_listed_rows();
-        self.list.reveal_lines_below(self.listed_and_unfolded.len().saturating_sub(before), height);
+        self.list.reveal_lines_below(self.lines.len().saturating_sub(before), height);
         Some(())
     }
 
     fn grid_row(&self, line: usize, ctx: &Context) -> Option<GridRow> {
-        let (index, is_unfolded) = *self.listed_and_unfolded.get(line)?;
-        let row = self.row_at_line(line)?;
-        let time = row
-            .event_title
-            .as_ref()
-            .map(|_| short_time(row.start.time, ctx.time_with_obvious_date()));
-        let (arrow, text) = match (&row.event_title, is_unfolded) {
-            (Some(title), true) => ("▾ ", title),
-            _ if row.subtree_end > index + 1 => ("▸ ", &row.folded_text),
-            _ => ("  ", &row.folded_text),
+        let history = self.history.as_ref()?;
+        let Line { row: index, effect, is_unfolded } = *self.lines.get(line)?;
+        let row = history.rows.get(index)?;
+        let (arrow, text) = match effect {
+            Some(effect) => ("  ", history.effects(row).into_iter().nth(effect)?),
+            None if is_unfolded => ("▾ ", history.title(row)),
+            None if can_unfold(history, index) => ("▸ ", history.summary(row)),
+            None => ("  ", history.summary(row)),
         };
-        let text = Span::styled("  ".repeat(row.depth) + arrow, theme::DIM)
-            + Span::raw(escape(text).into_owned());
+        let (time, status, depth) = match effect {
+            Some(_) => (String::new(), Status::Plain, row.depth + 1),
+            None => {
+                let time = short_time(row.start.time, ctx.time_with_obvious_date());
+                (time, history.status(row), row.depth)
+            }
+        };
+        let text = Span::styled("  ".repeat(depth) + arrow, theme::DIM)
+            + Span::raw(escape(&text).into_owned());
         // At the moment being shown it has not happened yet.
         let is_ahead = row.start.offset > ctx.log_position.offset;
-        let style = if is_ahead || row.is_fold { theme::DIM } else { theme::TEXT };
+        let style = if is_ahead || row.is_fold() { theme::DIM } else { theme::TEXT };
         Some(GridRow {
-            status: row.status,
+            status,
             style,
-            cells: vec![Span::styled(time.unwrap_or_default(), theme::DIM).into(), text],
+            cells: vec![Span::styled(time, theme::DIM).into(), text],
             is_hint: false,
         })
     }
@@ -253,7 +254,7 @@ impl TimelineView {
         self.grid.widen_to_fit(&nearby);
 
         let mut list = self.list;
-        list.resize_wrapped(self.listed_and_unfolded.len(), height, |line| {
+        list.resize_wrapped(self.lines.len(), height, |line| {
             self.grid_row(line, ctx).map_or(1, |row| self.grid.row_height(&row, self.width))
         });
         self.list = list;
@@ -264,31 +265,30 @@ impl TimelineView {
 
     fn event_details(&self, index: usize, ctx: &Context) -> Option<CustomDetails> {
         let history = self.history.as_ref()?;
-        // An effect is described by its event.
-        let index =
-            history.rows.get(..=index)?.iter().rposition(|row| row.event_title.is_some())?;
         let event = history.rows.get(index)?;
         let start = event.start;
         let end = event.end;
-        let tone = match event.status {
+        let tone = match history.status(event) {
             Status::Error => Tone::Error,
             Status::Warning => Tone::Warning,
             _ => Tone::Heading,
         };
         let mut page = Page::default();
-        page.line(event.event_title.as_ref()?, tone);
-        let inside = history
-            .rows
-            .get(index + 1..event.subtree_end)?
-            .iter()
-            .filter(|row| row.depth == event.depth + 1);
-        let (timed, effects): (Vec<_>, Vec<_>) = inside
-            .take(MAX_DETAIL_ROWS)
-            .partition(|row| row.event_title.is_some() && end.millis_since(start) >= 1000);
-        effects.iter().for_each(|row| page.line(format!("• {}", row.folded_text), None));
-        let steps = timed
-            .iter()
-            .map(|row| Row::new(short_time(row.start.time, Some(start.time)), &row.folded_text));
+        page.line(history.title(event), tone);
+        let mut effects = history.effects(event);
+        effects.truncate(MAX_DETAIL_ROWS);
+        let inside = history.rows.get(index + 1..event.subtree_end)?.iter();
+        let inside = inside.filter(|row| row.depth == event.depth + 1);
+        let mut rows = Vec::new();
+        for row in inside.take(MAX_DETAIL_ROWS - effects.len()) {
+            let text = history.summary(row);
+            if end.millis_since(start) >= 1000 {
+                rows.push(Row::new(short_time(row.start.time, Some(start.time)), text));
+            } else {
+                effects.push(text);
+            }
+        }
+        effects.iter().for_each(|text| page.line(format!("• {text}"), None));
         let until = if end.millis_since(start) < 1000 {
             String::new()
         } else {
@@ -299,7 +299,6 @@ impl TimelineView {
         } else {
             format!("{} to {}", start.offset, end.offset)
         };
-        let mut rows: Vec<Row> = steps.collect();
         rows.push(Row::new(
             "When",
             format!("{}{until} {}", BareTime(start.time), zone_label(start.time)),
@@ -307,16 +306,12 @@ impl TimelineView {
         if !ctx.log_position.is_ordinal {
             rows.push(Row::new("Offsets", offsets).with_link(format!("@{}", start.offset)));
         }
-        rows.extend(
-            event
-                .object_selector
-                .as_ref()
-                .map(|object| Row::new("Object", object).with_link(object)),
-        );
+        let selector = history.event(event).and_then(ClusterEvent::selector_text);
+        rows.extend(selector.as_ref().map(|object| Row::new("Object", object).with_link(object)));
         page.rows(rows);
         Some(CustomDetails {
             title: "Event".to_owned(),
-            path_or_selector: event.object_selector.clone().unwrap_or_default(),
+            path_or_selector: selector.unwrap_or_default(),
             record: record_at(ctx.state.image().log(), start.offset),
             history_terms: Vec::new(),
             page,
@@ -339,7 +334,7 @@ impl View for TimelineView {
         } else {
             String::new()
         };
-        let filter = if self.matcher.is_empty() {
+        let filter = if self.matcher.is_empty() || self.is_filter_pending {
             String::new()
         } else {
             format!(", filtered by {}", escape(self.matcher.text()))
@@ -444,29 +439,34 @@ impl View for TimelineView {
     }
 
     fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
-        if let (Some(shown), Some(newer)) = (&mut self.history, &ctx.event_history)
+        let latest = self.latest_usable_history(ctx);
+        if let (Some(shown), Some(newer)) = (&mut self.history, &latest)
             && !Arc::ptr_eq(shown, newer)
             && shown.has_same_rows(newer)
         {
             // Only durations have grown, so the folds and the cursor stay.
             *shown = newer.clone();
             self.details = None;
+            self.rebuild_listed_rows();
         }
-        if self.history.as_ref().map(Arc::as_ptr) != ctx.event_history.as_ref().map(Arc::as_ptr) {
+        if self.history.as_ref().map(Arc::as_ptr) != latest.as_ref().map(Arc::as_ptr) {
             // Indexes mean nothing in another history. The last event stays the last while the log
             // is followed.
-            let is_last = self.list.cursor() + 1 >= self.listed_and_unfolded.len();
+            let is_last = self.list.cursor() + 1 >= self.lines.len();
             let selected = if is_last { None } else { self.row_at_line(self.list.cursor()) };
             self.offset_to_select = self
                 .offset_to_select
                 .or(selected.map(|row| row.start.offset))
                 .or(Some(ctx.log_position.offset));
-            self.history = ctx.event_history.clone();
+            self.history = latest;
             self.fold_toggled_rows = HashSet::new();
             self.details = None;
-            self.listed_and_unfolded = Vec::new();
+            self.lines = Vec::new();
             self.top_level_count =
                 self.history.as_ref().map_or(0, |history| history.top_level_events().count());
+            self.rebuild_listed_rows();
+        }
+        if self.is_filter_pending && self.history.iter().any(|it| it.search_texts().is_some()) {
             self.rebuild_listed_rows();
         }
         if let Some(offset) = self.offset_to_select.take_if(|_| self.history.is_some()) {
@@ -483,14 +483,13 @@ impl View for TimelineView {
         let history =
             self.history.as_ref().filter(|history| history.log_range.is_some() && height >= 8);
         // The lanes also get the room that a short list of events leaves.
-        let room = (height * 11 / 20).max(
-            height.saturating_sub(self.listed_and_unfolded.len().max(self.top_level_count) + 1),
-        );
+        let room = (height * 11 / 20)
+            .max(height.saturating_sub(self.lines.len().max(self.top_level_count) + 1));
         self.lanes_height = history
             .map_or(0, |history| room.min(NON_BROKER_LINES + history.lane_broker_ids.len() + 1));
         self.list.header_lines = self.lanes_height;
         self.build_visible_rows(ctx, height);
-        let index = self.listed_and_unfolded.get(self.list.cursor()).map(|(index, _)| *index);
+        let index = self.lines.get(self.list.cursor()).map(|line| line.row);
         if index != self.details.as_ref().map(|(index, _)| *index) {
             self.details =
                 index.and_then(|index| Some((index, Arc::new(self.event_details(index, ctx)?))));
@@ -532,7 +531,7 @@ impl View for TimelineView {
     }
 
     fn is_loaded(&self) -> bool {
-        self.history.is_some()
+        self.history.is_some() && !self.is_filter_pending
     }
 
     fn filter(&self) -> Option<&Matcher> {
@@ -564,27 +563,28 @@ impl View for TimelineView {
 
     fn rows_to_save(&self) -> Option<RowSource> {
         let history = self.history.clone()?;
-        let listed = self.listed_and_unfolded.clone();
+        let listed = self.lines.clone();
 
         Some(Box::new(move |_, file| {
             file.write_header(["time", "offset", "object", "event"])?;
 
             let mut rows = Vec::new();
-            for &(index, is_unfolded) in &listed {
+            // The text of an event includes its effects.
+            for line in listed.iter().filter(|line| line.effect.is_none()) {
                 // The events of an open fold are listed themselves.
-                if !(is_unfolded && history.rows[index].is_fold) {
-                    rows.extend(history.without_folds(index));
+                if !(line.is_unfolded && history.rows[line.row].is_fold()) {
+                    rows.extend(history.without_folds(line.row));
                 }
             }
 
-            // The text of an event includes its effects.
-            for event in rows.into_iter().filter(|row| row.event_title.is_some()) {
+            for event in rows {
+                let selector = history.event(event).and_then(ClusterEvent::selector_text);
                 let offset = Value::Int(event.start.offset.0);
                 file.write_row(&[
                     Value::Text(Rfc3339(event.start.time).to_string()),
                     if history.has_ordinal_offsets { Value::Null } else { offset },
-                    event.object_selector.clone().map_or(Value::Null, Value::Text),
-                    Value::Text(event.folded_text.clone()),
+                    selector.map_or(Value::Null, Value::Text),
+                    Value::Text(history.summary(event)),
                 ])?;
             }
             Ok(())
@@ -594,16 +594,4 @@ impl View for TimelineView {
     fn command_line(&self, _: &Context) -> Vec<String> {
         split_args("history")
     }
-}
-
-/// How many rows before each index all matchers accept, to tell at once whether a descendant is a
-/// hit.
-fn count_hits(rows: &[EventRow], matchers: &[Matcher]) -> Vec<usize> {
-    let mut hits = vec![0];
-    for row in rows {
-        let time = short_time(row.start.time, Some(row.start.time));
-        let is_hit = matchers.iter().all(|it| it.accepts_row([&time, &row.folded_text]));
-        hits.push(hits.last().unwrap_or(&0) + usize::from(is_hit));
-    }
-    hits
 }

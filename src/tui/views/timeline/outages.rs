@@ -7,7 +7,7 @@
 
 use crate::base::ids::Offset;
 use crate::base::text::{Thousands, counted};
-use crate::history::{Interval, IntervalKind};
+use crate::history::{ClusterEvent, ClusterHistory, Interval, IntervalKind};
 use crate::render::subject::Subject;
 use crate::render::time_axis::short_event_time;
 use crate::tui::data::context::Context;
@@ -15,10 +15,42 @@ use crate::tui::data::event_history::EventHistory;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::Status;
 use crate::tui::views::View;
-use crate::tui::views::list_view::{ListRow, ListView, Listing, MAX_ROWS};
+use crate::tui::views::list_view::{ListRow, ListRows, ListView, Listing, MAX_ROWS, RowBuilder};
 use crate::tui::widgets::grid::Column;
 use std::collections::HashSet;
 use std::ops::RangeInclusive;
+use std::sync::Arc;
+
+/// What a row is about.
+struct Hit<'a> {
+    topic: &'a Arc<str>,
+    outage: &'a Interval,
+    cause: Option<&'a ClusterEvent>,
+}
+
+type Hits<'a> = Vec<Hit<'a>>;
+
+self_cell::self_cell!(
+    struct ListedHits {
+        owner: (Arc<ClusterHistory>, Context),
+        #[covariant]
+        dependent: Hits,
+    }
+);
+
+impl RowBuilder for ListedHits {
+    fn row_count(&self) -> usize {
+        self.borrow_dependent().len()
+    }
+
+    fn row(&self, index: usize) -> ListRow {
+        let Hit { topic, outage, cause } = self.borrow_dependent()[index];
+        let cause =
+            cause.map_or_else(|| "unknown".to_owned(), ClusterEvent::title_without_duration);
+        let (_, ctx) = self.borrow_owner();
+        outage_row(topic, outage, &cause).with_page(Subject::Topic(Arc::clone(topic)), ctx)
+    }
+}
 
 /// The outages that began at these offsets, or all of them.
 pub(crate) fn open(offsets: Option<RangeInclusive<Offset>>) -> Box<dyn View> {
@@ -45,35 +77,37 @@ fn load(
     ctx: &Context,
     progress: &TaskProgress,
 ) -> Option<Listing> {
-    let mut outages: Vec<&Interval> = history.intervals.iter().collect();
-    outages.retain(|outage| offsets.is_none_or(|offsets| offsets.contains(&outage.start.offset)));
-    outages.sort_by_key(|outage| !outage.is_ongoing);
+    let mut topic_count = 0;
+    let owner = (Arc::clone(&history.cluster), ctx.without_tables_and_events());
+    let hits = ListedHits::try_new(owner, |(history, _)| {
+        let mut outages = Vec::from_iter(&history.intervals);
+        outages.retain(|it| offsets.is_none_or(|offsets| offsets.contains(&it.start.offset)));
+        outages.sort_by_key(|outage| !outage.is_ongoing);
 
-    let mut rows = Vec::new();
-    let mut topics = HashSet::new();
-    for outage in outages {
-        let Some(affected) = outage.affected_partitions() else { continue };
-        let cause =
-            history.outage_causes.get(&outage.start.offset).map_or("unknown", |cause| cause);
-        for topic in &affected.topics {
-            progress.continue_unless_canceled()?;
-            topics.insert(topic);
-            if rows.len() < MAX_ROWS {
-                rows.push(
-                    outage_row(topic, outage, cause).with_page(Subject::Topic(topic.clone()), ctx),
-                );
-            }
+        let causes = history.causes();
+        let mut hits = Vec::new();
+        let mut topics = HashSet::new();
+        for outage in outages {
+            progress.continue_unless_canceled().ok_or(())?;
+            let Some(affected) = outage.affected_partitions() else { continue };
+            let cause = causes.of(outage);
+            topics.extend(&affected.topics);
+            let listed = affected.topics.iter().take(MAX_ROWS - hits.len());
+            hits.extend(listed.map(|topic| Hit { topic, outage, cause }));
         }
-    }
+        topic_count = topics.len() as u64;
+        Ok::<_, ()>(hits)
+    });
+    let hits = hits.ok()?;
 
-    let mut summary = counted(Thousands(topics.len() as u64), "topic was hit", "topics were hit");
+    let mut summary = counted(Thousands(topic_count), "topic was hit", "topics were hit");
     if history.may_miss_outages {
         summary.insert_str(0, "at least ");
     }
-    if rows.len() == MAX_ROWS {
+    if hits.row_count() == MAX_ROWS {
         summary.push_str(", not all rows are listed");
     }
-    if rows.is_empty() && (history.may_miss_outages || history.log_range.is_none()) {
+    if hits.row_count() == 0 && (history.may_miss_outages || history.log_range.is_none()) {
         summary.clear();
     }
     let empty = match offsets {
@@ -89,7 +123,7 @@ fn load(
         }
         None => "No partition was offline or refused writes in the time that these files cover.",
     };
-    Some(Listing::new(rows, empty).with_summary(summary))
+    Some(Listing::new(ListRows::on_demand(hits), empty).with_summary(summary))
 }
 
 fn outage_row(topic: &str, outage: &Interval, cause: &str) -> ListRow {

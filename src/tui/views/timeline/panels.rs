@@ -29,9 +29,9 @@ fn list_latest_events(ctx: &Context) -> Listing {
         let past = events.filter(|event| now.is_end || event.start.offset <= now.offset);
         for event in past.take(MAX_EVENTS) {
             let time = short_time(event.start.time, ctx.time_with_obvious_date());
-            let row = ListRow::new(event.status, [&time, &event.folded_text])
+            let row = ListRow::new(history.status(event), [time, history.summary(event)])
                 .with_cell_style(0, theme::DIM)
-                .with_cell_style(1, if event.is_fold { theme::DIM } else { theme::TEXT })
+                .with_cell_style(1, if event.is_fold() { theme::DIM } else { theme::TEXT })
                 .with_copy_items(moment_copy_items(event.start, history))
                 .with_saved_time(0, Some(exact_time(event.start)));
             rows.push(row.with_target(Target::TimelineEvent(event.start.offset)));

@@ -5,7 +5,7 @@ use crate::query::tree::{Node, Tree};
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme;
-use crate::tui::views::list_view::{ListRow, ListView, Listing};
+use crate::tui::views::list_view::{ListRow, ListRows, ListView, Listing};
 use crate::tui::views::{Target, View};
 use crate::tui::widgets::grid::Column;
 
@@ -43,22 +43,32 @@ fn load(
     progress: &TaskProgress,
 ) -> Option<Listing> {
     let tree = ctx.tree();
-    let mut rows = Vec::new();
+    let mut nodes = Vec::new();
     pending.reverse();
-    while let Some(node) = pending.pop() {
-        if rows.len() == MAX_LISTED_NODES {
-            let summary =
-                format!("the first {}; enter a longer path", Thousands(MAX_LISTED_NODES as u64));
-            return Some(Listing::new(rows, "").with_summary(summary));
-        }
+    while nodes.len() < MAX_LISTED_NODES
+        && let Some(node) = pending.pop()
+    {
         progress.continue_unless_canceled()?;
         if recursive && node.is_directory() {
             pending.extend(tree.children(&node).into_iter().rev().map(|child| child.node));
         }
-        let note = tree.annotation(&node);
-        let row = ListRow::new(ctx.node_status(&node, &note), [tree.path(&node), note.text])
-            .with_cell_style(1, theme::DIM);
-        rows.push(row.with_node_details(node.clone()).with_target(Target::NodeInTree(node)));
+        nodes.push(node);
     }
-    Some(Listing::new(rows, "none"))
+
+    let ctx = ctx.without_tables_and_events();
+    let listing = Listing::new(ListRows::of_items(nodes, move |node| row(node, &ctx)), "none");
+    if pending.is_empty() {
+        return Some(listing);
+    }
+    let count = Thousands(MAX_LISTED_NODES as u64);
+    Some(listing.with_summary(format!("the first {count}; enter a longer path")))
+}
+
+fn row(node: &Node, ctx: &Context) -> ListRow {
+    let tree = ctx.tree();
+    let note = tree.annotation(node);
+    ListRow::new(ctx.node_status(node, &note), [tree.path(node), note.text])
+        .with_cell_style(1, theme::DIM)
+        .with_node_details(node.clone())
+        .with_target(Target::NodeInTree(node.clone()))
 }

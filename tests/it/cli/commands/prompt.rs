@@ -236,3 +236,106 @@ fn another_reading_chooses_the_newest_copy_again() {
     prompt.run("info");
     assert_eq!(source(&mut prompt), Some(3001));
 }
+
+const UNWATCHED: &str = "the partition directories were read at ";
+const DIAGNOSING_LINES: [&str; 3] = ["info", "cat broker:1", "list problems"];
+
+/// Returns its log directory.
+fn copy_of_broker(dir: &Path) -> PathBuf {
+    let node = dir.join("node-1");
+    fs::create_dir(&node).unwrap();
+    copy_dir(&samples().join("broken/node-1"), &node);
+    node.join("data")
+}
+
+#[test]
+fn a_change_to_any_file_of_a_node_is_named() {
+    for name in [
+        "refunds-0/00000000000000000000.log",
+        "refunds-0/leader-epoch-checkpoint",
+        "refunds-0/partition.metadata",
+        "replication-offset-checkpoint",
+        "meta.properties",
+    ] {
+        let dir = tempfile::tempdir().unwrap();
+        let file = copy_of_broker(dir.path()).join(name);
+        let mut prompt = Prompt::open(dir.path());
+        for line in DIAGNOSING_LINES {
+            let (_, notes) = prompt.run(line);
+            assert!(!notes.contains("changed"), "{line}: {notes}");
+        }
+
+        // As after `cp -p`, neither its size nor its time shows it.
+        let before = fs::metadata(&file).unwrap();
+        let mut opened = fs::OpenOptions::new().write(true).open(&file).unwrap();
+        opened.write_all(&vec![0xff; before.len() as usize]).unwrap();
+        opened.set_modified(before.modified().unwrap()).unwrap();
+        for line in DIAGNOSING_LINES {
+            let (_, notes) = prompt.run(line);
+            assert!(notes.contains(&format!("{name} has changed {NOTICE}")), "{line}: {notes}");
+        }
+    }
+}
+
+#[test]
+fn a_node_that_arrives_in_an_empty_folder_is_noticed() {
+    let dir = tempfile::tempdir().unwrap();
+    copy_of_broker(dir.path());
+    let later = dir.path().join("later");
+    fs::create_dir(&later).unwrap();
+    let mut prompt = Prompt::open(dir.path());
+    prompt.run("info");
+
+    copy_dir(&samples().join("broken/node-2"), &later);
+    let (_, notes) = prompt.run("info");
+    assert!(notes.contains(&format!("later has changed {NOTICE}")), "{notes}");
+}
+
+#[test]
+fn a_bundle_that_is_overwritten_in_a_folder_is_noticed() {
+    let dir = tempfile::tempdir().unwrap();
+    let bundle = dir.path().join("node-1.tar.gz");
+    kraftlens(["bundle", arg(&samples().join("broken/node-1")), "--out", arg(&bundle)]);
+    let mut prompt = Prompt::open(dir.path());
+    prompt.run("info");
+    assert!(!prompt.run("info").1.contains("changed"));
+
+    append(&bundle, &[0; 10]);
+    let (_, notes) = prompt.run("info");
+    assert!(notes.contains(&format!("node-1.tar.gz has changed {NOTICE}")), "{notes}");
+}
+
+#[test]
+fn a_lock_that_is_taken_is_noticed() {
+    let dir = tempfile::tempdir().unwrap();
+    let lock = fs::File::create(copy_of_broker(dir.path()).join(".lock")).unwrap();
+    let mut prompt = Prompt::open(dir.path());
+    prompt.run("info");
+
+    rustix::fs::fcntl_lock(&lock, rustix::fs::FlockOperation::NonBlockingLockExclusive).unwrap();
+    let (_, notes) = prompt.run("info");
+    assert!(notes.contains(&format!(".lock has changed {NOTICE}")), "{notes}");
+}
+
+#[test]
+fn with_too_many_files_to_watch_a_kept_diagnosis_has_its_time() {
+    let dir = tempfile::tempdir().unwrap();
+    let partition = copy_of_broker(dir.path()).join("refunds-0");
+    for number in 0..3_000 {
+        fs::write(partition.join(format!("other-{number}")), "").unwrap();
+    }
+
+    for first in DIAGNOSING_LINES {
+        let mut prompt = Prompt::open(dir.path());
+        let (_, notes) = prompt.run(first);
+        assert!(!notes.contains(UNWATCHED), "{first}: {notes}");
+        let (_, notes) = prompt.run(first);
+        assert!(notes.contains(UNWATCHED), "{first}: {notes}");
+
+        // These do not rest on an earlier look at the partitions.
+        for line in ["list topics", "cat /image/provenance", "audit"] {
+            let (_, notes) = prompt.run(line);
+            assert!(!notes.contains("changed"), "{line}: {notes}");
+        }
+    }
+}

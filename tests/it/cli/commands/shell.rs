@@ -303,23 +303,47 @@ impl Terminal {
     }
 }
 
-/// The input stalls until the test has seen the spinner, so nothing here depends on a time.
-#[test]
-fn a_waiting_terminal_shows_progress_and_then_only_the_answer() {
-    let dir = tempfile::tempdir().unwrap();
-    let input = dir.path().join("input");
+/// A command whose input is a pipe, and the other end of that.
+fn cat_of_pipe(dir: &Path) -> (Terminal, std::fs::File) {
+    let input = dir.join("input");
     assert!(Command::new("mkfifo").arg(&input).status().unwrap().success());
     let mut command = CommandBuilder::new(env!("CARGO_BIN_EXE_kraftlens"));
     command.env("TERM", "xterm");
-    command.cwd(dir.path());
+    command.cwd(dir);
     command.args(["cat", "--no-pager", "input", "/image/provenance", "-o", "kafka"]);
-    let mut terminal = Terminal::spawn(command);
+    let terminal = Terminal::spawn(command);
+    (terminal, std::fs::OpenOptions::new().write(true).open(input).unwrap())
+}
 
+/// The input stalls until the test has seen the spinner.
+#[test]
+fn a_waiting_terminal_shows_progress_and_then_only_the_answer() {
+    let dir = tempfile::tempdir().unwrap();
+    let (mut terminal, mut input) = cat_of_pipe(dir.path());
+    let bytes = std::fs::read(snapshot()).unwrap();
+
+    // Until the first byte, the writer may be asking for a password.
+    assert!(terminal.output.recv_timeout(Duration::from_secs(1)).is_err());
+    input.write_all(&bytes[..1]).unwrap();
     terminal.wait_for_suffix("working");
-    std::fs::write(&input, std::fs::read(snapshot()).unwrap()).unwrap();
+
+    input.write_all(&bytes[1..]).unwrap();
+    drop(input);
     terminal.wait_for_suffix("[UTC]");
     assert!(terminal.text().starts_with("offset "), "{}", terminal.text());
     assert!(!terminal.text().contains("working"), "{}", terminal.text());
+}
+
+#[test]
+fn ctrl_c_erases_the_progress() {
+    let dir = tempfile::tempdir().unwrap();
+    let (mut terminal, mut input) = cat_of_pipe(dir.path());
+    input.write_all(&[0]).unwrap();
+    terminal.wait_for_suffix("working");
+
+    terminal.type_in("\x03");
+    terminal.wait_until("an empty screen", |text| matches!(text, "" | "^C"));
+    assert_ne!(terminal.status(), 0);
 }
 
 #[test]

@@ -8,6 +8,7 @@ use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use nucleo_matcher::pattern::{AtomKind, CaseMatching, Normalization, Pattern};
 use nucleo_matcher::{Config, Matcher, Utf32Str};
+use std::borrow::Cow;
 use std::cmp::Reverse;
 
 const MAX_MATCHES: usize = 50;
@@ -201,18 +202,20 @@ pub(super) fn find_matches(
     ctx: &Context,
     progress: &TaskProgress,
 ) -> Option<Vec<Match>> {
-    let present = current.0.iter().map(|name| (name, None));
+    let image = ctx.state.image();
+    let present = current.iter(image).map(|name| (name, None));
     let absent = logged
         .changes
         .iter()
-        .filter(|(name, _)| !current.0.contains(*name))
-        .map(|(name, changes)| (name, changes.absence_at(ctx.log_position.offset)))
+        .filter(|(name, _)| !current.contains(name, image))
+        .map(|(name, changes)| (Cow::Borrowed(name), changes.absence_at(ctx.log_position.offset)))
         .filter(|(_, absence)| absence.is_some());
 
     let mut query = Query::new(text);
     let mut matches = Vec::new();
     for (name, absence) in present.chain(absent) {
         progress.continue_unless_canceled()?;
+        let name = &*name;
         if let Some(fit) = query.fit(name) {
             matches.push(Match { name: name.clone(), fit, absence });
         }

@@ -3,7 +3,9 @@
 
 use crate::base::ids::{Offset, Uuid};
 use crate::image::rewind::longest_log;
-use crate::image::{Change, EventFilter, Observer, PartialChange, RecordResolver, ReplayPass};
+use crate::image::{
+    Change, EventFilter, Image, Observer, PartialChange, RecordResolver, ReplayPass,
+};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::Log;
 use crate::model::access::AuthorizerSettings;
@@ -18,6 +20,7 @@ use crate::source::RecordRef;
 use crate::tui::data::context::Context;
 use crate::tui::task::TaskProgress;
 use foldhash::{HashMap, HashSet};
+use std::borrow::Cow;
 use std::sync::Arc;
 
 /// Partitions are found through their topics. The other kinds are derived from these.
@@ -81,8 +84,9 @@ impl Meaning {
     }
 }
 
+/// Those of a state leave out the IDs of its ACLs, which can be most of them.
 #[derive(Debug, Default)]
-pub(super) struct Names(pub(super) HashSet<Name>);
+pub(super) struct Names(HashSet<Name>);
 
 impl Names {
     /// The names of the state on the screen. None if canceled.
@@ -101,6 +105,9 @@ impl Names {
             progress.continue_unless_canceled()?;
             if let Some(object) = Object::find(&ctx.state, id) {
                 names.add_object(&object);
+                if let Id::Acl(id) = object.id() {
+                    names.0.remove(&name_of_acl(*id));
+                }
             }
         }
 
@@ -126,6 +133,19 @@ impl Names {
             }
         }
         Some(names)
+    }
+
+    /// `image` is the one that they were read from.
+    pub(super) fn iter<'a>(&'a self, image: &'a Image) -> impl Iterator<Item = Cow<'a, Name>> {
+        let of_acls = image.acls().keys().map(|id| Cow::Owned(name_of_acl(*id)));
+        self.0.iter().map(Cow::Borrowed).chain(of_acls)
+    }
+
+    pub(super) fn contains(&self, name: &Name, image: &Image) -> bool {
+        match &name.meaning {
+            Meaning::Uuid { object: Id::Acl(id), .. } => image.acls().contains_key(id),
+            _ => self.0.contains(name),
+        }
     }
 
     fn add(&mut self, meaning: Meaning, text: impl Into<String>) {
@@ -190,6 +210,10 @@ impl Names {
             }
         }
     }
+}
+
+fn name_of_acl(id: Uuid) -> Name {
+    Name { meaning: Meaning::Uuid { object: Id::Acl(id), topic: None }, text: id.to_string() }
 }
 
 /// The description of an object without its noun: `retention.ms of topic orders`.
@@ -289,9 +313,7 @@ fn name_removed_by(record: &MetadataRecord<'_>) -> Option<Name> {
         R::RemoveTopic(r) => {
             (Meaning::Uuid { object: Id::Topic(r.topic_id), topic: None }, r.topic_id.to_string())
         }
-        R::RemoveAccessControlEntry(r) => {
-            (Meaning::Uuid { object: Id::Acl(r.id), topic: None }, r.id.to_string())
-        }
+        R::RemoveAccessControlEntry(r) => return Some(name_of_acl(r.id)),
         R::RemoveUserScramCredential(r) => {
             (Meaning::Principal, format!("User:{}", r.name.to_str()))
         }
