@@ -385,7 +385,7 @@ impl PartitionDir {
                 Some(Ok(base)) if name.ends_with(".log") || name.ends_with(".index") => {
                     segments
                         .entry(base)
-                        .or_insert_with(|| path.join(format!("{:020}.log", base.0)));
+                        .or_insert_with(|| file.path.with_file_name(format!("{:020}.log", base.0)));
                 }
                 _ => {}
             }
