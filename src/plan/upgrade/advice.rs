@@ -103,12 +103,14 @@ impl Adviser<'_> {
     }
 
     /// Whether the patch for KAFKA-20295 exists for what the nodes run once the request is
-    /// possible. A mark shows that it exists for what they run now.
+    /// possible. A mark shows that this cluster has had it.
     pub(super) fn may_run_patch(&self) -> bool {
         let current = self.cluster.newest_release();
         let needed = self.request.needed_release();
         let mut controllers = self.image.cluster().controllers().values();
-        if needed <= current && controllers.any(|it| it.decommission_record.is_some()) {
+        if needed <= Some(LAST_PATCHED_RELEASE)
+            && controllers.any(|it| it.decommission_record.is_some())
+        {
             return true;
         }
         let patched = FIRST_PATCHED_RELEASE..=LAST_PATCHED_RELEASE;
