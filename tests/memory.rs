@@ -232,6 +232,31 @@ fn diff_of_all_partitions_retains_few_changes() {
     assert!(per_partition < 200, "{per_partition} bytes per partition");
 }
 
+/// The second node begins first, but its segment is too small to pay for joining the two logs.
+#[test]
+fn archive_keeps_batches_once_after_a_small_first_segment() {
+    use kraftlens::internal::base::ids::Offset;
+    use kraftlens::internal::log::writer::segment_name;
+    let _guard = HEAP_LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+    let temp = tempfile::tempdir().unwrap();
+    let log = large::nodes::SharedLog::new(100_000);
+    let path = temp.path().join("nodes.tar.zst");
+    let encoder = zstd::Encoder::new(std::fs::File::create(&path).unwrap(), 1).unwrap();
+    let mut tar = tar::Builder::new(encoder.auto_finish());
+    for (id, offsets) in [2_000..100_000, 0..4_000, 1_000..100_000].into_iter().enumerate() {
+        let segment = temp.path().join(segment_name(Offset(offsets.start as i64)));
+        std::fs::write(&segment, log.batches[offsets].concat()).unwrap();
+        let dir = Path::new(&format!("node-{id}")).join("__cluster_metadata-0");
+        tar.append_path_with_name(&segment, dir.join(segment.file_name().unwrap())).unwrap();
+    }
+    drop(tar);
+
+    let before = HEAP.current_usage();
+    let _evidence = collect(&[path], &[], &LogOptions::default());
+    let kept = (HEAP.current_usage() - before) as f64 / log.size() as f64;
+    assert!((0.9..1.5).contains(&kept), "it keeps {kept:.2} logs");
+}
+
 /// Twelve nodes take little more than one, although no two of their files are equal.
 #[test]
 fn archives_and_bundles_keep_common_batches_once() {

@@ -11,6 +11,7 @@ use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 
 /// How far above a path the manifest of its bundle is searched for.
 const MAX_BUNDLE_DEPTH: usize = 6;
@@ -165,6 +166,14 @@ impl Manifest {
         let unchecked =
             |error| format!("the bundle cannot be checked against its manifest: {error}");
         let mut manifest = Self::load(files, path).map_err(unchecked)?;
+        let mut verified = &OnceLock::new();
+        if let Storage::Archive(archive) = files {
+            verified = &archive.verified_manifest;
+        }
+        if verified.get().is_some_and(|known| known == path) {
+            return Ok(manifest);
+        }
+
         let changes = manifest.find_changes(files, path).map_err(unchecked)?;
         if !changes.is_empty() {
             let advice = "copy it again; to read it as it is, delete kraftlens-manifest.* from the \
@@ -174,6 +183,7 @@ impl Manifest {
                 join_and(&changes)
             ));
         }
+        verified.get_or_init(|| path.to_owned());
         Ok(manifest)
     }
 

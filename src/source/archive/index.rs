@@ -140,7 +140,8 @@ impl Archive {
             if !self.try_add_member(entry.name.clone(), size, data, entry.permissions) {
                 break;
             }
-            if is_retained {
+            // Every file of a bundle is read, to check it against the manifest.
+            if is_retained && !self.is_bundle {
                 self.compress_older_snapshots(&entry.name);
             }
         }

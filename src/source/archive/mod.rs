@@ -73,6 +73,8 @@ pub(crate) struct Archive {
     format: ArchiveFormat,
     /// Whether `kraftlens bundle` wrote it.
     pub(crate) is_bundle: bool,
+    /// The path of a manifest that its files were found to match. They never change.
+    pub(crate) verified_manifest: OnceLock<PathBuf>,
     /// Why the content of a zip member is unknown, such as encryption. It may hold anything.
     pub(crate) sealed_member_reason: Option<String>,
     members: BTreeMap<PathBuf, Member>,
@@ -261,6 +263,7 @@ impl Archive {
             path: path.into(),
             format,
             is_bundle: false,
+            verified_manifest: OnceLock::new(),
             sealed_member_reason: None,
             members: BTreeMap::new(),
             explicit_dirs: BTreeMap::new(),

@@ -155,6 +155,8 @@ impl PooledSegment {
                 if all.write(start, &earlier, self)?
                     && all.write(start.plus(self.length), chunk, self)?
                 {
+                    // The segment that first reached a later stretch may have been too small.
+                    all.join_from(start.stretch, None, self)?;
                     return Ok(start);
                 }
             }
@@ -258,7 +260,19 @@ impl Stretches {
         let Some(stretch) = self.all.get_mut(index) else { return Ok(()) };
         let (from, _) = stretch.next_batch;
         stretch.index_new_batches(segment.framer);
+        self.join_from(index, Some(from), segment)
+    }
+
+    /// Joins the stretches that begin among the batches of one: from this offset on, or among all.
+    fn join_from(
+        &mut self,
+        index: usize,
+        from: Option<i64>,
+        segment: &PooledSegment,
+    ) -> io::Result<()> {
+        let Some(stretch) = self.all.get(index) else { return Ok(()) };
         let (to, _) = stretch.next_batch;
+        let from = from.or(stretch.index.first().map(|(offset, _)| *offset)).unwrap_or(to);
         if from >= to || segment.move_count > MAX_MOVES {
             return Ok(());
         }
