@@ -286,7 +286,7 @@ fn a_node_that_arrives_in_an_empty_folder_is_noticed() {
     let mut prompt = Prompt::open(dir.path());
     prompt.run("info");
 
-    copy_dir(&samples().join("broken/node-2"), &later);
+    copy_dir(&samples().join("demo/controller-3002"), &later);
     let (_, notes) = prompt.run("info");
     assert!(notes.contains(&format!("later has changed {NOTICE}")), "{notes}");
 }
