@@ -8,6 +8,8 @@ use crate::base::text::{join_and, join_with_noun};
 use crate::diagnosis::Diagnosis;
 use crate::diagnosis::config_files::{compares_files, reads_only_files};
 use crate::diagnosis::rule_runner::AuditOptions;
+use crate::diagnosis::rules::brokers::shared_endpoint;
+use crate::diagnosis::rules::directory_assignment::ineffective_cordon;
 use crate::diagnosis::rules::framework::Rule;
 use crate::diagnosis::rules::migration::migration_not_enabled;
 use crate::diagnosis::rules::{configs, controllers, security, static_configs, topics, voters};
@@ -51,6 +53,8 @@ const RULES_OF_CONFIGS: &[(&Rule, Source, Precondition)] = &[
         Source::VoterFiles,
         migration_not_enabled::may_be_enabled_in_files,
     ),
+    (&ineffective_cordon::RULE, Source::Brokers, ineffective_cordon::is_level_too_low),
+    (&shared_endpoint::RULE, Source::VoterFiles, has_combined_node),
     (&security::missing_inter_broker_user::RULE, Source::BrokerFiles, |_| true),
     (&security::unenforced_acls::RULE, Source::BrokerFiles, |image| !image.acls().is_empty()),
     (&topics::no_offsets_topic::RULE, Source::Brokers, may_lack_internal_topic),
@@ -60,6 +64,11 @@ const RULES_OF_CONFIGS: &[(&Rule, Source, Precondition)] = &[
 fn has_dynamic_thread_count(image: &Image) -> bool {
     let mut resources = image.configs().for_brokers();
     resources.any(|(_, configs)| THREAD_COUNT_KEYS.iter().any(|key| configs.contains_key(*key)))
+}
+
+/// Its broker may be advertised at the port of its controller.
+fn has_combined_node(image: &Image) -> bool {
+    image.quorum().voter_ids().iter().any(|id| image.cluster().brokers().contains_key(&id.0))
 }
 
 /// The log has the list of a static quorum.

@@ -1,10 +1,11 @@
-//! The problems that only the directories of partitions, or those of all voters, can show. A check
-//! for one of them does not pass without those.
+//! The problems that only the directories of partitions, those of all voters, or a directory with
+//! its `server.properties` can show. A check for one of them does not pass without those.
 
 use super::{Check, is_past};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::problem::Code;
 use crate::base::text::{join_and, join_with_noun};
+use crate::diagnosis::rules::metadata_log::missing_snapshot;
 use crate::plan::Assessment;
 
 const CODES_OF_PARTITION_DATA: &[Code] = &[
@@ -44,6 +45,25 @@ const CODES_OF_ALL_VOTERS: &[Code] = &[
     Code::VoterListsDiffer,
 ];
 
+/// What compares a node's directories with its settings.
+const CODES_OF_NODE_CONFIG: &[Code] = &[
+    Code::IdentityMismatch,
+    Code::MisplacedLogDir,
+    Code::MissingLogDir,
+    Code::NoMetaProperties,
+    Code::StuckRetention,
+    missing_snapshot::RULE.code(),
+];
+
+/// Only its file shows the roles of a node that has no records, and the voters that it would join.
+const CODES_OF_NEW_NODES: &[Code] = &[
+    Code::DuplicateNodeId,
+    Code::RecordsAtRisk,
+    Code::NO_VOTERS,
+    Code::SERVER_PROPERTIES,
+    Code::STATIC_VOTERS,
+];
+
 /// A doubt for each kind of directory that a code in `--only` needs, and that was not passed.
 pub(super) fn of_selected_codes(check: &Check<'_>, assessment: &Assessment) -> Vec<Caveat> {
     if !check.names_rules() {
@@ -64,6 +84,16 @@ pub(super) fn of_selected_codes(check: &Check<'_>, assessment: &Assessment) -> V
     if !absent.is_empty() {
         let what = format!("the metadata of {}", join_with_noun("node", &absent));
         needs.push((CODES_OF_ALL_VOTERS, what, "Pass the log directories of all voters"));
+    }
+
+    let without_file = cluster.nodes_without_config();
+    let mut new_nodes = without_file.clone();
+    new_nodes.retain(|&index| !cluster.nodes[index].has_records());
+    for (codes, nodes) in [(CODES_OF_NODE_CONFIG, without_file), (CODES_OF_NEW_NODES, new_nodes)] {
+        if !nodes.is_empty() {
+            let what = format!("the server.properties of {}", cluster.node_names(&nodes));
+            needs.push((codes, what, "Pass the files with --server-properties"));
+        }
     }
 
     let mut doubts = Vec::new();

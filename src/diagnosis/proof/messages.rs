@@ -64,8 +64,8 @@ fn describe_risk(kind: RiskyFile, topics: &str) -> String {
             format!("would replace replicas of {topics} with their -future directories")
         }
         RiskyFile::LogStart => format!(
-            "would delete messages of {topics} because of an entry in \
-             log-start-offset-checkpoint that the replica does not confirm"
+            "would delete the messages of {topics} below a log start offset that the replica does \
+             not confirm"
         ),
         RiskyFile::OffsetIndex => {
             format!("would look for the end of {topics} with a wrong offset index")

@@ -167,6 +167,11 @@ pub(super) fn back_up_removal(removal: &Removal) -> Fix {
             ", or correct server.properties and audit again. With {setting}, the start could \
              delete messages that Kafka was still keeping"
         ),
+        RemovalCause::File(_) if removal.needs_newer_bundle => format!(
+            ", or bundle {} again. An older bundle does not show whether the leftover files there \
+             are harmless",
+            join_all_with_noun("broker", &Vec::from_iter(&removal.brokers))
+        ),
         RemovalCause::File(kind) => format!(". {}", explain_risky_file(*kind)),
     };
     backup_fix(&partitions, removal.holders.iter().copied().collect(), &reason)

@@ -260,6 +260,27 @@ fn an_offline_partition_may_be_waiting_for_an_unclean_election() {
 }
 
 #[test]
+fn what_compares_a_directory_with_its_file_does_not_pass_without_that() {
+    let folder = Folder::of_archive("answers/proofs", "retention/near-miss");
+    let directories = "audit @ --only absent-directory";
+    folder.expect(directories, 0, "None of the selected");
+    std::fs::remove_file(folder.path.join("node-5/server.properties")).unwrap();
+    folder.expect(directories, 2, "Cannot tell: absent-directory cannot be checked without");
+
+    // The records of a node show its roles.
+    let ids = "audit @ --only duplicate-node-id";
+    folder.expect(ids, 0, "None of the selected");
+    let identity =
+        std::fs::read_to_string(folder.path.join("node-1/data/meta.properties")).unwrap();
+    let mut lines = identity.lines().filter(|line| line.starts_with("cluster.id="));
+    let new_node = folder.path.join("node-2/data");
+    std::fs::create_dir_all(&new_node).unwrap();
+    let identity = format!("version=1\nnode.id=2\n{}\n", lines.next().unwrap());
+    std::fs::write(new_node.join("meta.properties"), identity).unwrap();
+    folder.expect(ids, 2, "Cannot tell: duplicate-node-id cannot be checked without");
+}
+
+#[test]
 fn a_rule_that_had_nothing_to_read_does_not_pass() {
     let folder = Folder::new("guessed");
     for code in ["static-config-drift", "unenforced-acls", "config-mismatch", "repeated-config"] {

@@ -1,4 +1,5 @@
 use crate::diagnosis::rules::framework::*;
+use crate::image::Image;
 
 pub(crate) const CORDON_KEY: &str = "cordoned.log.dirs";
 
@@ -18,11 +19,16 @@ pub(crate) const RULE: Rule = rule!("ineffective-cordon", Severity::Warning, Che
         "BrokerLifecycleManager, MetadataVersion.isCordonedLogDirsSupported, KIP-1066",
 });
 
+pub(crate) fn is_level_too_low(image: &Image) -> bool {
+    let level = image.features().metadata_version();
+    level.is_some_and(|(level, _)| level < levels::CORDONED_DIRECTORIES)
+}
+
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let level = context.image().features().metadata_version();
-    let Some((level, _)) = level.filter(|(level, _)| *level < levels::CORDONED_DIRECTORIES) else {
+    if !is_level_too_low(context.image()) {
         return;
-    };
+    }
+    let level = context.metadata_version();
     for broker in context.registered_brokers() {
         if let Some(setting) = context.configs.broker_settings(broker.id, CORDON_KEY).first()
             && let Some(value) = context.redacted_value(setting)
