@@ -130,7 +130,7 @@ fn open_permitted(path: &Path, links: Links, expected: Expected) -> io::Result<(
     Ok((file.into(), stat))
 }
 
-/// Opens the directory at `path`, which is `name` in `log_dir`. If it is a link, adds it to `trail`.
+/// Opens the directory at `path`, which is `name` in `log_dir`. A link is added to `trail`.
 fn open_partition_dir(
     path: &Path,
     log_dir: &Path,

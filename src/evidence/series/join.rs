@@ -388,7 +388,7 @@ impl Harvest {
     }
 }
 
-/// The batches that `last` stands for, except those before `resume_index`, which may move meanwhile.
+/// The batches that `last` stands for, except those before `resume_index`, which may move.
 fn unfold_from<'a>(last: Batch<'a>, resume_index: &Cell<usize>) -> impl Iterator<Item = Batch<'a>> {
     let mut next_index = last.index - last.folded_count;
     std::iter::from_fn(move || {

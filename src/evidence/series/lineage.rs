@@ -32,8 +32,8 @@ pub(super) enum Relation {
     Unrelated(String),
 }
 
-/// What the copies of a series have in common. They are opened anew for each pass, so they are known
-/// by their paths, and by their ends, since the log of a running node grows.
+/// What the copies of a series have in common. They are opened anew for each pass, so they are
+/// known by their paths, and by their ends, since the log of a running node grows.
 #[derive(Debug, Default)]
 pub(super) struct CopyOverlaps(KeptOverlaps<(PathBuf, Option<Offset>)>);
 
