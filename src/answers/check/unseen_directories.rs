@@ -86,9 +86,10 @@ pub(super) fn of_selected_codes(check: &Check<'_>, assessment: &Assessment) -> V
         needs.push((CODES_OF_ALL_VOTERS, what, "Pass the log directories of all voters"));
     }
 
+    // Without its file, a new node that has taken an ID looks like a spare copy.
+    let mut new_nodes = Vec::from_iter(cluster.node_indexes());
+    new_nodes.retain(|&it| cluster.nodes[it].config.is_none() && !cluster.nodes[it].has_records());
     let without_file = cluster.nodes_without_config();
-    let mut new_nodes = without_file.clone();
-    new_nodes.retain(|&index| !cluster.nodes[index].has_records());
     for (codes, nodes) in [(CODES_OF_NODE_CONFIG, without_file), (CODES_OF_NEW_NODES, new_nodes)] {
         if !nodes.is_empty() {
             let what = format!("the server.properties of {}", cluster.node_names(&nodes));

@@ -275,9 +275,16 @@ fn what_compares_a_directory_with_its_file_does_not_pass_without_that() {
     let mut lines = identity.lines().filter(|line| line.starts_with("cluster.id="));
     let new_node = folder.path.join("node-2/data");
     std::fs::create_dir_all(&new_node).unwrap();
-    let identity = format!("version=1\nnode.id=2\n{}\n", lines.next().unwrap());
-    std::fs::write(new_node.join("meta.properties"), identity).unwrap();
-    folder.expect(ids, 2, "Cannot tell: duplicate-node-id cannot be checked without");
+    let cluster_id = lines.next().unwrap();
+    let snapshot = "node-1/data/__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
+    let bootstrap = std::fs::read(folder.path.join(snapshot)).unwrap();
+    for id in [2, 5] {
+        let identity = format!("version=1\nnode.id={id}\n{cluster_id}\n");
+        let identity = identity + "directory.id=AAAAAAAAAAAAAAAAAAAEkw\n";
+        std::fs::write(new_node.join("meta.properties"), identity).unwrap();
+        std::fs::write(new_node.join("bootstrap.checkpoint"), &bootstrap).unwrap();
+        folder.expect(ids, 2, "Cannot tell: duplicate-node-id cannot be checked without");
+    }
 }
 
 #[test]
