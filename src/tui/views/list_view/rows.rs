@@ -155,3 +155,33 @@ impl ListRows {
         first.as_deref() == Some(cell)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::tui::theme::Status;
+    use std::sync::Arc;
+    use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+
+    #[test]
+    fn rows_are_worded_only_for_the_screen_or_for_a_filter() {
+        let built = Arc::new(AtomicUsize::new(0));
+        let counter = Arc::clone(&built);
+        let mut rows = ListRows::of_items(Vec::from_iter(0..100), move |number| {
+            counter.fetch_add(1, Relaxed);
+            ListRow::new(Status::Plain, [format!("topic-{number}")])
+        });
+
+        assert!((0..100).all(|index| rows.matches(index, &Matcher::default())));
+        assert!(rows.get(7).is_some() && rows.has_first_cell(7, "topic-7"));
+        assert_eq!(built.load(Relaxed), 1);
+
+        rows.read_texts(&TaskProgress::default()).unwrap();
+        let matcher = Matcher::new("-7$|-70");
+        let found = Vec::from_iter((0..100).filter(|index| rows.matches(*index, &matcher)));
+        assert_eq!(found, [7, 70]);
+
+        rows.release_source(5..7);
+        assert!(rows.is_outdated() && rows.get(5).is_some() && rows.get(70).is_none());
+    }
+}

@@ -147,6 +147,35 @@ impl TimelineView {
         self.list.select(self.lines.partition_point(is_up_to_selected).saturating_sub(1));
     }
 
+    fn show_history(&mut self, latest: Option<Arc<EventHistory>>, ctx: &Context) {
+        if let (Some(shown), Some(newer)) = (&mut self.history, &latest)
+            && !Arc::ptr_eq(shown, newer)
+            && shown.has_same_rows(newer)
+        {
+            // Only durations have grown, so the folds and the cursor stay.
+            *shown = newer.clone();
+            self.details = None;
+            self.rebuild_listed_rows();
+        }
+        if self.history.as_ref().map(Arc::as_ptr) != latest.as_ref().map(Arc::as_ptr) {
+            // Indexes mean nothing in another history. The last event stays the last while the log
+            // is followed.
+            let is_last = self.list.cursor() + 1 >= self.lines.len();
+            let selected = if is_last { None } else { self.row_at_line(self.list.cursor()) };
+            self.offset_to_select = self
+                .offset_to_select
+                .or(selected.map(|row| row.start.offset))
+                .or(Some(ctx.log_position.offset));
+            self.history = latest;
+            self.fold_toggled_rows = HashSet::new();
+            self.details = None;
+            self.lines = Vec::new();
+            self.top_level_count =
+                self.history.as_ref().map_or(0, |history| history.top_level_events().count());
+            self.rebuild_listed_rows();
+        }
+    }
+
     /// With a filter, a newer history has to wait until its texts have been read.
     fn latest_usable_history(&mut self, ctx: &Context) -> Option<Arc<EventHistory>> {
         let Some(latest) = &ctx.event_history else {
@@ -440,32 +469,7 @@ impl View for TimelineView {
 
     fn update(&mut self, ctx: &Context, (width, height): (usize, usize)) {
         let latest = self.latest_usable_history(ctx);
-        if let (Some(shown), Some(newer)) = (&mut self.history, &latest)
-            && !Arc::ptr_eq(shown, newer)
-            && shown.has_same_rows(newer)
-        {
-            // Only durations have grown, so the folds and the cursor stay.
-            *shown = newer.clone();
-            self.details = None;
-            self.rebuild_listed_rows();
-        }
-        if self.history.as_ref().map(Arc::as_ptr) != latest.as_ref().map(Arc::as_ptr) {
-            // Indexes mean nothing in another history. The last event stays the last while the log
-            // is followed.
-            let is_last = self.list.cursor() + 1 >= self.lines.len();
-            let selected = if is_last { None } else { self.row_at_line(self.list.cursor()) };
-            self.offset_to_select = self
-                .offset_to_select
-                .or(selected.map(|row| row.start.offset))
-                .or(Some(ctx.log_position.offset));
-            self.history = latest;
-            self.fold_toggled_rows = HashSet::new();
-            self.details = None;
-            self.lines = Vec::new();
-            self.top_level_count =
-                self.history.as_ref().map_or(0, |history| history.top_level_events().count());
-            self.rebuild_listed_rows();
-        }
+        self.show_history(latest, ctx);
         if self.is_filter_pending && self.history.iter().any(|it| it.search_texts().is_some()) {
             self.rebuild_listed_rows();
         }
@@ -551,7 +555,12 @@ impl View for TimelineView {
         }
     }
 
-    fn on_state_changed(&mut self, _: &Context) {
+    fn on_state_changed(&mut self, ctx: &Context) {
+        // A history with secrets, or of other files, must not fill the wait for the next one.
+        if ctx.event_history.is_none() {
+            self.search_task = None;
+            self.show_history(None, ctx);
+        }
         // The handle of its record belongs to the old state.
         self.details = None;
     }
