@@ -6,6 +6,8 @@ use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::problem::Code;
 use crate::base::text::{join_and, join_with_noun};
 use crate::diagnosis::rules::metadata_log::missing_snapshot;
+use crate::evidence::Node;
+use crate::evidence::log_dirs::LogDir;
 use crate::plan::Assessment;
 
 const CODES_OF_PARTITION_DATA: &[Code] = &[
@@ -86,10 +88,9 @@ pub(super) fn of_selected_codes(check: &Check<'_>, assessment: &Assessment) -> V
         needs.push((CODES_OF_ALL_VOTERS, what, "Pass the log directories of all voters"));
     }
 
-    // Without its file, a new node that has taken an ID looks like a spare copy.
-    let mut new_nodes = Vec::from_iter(cluster.node_indexes());
-    new_nodes.retain(|&it| cluster.nodes[it].config.is_none() && !cluster.nodes[it].has_records());
     let without_file = cluster.nodes_without_config();
+    let mut new_nodes = without_file.clone();
+    new_nodes.retain(|&index| may_be_or_hide_new_node(&cluster.nodes[index]));
     for (codes, nodes) in [(CODES_OF_NODE_CONFIG, without_file), (CODES_OF_NEW_NODES, new_nodes)] {
         if !nodes.is_empty() {
             let what = format!("the server.properties of {}", cluster.node_names(&nodes));
@@ -110,4 +111,9 @@ pub(super) fn of_selected_codes(check: &Check<'_>, assessment: &Assessment) -> V
         }
     }
     doubts
+}
+
+/// Without the files, a new node that has taken the ID of another looks like an empty disk of that.
+fn may_be_or_hide_new_node(node: &Node) -> bool {
+    !node.has_records() || node.log_dirs.iter().any(LogDir::is_empty)
 }
