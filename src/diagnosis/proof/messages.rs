@@ -70,5 +70,10 @@ fn describe_risk(kind: RiskyFile, topics: &str) -> String {
         RiskyFile::OffsetIndex => {
             format!("would look for the end of {topics} with a wrong offset index")
         }
+        RiskyFile::TimeIndex => {
+            format!(
+                "would expire segments of {topics} by their files' times, for lack of a time index"
+            )
+        }
     }
 }

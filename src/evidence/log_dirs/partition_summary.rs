@@ -105,6 +105,10 @@ pub struct PartitionSummary {
     /// The offset after the oldest segments, as far as all of them have such a time index.
     #[serde(rename = "stalePrefixEnd", default, skip_serializing_if = "Option::is_none")]
     pub stale_prefix_end: Option<Offset>,
+    /// The base offset of the next segment to expire, if its time index is empty or missing, and its
+    /// offset index is there.
+    #[serde(rename = "emptyTimeIndex", default, skip_serializing_if = "Option::is_none")]
+    pub empty_time_index: Option<Offset>,
     /// The base offset of the oldest segment in whose place there is a broken link, or something
     /// else that is no file. Kafka loads the log without it.
     #[serde(rename = "ignoredSegment", default, skip_serializing_if = "Option::is_none")]
@@ -186,6 +190,9 @@ impl PartitionSummary {
     pub(crate) fn matches_bundled(mut self, bundled: &Self) -> bool {
         if bundled.later_segments.is_none() {
             self.later_segments = None;
+        }
+        if bundled.empty_time_index.is_none() {
+            self.empty_time_index = None;
         }
         self == *bundled
     }
@@ -414,10 +421,19 @@ impl PartitionSummary {
             ReadDepth::SegmentEnds => is_next_to_expire || segment.next_base != Some(scan.end),
             ReadDepth::EveryBatch => true,
         };
+        let Some(written @ 0..) = scan.max_timestamp else { return };
+        if !is_checked {
+            return;
+        }
 
-        if is_checked
-            && let Some(written) = scan.max_timestamp
-            && let Some(indexed @ 0..) = last_indexed_time(storage, segment)
+        let indexed = last_indexed_time(storage, segment);
+        if indexed.is_none()
+            && is_next_to_expire
+            && storage.size(&segment.path.with_extension("index")).is_some()
+        {
+            self.empty_time_index = Some(segment.base);
+        }
+        if let Some(indexed @ 0..) = indexed
             && indexed.saturating_add(MAX_PRODUCER_CLOCK_SKEW_MS) < written
         {
             self.stale_time_indexes.push(segment.base);

@@ -195,6 +195,10 @@ fn explain_risky_file(kind: RiskyFile) -> &'static str {
             "Kafka could take the newest segment for empty. To have its .index file rebuilt, move \
              that file elsewhere, and audit again with --deep"
         }
+        RiskyFile::TimeIndex => {
+            "The oldest segment has an empty time index, so retention goes by the time at which its \
+             file was modified. That is harmless unless a copy has set it back"
+        }
     }
 }
 

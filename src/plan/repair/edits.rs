@@ -148,6 +148,7 @@ impl PartitionEdits {
             summary.epochs = epochs.clone();
         }
 
+        summary.empty_time_index.take_if(|base| self.rebuilt_indexes.contains(base));
         summary.stale_time_indexes.retain(|base| !self.rebuilt_indexes.contains(base));
         if self.rebuilt_indexes.contains(&summary.start_offset) {
             summary.stale_prefix_end = None;

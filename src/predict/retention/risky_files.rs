@@ -24,6 +24,9 @@ pub enum RiskyFile {
     /// An offset index that does not lead to the end of the newest segment.
     // Kafka: LogSegment.readNextOffset then takes the segment for empty.
     OffsetIndex,
+    /// An empty time index of the oldest segment.
+    // Kafka: LogSegment.largestTimestamp is then the time of the file, which a copy may have reset.
+    TimeIndex,
 }
 
 impl RiskyFile {
@@ -34,6 +37,7 @@ impl RiskyFile {
             Self::FutureReplica => "-future directories",
             Self::LogStart => "log start offsets",
             Self::OffsetIndex => "offset indexes",
+            Self::TimeIndex => "time indexes",
         }
     }
 }
@@ -60,6 +64,9 @@ pub(super) fn find_risky_files(cluster: &Cluster, image: &Image) -> Vec<Removal>
             }
             if dir.has_wrong_offset_index {
                 kinds.push(RiskyFile::OffsetIndex);
+            }
+            if !is_running && trusts_empty_time_index(disk, dir) {
+                kinds.push(RiskyFile::TimeIndex);
             }
 
             for kind in kinds {
@@ -95,6 +102,13 @@ fn replaces_replica(
     assigned.is_some()
         && assigned == disk.directory_id()
         && replicas.any(PartitionDir::may_have_messages)
+}
+
+/// After a crash, Kafka rebuilds the indexes of the newest segment.
+fn trusts_empty_time_index(disk: &LogDir, dir: &PartitionDir) -> bool {
+    let Some(log) = dir.loaded_summary() else { return false };
+    let newest = log.newest_segment_base_and_size.map(|(base, _)| base);
+    log.empty_time_index.is_some_and(|base| disk.has_clean_shutdown_file || Some(base) != newest)
 }
 
 // Kafka: UnifiedLog.maybeIncrementLogStartOffset cuts the list of epochs too. If no message is

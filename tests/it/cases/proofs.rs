@@ -320,6 +320,19 @@ fn offset_index_that_misses_the_end_gets_a_backup() {
 }
 
 #[test]
+fn segment_that_would_expire_by_the_time_of_its_file_gets_a_backup() {
+    let (temp, dir) = healthy();
+    let index = dir.join("node-5/data/orders-0/00000000000000000000.index");
+    fs::write(&index, "").unwrap();
+    fs::write(index.with_extension("timeindex"), "").unwrap();
+    assert_needs_backup(&dir, &temp);
+
+    // Kafka then rebuilds both.
+    fs::remove_file(index).unwrap();
+    assert_safe(&dir);
+}
+
+#[test]
 fn segment_under_another_name_is_not_loaded() {
     let (_temp, dir) = healthy();
     let segment = dir.join("node-5/data/orders-0/00000000000000000000.log");
