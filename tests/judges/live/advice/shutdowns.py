@@ -1,12 +1,16 @@
 """Stories in which nothing fails, and yet a plain start after a clean shutdown loses messages."""
 
 import itertools
+import os
+import shutil
+import struct
 import threading
 import time
 from pathlib import Path
 
 from confluent_kafka import OFFSET_BEGINNING, Consumer, Producer, TopicPartition
 
+from judges.live.advice.brokers import two_disks
 from judges.live.advice.clients import within
 from judges.live.advice.last_copies import (
     PATIENCE,
@@ -156,8 +160,8 @@ def start_as_advised(c):
     return rescuer
 
 
-def write_under_long_retention(c):
-    c.create([4, 5], brokers=SETTINGS | LONG_RETENTION)
+def write_under_long_retention(c, each=None):
+    c.create([4, 5], brokers=SETTINGS | LONG_RETENTION, each=each)
     c.topic("orders", "4:5")
     c.given("100 messages are acknowledged", c.can_write("orders", count=100) and c.settle())
     # The brokers check retention every second.
@@ -198,13 +202,67 @@ def retention_shortened_with_a_typo(c):
     check_only_backup_has_messages(c, rescuer)
 
 
-@story_on_both_releases
-def emptied_swap_file(c):
-    """Each replica has a .swap file without its contents, as after a copy to a full disk."""
-    write_under_long_retention(c)
+def spoil_replicas_and_start(c, spoil, each=None):
+    """`spoil` gets the only segment of each replica, and leaves that file's bytes intact."""
+    write_under_long_retention(c, each)
     c.given("the cluster stops", c.stop(5) and c.stop(4) and c.stop(1))
     c.given("verify allows the start so far", is_start_allowed(c))
     for segment in list(Path("live").rglob("orders-0/*.log")):
-        segment.with_suffix(".log.swap").touch()
+        spoil(segment)
     c.check("verify does not allow the start", not is_start_allowed(c))
     check_only_backup_has_messages(c, start_as_advised(c))
+
+
+@story_on_both_releases
+def emptied_swap_file(c):
+    """Each replica has a .swap file without its contents, as after a copy to a full disk."""
+    spoil_replicas_and_start(c, lambda segment: segment.with_suffix(".log.swap").touch())
+
+
+@story_on_both_releases
+def emptied_time_index(c):
+    """A restore has emptied the time indexes, and set the times of the segments back to 2001."""
+
+    def spoil(segment):
+        segment.with_suffix(".timeindex").write_bytes(b"")
+        os.utime(segment, (1e9, 1e9))
+
+    spoil_replicas_and_start(c, spoil)
+
+
+@story_on_both_releases
+def offset_index_of_longer_segment(c):
+    """The offset indexes point at the end of their segments."""
+
+    def spoil(segment):
+        entry = struct.pack(">II", 100, segment.stat().st_size)
+        segment.with_suffix(".index").write_bytes(entry)
+
+    spoil_replicas_and_start(c, spoil)
+
+
+@story_on_both_releases
+def later_log_start(c):
+    """The replicas were restored, but their checkpoints are from after a DeleteRecords request."""
+
+    def spoil(segment):
+        checkpoint = segment.parents[1] / "log-start-offset-checkpoint"
+        checkpoint.write_text("0\n1\norders 0 100\n")
+
+    spoil_replicas_and_start(c, spoil)
+
+
+@story_on_both_releases
+def empty_future_replica(c):
+    """Each broker has a -future directory on the assigned disk, which has copied nothing yet."""
+
+    def spoil(segment):
+        future = segment.parents[1] / f"orders-0.{'a' * 32}-future"
+        future.mkdir()
+        shutil.copy(segment.parent / "partition.metadata", future)
+        (future / segment.name).touch()
+        assigned = future.parent
+        other = assigned.with_name("more" if assigned.name == "data" else "data")
+        shutil.move(segment.parent, other)
+
+    spoil_replicas_and_start(c, spoil, each={4: two_disks(4), 5: two_disks(5)})
