@@ -426,7 +426,7 @@ fn audit_all_copies(
 
     // The joined log is not that of one node, so its problems are used only if they add a loss.
     let mut options = options.clone();
-    options.node_states.push((node.id(), node.state().clone()));
+    options.node_states.push((node.id(), Arc::clone(node.shared_state())));
     let joined = rule_runner::audit_with_progress(&history, &options, progress)?;
     if joined.state.image().provenance().offset == node.state().image().provenance().offset {
         audit.history = history;
@@ -448,7 +448,7 @@ fn audit_longest_replay(
     let mut with_node_state = options.clone();
     let oldest = earliest.as_ref().unwrap_or(&node.log);
     if earliest.is_some() || oldest.may_be_rewound() {
-        with_node_state.node_states.push((node.id(), node.state().clone()));
+        with_node_state.node_states.push((node.id(), Arc::clone(node.shared_state())));
     }
 
     // The records before the oldest snapshot only add dates and past events. Kafka never loads

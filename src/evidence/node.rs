@@ -69,7 +69,7 @@ pub struct Node {
     /// Whether `log` has the very files of another node, as in a simulated recovery.
     pub(crate) has_shared_log: bool,
     pub(super) overlaps: KeptOverlaps<LogAddress>,
-    state: OnceLock<State>,
+    state: OnceLock<Arc<State>>,
     defects: OnceLock<Defects>,
     contradicting_log: OnceLock<Option<Box<ContradictingLog>>>,
 }
@@ -324,17 +324,22 @@ impl Node {
 
     /// The state that its newest complete snapshot and its log give. It is read on first use.
     pub fn state(&self) -> &State {
+        self.shared_state()
+    }
+
+    /// Like [`Node::state`], for a caller that keeps it.
+    pub(crate) fn shared_state(&self) -> &Arc<State> {
         get_or_init_racing(&self.state, || {
             let mut state = State::read(Arc::clone(&self.log));
             state.add_defects(check_epochs(&state));
-            state
+            Arc::new(state)
         })
     }
 
     /// Supplies [`Node::state`], with the defects of `check_epochs`, from a replay that was needed
     /// anyway.
     pub(crate) fn cache_state(&self, state: &State) {
-        self.state.get_or_init(|| state.clone());
+        self.state.get_or_init(|| Arc::new(state.clone()));
     }
 
     /// What its log gives, if its newest snapshot contradicts that. The first call replays the log.

@@ -436,7 +436,8 @@ impl Context {
 /// A quick test, since finding out whose file it is opens every log again.
 fn may_have_server_properties(path: &Path, options: &LogOptions) -> bool {
     let Ok(storage) = options.open_storage(path) else { return false };
-    let Ok(found) = discover(&storage, path) else { return false };
+    let has_file = |found: &DiscoveredPaths| !found.properties_files.is_empty();
+    let Ok(found) = discover_until(&storage, path, has_file) else { return false };
     if !(found.properties_files.is_empty()
         && found.manifests.is_empty()
         && found.archives.is_empty())

@@ -18,6 +18,7 @@ use crate::diagnosis::{Cause, DiagnoseOptions, Scope};
 use crate::evidence::{Cluster, Node, RunState};
 use crate::history::shutdown::has_outlived_its_broker;
 use crate::log::ServerProperties;
+use std::sync::Arc;
 
 /// `audit` is that of the copy to keep.
 pub(in crate::diagnosis) fn check_rules(
@@ -119,7 +120,7 @@ pub(in crate::diagnosis) fn options_for_cluster(
         }
 
         if cluster.agrees_with_best(index) {
-            audit_options.node_states.push((Some(id), node.state().clone()));
+            audit_options.node_states.push((Some(id), Arc::clone(node.shared_state())));
         }
         if node.run_state() == RunState::Stopped {
             audit_options.stopped_nodes.push(id);
@@ -162,7 +163,7 @@ fn check_other_configs(cluster: &Cluster, options: &DiagnoseOptions) -> Vec<Caus
         audit_options.node_configs.clone_from(&controller_configs);
         // A node that fails on startup may not have fetched its own registration.
         if cluster.agrees_with_best(index) {
-            audit_options.latest_state = Some(cluster.best_node().state().clone());
+            audit_options.latest_state = Some(Arc::clone(cluster.best_node().shared_state()));
         }
         if let Some(problem) = rule_runner::check_server_properties(node.state(), &audit_options) {
             causes.push(Cause::new(problem, Scope::Node, [index]));

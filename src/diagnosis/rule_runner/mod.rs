@@ -381,7 +381,8 @@ fn replay_and_run_rules(
     }
     let mut results = match &shutdown {
         Some((shutdown, before)) => {
-            let options = AuditOptions { latest_state: Some(state.clone()), ..options.clone() };
+            let options =
+                AuditOptions { latest_state: Some(Arc::new(state.clone())), ..options.clone() };
             judge(before, Some(shutdown), &watchers, &options)
         }
         None => judge(&state, None, &watchers, options),

@@ -34,9 +34,9 @@ pub struct AuditOptions {
     pub node_presence: BTreeMap<NodeId, Presence>,
     /// The state that each node would start with, and its ID. The audited state stands for its own
     /// node unless that is listed too.
-    pub node_states: Vec<(Option<NodeId>, State)>,
+    pub node_states: Vec<(Option<NodeId>, Arc<State>)>,
     /// The state at the end of the newest log, if the rules are given an earlier one.
-    pub latest_state: Option<State>,
+    pub latest_state: Option<Arc<State>>,
     /// The nodes whose process has run on since their broker was shut down.
     pub nodes_without_broker: Vec<NodeId>,
     /// The nodes of this cluster whose own directories were passed.

@@ -88,7 +88,7 @@ fn states_by_node<'a>(context: &Context<'a>) -> Vec<(NodeId, &'a State)> {
     }
     for (id, state) in context.node_states {
         if let Some(id) = id {
-            states.insert(*id, state);
+            states.insert(*id, &**state);
         }
     }
     states.into_iter().collect()

@@ -70,7 +70,7 @@ pub struct Context<'a> {
     pub(crate) complete_voter_list: &'a [NodeId],
     /// The state that each node would start with, and its ID. `state` stands for its own node
     /// unless that is listed too.
-    pub node_states: &'a [(Option<NodeId>, State)],
+    pub node_states: &'a [(Option<NodeId>, Arc<State>)],
     /// The SCRAM credentials that the other nodes were formatted with: node, mechanism and user.
     pub formatted_credentials: &'a [(NodeId, i8, Arc<str>)],
     /// The time that was given, or else when the last record was appended or the last broker
