@@ -95,13 +95,16 @@ fn load(
     progress: &TaskProgress,
 ) -> Option<Listing> {
     let filter = subject.map(Subject::access_filter).unwrap_or_default();
+    let history = access_history(ctx, progress)?;
+    let AccessReview { summary: verdict, caveats, .. } =
+        AccessReview::of_state(history, ctx.state.image(), &filter);
+    let notes = Vec::from_iter(caveats.into_iter().map(|caveat| caveat.summary));
+
+    // A review lists all rights for a moment, so these come after it.
     let mut listed = ListedRights::try_new(ctx.without_tables_and_events(), |ctx| {
         access_history(ctx, progress).map(|history| history.rights(&filter)).ok_or(())
     })
     .ok()?;
-    let history = access_history(ctx, progress)?;
-    let review = AccessReview::of_state(history, ctx.state.image(), &filter);
-    let notes = Vec::from_iter(review.caveats.into_iter().map(|caveat| caveat.summary));
 
     let image = ctx.state.image();
     let may_lack_rules =
@@ -119,7 +122,7 @@ fn load(
     }
 
     let rights = listed.borrow_dependent();
-    let empty = format!("{} {}", review.summary, notes.join(" "));
+    let empty = format!("{verdict} {}", notes.join(" "));
     let mut listing =
         Listing::new(Vec::new(), empty).with_summary(summary).with_command_line("access");
     if may_lack_rules {

@@ -11,6 +11,9 @@ use crate::tui::data::diagnosis::DiagnosisSummary;
 use crate::tui::task::{Task, TaskProgress, take_if_finished};
 use std::sync::Arc;
 
+/// Each step has its own copy of the ACLs. With more, the first is hardly faster than the second.
+const MAX_ACLS_FOR_FIRST_STEP: usize = 10_000;
+
 /// A page, and the offset that last set its object if the log has that.
 pub(crate) struct LoadedPage {
     pub(crate) page: Page,
@@ -56,8 +59,7 @@ impl PageLoader {
     fn load_subject(subject: Subject, has_caveat_above: bool, ctx: &Context) -> Self {
         Self::for_object(subject.node(&ctx.tree()), ctx, move |derived, ctx, progress| {
             let is_final = derived.reads_log_again();
-            // All that is known of a controller comes from a replay.
-            if !is_final && matches!(subject, Subject::Controller(_)) {
+            if !is_final && !has_first_step(&subject, ctx) {
                 return None;
             }
 
@@ -143,6 +145,17 @@ impl PageLoader {
     /// None once it is done.
     pub(crate) fn progress_percent(&self) -> Option<usize> {
         self.final_task.as_ref().map(Task::percent)
+    }
+}
+
+fn has_first_step(subject: &Subject, ctx: &Context) -> bool {
+    match subject {
+        // All that is known of a controller comes from a replay.
+        Subject::Controller(_) => false,
+        Subject::Topic(_) | Subject::User(_) | Subject::Coordinated(..) => {
+            ctx.state.image().acls().len() <= MAX_ACLS_FOR_FIRST_STEP
+        }
+        Subject::Broker(_) | Subject::Partition(..) => true,
     }
 }
 
