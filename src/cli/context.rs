@@ -121,6 +121,12 @@ impl Context {
         Self { flags, exits_after_command: false, ..self.clone() }
     }
 
+    /// Has the inputs searched again. Its clones keep what they have found.
+    pub(crate) fn forget_found_inputs(&mut self) {
+        self.copies = Arc::default();
+        self.file_groups = Arc::new(self.file_groups.without_groupings());
+    }
+
     /// A request for the state that `--at` names, of which `needs` must be known.
     pub(crate) fn request(&self, needs: Needs) -> InputRequest {
         InputRequest { at: self.at, needs, ..InputRequest::default() }

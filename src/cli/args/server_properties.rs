@@ -268,10 +268,21 @@ impl Context {
         Ok(files)
     }
 
-    /// Reads `--server-properties`. That happens only once, since a file may be a pipe.
+    /// Reads `--server-properties`. A command does that only once, since a file may be a pipe.
     pub(crate) fn load_server_properties(&mut self) -> Result<()> {
+        self.load_server_properties_from(self.flags.properties_paths.clone())
+    }
+
+    /// Replaces what came from these paths by what they have now, unless they are pipes.
+    pub(crate) fn reload_server_properties(&mut self, paths: &[PathBuf]) -> Result<()> {
+        let paths = Vec::from_iter(paths.iter().filter(|it| !Storage::Disk.is_pipe(it)).cloned());
+        self.server_properties.retain(|file| !paths.iter().any(|it| file.path.starts_with(it)));
+        self.load_server_properties_from(paths)
+    }
+
+    fn load_server_properties_from(&mut self, paths: Vec<PathBuf>) -> Result<()> {
         let mut empty_dirs = Vec::new();
-        for path in self.flags.properties_paths.clone() {
+        for path in paths {
             if Storage::Disk.is_dir(&path) {
                 let files = self.read_configs_in(&path)?;
                 if files.is_empty() {

@@ -26,14 +26,6 @@ pub(crate) struct CopyCache {
     chosen: Mutex<BTreeMap<PathBuf, PathBuf>>,
 }
 
-impl CopyCache {
-    /// Has each path searched again.
-    pub(crate) fn clear(&self) {
-        self.catalogs.lock().unwrap_or_else(PoisonError::into_inner).clear();
-        self.chosen.lock().unwrap_or_else(PoisonError::into_inner).clear();
-    }
-}
-
 /// Opens a path for a question about a single log, and picks a copy if it has several.
 #[derive(Clone)]
 pub(crate) struct LogOpener<'a> {

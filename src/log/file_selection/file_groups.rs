@@ -76,6 +76,17 @@ impl FileGroups {
         Self { options: Some(options.for_same_archives()), ..self }
     }
 
+    /// Groups the same paths anew, since their files have changed.
+    pub(crate) fn without_groupings(&self) -> Self {
+        Self {
+            inputs: self.inputs.clone(),
+            whole_dir_by_member: self.whole_dir_by_member.clone(),
+            config_paths: self.config_paths.clone(),
+            groupings: Mutex::default(),
+            options: self.options.clone(),
+        }
+    }
+
     /// Notes that a path is read along with the others, and is no input by itself.
     pub(crate) fn add_server_properties(&mut self, path: &Path) {
         self.config_paths.insert(path.to_owned());

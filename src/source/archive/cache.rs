@@ -1,13 +1,12 @@
 //! Keeps the archives that were unpacked, so that each is read once while a command runs.
 
 use super::{Archive, ArchiveOptions, Pool};
-use crate::source::{STDIN, checked, is_pipe};
+use crate::source::{FileVersion, STDIN, Storage, checked, is_pipe};
 use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::SystemTime;
 
 /// Piped input can be read only once, so it is cached for the whole process.
 static PIPE_CACHE: Mutex<Vec<Arc<Archive>>> = Mutex::new(Vec::new());
@@ -53,12 +52,10 @@ struct CachedArchives {
 /// It is locked while its archive is read, so that a second thread waits instead of reading it too.
 type Slot = Arc<Mutex<Option<Arc<Archive>>>>;
 
-/// What makes a cached archive stale: its size and modification time, and the mapping and budget it
-/// was read with.
+/// What makes a cached archive stale: its file, and the mapping and budget it was read with.
 #[derive(Debug, PartialEq, Eq)]
 struct ArchiveVersion {
-    size: u64,
-    modified: Option<SystemTime>,
+    file: Option<FileVersion>,
     mmap: bool,
     initial_memory_budget: u64,
     max_unpacked_bytes: u64,
@@ -93,14 +90,12 @@ impl ArchiveCache {
         if path == Path::new(STDIN) {
             return load_pipe(path, options);
         }
-        let metadata = checked(path.metadata())?;
-        if is_pipe(&metadata) {
+        if is_pipe(&checked(path.metadata())?) {
             return load_pipe(path, options);
         }
 
         let version = ArchiveVersion {
-            size: metadata.len(),
-            modified: metadata.modified().ok(),
+            file: Storage::Disk.version(path),
             mmap: options.mmap,
             initial_memory_budget: options.initial_memory_budget,
             max_unpacked_bytes: options.max_unpacked_bytes,

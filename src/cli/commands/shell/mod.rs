@@ -76,7 +76,7 @@ pub(crate) fn run(args: &ShellArgs, ctx: &Context, console: &mut Console<'_>) ->
     if !args.compat {
         let path = input_path::resolve(path);
         let (reading, caveats) = Reading::new(&path, tokens.is_empty(), ctx)?;
-        let mut shell = NativeShell::new(path, ctx, reading);
+        let mut shell = NativeShell::new(path, ctx.clone(), reading);
         let answer = run_shell(&mut shell, &tokens, ctx, console)?;
         return Ok(answer.with_doubts(caveats.doubts.doubt()).with_doubts(shell.input_doubt));
     }

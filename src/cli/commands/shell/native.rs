@@ -40,9 +40,10 @@ const UNAVAILABLE_COMMANDS: [&str; 7] =
     ["recover", "apply", "shell", "help", "completions", "complete", "pages"];
 
 /// Our shell over one state.
-pub(super) struct NativeShell<'a> {
+pub(super) struct NativeShell {
     path: PathBuf,
-    ctx: &'a Context,
+    /// That of `reading`.
+    ctx: Context,
     reading: Reading,
     cwd: String,
     command: clap::Command,
@@ -50,8 +51,8 @@ pub(super) struct NativeShell<'a> {
     pub(super) input_doubt: Option<Doubt>,
 }
 
-impl<'a> NativeShell<'a> {
-    pub(super) fn new(path: PathBuf, ctx: &'a Context, reading: Reading) -> Self {
+impl NativeShell {
+    pub(super) fn new(path: PathBuf, ctx: Context, reading: Reading) -> Self {
         let command = cli::shell_clap_command();
         Self { path, ctx, reading, cwd: "/".to_owned(), command, input_doubt: None }
     }
@@ -243,6 +244,10 @@ impl<'a> NativeShell<'a> {
             return Err(usage_error("--schema can only be given when the shell starts"));
         }
         let mut ctx = self.ctx.for_prompt_line(&line.global);
+        let changes = self.reading.find_changes();
+        if changes.is_some() {
+            ctx.forget_found_inputs();
+        }
         let when = line.command.as_ref().and_then(Command::at);
         let mut at = when.map(|when| resolve_at(when, &self.path, &ctx)).transpose()?;
         if !line.command.as_ref().is_some_and(Command::prints_kafka_tree) {
@@ -258,7 +263,7 @@ impl<'a> NativeShell<'a> {
         }
 
         let status = match line.command {
-            Some(command) => self.run_on_reading(&command, &mut ctx, console)?,
+            Some(command) => self.run_on_reading(&command, changes, &mut ctx, console)?,
             None => LineStatus::Done,
         };
         ctx.print_queued_messages(console);
@@ -269,24 +274,24 @@ impl<'a> NativeShell<'a> {
     fn run_on_reading(
         &mut self,
         command: &Command,
+        mut changes: Option<String>,
         ctx: &mut Context,
         console: &mut Console<'_>,
     ) -> LineResult {
         let usage = KeptUsage::of(command);
         let reads_like_shell =
             ctx.flags == self.ctx.flags && ctx.at == self.ctx.at && ctx.max_age_ms.is_none();
-        let mut changes = self.reading.find_changes();
 
         // The state and the first diagnosis have to be from the same files.
         let is_first_diagnosis = usage == KeptUsage::Assessment && !self.reading.has_assessment();
         if reads_like_shell
             && is_first_diagnosis
-            && let Some(changes) = changes.take_if(|it| it.can_be_read)
+            && let Some(changes) = changes.take()
         {
-            // Another node may have the newest copy by now.
-            self.ctx.copies.clear();
-            self.reading = Reading::new(&self.path, true, self.ctx)?.0;
-            console.note(&format!("{}, so the files were read again", changes.description))?;
+            ctx.reload_server_properties(&self.ctx.flags.properties_paths)?;
+            self.reading = Reading::new(&self.path, true, ctx)?.0;
+            self.ctx = ctx.clone();
+            console.note(&format!("{changes}, so the files were read again"))?;
         }
 
         let may_use_kept = match usage {
@@ -295,7 +300,10 @@ impl<'a> NativeShell<'a> {
             KeptUsage::Nothing => false,
         };
         if reads_like_shell && may_use_kept {
+            *ctx = self.ctx.for_prompt_line(&ctx.flags);
             ctx.kept.clone_from(&self.reading.kept);
+        } else if changes.is_some() {
+            ctx.reload_server_properties(&self.ctx.flags.properties_paths)?;
         }
 
         let result = match command {
@@ -309,13 +317,12 @@ impl<'a> NativeShell<'a> {
         };
 
         let is_from_reading = ctx.kept.as_ref().is_some_and(|kept| kept.take_was_used())
-            || (matches!(command, Command::Tree(_)) && ctx.reads_same_state(self.ctx));
+            || (matches!(command, Command::Tree(_)) && ctx.reads_same_state(&self.ctx));
         let unwatched_since = self.reading.take_time_of_unwatched_diagnosis();
         if is_from_reading && let Some(changes) = changes {
             console.out.flush()?;
             console.note(&format!(
-                "{} since the shell read the files; to see the changes, start a new shell",
-                changes.description
+                "{changes} since the shell read the files; to see the changes, start a new shell"
             ))?;
         } else if let Some(time) = unwatched_since {
             console.out.flush()?;
@@ -335,7 +342,7 @@ impl<'a> NativeShell<'a> {
         console: &mut Console<'_>,
     ) -> LineResult {
         let input = &ctx.request(Needs::Nothing);
-        let reread = (!ctx.reads_same_state(self.ctx))
+        let reread = (!ctx.reads_same_state(&self.ctx))
             .then(|| ctx.read_unchecked_state(&self.path, input))
             .transpose()?;
         let state = reread.as_ref().unwrap_or(self.reading.state());
@@ -387,7 +394,7 @@ impl KeptUsage {
     }
 }
 
-impl Interpreter for NativeShell<'_> {
+impl Interpreter for NativeShell {
     fn state(&self) -> &State {
         self.reading.state()
     }

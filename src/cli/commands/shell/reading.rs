@@ -1,6 +1,6 @@
 //! The reading of the files that a shell answers from.
 
-use super::watched_files::{Changes, WatchedFiles};
+use super::watched_files::WatchedFiles;
 use crate::base::error::Result;
 use crate::base::ids::Timestamp;
 use crate::cli::args::contradictions::StateCaveats;
@@ -71,7 +71,7 @@ impl Reading {
         self.state.with_dependent(|_, pages| show(pages))
     }
 
-    pub(super) fn find_changes(&self) -> Option<Changes> {
+    pub(super) fn find_changes(&self) -> Option<String> {
         self.files.find_changes()
     }
 

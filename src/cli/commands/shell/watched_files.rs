@@ -2,7 +2,7 @@
 
 use crate::base::text::join_and;
 use crate::cli::context::{Context, InputRequest};
-use crate::log::{METADATA_DIR, ServerProperties, has_kafka_name};
+use crate::log::{METADATA_DIR, ServerProperties};
 use crate::source::{FileVersion, Storage, default_to_current_dir};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -42,27 +42,12 @@ impl Stamp {
     }
 }
 
-#[derive(Debug)]
-struct WatchedFile {
-    stamp: Option<Stamp>,
-    /// Archives and the files of `--server-properties` are read only when the program starts.
-    is_read_once: bool,
-}
-
 /// The metadata and the configs, and all other files of the inputs if they are few.
 #[derive(Debug, Default)]
 pub(super) struct WatchedFiles {
-    files: BTreeMap<PathBuf, WatchedFile>,
+    files: BTreeMap<PathBuf, Option<Stamp>>,
     /// The canonical paths below which every file is watched.
     whole_dirs: BTreeSet<PathBuf>,
-}
-
-/// The files that have changed.
-pub(super) struct Changes {
-    /// The start of a sentence: `the metadata has changed`.
-    pub(super) description: String,
-    /// Whether another reading would have all the changes.
-    pub(super) can_be_read: bool,
 }
 
 impl WatchedFiles {
@@ -70,11 +55,12 @@ impl WatchedFiles {
     pub(super) fn new(path: &Path, input: &InputRequest, ctx: &Context) -> Self {
         let mut files = Self::default();
         for file in &ctx.server_properties {
-            files.watch(&file.path, true);
+            files.watch(&file.path);
         }
         let mut roots = Vec::new();
-        for given in ctx.several_inputs.iter().map(PathBuf::as_path).chain([path]) {
-            files.watch(given, Storage::Disk.is_file(given) && !has_kafka_name(given));
+        let others = ctx.several_inputs.iter().chain(&ctx.flags.properties_paths);
+        for given in others.map(PathBuf::as_path).chain([path]) {
+            files.watch(given);
             roots.push(given.to_owned());
         }
         for copy in ctx.catalog(&[path.to_owned()], input).copy_dirs() {
@@ -98,7 +84,7 @@ impl WatchedFiles {
                 if self.files.len() == max_count {
                     return;
                 }
-                self.watch(&path, false);
+                self.watch(&path);
                 pending.push_back(path);
             }
         }
@@ -114,16 +100,16 @@ impl WatchedFiles {
     fn watch_copy(&mut self, copy: &Path) {
         let metadata_dir = copy.join(METADATA_DIR);
         let dir: &Path = if Storage::Disk.is_dir(&metadata_dir) { &metadata_dir } else { copy };
-        self.watch(dir, false);
+        self.watch(dir);
         for file in Storage::Disk.list(dir).unwrap_or_default() {
-            self.watch(&file, false);
+            self.watch(&file);
         }
 
-        self.watch(copy, false);
-        self.watch(&copy.join(META_PROPERTIES), false);
+        self.watch(copy);
+        self.watch(&copy.join(META_PROPERTIES));
         for around in dir.ancestors().take(3) {
             for name in ServerProperties::USUAL_PATHS {
-                self.watch(&around.join(name), false);
+                self.watch(&around.join(name));
             }
         }
     }
@@ -131,28 +117,23 @@ impl WatchedFiles {
     /// Adds the files that reading has found in other places.
     pub(super) fn add_found<'p>(&mut self, paths: impl IntoIterator<Item = &'p Path>) {
         for path in paths {
-            self.watch(path, false);
+            self.watch(path);
         }
     }
 
-    fn watch(&mut self, path: &Path, is_read_once: bool) {
+    fn watch(&mut self, path: &Path) {
         // A pipe changes by being read.
         if Storage::Disk.is_pipe(path) {
             return;
         }
-        let file = || WatchedFile { stamp: Stamp::of(path), is_read_once };
-        self.files.entry(path.to_owned()).or_insert_with(file);
+        self.files.entry(path.to_owned()).or_insert_with(|| Stamp::of(path));
     }
 
-    pub(super) fn find_changes(&self) -> Option<Changes> {
-        let changed = self.files.iter().filter(|(path, file)| Stamp::of(path) != file.stamp);
-        let (paths, files): (Vec<&Path>, Vec<&WatchedFile>) =
-            changed.map(|(path, file)| (path.as_path(), file)).unzip();
-        if paths.is_empty() {
-            return None;
-        }
-        let can_be_read = files.iter().all(|file| !file.is_read_once);
-        Some(Changes { description: describe(&paths), can_be_read })
+    /// The start of a sentence: `the metadata has changed`.
+    pub(super) fn find_changes(&self) -> Option<String> {
+        let changed = self.files.iter().filter(|(path, stamp)| Stamp::of(path) != **stamp);
+        let paths = Vec::from_iter(changed.map(|(path, _)| path.as_path()));
+        (!paths.is_empty()).then(|| describe(&paths))
     }
 }
 

@@ -22,9 +22,13 @@ struct Prompt {
 impl Prompt {
     /// Returns once the files have been read.
     fn open(path: &Path) -> Self {
+        Self::with_args(&[arg(path)])
+    }
+
+    fn with_args(args: &[&str]) -> Self {
         let stderr = tempfile::NamedTempFile::new().unwrap();
         let mut shell = command();
-        shell.arg("shell").arg(path).stdin(Stdio::piped()).stdout(Stdio::piped());
+        shell.arg("shell").args(args).stdin(Stdio::piped()).stdout(Stdio::piped());
         let mut child = shell.stderr(stderr.reopen().unwrap()).spawn().unwrap();
         let out = BufReader::new(child.stdout.take().unwrap());
         let mut prompt = Self { child, out, notes: stderr.reopen().unwrap() };
@@ -197,6 +201,112 @@ fn checks_see_the_files_as_they_are() {
         assert!(!notes.contains(NOTICE), "{line}: {notes}");
     }
     assert_ne!(prompt.run("audit").0, before[0]);
+}
+
+/// Each line must answer as its command does after `change`, which is not as it did before.
+fn assert_sees_change(args: &[&str], lines: &[&str], change: impl FnOnce()) {
+    let mut prompt = Prompt::with_args(args);
+    let mut idle_prompt = Prompt::with_args(args);
+    prompt.run("info");
+    let before = Vec::from_iter(lines.iter().map(|line| prompt.run(line).0));
+
+    change();
+    let fresh = |line: &str| {
+        let mut words = Vec::from_iter(line.split(' '));
+        words.splice(1..1, args.iter().copied());
+        kraftlens(words).out
+    };
+    for (line, before) in lines.iter().zip(before) {
+        let (out, _) = prompt.run(line);
+        assert_eq!(out, fresh(line), "{line}");
+        assert_ne!(out, before, "{line}");
+    }
+    assert!(prompt.run("info").1.contains(NOTICE));
+    assert_eq!(idle_prompt.run("info").0, fresh("info"));
+}
+
+#[test]
+fn checks_see_the_given_configs_as_they_are() {
+    const BROKEN: &str = "process.roles=nothing\nnode.id=3001\n";
+    let node = samples().join("demo/controller-3001");
+    let dir = tempfile::tempdir().unwrap();
+    let config = dir.path().join("3002.properties");
+    fs::write(&config, "process.roles=controller\nnode.id=3002\n").unwrap();
+
+    let added = dir.path().join("3001.properties");
+    let args = [arg(&node), "--server-properties", arg(dir.path())];
+    assert_sees_change(&args, &["audit", "verify"], || fs::write(&added, BROKEN).unwrap());
+
+    let args = [arg(&node), "--server-properties", arg(&added)];
+    let corrected = BROKEN.replace("nothing", "controller");
+    assert_sees_change(&args, &["audit", "verify"], || fs::write(&added, corrected).unwrap());
+}
+
+#[test]
+fn a_config_from_a_pipe_outlasts_a_change() {
+    let dir = tempfile::tempdir().unwrap();
+    let (segment, config) = copy_of_node(dir.path());
+    fs::remove_file(config).unwrap();
+    let other = tempfile::tempdir().unwrap();
+    let pipe = other.path().join("config");
+    assert!(std::process::Command::new("mkfifo").arg(&pipe).status().unwrap().success());
+    let written = pipe.clone();
+    std::thread::spawn(move || fs::write(written, "process.roles=nothing\nnode.id=3001\n"));
+    let mut prompt = Prompt::with_args(&[arg(dir.path()), "--server-properties", arg(&pipe)]);
+
+    append(&segment, &[0; 100]);
+    let (out, notes) = prompt.run("audit");
+    assert!(out.contains("process.roles"), "{out}{notes}");
+}
+
+#[test]
+fn lines_that_read_the_files_find_a_new_node() {
+    let dir = tempfile::tempdir().unwrap();
+    let [behind, ahead] = ["behind", "ahead"].map(|name| dir.path().join(name));
+    fs::create_dir(&behind).unwrap();
+    let (segment, _) = copy_of_node(&behind);
+    let whole = fs::read(&segment).unwrap();
+    fs::write(&segment, &whole[..whole.len() - 4 * 72]).unwrap();
+
+    let lines = ["history -o json", "list brokers --include-damaged -o json"];
+    assert_sees_change(&[arg(dir.path())], &lines, || {
+        copy_dir(&samples().join("demo/controller-3002"), &ahead);
+    });
+}
+
+#[test]
+fn checks_group_loose_files_anew() {
+    let dir = tempfile::tempdir().unwrap();
+    let source = samples().join("demo/controller-3001/__cluster_metadata-0");
+    let download = |name: &str| {
+        fs::copy(source.join(name), dir.path().join(name)).unwrap();
+    };
+    download("00000000000000482185.log");
+
+    let snapshot = "00000000000000482185-0000000005.checkpoint";
+    assert_sees_change(&[arg(dir.path())], &["audit", "history -v"], || download(snapshot));
+}
+
+#[test]
+fn checks_see_an_archive_that_keeps_its_size_and_time() {
+    let node = tempfile::tempdir().unwrap();
+    let (segment, _) = copy_of_node(node.path());
+    let dir = tempfile::tempdir().unwrap();
+    let archive = dir.path().join("node.tar");
+    let pack = || {
+        let mut tar = std::process::Command::new("tar");
+        tar.arg("-cf").arg(&archive).arg("-C").arg(node.path()).arg(".");
+        assert!(tar.status().unwrap().success());
+        fs::File::open(&archive).unwrap().set_modified(std::time::UNIX_EPOCH).unwrap();
+    };
+    pack();
+
+    assert_sees_change(&[arg(&archive)], &["verify"], || {
+        let mut bytes = fs::read(&segment).unwrap();
+        *bytes.last_mut().unwrap() ^= 1;
+        fs::write(&segment, bytes).unwrap();
+        pack();
+    });
 }
 
 #[test]
