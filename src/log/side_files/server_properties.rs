@@ -28,6 +28,8 @@ pub struct ServerProperties {
     pub path: Arc<Path>,
     /// The line and the value of each key. Kafka trims every value, and so does this.
     properties: BTreeMap<String, (usize, String)>,
+    /// Each file is looked up among all others by this, so it is parsed only once.
+    node_id: Option<i32>,
     flaws: Vec<Flaw>,
     is_masked: bool,
     inexact_keys: Vec<String>,
@@ -133,16 +135,19 @@ impl ServerProperties {
         };
 
         let to_entry = |it: Property| (it.key, (it.line, java_text::trim(&it.value).to_owned()));
-        Ok(Self {
+        let mut file = Self {
             path: path.into(),
             properties: properties.into_iter().map(to_entry).collect(),
+            node_id: None,
             flaws,
             is_masked,
             inexact_keys,
             is_attachment: false,
             has_original_lines: !is_masked,
             is_known_complete: false,
-        })
+        };
+        file.node_id = file.parse_node_id();
+        Ok(file)
     }
 
     /// Kafka cannot read such a file, but a shell on Windows may have converted only the copy. So
@@ -171,6 +176,7 @@ impl ServerProperties {
         let mut file = Self {
             path: Path::new("").into(),
             properties: BTreeMap::new(),
+            node_id: None,
             flaws: Vec::new(),
             is_masked: false,
             inexact_keys: Vec::new(),
@@ -190,6 +196,7 @@ impl ServerProperties {
             Some(value) => self.properties.insert(key.to_owned(), (0, value.to_owned())),
             None => self.properties.remove(key),
         };
+        self.node_id = self.parse_node_id();
     }
 
     /// Declares that this is no excerpt, however few settings it has.
@@ -350,6 +357,10 @@ impl ServerProperties {
 
     /// `node.id`, or its older name `broker.id`.
     pub(crate) fn node_id(&self) -> Option<i32> {
+        self.node_id
+    }
+
+    fn parse_node_id(&self) -> Option<i32> {
         // Kafka ignores a key after a byte order mark, but it still shows whose file this is.
         let after_mark = |key| self.get(&format!("{BYTE_ORDER_MARK}{key}"));
         let id = ID_KEYS.iter().find_map(|key| self.get(key));
