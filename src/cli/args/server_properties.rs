@@ -268,16 +268,15 @@ impl Context {
         Ok(files)
     }
 
-    /// Reads `--server-properties`. A command does that only once, since a file may be a pipe.
+    /// Reads `--server-properties`.
     pub(crate) fn load_server_properties(&mut self) -> Result<()> {
         self.load_server_properties_from(self.flags.properties_paths.clone())
     }
 
-    /// Replaces what came from these paths by what they have now, unless they are pipes.
+    /// Replaces what came from these paths by what they have now.
     pub(crate) fn reload_server_properties(&mut self, paths: &[PathBuf]) -> Result<()> {
-        let paths = Vec::from_iter(paths.iter().filter(|it| !Storage::Disk.is_pipe(it)).cloned());
         self.server_properties.retain(|file| !paths.iter().any(|it| file.path.starts_with(it)));
-        self.load_server_properties_from(paths)
+        self.load_server_properties_from(paths.to_vec())
     }
 
     fn load_server_properties_from(&mut self, paths: Vec<PathBuf>) -> Result<()> {

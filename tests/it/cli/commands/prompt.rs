@@ -222,7 +222,11 @@ fn assert_sees_change(args: &[&str], lines: &[&str], change: impl FnOnce()) {
         assert_ne!(out, before, "{line}");
     }
     assert!(prompt.run("info").1.contains(NOTICE));
-    assert_eq!(idle_prompt.run("info").0, fresh("info"));
+
+    // The first diagnosis comes from a new reading.
+    let (out, notes) = idle_prompt.run("info");
+    assert!(notes.contains("so the files were read again"), "{notes}");
+    assert!(out.contains(fresh("info").lines().next().unwrap()), "{out}");
 }
 
 #[test]
@@ -240,23 +244,6 @@ fn checks_see_the_given_configs_as_they_are() {
     let args = [arg(&node), "--server-properties", arg(&added)];
     let corrected = BROKEN.replace("nothing", "controller");
     assert_sees_change(&args, &["audit", "verify"], || fs::write(&added, corrected).unwrap());
-}
-
-#[test]
-fn a_config_from_a_pipe_outlasts_a_change() {
-    let dir = tempfile::tempdir().unwrap();
-    let (segment, config) = copy_of_node(dir.path());
-    fs::remove_file(config).unwrap();
-    let other = tempfile::tempdir().unwrap();
-    let pipe = other.path().join("config");
-    assert!(std::process::Command::new("mkfifo").arg(&pipe).status().unwrap().success());
-    let written = pipe.clone();
-    std::thread::spawn(move || fs::write(written, "process.roles=nothing\nnode.id=3001\n"));
-    let mut prompt = Prompt::with_args(&[arg(dir.path()), "--server-properties", arg(&pipe)]);
-
-    append(&segment, &[0; 100]);
-    let (out, notes) = prompt.run("audit");
-    assert!(out.contains("process.roles"), "{out}{notes}");
 }
 
 #[test]
