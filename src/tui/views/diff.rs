@@ -301,9 +301,9 @@ impl ComparedStates {
         let reveal = ctx.tree().reveals_secrets();
         let mut push = |rows: ChangeRows<'_>| {
             rows.iter().try_for_each(|row| {
-                collector.push(&row, |cells| {
+                collector.push(&row, || {
                     let line = comparison.row(rows.change().clone(), reveal);
-                    with_details(cells, &line, reveal)
+                    move |cells| with_details(cells, &line, reveal)
                 })
             })
         };

@@ -1,7 +1,7 @@
 //! Runs a query of the browser on rows that arrive one at a time, and words the result.
 
-use super::ListRow;
-use crate::base::ids::Offset;
+use super::{ListRow, ListRows};
+use crate::base::ids::{Offset, Timestamp};
 use crate::base::text::humanize_config_value;
 use crate::image::Progress as _;
 use crate::model::nodes::EventTime;
@@ -33,16 +33,48 @@ pub(in crate::tui::views) struct Collector<'q> {
 #[expect(clippy::large_enum_variant, reason = "there is only one at a time")]
 enum Kept<'q> {
     Screen {
-        rows: Evaluation<'q, ListRow>,
+        rows: Evaluation<'q, UnwordedRow>,
         totals: Evaluation<'q, ()>,
     },
     /// The values of all columns.
     File(Evaluation<'q, Vec<Value>>),
 }
 
+/// A row is gone once it has been pushed, so this has what it takes to word it later.
+struct UnwordedRow {
+    cells: ShownCells,
+    decorate: Box<dyn Fn(ListRow) -> ListRow + Send + Sync>,
+}
+
+/// The values of a row in the columns on the screen.
+struct ShownCells {
+    cells: Vec<(&'static Field, Cell)>,
+    /// Of the config or quota that the row is about, which gives its values their unit.
+    key: Box<str>,
+}
+
+impl ShownCells {
+    fn new(row: &impl Row, shown: &[&'static Field]) -> Self {
+        let cells = shown.iter().map(|&column| {
+            let value = row.value(column);
+            (column, Cell { precision: Precision::of(row, column, &value), value })
+        });
+        let key = match row.id() {
+            Some(Id::Config(_, key) | Id::StaticConfig(_, key) | Id::Quota(_, key)) => &**key,
+            _ => "",
+        };
+        Self { cells: cells.collect(), key: key.into() }
+    }
+
+    /// Raw. The date of `today` is left out.
+    fn texts(&self, today: Option<Timestamp>) -> impl Iterator<Item = String> {
+        self.cells.iter().map(move |(column, cell)| cell_text(cell, column, &self.key, today))
+    }
+}
+
 /// What the screen shows of a query.
 pub(super) struct Collected {
-    pub(super) rows: Vec<ListRow>,
+    pub(super) rows: ListRows,
     pub(super) matches: MatchCounts,
     pub(super) pushed_count: u64,
     /// Raw.
@@ -72,19 +104,20 @@ impl<'q> Collector<'q> {
         self.query
     }
 
-    /// `decorate` adds the status and the details of a row that may be shown. None if canceled.
-    pub(in crate::tui::views) fn push(
+    /// `keep` is called for a row that may be listed. Its result adds the status and the details
+    /// once the row is in view. None if canceled.
+    pub(in crate::tui::views) fn push<D: Fn(ListRow) -> ListRow + Send + Sync + 'static>(
         &mut self,
         row: &impl Row,
-        decorate: impl FnOnce(ListRow) -> ListRow,
+        keep: impl FnOnce() -> D,
     ) -> Option<()> {
         self.pushed_count += 1;
-        let Self { query, shown, ctx, .. } = *self;
-        let texts = || shown.iter().map(|column| cell_text(row, column, ctx));
-        if self.matcher.accepts_row(texts()) {
+        let Self { query, shown, ctx, matcher, .. } = *self;
+        let cells = || ShownCells::new(row, shown);
+        if matcher.is_empty() || matcher.accepts_row(cells().texts(ctx.time_with_obvious_date())) {
             match &mut self.kept {
                 Kept::Screen { rows, totals } => {
-                    rows.push(row, || decorate(ListRow::new(Status::Plain, texts())));
+                    rows.push(row, || UnwordedRow { cells: cells(), decorate: Box::new(keep()) });
                     totals.push(row, || ());
                 }
                 Kept::File(rows) => {
@@ -104,6 +137,10 @@ impl<'q> Collector<'q> {
             return None;
         };
         let totals = describe_groups(&totals);
+        let today = self.ctx.time_with_obvious_date();
+        let rows = ListRows::of_items(rows, move |row| {
+            (row.decorate)(ListRow::new(Status::Plain, row.cells.texts(today)))
+        });
         Some(Collected { rows, matches, pushed_count: self.pushed_count, totals })
     }
 
@@ -117,17 +154,13 @@ impl<'q> Collector<'q> {
 }
 
 /// Raw.
-fn cell_text(row: &impl Row, column: &Field, ctx: &Context) -> String {
-    let value = row.value(column);
-    let key = match row.id() {
-        Some(Id::Config(_, key) | Id::StaticConfig(_, key) | Id::Quota(_, key)) => &**key,
-        _ => "",
-    };
+fn cell_text(cell: &Cell, column: &Field, key: &str, today: Option<Timestamp>) -> String {
+    let value = &cell.value;
     match value {
-        Value::Time(time) if time.0 >= 0 => short_time(time, ctx.time_with_obvious_date()),
-        Value::TimeAtOrBefore(time, after) if time.0 >= 0 => {
+        &Value::Time(time) if time.0 >= 0 => short_time(time, today),
+        &Value::TimeAtOrBefore(time, after) if time.0 >= 0 => {
             let when = EventTime { offset: Offset::UNKNOWN, time, is_exact: false, after };
-            format_event_time(when, |time| short_time(time, ctx.time_with_obvious_date()))
+            format_event_time(when, |time| short_time(time, today))
         }
         _ if value.is_empty() => "-".to_owned(),
         Value::List(items) if column.value_type != FieldType::Texts => {
@@ -137,10 +170,7 @@ fn cell_text(row: &impl Row, column: &Field, ctx: &Context) -> String {
             let text = value.to_line();
             humanize_config_value(key, &text).unwrap_or(text)
         }
-        _ if column.is_duration() => {
-            let precision = Precision::of(row, column, &value);
-            total_text(&Cell { value, precision }, &column.into())
-        }
+        _ if column.is_duration() => total_text(cell, &column.into()),
         _ => value.to_line(),
     }
 }

@@ -26,7 +26,7 @@ use crate::tui::widgets::text_filter::{Matcher, looks_like_condition, split_afte
 use std::io;
 use std::sync::Arc;
 
-/// Each has its texts and its details. The totals and `:w` take all rows.
+/// Each keeps its values. The totals and `:w` take all rows.
 const MAX_LISTED_ROWS: usize = 10_000;
 
 /// Pushes all rows. None if canceled; the error says why there are none.

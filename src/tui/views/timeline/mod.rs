@@ -538,6 +538,10 @@ impl View for TimelineView {
         self.history.is_some() && !self.is_filter_pending
     }
 
+    fn progress_percent(&self) -> Option<usize> {
+        self.search_task.as_ref().map(Task::percent)
+    }
+
     fn filter(&self) -> Option<&Matcher> {
         Some(&self.matcher)
     }

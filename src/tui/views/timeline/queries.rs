@@ -124,10 +124,11 @@ fn push_events(replay: &Replay, collector: &mut Collector<'_>) -> Option<Fed> {
     let ranking = EventRanking::new(history);
     let (rows, findings) = replay.question(collector.query()).events(&history.events, &ranking);
     for row in &rows {
-        collector.push(row, |cells| {
+        collector.push(row, || {
             let severity = row.source().and_then(|event| event.severity());
-            let cells = cells.with_status(severity.map_or(Status::Plain, Status::from));
-            with_details(cells, row, EventRow::SCHEMA, ["time", "lastOffset"], log)
+            let status = severity.map_or(Status::Plain, Status::from);
+            let details = Details::new(row, EventRow::SCHEMA, ["time", "lastOffset"], log);
+            move |cells| details.add_to(cells.with_status(status))
         })?;
     }
     Some(replay.fed("history", findings.may_lack_rows))
@@ -137,12 +138,12 @@ fn push_intervals(replay: &Replay, collector: &mut Collector<'_>) -> Option<Fed>
     let log = replay.state.image().log();
     let (rows, findings) = replay.question(collector.query()).intervals(&replay.history);
     for row in &rows {
-        collector.push(row, |cells| {
+        collector.push(row, || {
             let is_open_outage =
                 row.source().is_some_and(|it| it.is_ongoing && it.affected_partitions().is_some());
-            let cells =
-                cells.with_status(if is_open_outage { Status::Error } else { Status::Plain });
-            with_details(cells, row, IntervalRow::SCHEMA, ["start", "firstOffset"], log)
+            let status = if is_open_outage { Status::Error } else { Status::Plain };
+            let details = Details::new(row, IntervalRow::SCHEMA, ["start", "firstOffset"], log);
+            move |cells| details.add_to(cells.with_status(status))
         })?;
     }
     Some(replay.fed("history --intervals", findings.may_lack_rows))
@@ -157,8 +158,9 @@ fn push_changes(
     let log = whole_log(ctx);
     let state = read_changes(&log, &query_options(ctx), progress, &mut |row| {
         // The replay itself stops if the task is canceled.
-        let _ = collector.push(row, |cells| {
-            with_details(cells, row, ChangeRow::SCHEMA, ["time", "offset"], &log)
+        let _ = collector.push(row, || {
+            let details = Details::new(row, ChangeRow::SCHEMA, ["time", "offset"], &log);
+            move |cells| details.add_to(cells)
         });
     })?;
 
@@ -170,38 +172,52 @@ fn push_changes(
     Some(Fed { command_line: split_args("history --changes"), may_lack_rows })
 }
 
-/// Lists the columns that have a value. Enter goes to the moment in the columns `time` and `offset`.
-fn with_details(
-    cells: ListRow,
-    row: &impl Row,
-    schema: Schema,
-    [time, offset]: [&str; 2],
-    log: &Log,
-) -> ListRow {
-    let value_of = |name| schema.field(name).map_or(Value::Null, |column| row.value(column));
-    let mut page = Page::default();
-    if let Value::Text(summary) = value_of("summary") {
-        page.line(summary, Tone::Heading);
-    }
+/// What the detail pane shows of a row, and where Enter leads.
+struct Details {
+    summary: Value,
+    /// The columns that have a value.
+    values: Vec<(&'static str, Value)>,
+    time: Value,
+    /// `None` after a restore, since an offset may then occur twice.
+    offset: Option<Value>,
+}
 
-    let mut lines = Vec::new();
-    for column in schema.fields().filter(|column| !NOT_IN_DETAILS.contains(&column.name)) {
-        let value = row.value(column);
-        if value.is_empty() || matches!(value, Value::Bool(false) | Value::Count(0)) {
-            continue;
+impl Details {
+    /// Enter goes to the moment in the columns `time` and `offset`.
+    fn new(row: &impl Row, schema: Schema, [time, offset]: [&str; 2], log: &Log) -> Self {
+        let value_of = |name| schema.field(name).map_or(Value::Null, |column| row.value(column));
+        let columns = schema.fields().filter(|column| !NOT_IN_DETAILS.contains(&column.name));
+        let values = columns.map(|column| (column.name, row.value(column))).filter(|(_, value)| {
+            !value.is_empty() && !matches!(value, Value::Bool(false) | Value::Count(0))
+        });
+        Self {
+            summary: value_of("summary"),
+            values: values.collect(),
+            time: value_of(time),
+            offset: log.former().is_none().then(|| value_of(offset)),
         }
-        let line = render::Row::new(column.name, value.to_line());
-        let is_object = matches!(column.name, "object" | "causeObject");
-        lines.push(if is_object { line.with_link(value.to_line()) } else { line });
     }
-    page.rows(lines);
-    let cells = cells.with_details("Details", page, None);
 
-    // After a restore, an offset may occur twice.
-    let moment = match (value_of(offset), value_of(time)) {
-        (Value::Int(offset), _) if log.former().is_none() => Destination::Offset(Offset(offset)),
-        (_, Value::Time(time)) => Destination::MomentText(Rfc3339(time).to_string()),
-        _ => return cells,
-    };
-    cells.with_target(Target::OverviewAt(moment))
+    fn add_to(&self, cells: ListRow) -> ListRow {
+        let mut page = Page::default();
+        if let Value::Text(summary) = &self.summary {
+            page.line(summary.clone(), Tone::Heading);
+        }
+
+        let mut lines = Vec::new();
+        for (name, value) in &self.values {
+            let line = render::Row::new(*name, value.to_line());
+            let is_object = matches!(*name, "object" | "causeObject");
+            lines.push(if is_object { line.with_link(value.to_line()) } else { line });
+        }
+        page.rows(lines);
+        let cells = cells.with_details("Details", page, None);
+
+        let moment = match (&self.offset, &self.time) {
+            (Some(Value::Int(offset)), _) => Destination::Offset(Offset(*offset)),
+            (_, Value::Time(time)) => Destination::MomentText(Rfc3339(*time).to_string()),
+            _ => return cells,
+        };
+        cells.with_target(Target::OverviewAt(moment))
+    }
 }
