@@ -65,6 +65,13 @@ pub(crate) fn write_segment(dir: &Path, offsets: std::ops::Range<i64>) -> PathBu
     path
 }
 
+/// Adds the time index of a segment from [`write_segment`], and returns the segment's path.
+fn with_time_index(segment: PathBuf) -> PathBuf {
+    let entry = [&1i64.to_be_bytes()[..], &0u32.to_be_bytes()].concat();
+    fs::write(segment.with_extension("timeindex"), entry).unwrap();
+    segment
+}
+
 fn read(dir: &Path) -> PartitionSummary {
     PartitionSummary::read(dir, &LogOptions::default()).unwrap()
 }
@@ -73,7 +80,7 @@ fn read(dir: &Path) -> PartitionSummary {
 fn empty_active_segment_takes_the_epoch_of_the_one_before() {
     let dir = tempfile::tempdir().unwrap();
     assert_eq!(read(dir.path()), PartitionSummary::default());
-    write_segment(dir.path(), 5..20);
+    with_time_index(write_segment(dir.path(), 5..20));
     write_segment(dir.path(), 20..42);
     write_segment(dir.path(), 42..42);
     fs::write(dir.path().join("leader-epoch-checkpoint"), "0\n2\n4 40\n7 42\n").unwrap();
@@ -139,7 +146,7 @@ fn log_ends_at_the_last_valid_batch() {
 #[test]
 fn missing_or_corrupt_index_gives_the_same_summary() {
     let dir = tempfile::tempdir().unwrap();
-    let index = write_segment(dir.path(), 0..30).with_extension("index");
+    let index = with_time_index(write_segment(dir.path(), 0..30)).with_extension("index");
     fs::write(dir.path().join("leader-epoch-checkpoint"), "0\n3\n0 0\n1 10\n2 20\n").unwrap();
     let expected = read(dir.path());
     fs::write(&index, [0, 0, 0, 9, 0, 0, 1, 1].repeat(50)).unwrap();
