@@ -161,9 +161,9 @@ pub(crate) fn sort(
             };
             if descending { key.saturating_neg() } else { key }
         };
-        let keys = |rows: &[RowIndex]| {
+        let new_key_reader = || {
             let mut cursor = table.cursor();
-            let key = |row: &RowIndex| {
+            move |row: &RowIndex| {
                 let object = cursor.seek(*row)?;
                 match field.unknown_value(object, Some(table.derived())) {
                     Some(Value::AtLeast(count)) => return Some(key(&Value::Count(count))),
@@ -175,27 +175,23 @@ pub(crate) fn sort(
                     None => table.row(object).sort_value(field),
                 };
                 (!matches!(value, Value::Null)).then(|| key(&value))
-            };
-            rows.iter().map(key).collect::<Vec<_>>()
+            }
         };
         let bounds = rows.par_chunks(CHUNK_ROWS).map(|rows| {
-            let keys = keys(rows).into_iter().flatten();
+            let keys = rows.iter().filter_map(new_key_reader());
             let bounds = keys.fold(EMPTY_BOUNDS, |(min, max), key| (min.min(key), max.max(key)));
             progress(0).then_some(bounds)
         });
         let (min, max) =
             bounds.try_reduce(|| EMPTY_BOUNDS, |a, b| Some((a.0.min(b.0), a.1.max(b.1))))?;
         // Use 32-bit keys if the range allows it, which halves the memory.
-        rows = if max.saturating_sub(min) < i64::from(u32::MAX) {
+        if max.saturating_sub(min) < i64::from(u32::MAX) {
             let narrow = |key: Option<i64>| key.map_or(u32::MAX, |key| key.abs_diff(min) as u32);
-            sort_by_keys(&rows, &|rows| keys(rows).into_iter().map(narrow).collect(), progress)?
+            sort_by_keys(&mut rows, new_key_reader, narrow, progress)?;
         } else {
-            sort_by_keys(
-                &rows,
-                &|rows| keys(rows).into_iter().map(|key| key.unwrap_or(i64::MAX)).collect(),
-                progress,
-            )?
-        };
+            let wide = |key: Option<i64>| key.unwrap_or(i64::MAX);
+            sort_by_keys(&mut rows, new_key_reader, wide, progress)?;
+        }
     }
     Some(rows)
 }
@@ -206,22 +202,28 @@ const NO_LIMIT_KEY: i64 = i64::MAX - 1;
 /// The (min, max) of an empty set of keys.
 const EMPTY_BOUNDS: (i64, i64) = (i64::MAX, i64::MIN);
 
-/// Sorts rows by key, breaking ties by position.
-fn sort_by_keys<K: Copy + Default + Ord + Send + Sync>(
-    rows: &[RowIndex],
-    keys: &(dyn Fn(&[RowIndex]) -> Vec<K> + Sync),
+/// Sorts rows by key, breaking ties by position. Each chunk of rows gets a key reader of its own.
+fn sort_by_keys<K: Copy + Default + Ord + Send, R: FnMut(&RowIndex) -> Option<i64>>(
+    rows: &mut [RowIndex],
+    new_key_reader: impl Fn() -> R + Sync,
+    pack: impl Fn(Option<i64>) -> K + Sync,
     progress: ProgressFn<'_>,
-) -> Option<Vec<RowIndex>> {
+) -> Option<()> {
     let mut keyed: Vec<(K, RowIndex)> =
         (0..).take(rows.len()).map(|position| (K::default(), position)).collect();
     keyed.par_chunks_mut(CHUNK_ROWS).zip(rows.par_chunks(CHUNK_ROWS)).try_for_each(
         |(keyed, rows)| {
-            keyed.iter_mut().zip(keys(rows)).for_each(|(entry, key)| entry.0 = key);
+            let keys = rows.iter().map(new_key_reader());
+            keyed.iter_mut().zip(keys).for_each(|(entry, key)| entry.0 = pack(key));
             progress(rows.len()).then_some(())
         },
     )?;
     keyed.par_sort_unstable();
-    Some(keyed.iter().map(|(_, position)| rows[*position as usize]).collect())
+
+    // In two passes, so that there is never a third list.
+    keyed.iter_mut().for_each(|(_, position)| *position = rows[*position as usize]);
+    rows.iter_mut().zip(keyed).for_each(|(row, (_, sorted))| *row = sorted);
+    Some(())
 }
 
 /// The sort key of an integer, boolean or time; `None` for other values.
