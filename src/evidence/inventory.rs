@@ -4,12 +4,12 @@
 //! given, and may be fine.
 
 use super::disk_age::{disks_behind_replicas, find_outdated_disks};
-use super::log_dirs::{LogDir, MetaPropertiesError, registered_dirs};
+use super::log_dirs::{AssignedDirs, LogDir, MetaPropertiesError, registered_dirs};
 use super::{Cluster, Node, NodeIndex, RunState};
 use crate::base::ids::Uuid;
 use crate::image::{BrokerList, Image};
 use serde::Serialize;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
 
@@ -196,7 +196,7 @@ impl<'a> BrokerInventory<'a> {
         let registered = if image.cluster().brokers().contains_key(&id) {
             registered_dirs(image, id)
         } else {
-            assigned_dirs(image, id)
+            AssignedDirs::find(image, [id]).of(id).collect()
         };
         let disks = registered.iter().map(|&dir| (dir, disk_presence(node, dir, &registered)));
 
@@ -294,23 +294,6 @@ impl<'a> BrokerInventory<'a> {
         }
         self.disks.iter().all(|(_, presence)| *presence != Presence::NotGiven)
     }
-}
-
-/// The directories that the replicas of a broker are assigned to. They outlast its registration.
-fn assigned_dirs(image: &Image, broker: i32) -> Vec<Uuid> {
-    let mut dirs = BTreeSet::new();
-    for partition in image.topics().iter().flat_map(|topic| topic.partitions()) {
-        if !image.records().is_broker_in_list(partition, BrokerList::Replicas, broker) {
-            continue;
-        }
-        let view = image.partition_view(partition);
-        for (id, dir) in view.replicas.iter().zip(view.directories.iter()) {
-            if id == broker && !dir.is_reserved() {
-                dirs.insert(dir);
-            }
-        }
-    }
-    dirs.into_iter().collect()
 }
 
 /// What the files of a node show of one of the directories that it `registered`.

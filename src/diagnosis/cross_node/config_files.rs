@@ -132,10 +132,11 @@ pub(super) fn check_files_without_nodes(
     context.has_log_of_node = false;
     let new_violations = || options.new_violations(&server_properties::RULE, state.image());
 
+    let dirs = server_properties::find_assigned_dirs(state.image(), files);
     let mut mistakes_by_file = Vec::new();
     let mut files_by_mistake: HashMap<_, Vec<_>> = HashMap::new();
     for file in files {
-        let mistakes = server_properties::find_misconfigurations(&context, file);
+        let mistakes = server_properties::find_misconfigurations(&context, file, &dirs);
         for mistake in &mistakes {
             files_by_mistake.entry(mistake.identity()).or_default().push(file);
         }

@@ -1,6 +1,7 @@
 use super::dynamic_overrides;
 use crate::base::problem::Fingerprint;
 use crate::diagnosis::rules::framework::*;
+use crate::evidence::log_dirs::AssignedDirs;
 use crate::image::BrokerList;
 use crate::image::Image;
 use crate::kafka::configs::checks::{
@@ -14,7 +15,6 @@ use crate::log::{STATIC_VOTERS_KEY, ServerProperties, file_name};
 use crate::model::nodes::quorum_routes::voter_set::{
     find_renamed_hosts, find_unserved_endpoint, is_unreachable, lacks_static_voters,
 };
-use crate::predict::partition_dirs::assigned_directory;
 use std::hash::Hash;
 use std::path::Path;
 
@@ -33,20 +33,28 @@ pub(crate) const RULE: Rule = rule!("server-properties", Severity::Error, Check:
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if let Some(file) = context.server_properties {
-        report(context, file, find_misconfigurations(context, file), violations);
+        let dirs = find_assigned_dirs(context.image(), std::slice::from_ref(file));
+        report(context, file, find_misconfigurations(context, file, &dirs), violations);
     }
+}
+
+/// The directories that `log.dirs` in these files has to provide.
+pub(crate) fn find_assigned_dirs(image: &Image, files: &[ServerProperties]) -> AssignedDirs {
+    let with_dirs = files.iter().filter(|file| file.log_dirs().is_some());
+    AssignedDirs::find(image, with_dirs.filter_map(ServerProperties::node_id))
 }
 
 /// All that is wrong with a file, the worst first.
 pub(crate) fn find_misconfigurations(
     context: &Context<'_>,
     file: &ServerProperties,
+    dirs: &AssignedDirs,
 ) -> Vec<Misconfiguration> {
     let mut mistakes = find_mistakes(context, file);
     if file.node_id().is_some() && node_id_unless_zk_broker(context, file).is_none() {
         mistakes.retain(|mistake| mistake.check != checks::Check::VoterRole);
     }
-    let mut conflicts = compare_with_metadata(context, file);
+    let mut conflicts = compare_with_metadata(context, file, dirs);
 
     // Where both find the same fault, the metadata shows which voters to list, and the file shows
     // that Kafka refuses it.
@@ -106,7 +114,11 @@ pub(crate) fn oldest_release(image: &Image) -> Release {
 }
 
 /// What Kafka accepts in a file, but cannot work with this disk or these other nodes.
-fn compare_with_metadata(context: &Context<'_>, file: &ServerProperties) -> Vec<Misconfiguration> {
+fn compare_with_metadata(
+    context: &Context<'_>,
+    file: &ServerProperties,
+    dirs: &AssignedDirs,
+) -> Vec<Misconfiguration> {
     // These checks take the text of a value at its word, so they need to know it.
     let knows = |keys: &[&str]| !keys.iter().any(|key| is_masked_or_from_provider(file.get(key)));
     let knows_dirs = knows(&["metadata.log.dir", "log.dirs", "log.dir"]);
@@ -119,7 +131,7 @@ fn compare_with_metadata(context: &Context<'_>, file: &ServerProperties) -> Vec<
         }
     }
     if knows_dirs {
-        all.push(check_log_dir_count(context, file));
+        all.push(check_log_dir_count(file, dirs));
     }
 
     all.push(check_voter_listener(context, file));
@@ -554,13 +566,10 @@ fn check_metadata_dir(context: &Context<'_>, file: &ServerProperties) -> Option<
 }
 
 /// The file has fewer log directories than the broker keeps replicas in.
-fn check_log_dir_count(context: &Context<'_>, file: &ServerProperties) -> Option<Misconfiguration> {
+fn check_log_dir_count(file: &ServerProperties, dirs: &AssignedDirs) -> Option<Misconfiguration> {
     let node = file.node_id()?;
     let listed = file.log_dirs()?.len();
-    let used = assigned_dirs(context.image(), node)
-        .filter(|dir| !dir.is_reserved())
-        .collect::<BTreeSet<_>>()
-        .len();
+    let used = dirs.of(node).count();
     if used <= listed {
         return None;
     }
@@ -576,16 +585,6 @@ fn check_log_dir_count(context: &Context<'_>, file: &ServerProperties) -> Option
     // The broker starts: this is also how a failed disk is retired. `absent-directory` judges what
     // would be lost.
     Some(Misconfiguration { severity: Severity::Warning, ..mistake })
-}
-
-/// The directory of each replica of a broker.
-fn assigned_dirs(image: &Image, node: i32) -> impl Iterator<Item = Uuid> {
-    let partitions = image.topics().iter().flat_map(|topic| topic.partitions());
-    partitions
-        .filter(move |partition| {
-            image.records().is_broker_in_list(partition, BrokerList::Replicas, node)
-        })
-        .filter_map(move |partition| assigned_directory(&image.partition_view(partition), node))
 }
 
 /// The node does not listen where the other voters of a dynamic quorum look for it.
