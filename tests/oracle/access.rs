@@ -21,6 +21,8 @@ use tempfile::TempDir;
 fn write_case(records: &[RecordBuilder], settings: &str, requests: &[Request]) -> TempDir {
     let dir = tempfile::tempdir().unwrap();
     builder::write(&dir.path().join("log"), records);
+    // A denial is only certain if the file is of the node that decides.
+    let settings = format!("node.id=1\nprocess.roles=broker,controller\n{settings}");
     fs::write(dir.path().join("settings.properties"), settings).unwrap();
     let lines = requests.iter().map(|Request { principal, address, operation, resource }| {
         format!(
@@ -41,7 +43,8 @@ fn ask_kafka(cases: &[TempDir]) -> Vec<String> {
     lines
 }
 
-fn command_status(case: &TempDir, request: &Request) -> u8 {
+/// The exit status and the output.
+fn run_access(case: &TempDir, request: &Request) -> (u8, String) {
     let Request { principal, address, operation, resource } = request;
     let arguments: Vec<OsString> = vec![
         "access".into(),
@@ -53,7 +56,8 @@ fn command_status(case: &TempDir, request: &Request) -> u8 {
         "--server-properties".into(),
         case.path().join("settings.properties").into(),
     ];
-    run_in_process(arguments, false).0
+    let (status, stdout, stderr) = run_in_process(arguments, false);
+    (status, String::from_utf8([stdout, stderr].concat()).unwrap())
 }
 
 /// What ControllerApis asks the authorizer about a request. Either answer can allow it.
@@ -91,8 +95,8 @@ fn decisions_match_kafka() {
             assert_eq!(decision.is_allowed, is_allowed, "{seed}: {request:?} {decision:?}");
             // On the command line, a star is a wildcard.
             if !request.resource.name.contains('*') {
-                let status = command_status(case, request);
-                assert_eq!(status, u8::from(!is_allowed), "{seed}: {request:?}");
+                let (status, output) = run_access(case, request);
+                assert_eq!(status, u8::from(!is_allowed), "{seed}: {request:?}\n{output}");
                 command_count += 1;
             }
         }

@@ -104,15 +104,18 @@ fn covers(topic: Action, parent: &str, node: &str) -> bool {
 fn assert_exact_comparison_lists(states: (&State, &State), expected: &[Difference], what: &str) {
     let exact = Selection { include_volatile: true, ..Selection::default() };
     let mut listed = BTreeMap::new();
-    let Ok(totals) = Comparison::new(states.0, states.1, &exact).run(&mut |change| {
-        let difference = change.difference;
+    let mut list = |mut difference: Difference| {
+        // An unclean election between the states is in neither tree.
+        difference.fields.retain(|field| field.name != "leaderRecoveryState.electedAt");
         listed.insert((difference.id.clone(), difference.former_id.clone()), difference);
+    };
+    let Ok(totals) = Comparison::new(states.0, states.1, &exact).run(&mut |change| {
+        list(change.difference);
         Ok::<_, Infallible>(())
     });
     // The command also lists the changes whose risk is unknown.
     for unrated in totals.unrated.into_iter().filter(|it| it.is_certain) {
-        let difference = unrated.change.difference;
-        listed.insert((difference.id.clone(), difference.former_id.clone()), difference);
+        list(unrated.change.difference);
     }
 
     let is_listed =

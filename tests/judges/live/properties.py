@@ -100,13 +100,13 @@ def ask_kafka(release, texts):
 
 
 def ask_kraftlens(binary, release, text):
-    """Returns the text of its errors, of its warnings, and of what it did not check."""
+    """Returns the text of its errors, warnings and notes, and of what it did not check."""
     with tempfile.NamedTemporaryFile(suffix=".properties") as file:
         Path(file.name).write_bytes(text.encode())
         output = kraftlens.output(binary, "audit", file.name, "--release", release, "-o", "json")
 
     answer = json.loads(output)["configFiles"]
-    findings = {"error": "", "warning": "", "not checked": " ".join(answer["notSeen"])}
+    findings = {"error": "", "warning": "", "info": "", "not checked": " ".join(answer["notSeen"])}
     for problem in answer["problems"]:
         for subject in problem["subjects"]["objects"]:
             findings[problem["severity"]] += subject.get("summary", problem["summary"]) + "; "
