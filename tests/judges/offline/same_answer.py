@@ -783,6 +783,11 @@ def strimzi_copies(rng, folder):
 SECRET_LINE = re.compile(r"^[\w.-]*(sasl\.jaas\.config|password)=", re.M)
 
 
+def has_static_secret(directory):
+    """A masked secret in server.properties cannot be compared, and so is not equal."""
+    return any(SECRET_LINE.search(it.read_text()) for it in directory.rglob("server.properties"))
+
+
 def bundles(rng, work):
     cluster = rng.choice(clusters("operation"))
     real = rng.choice([it for it in nodes(cluster) if any(it.glob(f"*/{METADATA}/*.log"))])
@@ -794,10 +799,7 @@ def bundles(rng, work):
     for directory, bundle in [(real, masked_bundle(real, work)), (new, new_bundle)]:
         wrong += compare_with_bundle(directory, bundle)
         pair = rng.sample([directory, bundle], 2)
-        # A masked secret in server.properties cannot be compared, and so is not equal.
-        files = directory.rglob("server.properties")
-        has_secret = any(SECRET_LINE.search(file.read_text()) for file in files)
-        if full_answer("diff", *pair) != (2 if has_secret else 0, []):
+        if full_answer("diff", *pair) != (2 if has_static_secret(directory) else 0, []):
             wrong.append(f"diff of {directory.name} and its bundle")
         if full_answer("diff", *pair, "--ignore", "secret-changed") != (0, []):
             wrong.append(f"diff of {directory.name} and its bundle, without the secrets")
@@ -811,10 +813,14 @@ def bundles(rng, work):
                 wrong.append(f"a gate on {words[0].name} passes across a gap")
     else:
         wrong += compare_with_bundle(work / "copies", work / "trail")
-        expected = full_answer("diff", old, new)
+        status, changes = full_answer("diff", old, new)
+        masked_status = 2 if status == 0 and has_static_secret(new) else status
+        of_logs = full_answer("diff", old, new, "--ignore", "static-configs")
         for before, after in pairs:
-            if full_answer("diff", before, after) != expected:
+            if full_answer("diff", before, after) != (masked_status, changes):
                 wrong.append(f"diff of {before.name} and {after.name}")
+            if full_answer("diff", before, after, "--ignore", "static-configs") != of_logs:
+                wrong.append(f"diff of the logs in {before.name} and {after.name}")
     return ", ".join(wrong)
 
 
@@ -978,7 +984,8 @@ def blameless(rng, work):
         if expected[0] == 0 and not blame([healthy, *others]):
             break
 
-    node = copy_tree(healthy, work / "node")
+    # The name shows which `log.dirs` the copy is of.
+    node = copy_tree(healthy, work / healthy.name)
     is_cut = rng.random() < 0.5
     how = "cut" if is_cut else add_unrelated_files(rng, node, work)
     archive = pack(node, "zip") if rng.random() < 0.25 else pack_in_any_order(rng, node)
