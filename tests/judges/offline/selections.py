@@ -14,8 +14,8 @@ spelling  `history PATH X` has the events and intervals of `history PATH --only 
 complete  `records X` has every record about X. `history X` has those of them that the whole history
           has an event for. A topic includes the ACLs that apply to it, a partition its deletion and
           a shrinking ISR, and `settings` the voters and unregistered brokers.
-narrow    No answer about X has the records of a stranger. A default on one of its own brokers is
-          no stranger to a topic. The terms of --only are united, whether a comma joins them or the
+narrow    No answer about X has the records of a stranger. A broker's default for topics is no
+          stranger to a topic. The terms of --only are united, whether a comma joins them or the
           option is repeated. OBJECT narrows that, in `diff` too.
 ignore    Ignoring what never existed changes nothing. No change is lost by both --only X and
           --ignore X. --ignore X drops what is about X alone, and keeps an ACL that reaches further.
@@ -134,8 +134,12 @@ def narrow(case, rng):
     settings = case.settings()
     for name in case.objects:
         # A partition may be said to share the configs and ACLs of its topic.
-        owner = re.sub(r"partition:(.*)-\d+$", r"topic:\1", name)
-        strangers = settings - case.about(owner) - case.inherited_by(owner)
+        related = case.about(re.sub(r"partition:(.*)-\d+$", r"topic:\1", name))
+        strangers = settings - related
+        # A broker's default applies as soon as a replica moves there. To show it only then would
+        # make the past depend on the future, which `hindsight` forbids.
+        if name.startswith(("topic:", "partition:")):
+            strangers = {at for at in strangers if not case.facts[at].is_topic_default}
         for command, find in (("records", covered), ("history", changes)):
             for record_type, offsets in case.by_type(find(command, case.path, name) & strangers):
                 yield f"{command} has a foreign {record_type}", offsets, (command, case.path, name)

@@ -55,7 +55,6 @@ class FactFinder:
         self.topics = {}
         self.acls = {}
         self.isrs = collections.defaultdict(dict)
-        self.brokers = collections.defaultdict(set)
         for record in records:
             data = record["data"]
             if record["type"] == "TOPIC_RECORD":
@@ -84,7 +83,6 @@ class FactFinder:
         if "partitionId" not in data:
             return Fact(record_type, owners)
 
-        self.brokers[f"topic:{topic}"] |= {f"broker:{it}" for it in data.get("replicas", [])}
         number = data["partitionId"]
         before = isrs.get(number, set())
         isrs[number] = set(data.get("isr", before))
@@ -151,8 +149,6 @@ class Case:
             if fact.owners and not record["inSnapshot"] and record["offset"] >= start:
                 self.facts[record["offset"]] = fact
 
-        self.brokers_by_topic = finder.brokers
-
         batches = [it for it in listed if it["kind"] == "batch" and not it["inSnapshot"]]
         spans = [range(it["baseOffset"], it["lastOffset"] + 1) for it in batches]
         self.ends = [it[-1] for it in spans if any(at in self.facts for at in it)]
@@ -168,11 +164,6 @@ class Case:
 
     def about(self, name):
         return {at for at, it in self.facts.items() if name in it.owners | it.affects}
-
-    def inherited_by(self, name):
-        """The defaults for topics on the brokers that have had a replica of this one."""
-        brokers = self.brokers_by_topic[name]
-        return {at for at, it in self.facts.items() if it.is_topic_default and it.owners & brokers}
 
     def told(self):
         """The records that the whole history has an event for. A repeated value has none."""
