@@ -279,6 +279,11 @@ def deleted_override(c):
     c.write("on-5", 100, age_ms=10 * DAY_MS)
     time.sleep(33)
     c.check("it keeps old messages again", c.read("on-5") == 100)
+    c.check_silence()
+
+    # The files do not show that broker 4 had its new line when it started.
+    c.audit("doubtful").advises("shadowed-static-config", "restart broker 4 before")
+    c.check("the broker restarts", c.restart(4))
     c.check_silence("shadowed-static-config")
 
 
