@@ -3,6 +3,7 @@
 
 use super::quorum_routes::Saved;
 use crate::cli::{arg, items, kraftlens, only_cluster, problems, run_json};
+use crate::support::builder::{self, broker, controller, feature};
 use crate::support::copy_dir;
 use serde_json::{Value, json};
 use std::fs;
@@ -116,4 +117,33 @@ fn old_names_are_needed_while_a_voter_has_one_in_the_log() {
         assert_eq!(all.contains("k1.prod.example"), moment == "renamed", "{all}");
     }
     assert_eq!(saved("renamed-voters/old-names-gone").severity(), Value::Null);
+}
+
+#[test]
+fn voter_that_only_a_broker_lists_is_not_removed() {
+    for (owner, is_removed) in [(1, false), (31, true)] {
+        let dir = tempfile::tempdir().unwrap();
+        let node = dir.path().join("node");
+        let log = node.join("__cluster_metadata-0");
+        // No election shows the voters.
+        let records =
+            [feature("metadata.version", 21), controller(31, 0, false), broker(1, 0, 21, "a", &[])];
+        builder::write(&log, &records);
+        let identity = format!("version=1\nnode.id={owner}\ncluster.id=YD-2ZFI9T3qvoMPua0Xdaw\n");
+        fs::write(node.join("meta.properties"), identity).unwrap();
+        let state = json!({
+            "leaderId": 31, "leaderEpoch": 1, "votedId": -1, "data_version": 0,
+            "currentVoters": [{"voterId": 31}, {"voterId": 32}],
+        });
+        fs::write(log.join("quorum-state"), state.to_string()).unwrap();
+
+        let answer = only_cluster(&["audit", arg(&node), "-v"]);
+        let found = items(&answer["problems"])
+            .iter()
+            .find(|it| it["code"] == "unregistered-voter")
+            .unwrap();
+        let fixes = items(&found["fixes"]);
+        assert_eq!(fixes.iter().any(|fix| fix["kind"] == "stop"), is_removed, "{fixes:?}");
+        assert_eq!(found.to_string().contains("Only a broker's own list"), !is_removed);
+    }
 }

@@ -14,7 +14,7 @@ use crate::kafka::levels::CONTROLLER_UNREGISTRATION;
 use crate::model::Id;
 use crate::model::nodes::ids::broker_and_voter_ids;
 use crate::model::nodes::{ConfigRoute, admin_endpoints, newer_config_tool_needed};
-use crate::predict::upgrade::RetirementKind;
+use crate::predict::upgrade::{RetirementKind, VoterSource};
 
 /// The condition for removing a node.
 pub(crate) const IF_NODE_GONE: &str = "if it never comes back";
@@ -174,6 +174,14 @@ pub(crate) fn add_remove_voter_fixes(
     let Some(&(Id::Voter(id) | Id::Controller(id))) = violations.first_ids().first() else {
         return;
     };
+    if has_voters_only_from_observer(context) {
+        let fix = format!(
+            "run `kraftlens audit` with a controller's directory too. Only a broker's own list \
+             shows that node {id} is a voter"
+        );
+        return violations.add_fix_when(when, fix);
+    }
+
     let is_listed = context.cluster_features().static_voters.ids.contains(&id);
     for step in context.voter_changes().remove_voter(id, is_listed) {
         violations.add_fix_when(when, step);
@@ -183,6 +191,18 @@ pub(crate) fn add_remove_voter_fixes(
     if violations.first_ids().len() > 1 {
         violations.add_fix_when(when, "run `kraftlens audit` again for the next voter");
     }
+}
+
+/// Once the last election has left the log, a broker's `quorum-state` has the voters of its own
+/// config, which may have been edited ahead of the controllers'.
+fn has_voters_only_from_observer(context: &Context<'_>) -> bool {
+    let quorum = context.image().quorum();
+    let Some((owner, _)) = context.node_and_directory_id else { return false };
+    let voters = quorum.voter_ids();
+    quorum.voters().is_none()
+        && quorum.leader_history().is_empty()
+        && context.cluster_features().static_voters.source != VoterSource::CommandLine
+        && !context.given_nodes.iter().chain([&owner]).any(|node| voters.contains(node))
 }
 
 /// The steps that make a config change in this state: its command if Kafka would accept that, or
