@@ -80,7 +80,12 @@ impl<'a> AccessReview<'a> {
         bounds: HistoryBounds,
     ) -> Self {
         let authorizer = &history.authorizer;
-        let unseen = authorizer.unseen_settings(&filter.scope, filter.deciders());
+        let mut unseen = authorizer.unseen_settings(&filter.scope, filter.deciders());
+        // Today's nodes need not be those of the period, so name them only to tell them from others.
+        if !authorizer.settings.knows_authorizer() && !authorizer.settings.knows_super_users() {
+            unseen.nodes.clear();
+            unseen.has_unknown_controllers = false;
+        }
         let mut review;
         if coverage.covers_any(bounds) {
             let mut rights = history.rights(filter);

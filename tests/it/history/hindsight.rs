@@ -94,6 +94,29 @@ fn a_new_acl_is_rated_by_what_it_allows() {
     insta::assert_snapshot!(diff["changes"][0]["risks"]);
 }
 
+/// The ACL opens every topic, or locks clients out of one whose past is unknown.
+#[test]
+fn a_risk_of_only_some_static_configs_is_not_listed_as_known() {
+    let files = unpack("first-acl");
+    for (side, expected) in [("kept", &[][..]), ("whole", &["acl-opened-widely", "acl-opened"])] {
+        let path = files.path(side);
+        let diff = run_json(&["diff", &path, "--from=1010", "--to=1018", "--only=acls"]);
+        assert_eq!(risks(&diff["changes"][0]), expected, "{side}");
+    }
+}
+
+#[test]
+fn access_in_a_period_names_todays_nodes_only_beside_others() {
+    let ask = |args: &[&str]| {
+        let path = "sample-snapshots/demo/controller-3001";
+        kraftlens([&["access", path, "--from=12:00", "--to=13:00"], args].concat()).out
+    };
+    assert!(ask(&[]).contains("on the nodes are unknown"));
+    let one_file =
+        ["--server-properties", "sample-snapshots/server-properties/broker-1.properties"];
+    assert!(ask(&one_file).contains("on nodes 2, 3"));
+}
+
 #[test]
 fn a_change_that_may_be_a_high_risk_is_important() {
     for side in ["kept", "whole"] {

@@ -171,7 +171,7 @@ impl RiskList {
     ) -> AssessedDifference {
         let mut possible_risks = Vec::new();
         if !self.unseen.outcomes.is_empty() {
-            possible_risks = self.take_mildest_outcome();
+            possible_risks = self.take_mildest_outcome(is_fully_rated);
         }
         AssessedDifference {
             difference,
@@ -185,9 +185,11 @@ impl RiskList {
 
     /// Lists the risks of the mildest outcome with the certain ones, since the change is at least
     /// that bad. Returns the others.
-    fn take_mildest_outcome(&mut self) -> Vec<Risk> {
+    fn take_mildest_outcome(&mut self, is_fully_rated: bool) -> Vec<Risk> {
         let outcomes = self.outcomes();
         let mildest = self.mildest_of(&outcomes);
+        // An unknown value of the past can add a risk to this outcome, and make another the mildest.
+        let stays_mildest = is_fully_rated || mildest.worst_level() == Some(RiskLevel::High);
         let certain = RiskSet::from_iter(self.certain.iter().map(|risk| risk.code));
 
         let mut others = Vec::new();
@@ -195,13 +197,14 @@ impl RiskList {
             if certain.contains(risk.code) {
                 continue;
             }
-            if !mildest.contains(risk.code) {
+            let has_it = |outcome: &RiskSet| outcome.iter().any(|it| risk.code.includes(it));
+            let is_in_all = outcomes.iter().all(has_it);
+            if !mildest.contains(risk.code) || !(is_in_all || stays_mildest) {
                 others.push(risk);
                 continue;
             }
 
-            let has_it = |outcome: &RiskSet| outcome.iter().any(|it| risk.code.includes(it));
-            if !outcomes.iter().all(has_it) {
+            if !is_in_all {
                 risk.reason +=
                     &format!(", depending on the nodes' {}", join_and(&self.unseen.keys));
             }
