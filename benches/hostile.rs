@@ -1,5 +1,5 @@
 //! Measures each command on hostile files of at most 1 MiB. The targets are less than two seconds
-//! of CPU time and 64 MiB, and the bench fails if a command misses one.
+//! of CPU time and 47 MiB beside the code, and the bench fails if a command misses one.
 
 #![allow(missing_docs, clippy::unwrap_used, reason = "a bench that cannot continue has failed")]
 

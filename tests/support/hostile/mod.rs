@@ -60,7 +60,8 @@ struct RunResult {
     stderr_text: String,
 }
 
-/// The peak RSS of a process in KiB, which includes the files that it has mapped.
+/// The peak RSS of a process in KiB, without the files that it has mapped. Those are mostly its code,
+/// of which the kernel maps 17 to 24 MiB, depending on how that file got into the page cache.
 fn memory_kib(id: u32) -> Option<u64> {
     static OURS: LazyLock<PathBuf> =
         LazyLock::new(|| std::fs::canonicalize(env!("CARGO_BIN_EXE_kraftlens")).unwrap());
@@ -70,8 +71,11 @@ fn memory_kib(id: u32) -> Option<u64> {
         return None;
     }
     let status = std::fs::read_to_string(format!("/proc/{id}/status")).ok()?;
-    let line = status.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
-    line.trim().strip_suffix(" kB")?.parse().ok()
+    let field = |name: &str| -> Option<u64> {
+        let value = status.lines().find_map(|line| line.strip_prefix(name))?;
+        value.trim().strip_suffix(" kB")?.parse().ok()
+    };
+    field("VmHWM:")?.checked_sub(field("RssFile:")?)
 }
 
 /// The CPU time of a process's main thread.
@@ -116,8 +120,8 @@ fn run(path: &Path, args: &[&str]) -> RunResult {
 /// Longer than any run takes, even on a busy machine.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
-/// The memory limit of a run, including its code.
-pub(crate) const MAX_MEMORY_KIB: u64 = 64 << 10;
+/// The memory limit of a run: 64 MiB, less 17 for its code.
+pub(crate) const MAX_MEMORY_KIB: u64 = 47 << 10;
 
 /// What one run may take.
 #[derive(Clone, Copy)]
