@@ -132,7 +132,7 @@ fn voter_that_only_a_broker_lists_is_not_removed() {
         let identity = format!("version=1\nnode.id={owner}\ncluster.id=YD-2ZFI9T3qvoMPua0Xdaw\n");
         fs::write(node.join("meta.properties"), identity).unwrap();
         let state = json!({
-            "leaderId": 31, "leaderEpoch": 1, "votedId": -1, "data_version": 0,
+            "leaderId": 31, "leaderEpoch": 1, "votedId": -1, "appliedOffset": 0, "data_version": 0,
             "currentVoters": [{"voterId": 31}, {"voterId": 32}],
         });
         fs::write(log.join("quorum-state"), state.to_string()).unwrap();

@@ -108,8 +108,8 @@ fn a_risk_of_only_some_static_configs_is_not_listed_as_known() {
 #[test]
 fn access_in_a_period_names_todays_nodes_only_beside_others() {
     let ask = |args: &[&str]| {
-        let path = "sample-snapshots/demo/controller-3001";
-        kraftlens([&["access", path, "--from=12:00", "--to=13:00"], args].concat()).out
+        let path = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
+        kraftlens([&["access", path, "--from=100", "--to=157"], args].concat()).out
     };
     assert!(ask(&[]).contains("on the nodes are unknown"));
     let one_file =
