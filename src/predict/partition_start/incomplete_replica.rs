@@ -7,6 +7,7 @@ use crate::evidence::inventory::{BrokerInventory, Presence};
 use crate::evidence::log_dirs::{DamageKind, SegmentDamage, TopicIdFile};
 use crate::evidence::partition_assessment::{Replica, ReplicaCopy};
 use crate::evidence::{Assumption, NodeIndex, RunState};
+use crate::image::Partition;
 use serde::Serialize;
 use std::path::PathBuf;
 
@@ -214,11 +215,23 @@ impl PartitionStart<'_> {
             let start = expected.start().unwrap_or(copy.start);
             expected = expected.union(&OffsetSet::from(start..copy.former_end));
         }
-        // The other replicas have grown since this one was read.
-        if broker.run_state == RunState::Running {
+        // The other replicas have grown since this one was read, unless nothing led them.
+        if broker.run_state == RunState::Running && !self.was_offline_when_read(broker) {
             expected = expected.below(copy.end);
         }
         expected.without(&offsets_after_start(copy))
+    }
+
+    /// Whether the partition has had no leader since the files of this broker were read.
+    // Checked with Kafka 4.4.0: a last known leader that runs on an empty disk is elected as soon as
+    // the eligible replicas return from a crash, and they truncate all that they have.
+    fn was_offline_when_read(&self, broker: &BrokerInventory<'_>) -> bool {
+        if self.was_online || !broker.node.has_records() {
+            return false;
+        }
+        let (topic_id, number) = self.id;
+        let topic = broker.node.state().image().topics().by_id(topic_id);
+        topic.and_then(|topic| topic.partition(number)).is_some_and(Partition::is_offline)
     }
 
     /// `None` if a directory is as it should be.

@@ -8,9 +8,11 @@ use crate::support::builder::{
 use crate::support::{case, copy_dir, project, unpack};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp, Uuid};
 use kraftlens::internal::record::{RecordBuilder, record};
+use rustix::fs::{FlockOperation, fcntl_lock};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::process::Command;
 use tempfile::TempDir;
 
 const EMPTY_LEADER: &str = "partitions/empty-last-leader";
@@ -183,6 +185,31 @@ fn copy_of_a_stopped_broker_proves_no_start() {
     let (_temp, dir) = saved("empty-leader-unseen");
     let fixes = broker_down_fixes(&audit(&dir, &["node-5"]));
     assert_eq!(fixes, ["check [4,6]", "wait-for-leaders [5,6]", "start [5,6]"]);
+}
+
+#[test]
+fn last_leader_that_runs_on_an_empty_disk_endangers_a_start() {
+    let (_temp, dir) = saved("empty-leader-runs");
+    let _locks = ["node-1", "node-5"].map(|node| {
+        let lock = fs::File::create(dir.join(node).join("data/.lock")).unwrap();
+        fcntl_lock(&lock, FlockOperation::NonBlockingLockExclusive).unwrap();
+        lock
+    });
+    // A process does not see its own locks.
+    let audit_running = || {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_kraftlens"));
+        let output = command.args(["audit", arg(&dir), "-ojson"]).output().unwrap();
+        serde_json::from_slice::<Value>(&output.stdout).unwrap()["clusters"][0].take()
+    };
+
+    let answer = audit_running();
+    assert!(codes(&answer).contains(&"missing-replica"), "{answer}");
+    assert_eq!(broker_down_fixes(&answer)[..2], ["backup [4,5,6]", "start [4,6]"]);
+
+    // After a clean shutdown, broker 4 stays eligible, and broker 5 copies from it.
+    let marker = r#"{"version":0,"brokerEpoch":17}"#;
+    fs::write(dir.join("node-4/data/.kafka_cleanshutdown"), marker).unwrap();
+    assert!(!codes(&audit_running()).contains(&"missing-replica"));
 }
 
 #[test]

@@ -79,7 +79,7 @@ class Operator:
             case "disable-unclean-elections":
                 config = "--add-config unclean.leader.election.enable=false"
                 self.c.follow(f"kafka-configs --alter --topic orders {config}")
-            case "inspect":
+            case "inspect" | "wait":
                 pass
             case _:
                 raise AdviceChanged(f"a step of the kind {kind}")
