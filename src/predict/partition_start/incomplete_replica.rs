@@ -215,23 +215,30 @@ impl PartitionStart<'_> {
             let start = expected.start().unwrap_or(copy.start);
             expected = expected.union(&OffsetSet::from(start..copy.former_end));
         }
-        // The other replicas have grown since this one was read, unless nothing led them.
-        if broker.run_state == RunState::Running && !self.was_offline_when_read(broker) {
+        if broker.run_state == RunState::Running && self.may_have_grown_since_read(broker) {
             expected = expected.below(copy.end);
         }
         expected.without(&offsets_after_start(copy))
     }
 
-    /// Whether the partition has had no leader since the files of this broker were read.
+    /// Whether a leader may have appended messages after a running broker's replica was read.
     // Checked with Kafka 4.4.0: a last known leader that runs on an empty disk is elected as soon as
     // the eligible replicas return from a crash, and they truncate all that they have.
-    fn was_offline_when_read(&self, broker: &BrokerInventory<'_>) -> bool {
-        if self.was_online || !broker.node.has_records() {
-            return false;
+    fn may_have_grown_since_read(&self, broker: &BrokerInventory<'_>) -> bool {
+        // It was read just now, so only a leader that runs too can be ahead for that reason.
+        if broker.node.is_live() {
+            return self.leader.is_some_and(|id| {
+                self.inventory.brokers.get(&id).is_none_or(|it| it.run_state == RunState::Running)
+            });
+        }
+
+        // A bundle may be from before the outage, which its own metadata then lacks.
+        if self.leader.is_some() || !broker.node.has_records() {
+            return true;
         }
         let (topic_id, number) = self.id;
         let topic = broker.node.state().image().topics().by_id(topic_id);
-        topic.and_then(|topic| topic.partition(number)).is_some_and(Partition::is_offline)
+        !topic.and_then(|topic| topic.partition(number)).is_some_and(Partition::is_offline)
     }
 
     /// `None` if a directory is as it should be.
@@ -415,7 +422,7 @@ impl PartitionStart<'_> {
 
     fn may_be_led_elsewhere(&self, broker: i32) -> bool {
         let mut others = self.assessment.replicas.iter().filter(|other| other.broker != broker);
-        self.was_online && others.any(|other| other.is_in_sync && other.is_unknown())
+        self.leader.is_some() && others.any(|other| other.is_in_sync && other.is_unknown())
     }
 
     /// Why a replica without a directory is no fault, if its broker has yet to create it.

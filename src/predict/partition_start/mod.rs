@@ -160,8 +160,8 @@ struct PartitionStart<'a> {
     /// The committed offsets that are on some disk.
     existing: OffsetSet,
     possible_leaders: Vec<i32>,
-    /// Whether it had a leader where the metadata ends.
-    was_online: bool,
+    /// Its leader where the metadata ends.
+    leader: Option<i32>,
 }
 
 impl<'a> PartitionStart<'a> {
@@ -178,7 +178,7 @@ impl<'a> PartitionStart<'a> {
             existing: assessment.existing(),
             assessment,
             possible_leaders: election.possible_leaders(topic, partition),
-            was_online: !partition.is_offline(),
+            leader: (!partition.is_offline()).then(|| partition.leader().0),
         }
     }
 

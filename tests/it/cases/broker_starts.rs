@@ -187,29 +187,40 @@ fn copy_of_a_stopped_broker_proves_no_start() {
     assert_eq!(fixes, ["check [4,6]", "wait-for-leaders [5,6]", "start [5,6]"]);
 }
 
-#[test]
-fn last_leader_that_runs_on_an_empty_disk_endangers_a_start() {
-    let (_temp, dir) = saved("empty-leader-runs");
-    let _locks = ["node-1", "node-5"].map(|node| {
+/// Audits while these nodes seem to run.
+fn audit_running(dir: &Path, nodes: &[&str]) -> Value {
+    let _locks = Vec::from_iter(nodes.iter().map(|node| {
         let lock = fs::File::create(dir.join(node).join("data/.lock")).unwrap();
         fcntl_lock(&lock, FlockOperation::NonBlockingLockExclusive).unwrap();
         lock
-    });
+    }));
     // A process does not see its own locks.
-    let audit_running = || {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_kraftlens"));
-        let output = command.args(["audit", arg(&dir), "-ojson"]).output().unwrap();
-        serde_json::from_slice::<Value>(&output.stdout).unwrap()["clusters"][0].take()
-    };
+    let mut command = Command::new(env!("CARGO_BIN_EXE_kraftlens"));
+    let output = command.args(["audit", arg(dir), "-ojson"]).output().unwrap();
+    serde_json::from_slice::<Value>(&output.stdout).unwrap()["clusters"][0].take()
+}
 
-    let answer = audit_running();
+#[test]
+fn last_leader_that_runs_on_an_empty_disk_endangers_a_start() {
+    let running = ["node-1", "node-5"];
+    let (_temp, dir) = saved("empty-leader-runs");
+    let answer = audit_running(&dir, &running);
     assert!(codes(&answer).contains(&"missing-replica"), "{answer}");
     assert_eq!(broker_down_fixes(&answer)[..2], ["backup [4,5,6]", "start [4,6]"]);
 
     // After a clean shutdown, broker 4 stays eligible, and broker 5 copies from it.
     let marker = r#"{"version":0,"brokerEpoch":17}"#;
     fs::write(dir.join("node-4/data/.kafka_cleanshutdown"), marker).unwrap();
-    assert!(!codes(&audit_running()).contains(&"missing-replica"));
+    assert!(!codes(&audit_running(&dir, &running)).contains(&"missing-replica"));
+}
+
+#[test]
+fn running_broker_that_has_not_seen_the_outage_still_lacks_messages() {
+    for name in ["empty-leader-lags", "empty-follower-waits"] {
+        let (_temp, dir) = saved(name);
+        let answer = audit_running(&dir, &["node-5"]);
+        assert!(codes(&answer).contains(&"missing-replica"), "{name}: {answer}");
+    }
 }
 
 #[test]
