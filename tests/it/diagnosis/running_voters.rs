@@ -133,7 +133,7 @@ fn voter_that_only_a_broker_lists_is_not_removed() {
         fs::write(node.join("meta.properties"), identity).unwrap();
         let state = json!({
             "leaderId": 31, "leaderEpoch": 1, "votedId": -1, "appliedOffset": 0, "data_version": 0,
-            "currentVoters": [{"voterId": 31}, {"voterId": 32}],
+            "clusterId": "", "currentVoters": [{"voterId": 31}, {"voterId": 32}],
         });
         fs::write(log.join("quorum-state"), state.to_string()).unwrap();
 
