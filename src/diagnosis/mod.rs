@@ -183,6 +183,7 @@ pub fn diagnose(
     let scenario = Scenario {
         before_shutdown: Some(audit.audited_state().image()),
         history: Some(&audit.history),
+        replaced_replicas: Some(&audit.replaced_replicas),
         checks: Some(&checks),
         assumes_unclean_elections: options.audit_options.assumes_unclean_elections,
         ..Scenario::default()

@@ -16,9 +16,10 @@ use crate::evidence::log_dirs::missing_records_error;
 use crate::evidence::{Assumed, Assumption, Cluster, Node, NodeIndex};
 use crate::image::{Image, State};
 use crate::log::Log;
+use crate::model::availability::{ReplacedReplica, ReplicaKey};
 use rayon::prelude::*;
 use serde::Serialize;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 /// How a cluster is started. The default is all nodes at once, as they are.
@@ -36,6 +37,8 @@ pub struct Scenario<'a> {
     pub before_shutdown: Option<&'a Image>,
     /// A longer log that leads to the metadata to keep.
     pub history: Option<&'a Log>,
+    /// The replicas that `replaced-directory` reports.
+    pub(crate) replaced_replicas: Option<&'a BTreeMap<ReplicaKey, ReplacedReplica>>,
     /// What is known about configurations and releases.
     pub checks: Option<&'a StartChecks>,
     /// Whether an unclean.leader.election.enable that was not seen is taken to be true.

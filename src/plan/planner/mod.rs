@@ -99,6 +99,7 @@ impl Planner<'_> {
             before_edits: Some(self.cluster),
             before_shutdown: Some(self.diagnosis.audited_state.image()),
             history: Some(&self.diagnosis.history),
+            replaced_replicas: Some(&self.diagnosis.replaced_replicas),
             absent_voters,
             ..Scenario::default()
         }

@@ -215,10 +215,20 @@ impl PartitionStart<'_> {
             let start = expected.start().unwrap_or(copy.start);
             expected = expected.union(&OffsetSet::from(start..copy.former_end));
         }
-        if broker.run_state == RunState::Running && self.may_have_grown_since_read(broker) {
+        if broker.run_state == RunState::Running
+            && (self.may_have_grown_since_read(broker) || self.awaits_election_on_new_disk(broker))
+        {
             expected = expected.below(copy.end);
         }
         expected.without(&offsets_after_start(copy))
+    }
+
+    /// Whether `replaced-directory` stops this broker at once, and then fills its replica. The steps
+    /// for a short log would come before that stop, and compete with that copy.
+    fn awaits_election_on_new_disk(&self, broker: &BrokerInventory<'_>) -> bool {
+        let (topic_id, number) = self.id;
+        let all = self.scenario.replaced_replicas;
+        all.and_then(|all| all.get(&(topic_id, number, broker.id))).is_some_and(|it| !it.has_led)
     }
 
     /// Whether a leader may have appended messages after a running broker's replica was read.

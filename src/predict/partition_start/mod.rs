@@ -125,7 +125,7 @@ pub(super) fn predict_partitions(
         let mut uneven = Vec::new();
         for partition in topic.partitions() {
             if image.partition_view(partition).replicas.iter().any(|id| shown.contains(&id)) {
-                let start = PartitionStart::new(inventory, &election, topic, partition);
+                let start = PartitionStart::new(inventory, &election, scenario, topic, partition);
                 found.has_unseen_replica |= start.has_unknown_replica();
                 uneven.extend(start.find_uneven_ends(&election, topic, partition));
                 found.incomplete.extend(start.predict(topic, &mut found.assumptions));
@@ -154,6 +154,7 @@ pub(super) fn predict_partitions(
 /// One partition as its brokers start.
 struct PartitionStart<'a> {
     inventory: &'a Inventory<'a>,
+    scenario: &'a Scenario<'a>,
     /// Its topic id and number.
     id: (Uuid, i32),
     assessment: PartitionAssessment<'a>,
@@ -168,12 +169,14 @@ impl<'a> PartitionStart<'a> {
     fn new(
         inventory: &'a Inventory<'a>,
         election: &LeaderElection<'_>,
+        scenario: &'a Scenario<'a>,
         topic: &Topic,
         partition: &Partition,
     ) -> Self {
         let assessment = inventory.assess(topic.name(), topic.id(), partition.id());
         Self {
             inventory,
+            scenario,
             id: (topic.id(), partition.id()),
             existing: assessment.existing(),
             assessment,
