@@ -3,7 +3,7 @@
 //! It decides nothing about data. One kind of fault is one cause, however many replicas have it.
 
 use crate::base::offset_set::OffsetSet;
-use crate::base::problem::{MissingVolume, Note, Subjects};
+use crate::base::problem::{Downtime, MissingVolume, Note, Subjects};
 use crate::base::sort::sort_by_key;
 use crate::diagnosis::backup_fix;
 use crate::diagnosis::findings::framework::*;
@@ -250,7 +250,7 @@ impl Report for IncompleteReplicas {
         let listed = self.partitions.iter().take(MAX_LISTED_PARTITIONS);
         let listed = listed.map(PartitionOutcome::to_subject).collect();
         problem.subjects = Subjects { count: self.partitions.len() as u64, listed };
-        problem.fixes = self.fixes();
+        problem.fixes = self.urgent_stop().into_iter().chain(self.fixes()).collect();
         problem.notes.extend(self.describe_last_copies());
         let mut topics = self.partitions.iter().map(|partition| &partition.topic);
         if self.harm != Harm::None && topics.any(|topic| topic == "__transaction_state") {
@@ -549,6 +549,19 @@ impl IncompleteReplicas {
     }
 
     /// What only a person can do. The plan has the repairs that these files allow.
+    /// The stop of the brokers that Kafka is about to elect without messages that others have.
+    fn urgent_stop(&self) -> Option<Fix> {
+        let harmful = self.replicas().filter(|it| it.makes_start_unsafe());
+        let elected = harmful.filter(|it| it.awaits_election && !it.endangers.is_empty());
+        let ids: Vec<i32> = elected.map(|it| it.broker).sorted().dedup().collect();
+        // A stop can take other partitions offline, so it is only for a sure truncation.
+        if ids.is_empty() || self.fault != ReplicaFault::ShortLog {
+            return None;
+        }
+        let stop = format!("stop {} now, before the next election", join_with_noun("broker", &ids));
+        Some(Fix::stop(Downtime::Urgent, ids.into_iter().map(NodeId), stop))
+    }
+
     fn fixes(&self) -> Vec<Fix> {
         if self.harm == Harm::Loss && self.replicas().any(|it| it.newer_backup.is_some()) {
             return vec![self.restore_fix()];

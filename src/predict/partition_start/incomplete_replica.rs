@@ -37,6 +37,9 @@ pub struct IncompleteReplica {
     /// Whether it looks like a copy of a running broker that was made before those of the others.
     /// That cluster would then lack nothing, but a start on these files is no safer for it.
     pub may_be_earlier_copy: bool,
+    /// Whether its broker runs, and the controller would elect it without any start.
+    #[serde(skip)]
+    pub awaits_election: bool,
     /// The invalid bytes at which Kafka would truncate it, with a warning in its log.
     #[serde(skip)]
     pub truncated_at: Option<SegmentDamage>,
@@ -184,6 +187,7 @@ impl PartitionStart<'_> {
             recovery,
             truncated_at: copy.and_then(first_recovered_damage).cloned(),
             doubt: None,
+            awaits_election: self.awaits_election(broker),
             may_be_earlier_copy: may_be_earlier_copy(broker, replica, fault),
             path: copy.or(misplaced).map(ReplicaCopy::path),
             renamed_dir: None,
@@ -194,6 +198,18 @@ impl PartitionStart<'_> {
         }
         incomplete.doubt = self.find_doubt(&incomplete, broker, copy);
         Some(incomplete)
+    }
+
+    // Kafka: the leader balancing also elects a leader for a partition that has none.
+    fn awaits_election(&self, broker: &BrokerInventory<'_>) -> bool {
+        if self.leader.is_some() || broker.run_state != RunState::Running {
+            return false;
+        }
+        let image = self.inventory.image;
+        let (topic_id, number) = self.id;
+        let partition = image.topics().by_id(topic_id).and_then(|topic| topic.partition(number));
+        let view = partition.map(|partition| image.partition_view(partition));
+        view.is_some_and(|it| it.isr.contains(&broker.id) || it.elr.contains(&broker.id))
     }
 
     fn has_running_leader(&self) -> bool {

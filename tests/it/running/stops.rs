@@ -170,6 +170,23 @@ fn empty_replica_is_stopped_at_once_and_then_gets_a_copy() {
 }
 
 #[test]
+fn broker_with_a_copy_of_the_shorter_follower_is_stopped_before_its_election() {
+    for (source, is_short) in [(5, true), (6, false)] {
+        let (_temp, dir) = saved_cluster("empty-replica-and-two-followers");
+        let replica = |node: i32| dir.join(format!("node-{node}/data/orders-0"));
+        fs::remove_dir_all(replica(4)).unwrap();
+        crate::support::copy_dir(&replica(source), &replica(4));
+        let high_watermarks = dir.join("node-6/data/replication-offset-checkpoint");
+        fs::write(high_watermarks, "0\n1\norders 0 100\n").unwrap();
+
+        let answer = assess_running(&dir, &[1, 4, 5, 6]);
+        let text = describe(&answer);
+        assert_eq!(outline(&answer)[0] == "stop [4]", is_short, "{text}");
+        assert_eq!(text.contains("wait for the controller to elect"), !is_short, "{text}");
+    }
+}
+
+#[test]
 fn follower_keeps_running_while_its_replica_is_copied() {
     let (_temp, dir) = saved_cluster("empty-replica-stopped");
     let answer = assess_running(&dir, &[1, 5]);
