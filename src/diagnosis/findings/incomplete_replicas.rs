@@ -548,7 +548,6 @@ impl IncompleteReplicas {
         }
     }
 
-    /// What only a person can do. The plan has the repairs that these files allow.
     /// The stop of the brokers that Kafka is about to elect without messages that others have.
     fn urgent_stop(&self) -> Option<Fix> {
         let harmful = self.replicas().filter(|it| it.makes_start_unsafe());
@@ -562,6 +561,7 @@ impl IncompleteReplicas {
         Some(Fix::stop(Downtime::Urgent, ids.into_iter().map(NodeId), stop))
     }
 
+    /// What only a person can do. The plan has the repairs that these files allow.
     fn fixes(&self) -> Vec<Fix> {
         if self.harm == Harm::Loss && self.replicas().any(|it| it.newer_backup.is_some()) {
             return vec![self.restore_fix()];
