@@ -2,7 +2,7 @@
 //! own.
 
 use crate::base::problem::{
-    CausedBy, Code, Consequence, ConsequenceKind, Defects, Fix, Problem, Severity,
+    CausedBy, Code, Consequence, ConsequenceKind, Defects, Problem, Severity,
 };
 use crate::diagnosis::causes::cause::{Cause, Scope};
 use crate::diagnosis::findings::Symptom;
@@ -79,12 +79,6 @@ const CAUSAL_LINKS: &[CausalLink] = {
         (&[MisplacedLogDir], &[UnexpectedDirectory], covers_symptom_nodes),
         (&[], &[MissingReplica], |cause, symptom| {
             cause.loses_records() && has_directories_of_other_topics(cause, symptom)
-        }),
-        // That rule would advise waiting for the election which the stop prevents.
-        (&[], &[Code::OFFLINE_PARTITION], |cause, symptom| {
-            cause.incomplete_replicas().is_some()
-                && cause.problem.fixes.iter().any(Fix::is_urgent_stop)
-                && covers_symptom_objects(cause, symptom)
         }),
         (&[Code::ELR_WITHOUT_FEATURE], &[PrematureRecordVersion], |cause, _| is_error(cause)),
         (&[Code::OTHER_DISTRIBUTION], &[UnknownRecordType, UnknownTag], |_, symptom| {

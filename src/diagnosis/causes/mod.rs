@@ -6,6 +6,7 @@ pub(super) mod copying;
 pub(super) mod disproved;
 pub(super) mod filter;
 pub(super) mod links;
+pub(super) mod lossy_election;
 pub(super) mod severity_ranking;
 pub(super) mod start_verdict;
 pub(super) mod subjects;

@@ -3,9 +3,10 @@
 //! It decides nothing about data. One kind of fault is one cause, however many replicas have it.
 
 use crate::base::offset_set::OffsetSet;
-use crate::base::problem::{Downtime, MissingVolume, Note, Subjects};
+use crate::base::problem::{MissingVolume, Note, Subjects};
 use crate::base::sort::sort_by_key;
 use crate::diagnosis::backup_fix;
+use crate::diagnosis::causes::lossy_election::stop_before_election;
 use crate::diagnosis::findings::framework::*;
 use crate::diagnosis::rule_runner::operations::Operations;
 use crate::evidence::Assumption;
@@ -550,15 +551,9 @@ impl IncompleteReplicas {
 
     /// The stop of the brokers that Kafka is about to elect without messages that others have.
     fn urgent_stop(&self) -> Option<Fix> {
-        let harmful = self.replicas().filter(|it| it.makes_start_unsafe());
-        let elected = harmful.filter(|it| it.awaits_election && !it.endangers.is_empty());
-        let ids: Vec<i32> = elected.map(|it| it.broker).sorted().dedup().collect();
-        // A stop can take other partitions offline, so it is only for a sure truncation.
-        if ids.is_empty() || self.fault != ReplicaFault::ShortLog {
-            return None;
-        }
-        let stop = format!("stop {} now, before the next election", join_with_noun("broker", &ids));
-        Some(Fix::stop(Downtime::Urgent, ids.into_iter().map(NodeId), stop))
+        let elected = self.replicas().filter(|it| it.is_about_to_lose_messages());
+        let brokers: Vec<NodeId> = elected.map(|it| NodeId(it.broker)).sorted().dedup().collect();
+        (!brokers.is_empty()).then(|| stop_before_election(brokers))
     }
 
     /// What only a person can do. The plan has the repairs that these files allow.

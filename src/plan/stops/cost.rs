@@ -1,9 +1,9 @@
 //! What a stop costs a running cluster, according to the simulation behind `whatif`.
 
 use crate::base::ids::NodeId;
-use crate::base::problem::Code;
+use crate::base::problem::{Code, Fix};
 use crate::base::text::{Thousands, counted};
-use crate::diagnosis::{Diagnosis, Situation};
+use crate::diagnosis::{Diagnosis, Situation, backup_fix};
 use crate::evidence::Cluster;
 use crate::image::Image;
 use crate::log::ServerProperties;
@@ -71,6 +71,18 @@ pub(in crate::plan) struct Cost<'a> {
     pub(super) lossy_leaders: BTreeSet<NodeId>,
     /// The voters that are down, and the replicas that are out of sync, where they are missed.
     pub(super) missed_nodes: BTreeSet<i32>,
+}
+
+impl Cost<'_> {
+    /// The backup of the messages that would be lost, if there are any.
+    pub(super) fn backup(&self) -> Option<Fix> {
+        if self.lossy_partitions.is_empty() {
+            return None;
+        }
+        let leaders = Vec::from_iter(self.lossy_leaders.iter().copied());
+        let reason = ". No other replica has the latest messages";
+        Some(backup_fix(&self.lossy_partitions, leaders, reason))
+    }
 }
 
 type OutagesByNode<'a> = BTreeMap<i32, Outage<'a>>;
@@ -246,9 +258,12 @@ fn describe_partitions(affected: &[&AffectedPartition<'_>]) -> Option<String> {
         names += &format!(" and {others}");
     }
 
+    let mut alike = affected.iter().filter(|it| it.impact == worst.impact);
+    let are_offline = alike.all(|it| it.partition.is_offline());
     let its = if others > 0 { "their" } else { "its" };
     Some(match worst.impact {
         Impact::UncleanElection => format!("{names} would lose messages"),
+        Impact::NoLeader if are_offline => format!("{names} would stay offline"),
         Impact::NoLeader => format!("{names} would go offline"),
         Impact::LosesLastReplica => format!("{names} would lose {its} last complete replica"),
         Impact::PossibleLoss => format!("{names} could lose messages"),

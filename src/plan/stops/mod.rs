@@ -17,7 +17,7 @@ use crate::base::problem::{
     Code, DefectSpecialCase, Downtime, Fix, FixAction, MissingVolume, Timing, When,
 };
 use crate::base::text::join_all_with_noun;
-use crate::diagnosis::{Cause, Diagnosis, Situation, backup_fix};
+use crate::diagnosis::{Cause, Diagnosis, Situation};
 use crate::evidence::Cluster;
 use crate::kafka::codes::ZkMigrationState;
 use crate::model::nodes::ids::{broker_and_voter_ids, broker_ids};
@@ -236,7 +236,10 @@ impl Pricer<'_> {
         let mut cost = self.whatif.cost_of_stopping(&interruption);
         if step.fix().is_some_and(Fix::is_urgent_stop) {
             step.set_price(cost.effect.as_ref().map(|it| format!("Do not wait, although {it}")));
+            // A stopped leader keeps its messages until it starts again.
+            let backup = cost.backup().map(|backup| step.preceded_by(backup));
             steps.push(step);
+            steps.extend(backup);
             return cost.effect.is_some();
         }
 
@@ -258,11 +261,9 @@ impl Pricer<'_> {
             let hope = remedies.find_uncertain(&interruption, &cost);
             step.set_price(describe_price(&step, &interruption, &cost, &hope));
         }
-        if !cost.lossy_partitions.is_empty() {
+        if let Some(backup) = cost.backup() {
             step.only_if.get_or_insert(When::Dangerous(IF_LOSS_IS_ACCEPTED).into());
-            let leaders = Vec::from_iter(cost.lossy_leaders);
-            let reason = ". No other replica has the latest messages";
-            steps.push(step.preceded_by(backup_fix(&cost.lossy_partitions, leaders, reason)));
+            steps.push(step.preceded_by(backup));
         }
         steps.push(step);
         cost.effect.is_some()

@@ -90,6 +90,17 @@ impl<'a> LeaderElection<'a> {
         brokers
     }
 
+    /// The running brokers that the controller is about to elect, unless they are stopped. Where
+    /// unclean elections are enabled, that stop would only make it elect another one at once.
+    // Kafka: the leader balancing also elects a leader for a partition that has none.
+    pub(super) fn awaiting_election(&self, topic: &Topic, partition: &Partition) -> Vec<i32> {
+        if !partition.is_offline() || self.unclean_settings.of(topic) == UncleanSetting::Enabled {
+            return Vec::new();
+        }
+        let view = self.inventory.image.partition_view(partition);
+        view.isr.iter().chain(view.elr.iter()).filter(|&id| self.is_running(id)).collect()
+    }
+
     /// The leader in the metadata, unless its files show that it has stopped.
     pub(super) fn current_leader(&self, partition: &Partition) -> Option<i32> {
         let leader = partition.leader().0;

@@ -37,7 +37,7 @@ pub struct IncompleteReplica {
     /// Whether it looks like a copy of a running broker that was made before those of the others.
     /// That cluster would then lack nothing, but a start on these files is no safer for it.
     pub may_be_earlier_copy: bool,
-    /// Whether its broker runs, and the controller would elect it without any start.
+    /// Whether the controller is about to elect it, which only the stop of its broker prevents.
     #[serde(skip)]
     pub awaits_election: bool,
     /// The invalid bytes at which Kafka would truncate it, with a warning in its log.
@@ -122,6 +122,11 @@ impl IncompleteReplica {
     pub fn makes_start_unsafe(&self) -> bool {
         self.recovery == ReplicaRecovery::AtRisk && self.doubt.is_none()
     }
+
+    /// Whether it loses messages that others have, even if nobody starts anything.
+    pub(crate) fn is_about_to_lose_messages(&self) -> bool {
+        self.awaits_election && self.makes_start_unsafe() && !self.endangers.is_empty()
+    }
 }
 
 impl PartitionStart<'_> {
@@ -187,7 +192,7 @@ impl PartitionStart<'_> {
             recovery,
             truncated_at: copy.and_then(first_recovered_damage).cloned(),
             doubt: None,
-            awaits_election: self.awaits_election(broker),
+            awaits_election: self.awaiting_election.contains(&broker.id),
             may_be_earlier_copy: may_be_earlier_copy(broker, replica, fault),
             path: copy.or(misplaced).map(ReplicaCopy::path),
             renamed_dir: None,
@@ -198,18 +203,6 @@ impl PartitionStart<'_> {
         }
         incomplete.doubt = self.find_doubt(&incomplete, broker, copy);
         Some(incomplete)
-    }
-
-    // Kafka: the leader balancing also elects a leader for a partition that has none.
-    fn awaits_election(&self, broker: &BrokerInventory<'_>) -> bool {
-        if self.leader.is_some() || broker.run_state != RunState::Running {
-            return false;
-        }
-        let image = self.inventory.image;
-        let (topic_id, number) = self.id;
-        let partition = image.topics().by_id(topic_id).and_then(|topic| topic.partition(number));
-        let view = partition.map(|partition| image.partition_view(partition));
-        view.is_some_and(|it| it.isr.contains(&broker.id) || it.elr.contains(&broker.id))
     }
 
     fn has_running_leader(&self) -> bool {

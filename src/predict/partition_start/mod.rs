@@ -161,6 +161,8 @@ struct PartitionStart<'a> {
     /// The committed offsets that are on some disk.
     existing: OffsetSet,
     possible_leaders: Vec<i32>,
+    /// See [`LeaderElection::awaiting_election`].
+    awaiting_election: Vec<i32>,
     /// Its leader where the metadata ends.
     leader: Option<i32>,
 }
@@ -181,6 +183,7 @@ impl<'a> PartitionStart<'a> {
             existing: assessment.existing(),
             assessment,
             possible_leaders: election.possible_leaders(topic, partition),
+            awaiting_election: election.awaiting_election(topic, partition),
             leader: (!partition.is_offline()).then(|| partition.leader().0),
         }
     }

@@ -39,6 +39,8 @@ pub struct ExposedTail {
     pub holders: BTreeSet<NodeId>,
     /// The brokers that could be elected without them.
     pub lacking: BTreeSet<NodeId>,
+    /// Those of them that are running, and that the controller is about to elect.
+    pub awaiting_election: Vec<NodeId>,
     /// The brokers that would keep them, and are sure to be elected if they start first.
     pub first_leaders: Vec<NodeId>,
     /// The leader in the metadata, if it would keep them. It may have failed since.
@@ -57,6 +59,7 @@ pub(super) struct UnevenPartition<'a> {
     key: PartitionKey,
     topic: &'a str,
     truncations: Vec<Truncation<'a>>,
+    awaiting_election: Vec<i32>,
     sure_leaders: Vec<i32>,
     current_leader: Option<i32>,
 }
@@ -120,7 +123,10 @@ impl<'a> PartitionStart<'a> {
             for copy in replicas.iter().filter_map(|replica| replica.copy.as_ref()) {
                 let is_in_isr = view.isr.contains(&copy.broker);
                 let is_replicating = has_its_disk && is_in_isr && view.isr.contains(&leader.broker);
-                let has_started = self.is_running(leader.broker) && self.is_running(copy.broker);
+                // Without a leader, the election and its truncation are still to come.
+                let has_started = self.leader.is_some()
+                    && self.is_running(leader.broker)
+                    && self.is_running(copy.broker);
                 if copy.broker == leader.broker || is_replicating || has_started {
                     continue;
                 }
@@ -149,6 +155,7 @@ impl<'a> PartitionStart<'a> {
             key: self.id,
             topic: topic.name(),
             truncations,
+            awaiting_election: self.awaiting_election.clone(),
             sure_leaders: election.sure_leaders(partition),
             current_leader: election.current_leader(partition),
         })
@@ -232,11 +239,13 @@ impl UnevenPartition<'_> {
         let lacking: BTreeSet<NodeId> = harmful.iter().map(|it| NodeId(it.leader)).collect();
         let keeps_all = |id: &NodeId| !lacking.contains(id);
         let (_, partition) = self.key;
+        let awaiting = self.awaiting_election.into_iter().map(NodeId);
         Some(ExposedTail {
             topic: self.topic.to_owned(),
             partition,
             message_count: harmful.iter().map(|it| it.offsets.count()).max()?,
             holders: harmful.iter().map(|it| NodeId(it.holder)).collect(),
+            awaiting_election: awaiting.filter(|id| !keeps_all(id)).collect(),
             first_leaders: self.sure_leaders.into_iter().map(NodeId).filter(keeps_all).collect(),
             current_leader: self.current_leader.map(NodeId).filter(keeps_all),
             lacking,

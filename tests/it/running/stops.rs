@@ -169,21 +169,40 @@ fn empty_replica_is_stopped_at_once_and_then_gets_a_copy() {
     }
 }
 
+/// Broker 4 awaits its election with a copy from `source`. Broker 5 has 50 messages, and broker 6 has
+/// 100, although its checkpoint says 50.
+fn copy_awaiting_election(source: i32) -> (TempDir, PathBuf) {
+    let (temp, dir) = saved_cluster("empty-replica-and-two-followers");
+    let replica = |node: i32| dir.join(format!("node-{node}/data/orders-0"));
+    fs::remove_dir_all(replica(4)).unwrap();
+    crate::support::copy_dir(&replica(source), &replica(4));
+    (temp, dir)
+}
+
 #[test]
 fn broker_with_a_copy_of_the_shorter_follower_is_stopped_before_its_election() {
-    for (source, is_short) in [(5, true), (6, false)] {
-        let (_temp, dir) = saved_cluster("empty-replica-and-two-followers");
-        let replica = |node: i32| dir.join(format!("node-{node}/data/orders-0"));
-        fs::remove_dir_all(replica(4)).unwrap();
-        crate::support::copy_dir(&replica(source), &replica(4));
-        let high_watermarks = dir.join("node-6/data/replication-offset-checkpoint");
-        fs::write(high_watermarks, "0\n1\norders 0 100\n").unwrap();
+    for is_checkpoint_current in [false, true] {
+        let (_temp, dir) = copy_awaiting_election(5);
+        if is_checkpoint_current {
+            let high_watermarks = dir.join("node-6/data/replication-offset-checkpoint");
+            fs::write(high_watermarks, "0\n1\norders 0 100\n").unwrap();
+        }
 
         let answer = assess_running(&dir, &[1, 4, 5, 6]);
         let text = describe(&answer);
-        assert_eq!(outline(&answer)[0] == "stop [4]", is_short, "{text}");
-        assert_eq!(text.contains("wait for the controller to elect"), !is_short, "{text}");
+        assert!(!answer.diagnosis.verdict.is_safe(), "{text}");
+        assert_eq!(outline(&answer)[0], "stop [4]", "{text}");
+        assert!(!text_of(&answer, "stop").contains("would go offline"), "{text}");
+        assert!(text_of(&answer, "backup").contains(" 6"), "{text}");
+        assert!(!text.contains("wait for the controller to elect"), "{text}");
     }
+}
+
+#[test]
+fn broker_with_a_copy_of_the_longest_follower_may_be_elected() {
+    let (_temp, dir) = copy_awaiting_election(6);
+    let answer = assess_running(&dir, &[1, 4, 5, 6]);
+    assert_eq!(outline(&answer), ["wait []"], "{}", describe(&answer));
 }
 
 #[test]
