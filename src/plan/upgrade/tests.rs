@@ -1,4 +1,4 @@
-//! Remedies for hand-built clusters, and a property test on random ones.
+//! Remedies for synthetic clusters, and a property test on random ones.
 
 use super::remedy::{Remedy, RemedyAction, find_remedy};
 use crate::predict::upgrade::tests::*;

@@ -1,4 +1,4 @@
-//! Hand-built clusters for each rule of the decision. The tests of remedies share the helpers.
+//! Synthetic clusters for each rule of the decision. The tests of remedies share the helpers.
 
 use super::cluster_features::{ActiveController, Leader, StaticVoters};
 use super::node::SupportedRanges;

@@ -1,6 +1,6 @@
 """Writes the metadata of a large cluster.
 
-The frequent records are encoded by hand, because the schemas would take minutes.
+The frequent records are encoded directly, because the schemas would take minutes.
 """
 
 import base64
