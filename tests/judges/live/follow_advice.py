@@ -33,11 +33,12 @@ from judges.live.advice import (  # noqa: F401
     stops,
 )
 from judges.live.advice.cluster import Cluster, Servers
-from judges.live.advice.story import STORIES, AdviceChanged
+from judges.live.advice.story import STORIES, AdviceChanged, LostRace
 from judges.support import kafka, kraftlens
 from judges.support.clusters import remove
 
 HOSTS = "127.0.0.1 localhost\n127.0.0.9 app.example\n"
+MAX_REPLAYS = 9
 
 
 def enter(out):
@@ -49,7 +50,7 @@ def enter(out):
     Path("work/hosts").write_text(HOSTS)
 
 
-def play(name, binary, servers):
+def play(name, binary, servers, replays=MAX_REPLAYS):
     """Returns the exit status of one story."""
     cluster = Cluster(Path(name), binary, servers)
     try:
@@ -58,6 +59,10 @@ def play(name, binary, servers):
     except AdviceChanged as change:
         print(f"  advice changed: {change}")
         return 2
+    except LostRace as race:
+        print(f"  lost a race: {race}", flush=True)
+        if not replays:
+            return 2
     except kraftlens.Crash:
         raise
     except Exception:
@@ -65,6 +70,9 @@ def play(name, binary, servers):
         return 2
     finally:
         cluster.end()
+
+    remove(Path(name))
+    return play(name, binary, servers, replays - 1)
 
 
 def run(binary, out, names):

@@ -22,7 +22,7 @@ from judges.live.advice.last_copies import (
 )
 from judges.live.advice.quorum import static_voters
 from judges.live.advice.starts import count_messages_in_cluster
-from judges.live.advice.story import story, story_on_both_releases
+from judges.live.advice.story import LostRace, story, story_on_both_releases
 from judges.support import kraftlens
 from judges.support.nodes import initial_controllers
 
@@ -193,7 +193,7 @@ def stale_controller_with_backup(c):
     check_the_end(c, ["stale-controller"])
 
 
-def bring_last_replica_back_empty(c, assignment, mistake):
+def bring_last_replica_back_empty(c, assignment, mistake, prepare_disk=lambda: None):
     """Broker 4 is alone in the ISR, and restarts on a new disk with these further settings."""
     brokers = [int(node) for node in assignment.split(":") if node != "4"] or [5]
     every = {"auto.leader.rebalance.enable": "false"}
@@ -208,7 +208,9 @@ def bring_last_replica_back_empty(c, assignment, mistake):
 
     shutil.rmtree("live/node-4/data")
     c.edit([4], mistake)
-    c.given("broker 4 starts on a new disk", c.format(4, "") and c.start(4))
+    c.given("its new disk is formatted", c.format(4, ""))
+    prepare_disk()
+    c.given("broker 4 starts on that disk", c.start(4))
 
 
 @story
@@ -235,11 +237,12 @@ def running_last_copy(c):
     check_the_end(c, ["replaced-directory"])
 
 
-def lose_original_disk(c, assignment):
-    bring_last_replica_back_empty(c, assignment, {})
+def lose_original_disk(c, assignment, prepare_disk=lambda: None):
+    bring_last_replica_back_empty(c, assignment, {}, prepare_disk)
     time.sleep(3)
-    # Now and then, Kafka wins this race, and the story has to be played again.
-    c.given("the empty replica is not elected yet", is_offline(c))
+    # That happens if the broker reports its new directory before it is unfenced.
+    if not is_offline(c):
+        raise LostRace("the new replica is elected already")
 
 
 def continue_without_original_disk(c, nodes, conditions=(), copy=lambda _audit: None):
@@ -252,6 +255,11 @@ def continue_without_original_disk(c, nodes, conditions=(), copy=lambda _audit: 
     # Its log becomes that of the partition at the latest now.
     elect_broker_4(c)
     return rescuer
+
+
+def copy_replica_of_broker_5():
+    indexes = shutil.ignore_patterns("*index")
+    shutil.copytree("live/node-5/data/orders-0", "live/node-4/data/orders-0", ignore=indexes)
 
 
 def check_all_messages_are_kept(c, alarms=()):
@@ -273,10 +281,8 @@ def original_disk_gone_with_copy(c):
     """Broker 5 is running, and has the messages. Only the controller's files are passed."""
 
     def copy(_audit):
-        replica = Path("live/node-4/data/orders-0")
-        shutil.move(replica, c.folder)
-        indexes = shutil.ignore_patterns("*index")
-        shutil.copytree("live/node-5/data/orders-0", replica, ignore=indexes)
+        shutil.move("live/node-4/data/orders-0", c.folder)
+        copy_replica_of_broker_5()
 
     lose_original_disk(c, "4:5")
     continue_without_original_disk(c, [1], copy=copy)
@@ -303,6 +309,16 @@ def original_disk_gone_with_unequal_followers(c):
     rescuer = continue_without_original_disk(c, [1, 4, 5, 6])
     c.check("the copy is a step of the plan", "edit" in rescuer.kinds, rescuer.kinds)
     check_all_messages_are_kept(c)
+
+
+@story_on_both_releases
+def original_disk_gone_with_shorter_copy(c):
+    """The same, but somebody has put a copy of the shorter follower on the new disk."""
+    lose_original_disk(c, "4:5:6", copy_replica_of_broker_5)
+    rescuer = continue_without_original_disk(c, [1, 4, 5, 6])
+    # Unless the checkpoint of broker 6 is current, nothing shows that its last 50 were committed.
+    check_messages(c, rescuer, 100)
+    check_the_end(c)
 
 
 @story_on_both_releases

@@ -30,6 +30,10 @@ class AdviceChanged(Exception):
     """`audit` no longer says what a story follows."""
 
 
+class LostRace(Exception):
+    """Kafka left the state that a story is about before `audit` could see it."""
+
+
 class Audit:
     def __init__(self, answer, page):
         self.page = page
