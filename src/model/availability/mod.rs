@@ -25,7 +25,7 @@ pub(crate) use min_isr::{
     HIGHEST_UNSEEN_MIN_ISR, MIN_ISR_KEY, inherited_min_isr, is_at_min_isr, is_under_min_isr,
     refuses_writes, required_isr_count, topic_min_isr,
 };
-pub(crate) use offline_cause::{OfflineCause, describe_absence};
+pub(crate) use offline_cause::{OfflineCause, describe_absence, has_lost_directory};
 pub(crate) use pending_truncation::{
     PartitionKey, PendingTruncation, TruncationCause, find_pending_truncations, is_unclean_election,
 };

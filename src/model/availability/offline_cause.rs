@@ -70,7 +70,7 @@ pub(crate) fn describe_absence(broker: i32, image: &Image) -> Option<&'static st
     }
 }
 
-fn has_lost_directory(broker: i32, directory: Uuid, image: &Image) -> bool {
+pub(crate) fn has_lost_directory(broker: i32, directory: Uuid, image: &Image) -> bool {
     let view = image.cluster().brokers().get(&broker).and_then(|it| image.broker_view(it));
     !is_directory_online(directory, view.iter().flat_map(|view| view.log_dirs.iter()))
 }

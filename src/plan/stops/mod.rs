@@ -233,8 +233,14 @@ impl Pricer<'_> {
         interruption.caught_up.clone_from(&progress.caught_up);
         interruption.restarted.clone_from(&progress.restarted);
 
+        let is_urgent = step.fix().is_some_and(Fix::is_urgent_stop);
+        if is_urgent {
+            // Other problems do not wait either, so their nodes are down at the same time.
+            interruption.nodes.extend(urgently_stopped(self.diagnosis).iter().map(|id| id.0));
+        }
+
         let mut cost = self.whatif.cost_of_stopping(&interruption);
-        if step.fix().is_some_and(Fix::is_urgent_stop) {
+        if is_urgent {
             step.set_price(cost.effect.as_ref().map(|it| format!("Do not wait, although {it}")));
             // A stopped leader keeps its messages until it starts again.
             let backup = cost.backup().map(|backup| step.preceded_by(backup));

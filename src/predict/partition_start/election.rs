@@ -7,7 +7,7 @@ use crate::evidence::inventory::Inventory;
 use crate::evidence::{Cluster, NodeIndex, RunState};
 use crate::image::{Image, Partition, State, Topic};
 use crate::kafka::features::ELR_VERSION;
-use crate::model::availability::{Standing, Standings};
+use crate::model::availability::{Standing, Standings, has_lost_directory};
 use crate::predict::Scenario;
 
 pub(super) struct LeaderElection<'a> {
@@ -97,8 +97,14 @@ impl<'a> LeaderElection<'a> {
         if !partition.is_offline() || self.unclean_settings.of(topic) == UncleanSetting::Enabled {
             return Vec::new();
         }
-        let view = self.inventory.image.partition_view(partition);
-        view.isr.iter().chain(view.elr.iter()).filter(|&id| self.is_running(id)).collect()
+        let image = self.inventory.image;
+        let view = image.partition_view(partition);
+        let mut brokers = Vec::from_iter(view.isr.iter().chain(view.elr.iter()));
+        brokers.retain(|&id| self.is_running(id));
+        for (id, directory) in view.replicas.iter().zip(view.directories.iter()) {
+            brokers.retain(|&it| it != id || !has_lost_directory(id, directory, image));
+        }
+        brokers
     }
 
     /// The leader in the metadata, unless its files show that it has stopped.
