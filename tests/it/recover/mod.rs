@@ -37,6 +37,18 @@ use std::sync::LazyLock;
 
 const METADATA: &str = "__cluster_metadata-0";
 
+/// Appends a batch to the metadata of a node.
+pub(crate) fn append_batch(node: &Path, records: &[RecordBuilder]) {
+    let log = Log::open(&node.join("data").join(METADATA), &LogOptions::default()).unwrap();
+    let last = log.batches().next_back().unwrap();
+    let end = log.end_offset().unwrap();
+    let header = &last.header;
+    let batch =
+        crate::support::builder::batch_bytes(end, header.epoch, header.base_timestamp, records);
+    let path = &log.segments().last().unwrap().path;
+    fs::write(path, [fs::read(path).unwrap(), batch].concat()).unwrap();
+}
+
 /// A copy of one broken cluster.
 pub(crate) struct Drill(tempfile::TempDir);
 
@@ -107,18 +119,7 @@ impl Drill {
             .iter()
             .filter(|node| node.file_name().unwrap().to_str().unwrap().starts_with(prefix))
         {
-            let log = Log::open(&node.join("data").join(METADATA), &LogOptions::default()).unwrap();
-            let last = log.batches().next_back().unwrap();
-            let end = log.end_offset().unwrap();
-            let header = &last.header;
-            let batch = crate::support::builder::batch_bytes(
-                end,
-                header.epoch,
-                header.base_timestamp,
-                records,
-            );
-            let path = &log.segments().last().unwrap().path;
-            fs::write(path, [fs::read(path).unwrap(), batch].concat()).unwrap();
+            append_batch(node, records);
         }
     }
 

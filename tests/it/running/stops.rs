@@ -4,11 +4,11 @@
 use super::{ALL_NODES, FakeKafka, HOUR_MS, open_cluster};
 use crate::assessed::{assess_path, codes, describe, edits, find};
 use crate::cli::{arg, kraftlens};
-use crate::recover::Drill;
+use crate::recover::{Drill, append_batch};
 use crate::support::builder::{
     self, T, broker, config, feature, partition, partition_change, topic,
 };
-use crate::support::{project, unpack};
+use crate::support::{project, subdirs, unpack};
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::base::problem::{Code, FixAction, When};
 use kraftlens::internal::plan::{Action, Assessment, FileEdit};
@@ -203,6 +203,58 @@ fn broker_with_a_copy_of_the_longest_follower_may_be_elected() {
     let (_temp, dir) = copy_awaiting_election(6);
     let answer = assess_running(&dir, &[1, 4, 5, 6]);
     assert_eq!(outline(&answer), ["wait []"], "{}", describe(&answer));
+}
+
+fn change_of_orders(dir: &Path, number: i32) -> RecordBuilder {
+    let answer = assess_path(dir);
+    let orders = answer.diagnosis.audited_state.image().topics().by_name("orders").unwrap();
+    partition_change(number).set("TopicId", orders.id())
+}
+
+#[test]
+fn broker_whose_directory_is_offline_is_not_about_to_be_elected() {
+    let (_temp, dir) = copy_awaiting_election(5);
+    let lost = change_of_orders(&dir, 0).set("Directories", vec![Uuid::LOST; 3]);
+    fs::remove_dir_all(dir.join("node-4/data/orders-0")).unwrap();
+    for node in subdirs(&dir) {
+        append_batch(&node, std::slice::from_ref(&lost));
+    }
+
+    let answer = assess_running(&dir, &[1, 4, 5, 6]);
+    let text = describe(&answer);
+    assert!(
+        text.contains("missing-replica") && !text.contains("before the next election"),
+        "{text}"
+    );
+}
+
+#[test]
+fn urgent_stops_of_two_problems_are_priced_together() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/chaos/healthy-clusters.tar.zst");
+    let dir = unpack(&archive, "static-combined/killed", temp.path());
+    let awaited = |number, broker: i32| {
+        change_of_orders(&dir, number).set("Isr", vec![broker]).set("Leader", -1)
+    };
+    let changes = [awaited(0, 1), awaited(1, 2)];
+    for node in subdirs(&dir) {
+        append_batch(&node, &changes);
+    }
+    let first_step = || {
+        let answer = assess_running(&dir, &[1, 2, 3]);
+        answer.plan.describe_step(0, &answer.cluster)
+    };
+
+    fs::remove_dir_all(dir.join("node-2/data/orders-1")).unwrap();
+    let one = first_step();
+    assert!(one.contains("broker 2 now") && !one.contains("quorum"), "{one}");
+
+    for extension in ["log", "index", "timeindex"] {
+        let file = format!("node-1/data/orders-0/00000000000000000094.{extension}");
+        fs::remove_file(dir.join(file)).unwrap();
+    }
+    let two = first_step();
+    assert!(two.contains("Do not wait, although the cluster would lose its quorum"), "{two}");
 }
 
 #[test]
