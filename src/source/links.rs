@@ -59,6 +59,12 @@ impl LinkError {
 /// a link in place of a partition directory, and any on the way to a server.properties must be
 /// permitted whatever `links` says.
 pub(super) fn open_regular(path: &Path, links: Links) -> io::Result<(File, u64)> {
+    // To open and close a named pipe would wake its writer, and then kill it with SIGPIPE. The
+    // files of partitions are too many to be looked up twice.
+    if !is_in_partition_dir(path) && path.metadata().is_ok_and(|it| super::is_pipe(&it)) {
+        return Err(not_regular(FileType::Fifo));
+    }
+
     let (file, stat) = checked(open_permitted(path, links, Expected::RegularFile))?;
     Ok((file, u64::try_from(stat.st_size).unwrap_or(0)))
 }
@@ -161,6 +167,13 @@ fn is_partition_file(name: &OsStr) -> bool {
         || name == "leader-epoch-checkpoint"
         || name == "partition.metadata"
         || name == "quorum-state"
+}
+
+fn is_in_partition_dir(path: &Path) -> bool {
+    let dir = path.parent().and_then(Path::file_name).and_then(OsStr::to_str);
+    let number = dir.and_then(|name| name.rsplit_once('-')).map(|(_, number)| number);
+    path.file_name().is_some_and(is_partition_file)
+        && number.is_some_and(|number| number.parse::<u32>().is_ok())
 }
 
 /// Opens an entry of `dir`. If that is a link, adds it to `trail`.
