@@ -148,3 +148,23 @@ fn recover_is_not_told_to_read_stdin_again() {
     let recover = steps.iter().find(|step| step["action"]["kind"] == "recover").unwrap();
     assert_eq!(recover["command"]["argv"][2], "PATH...");
 }
+
+/// The writer opens the pipe once, so it is gone if a command opens that only for a look.
+#[test]
+fn named_pipe_whose_writer_comes_first_is_read() {
+    let snapshot = samples().join("after.checkpoint");
+    let expected = kraftlens(["list", arg(&snapshot), "topics"]).out;
+    let temp = tempfile::tempdir().unwrap();
+
+    for name in ["input", "2027.checkpoint"] {
+        let pipe = temp.path().join(name);
+        assert!(std::process::Command::new("mkfifo").arg(&pipe).status().unwrap().success());
+        let bytes = std::fs::read(&snapshot).unwrap();
+        let target = pipe.clone();
+        let writer = std::thread::spawn(move || std::fs::write(target, bytes));
+
+        let ran = kraftlens(["list", arg(&pipe), "topics"]);
+        assert_eq!((ran.status, &ran.out), (0, &expected), "{name}: {}", ran.err);
+        writer.join().unwrap().unwrap();
+    }
+}
