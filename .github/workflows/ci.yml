@@ -23,6 +23,9 @@ jobs:
       - uses: Swatinem/rust-cache@v2
         with:
           key: ${{ matrix.stage }}
+      - uses: actions/setup-python@v6
+        with:
+          python-version: "3.15"
       - if: matrix.stage == 'lint'
         uses: taiki-e/install-action@v2
         with:

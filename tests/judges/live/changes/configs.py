@@ -40,7 +40,7 @@ def described(facts, broker, resource):
 def normalize(value):
     try:
         return float(value) if "." in value else int(value)
-    except (TypeError, ValueError):
+    except TypeError, ValueError:
         return sorted(re.split(r"\s*,\s*", (value or "").strip('"').lower()))
 
 

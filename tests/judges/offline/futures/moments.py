@@ -2,7 +2,7 @@
 
 import random
 import struct
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
 from judges.offline.futures.copies import cut_parts, real_log, written_log
@@ -21,7 +21,7 @@ CATCH_UP_STATES = {
     "under-replicated-partition": "underReplicated",
     "recovering-partition": "leaderRecoveryState = RECOVERING",
 }
-EPOCH = datetime.fromtimestamp(0, timezone.utc)
+EPOCH = datetime.fromtimestamp(0, UTC)
 
 
 def time_of(batch):

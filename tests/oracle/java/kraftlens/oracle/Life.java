@@ -76,28 +76,26 @@ final class Life {
       throw new IOException("exit status is not 0");
   }
 
-  /** Suspends all threads of a node, as a long GC pause would. This fails after Java 18. */
-  @SuppressWarnings({"deprecation", "removal"})
-  private static void pause(Server server) {
+  /** Suspends all threads of a node, as a long GC pause would. */
+  private static void pause(Server server) throws Exception {
     // A thread that is suspended while it logs would block all nodes.
     synchronized (log) {
       server.fault = PAUSED;
-      server.suspend();
+      Debugger.suspend(server);
     }
   }
 
-  private static void pauseFollowers(int count) {
+  private static void pauseFollowers(int count) throws Exception {
     var followers = alive().stream().filter(s -> s.is("controller") && !s.leads()).toList();
     for (Server server : followers.subList(0, count)) pause(server);
   }
 
-  @SuppressWarnings({"deprecation", "removal"})
-  private static void resume(List<String> names) {
+  private static void resume(List<String> names) throws Exception {
     for (String name : names) {
       Server server = SERVERS.get(name);
       if (PAUSED.equals(server.fault)) {
         server.fault = null;
-        server.resume();
+        Debugger.resume(server);
       }
     }
   }
