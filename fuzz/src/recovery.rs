@@ -185,7 +185,8 @@ fn announces(recovery: &Recovery, codes: &[NoteCode], subject: &str) -> bool {
 }
 
 fn parse_dirs(bytes: &[u8]) -> Vec<Dir> {
-    let mut dirs: Vec<Dir> = bytes.chunks_exact(4).take(8).map(Dir::new).collect();
+    let mut dirs: Vec<Dir> =
+        bytes.as_chunks::<4>().0.iter().take(8).map(|it| Dir::new(it)).collect();
     dirs.sort_by_key(|dir| dir.path(dir.suffix));
     dirs.dedup_by_key(|dir| dir.path(dir.suffix));
 

@@ -50,8 +50,8 @@ pub(crate) fn have_overlapping_majorities<T: Ord>(one: &BTreeSet<T>, other: &BTr
 
 /// Whether [`have_overlapping_majorities`] holds for any two of these lists.
 pub(crate) fn all_majorities_overlap(lists: &[&Vec<NodeId>]) -> bool {
-    let mut pairs = lists.iter().map(|ids| BTreeSet::from_iter(*ids)).tuple_combinations();
-    pairs.all(|(one, other)| have_overlapping_majorities(&one, &other))
+    let mut pairs = lists.iter().map(|ids| BTreeSet::from_iter(*ids)).array_combinations();
+    pairs.all(|[one, other]| have_overlapping_majorities(&one, &other))
 }
 
 /// Whether a static quorum can go from any of these lists to any other, one node at a time.

@@ -315,8 +315,8 @@ pub(super) fn find_id_collisions(clusters: &[Cluster]) -> Vec<IdCollision> {
     clusters
         .iter()
         .enumerate()
-        .tuple_combinations()
-        .filter_map(|(one, other)| find_collision(one, other))
+        .array_combinations()
+        .filter_map(|[one, other]| find_collision(one, other))
         .collect()
 }
 

@@ -40,7 +40,7 @@ pub(crate) fn accepts_password(
 }
 
 fn derive_stored_key<M: Mac + KeyInit, D: Digest>(salted_password: &[u8]) -> Option<Vec<u8>> {
-    let mac = <M as Mac>::new_from_slice(salted_password).ok()?;
+    let mac = M::new_from_slice(salted_password).ok()?;
     let client_key = mac.chain_update(b"Client Key").finalize().into_bytes();
     Some(D::digest(client_key).to_vec())
 }

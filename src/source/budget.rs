@@ -26,14 +26,14 @@ impl MemoryBudget {
     /// Takes `bytes` from the budget. Returns false and takes nothing if too few are left.
     pub(crate) fn try_take(&self, bytes: u64) -> bool {
         let less = |remaining: u64| remaining.checked_sub(bytes);
-        self.0.fetch_update(Ordering::Relaxed, Ordering::Relaxed, less).is_ok()
+        self.0.try_update(Ordering::Relaxed, Ordering::Relaxed, less).is_ok()
     }
 
     /// Adds bytes to the budget, possibly beyond its initial size.
     pub(crate) fn add(&self, bytes: u64) {
         let more = |remaining: u64| Some(remaining.saturating_add(bytes));
         // Cannot fail: the closure always returns `Some`.
-        let _ = self.0.fetch_update(Ordering::Relaxed, Ordering::Relaxed, more);
+        let _ = self.0.try_update(Ordering::Relaxed, Ordering::Relaxed, more);
     }
 }
 

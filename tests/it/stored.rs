@@ -3,12 +3,11 @@
 //! A failure here is never a reason to write `tests/data/stored` again: users have such files.
 
 use crate::cli::{arg, items, kraftlens, only_cluster};
-use crate::support::{project, samples, subdirs, unpack, walk};
+use crate::support::{project, samples, sha256, subdirs, unpack, walk};
 use kraftlens::internal::evidence::log_dirs::PartitionDir;
 use parquet::file::reader::{FileReader as _, SerializedFileReader};
 use parquet::schema::types::TypePtr;
 use serde_json::Value;
-use sha2::{Digest as _, Sha256};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -31,7 +30,7 @@ fn stored_files_are_unchanged() {
     for line in sums.lines() {
         let (sum, name) = line.split_once("  ").unwrap();
         let bytes = fs::read(stored(name)).unwrap();
-        assert_eq!(format!("{:x}", Sha256::digest(bytes)), sum, "{name}");
+        assert_eq!(sha256(&bytes), sum, "{name}");
     }
     // The two others are the list itself and the README.
     assert_eq!(walk(&stored("")).len(), sums.lines().count() + 2);

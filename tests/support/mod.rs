@@ -192,3 +192,9 @@ pub(crate) fn unpack(archive: &Path, name: &str, into: &Path) -> PathBuf {
     }
     into.join(name)
 }
+
+/// As `sha256sum` prints it.
+pub(crate) fn sha256(bytes: &[u8]) -> String {
+    use sha2::Digest as _;
+    sha2::Sha256::digest(bytes).iter().map(|byte| format!("{byte:02x}")).collect()
+}

@@ -187,9 +187,9 @@ impl Cluster {
             .node_indexes()
             .filter_map(|node| Some((node, find_damaged_header(node, &cluster.nodes)?)));
         cluster.damaged_headers = headers.collect();
-        let pairs = cluster.lineages.iter().map(|lineage| &lineage.nodes).tuple_combinations();
+        let pairs = cluster.lineages.iter().map(|lineage| &lineage.nodes).array_combinations();
         cluster.forks =
-            pairs.filter_map(|(left, right)| find_fork(&cluster.nodes, left, right)).collect();
+            pairs.filter_map(|[left, right]| find_fork(&cluster.nodes, left, right)).collect();
         for index in 0..cluster.lineages.len() {
             if let Some((end, proof)) = cluster.find_commit_point(&cluster.lineages[index]) {
                 let lineage = &mut cluster.lineages[index];

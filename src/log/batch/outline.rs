@@ -35,7 +35,7 @@ pub(crate) fn read_outline(outline: &[u8]) -> impl Iterator<Item = (u64, BatchHe
 }
 
 fn parse_headers(outline: &[u8]) -> impl DoubleEndedIterator<Item = BatchHeader> {
-    outline.chunks_exact(HEADER_SIZE).filter_map(|bytes| BatchHeader::parse(bytes).ok())
+    outline.as_chunks::<HEADER_SIZE>().0.iter().filter_map(|bytes| BatchHeader::parse(bytes).ok())
 }
 
 /// No CRC covers offsets and epochs. So two headers are only merged once their neighbors on both

@@ -3,12 +3,11 @@
 use super::{assert_no_secret, write_hostile_cluster, write_secret_cluster};
 use crate::cli::{arg, items, kraftlens, run_json};
 use crate::support::builder::{self, LogBuilder};
-use crate::support::{case, copy_dir, project, samples};
+use crate::support::{case, copy_dir, project, samples, sha256};
 use kraftlens::internal::base::ids::{Timestamp, Uuid};
 use kraftlens::internal::record::{RecordBuilder, record};
 use regex::Regex;
 use std::fs;
-use std::path::Path;
 use tempfile::tempdir;
 
 const DEMO: &str = "sample-snapshots/demo";
@@ -193,17 +192,14 @@ fn checksums_are_added_only_on_request() {
         captures(r"\b([0-9a-f]{64})\b", &report(&[&[arg(dir.path())], args].concat()))
     };
     assert_eq!(hashes(&[]), [] as [String; 0]);
-    let mut expected: Vec<String> =
-        crate::support::walk(dir.path()).iter().map(|path| sha256(path)).collect();
+    let mut expected: Vec<String> = crate::support::walk(dir.path())
+        .iter()
+        .map(|path| sha256(&fs::read(path).unwrap()))
+        .collect();
     let mut found = hashes(&["--checksums"]);
     expected.sort();
     found.sort();
     assert_eq!(found, expected);
-}
-
-fn sha256(path: &Path) -> String {
-    use sha2::Digest as _;
-    sha2::Sha256::digest(fs::read(path).unwrap()).iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
 #[test]

@@ -284,6 +284,6 @@ fn offsets_in_note(code: &str, detail: &str) -> Offsets {
     match code {
         "no-replica" | "vanished-partition" | "unknown-directory" => (0..MAX_OFFSET).collect(),
         "last-replica" => (*numbers.last().unwrap()..MAX_OFFSET).collect(),
-        _ => numbers.chunks_exact(2).flat_map(|range| range[0]..=range[1]).collect(),
+        _ => numbers.as_chunks().0.iter().flat_map(|&[first, last]| first..=last).collect(),
     }
 }

@@ -3,13 +3,13 @@
 use super::apply::saved_plan;
 use super::*;
 use crate::cli::{arg, kraftlens, only_cluster, run_json};
-use sha2::{Digest as _, Sha256};
+use crate::support::sha256;
 
 #[test]
 fn id_is_the_sha256_of_the_file() {
     let drill = Drill::new("truncated-snapshot");
     let bytes = fs::read(saved_plan(&drill, &none())).unwrap();
-    let hash = format!("{:x}", Sha256::digest(&bytes));
+    let hash = sha256(&bytes);
     assert_eq!(RecoveryPlan::parse(&bytes).unwrap().id(), hash[..32]);
 }
 

@@ -138,7 +138,8 @@ fn list_table(
     };
     let state = ctx.leak_if_exiting(state);
     ctx.warnings.warn_if_damaged(&state);
-    let of_state = ctx.check_state(&[path.to_owned()], &state, &|it| kind.depends_on(it), input);
+    let of_state =
+        ctx.check_state(std::slice::from_ref(path), &state, &|it| kind.depends_on(it), input);
 
     let files = ctx.find_server_properties(path, input);
     let with_elections = state_with_elections(&state, kind);
@@ -157,7 +158,8 @@ fn list_table(
     };
     let mut answer = question.answer(&table, &rows);
     if ctx.at.is_none() && question.is_about_topic_configs(kind) {
-        let others = ctx.catalog(&[path.to_owned()], input).find_nodes_with_other_configs(&state);
+        let others =
+            ctx.catalog(std::slice::from_ref(path), input).find_nodes_with_other_configs(&state);
         answer = question.compare_nodes(answer, &table, &others);
     }
     let mut hints = Vec::new();

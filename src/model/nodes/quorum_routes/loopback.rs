@@ -181,7 +181,7 @@ fn are_apart<Owner: Ord>(hosts: impl IntoIterator<Item = (Owner, String)>) -> bo
     for (owner, host) in named.into_iter().take(MAX_LOGGED_ADDRESSES) {
         by_owner.entry(owner).or_default().push(host);
     }
-    by_owner.values().tuple_combinations().any(|(some, others)| {
+    by_owner.values().array_combinations().any(|[some, others]| {
         !some.iter().cartesian_product(others).any(|(one, other)| may_be_same_host(one, other))
     })
 }

@@ -9,7 +9,7 @@ mod turns;
 use crate::cli::{RunOutput, arg, codes, items, kraftlens};
 use crate::support::builder::{ALLOW, LogBuilder, acl, batch_bytes, cluster, snapshot};
 use crate::support::large::nights::{self, Day, time, write_log_dir, write_night};
-use crate::support::{case, copy_dir, has_facts, subdirs, walk};
+use crate::support::{case, copy_dir, has_facts, sha256, subdirs, walk};
 use kraftlens::internal::base::ids::{Epoch, Offset, Uuid};
 use kraftlens::internal::base::problem::Code;
 use kraftlens::internal::evidence::series::Catalog;
@@ -19,7 +19,6 @@ use kraftlens::internal::log::{LogOptions, Moment};
 use kraftlens::internal::record::record;
 use kraftlens::internal::tui::HeadlessApp;
 use serde_json::Value;
-use sha2::{Digest as _, Sha256};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -285,7 +284,7 @@ fn the_report_has_the_checksum_of_every_bundle() {
     let dir = nights.bundles();
     let report = text(&dir, "report --checksums --out -");
     for bundle in walk(&dir) {
-        let hash = format!("{:x}", Sha256::digest(fs::read(&bundle).unwrap()));
+        let hash = sha256(&fs::read(&bundle).unwrap());
         assert!(report.contains(&hash), "{}", bundle.display());
     }
 }
@@ -556,7 +555,7 @@ fn the_receipt_has_hashes_periods_and_gaps() {
     assert_eq!(run(&bundles, "verify").status, 0);
 
     let copy = &ask(&bundle(4), "verify")["receipts"][0]["copies"][0];
-    assert_eq!(copy["sha256"], format!("{:x}", Sha256::digest(fs::read(bundle(4)).unwrap())));
+    assert_eq!(copy["sha256"], sha256(&fs::read(bundle(4)).unwrap()));
     assert!(is_time(&copy["from"], "2026-01-02T23:59") && is_time(&copy["to"], "2026-01-04T23:59"));
     assert!(copy["packed"].is_string());
 
