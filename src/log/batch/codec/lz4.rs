@@ -181,7 +181,9 @@ mod tests {
 
     #[test]
     fn frames_that_kafka_rejects_are_rejected() {
-        let checksummed = frame(FrameInfo::new().block_checksums(true), b"metadata");
+        // With its size, the header has 15 bytes.
+        let info = FrameInfo::new().block_checksums(true).content_size(Some(8));
+        let checksummed = frame(info, b"metadata");
         let linked = frame(FrameInfo::new().block_mode(BlockMode::Linked), &plain());
         let changed = |position: usize, to: u8| {
             let mut bytes = checksummed.clone();
@@ -193,8 +195,8 @@ mod tests {
             (changed(0, 0), "no LZ4 frame"),
             (changed(4, 0xb0), "flags 0xb0"),
             (changed(5, 0x30), "size 0x30"),
-            (changed(6, !checksummed[6]), "frame header"),
-            (changed(13, b'?'), "checksum in an LZ4 block"),
+            (changed(14, !checksummed[14]), "frame header"),
+            (changed(21, b'?'), "checksum in an LZ4 block"),
         ] {
             let message = read(&bytes).unwrap_err().to_string();
             assert!(message.contains(reason), "{reason}: {message}");
