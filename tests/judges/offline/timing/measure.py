@@ -53,11 +53,12 @@ def open_terminal() -> tuple[int, int]:
 def measure_command(words: list[str], cwd: Path, stdin: object = subprocess.DEVNULL) -> Cost:
     """The output is read from a pipe, and dropped."""
     terminal, stderr = open_terminal()
+    # This pipe ends with the process. Not every build of Python has os.pidfd_open.
+    ended, held = os.pipe()
+    streams = {"stdin": stdin, "stdout": subprocess.PIPE, "stderr": stderr}
     began = heard = sampled = time.monotonic()
-    process = subprocess.Popen(
-        words, cwd=cwd, stdin=stdin, stdout=subprocess.PIPE, stderr=stderr, env=ENVIRONMENT
-    )
-    ended = os.pidfd_open(process.pid)
+    process = subprocess.Popen(words, cwd=cwd, env=ENVIRONMENT, pass_fds=[held], **streams)
+    os.close(held)
     watched = [ended, terminal, process.stdout.fileno()]
     cost = Cost()
     while True:
