@@ -101,7 +101,7 @@ impl JsonSchema for Fix {
 struct FixShape {
     /// `manual`, `edit-files`, `run`, `retire`, `start`, `change-static-voters`, `mount`, `format`,
     /// `recover` or `restore-only-replica`. Before the start of a broker: `backup`, `check`,
-    /// `wait-for-leaders` or `disable-unclean-elections`.
+    /// `wait-for-leaders` or `disable-unclean-elections`, which also prevents a pending election.
     kind: String,
     /// Null if it always applies.
     only_if: Option<FixCondition>,

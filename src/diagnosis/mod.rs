@@ -211,7 +211,7 @@ pub fn diagnose(
     causes.extend(to_causes(CopiedWhileRunning::find(cluster), cluster));
     causes.extend(to_causes(OldLastRecord::find(cluster, options.max_age), cluster));
     causes.extend(to_causes(KilledNode::find(cluster, &outcome, &causes), cluster));
-    causes::lossy_election::stop_instead_of_waiting(&mut causes, &outcome);
+    causes::lossy_election::stop_instead_of_waiting(&mut causes, cluster, &outcome);
     severity_ranking::sort_by_harm(&mut causes, &outcome);
     causes::copying::put_outage_first(&mut causes, cluster);
 

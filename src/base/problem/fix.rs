@@ -223,6 +223,13 @@ pub enum Precaution {
     },
     /// Turn off unclean leader election for some topics.
     DisableUncleanElections,
+    /// The same at once, because the controller is about to hold one.
+    PreventElection {
+        /// Their names. Never empty.
+        topics: Vec<String>,
+        /// `None` for more than one topic.
+        command: Option<Command>,
+    },
 }
 
 /// What suggests that a volume is missing.
@@ -328,6 +335,26 @@ impl Fix {
     /// Whether it is a stop that nothing may delay.
     pub(crate) fn is_urgent_stop(&self) -> bool {
         matches!(self.action, FixAction::Stop { downtime: Downtime::Urgent, .. })
+    }
+
+    /// Whether it keeps the controller from holding an unclean election.
+    pub(crate) fn prevents_election(&self) -> bool {
+        !self.protected_topics().is_empty()
+    }
+
+    /// The topics for which it does so.
+    pub(crate) fn protected_topics(&self) -> &[String] {
+        match &self.action {
+            FixAction::Precaution { kind: Precaution::PreventElection { topics, .. }, .. } => {
+                topics
+            }
+            _ => &[],
+        }
+    }
+
+    /// Whether messages can be lost until it is carried out.
+    pub(crate) fn is_urgent(&self) -> bool {
+        self.is_urgent_stop() || self.prevents_election()
     }
 
     /// Creates a fix that restarts running nodes, one at a time.
@@ -466,6 +493,7 @@ impl Fix {
             FixAction::Run { command, .. } | FixAction::Retire { command, .. } => Some(command),
             FixAction::Start { then_run: command, .. }
             | FixAction::Inspect { command, .. }
+            | FixAction::Precaution { kind: Precaution::PreventElection { command, .. }, .. }
             | FixAction::Format { command, .. } => command.as_ref(),
             _ => None,
         }
@@ -493,7 +521,7 @@ impl Fix {
             Precaution::Backup { brokers, .. } | Precaution::WaitForLeaders { brokers } => brokers,
             Precaution::Check { to_pass, .. } => to_pass,
             Precaution::CheckConfigs { nodes } => nodes,
-            Precaution::DisableUncleanElections => &[],
+            Precaution::DisableUncleanElections | Precaution::PreventElection { .. } => &[],
         }
     }
 
@@ -557,7 +585,9 @@ impl FixAction {
                 Precaution::Check { .. } => "check",
                 Precaution::CheckConfigs { .. } => "check-configs",
                 Precaution::WaitForLeaders { .. } => "wait-for-leaders",
-                Precaution::DisableUncleanElections => "disable-unclean-elections",
+                Precaution::DisableUncleanElections | Precaution::PreventElection { .. } => {
+                    "disable-unclean-elections"
+                }
             },
             Self::Inspect { .. } => "inspect",
             Self::Wait(_) => "wait",

@@ -1,18 +1,30 @@
-//! The election that `offline-partition` would wait for, if it loses messages. That rule sees only
-//! the metadata.
+//! The steps that prevent an election which is about to lose messages. `offline-partition` sees only
+//! the metadata, and would wait for a replica whose log is short.
 // Checked with Kafka 3.9.2: a copy of the shorter follower was elected, and left 50 of 100 messages.
 
 use super::Cause;
 use crate::base::ids::NodeId;
-use crate::base::problem::{Code, Downtime, Fix, FixAction};
+use crate::base::problem::{Code, Command, Downtime, Fix, FixAction, Precaution};
 use crate::base::text::join_with_noun;
 use crate::diagnosis::backup_fix;
+use crate::evidence::Cluster;
+use crate::image::Image;
+use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
+use crate::model::availability::{UNCLEAN_ELECTION_KEY, UncleanElectionPolicy};
+use crate::model::nodes::admin_endpoints;
 use crate::predict::Outcome;
 use std::collections::BTreeSet;
 
+/// Each topic has a command of its own.
+const MAX_COMMANDS: usize = 10;
+
 /// Replaces that wait with the stop of the brokers that would be elected.
-pub(in crate::diagnosis) fn stop_instead_of_waiting(causes: &mut [Cause], outcome: &Outcome) {
-    let Some(fixes) = find_fixes(outcome) else { return };
+pub(in crate::diagnosis) fn stop_instead_of_waiting(
+    causes: &mut [Cause],
+    cluster: &Cluster,
+    outcome: &Outcome,
+) {
+    let Some(fixes) = find_fixes(cluster, outcome) else { return };
     let problems = causes.iter_mut().flat_map(Cause::problems_mut);
     for problem in problems.filter(|problem| problem.code == Code::OFFLINE_PARTITION) {
         let is_wait = |fix: &Fix| matches!(fix.action, FixAction::Wait(_));
@@ -23,7 +35,7 @@ pub(in crate::diagnosis) fn stop_instead_of_waiting(causes: &mut [Cause], outcom
     }
 }
 
-fn find_fixes(outcome: &Outcome) -> Option<[Fix; 3]> {
+fn find_fixes(cluster: &Cluster, outcome: &Outcome) -> Option<Vec<Fix>> {
     let mut elected = BTreeSet::new();
     let mut holders = BTreeSet::new();
     let mut partitions = BTreeSet::new();
@@ -43,15 +55,59 @@ fn find_fixes(outcome: &Outcome) -> Option<[Fix; 3]> {
         return None;
     }
 
+    let topics = partitions.iter().map(|(topic, _)| *topic).collect();
+    let mut fixes = stop_before_election(cluster, Vec::from_iter(elected), topics);
     let reason = ". The election could truncate messages that may have been acknowledged";
-    Some([
-        stop_before_election(Vec::from_iter(elected)),
-        backup_fix(&partitions, Vec::from_iter(holders), reason),
-        Fix::inspect("run `kraftlens audit` again to see how to start safely"),
-    ])
+    fixes.push(backup_fix(&partitions, Vec::from_iter(holders), reason));
+    fixes.push(Fix::inspect("run `kraftlens audit` again to see how to start safely"));
+    Some(fixes)
 }
 
-pub(in crate::diagnosis) fn stop_before_election(brokers: Vec<NodeId>) -> Fix {
-    let names = join_with_noun("broker", &brokers);
-    Fix::stop(Downtime::Urgent, brokers, format!("stop {names} now, before the next election"))
+/// The steps that keep these brokers from being elected for partitions of these topics.
+pub(in crate::diagnosis) fn stop_before_election(
+    cluster: &Cluster,
+    brokers: Vec<NodeId>,
+    mut topics: BTreeSet<&str>,
+) -> Vec<Fix> {
+    // With unclean elections, the stop would make the controller elect another replica at once.
+    let image = cluster.best_node().state().image();
+    let policy = UncleanElectionPolicy::from_files(image, &cluster.server_properties(&[]));
+    topics.retain(|name| image.topics().by_name(name).is_some_and(|it| policy.is_enabled(it)));
+    let mut fixes = prevent_unclean_elections(image, &topics);
+
+    let stop = format!("stop {} now, before the next election", join_with_noun("broker", &brokers));
+    fixes.push(Fix::stop(Downtime::Urgent, brokers, stop));
+    fixes
+}
+
+/// A topic's own config overrides every default, and the controller reads it at each election.
+// Checked with Kafka 3.9.2 and 4.4.0: the wait left 50 of 100 messages, and this step kept all.
+pub(in crate::diagnosis) fn prevent_unclean_elections(
+    image: &Image,
+    topics: &BTreeSet<&str>,
+) -> Vec<Fix> {
+    if topics.len() > MAX_COMMANDS {
+        let topics = topics.iter().map(|&topic| topic.to_owned()).collect();
+        return vec![prevention_fix("each topic that has an offline partition", topics, None)];
+    }
+
+    let endpoints = admin_endpoints(image);
+    let fixes = topics.iter().map(|&topic| {
+        let change = ConfigChange {
+            entity: vec![("topics", Some(topic.to_owned()))],
+            set: vec![(UNCLEAN_ELECTION_KEY.to_owned(), "false".to_owned())],
+            ..ConfigChange::default()
+        };
+        let command = AdminCommand::AlterConfigs(change).command(&endpoints);
+        prevention_fix(&format!("topic {topic}"), vec![topic.to_owned()], Some(command))
+    });
+    fixes.collect()
+}
+
+fn prevention_fix(names: &str, topics: Vec<String>, command: Option<Command>) -> Fix {
+    let instruction = format!(
+        "set {UNCLEAN_ELECTION_KEY}=false for {names} now, or the controller could elect a replica \
+         that is missing messages"
+    );
+    Fix::precaution(Precaution::PreventElection { topics, command }, instruction)
 }

@@ -21,6 +21,7 @@ fn severity_for_sorting(cause: &Cause) -> Severity {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
     MayExplainAnything,
+    ElectionIsPending,
     OnlyLossIsMessages,
     Quorum,
     LosesRecords,
@@ -57,6 +58,9 @@ fn rank(cause: &Cause, loses_metadata: bool) -> Rank {
     let code = cause.problem.code;
     if cause.may_explain_anything() {
         return Rank::MayExplainAnything;
+    }
+    if cause.problem.fixes.iter().any(Fix::prevents_election) {
+        return Rank::ElectionIsPending;
     }
     if cause.loses_records() || matches!(code, Code::MetadataBehindData | Code::ForeignMetadata) {
         return Rank::LosesRecords;

@@ -12,7 +12,7 @@ use crate::diagnosis::rule_runner::operations::Operations;
 use crate::evidence::Assumption;
 use crate::predict::{IncompleteReplica, PartitionOutcome, ReplicaFault, ReplicaRecovery};
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 const MAX_LISTED_PARTITIONS: usize = 100;
 
@@ -236,7 +236,7 @@ impl Report for IncompleteReplicas {
         true
     }
 
-    fn describe(&self, _: &Cluster) -> Problem {
+    fn describe(&self, cluster: &Cluster) -> Problem {
         let location = self.partitions[0].location();
         let behavior = format!("{} {}", self.describe_harm(), self.kafka_behavior());
         let severity = match self.harm {
@@ -251,7 +251,7 @@ impl Report for IncompleteReplicas {
         let listed = self.partitions.iter().take(MAX_LISTED_PARTITIONS);
         let listed = listed.map(PartitionOutcome::to_subject).collect();
         problem.subjects = Subjects { count: self.partitions.len() as u64, listed };
-        problem.fixes = self.urgent_stop().into_iter().chain(self.fixes()).collect();
+        problem.fixes = [self.urgent_fixes(cluster), self.fixes()].concat();
         problem.notes.extend(self.describe_last_copies());
         let mut topics = self.partitions.iter().map(|partition| &partition.topic);
         if self.harm != Harm::None && topics.any(|topic| topic == "__transaction_state") {
@@ -550,10 +550,19 @@ impl IncompleteReplicas {
     }
 
     /// The stop of the brokers that Kafka is about to elect without messages that others have.
-    fn urgent_stop(&self) -> Option<Fix> {
-        let elected = self.replicas().filter(|it| it.is_about_to_lose_messages());
-        let brokers: Vec<NodeId> = elected.map(|it| NodeId(it.broker)).sorted().dedup().collect();
-        (!brokers.is_empty()).then(|| stop_before_election(brokers))
+    fn urgent_fixes(&self, cluster: &Cluster) -> Vec<Fix> {
+        let mut brokers = BTreeSet::new();
+        let mut topics = BTreeSet::new();
+        for partition in &self.partitions {
+            for replica in partition.replicas.iter().filter(|it| it.is_about_to_lose_messages()) {
+                brokers.insert(NodeId(replica.broker));
+                topics.insert(&*partition.topic);
+            }
+        }
+        if brokers.is_empty() {
+            return Vec::new();
+        }
+        stop_before_election(cluster, Vec::from_iter(brokers), topics)
     }
 
     /// What only a person can do. The plan has the repairs that these files allow.

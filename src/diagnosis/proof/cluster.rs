@@ -113,16 +113,22 @@ pub(super) fn prove_no_precaution(facts: &Facts<'_>) -> Proven<NoPrecaution> {
     Ok(NoPrecaution(()))
 }
 
-/// Whether a backup or a check without a condition comes before a start. That also counts in a
-/// note.
+/// Whether a backup or a check comes before a start. That also counts in a note.
 fn has_guarded_start(fixes: &[Fix]) -> bool {
-    let mut guarded = fixes.iter().skip_while(|fix| fix.when.is_some() || !is_backup_or_check(fix));
+    let mut guarded = fixes.iter().skip_while(|fix| !is_backup_or_check(fix));
     guarded.any(|fix| !fix.nodes_to_start().is_empty())
 }
 
 fn is_backup_or_check(fix: &Fix) -> bool {
     let FixAction::Precaution { kind, .. } = &fix.action else { return false };
-    !matches!(kind, Precaution::WaitForLeaders { .. } | Precaution::DisableUncleanElections)
+    match kind {
+        // Its condition is one that the files cannot rule out, such as a disk that was replaced.
+        Precaution::Check { .. } => true,
+        Precaution::Backup { .. } | Precaution::CheckConfigs { .. } => fix.when.is_none(),
+        Precaution::WaitForLeaders { .. }
+        | Precaution::DisableUncleanElections
+        | Precaution::PreventElection { .. } => false,
+    }
 }
 
 /// A plan has steps for each problem, and takes each precaution. But its simulation does not have

@@ -5,6 +5,7 @@ use crate::image::{Image, Topic};
 use crate::log::ServerProperties;
 use crate::model::effective_configs::{EffectiveConfigs, topic_config_override};
 use crate::model::nodes::max_metadata_version;
+use std::collections::BTreeSet;
 
 /// The config key, which is the same for topics and brokers.
 pub(crate) const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
@@ -21,6 +22,7 @@ pub struct UncleanElectionPolicy<'a> {
     controller_honors_config: bool,
     enabled_by_default: bool,
     is_default_known: bool,
+    disabled_topics: BTreeSet<&'a str>,
 }
 
 impl<'a> UncleanElectionPolicy<'a> {
@@ -60,7 +62,13 @@ impl<'a> UncleanElectionPolicy<'a> {
             enabled_by_default: first
                 .is_some_and(|setting| setting.value.is_some_and(|v| is_true(&v))),
             is_default_known: !configs.is_inherited_setting_assumed(leader, UNCLEAN_ELECTION_KEY),
+            disabled_topics: BTreeSet::new(),
         }
+    }
+
+    /// Takes the configs of these topics to have been changed to disable them.
+    pub(crate) fn disable_for(&mut self, topics: &BTreeSet<&'a str>) {
+        self.disabled_topics.clone_from(topics);
     }
 
     /// Takes a default that was not seen to enable them.
@@ -83,6 +91,9 @@ impl<'a> UncleanElectionPolicy<'a> {
     }
 
     fn topic_override(&self, topic: &Topic) -> Option<bool> {
+        if self.disabled_topics.contains(&**topic.name()) {
+            return Some(false);
+        }
         topic_config_override(self.image, topic, UNCLEAN_ELECTION_KEY).map(|value| is_true(&value))
     }
 }

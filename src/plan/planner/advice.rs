@@ -26,8 +26,8 @@ impl Planner<'_> {
             let mut is_after_start = false;
             let fixes = self.remaining_fixes(cause).into_iter();
             let mut fixes: Vec<Fix> = fixes.flat_map(|fix| self.check_start(fix)).collect();
-            let is_urgent = self.has_urgent_stop(&fixes);
-            if is_urgent && self.is_start_forbidden() {
+            let is_urgent = self.has_urgent_fix(&fixes);
+            if is_urgent && self.is_start_forbidden() && fixes.iter().any(Fix::is_urgent_stop) {
                 fixes.push(Fix::inspect("run `kraftlens audit` again before you start the broker"));
             }
 
@@ -60,8 +60,8 @@ impl Planner<'_> {
 
     /// Whether these fixes belong before any start, because they keep a node from doing harm. If
     /// nothing runs and nothing may start, they are not needed.
-    fn has_urgent_stop(&self, fixes: &[Fix]) -> bool {
-        fixes.iter().any(Fix::is_urgent_stop)
+    fn has_urgent_fix(&self, fixes: &[Fix]) -> bool {
+        fixes.iter().any(Fix::is_urgent)
             && (self.cluster.has_running_node() || !self.is_start_forbidden())
     }
 
@@ -178,6 +178,11 @@ impl Planner<'_> {
         })
     }
 
+    fn starts_nodes_in_any_case(&self) -> bool {
+        let mut always_taken = self.plan.steps.iter().filter(|step| step.only_if.is_none());
+        always_taken.any(|step| matches!(step.action, Action::Start { .. }))
+    }
+
     /// Adds only the fixes that finish an interrupted `apply`. Any other fix would change files
     /// that the recovery plan depends on.
     pub(super) fn add_steps_to_finish_apply(&mut self) {
@@ -272,6 +277,12 @@ impl Planner<'_> {
         }
 
         let mut fixes = cause.problem.fixes.clone();
+        // Another audit would only lead to the steps that start the brokers.
+        if cause.problem.code == Code::OFFLINE_PARTITION && self.starts_nodes_in_any_case() {
+            fixes.retain(|fix| !matches!(fix.action, FixAction::Inspect { .. }));
+            return fixes;
+        }
+
         // Fall back on the code's general advice, unless there are specific steps for these nodes.
         if fixes.is_empty()
             && !self.is_covered_by_steps(cause)

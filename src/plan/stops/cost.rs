@@ -92,6 +92,8 @@ pub(in crate::plan) struct WhatIf<'a> {
     image: &'a Image,
     files: &'a [ServerProperties],
     readiness: Readiness,
+    /// The topics for which the first steps disable unclean elections.
+    protected_topics: BTreeSet<&'a str>,
     /// By the nodes that have caught up. One pass over the partitions does for all single nodes.
     single_outages: RefCell<BTreeMap<BTreeSet<i32>, Rc<OutagesByNode<'a>>>>,
 }
@@ -111,10 +113,12 @@ impl<'a> WhatIf<'a> {
             return None;
         }
 
+        let fixes = diagnosis.actionable_causes().flat_map(|cause| &cause.problem.fixes);
         let whatif = Self {
             image: diagnosis.audited_state.image(),
             files,
             readiness: Readiness::new(cluster, &diagnosis.outcome),
+            protected_topics: fixes.flat_map(Fix::protected_topics).map(String::as_str).collect(),
             single_outages: RefCell::default(),
         };
         (whatif.serving(&BTreeSet::new()).has_majority() != Some(false)).then_some(whatif)
@@ -152,7 +156,13 @@ impl<'a> WhatIf<'a> {
     }
 
     fn serving(&self, caught_up: &BTreeSet<i32>) -> Arc<ServingCluster<'a>> {
-        ServingCluster::new(self.image, self.files, self.readiness.after_catching_up(caught_up))
+        let readiness = self.readiness.after_catching_up(caught_up);
+        ServingCluster::with_protected_topics(
+            self.image,
+            self.files,
+            readiness,
+            &self.protected_topics,
+        )
     }
 
     /// The cluster does not miss a node that never joined it, so such a node is left out.

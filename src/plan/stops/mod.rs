@@ -2,7 +2,8 @@
 //!
 //! A rule only says which nodes go down, and why. If that does harm, the steps that avoid it come
 //! first: the start of a node that is down, and a wait until it has caught up. Whatever harm is left
-//! is in the words of the step. Nothing comes before an urgent stop.
+//! is in the words of the step. Nothing comes before an urgent stop, except to disable the unclean
+//! election that it would set off.
 
 mod cost;
 mod election;
@@ -33,7 +34,7 @@ const PRICE_IN_ZOOKEEPER_MODE: &str = "Only ZooKeeper knows which partitions nee
 /// decided, because only a proven one may come before a stop.
 pub(super) fn price_stops(Assessment { cluster, diagnosis, plan }: &mut Assessment) {
     drop_repeated_urgent_stops(cluster, &mut plan.steps);
-    plan.steps.sort_by_key(|step| !step.is_urgent_stop());
+    plan.steps.sort_by_key(|step| (!step.prevents_election(), !step.is_urgent_stop()));
 
     if !has_stop(diagnosis, &plan.steps) || !may_be_running(cluster, diagnosis) {
         return;
@@ -388,6 +389,10 @@ pub(super) fn urgently_stopped(diagnosis: &Diagnosis) -> Vec<NodeId> {
 impl Step {
     fn is_urgent_stop(&self) -> bool {
         self.only_if.is_none() && self.fix().is_some_and(Fix::is_urgent_stop)
+    }
+
+    fn prevents_election(&self) -> bool {
+        self.fix().is_some_and(Fix::prevents_election)
     }
 
     /// A step to put before this one, for the same problem and with the same condition.

@@ -15,6 +15,7 @@ use crate::model::availability::{
 };
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 use crate::model::nodes::quorum_routes::QuorumRoutes;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// A cluster as it runs, or as it would after a start.
@@ -41,10 +42,22 @@ struct RegisteredBroker {
 impl<'a> ServingCluster<'a> {
     /// `files` are those of any nodes. A broker without one is assumed to be like the others.
     pub fn new(image: &'a Image, files: &'a [ServerProperties], readiness: Readiness) -> Arc<Self> {
+        Self::with_protected_topics(image, files, readiness, &BTreeSet::new())
+    }
+
+    /// The same, once unclean elections have been disabled for these topics.
+    pub(crate) fn with_protected_topics(
+        image: &'a Image,
+        files: &'a [ServerProperties],
+        readiness: Readiness,
+        topics: &BTreeSet<&'a str>,
+    ) -> Arc<Self> {
+        let mut unclean_policy = UncleanElectionPolicy::from_files(image, files);
+        unclean_policy.disable_for(topics);
         Arc::new(Self {
             image,
             readiness,
-            unclean_policy: UncleanElectionPolicy::from_files(image, files),
+            unclean_policy,
             is_elr_enabled: image.features().level(ELR_VERSION) > 0,
             min_isr: MinIsrResolver::from_configs(EffectiveConfigs::from_files(image, files)),
             routes: QuorumRoutes::new(image, files),

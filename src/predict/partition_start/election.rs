@@ -90,11 +90,10 @@ impl<'a> LeaderElection<'a> {
         brokers
     }
 
-    /// The running brokers that the controller is about to elect, unless they are stopped. Where
-    /// unclean elections are enabled, that stop would only make it elect another one at once.
+    /// The running brokers that the controller is about to elect, unless they are stopped.
     // Kafka: the leader balancing also elects a leader for a partition that has none.
-    pub(super) fn awaiting_election(&self, topic: &Topic, partition: &Partition) -> Vec<i32> {
-        if !partition.is_offline() || self.unclean_settings.of(topic) == UncleanSetting::Enabled {
+    pub(super) fn awaiting_election(&self, partition: &Partition) -> Vec<i32> {
+        if !partition.is_offline() {
             return Vec::new();
         }
         let image = self.inventory.image;

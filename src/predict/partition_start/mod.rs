@@ -183,7 +183,7 @@ impl<'a> PartitionStart<'a> {
             existing: assessment.existing(),
             assessment,
             possible_leaders: election.possible_leaders(topic, partition),
-            awaiting_election: election.awaiting_election(topic, partition),
+            awaiting_election: election.awaiting_election(partition),
             leader: (!partition.is_offline()).then(|| partition.leader().0),
         }
     }

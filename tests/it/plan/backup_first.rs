@@ -455,10 +455,14 @@ fn page_prints_the_backup_once_for_all_problems_and_conditions() {
 }
 
 #[test]
-fn only_node_with_a_failed_disk_is_started_again() {
+fn only_node_with_a_failed_disk_is_started_again_but_not_called_safe() {
     let temp = tempfile::tempdir().unwrap();
     let archive = project().join("tests/data/messages/whole-logs.tar.zst");
-    let steps = outline(&[unpack(&archive, "failed-disk/cluster", temp.path())]);
+    let dir = unpack(&archive, "failed-disk/cluster", temp.path());
+    // Its replicas are intact, but the files cannot show that the disk works again.
+    assert_eq!(kraftlens(["verify", arg(&dir), "--require-safe-start"]).status, 2);
+
+    let steps = outline(&[dir]);
     assert!(steps.contains(&"start? [1]".to_owned()), "{steps:?}");
 }
 

@@ -12,9 +12,7 @@ pub(crate) fn assert_stops_are_sound(answer: &Assessment) {
     for (index, step) in steps.iter().enumerate() {
         let Some(FixAction::Stop { nodes, downtime, instruction }) = fix_of(step) else { continue };
         if *downtime == Downtime::Urgent {
-            let is_first = steps[..index].iter().all(|it| {
-                matches!(fix_of(it), Some(FixAction::Stop { downtime: Downtime::Urgent, .. }))
-            });
+            let is_first = steps[..index].iter().all(|it| fix_of(it).is_some_and(is_urgent));
             assert!(is_first, "a step delays an urgent stop: {}", describe(answer));
         }
 
@@ -32,6 +30,15 @@ pub(crate) fn assert_stops_are_sound(answer: &Assessment) {
 
 fn fix_of(step: &Step) -> Option<&FixAction> {
     if let Action::Fix { fix, .. } = &step.action { Some(&fix.action) } else { None }
+}
+
+/// While unclean elections are enabled, a stop would itself set one off.
+fn is_urgent(action: &FixAction) -> bool {
+    matches!(
+        action,
+        FixAction::Stop { downtime: Downtime::Urgent, .. }
+            | FixAction::Precaution { kind: Precaution::PreventElection { .. }, .. }
+    )
 }
 
 /// Only a typed stop or restart is priced.

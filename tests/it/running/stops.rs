@@ -205,6 +205,48 @@ fn broker_with_a_copy_of_the_longest_follower_may_be_elected() {
     assert_eq!(outline(&answer), ["wait []"], "{}", describe(&answer));
 }
 
+/// `node` is the one whose metadata log ends last.
+fn set_unclean_elections(dir: &Path, node: i32, value: &str) {
+    let change = config(2, "orders", "unclean.leader.election.enable", Some(value));
+    append_batch(&dir.join(format!("node-{node}")), &[change]);
+}
+
+#[test]
+fn unclean_election_is_prevented_before_anything_else() {
+    let (_temp, dir) = saved_cluster("pending-unclean-election");
+    for answer in [assess_running(&dir, &[1, 5]), assess_path(&dir.join("node-1"))] {
+        let text = describe(&answer);
+        assert_eq!(outline(&answer)[0], "disable-unclean-elections []", "{text}");
+        assert_eq!(codes(&answer)[0], "offline-partition", "{text}");
+        assert!(!text.contains("wait for the controller to elect"), "{text}");
+
+        let fix = &answer.diagnosis.causes[0].problem.fixes[0];
+        let command = fix.command_to_run().unwrap().to_string();
+        assert!(command.contains("localhost:9105"), "{command}");
+        assert!(command.contains("orders --add-config unclean.leader.election.enable=false"));
+    }
+
+    set_unclean_elections(&dir, 5, "false");
+    let answer = assess_running(&dir, &[1, 5]);
+    assert_eq!(outline(&answer)[0], "start [4]", "{}", describe(&answer));
+}
+
+#[test]
+fn stop_before_an_election_does_not_set_off_an_unclean_one() {
+    let (_temp, dir) = copy_awaiting_election(5);
+    set_unclean_elections(&dir, 1, "true");
+    let answer = assess_running(&dir, &[1, 4, 5, 6]);
+    let text = describe(&answer);
+    assert_eq!(outline(&answer)[..2], ["disable-unclean-elections []", "stop [4]"], "{text}");
+    assert!(!text_of(&answer, "stop").contains("would lose messages"), "{text}");
+    assert!(!text.contains("wait for the controller to elect"), "{text}");
+
+    let (_temp, dir) = copy_awaiting_election(6);
+    set_unclean_elections(&dir, 1, "true");
+    let answer = assess_running(&dir, &[1, 4, 5, 6]);
+    assert_eq!(outline(&answer), ["wait []"], "{}", describe(&answer));
+}
+
 fn change_of_orders(dir: &Path, number: i32) -> RecordBuilder {
     let answer = assess_path(dir);
     let orders = answer.diagnosis.audited_state.image().topics().by_name("orders").unwrap();

@@ -1,4 +1,5 @@
 use crate::base::text::named;
+use crate::diagnosis::causes::lossy_election::prevent_unclean_elections;
 use crate::diagnosis::rules::directory_assignment::replaced_directory::awaits_empty_leader;
 use crate::diagnosis::rules::framework::*;
 use crate::model::availability::LeaderCandidates;
@@ -11,7 +12,8 @@ pub(crate) const RULE: Rule = rule!("offline-partition", Severity::Error, Check:
          enough to fix them. Partitions that are only waiting for a broker to come back are \
          reported as broker-down.",
     advice:
-        "Bring back a broker that is in the partition's ISR or ELR. First run `kraftlens audit` \
+        "If unclean elections are enabled, disable them for the topic until you have decided.\n\
+         Bring back a broker that is in the partition's ISR or ELR. First run `kraftlens audit` \
          on the directories of all nodes to see whether that is safe, and in what order to \
          start them.\n\
          Only if none of those brokers can come back, back up the partition on every broker that \
@@ -57,6 +59,7 @@ pub(crate) fn predicted_consequence(partition: &PartitionContext<'_>) -> Consequ
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut first_by_prediction = BTreeMap::new();
+    let mut endangered_topics = BTreeSet::new();
     for &(topic, state) in &context.unexplained_offline {
         let partition =
             PartitionContext::new(context, topic, state, context.min_isr.topic_override(topic));
@@ -76,6 +79,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
         let prediction = ElectionPrediction::predict(&partition);
         violations.increment_consequence(ConsequenceKind::Custom(prediction.name()), 1);
+        if prediction == ElectionPrediction::UncleanElection && may_be_elected_now(&partition) {
+            endangered_topics.insert(&**topic.name());
+        }
         let (_, count) = first_by_prediction.entry(prediction).or_insert((partition, 0));
         *count += 1;
     }
@@ -83,9 +89,21 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     if context.is_before_shutdown {
         violations.set_summary_template(SummaryTemplate::WithNames("partition", "had no leader"));
     }
+    for fix in prevent_unclean_elections(context.image(), &endangered_topics) {
+        violations.add_fix(fix);
+    }
     for (prediction, (partition, count)) in first_by_prediction {
         violations.add_fix(fix_for(prediction, &partition, count));
     }
+}
+
+/// Whether a replica that is out of sync may still be running. Otherwise, the order of the start
+/// decides who leads.
+fn may_be_elected_now(partition: &PartitionContext<'_>) -> bool {
+    let context = partition.context;
+    let mut candidates = partition.leader_candidates().out_of_sync_active.into_iter();
+    !context.is_before_shutdown
+        && candidates.any(|id| context.presence(id).is_none_or(Presence::is_alive))
 }
 
 /// The fix for the first of `count` partitions with this prediction.
@@ -120,10 +138,8 @@ fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>, cou
              committed messages"
         ))
         .command(election),
-        // This is more than a wait: it loses messages, so it needs the backup.
-        ElectionPrediction::UncleanElection => Fix::new(format!(
-            "wait for the controller to elect {leader} for {name}. Any messages that broker does \
-             not have will be lost"
+        ElectionPrediction::UncleanElection => Fix::inspect(format!(
+            "run `kraftlens audit` again with all nodes to see how to give {name} a leader"
         )),
         ElectionPrediction::NoCompleteReplica => Fix::new(format!(
             "elect {leader} as leader of {name}. Any messages that broker does not have would be \

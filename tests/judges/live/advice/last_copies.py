@@ -118,7 +118,7 @@ class Rescuer(Operator):
                 )
             case "inspect" | "wait" | "verify-deep":
                 pass
-            case "run":
+            case "run" | "disable-unclean-elections" if step["command"]:
                 self.c.follow(shlex.join(step["command"]["argv"]))
             case "format":
                 [node] = action["nodes"]

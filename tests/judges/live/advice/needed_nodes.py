@@ -245,11 +245,14 @@ def lose_original_disk(c, assignment, prepare_disk=lambda: None):
         raise LostRace("the new replica is elected already")
 
 
-def continue_without_original_disk(c, nodes, conditions=(), copy=lambda _audit: None):
+def continue_without_original_disk(
+    c, nodes, conditions=(), copy=lambda _audit: None, first_steps=("stop",)
+):
     """Passes these nodes. `copy` is what the rescuer does at the copy in words."""
     rescuer = Rescuer(c, [4], [IF_DISK_IS_GONE, *conditions], {COPY: copy})
     rescuer.follow(*nodes)
-    c.check("the steps begin with a stop", rescuer.kinds[0] == "stop", rescuer.kinds)
+    is_in_order = rescuer.kinds[: len(first_steps)] == list(first_steps)
+    c.check("nothing delays the stop", is_in_order, rescuer.kinds)
     c.check("they end with a start", rescuer.kinds[-1] == "start", rescuer.kinds)
     c.check("broker 4 comes back", 4 in c.running and rescuer.start_the_rest())
     # Its log becomes that of the partition at the latest now.
