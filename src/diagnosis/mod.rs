@@ -212,7 +212,7 @@ pub fn diagnose(
     causes.extend(to_causes(OldLastRecord::find(cluster, options.max_age), cluster));
     causes.extend(to_causes(KilledNode::find(cluster, &outcome, &causes), cluster));
     causes::lossy_election::stop_instead_of_waiting(&mut causes, cluster, &outcome);
-    severity_ranking::sort_by_harm(&mut causes, &outcome);
+    severity_ranking::sort_by_harm(&mut causes, cluster, &outcome);
     causes::copying::put_outage_first(&mut causes, cluster);
 
     // Whether that is enough to call a start safe.
@@ -524,6 +524,20 @@ impl Diagnosis {
             return Vec::new();
         }
         self.operations.iter().filter(|operation| !operation.is_stuck()).collect()
+    }
+
+    /// What calls for an order or a backup before a start, if the verdict is unknown. Its reason
+    /// names only the first missing proof, which may be a harmless one.
+    pub(crate) fn risk_on_start(&self) -> Option<&MissingProof> {
+        self.doubt.as_ref().and(self.proofs.first_risk())
+    }
+
+    /// That risk as a line, if the cluster is stopped and has no problem that would say so.
+    pub(crate) fn describe_precaution(&self) -> Option<String> {
+        if !matches!(self.situation, Situation::Stopped { .. }) || self.worst_severity().is_some() {
+            return None;
+        }
+        Some(self.risk_on_start()?.explain("A start needs a precaution"))
     }
 
     /// The highest severity among the problems.

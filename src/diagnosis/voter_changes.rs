@@ -139,11 +139,11 @@ impl VoterChanges<'_> {
     /// For a change to a static quorum that cannot be made one node at a time.
     pub(crate) fn replace_list() -> Fix {
         let change = format!(
-            "stop all controllers, and set the same {STATIC_VOTERS_KEY} on every node. Wherever \
-             quorum-state has a different list, delete that file and nothing else. The brokers \
-             need a restart too. Before you start any controller, run `kraftlens audit` on the log \
-             directories and server.properties of all of them: in the wrong order, new voters can \
-             elect a leader without the metadata"
+            "stop all controllers, and set the same {STATIC_VOTERS_KEY} on every node. The cluster \
+             has no quorum until they are back. Wherever quorum-state has a different list, \
+             delete that file and nothing else. The brokers need a restart too. Before you start \
+             any controller, run `kraftlens audit` on the log directories and server.properties of \
+             all of them: in the wrong order, new voters can elect a leader without the metadata"
         );
         FixAction::ChangeStaticVoters(change).into()
     }

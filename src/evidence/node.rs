@@ -249,6 +249,16 @@ impl Node {
         self.is_running() || (!self.is_loose() && self.is_in_place())
     }
 
+    /// Whether it was shut down, or its own files are at rest. A copy that was not closed may be that
+    /// of a node which is still running.
+    pub(crate) fn is_known_to_be_down(&self) -> bool {
+        match self.run_state() {
+            RunState::Running => false,
+            RunState::Stopped => true,
+            RunState::KilledOrCopied | RunState::Unknown => self.is_in_place(),
+        }
+    }
+
     /// Whether its first log directory has the name that its `server.properties` gives it.
     pub(crate) fn has_configured_name(&self) -> bool {
         let Some(config) = &self.config else { return false };

@@ -9,6 +9,7 @@ use crate::diagnosis::findings::Finding;
 use crate::diagnosis::rules::Property;
 use crate::diagnosis::{Cause, Diagnosis};
 use crate::evidence::{Cluster, Node, NodeIndex, RunState};
+use crate::image::Partition;
 use crate::predict::{IncompleteReplica, PartitionOutcome, ReplicaFault};
 use itertools::Itertools as _;
 
@@ -132,7 +133,10 @@ fn is_earlier_replica(
     // A broker that is down may really have to start on these files.
     let image = cluster.best_node().state().image();
     let is_down = image.cluster().brokers().get(&replica.broker).is_none_or(|it| it.fenced);
-    if is_down || partition.is_complete_only_on_fenced(image) {
+    if is_down
+        || partition.is_complete_only_on_fenced(image)
+        || was_copied_without_leader(replica, partition, cluster)
+    {
         return false;
     }
     if replica.may_be_earlier_copy {
@@ -154,4 +158,17 @@ fn is_earlier_replica(
         }
         _ => false,
     }
+}
+
+/// Whether the partition was offline when this replica was copied, and still is. The replica then
+/// had no leader to catch up with.
+fn was_copied_without_leader(
+    replica: &IncompleteReplica,
+    outcome: &PartitionOutcome,
+    cluster: &Cluster,
+) -> bool {
+    [&*cluster.nodes[replica.node], cluster.best_node()].iter().all(|node| {
+        let topic = node.state().image().topics().by_id(outcome.topic_id);
+        topic.and_then(|it| it.partition(outcome.partition)).is_some_and(Partition::is_offline)
+    })
 }

@@ -4,6 +4,7 @@ use crate::base::problem::{Code, Fix, Severity};
 use crate::base::sort::sort_by_key;
 use crate::diagnosis::rules::Property;
 use crate::diagnosis::{Cause, Scope};
+use crate::evidence::Cluster;
 use crate::predict::Outcome;
 use std::cmp::Reverse;
 
@@ -21,7 +22,7 @@ fn severity_for_sorting(cause: &Cause) -> Severity {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
     MayExplainAnything,
-    ElectionIsPending,
+    CannotWait,
     OnlyLossIsMessages,
     Quorum,
     LosesRecords,
@@ -33,8 +34,8 @@ enum Rank {
     State,
 }
 
-/// Puts the largest loss first, then what stops a node, then the rest.
-pub(crate) fn sort_by_harm(causes: &mut [Cause], outcome: &Outcome) {
+/// Puts what cannot wait first, then the largest loss, then what stops a node, then the rest.
+pub(crate) fn sort_by_harm(causes: &mut [Cause], cluster: &Cluster, outcome: &Outcome) {
     // Lost metadata can cost entire topics. But damage that another node makes up for costs
     // nothing.
     let loss = &outcome.loss;
@@ -43,24 +44,26 @@ pub(crate) fn sort_by_harm(causes: &mut [Cause], outcome: &Outcome) {
         !loss.objects.is_empty() || !loss.replicas.is_empty() || loss.may_reuse_ids_or_epochs;
     let loses_objects = !loss.offsets.is_empty() && affects_objects;
     let loses_metadata = loses_objects || !outcome.data_ahead.is_empty();
+    let is_running = cluster.has_running_node();
     sort_by_key(causes, |cause| {
         (
             // Everything else was concluded without those files.
             !cause.lists_denied_paths(),
             Reverse(severity_for_sorting(cause)),
-            rank(cause, loses_metadata),
+            rank(cause, loses_metadata, is_running),
             Reverse(cause.lost_messages()),
         )
     });
 }
 
-fn rank(cause: &Cause, loses_metadata: bool) -> Rank {
+fn rank(cause: &Cause, loses_metadata: bool, is_running: bool) -> Rank {
     let code = cause.problem.code;
     if cause.may_explain_anything() {
         return Rank::MayExplainAnything;
     }
-    if cause.problem.fixes.iter().any(Fix::prevents_election) {
-        return Rank::ElectionIsPending;
+    let mut fixes = cause.problem.fixes.iter();
+    if fixes.any(|fix| fix.prevents_election() || (is_running && fix.is_urgent_stop())) {
+        return Rank::CannotWait;
     }
     if cause.loses_records() || matches!(code, Code::MetadataBehindData | Code::ForeignMetadata) {
         return Rank::LosesRecords;

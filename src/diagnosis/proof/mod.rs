@@ -18,6 +18,7 @@ pub(crate) use configs::is_config_whole;
 use super::causes::backup_before_start::BackupBeforeStart;
 use super::not_checked::{Bearing, NotChecked, Unchecked};
 use super::{Cause, Situation};
+use crate::base::text::to_sentence;
 use crate::evidence::Cluster;
 use crate::image::Image;
 use crate::predict::{Loss, NoLoss, Outcome, Removal, UnknownReason, Verdict};
@@ -66,6 +67,15 @@ pub(crate) struct MissingProof {
 impl MissingProof {
     pub(super) fn new(reason: UnknownReason) -> Self {
         Self { reason, cause: reason.code_and_clause().1.to_owned(), remedy: None, entry: None }
+    }
+
+    /// `answer`, with the cause and the remedy.
+    pub(crate) fn explain(&self, answer: &str) -> String {
+        let mut text = format!("{answer}, because {}.", self.cause);
+        if let Some(remedy) = &self.remedy {
+            text += &format!(" {}", to_sentence(remedy));
+        }
+        text
     }
 
     fn because(self, cause: String) -> Self {
@@ -180,6 +190,16 @@ impl Proofs {
     /// Whether every voter and every replica is here, and nothing is wrong with them.
     pub(crate) fn show_intact_cluster(&self) -> bool {
         self.whole_cluster.is_ok() && self.no_problems.is_ok()
+    }
+
+    /// The first missing proof that an order or a backup makes up for.
+    pub(super) fn first_risk(&self) -> Option<&MissingProof> {
+        let doubts = [
+            self.elections.as_ref().err(),
+            self.tails.as_ref().err(),
+            self.no_removals.as_ref().err(),
+        ];
+        doubts.into_iter().flatten().find(|doubt| doubt.reason.calls_for_steps())
     }
 
     /// What the proofs about the files leave open. No order and no backup makes up for these.

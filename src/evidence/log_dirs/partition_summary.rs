@@ -95,7 +95,7 @@ pub struct PartitionSummary {
     #[serde(rename = "maxTimestamp", default, skip_serializing_if = "Option::is_none")]
     pub max_timestamp: Option<i64>,
     /// The latest timestamp in its oldest segment, by which retention goes. `None` if that segment
-    /// is also the newest, or was not read.
+    /// is also the newest, or could not be read.
     #[serde(rename = "oldestSegmentTimestamp", default, skip_serializing_if = "Option::is_none")]
     pub oldest_segment_timestamp: Option<i64>,
     /// The base offsets of the segments whose time index ends long before their messages. That is
@@ -286,11 +286,14 @@ impl PartitionSummary {
         while let [(base, path), later @ ..] = remaining {
             remaining = later;
             let next_base = later.first().map(|(base, _)| *base);
+            let mut segment = Segment { path, base: *base, next_base };
             if depth < ReadDepth::SegmentEnds && next_base.is_some() {
+                if *base == start_offset {
+                    summary.oldest_segment_timestamp = last_indexed_time(storage, &segment);
+                }
                 continue;
             }
 
-            let mut segment = Segment { path, base: *base, next_base };
             let mut scan = segment.scan(storage, depth_before(next_base))?;
             let overlap = SegmentOverlap::find(storage, &segment, later, depth_before, &mut scan)?;
             if let Some(found) = overlap {

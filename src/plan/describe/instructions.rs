@@ -3,6 +3,7 @@
 
 use super::shell_commands::IF_BACKED_UP;
 use super::{format_node_ids, with_condition};
+use crate::base::problem::Fix;
 use crate::evidence::{Cluster, NodeIndex};
 use crate::log::file_name;
 use crate::plan::{Action, Assessment, Condition, FileEdit, Step};
@@ -17,6 +18,8 @@ pub(crate) struct Instruction {
     /// The lines to paste.
     pub(crate) commands: Vec<String>,
     pub(crate) asks_for_backup: bool,
+    /// Whether nothing may delay it, not even the question whether the files are copies.
+    pub(crate) is_urgent: bool,
     uses_save_dir: bool,
     effect: Effect,
 }
@@ -60,9 +63,9 @@ impl Assessment {
     pub(crate) fn instructions(&self, options: InstructionOptions<'_>) -> Vec<Instruction> {
         let mut steps: Vec<&Step> = self.plan.steps.iter().collect();
         steps.retain(|step| match &step.action {
-            // No filter may show a start without what has to precede it.
+            // No filter may show a start without what has to precede it, or hide what cannot wait.
             Action::Fix { cause_index, fix, .. } => {
-                fix.is_precaution() || (options.is_shown)(*cause_index)
+                fix.is_precaution() || fix.is_urgent() || (options.is_shown)(*cause_index)
             }
             _ => true,
         });
@@ -82,6 +85,7 @@ impl Assessment {
                 text: SEE_LAST_RESORTS.to_owned(),
                 commands: Vec::new(),
                 asks_for_backup: false,
+                is_urgent: false,
                 uses_save_dir: false,
                 effect: Effect::None,
             });
@@ -186,6 +190,10 @@ impl Step {
     /// Whether the step may not be needed at all. A step that only has to wait is needed.
     fn is_alternative(&self) -> bool {
         let Some(condition) = &self.only_if else { return false };
+        // There is no other way to start. The condition stands in for a proof that is missing.
+        if matches!((&self.action, condition), (Action::Start { .. }, Condition::Other { .. })) {
+            return false;
+        }
         !matches!(
             condition,
             Condition::HasLeader
@@ -260,7 +268,16 @@ fn with_tool_line(step: &Step, cluster: &Cluster, options: InstructionOptions<'_
     let uses_save_dir = options.has_shell_lines && step.action.uses_save_dir(cluster);
     let text = step.action.describe(cluster);
     let asks_for_backup = step.asks_for_backup();
-    Instruction { alternative: None, text, commands, asks_for_backup, uses_save_dir, effect }
+    let is_urgent = step.fix().is_some_and(Fix::is_urgent);
+    Instruction {
+        alternative: None,
+        text,
+        commands,
+        asks_for_backup,
+        is_urgent,
+        uses_save_dir,
+        effect,
+    }
 }
 
 /// The instruction for a backup, or for the same edit on several nodes. The shell commands contain
@@ -283,7 +300,15 @@ fn with_shell_lines(steps: &[&Step], cluster: &Cluster) -> Instruction {
     let effect = if edits.is_empty() { Effect::BacksUp } else { Effect::Changes(commands.len()) };
     let uses_save_dir = steps.iter().any(|step| step.action.uses_save_dir(cluster));
     let asks_for_backup = steps.iter().any(|step| step.asks_for_backup());
-    Instruction { alternative: None, text, commands, asks_for_backup, uses_save_dir, effect }
+    Instruction {
+        alternative: None,
+        text,
+        commands,
+        asks_for_backup,
+        is_urgent: false,
+        uses_save_dir,
+        effect,
+    }
 }
 
 /// An edit without its directories. Edits with equal summaries share one instruction.

@@ -263,9 +263,13 @@ impl Planner<'_> {
     }
 
     fn fixes_not_in_steps(&self, cause: &Cause) -> Vec<Fix> {
-        // The original disk may have messages that no other replica had fetched.
         if self.gets_its_empty_replicas_filled(cause) {
-            return vec![Fix::mount(MissingVolume::OriginalDisk)];
+            // The steps are only for the nodes' own files, and a copied broker may still be running.
+            let mut fixes = cause.problem.fixes.clone();
+            fixes.retain(Fix::is_urgent_stop);
+            // The original disk may have messages that no other replica had fetched.
+            fixes.push(Fix::mount(MissingVolume::OriginalDisk));
+            return fixes;
         }
         if self.gets_new_identity(cause)
             || self.gets_its_messages(cause)

@@ -58,13 +58,13 @@ pub(super) fn price_stops(Assessment { cluster, diagnosis, plan }: &mut Assessme
 }
 
 /// Drops the urgent stop of nodes that are down, if the first step keeps them down anyway. That of
-/// a running node stays, because it says not to wait, whatever the price.
+/// a node that may be running stays, because it says not to wait, whatever the price.
 fn drop_repeated_urgent_stops(cluster: &Cluster, steps: &mut Vec<Step>) {
     let Some(Step { action: Action::Stop { nodes }, only_if: None }) = steps.first() else {
         return;
     };
     let mut kept_down = nodes.clone();
-    kept_down.retain(|&node| !cluster.nodes[node].is_running());
+    kept_down.retain(|&node| cluster.nodes[node].is_known_to_be_down());
     let kept_down = cluster.node_ids(&kept_down);
 
     steps.retain(|step| {

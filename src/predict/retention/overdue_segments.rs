@@ -1,4 +1,4 @@
-//! Segments that Kafka would have removed before it stopped, had it run with the present
+//! Segments that Kafka would have removed by now, had it run with the present
 //! `server.properties`. The file has then been edited, and a start deletes messages that the
 //! cluster was keeping. Ages count from the broker's last record, so this needs no clock.
 // Checked with Kafka 4.4.0: a new time, size and policy left 0, 25 and 26 of 100 messages.
@@ -17,7 +17,7 @@ use std::sync::Arc;
 /// No log is expected to grow by this many times its size limit between two retention checks.
 const MAX_GROWTH_FACTOR: u64 = 100;
 
-/// The settings that would remove such segments on stopped brokers, sorted.
+/// The settings that would remove such segments when their brokers next start, sorted.
 pub(super) fn find_overdue_segments(cluster: &Cluster, image: &Image) -> Vec<Removal> {
     let mut by_setting = BTreeMap::<String, Removal>::new();
     for node in cluster.one_copy_per_node().into_iter().map(|index| &cluster.nodes[index]) {
@@ -104,7 +104,7 @@ struct TopicRetention<'a> {
     bytes: Option<(i64, Option<&'a str>)>,
 }
 
-/// What decides which segments a stopped broker removes at its next start.
+/// What decides which segments a broker removes at its next start.
 struct BrokerRetention {
     id: NodeId,
     /// In milliseconds since 1970.
@@ -116,10 +116,10 @@ struct BrokerRetention {
 }
 
 impl BrokerRetention {
-    /// `None` if the node runs, has no partitions, or its file does not show the settings.
+    /// `None` if the node has no partitions, or its file does not show the settings.
     fn new(node: &Node, image: &Image) -> Option<Self> {
         let file = node.config.as_ref().filter(|file| file.is_complete())?;
-        if node.is_running() || node.partition_dirs().next().is_none() {
+        if node.partition_dirs().next().is_none() {
             return None;
         }
 
@@ -192,13 +192,14 @@ impl BrokerRetention {
             }
         }
         let (bytes, in_file) = topic.bytes?;
+        let setting = in_file.or(policy_in_file)?;
         let limit = bytes.unsigned_abs();
-        if let Some(setting) = in_file
-            && is_far_above(log, limit)
-        {
+        // Of a running broker, only the newest segment may have been read.
+        let log = dir.summary_of_all_segments(disk)?;
+        if in_file.is_some() && is_far_above(&log, limit) {
             return Some(Overdue { setting, lacks_sizes: false });
         }
-        self.check_size(log, limit, in_file.or(policy_in_file)?)
+        self.check_size(&log, limit, setting)
     }
 
     // Kafka: UnifiedLog.deleteRetentionMsBreachedSegments stops at the first segment that it keeps.

@@ -366,6 +366,9 @@ fn describe_what_happens_next(assessment: &Assessment) -> Option<String> {
     if diagnosis.broken_by.is_some() {
         return None;
     }
+    if let Some(precaution) = diagnosis.describe_precaution() {
+        return Some(precaution);
+    }
     if cluster.nodes.len() > 1 && cluster.best_node().has_records() {
         let start = if plan.steps.len() == 1 { assessment.next_step() } else { None };
         let agreement = super::verify::describe_agreement(cluster);

@@ -106,25 +106,29 @@ impl Page {
 
 fn describe_doubt(diagnosis: &Diagnosis, is_required: bool) -> Option<String> {
     let doubt = diagnosis.doubt.as_ref()?;
-    let answer = if is_required {
-        "Cannot tell whether a start is safe"
-    } else if doubt.reason.calls_for_steps() || doubt.reason == UnknownReason::NeedsPrecaution {
-        "A start needs a precaution"
-    } else if diagnosis.worst_severity().is_some() || !may_be_started(doubt) {
+    if is_required {
+        return Some(doubt.explain("Cannot tell whether a start is safe"));
+    }
+    if let Some(risk) = find_precaution(diagnosis) {
+        return Some(risk.explain("A start needs a precaution"));
+    }
+    if diagnosis.worst_severity().is_some() || !may_be_started(doubt) {
         return None;
-    } else {
-        let mut text = "These files show nothing against a start.".to_owned();
-        if let Some(remedy) = &doubt.remedy {
-            text += &format!(" To prove it safe, {remedy}.");
-        }
-        return Some(text);
-    };
+    }
 
-    let mut text = format!("{answer}, because {}.", doubt.cause);
+    let mut text = "These files show nothing against a start.".to_owned();
     if let Some(remedy) = &doubt.remedy {
-        text += &format!(" {}", to_sentence(remedy));
+        text += &format!(" To prove it safe, {remedy}.");
     }
     Some(text)
+}
+
+fn find_precaution(diagnosis: &Diagnosis) -> Option<&MissingProof> {
+    let doubt = diagnosis.doubt.as_ref().filter(|doubt| may_be_started(doubt))?;
+    if doubt.reason == UnknownReason::NeedsPrecaution {
+        return Some(doubt);
+    }
+    diagnosis.risk_on_start()
 }
 
 /// Backups are not meant to be started, and unchecked data has lines of its own.
@@ -138,8 +142,8 @@ fn may_be_started(doubt: &MissingProof) -> bool {
 /// The missing proof of a safe start, for an answer whose first lines do not name it.
 pub(crate) fn unproven_start(assessment: &Assessment) -> Option<NotChecked> {
     let doubt = assessment.diagnosis.doubt.as_ref().filter(|doubt| may_be_started(doubt))?;
-    let is_named = doubt.reason.calls_for_steps()
-        || matches!(doubt.reason, UnknownReason::NeedsPrecaution | UnknownReason::Problems);
+    let is_named =
+        find_precaution(&assessment.diagnosis).is_some() || doubt.reason == UnknownReason::Problems;
     if is_named || assessment.cluster.one_copy_per_node().is_empty() {
         return None;
     }

@@ -54,18 +54,24 @@ pub(crate) fn marked_step_rows(
     options: InstructionOptions<'_>,
     alternative_marker: &str,
 ) -> Vec<Row> {
-    let mut rows = Vec::new();
+    let mut guard = None;
     if assessment.has_guarded_step() {
-        let mut condition = original_files_row();
+        let condition = guard.insert(original_files_row());
         if alternative_marker.is_empty() {
             condition.label.clear();
         }
-        rows.push(condition);
     }
 
+    let mut rows = Vec::new();
     let mut number = 0;
     let mut last_alternative = None;
-    for Instruction { alternative, text, commands, .. } in assessment.instructions(options) {
+    for Instruction { alternative, text, commands, is_urgent, .. } in
+        assessment.instructions(options)
+    {
+        if !is_urgent {
+            rows.extend(guard.take());
+        }
+
         let mut marker = alternative_marker.to_owned();
         let text = match &alternative {
             None => {

@@ -51,6 +51,15 @@ fn gate_of_bundles(paths: &[PathBuf]) -> Value {
     gate(&Vec::from_iter(bundles.iter().map(PathBuf::as_path)))
 }
 
+/// Of a compressed archive, only an outline of each segment is kept.
+fn gate_of_archive(dir: &Path) -> Value {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = temp.path().join("copy.tar.gz");
+    let packed = Command::new("tar").args(["-Sczf", arg(&archive), "-C", arg(dir), "."]).status();
+    assert!(packed.unwrap().success());
+    gate(&[&archive])
+}
+
 /// Asserts the answer for a folder, for its bundle, and for the bundles of its nodes.
 #[track_caller]
 fn assert_gate(dir: &Path, status: i32, reason: Option<&str>) {
@@ -214,7 +223,41 @@ fn batches_that_were_never_acknowledged_or_still_being_replicated_may_go() {
     for name in ["rolling-stop/idempotent", "rolling-stop/power-cut"] {
         let (_temp, dir) = saved(name);
         assert_safe(&dir);
+        assert_eq!(gate_of_archive(&dir), json!([0, null]), "{name}");
     }
+}
+
+#[test]
+fn earlier_doubt_hides_neither_the_order_nor_the_backup() {
+    for (name, step) in
+        [("rolling-stop/acks-1", "2. Wait until broker 4"), ("retention/time", "1. Back up")]
+    {
+        let (_temp, dir) = saved(name);
+        for (index, node) in subdirs(&dir).iter().enumerate() {
+            fs::rename(node, dir.join(format!("host-{index}"))).unwrap();
+        }
+        assert_eq!(gate(&[&dir]), json!([2, "log-dirs"]));
+
+        for command in ["audit", "verify"] {
+            let page = kraftlens([command, arg(&dir)]).out;
+            assert!(page.contains(step) && !page.contains("help:"), "{page}");
+            assert!(!page.contains("nothing against a start"), "{page}");
+        }
+    }
+}
+
+#[test]
+fn precaution_is_named_on_pages_without_its_steps() {
+    const LINE: &str = "A start needs a precaution, because";
+    let (_temp, dir) = saved("retention/time");
+    let info = kraftlens(["info", arg(&dir)]).out;
+    assert!(info.contains(LINE) && info.contains("For details, run"), "{info}");
+    let one_broker = kraftlens(["audit", arg(&dir.join("node-4"))]).out;
+    assert!(one_broker.contains(LINE), "{one_broker}");
+
+    let (_temp, dir) = healthy();
+    let info = kraftlens(["info", arg(&dir)]).out;
+    assert!(!info.contains(LINE) && !info.contains("For details"), "{info}");
 }
 
 #[test]
@@ -250,25 +293,21 @@ fn changed_retention_names_the_topic_and_the_setting_and_gets_a_backup() {
 
 /// The folder, its bundles and an archive of it all have a file that can cost messages.
 #[track_caller]
-fn assert_needs_backup(dir: &Path, temp: &TempDir) {
+fn assert_needs_backup(dir: &Path) {
     assert_unproven(dir, "replica-files");
     assert_eq!(outline(&audit(dir, &["."])), ["backup [4,5]", "start [1,4,5]"]);
-
-    let archive = temp.path().join("copy.tar.gz");
-    let packed = Command::new("tar").args(["-Sczf", arg(&archive), "-C", arg(dir), "."]).status();
-    assert!(packed.unwrap().success());
-    assert_eq!(gate(&[&archive]), json!([2, "replica-files"]));
+    assert_eq!(gate_of_archive(dir), json!([2, "replica-files"]));
 }
 
 #[test]
 fn future_replica_that_would_replace_its_source_gets_a_backup() {
-    let (temp, dir) = healthy();
+    let (_temp, dir) = healthy();
     let replica = dir.join("node-5/data/orders-0");
     let future = dir.join("node-5/data/orders-0.26c13a46b2188ad7f01d83e2bfe25a77-future");
     fs::create_dir(&future).unwrap();
     fs::copy(replica.join("partition.metadata"), future.join("partition.metadata")).unwrap();
     fs::write(future.join("00000000000000000000.log"), "").unwrap();
-    assert_needs_backup(&dir, &temp);
+    assert_needs_backup(&dir);
 
     // The move was complete, and only the name is left to change.
     fs::remove_dir_all(&future).unwrap();
@@ -278,11 +317,11 @@ fn future_replica_that_would_replace_its_source_gets_a_backup() {
 
 #[test]
 fn log_start_that_the_replica_does_not_confirm_gets_a_backup() {
-    let (temp, dir) = healthy();
+    let (_temp, dir) = healthy();
     let data = dir.join("node-5/data");
     let epochs = data.join("orders-0/leader-epoch-checkpoint");
     fs::write(data.join("log-start-offset-checkpoint"), "0\n1\norders 0 50\n").unwrap();
-    assert_needs_backup(&dir, &temp);
+    assert_needs_backup(&dir);
 
     // This is what DeleteRecords leaves, and what a restart leaves if that has removed everything.
     fs::write(&epochs, "0\n1\n0 50\n").unwrap();
@@ -303,7 +342,7 @@ fn offset_index_that_misses_the_end_gets_a_backup() {
     };
     for (offset, position) in [(100, 0), (99, 50), (99, 4096)] {
         write_index(offset, position);
-        assert_needs_backup(&dir, &temp);
+        assert_needs_backup(&dir);
     }
 
     // After a crash, Kafka rebuilds it.
@@ -321,11 +360,11 @@ fn offset_index_that_misses_the_end_gets_a_backup() {
 
 #[test]
 fn segment_that_would_expire_by_the_time_of_its_file_gets_a_backup() {
-    let (temp, dir) = healthy();
+    let (_temp, dir) = healthy();
     let index = dir.join("node-5/data/orders-0/00000000000000000000.index");
     fs::write(&index, "").unwrap();
     fs::write(index.with_extension("timeindex"), "").unwrap();
-    assert_needs_backup(&dir, &temp);
+    assert_needs_backup(&dir);
 
     // Kafka then rebuilds both.
     fs::remove_file(index).unwrap();
@@ -353,7 +392,7 @@ fn file_that_kafka_would_swap_in_gets_a_backup() {
     };
     for suffix in ["log.swap", "timeindex.swap"] {
         let (temp, dir) = with_file(suffix);
-        assert_needs_backup(&dir, &temp);
+        assert_needs_backup(&dir);
         let page = kraftlens(["verify", arg(&dir)]).out;
         assert!(page.contains(".swap files of topic orders on broker 5"), "{page}");
 

@@ -2,7 +2,7 @@
 //! `tests/data/chaos/stops.tar.zst`, and `tests/judge follow_advice` follows the steps on real Kafka.
 
 use super::{ALL_NODES, FakeKafka, HOUR_MS, open_cluster};
-use crate::assessed::{assess_path, codes, describe, edits, find};
+use crate::assessed::{assess_only, assess_path, codes, describe, edits, find};
 use crate::cli::{arg, kraftlens};
 use crate::recover::{Drill, append_batch};
 use crate::support::builder::{
@@ -11,7 +11,11 @@ use crate::support::builder::{
 use crate::support::{project, subdirs, unpack};
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::base::problem::{Code, FixAction, When};
+use kraftlens::internal::diagnosis::DiagnoseOptions;
+use kraftlens::internal::evidence::collect;
+use kraftlens::internal::log::ReadDepth;
 use kraftlens::internal::plan::{Action, Assessment, FileEdit};
+use kraftlens::internal::predict::{UnknownReason, Verdict};
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -166,6 +170,46 @@ fn empty_replica_is_stopped_at_once_and_then_gets_a_copy() {
         let command = election.unwrap().to_string();
         assert!(command.ends_with("--topic orders --partition 0"), "{command}");
         assert!(command.contains("05 "), "the stopped broker cannot take it: {command}");
+    }
+}
+
+#[test]
+fn copies_of_a_running_cluster_do_not_put_off_the_stop_of_an_empty_replica() {
+    let (_temp, dir) = saved_cluster("empty-replica-running");
+    let answer = assess_path(&dir);
+    assert_eq!(outline(&answer)[0], "stop [4]", "{}", describe(&answer));
+    assert!(!answer.plan.needs_original_files(0, &answer.cluster));
+
+    for command in ["audit", "info"] {
+        let page = kraftlens([command, arg(&dir)]).out;
+        let (before, _) = page.split_once("Only continue if").unwrap();
+        assert!(before.contains("1. Stop broker 4 now"), "{page}");
+        assert!(!page.contains("does not affect it"), "{page}");
+    }
+}
+
+#[test]
+fn retention_that_was_edited_on_a_running_broker_is_found_before_its_restart() {
+    let archive = project().join("tests/data/answers/proofs.tar.zst");
+    for (name, is_edited) in
+        [("time", true), ("size", true), ("policy", true), ("near-miss", false)]
+    {
+        let temp = tempfile::tempdir().unwrap();
+        let dir = unpack(&archive, &format!("retention/{name}"), temp.path());
+        let now = assess_path(&dir).cluster.best_node().last_record_time().unwrap();
+        let kafka = FakeKafka::at(&[1, 4, 5], now);
+
+        // `audit` reads only the newest segment of a running broker.
+        let mut options = kafka.options();
+        options.internal.partition_depth = ReadDepth::NewestSegment;
+        let evidence = collect(std::slice::from_ref(&dir), &[], &options);
+        let audit = assess_only(evidence, &DiagnoseOptions::default());
+
+        for answer in [audit, kafka.assess(&dir), kafka.assess_bundle(&dir)] {
+            let verdict = &answer.diagnosis.verdict;
+            let is_found = *verdict == Verdict::Unknown(UnknownReason::Retention);
+            assert_eq!(is_found, is_edited, "{name}: {verdict:?}");
+        }
     }
 }
 

@@ -97,11 +97,13 @@ fn add_info_page(report: &CheckReport<'_>, ctx: &Context, page: &mut Page) {
         page.line(rest.join(" "), None);
     }
 
-    let has_problem = report.clusters.iter().any(|it| it.diagnosis.worst_severity().is_some());
+    let has_details = report.clusters.iter().any(|Assessment { diagnosis, .. }| {
+        diagnosis.worst_severity().is_some() || diagnosis.describe_precaution().is_some()
+    });
     // Stdin cannot be read again.
     let can_read_again = check_args.paths.iter().all(|path| path != Path::new("-"));
     let mut footer = None;
-    if has_problem && can_read_again && !check_args.verbose {
+    if has_details && can_read_again && !check_args.verbose {
         let audit = command_for_paths(report, &["audit"], ctx);
         footer = Some(format!("For details, run `{audit}`."));
     }
@@ -132,7 +134,6 @@ fn assumption_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec<Ro
     for clause in clauses {
         rows.push(Row::note(&format!("this answer assumes that {clause}")));
     }
-    // The problems and "Not checked" already say why a simulation without loss is not enough.
     if let Verdict::Unknown(unknown) = diagnosis.simulated {
         let (_, reason) = unknown.code_and_clause();
         rows.push(Row::note(&format!("it is unknown whether a start is safe, because {reason}")));
@@ -218,6 +219,8 @@ fn add_check_page(
         add_first_lines(report, assessment, &causes, page);
         if command == CheckCommand::Verify && report.recovery_plan.is_none() {
             page.add_start_verdict(assessment, report.request.requires_safe_start);
+        } else if assessment.plan.has_only_advice_steps() {
+            page.optional_line(assessment.diagnosis.describe_precaution(), None);
         }
     }
     let first_backup = describe_backup_before_start(assessment, &causes);
@@ -277,8 +280,7 @@ fn add_check_page(
     // The steps that change the voters end with this audit, and the startup is the next one.
     let has_new_voters = assessment.cluster.new_voter_list().is_some();
     // No problem says that a start needs an order or a precaution.
-    let doubt = assessment.diagnosis.doubt.as_ref();
-    let has_hidden_risk = doubt.is_some_and(|doubt| doubt.reason.calls_for_steps());
+    let has_hidden_risk = assessment.diagnosis.risk_on_start().is_some();
     let has_problems = !problems.is_empty() || !hidden.is_empty();
     let is_wanted = has_problems || wants_steps_for_copies || has_new_voters || has_hidden_risk;
     let is_shown = |index| shown.iter().any(|(shown_index, _)| *shown_index == index);

@@ -239,8 +239,8 @@ fn copy_fix(context: &Context<'_>, broker: i32, replicas: &[&Affected<'_>]) -> F
         join_all_with_noun("broker", &Vec::from_iter(sources))
     );
     if has_choice {
-        text +=
-            ". `kraftlens audit` finds that replica if you pass the log directories of all nodes";
+        text += ". Once that broker is stopped, `kraftlens audit` finds that replica if you pass \
+                 the log directories of all nodes";
     }
     Fix::edit_files(text)
 }

@@ -12,7 +12,7 @@ pub(crate) const RULE: Rule = rule!("offline-partition", Severity::Error, Check:
          enough to fix them. Partitions that are only waiting for a broker to come back are \
          reported as broker-down.",
     advice:
-        "If unclean elections are enabled, disable them for the topic until you have decided.\n\
+        "Keep unclean.leader.election.enable false for the topic until you have decided.\n\
          Bring back a broker that is in the partition's ISR or ELR. First run `kraftlens audit` \
          on the directories of all nodes to see whether that is safe, and in what order to \
          start them.\n\
