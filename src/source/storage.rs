@@ -505,6 +505,11 @@ impl FileReader {
         if let Self::Excerpt(excerpt) = self { &excerpt.outline } else { &[] }
     }
 
+    /// See [`Excerpt::has_batch_at`].
+    pub(crate) fn has_outlined_batch_at(&self, position: u32) -> bool {
+        matches!(self, Self::Excerpt(excerpt) if excerpt.has_batch_at(position))
+    }
+
     /// Keeps the reads of this file from pushing a broker's pages out of the cache.
     pub(crate) fn spare_page_cache(&self) {
         if let Self::Disk(file, _) = self {

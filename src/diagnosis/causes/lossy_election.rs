@@ -107,7 +107,7 @@ pub(in crate::diagnosis) fn prevent_unclean_elections(
 fn prevention_fix(names: &str, topics: Vec<String>, command: Option<Command>) -> Fix {
     let instruction = format!(
         "set {UNCLEAN_ELECTION_KEY}=false for {names} now, or the controller could elect a replica \
-         that is missing messages"
+         that is missing messages. You can undo that once every partition has a leader"
     );
     Fix::precaution(Precaution::PreventElection { topics, command }, instruction)
 }

@@ -68,7 +68,7 @@ fn describe_risk(kind: RiskyFile, topics: &str) -> String {
              not confirm"
         ),
         RiskyFile::OffsetIndex => {
-            format!("would look for the end of {topics} with a wrong offset index")
+            format!("would look for the end of {topics} with an offset index that may be wrong")
         }
         RiskyFile::TimeIndex => {
             format!(

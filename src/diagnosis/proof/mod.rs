@@ -195,9 +195,9 @@ impl Proofs {
     /// The first missing proof that an order or a backup makes up for.
     pub(super) fn first_risk(&self) -> Option<&MissingProof> {
         let doubts = [
+            self.no_removals.as_ref().err(),
             self.elections.as_ref().err(),
             self.tails.as_ref().err(),
-            self.no_removals.as_ref().err(),
         ];
         doubts.into_iter().flatten().find(|doubt| doubt.reason.calls_for_steps())
     }

@@ -3,7 +3,7 @@
 use super::wrong_epochs::{EpochRun, add_to_runs};
 use crate::base::bytes::Cursor;
 use crate::base::ids::{Epoch, Offset};
-use crate::log::{BatchHeader, HEADER_SIZE, MERGED_CRC, ReadDepth, read_outline};
+use crate::log::{BatchHeader, HEADER_SIZE, ReadDepth, read_outline};
 use crate::source::{FileReader, Storage};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -161,20 +161,19 @@ impl Segment<'_> {
         let bytes = index.read_at(last * INDEX_ENTRY_BYTES, INDEX_ENTRY_BYTES).ok()?;
         let mut cursor = Cursor::new(&bytes);
         let offset = self.base.plus(i64::from(cursor.u32().ok()?));
-        let position = u64::from(cursor.u32().ok()?);
+        let position = cursor.u32().ok()?;
 
         let file = storage.reader(self.path).ok()?;
-        if offset >= end || position >= file.size() {
+        if offset >= end || u64::from(position) >= file.size() {
             return Some(false);
         }
-        let mut reader = BatchReader::new(file, ReadDepth::SegmentEnds);
-        if let Some(header) = reader.outlined_header_around(position) {
-            // Of merged batches, an outline shows only where the first one begins.
-            return Some(header.crc == MERGED_CRC && offset > header.base_offset);
+        // An outline has no header of its own for most batches.
+        if file.has_outlined_batch_at(position) {
+            return Some(true);
         }
+        let header = BatchReader::new(file, ReadDepth::SegmentEnds).header_at(position.into());
         let offsets = self.base..end;
-        let header = reader.header_at(position).ok()?;
-        Some(header.is_some_and(|it| offsets.contains(&it.base_offset)))
+        Some(header.ok().flatten().is_some_and(|it| offsets.contains(&it.base_offset)))
     }
 
     /// Follows the batches from `position`, where the one with offset `start` is expected.
@@ -330,12 +329,6 @@ impl BatchReader {
         let length = u64::from(header.length);
         let is_complete = length >= min_length && position + length <= self.file.size();
         Ok(is_complete.then_some(header))
-    }
-
-    /// The header in the outline whose bytes include `position`, unless they begin there.
-    fn outlined_header_around(&self, position: u64) -> Option<BatchHeader> {
-        let (start, header) = self.outline.range(..position).next_back()?;
-        (position < start + u64::from(header.length)).then_some(*header)
     }
 
     /// The first batch from `position` on whose CRC is not wrong, and where it begins.

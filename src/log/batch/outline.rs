@@ -7,8 +7,6 @@ use itertools::Itertools as _;
 
 /// Far more than a segment has leaders.
 const MAX_OUTLINE_BYTES: usize = 1000 * HEADER_SIZE;
-/// In place of the CRC, this marks a header that stands for several batches.
-pub(crate) const MERGED_CRC: u32 = 0;
 
 /// Adds the batch at the start of `bytes` to an outline.
 pub(crate) fn add_to_outline(outline: &mut Vec<u8>, bytes: &[u8]) -> Outlined {
@@ -58,7 +56,6 @@ fn merge_last_two(outline: &mut Vec<u8>, next: &BatchHeader) -> Option<()> {
             .length
             .checked_add(second.length)
             .filter(|sum| i32::try_from(*sum).is_ok())?,
-        crc: MERGED_CRC,
         last_offset_delta: last_offset_delta.try_into().ok()?,
         max_timestamp: first.max_timestamp.max(second.max_timestamp),
         producer_id: first.producer_id.max(second.producer_id),

@@ -5,7 +5,7 @@ use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Fix, FixAction, MissingVolume, Precaution, Severity, When};
 use crate::base::text::sentence_to_clause;
 use crate::diagnosis::rules::Property;
-use crate::diagnosis::{Cause, Scope};
+use crate::diagnosis::{Cause, Scope, Situation};
 use crate::evidence::NodeIndex;
 use crate::plan::{Action, Condition, FileEdit, Step};
 use std::collections::HashSet;
@@ -32,6 +32,8 @@ impl Planner<'_> {
             }
 
             for fix in fixes {
+                // Copies may be those of a cluster that is still running.
+                let is_urgent = is_urgent || (fix.is_urgent() && self.may_have_running_broker());
                 let needs_running_cluster =
                     !is_urgent && (cause.scope == Scope::State || needs_leader(&fix));
                 if needs_running_cluster && self.is_start_forbidden() && !self.can_elect(&fix) {
@@ -63,6 +65,12 @@ impl Planner<'_> {
     fn has_urgent_fix(&self, fixes: &[Fix]) -> bool {
         fixes.iter().any(Fix::is_urgent)
             && (self.cluster.has_running_node() || !self.is_start_forbidden())
+    }
+
+    fn may_have_running_broker(&self) -> bool {
+        let mut nodes = self.present_nodes.iter().map(|&node| &self.cluster.nodes[node]);
+        matches!(self.diagnosis.situation, Situation::Running { .. })
+            && !nodes.all(|node| node.is_known_to_be_down())
     }
 
     /// Whether a fix is an unclean election in a cluster that is running. It needs no start, and may
@@ -266,7 +274,7 @@ impl Planner<'_> {
         if self.gets_its_empty_replicas_filled(cause) {
             // The steps are only for the nodes' own files, and a copied broker may still be running.
             let mut fixes = cause.problem.fixes.clone();
-            fixes.retain(Fix::is_urgent_stop);
+            fixes.retain(Fix::is_urgent);
             // The original disk may have messages that no other replica had fetched.
             fixes.push(Fix::mount(MissingVolume::OriginalDisk));
             return fixes;

@@ -99,7 +99,7 @@ impl<'a> LeaderElection<'a> {
         let image = self.inventory.image;
         let view = image.partition_view(partition);
         let mut brokers = Vec::from_iter(view.isr.iter().chain(view.elr.iter()));
-        brokers.retain(|&id| self.is_running(id));
+        brokers.retain(|&id| self.may_be_running(id));
         for (id, directory) in view.replicas.iter().zip(view.directories.iter()) {
             brokers.retain(|&it| it != id || !has_lost_directory(id, directory, image));
         }
@@ -160,6 +160,13 @@ impl<'a> LeaderElection<'a> {
     fn is_late(&self, id: i32) -> bool {
         let broker = self.inventory.brokers.get(&id);
         broker.is_some_and(|broker| self.late_brokers.contains(&broker.index))
+    }
+
+    /// A copy that was not closed counts, as long as the metadata has its broker up.
+    fn may_be_running(&self, id: i32) -> bool {
+        let is_up = self.inventory.image.cluster().brokers().get(&id).is_some_and(|it| !it.fenced);
+        let files = self.inventory.brokers.get(&id);
+        self.is_running(id) || (is_up && files.is_some_and(|it| !it.node.is_known_to_be_down()))
     }
 
     fn is_running(&self, id: i32) -> bool {

@@ -192,7 +192,8 @@ impl PartitionStart<'_> {
             recovery,
             truncated_at: copy.and_then(first_recovered_damage).cloned(),
             doubt: None,
-            awaits_election: self.awaiting_election.contains(&broker.id),
+            awaits_election: self.awaiting_election.contains(&broker.id)
+                && !self.awaits_election_on_new_disk(broker),
             may_be_earlier_copy: may_be_earlier_copy(broker, replica, fault),
             path: copy.or(misplaced).map(ReplicaCopy::path),
             renamed_dir: None,

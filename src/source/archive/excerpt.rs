@@ -3,7 +3,12 @@
 
 use super::UnreadReason;
 use super::retain::Chunk;
+use std::collections::VecDeque;
 use std::io;
+
+/// The last entry of an index can be as far from the end as one fetch of a follower is long. This
+/// is more than 10 MiB of the smallest batches.
+const MAX_BATCH_STARTS: usize = 1 << 18;
 
 /// The end of a file, and an outline of what comes before that.
 #[derive(Debug, Default)]
@@ -15,6 +20,8 @@ pub(crate) struct Excerpt {
     start: u64,
     /// The bytes from `start` on. Zeros at the end may be left out.
     rest: Vec<u8>,
+    /// Some of the bytes at which an outlined batch begins, ascending.
+    batch_starts: VecDeque<u32>,
 }
 
 /// Adds what the bytes in its second argument begin with to the outline in its first.
@@ -34,11 +41,21 @@ impl Excerpt {
     pub(super) fn from_end(file: &[u8], length: usize) -> Self {
         let (before, rest) = file.split_at(file.len().saturating_sub(length));
         let start = before.len() as u64;
-        Self { outline: Vec::new(), size: file.len() as u64, start, rest: rest.to_vec() }
+        Self { size: file.len() as u64, start, rest: rest.to_vec(), ..Self::default() }
     }
 
     pub(super) fn kept_bytes(&self) -> u64 {
         self.rest.len() as u64
+    }
+
+    /// Whether an intact batch is known to begin at this byte. Once the archive is indexed, that is
+    /// known only for the last entry of the offset index.
+    pub(crate) fn has_batch_at(&self, position: u32) -> bool {
+        self.batch_starts.binary_search(&position).is_ok()
+    }
+
+    pub(super) fn forget_starts_except(&mut self, position: Option<u32>) {
+        self.batch_starts = position.into_iter().filter(|&it| self.has_batch_at(it)).collect();
     }
 
     /// Fails for bytes that were not kept.
@@ -88,11 +105,17 @@ impl ExcerptBuilder {
     }
 
     fn outline_rest(&mut self) {
-        let Excerpt { outline, start, rest, .. } = &mut self.excerpt;
+        let Excerpt { outline, start, rest, batch_starts, .. } = &mut self.excerpt;
         let mut covered = 0;
         while let Some(outliner) = self.outliner {
             match outliner(outline, rest.get(covered..).unwrap_or_default()) {
-                Outlined::Bytes(count) => covered = covered.saturating_add(count),
+                Outlined::Bytes(count) => {
+                    if batch_starts.len() == MAX_BATCH_STARTS {
+                        batch_starts.pop_front();
+                    }
+                    batch_starts.extend(u32::try_from(start.saturating_add(covered as u64)));
+                    covered = covered.saturating_add(count);
+                }
                 Outlined::NeedsMore => break,
                 Outlined::Refused => self.outliner = None,
             }

@@ -1,6 +1,7 @@
 //! Indexes an archive's members when it is opened.
 
 use super::excerpt::{Excerpt, ExcerptBuilder};
+use super::indexed_batch::PendingSegment;
 use super::member::DeferredMember;
 use super::retain::{Chunk, RetainDecision, is_named_like_snapshot};
 use super::survey::Surveyor;
@@ -85,6 +86,7 @@ impl Archive {
         let mut links = Vec::new();
         // The data partition directory currently being read.
         let mut data_partition: Option<PathBuf> = None;
+        let mut pending_segment = PendingSegment::default();
         while !self.is_over_budget
             && let Some(entry) = tar.next()
         {
@@ -137,14 +139,19 @@ impl Archive {
                 _ => entry.size,
             };
             let is_retained = matches!(data, MemberData::Plain { .. }) && contents.is_none();
+            let is_outlined = matches!(&data, MemberData::Excerpt(it) if !it.outline.is_empty());
             if !self.try_add_member(entry.name.clone(), size, data, entry.permissions) {
                 break;
+            }
+            if is_outlined {
+                pending_segment.add(&entry.name, self);
             }
             // Every file of a bundle is read, to check it against the manifest.
             if is_retained && !self.is_bundle {
                 self.compress_older_snapshots(&entry.name);
             }
         }
+        pending_segment.finish(self);
         for damage in tar.finish() {
             self.report_damage(damage);
         }

@@ -12,6 +12,7 @@ mod cache;
 mod compressed;
 mod excerpt;
 mod index;
+mod indexed_batch;
 mod member;
 mod member_buffer;
 mod pool;

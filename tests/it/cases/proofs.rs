@@ -5,7 +5,7 @@ use super::absent_configs::outline;
 use super::broker_starts::{audit, broker_down_fixes};
 use crate::assessed::assess_path;
 use crate::cli::{arg, codes, items, kraftlens};
-use crate::support::{copy_dir, project, subdirs, unpack};
+use crate::support::{copy_dir, project, subdirs, unpack, walk};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -225,6 +225,32 @@ fn batches_that_were_never_acknowledged_or_still_being_replicated_may_go() {
         assert_safe(&dir);
         assert_eq!(gate_of_archive(&dir), json!([0, null]), "{name}");
     }
+}
+
+#[test]
+fn index_entry_inside_a_batch_is_found_in_an_archive_of_any_order() {
+    let (temp, dir) = saved("rolling-stop/idempotent");
+    let gates_of_both_orders = || {
+        let mut files = walk(&dir);
+        files.sort();
+        [files.clone(), files.into_iter().rev().collect()].map(|files| {
+            let archive = temp.path().join("copy.tar.gz");
+            let names = files.iter().map(|file| file.strip_prefix(&dir).unwrap());
+            let mut tar = Command::new("tar");
+            tar.args(["-Sczf", arg(&archive), "-C", arg(&dir)]).args(names);
+            assert!(tar.status().unwrap().success());
+            gate(&[&archive])
+        })
+    };
+    assert_eq!(gates_of_both_orders(), [json!([0, null]), json!([0, null])]);
+
+    let index = dir.join("node-4/data/idem-0/00000000000000000000.index");
+    let mut bytes = fs::read(&index).unwrap();
+    *bytes.last_mut().unwrap() ^= 1;
+    fs::write(index, bytes).unwrap();
+    let expected = json!([2, "replica-files"]);
+    assert_eq!(gate(&[&dir]), expected);
+    assert_eq!(gates_of_both_orders(), [expected.clone(), expected]);
 }
 
 #[test]

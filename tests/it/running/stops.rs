@@ -189,6 +189,33 @@ fn copies_of_a_running_cluster_do_not_put_off_the_stop_of_an_empty_replica() {
 }
 
 #[test]
+fn urgent_steps_come_first_on_copies_whatever_the_plan() {
+    let (_temp, needs_recovery) = saved_cluster("empty-replica-and-two-followers");
+    let (_temp, with_short_copy) = copy_awaiting_election(5);
+    for dir in [needs_recovery, with_short_copy] {
+        let answer = assess_path(&dir);
+        assert_eq!(outline(&answer)[0], "stop [4]", "{}", describe(&answer));
+        assert!(text_of(&answer, "stop").contains("broker 4 now"), "{}", describe(&answer));
+        assert!(!answer.plan.needs_original_files(0, &answer.cluster));
+    }
+
+    let (_temp, dir) = copy_awaiting_election(6);
+    assert_eq!(outline(&assess_path(&dir)), ["wait []"]);
+}
+
+#[test]
+fn stop_of_an_empty_replica_does_not_set_off_an_unclean_election() {
+    let (_temp, dir) = saved_cluster("empty-replica-and-two-followers");
+    set_unclean_elections(&dir, 1, "true");
+    let running = assess_running(&dir, &[1, 4, 5, 6]);
+    for answer in [running, assess_path(&dir), assess_path(&dir.join("node-1"))] {
+        let text = describe(&answer);
+        assert_eq!(outline(&answer)[..2], ["disable-unclean-elections []", "stop [4]"], "{text}");
+        assert!(!text_of(&answer, "stop").contains("would lose messages"), "{text}");
+    }
+}
+
+#[test]
 fn retention_that_was_edited_on_a_running_broker_is_found_before_its_restart() {
     let archive = project().join("tests/data/answers/proofs.tar.zst");
     for (name, is_edited) in

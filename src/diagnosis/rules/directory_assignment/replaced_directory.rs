@@ -1,4 +1,5 @@
 use crate::diagnosis::backup_fix;
+use crate::diagnosis::causes::lossy_election::prevent_unclean_elections;
 use crate::diagnosis::rules::framework::*;
 use crate::evidence::ReplicaContents;
 use crate::model::availability::ReplacedReplica;
@@ -142,6 +143,17 @@ fn advise_before_election(
     violations.add_note(
         "Kafka would elect the new replica at its next leader balancing, by default within 5 minutes",
     );
+
+    // With unclean elections, the stop would make the controller elect any other replica at once.
+    let topics = waiting.iter().filter(|it| it.partition.replica_count() > 1);
+    let topics = topics.filter_map(|it| context.image().topics().by_id(it.topic));
+    let unclean = topics.filter(|topic| context.unclean_elections.is_enabled(topic));
+    let names = unclean.map(|topic| &**topic.name()).collect();
+    if !context.is_before_shutdown {
+        for fix in prevent_unclean_elections(context.image(), &names) {
+            violations.add_fix(fix);
+        }
+    }
 
     let stop = format!("stop {brokers} now");
     violations.add_fix(Fix::stop(Downtime::Urgent, to_node_ids(&ids), stop));

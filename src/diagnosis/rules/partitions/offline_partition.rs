@@ -139,7 +139,7 @@ fn fix_for(prediction: ElectionPrediction, partition: &PartitionContext<'_>, cou
         ))
         .command(election),
         ElectionPrediction::UncleanElection => Fix::inspect(format!(
-            "run `kraftlens audit` again with all nodes to see how to give {name} a leader"
+            "run `kraftlens audit` on all nodes afterwards, to see how to give {name} a leader"
         )),
         ElectionPrediction::NoCompleteReplica => Fix::new(format!(
             "elect {leader} as leader of {name}. Any messages that broker does not have would be \

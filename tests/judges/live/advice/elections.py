@@ -4,6 +4,7 @@ import time
 
 from judges.live.advice.last_copies import SETTINGS, Rescuer, check_the_end, is_offline
 from judges.live.advice.needed_nodes import (
+    check_all_messages_are_kept,
     check_messages,
     continue_without_original_disk,
     copy_replica_of_broker_5,
@@ -67,3 +68,18 @@ def shorter_copy_with_unclean_elections(c):
     rescuer = continue_without_original_disk(c, [1, 4, 5, 6], first_steps=[DISABLE, "stop"])
     check_messages(c, rescuer, 100)
     check_the_end(c)
+
+
+@story_on_both_releases
+def empty_replica_with_unclean_elections(c):
+    """The same, but broker 4 is empty. Broker 6 has all messages."""
+    lose_original_disk(c, "4:5:6")
+    enable_unclean_elections(c)
+
+    rescuer = Rescuer(c, harmful=[4])
+    for step in c.audit("running").steps[:2]:
+        rescuer.take_step(step["action"]["fix"], step, None)
+    c.check("broker 4 is stopped, and no other is elected", 4 not in c.running and is_offline(c))
+
+    continue_without_original_disk(c, [1, 4, 5, 6])
+    check_all_messages_are_kept(c)
