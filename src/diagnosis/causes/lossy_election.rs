@@ -81,7 +81,7 @@ pub(in crate::diagnosis) fn stop_before_election(
 }
 
 /// A topic's own config overrides every default, and the controller reads it at each election.
-// Checked with Kafka 3.9.2 and 4.4.0: the wait left 50 of 100 messages, and this step kept all.
+// Checked with Kafka 3.9.2 and 4.4.0: without this step, a replica with 50 of 100 messages won.
 pub(in crate::diagnosis) fn prevent_unclean_elections(
     image: &Image,
     topics: &BTreeSet<&str>,

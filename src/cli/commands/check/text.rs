@@ -134,6 +134,7 @@ fn assumption_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec<Ro
     for clause in clauses {
         rows.push(Row::note(&format!("this answer assumes that {clause}")));
     }
+    // The problems and "Not checked" already say why a simulation without loss is not enough.
     if let Verdict::Unknown(unknown) = diagnosis.simulated {
         let (_, reason) = unknown.code_and_clause();
         rows.push(Row::note(&format!("it is unknown whether a start is safe, because {reason}")));
