@@ -119,9 +119,7 @@ impl BrokerRetention {
     /// `None` if the node has no partitions, or its file does not show the settings.
     fn new(node: &Node, image: &Image) -> Option<Self> {
         let file = node.config.as_ref().filter(|file| file.is_complete())?;
-        if node.partition_dirs().next().is_none() {
-            return None;
-        }
+        node.partition_dirs().next()?;
 
         let id = node.id()?;
         let configs = EffectiveConfigs::new(image, Some(file));
