@@ -532,12 +532,12 @@ impl Diagnosis {
         self.doubt.as_ref().and(self.proofs.first_risk())
     }
 
-    /// That risk as a line, if no problem would say so. The replicas of a running cluster end
-    /// differently all the time, so there only a restart that would remove messages counts.
-    pub(crate) fn describe_precaution(&self) -> Option<String> {
+    /// That risk as a line, if no problem would say so. A running cluster has such risks for a
+    /// moment all the time, as after a purge of a topic, so there only an edited limit counts.
+    pub fn describe_precaution(&self) -> Option<String> {
         let is_stopped = matches!(self.situation, Situation::Stopped { .. });
-        let removes_messages = self.removals.iter().any(|it| !it.needs_newer_bundle);
-        if !(is_stopped || removes_messages) || self.worst_severity().is_some() {
+        let has_edited_limit = self.removals.iter().any(|it| it.is_written_limit);
+        if !(is_stopped || has_edited_limit) || self.worst_severity().is_some() {
             return None;
         }
         Some(self.risk_on_start()?.explain("A start needs a precaution"))

@@ -36,6 +36,8 @@ pub(super) fn find_overdue_segments(cluster: &Cluster, image: &Image) -> Vec<Rem
                 .entry(overdue.setting.to_owned())
                 .or_insert_with_key(|it| Removal::new(RemovalCause::Retention(it.clone())));
             found.needs_newer_bundle &= overdue.lacks_sizes;
+            found.is_written_limit |=
+                !overdue.lacks_sizes && broker.has_written_limit(overdue.setting);
             found.add(broker.id, dir, partition, image);
         }
     }
@@ -53,6 +55,8 @@ struct Inherited {
     value: String,
     /// The line that sets it. `None` for a dynamic config, which the broker has run with.
     in_file: Option<String>,
+    /// False if the file only leaves it to the default.
+    is_written: bool,
 }
 
 impl Inherited {
@@ -71,12 +75,13 @@ impl Inherited {
         }
 
         let Setting { source, key: name, value, .. } = setting;
-        let in_file = match node.config.as_ref()?.get(&name) {
+        let written = node.config.as_ref()?.get(&name);
+        let in_file = match written {
             _ if source < ConfigSource::File => None,
             Some(written) => Some(format!("{name}={}", written.trim())),
             None => Some(format!("the default of {name}")),
         };
-        Some(Self { key, value: value?, in_file })
+        Some(Self { key, value: value?, in_file, is_written: written.is_some() })
     }
 
     /// The value for a topic, and the line of the file that it comes from.
@@ -137,6 +142,11 @@ impl BrokerRetention {
             millis: Inherited::new(&configs, &file_only, node, "retention.ms")?,
             bytes: Inherited::new(&configs, &file_only, node, "retention.bytes")?,
         })
+    }
+
+    fn has_written_limit(&self, setting: &str) -> bool {
+        let mut limits = [&self.millis, &self.bytes].into_iter();
+        limits.any(|limit| limit.is_written && limit.in_file.as_deref() == Some(setting))
     }
 
     fn for_topic(&self, image: &Image, topic: &Topic) -> TopicRetention<'_> {

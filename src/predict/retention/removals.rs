@@ -31,6 +31,8 @@ pub struct Removal {
     pub holders: BTreeSet<NodeId>,
     /// Whether it takes a newer bundle to tell, for all of those partitions.
     pub(crate) needs_newer_bundle: bool,
+    /// Whether the cause is a limit that is written in a file, and so most likely an edit.
+    pub(crate) is_written_limit: bool,
 }
 
 impl Removal {
@@ -41,6 +43,7 @@ impl Removal {
             partitions: BTreeSet::new(),
             holders: BTreeSet::new(),
             needs_newer_bundle: true,
+            is_written_limit: false,
         }
     }
 

@@ -49,13 +49,19 @@ impl Excerpt {
     }
 
     /// Whether an intact batch is known to begin at this byte. Once the archive is indexed, that is
-    /// known only for the last entry of the offset index.
+    /// known only where the offset index ends.
     pub(crate) fn has_batch_at(&self, position: u32) -> bool {
         self.batch_starts.binary_search(&position).is_ok()
     }
 
-    pub(super) fn forget_starts_except(&mut self, position: Option<u32>) {
-        self.batch_starts = position.into_iter().filter(|&it| self.has_batch_at(it)).collect();
+    pub(super) fn keep_only_start(&mut self, position: u32) {
+        self.batch_starts.retain(|&start| start == position);
+        self.batch_starts.shrink_to_fit();
+    }
+
+    pub(super) fn keep_last_starts(&mut self, count: usize) {
+        self.batch_starts.drain(..self.batch_starts.len().saturating_sub(count));
+        self.batch_starts.shrink_to_fit();
     }
 
     /// Fails for bytes that were not kept.

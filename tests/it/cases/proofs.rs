@@ -230,10 +230,12 @@ fn batches_that_were_never_acknowledged_or_still_being_replicated_may_go() {
 #[test]
 fn index_entry_inside_a_batch_is_found_in_an_archive_of_any_order() {
     let (temp, dir) = saved("rolling-stop/idempotent");
-    let gates_of_both_orders = || {
+    let gates_of_each_order = || {
         let mut files = walk(&dir);
         files.sort();
-        [files.clone(), files.into_iter().rev().collect()].map(|files| {
+        let mut indexes_last = files.clone();
+        indexes_last.sort_by_key(|file| file.extension().is_some_and(|it| it == "index"));
+        [files.clone(), files.into_iter().rev().collect(), indexes_last].map(|files| {
             let archive = temp.path().join("copy.tar.gz");
             let names = files.iter().map(|file| file.strip_prefix(&dir).unwrap());
             let mut tar = Command::new("tar");
@@ -242,7 +244,7 @@ fn index_entry_inside_a_batch_is_found_in_an_archive_of_any_order() {
             gate(&[&archive])
         })
     };
-    assert_eq!(gates_of_both_orders(), [json!([0, null]), json!([0, null])]);
+    assert_eq!(gates_of_each_order(), [(); 3].map(|()| json!([0, null])));
 
     let index = dir.join("node-4/data/idem-0/00000000000000000000.index");
     let mut bytes = fs::read(&index).unwrap();
@@ -250,7 +252,7 @@ fn index_entry_inside_a_batch_is_found_in_an_archive_of_any_order() {
     fs::write(index, bytes).unwrap();
     let expected = json!([2, "replica-files"]);
     assert_eq!(gate(&[&dir]), expected);
-    assert_eq!(gates_of_both_orders(), [expected.clone(), expected]);
+    assert_eq!(gates_of_each_order(), [(); 3].map(|()| expected.clone()));
 }
 
 #[test]

@@ -216,6 +216,30 @@ fn stop_of_an_empty_replica_does_not_set_off_an_unclean_election() {
 }
 
 #[test]
+fn running_cluster_is_warned_of_an_edited_limit_but_not_of_a_purge() {
+    let line_for = |change: &dyn Fn(&Path)| {
+        let (_temp, dir) = saved_cluster("power-cut");
+        change(&dir);
+        let answer = assess_running(&dir, &[1, 4, 5]);
+        assert_eq!(answer.diagnosis.removals.len(), 1, "{}", describe(&answer));
+        answer.diagnosis.describe_precaution()
+    };
+    let append_to_brokers = |dir: &Path, line| {
+        for broker in ["node-4", "node-5"] {
+            append(&dir.join(broker).join("server.properties"), line);
+        }
+    };
+
+    let edited = line_for(&|dir| append_to_brokers(dir, "log.retention.ms=1"));
+    assert!(edited.unwrap().contains("log.retention.ms=1"));
+    let purged = line_for(&|dir| {
+        append_to_brokers(dir, "log.retention.check.interval.ms=1");
+        append_batch(&dir.join("node-1"), &[config(2, "orders", "retention.ms", Some("1"))]);
+    });
+    assert_eq!(purged, None);
+}
+
+#[test]
 fn retention_that_was_edited_on_a_running_broker_is_found_before_its_restart() {
     let archive = project().join("tests/data/answers/proofs.tar.zst");
     for (name, is_edited) in
