@@ -533,10 +533,10 @@ impl Diagnosis {
     }
 
     /// That risk as a line, if no problem would say so. A running cluster has such risks for a
-    /// moment all the time, as after a purge of a topic, so there only an edited limit counts.
+    /// moment all the time, as before a compaction, so there only an edited limit counts.
     pub fn describe_precaution(&self) -> Option<String> {
         let is_stopped = matches!(self.situation, Situation::Stopped { .. });
-        let has_edited_limit = self.removals.iter().any(|it| it.is_written_limit);
+        let has_edited_limit = self.removals.iter().any(|it| it.is_edited_limit);
         if !(is_stopped || has_edited_limit) || self.worst_severity().is_some() {
             return None;
         }

@@ -8,7 +8,7 @@ use crate::base::problem::{Code, Command, Downtime, Fix, FixAction, Precaution};
 use crate::base::text::join_with_noun;
 use crate::diagnosis::backup_fix;
 use crate::evidence::Cluster;
-use crate::image::Image;
+use crate::image::{Image, Topic};
 use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
 use crate::model::availability::{UNCLEAN_ELECTION_KEY, UncleanElectionPolicy};
 use crate::model::nodes::admin_endpoints;
@@ -17,6 +17,7 @@ use std::collections::BTreeSet;
 
 /// Each topic has a command of its own.
 const MAX_COMMANDS: usize = 10;
+const ALL_AFFECTED_TOPICS: &str = "each topic that has an offline partition";
 
 /// Replaces that wait with the stop of the brokers that would be elected.
 pub(in crate::diagnosis) fn stop_instead_of_waiting(
@@ -67,16 +68,39 @@ fn find_fixes(cluster: &Cluster, outcome: &Outcome) -> Option<Vec<Fix>> {
 pub(in crate::diagnosis) fn stop_before_election(
     cluster: &Cluster,
     brokers: Vec<NodeId>,
-    mut topics: BTreeSet<&str>,
+    topics: BTreeSet<&str>,
 ) -> Vec<Fix> {
-    // With unclean elections, the stop would make the controller elect another replica at once.
     let image = cluster.best_node().state().image();
     let policy = UncleanElectionPolicy::from_files(image, &cluster.server_properties(&[]));
+    let stop = format!("stop {} now, before the next election", join_with_noun("broker", &brokers));
+    stop_without_unclean_election(image, &policy, topics, brokers, stop)
+}
+
+/// An urgent stop of the next leaders of these topics. With unclean elections, it would make the
+/// controller elect any other replica at once.
+pub(in crate::diagnosis) fn stop_without_unclean_election(
+    image: &Image,
+    policy: &UncleanElectionPolicy<'_>,
+    mut topics: BTreeSet<&str>,
+    brokers: Vec<NodeId>,
+    mut instruction: String,
+) -> Vec<Fix> {
+    // With a single other replica, there is no shorter one to elect.
+    let is_in_doubt = |topic: &Topic| {
+        let has_choice = topic.partitions().iter().any(|it| it.replica_count() > 2);
+        has_choice && !policy.is_enabled(topic) && !policy.is_setting_known(topic)
+    };
+    // They are off by default, and a delay costs more, so a doubt gets no step before the stop.
+    if topics.iter().filter_map(|name| image.topics().by_name(name)).any(|it| is_in_doubt(it)) {
+        instruction += &format!(
+            ". If you know that the controllers allow unclean elections, first set \
+             {UNCLEAN_ELECTION_KEY}=false for {ALL_AFFECTED_TOPICS}"
+        );
+    }
+
     topics.retain(|name| image.topics().by_name(name).is_some_and(|it| policy.is_enabled(it)));
     let mut fixes = prevent_unclean_elections(image, &topics);
-
-    let stop = format!("stop {} now, before the next election", join_with_noun("broker", &brokers));
-    fixes.push(Fix::stop(Downtime::Urgent, brokers, stop));
+    fixes.push(Fix::stop(Downtime::Urgent, brokers, instruction));
     fixes
 }
 
@@ -88,7 +112,7 @@ pub(in crate::diagnosis) fn prevent_unclean_elections(
 ) -> Vec<Fix> {
     if topics.len() > MAX_COMMANDS {
         let topics = topics.iter().map(|&topic| topic.to_owned()).collect();
-        return vec![prevention_fix("each topic that has an offline partition", topics, None)];
+        return vec![prevention_fix(ALL_AFFECTED_TOPICS, topics, None)];
     }
 
     let endpoints = admin_endpoints(image);

@@ -30,8 +30,7 @@ pub(super) fn prove_tails(tails: &[ExposedTail]) -> Proven<Tails> {
 }
 
 pub(super) fn prove_no_removals(removals: &[Removal]) -> Proven<NoRemovals> {
-    let Some(first) =
-        removals.iter().min_by_key(|it| (it.needs_newer_bundle, !it.is_written_limit))
+    let Some(first) = removals.iter().min_by_key(|it| (it.needs_newer_bundle, !it.is_edited_limit))
     else {
         return Ok(NoRemovals(()));
     };

@@ -3,9 +3,10 @@
 use crate::base::ids::NodeId;
 use crate::image::Image;
 use crate::kafka::admin_commands::Endpoints;
+use crate::kafka::codes::SecurityProtocol;
 use crate::source::RecordRef;
 
-/// The first listener of a broker, preferably one that is up, and of each voter.
+/// A listener of a broker, preferably one that is up, and the first of each voter.
 pub(crate) fn admin_endpoints(image: &Image) -> Endpoints {
     admin_endpoints_without(image, &[])
 }
@@ -14,8 +15,7 @@ pub(crate) fn admin_endpoints(image: &Image) -> Endpoints {
 pub(crate) fn admin_endpoints_without(image: &Image, stopped: &[i32]) -> Endpoints {
     let brokers = image.cluster().brokers().values().filter(|it| !stopped.contains(&it.id));
     let active = brokers.clone().filter(|broker| !broker.fenced && !broker.in_controlled_shutdown);
-    let broker =
-        active.chain(brokers).find_map(|broker| registered_address(image, broker.registration));
+    let broker = active.chain(brokers).find_map(|it| client_address(image, it.registration));
     let controllers =
         image.quorum().voter_ids().into_iter().filter_map(|id| voter_address(image, id)).collect();
     Endpoints { broker, controllers }
@@ -39,6 +39,14 @@ pub(crate) fn only_broker_address(image: &Image, id: i32) -> Option<String> {
         return None;
     }
     registered_address(image, registration)
+}
+
+/// A printed command has no credentials, so it prefers a listener that needs none.
+fn client_address(image: &Image, registration: RecordRef) -> Option<String> {
+    let endpoints = image.records().broker_record(registration)?.end_points;
+    let best =
+        endpoints.iter().min_by_key(|it| it.security_protocol != SecurityProtocol::PLAINTEXT.0)?;
+    address_if_valid_host(&best.host.to_str(), best.port)
 }
 
 fn registered_address(image: &Image, registration: RecordRef) -> Option<String> {

@@ -63,6 +63,8 @@ pub(in crate::plan) struct Cost<'a> {
     pub(super) harm: Harm,
     /// The worst effect as a clause, such as `orders-0 would go offline`. `None` if there is none.
     pub(in crate::plan) effect: Option<String>,
+    /// Whether it also loses messages if the controllers' unseen configs enable unclean elections.
+    pub(super) is_lossy_if_unclean: bool,
     /// The nodes that are down when it happens.
     pub(super) culprits: Vec<i32>,
     /// The partitions that lose messages, by topic name and number.
@@ -148,6 +150,7 @@ impl<'a> WhatIf<'a> {
                 total.culprits = cost.culprits;
             }
             total.harm.add(cost.harm);
+            total.is_lossy_if_unclean |= cost.is_lossy_if_unclean;
             total.lossy_partitions.extend(cost.lossy_partitions);
             total.lossy_leaders.extend(cost.lossy_leaders);
             total.missed_nodes.extend(cost.missed_nodes);
@@ -208,6 +211,8 @@ impl<'a> WhatIf<'a> {
             self.add_partition(&mut cost, partition);
         }
         cost.effect = describe_partitions(&affected);
+        cost.is_lossy_if_unclean =
+            affected.iter().any(|it| !it.partition.is_offline() && outage.may_elect_uncleanly(it));
 
         let is_at_risk = outage.quorum.is_at_risk() && interruption.restarted.is_empty();
         let mut cut_off = outage.could_be_cut_off.iter();

@@ -27,6 +27,7 @@ use remedy::Remedies;
 use std::collections::BTreeSet;
 
 const IF_LOSS_IS_ACCEPTED: &str = "if you accept that this loses messages";
+const PRICE_IF_UNCLEAN: &str = "If the controllers allow unclean elections, that loses messages";
 const PRICE_IN_ZOOKEEPER_MODE: &str = "Only ZooKeeper knows which partitions need a broker, so \
     restart one at a time, and only while all replicas are in sync";
 
@@ -370,6 +371,9 @@ fn describe_price(
             sentence += &format!(", unless {nodes} {has} caught up by then");
         }
         sentences.push(sentence);
+    }
+    if cost.is_lossy_if_unclean {
+        sentences.push(PRICE_IF_UNCLEAN.to_owned());
     }
     (!sentences.is_empty()).then(|| sentences.join(". "))
 }

@@ -383,6 +383,15 @@ impl<'a> Outage<'a> {
         ElectionOutcome { leader, is_unclean: lacks_messages, isr, candidates, unclean_on_return }
     }
 
+    /// Whether a partition that loses its leader would get one that lacks messages, if the
+    /// controllers' unseen configs enable unclean elections.
+    pub(crate) fn may_elect_uncleanly(&self, affected: &AffectedPartition<'a>) -> bool {
+        let AffectedPartition { topic, partition, impact, .. } = *affected;
+        impact == Impact::NoLeader
+            && !self.cluster.unclean_policy.is_setting_known(topic)
+            && !self.predict_election(topic, partition).candidates.out_of_sync_active.is_empty()
+    }
+
     /// How many of the complete replicas that failed together are electable when they return.
     /// Brokers are fenced one at a time, and one that leaves while enough others are in sync no
     /// longer counts as complete.

@@ -8,9 +8,8 @@ use crate::base::ids::NodeId;
 use crate::evidence::log_dirs::{LogDir, PartitionDir, PartitionSummary};
 use crate::evidence::{Cluster, Node};
 use crate::image::{Image, Topic};
-use crate::model::effective_configs::{
-    ConfigSource, EffectiveConfigs, Setting, topic_config_override,
-};
+use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, Setting};
+use crate::source::RecordRef;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -26,7 +25,7 @@ pub(super) fn find_overdue_segments(cluster: &Cluster, image: &Image) -> Vec<Rem
         for (disk, dir) in node.partition_dirs().filter(|(_, dir)| dir.suffix.is_none()) {
             let Some(id) = dir.valid_topic_id() else { continue };
             let known = by_topic.entry(id).or_insert_with(|| {
-                image.topics().by_id(id).map(|topic| (topic, broker.for_topic(image, topic)))
+                image.topics().by_id(id).map(|topic| (topic, broker.for_topic(topic)))
             });
             let Some((topic, retention)) = known else { continue };
             let Some(overdue) = broker.check(retention, disk, dir) else { continue };
@@ -35,9 +34,8 @@ pub(super) fn find_overdue_segments(cluster: &Cluster, image: &Image) -> Vec<Rem
             let found = by_setting
                 .entry(overdue.setting.to_owned())
                 .or_insert_with_key(|it| Removal::new(RemovalCause::Retention(it.clone())));
-            found.needs_newer_bundle &= overdue.lacks_sizes;
-            found.is_written_limit |=
-                !overdue.lacks_sizes && broker.has_written_limit(overdue.setting);
+            found.needs_newer_bundle &= overdue.evidence == Evidence::LacksSizes;
+            found.is_edited_limit |= overdue.evidence == Evidence::EditedLimit;
             found.add(broker.id, dir, partition, image);
         }
     }
@@ -46,7 +44,18 @@ pub(super) fn find_overdue_segments(cluster: &Cluster, image: &Image) -> Vec<Rem
 
 struct Overdue<'a> {
     setting: &'a str,
-    lacks_sizes: bool,
+    evidence: Evidence,
+}
+
+/// The strongest comes first.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Evidence {
+    /// No broker that ran with this limit would still have those segments.
+    EditedLimit,
+    /// A running broker can also be in this state for a while.
+    Ambiguous,
+    /// An older bundle does not have the sizes of the segments.
+    LacksSizes,
 }
 
 /// A topic config that a broker gives to the topics without their own.
@@ -55,8 +64,8 @@ struct Inherited {
     value: String,
     /// The line that sets it. `None` for a dynamic config, which the broker has run with.
     in_file: Option<String>,
-    /// False if the file only leaves it to the default.
-    is_written: bool,
+    /// The record of a dynamic config.
+    record: Option<RecordRef>,
 }
 
 impl Inherited {
@@ -74,43 +83,57 @@ impl Inherited {
             setting = file_only.inherited_topic_settings(broker, key).into_iter().next()?;
         }
 
-        let Setting { source, key: name, value, .. } = setting;
-        let written = node.config.as_ref()?.get(&name);
-        let in_file = match written {
+        let Setting { source, key: name, value, record } = setting;
+        let in_file = match node.config.as_ref()?.get(&name) {
             _ if source < ConfigSource::File => None,
             Some(written) => Some(format!("{name}={}", written.trim())),
             None => Some(format!("the default of {name}")),
         };
-        Some(Self { key, value: value?, in_file, is_written: written.is_some() })
+        Some(Self { key, value: value?, in_file, record })
     }
 
-    /// The value for a topic, and the line of the file that it comes from.
-    fn for_topic(&self, image: &Image, topic: &Topic) -> (String, Option<&str>) {
-        match topic_config_override(image, topic, self.key) {
-            Some(value) => (value.into_owned(), None),
-            None => (self.value.clone(), self.in_file.as_deref()),
+    /// The value that a topic has.
+    fn for_topic(&self, image: &Image, topic: &Topic) -> Applied<'_, String> {
+        let record = image.configs().for_topic(topic.name()).and_then(|it| it.get(self.key));
+        let record = record.copied();
+        match record.and_then(|it| image.config_value(it)) {
+            Some(value) => Applied { value: value.into_owned(), in_file: None, record },
+            None => Applied {
+                value: self.value.clone(),
+                in_file: self.in_file.as_deref(),
+                record: self.record,
+            },
         }
     }
 
     /// The same for a limit. `None` if there is none.
-    fn limit_for(&self, image: &Image, topic: &Topic) -> Option<(i64, Option<&str>)> {
-        let (value, in_file) = self.for_topic(image, topic);
-        let limit: i64 = value.trim().parse().ok()?;
-        (limit >= 0).then_some((limit, in_file))
+    fn limit_for(&self, image: &Image, topic: &Topic) -> Option<Applied<'_, i64>> {
+        let Applied { value, in_file, record } = self.for_topic(image, topic);
+        let value: i64 = value.trim().parse().ok()?;
+        (value >= 0).then_some(Applied { value, in_file, record })
     }
 }
 
-/// The settings of one topic on a broker, each with the line of the file that it comes from.
+/// A topic's value, with the line of the file or the record that it comes from.
+#[derive(Clone, Copy)]
+struct Applied<'a, T> {
+    value: T,
+    in_file: Option<&'a str>,
+    record: Option<RecordRef>,
+}
+
+/// The settings of one topic on a broker.
 struct TopicRetention<'a> {
     compacts: bool,
     deletes: bool,
     policy_in_file: Option<&'a str>,
-    millis: Option<(i64, Option<&'a str>)>,
-    bytes: Option<(i64, Option<&'a str>)>,
+    millis: Option<Applied<'a, i64>>,
+    bytes: Option<Applied<'a, i64>>,
 }
 
 /// What decides which segments a broker removes at its next start.
-struct BrokerRetention {
+struct BrokerRetention<'i> {
+    image: &'i Image,
     id: NodeId,
     /// In milliseconds since 1970.
     last_record: i64,
@@ -120,9 +143,9 @@ struct BrokerRetention {
     bytes: Inherited,
 }
 
-impl BrokerRetention {
+impl<'i> BrokerRetention<'i> {
     /// `None` if the node has no partitions, or its file does not show the settings.
-    fn new(node: &Node, image: &Image) -> Option<Self> {
+    fn new(node: &Node, image: &'i Image) -> Option<Self> {
         let file = node.config.as_ref().filter(|file| file.is_complete())?;
         node.partition_dirs().next()?;
 
@@ -135,6 +158,7 @@ impl BrokerRetention {
         // A broker that has lost its metadata log stopped no later than the others.
         let last_record = node.last_record_time().unwrap_or(image.provenance().time);
         Some(Self {
+            image,
             id,
             last_record: last_record.0,
             check_interval_ms: intervals.first()?.value.as_ref()?.trim().parse().ok()?,
@@ -144,20 +168,15 @@ impl BrokerRetention {
         })
     }
 
-    fn has_written_limit(&self, setting: &str) -> bool {
-        let mut limits = [&self.millis, &self.bytes].into_iter();
-        limits.any(|limit| limit.is_written && limit.in_file.as_deref() == Some(setting))
-    }
-
-    fn for_topic(&self, image: &Image, topic: &Topic) -> TopicRetention<'_> {
-        let (policy, policy_in_file) = self.policy.for_topic(image, topic);
-        let policy = policy.to_lowercase();
+    fn for_topic(&self, topic: &Topic) -> TopicRetention<'_> {
+        let Applied { value, in_file, .. } = self.policy.for_topic(self.image, topic);
+        let policy = value.to_lowercase();
         TopicRetention {
             compacts: policy.contains("compact"),
             deletes: policy.contains("delete"),
-            policy_in_file,
-            millis: self.millis.limit_for(image, topic),
-            bytes: self.bytes.limit_for(image, topic),
+            policy_in_file: in_file,
+            millis: self.millis.limit_for(self.image, topic),
+            bytes: self.bytes.limit_for(self.image, topic),
         }
     }
 
@@ -172,42 +191,58 @@ impl BrokerRetention {
         if log.end_offset <= log.start_offset.max(checkpointed.log_start.unwrap_or_default()) {
             return None;
         }
-        let policy_in_file = topic.policy_in_file;
+        let was_compacted = checkpointed.cleaned.is_some();
 
         // Kafka: the cleaner takes up a log that it has never cleaned within seconds.
-        if let Some(setting) = policy_in_file
+        if let Some(setting) = topic.policy_in_file
             && topic.compacts
             && has_closed_segment(log)
-            && checkpointed.cleaned.is_none()
+            && !was_compacted
         {
-            return Some(Overdue { setting, lacks_sizes: false });
+            return Some(Overdue { setting, evidence: Evidence::Ambiguous });
         }
         if !topic.deletes {
             return None;
         }
 
-        if let Some((millis, in_file)) = topic.millis
-            && let Some(setting) = in_file.or(policy_in_file)
-            && let Some(age) = self.age_of_oldest_segment(log)
-        {
-            // A mistyped unit gives a retention that is far shorter than the check interval.
-            let mut grace_ms = self.check_interval_ms;
-            if in_file.is_some() {
-                grace_ms = grace_ms.min(millis);
-            }
-            if age > millis.saturating_add(grace_ms) {
-                return Some(Overdue { setting, lacks_sizes: false });
-            }
+        let blame = |limit: Applied<'a, i64>, evidence| match limit.in_file {
+            Some(setting) => Some(Overdue { setting, evidence }),
+            // That is a purge, which Kafka has not carried out yet.
+            None if !was_compacted && self.is_set_since_last_check(limit) => None,
+            None => Some(Overdue {
+                setting: topic.policy_in_file?,
+                evidence: evidence.max(Evidence::Ambiguous),
+            }),
+        };
+        let is_from_file =
+            |limit: &Applied<'_, i64>| limit.in_file.or(topic.policy_in_file).is_some();
+        let by_age = topic.millis.and_then(|limit| blame(limit, self.check_age(log, limit)?));
+        by_age.or_else(|| {
+            let limit = topic.bytes.filter(is_from_file)?;
+            // Of a running broker, only the newest segment may have been read.
+            let log = dir.summary_of_all_segments(disk)?;
+            blame(limit, self.check_size(&log, limit)?)
+        })
+    }
+
+    /// The earliest time at which the broker can have last checked its logs.
+    fn last_check(&self) -> i64 {
+        self.last_record.saturating_sub(self.check_interval_ms)
+    }
+
+    /// A snapshot does not show when a config was set, so its configs count as old.
+    fn is_set_since_last_check(&self, limit: Applied<'_, i64>) -> bool {
+        let origin = limit.record.and_then(|record| self.image.log().origin(record));
+        origin.is_some_and(|it| !it.in_snapshot && it.time.0 >= self.last_check())
+    }
+
+    fn check_age(&self, log: &PartitionSummary, limit: Applied<'_, i64>) -> Option<Evidence> {
+        let overdue_ms = self.age_of_oldest_segment(log)?.saturating_sub(limit.value);
+        if overdue_ms > self.check_interval_ms {
+            return Some(Evidence::EditedLimit);
         }
-        let (bytes, in_file) = topic.bytes?;
-        let setting = in_file.or(policy_in_file)?;
-        let limit = bytes.unsigned_abs();
-        // Of a running broker, only the newest segment may have been read.
-        let log = dir.summary_of_all_segments(disk)?;
-        if in_file.is_some() && is_far_above(&log, limit) {
-            return Some(Overdue { setting, lacks_sizes: false });
-        }
-        self.check_size(&log, limit, setting)
+        // A mistyped unit gives a retention that is far shorter than the check interval.
+        (limit.in_file.is_some() && overdue_ms > limit.value).then_some(Evidence::Ambiguous)
     }
 
     // Kafka: UnifiedLog.deleteRetentionMsBreachedSegments stops at the first segment that it keeps.
@@ -222,21 +257,16 @@ impl BrokerRetention {
 
     // Kafka: UnifiedLog.deleteRetentionSizeBreachedSegments deletes the oldest segment if the
     // others reach the limit by themselves.
-    fn check_size<'s>(
-        &self,
-        log: &PartitionSummary,
-        limit: u64,
-        setting: &'s str,
-    ) -> Option<Overdue<'s>> {
-        if !has_closed_segment(log) || log.size_bytes? <= limit {
+    fn check_size(&self, log: &PartitionSummary, limit: Applied<'_, i64>) -> Option<Evidence> {
+        let bytes = limit.value.unsigned_abs();
+        if limit.in_file.is_some() && is_far_above(log, bytes) {
+            return Some(Evidence::EditedLimit);
+        }
+        if !has_closed_segment(log) || log.size_bytes? <= bytes {
             return None;
         }
-        let Some(later) = &log.later_segments else {
-            return Some(Overdue { setting, lacks_sizes: true });
-        };
-
-        let last_check = self.last_record.saturating_sub(self.check_interval_ms);
-        (later.bytes_before(last_check) >= limit).then_some(Overdue { setting, lacks_sizes: false })
+        let Some(later) = &log.later_segments else { return Some(Evidence::LacksSizes) };
+        (later.bytes_before(self.last_check()) >= bytes).then_some(Evidence::EditedLimit)
     }
 }
 

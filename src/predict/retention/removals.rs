@@ -31,8 +31,8 @@ pub struct Removal {
     pub holders: BTreeSet<NodeId>,
     /// Whether it takes a newer bundle to tell, for all of those partitions.
     pub(crate) needs_newer_bundle: bool,
-    /// Whether the cause is a limit that is written in a file, and so most likely an edit.
-    pub(crate) is_written_limit: bool,
+    /// Whether the cause is a limit in a file that the broker cannot have run with.
+    pub(crate) is_edited_limit: bool,
 }
 
 impl Removal {
@@ -43,7 +43,7 @@ impl Removal {
             partitions: BTreeSet::new(),
             holders: BTreeSet::new(),
             needs_newer_bundle: true,
-            is_written_limit: false,
+            is_edited_limit: false,
         }
     }
 

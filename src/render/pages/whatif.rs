@@ -417,17 +417,7 @@ fn start_order_row(outage: &Outage<'_>) -> Option<Row> {
 /// What the simulation could not know, and who takes over.
 pub(crate) fn outage_summary_rows(outage: &Outage<'_>) -> Vec<Row> {
     let mut rows = Vec::new();
-    let may_lose = |affected: &AffectedPartition<'_>| {
-        let is_open = affected.impact == Impact::NoLeader
-            && !outage.cluster.unclean_policy.is_setting_known(affected.topic);
-        is_open
-            && !outage
-                .predict_election(affected.topic, affected.partition)
-                .candidates
-                .out_of_sync_active
-                .is_empty()
-    };
-    if outage.affected_partitions.iter().take(MAX_ROWS).any(may_lose) {
+    if outage.affected_partitions.iter().take(MAX_ROWS).any(|it| outage.may_elect_uncleanly(it)) {
         let text = "If unclean.leader.election.enable is set on the controllers, other replicas \
              would take over and messages would be lost. To confirm, pass --server-properties \
              FILE.";

@@ -15,7 +15,7 @@ use kraftlens::internal::diagnosis::DiagnoseOptions;
 use kraftlens::internal::evidence::collect;
 use kraftlens::internal::log::ReadDepth;
 use kraftlens::internal::plan::{Action, Assessment, FileEdit};
-use kraftlens::internal::predict::{UnknownReason, Verdict};
+use kraftlens::internal::predict::{RemovalCause, UnknownReason, Verdict};
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -106,6 +106,11 @@ fn restart_says_its_cost_if_the_follower_may_never_catch_up() {
     assert_eq!(outline(&behind)[0], "restart [1]", "{}", describe(&behind));
     let text = text_of(&behind, "restart");
     assert!(text.contains("t-1 would go offline, unless node 2 has caught up"), "{text}");
+    assert!(text.contains("If the controllers allow unclean elections, that loses messages"));
+
+    let clean = config(2, "t", "unclean.leader.election.enable", Some("false"));
+    let known = assess_failed_disk(&[clean, falls_behind.clone()]);
+    assert!(!text_of(&known, "restart").contains("messages"), "{}", describe(&known));
 
     let unclean = config(2, "t", "unclean.leader.election.enable", Some("true"));
     let lossy = assess_failed_disk(&[unclean, falls_behind]);
@@ -212,31 +217,67 @@ fn stop_of_an_empty_replica_does_not_set_off_an_unclean_election() {
         let text = describe(&answer);
         assert_eq!(outline(&answer)[..2], ["disable-unclean-elections []", "stop [4]"], "{text}");
         assert!(!text_of(&answer, "stop").contains("would lose messages"), "{text}");
+
+        // Broker 4 has registered its SASL listener, on port 9204, before this one.
+        let command = answer.diagnosis.causes[0].problem.fixes[0].command_to_run().unwrap();
+        assert!(command.to_string().contains("localhost:9104"), "{command}");
     }
 }
 
 #[test]
-fn running_cluster_is_warned_of_an_edited_limit_but_not_of_a_purge() {
-    let line_for = |change: &dyn Fn(&Path)| {
-        let (_temp, dir) = saved_cluster("power-cut");
-        change(&dir);
-        let answer = assess_running(&dir, &[1, 4, 5]);
+fn unseen_unclean_setting_is_named_but_does_not_delay_an_urgent_stop() {
+    let names_it = |replicas: &[i32], later: &[RecordBuilder]| {
+        let answer = assess_empty_replica(replicas, later);
+        assert_eq!(outline(&answer)[0], "stop [1]", "{}", describe(&answer));
+        text_of(&answer, "stop").contains("first set unclean.leader.election.enable=false")
+    };
+    assert!(names_it(&[1, 2, 3], &[]));
+    assert!(!names_it(&[1, 2], &[]));
+    assert!(!names_it(
+        &[1, 2, 3],
+        &[config(2, "t", "unclean.leader.election.enable", Some("false"))]
+    ));
+}
+
+/// A running cluster whose brokers have these lines in their files, after these records.
+fn assess_retention(lines: &str, later: &[RecordBuilder], edit: impl Fn(&Path)) -> Assessment {
+    let (_temp, dir) = saved_cluster("power-cut");
+    for broker in ["node-4", "node-5"] {
+        append(&dir.join(broker).join("server.properties"), lines);
+        edit(&dir.join(broker).join("data"));
+    }
+    if !later.is_empty() {
+        append_batch(&dir.join("node-1"), later);
+    }
+    assess_running(&dir, &[1, 4, 5])
+}
+
+#[test]
+fn running_cluster_is_warned_only_of_a_limit_that_it_cannot_have_run_with() {
+    let line_for = |interval_ms: u32| {
+        let lines = format!("log.retention.ms=1\nlog.retention.check.interval.ms={interval_ms}");
+        let answer = assess_retention(&lines, &[], |_| {});
         assert_eq!(answer.diagnosis.removals.len(), 1, "{}", describe(&answer));
         answer.diagnosis.describe_precaution()
     };
-    let append_to_brokers = |dir: &Path, line| {
-        for broker in ["node-4", "node-5"] {
-            append(&dir.join(broker).join("server.properties"), line);
-        }
-    };
+    assert!(line_for(1).unwrap().contains("log.retention.ms=1"));
+    assert_eq!(line_for(300_000), None);
+}
 
-    let edited = line_for(&|dir| append_to_brokers(dir, "log.retention.ms=1"));
-    assert!(edited.unwrap().contains("log.retention.ms=1"));
-    let purged = line_for(&|dir| {
-        append_to_brokers(dir, "log.retention.check.interval.ms=1");
-        append_batch(&dir.join("node-1"), &[config(2, "orders", "retention.ms", Some("1"))]);
-    });
-    assert_eq!(purged, None);
+#[test]
+fn purge_is_not_taken_for_an_edited_cleanup_policy() {
+    let lines = "log.retention.check.interval.ms=1";
+    let of_topic = config(2, "orders", "retention.ms", Some("1"));
+    for purge in [of_topic, config(4, "", "log.retention.ms", Some("1"))] {
+        let purged = assess_retention(lines, std::slice::from_ref(&purge), |_| {});
+        assert_eq!(purged.diagnosis.removals, []);
+
+        let was_compacted = assess_retention(lines, &[purge], |data| {
+            fs::write(data.join("cleaner-offset-checkpoint"), "0\n1\norders 0 0\n").unwrap();
+        });
+        let causes = Vec::from_iter(was_compacted.diagnosis.removals.iter().map(|it| &it.cause));
+        assert_eq!(causes, [&RemovalCause::Retention("the default of log.cleanup.policy".into())]);
+    }
 }
 
 #[test]

@@ -1,5 +1,5 @@
 use crate::diagnosis::backup_fix;
-use crate::diagnosis::causes::lossy_election::prevent_unclean_elections;
+use crate::diagnosis::causes::lossy_election::stop_without_unclean_election;
 use crate::diagnosis::rules::framework::*;
 use crate::evidence::ReplicaContents;
 use crate::model::availability::ReplacedReplica;
@@ -144,19 +144,14 @@ fn advise_before_election(
         "Kafka would elect the new replica at its next leader balancing, by default within 5 minutes",
     );
 
-    // With unclean elections, the stop would make the controller elect any other replica at once.
-    let topics = waiting.iter().filter(|it| it.partition.replica_count() > 1);
-    let topics = topics.filter_map(|it| context.image().topics().by_id(it.topic));
-    let unclean = topics.filter(|topic| context.unclean_elections.is_enabled(topic));
-    let names = unclean.map(|topic| &**topic.name()).collect();
-    if !context.is_before_shutdown {
-        for fix in prevent_unclean_elections(context.image(), &names) {
-            violations.add_fix(fix);
-        }
+    let image = context.image();
+    let exposed = waiting.iter().filter(|it| it.partition.replica_count() > 1);
+    let exposed = exposed.filter(|_| !context.is_before_shutdown);
+    let topics = exposed.filter_map(|it| Some(&**image.topics().by_id(it.topic)?.name())).collect();
+    let (policy, stop) = (&context.unclean_elections, format!("stop {brokers} now"));
+    for fix in stop_without_unclean_election(image, policy, topics, to_node_ids(&ids), stop) {
+        violations.add_fix(fix);
     }
-
-    let stop = format!("stop {brokers} now");
-    violations.add_fix(Fix::stop(Downtime::Urgent, to_node_ids(&ids), stop));
     if let Some(backup) = back_up_other_replicas(context, waiting) {
         violations.add_fix(backup);
     }
