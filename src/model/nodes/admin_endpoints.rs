@@ -4,6 +4,7 @@ use crate::base::ids::NodeId;
 use crate::image::Image;
 use crate::kafka::admin_commands::Endpoints;
 use crate::kafka::codes::SecurityProtocol;
+use crate::kafka::hosts::is_loopback;
 use crate::source::RecordRef;
 
 /// A listener of a broker, preferably one that is up, and the first of each voter.
@@ -41,11 +42,13 @@ pub(crate) fn only_broker_address(image: &Image, id: i32) -> Option<String> {
     registered_address(image, registration)
 }
 
-/// A printed command has no credentials, so it prefers a listener that needs none.
+/// A printed command has no credentials, so it prefers a listener that needs none, unless only
+/// the broker's own host can reach that.
 fn client_address(image: &Image, registration: RecordRef) -> Option<String> {
     let endpoints = image.records().broker_record(registration)?.end_points;
-    let best =
-        endpoints.iter().min_by_key(|it| it.security_protocol != SecurityProtocol::PLAINTEXT.0)?;
+    let best = endpoints.iter().min_by_key(|it| {
+        (is_loopback(&it.host.to_str()), it.security_protocol != SecurityProtocol::PLAINTEXT.0)
+    })?;
     address_if_valid_host(&best.host.to_str(), best.port)
 }
 

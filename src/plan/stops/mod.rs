@@ -27,7 +27,8 @@ use remedy::Remedies;
 use std::collections::BTreeSet;
 
 const IF_LOSS_IS_ACCEPTED: &str = "if you accept that this loses messages";
-const PRICE_IF_UNCLEAN: &str = "If the controllers allow unclean elections, that loses messages";
+const PRICE_IF_UNCLEAN: &str =
+    "If the controllers allow unclean elections, this step could also lose messages";
 const PRICE_IN_ZOOKEEPER_MODE: &str = "Only ZooKeeper knows which partitions need a broker, so \
     restart one at a time, and only while all replicas are in sync";
 

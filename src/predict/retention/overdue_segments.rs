@@ -4,12 +4,15 @@
 // Checked with Kafka 4.4.0: a new time, size and policy left 0, 25 and 26 of 100 messages.
 
 use super::removals::{Removal, RemovalCause};
-use crate::base::ids::NodeId;
+use crate::base::ids::{NodeId, Timestamp};
 use crate::evidence::log_dirs::{LogDir, PartitionDir, PartitionSummary};
 use crate::evidence::{Cluster, Node};
-use crate::image::{Image, Topic};
-use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, Setting};
-use crate::source::RecordRef;
+use crate::image::{Image, State, Topic};
+use crate::log::{BaseSnapshot, Log, LogOptions, Moment};
+use crate::model::effective_configs::{
+    ConfigSource, EffectiveConfigs, Setting, topic_config_override,
+};
+use std::cell::LazyCell;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -18,9 +21,15 @@ const MAX_GROWTH_FACTOR: u64 = 100;
 
 /// The settings that would remove such segments when their brokers next start, sorted.
 pub(super) fn find_overdue_segments(cluster: &Cluster, image: &Image) -> Vec<Removal> {
+    let nodes = cluster.one_copy_per_node().into_iter().map(|index| &cluster.nodes[index]);
+    let brokers = nodes.filter_map(|node| Some((node, BrokerRetention::new(node, image)?)));
+    let brokers = Vec::from_iter(brokers);
+    let last_check = brokers.iter().map(|(_, broker)| broker.last_check()).max();
+    let earlier = LazyCell::new(|| read_state_before(image.log(), last_check?));
+
     let mut by_setting = BTreeMap::<String, Removal>::new();
-    for node in cluster.one_copy_per_node().into_iter().map(|index| &cluster.nodes[index]) {
-        let Some(broker) = BrokerRetention::new(node, image) else { continue };
+    for (node, broker) in &brokers {
+        let before = LazyCell::new(|| BrokerRetention::new(node, earlier.as_ref()?.image()));
         let mut by_topic = foldhash::HashMap::default();
         for (disk, dir) in node.partition_dirs().filter(|(_, dir)| dir.suffix.is_none()) {
             let Some(id) = dir.valid_topic_id() else { continue };
@@ -29,17 +38,32 @@ pub(super) fn find_overdue_segments(cluster: &Cluster, image: &Image) -> Vec<Rem
             });
             let Some((topic, retention)) = known else { continue };
             let Some(overdue) = broker.check(retention, disk, dir) else { continue };
+            let is_new = || before.as_ref().is_some_and(|it| it.keeps(topic, disk, dir));
+            let evidence = match overdue.evidence {
+                // That is a purge, which Kafka has not carried out yet.
+                Evidence::DynamicLimit if is_new() => continue,
+                Evidence::EditedLimit if is_new() => Evidence::Ambiguous,
+                evidence => evidence,
+            };
             let Some(partition) = topic.partition(dir.partition) else { continue };
 
             let found = by_setting
                 .entry(overdue.setting.to_owned())
                 .or_insert_with_key(|it| Removal::new(RemovalCause::Retention(it.clone())));
-            found.needs_newer_bundle &= overdue.evidence == Evidence::LacksSizes;
-            found.is_edited_limit |= overdue.evidence == Evidence::EditedLimit;
+            found.needs_newer_bundle &= evidence == Evidence::LacksSizes;
+            found.is_edited_limit |= evidence == Evidence::EditedLimit;
             found.add(broker.id, dir, partition, image);
         }
     }
     by_setting.into_values().collect()
+}
+
+/// `None` if the files do not reach back that far.
+fn read_state_before(log: &Log, time: i64) -> Option<State> {
+    let at = Some(Moment::Time(Timestamp(time.saturating_sub(1))));
+    let options =
+        LogOptions { at, base: BaseSnapshot::Newest, follow: false, ..log.options().clone() };
+    Some(State::read(Arc::new(Log::open(log.path(), &options).ok()?)))
 }
 
 struct Overdue<'a> {
@@ -50,12 +74,14 @@ struct Overdue<'a> {
 /// The strongest comes first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Evidence {
-    /// No broker that ran with this limit would still have those segments.
+    /// A check under this limit of the file would have removed those segments.
     EditedLimit,
     /// A running broker can also be in this state for a while.
     Ambiguous,
     /// An older bundle does not have the sizes of the segments.
     LacksSizes,
+    /// The limit is in the metadata, so only another cleanup policy can have kept them.
+    DynamicLimit,
 }
 
 /// A topic config that a broker gives to the topics without their own.
@@ -64,8 +90,6 @@ struct Inherited {
     value: String,
     /// The line that sets it. `None` for a dynamic config, which the broker has run with.
     in_file: Option<String>,
-    /// The record of a dynamic config.
-    record: Option<RecordRef>,
 }
 
 impl Inherited {
@@ -83,43 +107,36 @@ impl Inherited {
             setting = file_only.inherited_topic_settings(broker, key).into_iter().next()?;
         }
 
-        let Setting { source, key: name, value, record } = setting;
+        let Setting { source, key: name, value, .. } = setting;
         let in_file = match node.config.as_ref()?.get(&name) {
             _ if source < ConfigSource::File => None,
             Some(written) => Some(format!("{name}={}", written.trim())),
             None => Some(format!("the default of {name}")),
         };
-        Some(Self { key, value: value?, in_file, record })
+        Some(Self { key, value: value?, in_file })
     }
 
     /// The value that a topic has.
     fn for_topic(&self, image: &Image, topic: &Topic) -> Applied<'_, String> {
-        let record = image.configs().for_topic(topic.name()).and_then(|it| it.get(self.key));
-        let record = record.copied();
-        match record.and_then(|it| image.config_value(it)) {
-            Some(value) => Applied { value: value.into_owned(), in_file: None, record },
-            None => Applied {
-                value: self.value.clone(),
-                in_file: self.in_file.as_deref(),
-                record: self.record,
-            },
+        match topic_config_override(image, topic, self.key) {
+            Some(value) => Applied { value: value.into_owned(), in_file: None },
+            None => Applied { value: self.value.clone(), in_file: self.in_file.as_deref() },
         }
     }
 
     /// The same for a limit. `None` if there is none.
     fn limit_for(&self, image: &Image, topic: &Topic) -> Option<Applied<'_, i64>> {
-        let Applied { value, in_file, record } = self.for_topic(image, topic);
+        let Applied { value, in_file } = self.for_topic(image, topic);
         let value: i64 = value.trim().parse().ok()?;
-        (value >= 0).then_some(Applied { value, in_file, record })
+        (value >= 0).then_some(Applied { value, in_file })
     }
 }
 
-/// A topic's value, with the line of the file or the record that it comes from.
+/// A topic's value, with the line of the file that it comes from.
 #[derive(Clone, Copy)]
 struct Applied<'a, T> {
     value: T,
     in_file: Option<&'a str>,
-    record: Option<RecordRef>,
 }
 
 /// The settings of one topic on a broker.
@@ -169,7 +186,7 @@ impl<'i> BrokerRetention<'i> {
     }
 
     fn for_topic(&self, topic: &Topic) -> TopicRetention<'_> {
-        let Applied { value, in_file, .. } = self.policy.for_topic(self.image, topic);
+        let Applied { value, in_file } = self.policy.for_topic(self.image, topic);
         let policy = value.to_lowercase();
         TopicRetention {
             compacts: policy.contains("compact"),
@@ -178,6 +195,12 @@ impl<'i> BrokerRetention<'i> {
             millis: self.millis.limit_for(self.image, topic),
             bytes: self.bytes.limit_for(self.image, topic),
         }
+    }
+
+    /// Whether nothing of this replica is overdue. The topic may be of a later state.
+    fn keeps(&self, topic: &Topic, disk: &LogDir, dir: &PartitionDir) -> bool {
+        let topic = self.image.topics().by_id(topic.id());
+        topic.is_none_or(|it| self.check(&self.for_topic(it), disk, dir).is_none())
     }
 
     fn check<'a>(
@@ -205,35 +228,29 @@ impl<'i> BrokerRetention<'i> {
             return None;
         }
 
-        let blame = |limit: Applied<'a, i64>, evidence| match limit.in_file {
-            Some(setting) => Some(Overdue { setting, evidence }),
-            // That is a purge, which Kafka has not carried out yet.
-            None if !was_compacted && self.is_set_since_last_check(limit) => None,
-            None => Some(Overdue {
-                setting: topic.policy_in_file?,
-                evidence: evidence.max(Evidence::Ambiguous),
-            }),
+        let blame = |limit: Applied<'a, i64>, evidence| {
+            let evidence = match evidence {
+                Evidence::EditedLimit if limit.in_file.is_none() && was_compacted => {
+                    Evidence::Ambiguous
+                }
+                Evidence::EditedLimit if limit.in_file.is_none() => Evidence::DynamicLimit,
+                evidence => evidence,
+            };
+            Some(Overdue { setting: limit.in_file.or(topic.policy_in_file)?, evidence })
         };
-        let is_from_file =
-            |limit: &Applied<'_, i64>| limit.in_file.or(topic.policy_in_file).is_some();
         let by_age = topic.millis.and_then(|limit| blame(limit, self.check_age(log, limit)?));
-        by_age.or_else(|| {
-            let limit = topic.bytes.filter(is_from_file)?;
+        let by_size = topic.bytes.and_then(|limit| {
+            limit.in_file.or(topic.policy_in_file)?;
             // Of a running broker, only the newest segment may have been read.
             let log = dir.summary_of_all_segments(disk)?;
             blame(limit, self.check_size(&log, limit)?)
-        })
+        });
+        by_age.into_iter().chain(by_size).min_by_key(|it| it.evidence)
     }
 
     /// The earliest time at which the broker can have last checked its logs.
     fn last_check(&self) -> i64 {
         self.last_record.saturating_sub(self.check_interval_ms)
-    }
-
-    /// A snapshot does not show when a config was set, so its configs count as old.
-    fn is_set_since_last_check(&self, limit: Applied<'_, i64>) -> bool {
-        let origin = limit.record.and_then(|record| self.image.log().origin(record));
-        origin.is_some_and(|it| !it.in_snapshot && it.time.0 >= self.last_check())
     }
 
     fn check_age(&self, log: &PartitionSummary, limit: Applied<'_, i64>) -> Option<Evidence> {

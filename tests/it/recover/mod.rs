@@ -39,12 +39,18 @@ const METADATA: &str = "__cluster_metadata-0";
 
 /// Appends a batch to the metadata of a node.
 pub(crate) fn append_batch(node: &Path, records: &[RecordBuilder]) {
+    append_batch_after(node, 0, records);
+}
+
+/// The same, this long after the last batch.
+pub(crate) fn append_batch_after(node: &Path, delay_ms: i64, records: &[RecordBuilder]) {
     let log = Log::open(&node.join("data").join(METADATA), &LogOptions::default()).unwrap();
     let last = log.batches().next_back().unwrap();
     let end = log.end_offset().unwrap();
     let header = &last.header;
-    let batch =
-        crate::support::builder::batch_bytes(end, header.epoch, header.base_timestamp, records);
+    let mut time = header.base_timestamp;
+    time.0 += delay_ms;
+    let batch = crate::support::builder::batch_bytes(end, header.epoch, time, records);
     let path = &log.segments().last().unwrap().path;
     fs::write(path, [fs::read(path).unwrap(), batch].concat()).unwrap();
 }

@@ -4,7 +4,7 @@
 use super::{ALL_NODES, FakeKafka, HOUR_MS, open_cluster};
 use crate::assessed::{assess_only, assess_path, codes, describe, edits, find};
 use crate::cli::{arg, kraftlens};
-use crate::recover::{Drill, append_batch};
+use crate::recover::{Drill, append_batch, append_batch_after};
 use crate::support::builder::{
     self, T, broker, config, feature, partition, partition_change, topic,
 };
@@ -106,7 +106,7 @@ fn restart_says_its_cost_if_the_follower_may_never_catch_up() {
     assert_eq!(outline(&behind)[0], "restart [1]", "{}", describe(&behind));
     let text = text_of(&behind, "restart");
     assert!(text.contains("t-1 would go offline, unless node 2 has caught up"), "{text}");
-    assert!(text.contains("If the controllers allow unclean elections, that loses messages"));
+    assert!(text.contains("If the controllers allow unclean elections, this step could also lose"));
 
     let clean = config(2, "t", "unclean.leader.election.enable", Some("false"));
     let known = assess_failed_disk(&[clean, falls_behind.clone()]);
@@ -278,6 +278,36 @@ fn purge_is_not_taken_for_an_edited_cleanup_policy() {
         let causes = Vec::from_iter(was_compacted.diagnosis.removals.iter().map(|it| &it.cause));
         assert_eq!(causes, [&RemovalCause::Retention("the default of log.cleanup.policy".into())]);
     }
+}
+
+#[test]
+fn change_of_a_limit_that_was_already_exceeded_is_no_purge() {
+    let removal_count = |earlier_ms: &str| {
+        let (_temp, dir) = saved_cluster("power-cut");
+        let limit = |ms| [config(2, "orders", "retention.ms", Some(ms))];
+        for node in subdirs(&dir) {
+            append_batch(&node, &limit(earlier_ms));
+            append_batch_after(&node, HOUR_MS, &limit("2000"));
+        }
+        assess_running(&dir, &[1, 4, 5]).diagnosis.removals.len()
+    };
+    assert_eq!(removal_count("1000"), 1);
+    assert_eq!(removal_count("-1"), 0);
+}
+
+#[test]
+fn deleted_override_is_not_taken_for_an_edited_limit() {
+    let line_for = |earlier_ms: &str| {
+        let (_temp, dir) = saved_cluster("power-cut");
+        for node in subdirs(&dir) {
+            append_batch(&node, &[config(2, "orders", "retention.ms", Some(earlier_ms))]);
+            let month = 30 * 24 * HOUR_MS;
+            append_batch_after(&node, month, &[config(2, "orders", "retention.ms", None)]);
+        }
+        assess_running(&dir, &[1, 4, 5]).diagnosis.describe_precaution()
+    };
+    assert_eq!(line_for("-1"), None);
+    assert!(line_for("1000").unwrap().contains("the default of log.retention.hours"));
 }
 
 #[test]
