@@ -145,10 +145,14 @@ fn advise_before_election(
     );
 
     let image = context.image();
-    let exposed = waiting.iter().filter(|it| it.partition.replica_count() > 1);
-    let exposed = exposed.filter(|_| !context.is_before_shutdown);
-    let topics = exposed.filter_map(|it| Some(&**image.topics().by_id(it.topic)?.name())).collect();
-    let (policy, stop) = (&context.unclean_elections, format!("stop {brokers} now"));
+    let mut topics = BTreeSet::new();
+    if !context.is_before_shutdown {
+        let replicated = waiting.iter().filter(|it| it.partition.replica_count() > 1);
+        let exposed = replicated.filter_map(|it| image.topics().by_id(it.topic));
+        topics.extend(exposed.map(|topic| &**topic.name()));
+    }
+    let policy = &context.unclean_elections;
+    let stop = format!("stop {brokers} now");
     for fix in stop_without_unclean_election(image, policy, topics, to_node_ids(&ids), stop) {
         violations.add_fix(fix);
     }
