@@ -40,7 +40,7 @@ spec:
           automountServiceAccountToken: false
           containers:
             - name: kraftlens
-              image: example.com/kraftlens:0.1.0
+              image: example.com/kraftlens:0.2.0
               args:
                 - bundle
                 - /var/lib/kafka/data

@@ -17,7 +17,7 @@ spec:
   automountServiceAccountToken: false
   containers:
     - name: kraftlens
-      image: example.com/kraftlens:0.1.0
+      image: example.com/kraftlens:0.2.0
       # Waits for input that never comes. The work is done with `kubectl exec`.
       args: [info, "-"]
       stdin: true

@@ -1,4 +1,4 @@
-//! The files that version 0.1.0 wrote must open whole in every later release.
+//! The files that a release wrote must open whole in every later one.
 //!
 //! A failure here is never a reason to write `tests/data/stored` again: users have such files.
 
@@ -52,14 +52,14 @@ fn includes(new: &Value, old: &Value) -> bool {
 #[test]
 fn every_key_of_a_bundled_summary_is_read() {
     let mut lines = Vec::new();
-    for bundle in ["damaged.tar.gz", "running.tar.gz"] {
+    for bundle in ["damaged.tar.gz", "running.tar.gz", "proven.tar.gz", "doubted.tar.gz"] {
         let dir = unpack_gzip(bundle);
         for file in walk(dir.path()).iter().filter(|file| file.ends_with("summaries.jsonl")) {
             lines.extend(fs::read_to_string(file).unwrap().lines().map(str::to_owned));
         }
     }
 
-    assert_eq!(lines.len(), 18 + 16);
+    assert_eq!(lines.len(), 18 + 16 + 18 + 14);
     for line in lines {
         let read: PartitionDir = serde_json::from_str(&line).unwrap();
         let read = serde_json::to_value(read).unwrap();
@@ -107,6 +107,48 @@ fn manifest_tells_of_the_running_node_and_the_full_disk() {
     for code in ["old-last-record", "no-identity", "disk-full"] {
         assert!(found.contains(&code), "{code} is not among {found:?}");
     }
+}
+
+/// Without the places, the doubts or a summary's `producerIdStart`, this start would be unproven.
+#[test]
+fn bundle_with_proofs_still_proves_its_start() {
+    let bundle = stored("proven.tar.gz");
+    let output = kraftlens(["verify", arg(&bundle), "--require-safe-start"]);
+    assert_eq!(output.status, 0, "{}{}", output.out, output.err);
+    assert!(!output.out.contains("whether these copies were taken from"), "{}", output.out);
+}
+
+#[test]
+fn bundle_with_doubts_shows_what_its_original_files_showed() {
+    let output = kraftlens(["audit", arg(&stored("doubted.tar.gz"))]);
+    for fact in [
+        "num.io.threads has a no-break space",
+        "broker.rack has 'ü' in UTF-8",
+        "empty time index",
+        "take the newest segment for empty",
+        ".swap files",
+        "log.retention.bytes=1000",
+        "the rest of the server.properties of node 1",
+        "a server.properties that the bundle of nodes 1, 4 and 5 has left out",
+    ] {
+        assert!(output.out.contains(fact), "{fact} is not in {}", output.out);
+    }
+}
+
+#[test]
+fn every_line_of_an_expected_change_is_understood() {
+    let before = samples().join("before.checkpoint");
+    let after = samples().join("after.checkpoint");
+    let expect =
+        |file| kraftlens(["diff", arg(&before), arg(&after), "--expect", arg(&stored(file))]);
+
+    let rehearsed = expect("rehearsed.jsonl");
+    assert_eq!(rehearsed.status, 0, "{}{}", rehearsed.out, rehearsed.err);
+
+    // The samples lack three of its seven changes, and have a quota besides.
+    let typed = expect("typed.jsonl");
+    assert_eq!(typed.status, 1, "{}{}", typed.out, typed.err);
+    assert!(typed.out.contains("1 extra and 3 missing"), "{}", typed.out);
 }
 
 #[test]
@@ -169,20 +211,22 @@ fn columns(table: &Path) -> Vec<TypePtr> {
     reader.metadata().file_metadata().schema().get_fields().to_vec()
 }
 
-/// The judge `fleet` runs the guide's queries on this export together with new ones.
+/// The judge `fleet` runs the guide's queries on the first together with new ones.
 #[test]
-fn new_exports_have_every_table_and_column_of_the_stored_one() {
-    let old = unpack_gzip("export.tar.gz");
+fn new_exports_have_every_table_and_column_of_the_stored_ones() {
     let new = tempdir().unwrap();
     let output = kraftlens(["export", arg(&samples().join("demo")), "--out", arg(new.path())]);
     assert_eq!(output.status, 0, "{}", output.err);
 
-    let tables = subdirs(&old.path().join("fleet"));
-    assert_eq!(tables.len(), 25);
-    for table in tables {
-        let new_columns = columns(&new.path().join(table.file_name().unwrap()));
-        for column in columns(&table) {
-            assert!(new_columns.contains(&column), "{}: {column:?}", table.display());
+    for name in ["export.tar.gz", "export-with-epochs.tar.gz"] {
+        let old = unpack_gzip(name);
+        let tables = subdirs(&old.path().join("fleet"));
+        assert_eq!(tables.len(), 25);
+        for table in tables {
+            let new_columns = columns(&new.path().join(table.file_name().unwrap()));
+            for column in columns(&table) {
+                assert!(new_columns.contains(&column), "{}: {column:?}", table.display());
+            }
         }
     }
 }
