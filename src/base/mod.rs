@@ -14,3 +14,4 @@ pub mod problem;
 pub(crate) mod side_by_side;
 pub(crate) mod sort;
 pub mod text;
+pub(crate) mod zeros;

@@ -6,6 +6,7 @@
 //! Our reader allows an archive memory in proportion to its size. Masked records can compress too
 //! well for that, so the output is padded with empty blocks until its budget is large enough.
 
+use crate::base::zeros::is_all_zero;
 use crate::source::BUDGET_PER_INPUT_BYTE;
 use flate2::Crc;
 use rayon::prelude::*;
@@ -84,7 +85,7 @@ impl<W: Write> GzipWriter<W> {
             self.pending.par_chunks(CHUNK_BYTES).map(deflate).collect();
         self.crc.update(&self.pending);
         // A reader needs no memory for zeros, such as those of a preallocated index.
-        let used = self.pending.chunks(CHUNK_BYTES).filter(|it| it.iter().any(|byte| *byte != 0));
+        let used = self.pending.chunks(CHUNK_BYTES).filter(|it| !is_all_zero(it));
         let used_bytes: usize = used.map(<[u8]>::len).sum();
         self.reserve_budget(used_bytes as u64);
         self.pending.clear();

@@ -1,5 +1,6 @@
 //! Masks the files that are not segments or snapshots.
 
+use crate::base::zeros::without_trailing_zeros;
 use crate::evidence::log_dirs::parse_offset_checkpoint;
 use crate::kafka::configs::checks::flaws_for_bundle;
 use crate::kafka::secrets::{REDACTED, mask_property};
@@ -17,7 +18,7 @@ pub(super) const LEFT_OUT_PLACEHOLDER: &[u8] = b"(left out of the bundle)";
 pub(super) fn mask_side_file(path: &Path, bytes: &[u8]) -> Vec<u8> {
     const INDEX_ENTRY_BYTES: usize = 8;
     let blank = || {
-        let zeros = bytes.iter().rev().take_while(|byte| **byte == 0).count();
+        let zeros = bytes.len() - without_trailing_zeros(bytes).len();
         [
             if zeros < bytes.len() { LEFT_OUT_PLACEHOLDER } else { &[] },
             &vec![0; zeros.min(INDEX_ENTRY_BYTES)],

@@ -14,6 +14,7 @@ use crate::base::bytes::Cursor;
 use crate::base::error::Location;
 use crate::base::ids::{Offset, Position, Timestamp};
 use crate::base::problem::{Code, DataLoss, Defect, Defects, SalvageableBatch};
+use crate::base::zeros::is_all_zero;
 use crate::log::file::{FileKind, file_name};
 use crate::record::{SnapshotFooterRecord, SnapshotHeaderRecord, UserScramCredentialRecord};
 use crate::source::{BufferId, SourceBuffers};
@@ -369,7 +370,7 @@ pub(crate) fn scannable_length(
     let ready = |rest: &[u8]| bytes.len().saturating_sub(rest.len());
     while let Some((offset, size, magic)) = parse_offset_size_magic(rest) {
         if offset.0 < 0 || size < MIN_SIZE_FIELD_V2 || magic != 2 {
-            if rest.iter().all(|byte| *byte == 0) {
+            if is_all_zero(rest) {
                 break;
             }
             return bytes.len();

@@ -7,6 +7,7 @@ use super::header::{
 };
 use super::records::{RecordParser, Records};
 use crate::base::ids::{Offset, Position};
+use crate::base::zeros::is_all_zero;
 use crate::source::BufferId;
 
 /// What comes after the last batch of a file.
@@ -29,8 +30,7 @@ pub(super) fn next_batch<'a>(
     previous: Option<&BatchEntry>,
 ) -> Result<(BatchHeader, &'a [u8]), Tail> {
     let prefix = parse_offset_size_magic(rest);
-    if prefix.is_none_or(|(_, size, _)| size < MIN_SIZE_FIELD) && rest.iter().all(|byte| *byte == 0)
-    {
+    if prefix.is_none_or(|(_, size, _)| size < MIN_SIZE_FIELD) && is_all_zero(rest) {
         return Err(if rest.is_empty() { Tail::None } else { Tail::Zeros });
     }
     let (offset, size, magic) = prefix.ok_or(Tail::Truncated)?;

@@ -7,6 +7,7 @@ use super::search::{
 use crate::base::bytes::{Cursor, crc32c};
 use crate::base::error::{Error, Result};
 use crate::base::ids::{Epoch, Timestamp};
+use crate::base::zeros::is_all_zero;
 use crate::log::batch::entry::BatchEntry;
 use crate::log::batch::header::{BatchHeader, HEADER_SIZE};
 use crate::log::batch::records::Record;
@@ -338,7 +339,7 @@ fn has_increasing_entries(
     let mut cursor = Cursor::new(bytes);
     while let Some((a, b)) = read(&mut cursor) {
         if before.is_some() && (a, b) == (0, 0) {
-            return cursor.rest().iter().all(|byte| *byte == 0);
+            return is_all_zero(cursor.rest());
         }
         // The first entry of an offset index may appear at position 0.
         if a <= 0 || b < 0 || before.is_some_and(|(x, y)| a <= x || b <= y) {

@@ -11,6 +11,7 @@ pub(crate) mod server_properties;
 use crate::base::error::{Location, PermissionDenied};
 use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::base::problem::{Code, Defect, Defects, Severity};
+use crate::base::zeros::is_all_zero;
 use crate::log::batch::header::{BatchHeader, Codec};
 use crate::log::file::{file_name, has_metadata_dir_name};
 use crate::log::plan_container::PlanIdentity;
@@ -335,7 +336,7 @@ fn bad_side_file_defect(path: &Path, message: String) -> Defect {
 // Kafka: BootstrapDirectory.read; BatchFileReader checks no CRC, and treats a truncated last batch
 // as EOF.
 fn validate_bootstrap(_: Arc<Path>, bytes: &[u8]) -> ParseResult<()> {
-    if !bytes.is_empty() && bytes.iter().all(|byte| *byte == 0) {
+    if !bytes.is_empty() && is_all_zero(bytes) {
         return Err("it contains only zeros".into());
     }
     let mut rest = bytes;
@@ -377,7 +378,7 @@ fn check_meta_properties(file: &MetaProperties, defects: &mut Defects) {
 fn reject_blank(bytes: &[u8]) -> ParseResult<()> {
     match bytes {
         [] => Err("it is empty (0 bytes)".into()),
-        _ if bytes.iter().all(|byte| *byte == 0) => Err("it contains only zero bytes".into()),
+        _ if is_all_zero(bytes) => Err("it contains only zero bytes".into()),
         _ => Ok(()),
     }
 }

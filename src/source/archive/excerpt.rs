@@ -3,6 +3,7 @@
 
 use super::UnreadReason;
 use super::retain::Chunk;
+use crate::base::zeros::is_all_zero;
 use std::collections::VecDeque;
 use std::io;
 
@@ -98,7 +99,7 @@ impl ExcerptBuilder {
             self.outliner = None;
         }
 
-        if self.outliner.is_some() || chunk.bytes.iter().any(|byte| *byte != 0) {
+        if self.outliner.is_some() || !is_all_zero(chunk.bytes) {
             if end.saturating_sub(*start) > self.max_kept_bytes {
                 return false;
             }

@@ -3,6 +3,7 @@
 //! A running broker has two indexes of 10 MiB for each partition, which are nearly all zeros, and a
 //! ticket may have a heap dump. Address space for those would exceed a container's limit.
 
+use crate::base::zeros::without_trailing_zeros;
 use crate::source::Bytes;
 use crate::source::growing::GrowingBuffer;
 use std::io::{self, Write as _};
@@ -123,9 +124,4 @@ fn append_at(buffer: &GrowingBuffer, position: usize, bytes: &[u8]) -> io::Resul
         Ok(spare.len())
     });
     appended.map(drop)
-}
-
-fn without_trailing_zeros(bytes: &[u8]) -> &[u8] {
-    let last = bytes.iter().rposition(|byte| *byte != 0);
-    last.and_then(|last| bytes.get(..=last)).unwrap_or_default()
 }
