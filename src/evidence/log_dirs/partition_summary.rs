@@ -3,7 +3,9 @@
 //! batches.
 
 use super::segment_overlap::SegmentOverlap;
-use super::segment_scan::{DamageKind, EpochRange, Segment, SegmentDamage, SegmentScan};
+use super::segment_scan::{
+    DamageKind, EpochRange, Segment, SegmentDamage, SegmentScan, TAIL_READ_BYTES,
+};
 use super::segment_sizes::SegmentSizes;
 use super::wrong_epochs::{WrongEpoch, find_wrong_epochs, listed_epoch};
 use crate::base::bytes::{Cursor, crc32c};
@@ -21,6 +23,7 @@ use std::path::{Path, PathBuf};
 
 /// More than a million producers.
 const MAX_PRODUCER_SNAPSHOT_BYTES: u64 = 64 << 20;
+const TIME_ENTRY_BYTES: u64 = 12;
 
 /// What diagnosis and recovery need to know about one partition directory, the same on disk and in
 /// a bundle.
@@ -94,6 +97,9 @@ pub struct PartitionSummary {
     /// The latest timestamp in the batches that were read, in milliseconds since 1970.
     #[serde(rename = "maxTimestamp", default, skip_serializing_if = "Option::is_none")]
     pub max_timestamp: Option<i64>,
+    /// A later timestamp than that, from the time index of the oldest or the newest segment.
+    #[serde(rename = "indexedTimestamp", default, skip_serializing_if = "Option::is_none")]
+    pub indexed_timestamp: Option<i64>,
     /// The latest timestamp in its oldest segment, by which retention goes. `None` if that segment
     /// is also the newest, or could not be read.
     #[serde(rename = "oldestSegmentTimestamp", default, skip_serializing_if = "Option::is_none")]
@@ -194,7 +200,18 @@ impl PartitionSummary {
         if bundled.empty_time_index.is_none() {
             self.empty_time_index = None;
         }
+        if bundled.indexed_timestamp.is_none() {
+            self.indexed_timestamp = None;
+        }
+        // An older bundle has only the timestamps of that segment's last batches.
+        self.oldest_segment_timestamp =
+            self.oldest_segment_timestamp.min(bundled.oldest_segment_timestamp);
         self == *bundled
+    }
+
+    /// The timestamp from which retention counts until the last message expires.
+    pub(crate) fn retention_timestamp(&self) -> Option<i64> {
+        self.max_timestamp.max(self.indexed_timestamp)
     }
 
     /// The file name of [`Self::ignored_segment`].
@@ -306,6 +323,7 @@ impl PartitionSummary {
 
             summary.check_time_index(storage, &segment, &scan);
             summary.add_segment(&segment, &scan);
+            summary.add_indexed_time(storage, &segment, &scan);
             let missing = summary
                 .find_missing_rest(storage, &segment, &scan)
                 .or_else(|| files.find_missing_segment(storage, &segment, &scan));
@@ -314,6 +332,7 @@ impl PartitionSummary {
         }
         summary.gaps.retain(|gap| !files.swap_segments.contains(&gap.start));
         summary.gaps.reverse();
+        summary.indexed_timestamp.take_if(|indexed| Some(*indexed) <= summary.max_timestamp);
         summary.late_first_segment = LateSegment::find(storage, &files.segments).map(Box::new);
 
         let end = summary.end_after_corrupt_batch.unwrap_or(summary.end_offset);
@@ -379,6 +398,22 @@ impl PartitionSummary {
         if let Some(first) = scan.damage.iter().find(|damage| damage.kind == DamageKind::Corrupt) {
             self.end_offset = first.offsets.start;
             self.end_after_corrupt_batch = Some(scan.end);
+        }
+    }
+
+    /// A segment can end with late messages, so its last batches need not be its newest.
+    // Kafka: retention goes by LogSegment.largestTimestamp, which comes from the time index.
+    fn add_indexed_time(&mut self, storage: &Storage, segment: &Segment<'_>, scan: &SegmentScan) {
+        let is_oldest = segment.base == self.start_offset;
+        let is_closed = segment.next_base.is_some();
+        if scan.size <= TAIL_READ_BYTES || (is_closed && !is_oldest) {
+            return;
+        }
+
+        let indexed = largest_indexed_time(storage, segment, scan.size);
+        self.indexed_timestamp = self.indexed_timestamp.max(indexed);
+        if is_closed {
+            self.oldest_segment_timestamp = self.oldest_segment_timestamp.max(indexed);
         }
     }
 
@@ -458,15 +493,39 @@ fn last_indexed_time(storage: &Storage, segment: &Segment<'_>) -> Option<i64> {
     last_time_index_entry(storage, segment).map(|(time, _)| time)
 }
 
+/// Like [`last_indexed_time`], but skips the zeros that pad the index of an open segment.
+fn largest_indexed_time(storage: &Storage, segment: &Segment<'_>, size: u64) -> Option<i64> {
+    let index = storage.reader(&segment.path.with_extension("timeindex")).ok()?;
+    let time_of = |number: u64| {
+        let bytes = index.read_at(number * TIME_ENTRY_BYTES, TIME_ENTRY_BYTES).ok()?;
+        Cursor::new(&bytes).i64().ok().filter(|time| *time > 0)
+    };
+
+    // Each entry stands for a batch, so the entries in use are smaller than their segment.
+    let mut end = index.size().min(size) / TIME_ENTRY_BYTES;
+    if let Some(last) = time_of(end.checked_sub(1)?) {
+        return Some(last);
+    }
+    let mut used = 0;
+    while used < end {
+        let middle = u64::midpoint(used, end);
+        if time_of(middle).is_some() {
+            used = middle + 1;
+        } else {
+            end = middle;
+        }
+    }
+    time_of(used.checked_sub(1)?)
+}
+
 /// The latest timestamp in a segment, and the offset that has it.
 pub(super) fn last_time_index_entry(
     storage: &Storage,
     segment: &Segment<'_>,
 ) -> Option<(i64, Offset)> {
-    const ENTRY_BYTES: u64 = 12;
     let index = storage.reader(&segment.path.with_extension("timeindex")).ok()?;
-    let last = (index.size() / ENTRY_BYTES).checked_sub(1)?;
-    let bytes = index.read_at(last * ENTRY_BYTES, ENTRY_BYTES).ok()?;
+    let last = (index.size() / TIME_ENTRY_BYTES).checked_sub(1)?;
+    let bytes = index.read_at(last * TIME_ENTRY_BYTES, TIME_ENTRY_BYTES).ok()?;
 
     let mut cursor = Cursor::new(&bytes);
     let time = cursor.i64().ok()?;

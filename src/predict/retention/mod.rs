@@ -103,7 +103,7 @@ fn newest_timestamp(dir: &PartitionDir, image: &Image) -> Option<i64> {
     if dir.suffix.is_some() || image.topics().by_id(dir.valid_topic_id()?).is_none() {
         return None;
     }
-    dir.loaded_summary()?.max_timestamp.filter(|time| *time >= 0)
+    dir.loaded_summary()?.retention_timestamp().filter(|time| *time >= 0)
 }
 
 /// The effective `retention.ms` of a topic on a broker, and where it is set. `None` if its segments

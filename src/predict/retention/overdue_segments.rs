@@ -146,6 +146,8 @@ struct TopicRetention<'a> {
     policy_in_file: Option<&'a str>,
     millis: Option<Applied<'a, i64>>,
     bytes: Option<Applied<'a, i64>>,
+    /// Zero if it is unknown.
+    compaction_lag_ms: i64,
 }
 
 /// What decides which segments a broker removes at its next start.
@@ -158,6 +160,7 @@ struct BrokerRetention<'i> {
     policy: Inherited,
     millis: Inherited,
     bytes: Inherited,
+    compaction_lag: Inherited,
 }
 
 impl<'i> BrokerRetention<'i> {
@@ -182,18 +185,21 @@ impl<'i> BrokerRetention<'i> {
             policy: Inherited::new(&configs, &file_only, node, "cleanup.policy")?,
             millis: Inherited::new(&configs, &file_only, node, "retention.ms")?,
             bytes: Inherited::new(&configs, &file_only, node, "retention.bytes")?,
+            compaction_lag: Inherited::new(&configs, &file_only, node, "min.compaction.lag.ms")?,
         })
     }
 
     fn for_topic(&self, topic: &Topic) -> TopicRetention<'_> {
         let Applied { value, in_file } = self.policy.for_topic(self.image, topic);
         let policy = value.to_lowercase();
+        let lag = self.compaction_lag.limit_for(self.image, topic);
         TopicRetention {
             compacts: policy.contains("compact"),
             deletes: policy.contains("delete"),
             policy_in_file: in_file,
             millis: self.millis.limit_for(self.image, topic),
             bytes: self.bytes.limit_for(self.image, topic),
+            compaction_lag_ms: lag.map_or(0, |lag| lag.value),
         }
     }
 
@@ -221,6 +227,7 @@ impl<'i> BrokerRetention<'i> {
             && topic.compacts
             && has_closed_segment(log)
             && !was_compacted
+            && !self.is_within_compaction_lag(log, topic.compaction_lag_ms)
         {
             return Some(Overdue { setting, evidence: Evidence::Ambiguous });
         }
@@ -248,6 +255,11 @@ impl<'i> BrokerRetention<'i> {
         by_age.into_iter().chain(by_size).min_by_key(|it| it.evidence)
     }
 
+    // Kafka: LogCleanerManager.cleanableOffsets stops at the first segment within the lag.
+    fn is_within_compaction_lag(&self, log: &PartitionSummary, lag_ms: i64) -> bool {
+        lag_ms > 0 && self.age_of_oldest_segment(log).is_some_and(|age| age < lag_ms)
+    }
+
     /// The earliest time at which the broker can have last checked its logs.
     fn last_check(&self) -> i64 {
         self.last_record.saturating_sub(self.check_interval_ms)
@@ -264,7 +276,7 @@ impl<'i> BrokerRetention<'i> {
 
     // Kafka: UnifiedLog.deleteRetentionMsBreachedSegments stops at the first segment that it keeps.
     fn age_of_oldest_segment(&self, log: &PartitionSummary) -> Option<i64> {
-        let mut oldest = log.max_timestamp;
+        let mut oldest = log.retention_timestamp();
         if has_closed_segment(log) {
             let indexed = log.late_first_segment.as_ref().map(|it| it.max_timestamp);
             oldest = log.oldest_segment_timestamp.max(indexed);

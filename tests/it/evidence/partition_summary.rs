@@ -72,7 +72,7 @@ fn with_time_index(segment: PathBuf) -> PathBuf {
     segment
 }
 
-fn read(dir: &Path) -> PartitionSummary {
+pub(crate) fn read(dir: &Path) -> PartitionSummary {
     PartitionSummary::read(dir, &LogOptions::default()).unwrap()
 }
 
