@@ -209,9 +209,13 @@ impl DiffAnswer {
         if totals.unseen.unrated_count > 0 {
             let changes = counted(Thousands(totals.unseen.unrated_count), "change", "changes");
             let keys = join_all(&totals.unseen.keys_of_unrated);
+            let cure = if unknown_risks::depends_only_on_providers(&totals.unseen.keys_of_unrated) {
+                "Check the value that the provider supplies"
+            } else {
+                "Pass their files with --server-properties"
+            };
             lines.push(format!(
-                "Unrated: {changes} whose risk depends on the brokers' {keys}. Pass their files \
-                 with --server-properties."
+                "Unrated: {changes} whose risk depends on the brokers' {keys}. {cure}."
             ));
         }
         if !totals.unrated.is_empty() {

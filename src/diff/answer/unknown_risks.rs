@@ -4,6 +4,7 @@ use super::DiffQuestion;
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{Thousands, counted, join_all};
 use crate::diff::{Difference, RiskCode, Totals};
+use crate::kafka::configs::PROVIDERS_KEY;
 use std::collections::BTreeSet;
 
 impl DiffQuestion<'_, '_> {
@@ -87,11 +88,11 @@ impl DiffQuestion<'_, '_> {
 
     /// For the changes that trip the gate only with some values of the configs that no input shows.
     fn unseen_configs(&self, totals: &Totals) -> Option<Caveat> {
-        const CURE: &str = "pass the brokers' files with --server-properties";
         let undecided = Vec::from_iter(self.gate.undecided_changes(totals));
         let Some(first) = undecided.first() else {
             let keys = &totals.unseen.keys_of_unrated;
-            let summary = format!("some risks depend on the brokers' {}; {CURE}", join_all(keys));
+            let summary =
+                format!("some risks depend on the brokers' {}; {}", join_all(keys), cure(keys));
             return (!keys.is_empty()).then(|| Caveat::remark(CaveatCode::UnknownConfigs, summary));
         };
 
@@ -101,10 +102,24 @@ impl DiffQuestion<'_, '_> {
             count => format!(" and {}", counted(Thousands(count), "more change", "more changes")),
         };
         let summary = format!(
-            "{}{others} could have a risk in --fail-on, depending on the brokers' {}; {CURE}",
+            "{}{others} could have a risk in --fail-on, depending on the brokers' {}; {}",
             first.first_object,
-            join_all(keys)
+            join_all(&keys),
+            cure(keys)
         );
         Some(Caveat::doubt(CaveatCode::UnknownConfigs, summary))
+    }
+}
+
+/// No file shows what a config provider supplies.
+pub(super) fn depends_only_on_providers<'k>(keys: impl IntoIterator<Item = &'k String>) -> bool {
+    keys.into_iter().all(|key| key == PROVIDERS_KEY)
+}
+
+fn cure<'k>(keys: impl IntoIterator<Item = &'k String>) -> &'static str {
+    if depends_only_on_providers(keys) {
+        "check the value that the provider supplies"
+    } else {
+        "pass the brokers' files with --server-properties"
     }
 }

@@ -4,6 +4,7 @@ use super::topic_defaults::DefaultGroup;
 use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ConfigKey, ConfigReader, Scope};
+use crate::kafka::secrets::is_hidden_value;
 use crate::log::ServerProperties;
 use crate::model::effective_configs::{
     ConfigLink, ConfigSource, DynamicEdits, EffectiveConfigs, Setting,
@@ -65,6 +66,11 @@ impl Resolved {
 
     pub(super) fn is_unseen(&self) -> bool {
         self.standing == Standing::Unseen
+    }
+
+    /// Whether no input shows the value, or its text only stands for it.
+    pub(super) fn is_unknown(&self) -> bool {
+        self.is_unseen() || self.value.as_deref().is_some_and(is_hidden_value)
     }
 
     pub(super) fn is_dynamic(&self) -> bool {

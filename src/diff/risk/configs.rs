@@ -391,8 +391,10 @@ impl RiskAssessor<'_> {
     /// have a replica there.
     // Kafka: ConfigurationControlManager.uncleanLeaderElectionEnabledForTopic.
     pub(super) fn decides_for_all_topics(&self, node: i32, config: &str) -> bool {
-        let is_controller =
-            || self.configs_after.file_of(node).is_some_and(|it| it.is_controller());
+        let is_controller = || match self.configs_after.file_of(node) {
+            Some(file) => file.is_controller(),
+            None => self.after.may_be_voter(node),
+        };
         node == NO_NODE || (config == UNCLEAN_ELECTION_KEY && is_controller())
     }
 

@@ -8,7 +8,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{
     self, ConfigKey, DangerousConfig, SUPER_USERS_KEY, Type, parse_java_double,
 };
-use crate::kafka::secrets::is_masked_or_from_provider;
+use crate::kafka::secrets::is_hidden_value;
 use crate::model::effective_configs::{MAIN_TOPIC_KEYS, unit_factor};
 use crate::model::{Id, Value};
 use itertools::iproduct;
@@ -142,7 +142,7 @@ impl<'a> ValueChange<'a> {
         if self.is_same() {
             return None;
         }
-        if [&self.old, &self.new].into_iter().any(|it| is_masked_or_from_provider(Some(it))) {
+        if [&self.old, &self.new].into_iter().any(|it| is_hidden_value(it)) {
             return Some(R::ConfigChanged);
         }
         if self.danger != Some(DangerousConfig::Retention)
@@ -330,6 +330,9 @@ impl<'a> ValueChange<'a> {
     fn describe_value(&self, value: &str) -> Option<String> {
         if self.definition.is_some_and(|known| known.kind == Type::Password) {
             return None;
+        }
+        if configs::has_provider_variable(value) {
+            return Some("an unknown value".to_owned());
         }
         let Ok(number) = value.parse::<i64>() else {
             let is_word = |word| matches!(word, "true" | "false" | "compact" | "delete");

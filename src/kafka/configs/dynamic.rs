@@ -69,8 +69,8 @@ pub(crate) fn can_resize_thread_pool(from: u32, to: u32) -> bool {
     (from / 2..=from.saturating_mul(2)).contains(&to)
 }
 
-/// Returns why a broker ignores a per-broker or cluster-wide dynamic config, or `None` if it
-/// applies it. Of several releases, the newest counts. Keys of plugins accept any value.
+/// Returns why a broker ignores a per-broker or cluster-wide dynamic config, or `None` unless
+/// that is certain in all of these releases. Keys of plugins accept any value.
 pub(crate) fn why_broker_ignores(
     key: &str,
     value: &str,
@@ -90,6 +90,8 @@ pub(crate) fn why_broker_ignores(
         }
         let since = exact.dynamic_since.and_then(|release| release.parse::<Release>().ok());
         match exact.dynamic {
+            // Kafka accepts only the keys that are dynamic, and later releases have more of them.
+            None if releases.newest > NEWEST_RELEASE => {}
             None => return Some(STATIC_ONLY.to_owned()),
             Some(_) if since > Some(releases.newest) => return Some(STATIC_ONLY.to_owned()),
             Some(UpdateMode::PerListener) => {
@@ -106,7 +108,7 @@ pub(crate) fn why_broker_ignores(
     if is_cluster_wide && matches!(level, Some(UpdateMode::PerBroker | UpdateMode::PerListener)) {
         return Some("it has to be set per broker".to_owned());
     }
-    valid_values::dynamic_value_error(exact_definition?, value, releases.newest)
+    valid_values::dynamic_value_error(exact_definition?, value, releases)
 }
 
 #[cfg(test)]
@@ -160,6 +162,27 @@ mod tests {
             let is_applied = |releases| why_broker_ignores(key, value, true, releases).is_none();
             assert_eq!(is_applied(only(3, 9)), is_applied_by_3_9, "{key}");
             assert_eq!(is_applied(only(4, 4)), !is_applied_by_3_9, "{key}");
+        }
+    }
+
+    #[test]
+    fn what_cannot_be_known_is_not_ignored() {
+        let unknown = ReleaseRange::new(Release::new(3, 9), Release::new(4, 4));
+        for (key, value, releases, is_ignored) in [
+            ("log.retention.ms", "${file:limits.txt:keep}", only(4, 4), false),
+            ("log.retention.ms", "${env:DAYS}00000", only(3, 9), false),
+            ("log.retention.ms", "\x7f\x7f\x7f", only(4, 4), false),
+            ("log.retention.ms", "${KEEP}", only(4, 4), true),
+            ("log.retention.hours", "${env:HOURS}", only(4, 4), true),
+            ("config.providers", "file", only(3, 3), false),
+            ("log.segment.bytes", "100000", unknown, false),
+            ("log.segment.bytes", "1", unknown, true),
+            ("log.retention.hours", "1", only(4, 5), false),
+            ("compression.type", "brotli", only(4, 5), false),
+            ("log.retention.ms", "abc", only(4, 5), true),
+        ] {
+            let found = why_broker_ignores(key, value, false, releases);
+            assert_eq!(found.is_some(), is_ignored, "{key}={value}: {found:?}");
         }
     }
 

@@ -28,7 +28,8 @@ pub(crate) use unread_keys::{
     CorrectedLine, WrongKey, find_wrong_key, has_capitalized_listener, is_read_from_file,
 };
 pub(crate) use valid_values::{
-    first_release_rejecting, is_known_word, parse_java_double, topic_value_error,
+    first_release_rejecting, has_provider_variable, is_known_word, parse_java_double,
+    topic_value_error,
 };
 
 use super::codes::ConfigResourceType;
@@ -42,6 +43,8 @@ use std::sync::LazyLock;
 /// The settings of StandardAuthorizer, which are not among the broker's definitions.
 pub(crate) const ALLOW_EVERYONE_KEY: &str = "allow.everyone.if.no.acl.found";
 pub(crate) const SUPER_USERS_KEY: &str = "super.users";
+
+pub(crate) const PROVIDERS_KEY: &str = "config.providers";
 
 pub(crate) const AUTO_JOIN_KEY: &str = "controller.quorum.auto.join.enable";
 

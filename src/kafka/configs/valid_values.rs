@@ -5,7 +5,8 @@
 //! it.
 
 use super::{ConfigKey, Scope, Type, exact_definition};
-use crate::kafka::releases::Release;
+use crate::kafka::releases::{NEWEST_RELEASE, Release, ReleaseRange};
+use crate::kafka::secrets::is_masked_value;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
@@ -152,13 +153,34 @@ pub(crate) fn is_known_word(definition: &ConfigKey, word: &str) -> bool {
     allowed.copied().chain(defaults).any(|known| known.trim_ascii().eq_ignore_ascii_case(word))
 }
 
-/// Like [`topic_value_error`], for a dynamic broker config.
+/// Returns why the brokers of all these releases reject the value of a dynamic config. `None` if
+/// any of them may accept it.
 pub(super) fn dynamic_value_error(
     definition: &ConfigKey,
     value: &str,
-    release: Release,
+    releases: ReleaseRange,
 ) -> Option<String> {
-    find_value_error(definition, value, &Validator::for_broker(definition.name, release))
+    // A bundle masks a variable whose path looks like a secret.
+    if has_provider_variable(value) || is_masked_value(value) {
+        return None;
+    }
+    // The ranges of a release that we do not know may be wider.
+    if releases.newest > NEWEST_RELEASE {
+        return find_value_error(definition, value, &Validator::Anything);
+    }
+
+    let error_in = |release| {
+        find_value_error(definition, value, &Validator::for_broker(definition.name, release))
+    };
+    error_in(releases.oldest)?;
+    error_in(releases.newest)
+}
+
+/// Whether a config provider supplies a value, or a part of it (KIP-421).
+// Kafka: ConfigTransformer replaces only ${PROVIDER:KEY} and ${PROVIDER:PATH:KEY}.
+pub(crate) fn has_provider_variable(value: &str) -> bool {
+    let mut variables = value.split("${").skip(1).filter_map(|rest| rest.split_once('}'));
+    variables.any(|(name, _)| name.contains(':'))
 }
 
 fn find_value_error(definition: &ConfigKey, value: &str, validator: &Validator) -> Option<String> {

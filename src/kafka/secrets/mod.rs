@@ -42,6 +42,11 @@ pub(crate) fn is_masked_or_from_provider(value: Option<&str>) -> bool {
     })
 }
 
+/// Like [`is_masked_or_from_provider`], for a value from the metadata or from a file.
+pub(crate) fn is_hidden_value(value: &str) -> bool {
+    is_masked_value(value) || is_masked_or_from_provider(Some(value))
+}
+
 /// Whether somebody replaced a value, or a part of it, before sharing a `server.properties`.
 pub(crate) fn is_redacted_by_hand(value: &str) -> bool {
     const PLACEHOLDERS: [&str; 9] = [

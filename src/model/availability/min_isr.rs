@@ -183,9 +183,10 @@ pub(crate) fn inherited_min_isr(
     configs: &EffectiveConfigs<'_>,
     leader: i32,
 ) -> (i32, ConfigSource) {
-    let settings = configs.inherited_topic_settings(leader, MIN_ISR_KEY).into_iter();
-    let mut numbers = settings.filter_map(|s| Some((parse_int(&s.value?)?, s.source)));
-    numbers.next().unwrap_or((1, ConfigSource::Default))
+    // A value from a config provider is unknown, and the one that it overrides says nothing of it.
+    let first = configs.inherited_topic_settings(leader, MIN_ISR_KEY).into_iter().next();
+    let number = first.and_then(|setting| Some((parse_int(&setting.value?)?, setting.source)));
+    number.unwrap_or((1, ConfigSource::Default))
 }
 
 /// The value that a topic itself sets.

@@ -70,8 +70,19 @@ impl BrokerConfigs<'_> {
 
         let leader = self.image.last_leader().map(|id| id.0);
         let voters = self.image.quorum().voter_ids().into_iter().map(|id| id.0);
-        let with_file = leader.into_iter().chain(voters).find(|id| self.file(*id).is_some());
-        vec![with_file.or(leader).unwrap_or(NO_NODE)]
+        let voters = Vec::from_iter(leader.into_iter().chain(voters));
+
+        // Any voter can become active, so the one that allows such elections counts.
+        let allowing = voters.iter().find(|id| self.may_elect_uncleanly(**id));
+        let with_file = voters.iter().find(|id| self.file(**id).is_some());
+        vec![allowing.or(with_file).copied().or(leader).unwrap_or(NO_NODE)]
+    }
+
+    fn may_elect_uncleanly(&self, voter: i32) -> bool {
+        let chain = self.effective().inherited_chain(voter, UNCLEAN_ELECTION_KEY);
+        let seen = chain.winner().filter(|link| !link.is_guessed());
+        let value = seen.and_then(|link| link.setting.value.as_deref());
+        value.is_some_and(|value| !value.trim_ascii().eq_ignore_ascii_case("false"))
     }
 
     fn has_configured_default(&self, broker: i32, topic_config: &ConfigKey) -> bool {

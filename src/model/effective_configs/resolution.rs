@@ -8,7 +8,7 @@ use crate::image::{ConfigResource, Image, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope, Type};
 use crate::kafka::releases::ReleaseRange;
-use crate::kafka::secrets::is_masked_value;
+use crate::kafka::secrets::{is_hidden_value, is_masked_value};
 use crate::log::ServerProperties;
 use crate::model::nodes::{NodeHistory, possible_releases};
 use crate::source::RecordRef;
@@ -69,6 +69,11 @@ impl Setting {
     /// Whether its value was left out of a masked bundle.
     pub(crate) fn is_masked(&self) -> bool {
         self.value.as_deref().is_some_and(is_masked_value)
+    }
+
+    /// Whether its text only stands for the value, which is masked or comes from a config provider.
+    pub(crate) fn is_hidden(&self) -> bool {
+        self.value.as_deref().is_some_and(is_hidden_value)
     }
 
     pub(crate) fn new(
@@ -348,7 +353,8 @@ impl<'a> EffectiveConfigs<'a> {
 
     /// Whether the value that topics inherit from a broker is not known for sure.
     pub(crate) fn is_inherited_setting_assumed(&self, broker: i32, key: &str) -> bool {
-        self.inherited_chain(broker, key).winner().is_some_and(|link| !link.is_known())
+        let chain = self.inherited_chain(broker, key);
+        chain.winner().is_some_and(|link| !link.is_known() || link.setting.is_hidden())
     }
 
     /// Returns the settings of exactly this broker config as they were written, without its

@@ -37,11 +37,11 @@ impl<'a> UncleanSettings<'a> {
             && cluster.voters_without_config().is_empty()
             && of_controllers.into_iter().all(shows_setting);
 
+        let policy = UncleanElectionPolicy::from_files(image, &files);
         let mut without_files = None;
-        if !has_all_files {
+        if !has_all_files || policy.has_hidden_default() {
             without_files = Some(UncleanElectionPolicy::from_files(image, []));
         }
-        let policy = UncleanElectionPolicy::from_files(image, &files);
         Self { policy, without_files, if_unseen: UncleanSetting::Unknown }
     }
 

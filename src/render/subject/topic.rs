@@ -200,8 +200,12 @@ impl<'a> PageBuilder<'_, 'a> {
 
         let inherited =
             self.derived.broker_configs().inherited_by_topics(key, brokers.iter().copied());
-        let values =
-            inherited.describe_values(|it| format_setting_value(key, &Value::Text(it.to_owned())));
+        let values = inherited.describe_values(|text| {
+            if configs::has_provider_variable(text) {
+                return format!("unknown, from {text}");
+            }
+            format_setting_value(key, &Value::Text(text.to_owned()))
+        });
         let sources = inherited.describe_sources() + inherited.describe_bug();
         let text = format!("{values} · {sources}{}", inherited.describe_unknown());
         Row::new(key, text).with_value(RowValue::config(key, inherited.only_value().cloned()))

@@ -20,6 +20,7 @@ mod quorum;
 mod records;
 mod replaced_directories;
 mod secrets;
+mod settings;
 mod state;
 mod transactions;
 mod truncations;

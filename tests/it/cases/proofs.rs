@@ -22,7 +22,7 @@ fn saved(name: &str) -> (TempDir, PathBuf) {
 }
 
 /// The status of `--require-safe-start`, and the reason of the verdict.
-fn gate(paths: &[&Path]) -> Value {
+pub(super) fn gate(paths: &[&Path]) -> Value {
     let mut args = vec!["verify", "--require-safe-start", "-o", "json"];
     args.extend(paths.iter().map(|path| arg(path)));
     let ran = kraftlens(&args);
@@ -38,7 +38,7 @@ fn gate(paths: &[&Path]) -> Value {
     json!([status, answer["start"]["reason"]])
 }
 
-fn bundle(path: &Path, into: &TempDir) -> PathBuf {
+pub(super) fn bundle(path: &Path, into: &TempDir) -> PathBuf {
     let out = into.path().join(format!("{}.tar.gz", fs::read_dir(into).unwrap().count()));
     let packed = kraftlens(["bundle", arg(path), "--out", arg(&out)]);
     assert_eq!(packed.status, 0, "{}", packed.err);

@@ -22,6 +22,8 @@ COLUMNS = (
     "scope name type validator dynamic dynamic_since accepts default earlier_defaults required "
     "first last broker_synonyms"
 ).split()
+# AbstractConfig has read these in every release, before any broker listed them.
+ALWAYS_READ = {"config.providers"}
 
 
 def read_definitions():
@@ -50,6 +52,8 @@ def updated_row(old_row, by_release):
     row = {key: old_row[key] for key in ("accepts", "broker_synonyms") if key in old_row}
     row |= {key: newest[key] for key in ("scope", "name", "type", "validator", "default")}
     row |= {"first": releases[0], "last": releases[-1]}
+    if newest["name"] in ALWAYS_READ:
+        row["first"] = RELEASES[0]
     if newest["required"]:
         row["required"] = True
 

@@ -26,6 +26,7 @@ from judges.live.advice import (  # noqa: F401
     elections,
     last_copies,
     needed_nodes,
+    next_controller,
     quorum,
     restarts,
     security,

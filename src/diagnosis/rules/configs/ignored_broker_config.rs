@@ -1,6 +1,7 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::configs::why_broker_ignores;
+use crate::kafka::configs::{ConfigReader, reader_of, why_broker_ignores};
 use crate::model::effective_configs::NO_NODE;
+use crate::model::nodes::possible_releases;
 
 pub(crate) const RULE: Rule = rule!("ignored-broker-config",
     Severity::Warning, Check::State(check), {
@@ -22,14 +23,23 @@ fn why_all_ignore(
     key: &str,
     value: &str,
 ) -> Option<String> {
+    let image = context.image();
+    if let Ok(node) = resource.name.parse() {
+        return why_broker_ignores(key, value, false, possible_releases(image, node));
+    }
+
     let configs = &context.broker_configs;
-    if let Ok(broker) = resource.name.parse() {
-        return why_broker_ignores(key, value, false, configs.releases(broker));
+    let brokers = configs.broker_ids().pad_using(1, |_| NO_NODE);
+    let mut readers = Vec::from_iter(brokers.map(|id| configs.releases(id)));
+    // Controllers apply dynamic configs too, and are upgraded at another time.
+    if reader_of(key) != ConfigReader::Brokers {
+        let voters = image.quorum().voter_ids().into_iter().map(|id| id.0);
+        let registered = voters.filter(|id| image.cluster().controllers().contains_key(id));
+        readers.splice(..0, registered.map(|id| possible_releases(image, id)));
     }
 
     let mut reason = None;
-    let brokers = configs.broker_ids().pad_using(1, |_| NO_NODE);
-    for releases in brokers.map(|id| configs.releases(id)).dedup() {
+    for releases in readers.into_iter().dedup() {
         reason = Some(why_broker_ignores(key, value, resource.name.is_empty(), releases)?);
     }
     reason
@@ -42,6 +52,10 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             let Some(value) = image.config_value(record) else {
                 continue;
             };
+            // The bytes of a damaged record do not show what was set.
+            if !image.records().has_valid_crc(record) {
+                continue;
+            }
             let Some(why) = why_all_ignore(context, resource, key, &value) else {
                 continue;
             };

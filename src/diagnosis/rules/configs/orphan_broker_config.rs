@@ -85,10 +85,12 @@ fn check_unregistered(context: &Context<'_>, violations: &mut Violations<'_>) {
     for (resource, configs) in
         image.configs().for_brokers().filter(|(resource, _)| !resource.name.is_empty())
     {
-        // Controllers have dynamic configs, too.
+        // Controllers have dynamic configs, too, and do not register before 3.7-IV0.
         let id = resource.name.parse::<i32>().ok();
         let registered = id.is_some_and(|id| {
-            cluster.brokers().contains_key(&id) || cluster.controllers().contains_key(&id)
+            cluster.brokers().contains_key(&id)
+                || cluster.controllers().contains_key(&id)
+                || image.quorum().voter_ids().contains(&NodeId(id))
         });
         if registered {
             continue;

@@ -346,7 +346,7 @@ impl RiskAssessor<'_> {
         if !tiering.is_some_and(|value| value.trim_ascii().eq_ignore_ascii_case("true")) {
             return Ok(Maybe::No);
         }
-        if total.is_unseen() {
+        if total.is_unknown() {
             return Ok(Maybe::DependsOn(total_key));
         }
         let local = change.values.numbers()[1];
@@ -361,7 +361,7 @@ impl RiskAssessor<'_> {
         policy: &str,
     ) -> Known<Maybe> {
         let policies = self.configs_after.of_topic(topic, node, POLICY_KEY)?;
-        if policies.is_unseen() {
+        if policies.is_unknown() {
             return Ok(Maybe::DependsOn(POLICY_KEY));
         }
         Ok(Maybe::from_bool(lists_policy(&policies, policy)))
@@ -370,7 +370,7 @@ impl RiskAssessor<'_> {
     /// Whether a retention of the topic is limited in the second state.
     fn has_limit(&self, topic: KnownTopic<'_>, node: i32, key: &'static str) -> Known<Maybe> {
         let limit = self.configs_after.of_topic(topic, node, key)?;
-        if limit.is_unseen() {
+        if limit.is_unknown() {
             return Ok(Maybe::DependsOn(key));
         }
         Ok(Maybe::from_bool(parse_limit(&limit).is_some()))

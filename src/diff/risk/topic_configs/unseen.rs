@@ -1,15 +1,18 @@
-//! Rates a change of which one side is a static config that no input shows, or that an old broker
-//! may have dropped.
+//! Rates a change of which one side is a static config that no input shows, that an old broker
+//! may have dropped, or whose value comes from a config provider.
 
 use crate::diff::risk::config_view::Standing;
 use crate::diff::risk::configs::Transition;
 use crate::diff::risk::{Assumption, Risk, RiskCode as R, RiskList};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::{ConfigKey, DangerousConfig, Scope, Type, exact_definition};
+use crate::kafka::configs::{
+    ConfigKey, DangerousConfig, PROVIDERS_KEY, Scope, Type, exact_definition, has_provider_variable,
+};
+use crate::kafka::secrets::is_hidden_value;
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::effective_configs::DEFAULT_DURATION_MS;
 use crate::model::known::Known;
-use itertools::Itertools as _;
+use itertools::{Itertools as _, iproduct};
 
 /// The answer to a question about the configs of a topic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -82,6 +85,12 @@ impl Transition {
         found: &mut RiskList,
         rate: &mut dyn FnMut(&Self, &mut RiskList) -> Known<()>,
     ) -> Known<()> {
+        if let Some(config) = exact_definition(Scope::Topic, self.config)
+            && self.changes_hidden_value()
+        {
+            return self.rate_with_hidden_value(config, found, rate);
+        }
+
         let dropped = Some(DEFAULT_DURATION_MS.to_string());
         let mut rated = Ok(());
         match (self.old_standing, self.new_standing) {
@@ -100,6 +109,46 @@ impl Transition {
             _ => {}
         }
         rated.and(rate(self, found))
+    }
+
+    /// Whether it sets or removes a dangerous value that is masked, or comes from a config provider.
+    fn changes_hidden_value(&self) -> bool {
+        let mut values = self.old.iter().chain(&self.new);
+        self.old != self.new
+            && values.any(|value| is_hidden_value(value))
+            && DangerousConfig::of(ConfigResourceType::TOPIC, self.config).is_some()
+    }
+
+    /// The text has changed for certain, and the value behind it may be any.
+    fn rate_with_hidden_value(
+        &self,
+        config: &ConfigKey,
+        found: &mut RiskList,
+        rate: &mut dyn FnMut(&Self, &mut RiskList) -> Known<()>,
+    ) -> Known<()> {
+        let mut rated = rate(self, found);
+
+        let sides =
+            [(&self.old, self.old_standing, &self.new), (&self.new, self.new_standing, &self.old)];
+        let [old_values, new_values] = sides.map(|(value, standing, other)| {
+            if standing == Standing::Unseen || value.as_deref().is_some_and(is_hidden_value) {
+                candidate_values(config, value.as_deref(), other.as_deref())
+            } else {
+                vec![value.clone()]
+            }
+        });
+        let mut alternatives = Vec::new();
+        for (old, new) in iproduct!(old_values, new_values) {
+            let mut risks = RiskList::default();
+            rated = rated.and(rate(&Self { old, new, ..self.clone() }, &mut risks));
+            risks.forget_effects();
+            alternatives.push(risks);
+        }
+
+        let is_from_provider = self.old.iter().chain(&self.new).any(|it| has_provider_variable(it));
+        let key = if is_from_provider { PROVIDERS_KEY } else { broker_key(self.config) };
+        found.add_either(key, alternatives);
+        rated
     }
 
     fn rate_with_unseen_side(

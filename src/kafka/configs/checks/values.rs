@@ -4,11 +4,10 @@ use super::{Check, Checker, MistakeCertainty, ROLES};
 use crate::base::sort::sort_by_key;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::valid_values::static_value_error;
-use crate::kafka::configs::{ConfigKey, Scope, Type, definition, exact_definition};
+use crate::kafka::configs::{ConfigKey, PROVIDERS_KEY, Scope, Type, definition, exact_definition};
 use crate::kafka::secrets::{REDACTED, is_redacted_by_hand};
 use crate::log::java_text::BYTE_ORDER_MARK;
 
-const PROVIDERS: &str = "config.providers";
 const AUTHORIZER: &str = "authorizer.class.name";
 const ACL_AUTHORIZER: &str = "kafka.security.authorizer.AclAuthorizer";
 /// Where `AclAuthorizer` keeps its ACLs, if not at `zookeeper.connect`.
@@ -80,7 +79,7 @@ fn check_variables(checker: &mut Checker<'_>, key: &str, value: &str) {
         let fix = match name.split_once(':') {
             Some((provider, _)) if may_have_provider(checker, provider) => continue,
             Some(_) => format!(
-                "list the provider that {key} uses in {PROVIDERS} and set {PROVIDERS}.NAME.class, \
+                "list the provider that {key} uses in {PROVIDERS_KEY} and set {PROVIDERS_KEY}.NAME.class, \
                  unless a script replaces the variable before startup"
             ),
             None => format!(
@@ -97,8 +96,8 @@ fn check_variables(checker: &mut Checker<'_>, key: &str, value: &str) {
 // Kafka: AbstractConfig.instantiateConfigProviders skips a provider that has no class.
 fn may_have_provider(checker: &Checker<'_>, provider: &str) -> bool {
     // An excerpt may leave the providers out, and a bundle may mask them.
-    let Some(listed) = checker.get(PROVIDERS) else { return !checker.is_unset(PROVIDERS) };
-    let has_class = !checker.is_unset(&format!("{PROVIDERS}.{provider}.class"));
+    let Some(listed) = checker.get(PROVIDERS_KEY) else { return !checker.is_unset(PROVIDERS_KEY) };
+    let has_class = !checker.is_unset(&format!("{PROVIDERS_KEY}.{provider}.class"));
     has_class && listed.split(',').any(|name| name.trim_ascii() == provider)
 }
 
