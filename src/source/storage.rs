@@ -436,19 +436,6 @@ pub(crate) enum FileVersion {
     InArchive(u64),
 }
 
-impl FileVersion {
-    /// Whether it is the same file as `earlier`, but longer.
-    pub(crate) fn has_grown_from(self, earlier: Self) -> bool {
-        match (self, earlier) {
-            (
-                Self::OnDisk { device_and_inode: file, size, .. },
-                Self::OnDisk { device_and_inode: earlier_file, size: earlier_size, .. },
-            ) => file == earlier_file && size > earlier_size,
-            _ => false,
-        }
-    }
-}
-
 /// A directory entry.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct DirEntry {

@@ -123,7 +123,7 @@ impl LogLoader {
 
         let buffer = if is_growing {
             open_growing(&log.buffers, path)?
-        } else if *mmap && let Some(bytes) = earlier.as_ref().and_then(|it| it.mapping(version?)) {
+        } else if *mmap && let Some(bytes) = earlier.as_ref().and_then(|it| it.mapping()) {
             log.buffers.add_shared(bytes)
         } else {
             log.storage.load_log_file(&log.buffers, path, *mmap, &mut log.defects)?

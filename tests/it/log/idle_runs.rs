@@ -385,4 +385,12 @@ fn opening_a_large_file_again_sees_what_has_changed() {
     encoded[100][20] ^= 1;
     write_segment(dir.path(), &encoded.concat());
     assert_eq!(read(), (15_999, true, true));
+
+    // It grows and is damaged while an earlier reading is still in use, as at a prompt.
+    encoded[100][20] ^= 1;
+    write_segment(dir.path(), &encoded[..15_000].concat());
+    let _earlier = open(dir.path(), options.clone());
+    encoded[200][20] ^= 1;
+    write_segment(dir.path(), &encoded.concat());
+    assert_eq!(read(), (15_999, true, true));
 }

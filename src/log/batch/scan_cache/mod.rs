@@ -66,10 +66,9 @@ pub(crate) struct CachedScan {
 }
 
 impl CachedScan {
-    /// The mapping that was scanned, if it is still there and has all of this version.
-    pub(crate) fn mapping(&self, version: FileVersion) -> Option<Arc<Bytes>> {
-        let bytes = self.bytes.upgrade()?;
-        (version == self.version && matches!(*bytes, Bytes::Mapped(_))).then_some(bytes)
+    /// The mapping that was scanned, if it is still there.
+    pub(crate) fn mapping(&self) -> Option<Arc<Bytes>> {
+        self.bytes.upgrade().filter(|bytes| matches!(**bytes, Bytes::Mapped(_)))
     }
 
     /// The ranges that a later reading of the same file can take without looking at them.
@@ -78,7 +77,7 @@ impl CachedScan {
         if is_trusted { &self.ranges } else { &[] }
     }
 
-    /// A follower may have truncated its log, and then appended more than it had before.
+    /// A follower may have truncated its log after the version was taken.
     fn has_last_batch(&self, bytes: &[u8]) -> bool {
         self.ranges.last().and_then(|last| last.last_header(bytes)) == Some(self.last_header)
     }
@@ -87,10 +86,7 @@ impl CachedScan {
     fn unchanged_bytes(&self) -> Option<Arc<Bytes>> {
         let bytes = self.bytes.upgrade()?;
         let (path, then) = &self.file_on_disk;
-        let now = Storage::Disk.version(path);
-        let has_grown = *path == self.path
-            && now.zip(*then).is_some_and(|(now, then)| now.has_grown_from(then));
-        ((now == *then || has_grown) && self.has_last_batch(&bytes)).then_some(bytes)
+        (Storage::Disk.version(path) == *then && self.has_last_batch(&bytes)).then_some(bytes)
     }
 }
 
@@ -131,12 +127,11 @@ impl ScanCache {
         rewind
     }
 
-    /// The scan of this version of a file, or of a shorter one that it has grown from.
+    /// The scan of this version of a file. One that has grown may have changed anywhere.
     pub(crate) fn find(&self, path: &Path, version: FileVersion) -> Option<Arc<CachedScan>> {
         let scans = self.lock();
         let scan = scans.iter().find(|scan| scan.path.as_os_str() == path.as_os_str())?;
-        let is_usable = version == scan.version || version.has_grown_from(scan.version);
-        is_usable.then(|| Arc::clone(scan))
+        (version == scan.version).then(|| Arc::clone(scan))
     }
 
     /// Remembers a scan from the start of a file, and forgets the oldest ones if there are too
