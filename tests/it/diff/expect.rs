@@ -382,6 +382,114 @@ fn mistakes_are_named_with_their_place() {
 }
 
 #[test]
+fn no_entry_hides_behind_a_fence_or_a_comment() {
+    let change = Change::new(&[]);
+    let entry = json!({"object": "topic:t", "action": "removed"});
+    for start in ["```", "```json ", "````json", "```\n``` ", "# OPS-1\u{2028}"] {
+        assert_eq!(
+            change.judge(format!("{start}{entry}```"), &[]),
+            "1, missing topic:t",
+            "{start}"
+        );
+    }
+    assert_eq!(change.judge(format!("# {entry}"), &[]), "0");
+}
+
+#[test]
+fn a_part_that_is_not_understood_is_refused() {
+    let change = Change::new(&[retention(Some("3600000"))]);
+    let edited = |edit: &str| change.plan().replacen('{', &format!("{{{edit},"), 1);
+    let with_topic = |keys: &str| format!(r#"{{"object": "topic:t", "action": "added", {keys}}}"#);
+    let moving = |keys: &str| {
+        format!(r#"{{"partitions": [{{"topic": "t", "partition": 0, "replicas": [1], {keys}}}]}}"#)
+    };
+    for (plan, words) in [
+        (with_topic(r#""partition": 12"#), "did you mean partitions?"),
+        (with_topic(r#""host": "a""#), "no key 'host'"),
+        (with_topic(r#""topic": "u""#), "does not agree"),
+        (with_topic(r#""field": ["partitions"]"#), "must be a list"),
+        (with_topic(r#""object": "topic:u""#), "'object' occurs twice"),
+        (with_topic(r#""after": {"partitions": 1, "partitions": 2}"#), "occurs twice"),
+        (edited(r#""afer": 1"#), "did you mean after?"),
+        (moving(r#""logdirs": ["/a"]"#), "did you mean log_dirs?"),
+        (moving(r#""leader": 1"#), "'leader' has no meaning"),
+        (moving(r#""topic": "u""#), "occurs twice"),
+        (r#"{"changes": [], "partitions": []}"#.to_owned(), "'partitions' has no meaning"),
+        (r#"{"partitions": [], "topics": [{"topic": "t"}]}"#.to_owned(), "'topics' has no"),
+        (r#"{"object": "acl:User:a"}"#.to_owned(), "not the ID of an ACL"),
+        ("```json title\n```".to_owned(), "expected a JSON object"),
+    ] {
+        let output = change.expect(&plan, &[]);
+        assert_eq!(output.status, 2, "{plan}");
+        assert!(
+            output.err.contains("PLAN, line 1") && output.err.contains(words),
+            "{}",
+            output.err
+        );
+    }
+
+    // Kafka ignores the keys of other tools.
+    assert_eq!(Change::new(&[moved(0, &[1])]).judge(moving(r#""weight": 3"#), &[]), "0");
+}
+
+#[test]
+fn every_key_that_a_diff_writes_is_understood() {
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/schema/diff.json");
+    let schema: Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+    let keys = schema["properties"].as_object().unwrap().keys();
+    let mut document: Value = keys.map(|key| (key.clone(), Value::Null)).collect();
+    let mut entry = json!({"object": RETENTION, "after": 1, "kind": "config", "partition": null});
+    for key in ["path", "formerPath", "risks", "possibleRisks", "unrated", "beforeOrigin"] {
+        entry[key] = Value::Null;
+    }
+    document["changes"] = json!([entry]);
+    assert_eq!(Change::new(&[retention(Some("1"))]).judge(document, &[]), "0");
+}
+
+#[test]
+fn a_user_called_default_is_not_the_default() {
+    let [named, default] = [Some("<default>"), None].map(|user| {
+        Change::new(&[quota(
+            &[("user", user), ("client-id", None)],
+            "request_percentage",
+            Some(7.0),
+        )])
+    });
+    assert_eq!(named.judge(named.plan(), &[]), "0");
+    assert_eq!(default.judge(default.plan(), &[]), "0");
+    assert!(default.judge(named.plan(), &[]).starts_with("1, extra"));
+}
+
+#[test]
+fn a_plan_in_latin_1_is_refused_at_its_first_such_byte() {
+    let plan =
+        b"# gepr\xfcft\n{\"object\": \"scram:M\xfcller/SCRAM-SHA-512\", \"action\": \"added\"}";
+    let output = Change::new(&[]).expect(plan, &[]);
+    assert_eq!(output.status, 2);
+    assert!(output.err.contains("line 2, column 20: this text is not in UTF-8"), "{}", output.err);
+}
+
+#[test]
+fn a_large_file_is_refused_without_being_read() {
+    let change = Change::new(&[]);
+    let path = change.temp.path().join("large");
+    for (start, words) in [(Vec::new(), "expected a JSON object"), (vec![b'\n'; 70_000], "1 GiB")] {
+        std::fs::write(&path, start).unwrap();
+        std::fs::File::options().write(true).open(&path).unwrap().set_len(8 << 30).unwrap();
+        let output = change.diff(&["--expect", arg(&path)]);
+        assert!(output.status == 2 && output.err.contains(words), "{}", output.err);
+    }
+
+    // The part that is checked first may end anywhere in an entry.
+    let change = Change::new(&[retention(Some("1"))]);
+    let entry = format!(r#"```{{"object":"{RETENTION}","after":1,"comment":["ü",-1.5e3,true]}}"#);
+    for cut in [1, 2, entry.len() - 16, entry.len() - 12, entry.len() - 8, entry.len() - 4] {
+        let padding = " ".repeat((64 << 10) - cut);
+        assert_eq!(change.judge(format!("{padding}{entry}"), &[]), "0", "{cut}");
+    }
+}
+
+#[test]
 fn the_text_lists_each_deviation() {
     let plan = Change::new(&ticket(0x50)[..9]).plan();
     let mut records = ticket(0x60)[..3].to_vec();

@@ -16,7 +16,7 @@ use crate::render::formats::markdown::{write_header, write_page, write_row};
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::{Page, Row, Tone};
 use crate::source::{open_stdin, open_stream};
-use encoding_rs_io::DecodeReaderBytes;
+use encoding_rs_io::DecodeReaderBytesBuilder;
 use itertools::Itertools as _;
 use serde::Serialize;
 use std::io::{self, Read, Write};
@@ -24,6 +24,8 @@ use std::path::{Path, PathBuf};
 
 /// A reassignment of two million partitions has about a fifth of this.
 const MAX_PLAN_BYTES: u64 = 1 << 30;
+/// This much is checked first, so that a file that is no plan is refused at once.
+const START_BYTES: u64 = 64 << 10;
 /// Without `-v`, the text has this many rows of each kind.
 const MAX_ROWS_PER_KIND: usize = 20;
 
@@ -48,22 +50,37 @@ pub(super) fn prepare(args: &mut DiffArgs) -> Result<Option<PlanFile>, Failure> 
         args.selection.only.push("settings".to_owned());
     }
 
-    let bytes =
-        read_plan(&path).map_err(|it| Error::new(ErrorKind::Io(it), Location::file(&*path)))?;
-    let changes = ExpectedChanges::parse(&bytes).map_err(|error| describe_error(&path, &error))?;
+    let changes = read_plan(&path)?;
     Ok(Some(PlanFile { path, changes }))
 }
 
-fn read_plan(path: &Path) -> io::Result<Vec<u8>> {
-    let input = if path == Path::new("-") { open_stdin() } else { open_stream(path) }?;
-    let mut bytes = Vec::new();
+fn read_plan(path: &Path) -> Result<ExpectedChanges, Failure> {
+    let unreadable = |error| Error::new(ErrorKind::Io(error), Location::file(path));
+    let invalid = |error| describe_error(path, &error);
+    let file = if path == Path::new("-") { open_stdin() } else { open_stream(path) };
+    let file = file.map_err(unreadable)?;
+    let file_len = file.metadata().map_err(unreadable)?.len();
+
     // `diff -o jsonl > FILE` writes UTF-16 in Windows PowerShell.
-    DecodeReaderBytes::new(input).take(MAX_PLAN_BYTES + 1).read_to_end(&mut bytes)?;
-    if bytes.len() as u64 > MAX_PLAN_BYTES {
-        return Err(io::ErrorKind::FileTooLarge.into());
+    let mut input = DecodeReaderBytesBuilder::new().utf8_passthru(true).strip_bom(true).build(file);
+    let mut bytes = Vec::new();
+    input.by_ref().take(START_BYTES).read_to_end(&mut bytes).map_err(unreadable)?;
+    reject_utf16(&bytes).map_err(unreadable)?;
+    if bytes.len() as u64 == START_BYTES {
+        ExpectedChanges::check_start(&bytes).map_err(invalid)?;
     }
-    reject_utf16(&bytes)?;
-    Ok(bytes)
+
+    if file_len <= MAX_PLAN_BYTES {
+        let mut rest = input.take(MAX_PLAN_BYTES - bytes.len() as u64);
+        rest.read_to_end(&mut bytes).map_err(unreadable)?;
+        if rest.into_inner().read(&mut [0]).map_err(unreadable)? == 0 {
+            return ExpectedChanges::parse(&bytes).map_err(invalid);
+        }
+    }
+    Err(Failure::Other {
+        message: format!("{} is larger than 1 GiB", Escaped(&path.display().to_string())),
+        hint: Some("split the plan, and check each part with --only or an object".to_owned()),
+    })
 }
 
 fn describe_error(path: &Path, error: &PlanError) -> Failure {

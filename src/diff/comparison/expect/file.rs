@@ -1,14 +1,45 @@
 //! Splits a plan into its entries. A plan is a sequence of JSON values, each of which is a change,
 //! a list of changes, the document of `diff -o json`, or one of Kafka's reassignments.
 
-use super::line::{EXAMPLE, Entry, read_line};
+use super::json_text::{JsonText, elements, reason_of, skip_filler};
+use super::line::{EXAMPLE, Entry, KEYS, read_line};
 use super::target::Target;
-use super::{ExpectedChange, ExpectedChanges, ExpectedField, Mistake, Place, PlanError, Source};
-use crate::model::Value;
+use super::{ExpectedChange, ExpectedChanges, ExpectedField, Mistake, PlanError, Source};
+use crate::base::text::distance_if_similar;
+use crate::model::{Kind, Value};
 use itertools::Itertools as _;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 use std::collections::BTreeMap;
+
+/// Parsed, an entry takes many times its size. That of a topic with all configs has a few KiB.
+const MAX_ENTRY_BYTES: usize = 16 << 20;
+
+/// The keys of the document of `diff -o json`, and a comment. Only the first says what is planned.
+const DOCUMENT_KEYS: [&str; 18] = [
+    "changes",
+    "comment",
+    "version",
+    "before",
+    "after",
+    "byName",
+    "masked",
+    "gaps",
+    "contradictions",
+    "damage",
+    "caveats",
+    "differs",
+    "total",
+    "unselected",
+    "withheld",
+    "unrated",
+    "counts",
+    "risks",
+];
+const REASSIGNMENT_KEYS: [&str; 3] = ["partitions", "version", "comment"];
+const ASSIGNMENT_KEYS: [&str; 5] = ["topic", "partition", "replicas", "log_dirs", "comment"];
+
+type RawObject<'t> = BTreeMap<String, &'t RawValue>;
 
 impl ExpectedChanges {
     /// Reads a plan. An empty one means that nothing may change.
@@ -16,32 +47,26 @@ impl ExpectedChanges {
     /// # Errors
     /// Fails at the first mistake.
     pub fn parse(bytes: &[u8]) -> Result<Self, PlanError> {
-        let text = String::from_utf8_lossy(bytes);
-        let mut reader = Reader::new(&text);
-        let mut rest = skip_filler(&text);
-        while !rest.is_empty() {
-            let value = reader.next_value(rest)?;
-            reader.read_value(value)?;
-            rest = skip_filler(&rest[value.get().len()..]);
+        let mut reader = Reader::new(bytes);
+        let rest = reader.read_complete_values(bytes)?;
+        if rest.is_empty() {
+            return Ok(reader.plan);
         }
-        Ok(reader.plan)
+        Err(Mistake::new("this entry has no end")
+            .with_help("add its closing bracket, or check whether the file was cut short")
+            .at(reader.text.place_of(rest)))
     }
-}
 
-/// Skips white space, commas, byte order marks, comments, and the fences of a ticket's code block.
-fn skip_filler(mut text: &str) -> &str {
-    loop {
-        text = text.trim_start_matches(|c: char| c.is_whitespace() || ",\u{feff}\x1a".contains(c));
-        if !["#", "//", "```"].iter().any(|start| text.starts_with(start)) {
-            return text;
-        }
-        text = text.trim_start_matches(|c| !matches!(c, '\n' | '\r'));
+    /// Fails if the first bytes of a file have a mistake, so that the rest need not be read.
+    pub(crate) fn check_start(bytes: &[u8]) -> Result<(), PlanError> {
+        // Half of a number, a character or a fence would look like a mistake.
+        let end = bytes.iter().rposition(|byte| b"\n ,".contains(byte)).unwrap_or(bytes.len());
+        Reader::new(bytes).read_complete_values(&bytes[..end]).map(drop)
     }
 }
 
 struct Reader<'t> {
-    text: &'t str,
-    line_starts: Vec<usize>,
+    text: JsonText<'t>,
     plan: ExpectedChanges,
 }
 
@@ -56,55 +81,65 @@ struct Assignment {
 }
 
 impl<'t> Reader<'t> {
-    fn new(text: &'t str) -> Self {
-        let mut line_starts = vec![0];
-        line_starts.extend(text.match_indices('\n').map(|(index, _)| index + 1));
-        Self { text, line_starts, plan: ExpectedChanges::default() }
+    fn new(bytes: &'t [u8]) -> Self {
+        Self { text: JsonText::new(bytes), plan: ExpectedChanges::default() }
     }
 
-    /// Where `part`, a slice of the text, begins.
-    fn place_of(&self, part: &str) -> Place {
-        let offset = part.as_ptr().addr() - self.text.as_ptr().addr();
-        let line = self.line_starts.partition_point(|start| *start <= offset);
-        Place { line, column: offset - self.line_starts[line - 1] + 1 }
-    }
-
-    fn next_value(&self, rest: &'t str) -> Result<&'t RawValue, PlanError> {
-        let start = self.place_of(rest);
-        if !rest.starts_with(['{', '[']) {
-            return Err(describe_other_text(rest).at(start));
-        }
-
-        <&RawValue>::deserialize(&mut serde_json::Deserializer::from_str(rest)).map_err(|error| {
-            if error.is_eof() {
-                return Mistake::new("this entry has no end")
-                    .with_help("add its closing bracket, or check whether the file was cut short")
-                    .at(start);
+    /// Returns the value inside which the bytes end, if any.
+    fn read_complete_values(&mut self, bytes: &'t [u8]) -> Result<&'t [u8], PlanError> {
+        let mut rest = skip_filler(bytes);
+        while let Some(first) = rest.first() {
+            if !b"{[".contains(first) {
+                return Err(describe_other_text(rest).at(self.text.place_of(rest)));
             }
-            let line = start.line + error.line().saturating_sub(1);
-            let indent = if line == start.line { start.column - 1 } else { 0 };
-            let entry = rest.lines().next().unwrap_or_default();
-            let help = if entry.contains(['“', '”', '„']) || entry.starts_with("{'") {
-                "JSON needs straight double quotes (\")".to_owned()
-            } else {
-                format!("check the entry that begins at {start}")
-            };
-            Mistake::new(format!("this is not valid JSON: {}", reason_of(&error)))
-                .with_help(help)
-                .at(Place { line, column: indent + error.column() })
-        })
+            let Some(value) = self.text.first_value(rest)? else { break };
+            self.read_value(value)?;
+            rest = skip_filler(&rest[value.get().len()..]);
+        }
+        Ok(rest)
     }
 
     fn read_value(&mut self, value: &'t RawValue) -> Result<(), PlanError> {
-        let Ok(keys) = serde_json::from_str::<BTreeMap<String, &RawValue>>(value.get()) else {
+        let Ok(object) = serde_json::from_str::<RawObject<'_>>(value.get()) else {
             return self.read_list(value, Self::read_change);
         };
-        match (keys.get("changes"), keys.get("partitions")) {
-            _ if keys.contains_key("object") => self.read_change(value),
-            (Some(changes), _) => self.read_list(changes, Self::read_change),
-            (_, Some(partitions)) => self.read_list(partitions, Self::read_assignment),
+        match (object.get("changes"), object.get("partitions")) {
+            _ if object.contains_key("object") => self.read_change(value),
+            (Some(changes), _) => {
+                self.check_keys(&object, &DOCUMENT_KEYS, |_, _| false)?;
+                self.read_list(changes, Self::read_change)
+            }
+            (_, Some(partitions)) => {
+                // A list or an object could hold more changes.
+                self.check_keys(&object, &REASSIGNMENT_KEYS, |key, value| {
+                    is_of_other_tool(key) && !value.get().starts_with(['[', '{'])
+                })?;
+                self.read_list(partitions, Self::read_assignment)
+            }
             _ => self.read_change(value),
         }
+    }
+
+    /// Fails for a key that is not `known`, unless it `may_be_skipped`.
+    fn check_keys(
+        &self,
+        object: &RawObject<'t>,
+        known: &[&str],
+        may_be_skipped: fn(&str, &RawValue) -> bool,
+    ) -> Result<(), PlanError> {
+        for (key, value) in object {
+            if !known.contains(&key.as_str()) && !may_be_skipped(key, value) {
+                let mistake = Mistake::new(format!("the key '{key}' has no meaning here"));
+                let mistake = match known.iter().find(|it| distance_if_similar(key, it).is_some()) {
+                    Some(nearest) => mistake.with_help(format!("did you mean {nearest}?")),
+                    None => {
+                        mistake.with_help("delete it, or plan that change in an entry of its own")
+                    }
+                };
+                return Err(mistake.at(self.text.place_of(value.get())));
+            }
+        }
+        Ok(())
     }
 
     fn read_list(
@@ -112,15 +147,16 @@ impl<'t> Reader<'t> {
         list: &'t RawValue,
         read: fn(&mut Self, &'t RawValue) -> Result<(), PlanError>,
     ) -> Result<(), PlanError> {
-        let Ok(entries) = serde_json::from_str::<Vec<&RawValue>>(list.get()) else {
+        let Some(mut entries) = elements(list) else {
             let mistake = Mistake::new("expected a list in square brackets").with_help(EXAMPLE);
-            return Err(mistake.at(self.place_of(list.get())));
+            return Err(mistake.at(self.text.place_of(list.get())));
         };
-        entries.into_iter().try_for_each(|entry| read(self, entry))
+        entries.try_for_each(|entry| read(self, entry))
     }
 
     fn read_change(&mut self, value: &'t RawValue) -> Result<(), PlanError> {
-        let place = self.place_of(value.get());
+        let place = self.text.place_of(value.get());
+        check_size(value).map_err(|mistake| mistake.at(place))?;
         let Ok(entry) = serde_json::from_str::<Entry>(value.get()) else {
             return Err(Mistake::new("this is not a change").with_help(EXAMPLE).at(place));
         };
@@ -131,12 +167,16 @@ impl<'t> Reader<'t> {
     }
 
     fn read_assignment(&mut self, value: &'t RawValue) -> Result<(), PlanError> {
-        let place = self.place_of(value.get());
+        let place = self.text.place_of(value.get());
+        check_size(value).map_err(|mistake| mistake.at(place))?;
         let assignment: Assignment = serde_json::from_str(value.get()).map_err(|error| {
             Mistake::new(format!("this is not a partition's assignment: {}", reason_of(&error)))
                 .with_help(r#"write it as {"topic": "orders", "partition": 0, "replicas": [1, 2]}"#)
                 .at(place)
         })?;
+        if let Ok(object) = serde_json::from_str(value.get()) {
+            self.check_keys(&object, &ASSIGNMENT_KEYS, |key, _| is_of_other_tool(key))?;
+        }
         if assignment.replicas.is_empty() || !assignment.replicas.iter().all_unique() {
             return Err(Mistake::new("replicas must list at least one broker, each once").at(place));
         }
@@ -156,21 +196,31 @@ impl<'t> Reader<'t> {
     }
 }
 
-/// The error without its position, which counts from the start of one value.
-fn reason_of(error: &serde_json::Error) -> String {
-    let text = error.to_string();
-    text.rsplit_once(" at line ").map_or(&*text, |(reason, _)| reason).to_owned()
+/// Tools that generate reassignments add keys, which Kafka ignores. One that resembles a key of a
+/// plan or a field of a partition was meant to be checked.
+// Kafka: ReassignPartitionsCommand.parsePartitionReassignmentData.
+fn is_of_other_tool(key: &str) -> bool {
+    let fields = Kind::Partition.diffed_fields().map(|field| field.name);
+    let mut ours = fields.chain(KEYS).chain(ASSIGNMENT_KEYS).chain(["partitions", "configs"]);
+    !key.contains('.') && ours.all(|name| distance_if_similar(key, name).is_none())
 }
 
-fn describe_other_text(text: &str) -> Mistake {
-    if text.starts_with("Current partition replica assignment")
-        || text.starts_with("Proposed partition reassignment")
+fn check_size(entry: &RawValue) -> Result<(), Mistake> {
+    if entry.get().len() > MAX_ENTRY_BYTES {
+        return Err(Mistake::new("this is too large to be a change").with_help(EXAMPLE));
+    }
+    Ok(())
+}
+
+fn describe_other_text(text: &[u8]) -> Mistake {
+    if text.starts_with(b"Current partition replica assignment")
+        || text.starts_with(b"Proposed partition reassignment")
     {
         return Mistake::new("this is the whole output of kafka-reassign-partitions.sh").with_help(
             "pass only the JSON below \"Proposed partition reassignment configuration\"",
         );
     }
-    if text.starts_with("action") {
+    if text.starts_with(b"action") {
         return Mistake::new("this is CSV, but a plan is JSON")
             .with_help("save the plan with `kraftlens diff -o jsonl`");
     }

@@ -3,9 +3,10 @@
 use super::target::{ACL_KEYS, Target};
 use super::values::{compared_field_names, is_volatile, read_field};
 use super::{ExpectedChange, ExpectedField, Mistake, Place, Source};
+use crate::base::ids::Uuid;
 use crate::diff::Action;
 use crate::diff::server_properties::SEVERAL_KEYS;
-use crate::model::{Id, Kind, Value};
+use crate::model::{Id, Kind, ObjectKey, Value};
 use serde_json::Value as Json;
 
 pub(super) type Entry = serde_json::Map<String, Json>;
@@ -14,21 +15,19 @@ pub(super) const EXAMPLE: &str =
     r#"a change looks like {"object": "config:TOPIC:orders/retention.ms", "after": 86400000}"#;
 
 /// The keys that say what is planned.
-const KEYS: [&str; 7] = ["object", "action", "after", "before", "field", "fields", "comment"];
+pub(super) const KEYS: [&str; 7] =
+    ["object", "action", "after", "before", "field", "fields", "comment"];
+/// The keys in which `diff` repeats a part of `object`.
+const NAMING_KEYS: [&str; 7] =
+    ["kind", "topic", "partition", "node", "resourceType", "resource", "name"];
 /// The other keys of `diff`'s output, which a person may have left in.
-const IGNORED_KEYS: [&str; 15] = [
-    "kind",
-    "topic",
-    "partition",
-    "node",
-    "resource",
-    "name",
-    "clientId",
+const IGNORED_KEYS: [&str; 9] = [
     "path",
     "formerPath",
     "risk",
     "riskCode",
     "risks",
+    "possibleRisks",
     "unrated",
     "beforeOrigin",
     "afterOrigin",
@@ -43,7 +42,6 @@ struct WrittenField<'e> {
 
 /// The changes of an entry. That of a topic may also have its configs.
 pub(super) fn read_line(entry: &Entry, place: Place) -> Result<Vec<ExpectedChange>, Mistake> {
-    // The output of a later release may have more keys.
     let is_from_diff = entry.contains_key("path") && entry.contains_key("risks");
     let source = if is_from_diff { Source::Diff } else { Source::Person };
     let Some(object) = entry.get("object").and_then(Json::as_str) else {
@@ -56,18 +54,19 @@ pub(super) fn read_line(entry: &Entry, place: Place) -> Result<Vec<ExpectedChang
         return Ok(Vec::new());
     }
     let mut written = written_fields(entry, kind)?;
-    if !is_from_diff {
-        written.extend(fields_as_keys(entry, kind)?);
-    }
+    written.extend(fields_as_keys(entry, kind)?);
     if kind == Kind::Acl {
         return Ok(vec![read_acl(entry, name, &written, action, source, place)?]);
     }
+
+    let path = entry.get("path").and_then(Json::as_str).unwrap_or_default();
+    let target = Target::parse(kind, name, path)?;
+    check_naming_keys(entry, kind, &target.key())?;
     if written.is_empty() && action.is_none() {
         return Err(Mistake::new(format!("this entry does not say what happens to {object}"))
             .with_help(r#"add "after" with its new value, or "action": "added" or "removed""#));
     }
 
-    let target = Target::parse(kind, name)?;
     let mut main = ExpectedChange::new(target, action, source, place);
     let mut changes = Vec::new();
     let mut has_compared_field = written.is_empty();
@@ -108,21 +107,57 @@ fn describe_other_entry(entry: &Entry) -> Mistake {
 /// A new value may stand under the name of its field: `"partitions": 6`. Fails for any other key,
 /// so that a typo cannot leave a value unchecked.
 fn fields_as_keys(entry: &Entry, kind: Kind) -> Result<Vec<WrittenField<'_>>, Mistake> {
-    let mut names = compared_field_names(kind);
+    let names = compared_field_names(kind);
     let mut fields = Vec::new();
     for (key, value) in entry {
         let name = key.as_str();
-        if KEYS.contains(&name) || IGNORED_KEYS.contains(&name) || ACL_KEYS.contains(&name) {
+        let is_of_acl = kind == Kind::Acl && ACL_KEYS.contains(&name);
+        let is_known =
+            KEYS.contains(&name) || NAMING_KEYS.contains(&name) || IGNORED_KEYS.contains(&name);
+        if is_known || is_of_acl {
             continue;
         }
         if !names.contains(&name) && !name.contains('.') {
-            names.extend(KEYS);
-            let mistake = Mistake::new(format!("a change has no key '{name}'"));
-            return Err(mistake.with_choices(name, &names));
+            return Err(no_such_key(name, kind));
         }
         fields.push(WrittenField { name: key.clone(), before: None, after: Some(value) });
     }
     Ok(fields)
+}
+
+fn no_such_key(name: &str, kind: Kind) -> Mistake {
+    let names = [&compared_field_names(kind)[..], &KEYS].concat();
+    Mistake::new(format!("a change to {} has no key '{name}'", kind.plural()))
+        .with_choices(name, &names)
+}
+
+/// These keys must say the same as `object`. Otherwise they are a typo, as `partition` is for
+/// `partitions`, or a half-finished edit.
+fn check_naming_keys(entry: &Entry, kind: Kind, object: &ObjectKey) -> Result<(), Mistake> {
+    for key in NAMING_KEYS {
+        let Some(written) = entry.get(key).filter(|value| !value.is_null()) else { continue };
+        let in_object = match key {
+            "resourceType" if kind == Kind::Acl => continue,
+            "kind" => Some(object.kind.to_owned()),
+            "topic" => object.topic.clone(),
+            "partition" => object.partition.map(|number| number.to_string()),
+            "node" => object.node.map(|id| id.to_string()),
+            "resourceType" => object.resource_type.clone(),
+            "resource" => object.resource.clone(),
+            _ => object.name.clone(),
+        };
+        let in_object = in_object.ok_or_else(|| no_such_key(key, kind))?;
+
+        let written = written.as_str().map_or_else(|| written.to_string(), str::to_owned);
+        let is_code = matches!(key, "kind" | "resourceType");
+        if written != in_object && !(is_code && written.eq_ignore_ascii_case(&in_object)) {
+            return Err(Mistake::new(format!(r#""{key}" does not agree with "object""#))
+                .with_help(format!(
+                    r#"only "object" says what changes; correct or delete "{key}""#
+                )));
+        }
+    }
+    Ok(())
 }
 
 fn read_action(entry: &Entry) -> Result<Option<Action>, Mistake> {
@@ -157,7 +192,12 @@ fn written_fields(entry: &Entry, kind: Kind) -> Result<Vec<WrittenField<'_>>, Mi
 
     let before = entry.get("before");
     let after = entry.get("after");
-    match (entry.get("field").and_then(Json::as_str), after.or(before)) {
+    let field = match entry.get("field") {
+        None | Some(Json::Null) => None,
+        Some(Json::String(name)) => Some(name.as_str()),
+        Some(_) => return Err(malformed_fields()),
+    };
+    match (field, after.or(before)) {
         (Some(name), _) => fields.push(WrittenField { name: name.to_owned(), before, after }),
         (None, Some(Json::Object(values))) => {
             if before.is_some_and(|before| !has_only_keys_of(before, values)) {
@@ -258,6 +298,15 @@ fn read_acl(
     source: Source,
     place: Place,
 ) -> Result<ExpectedChange, Mistake> {
+    let uuid: Option<Uuid> = id.parse().ok();
+    if uuid.is_none() && !id.is_empty() {
+        return Err(Mistake::new(format!("'{id}' is not the ID of an ACL"))
+            .with_help(r#"write "object": "acl", and name it by its principal and other keys"#));
+    }
+    let name = uuid.map(|id| id.to_string());
+    let key = ObjectKey { kind: Kind::Acl.name(), name, ..ObjectKey::default() };
+    check_naming_keys(entry, Kind::Acl, &key)?;
+
     let mut parts = Entry::new();
     for key in ACL_KEYS {
         if let Some(value) = entry.get(key) {
@@ -270,6 +319,11 @@ fn read_acl(
             let mistake = Mistake::new(format!("ACLs have no field '{name}'"));
             return Err(mistake.with_choices(name, &ACL_KEYS));
         }
+        let sides = [field.before, field.after].map(|side| side.filter(|it| !it.is_null()));
+        if source == Source::Person && matches!(sides, [Some(old), Some(new)] if old != new) {
+            return Err(Mistake::new(format!("the {name} of an ACL cannot change"))
+                .with_help("plan to remove one ACL, and to add another"));
+        }
         if let Some(value) = field.after.or(field.before).filter(|value| !value.is_null())
             && parts.insert(name.clone(), value.clone()).is_some_and(|first| first != *value)
         {
@@ -278,8 +332,8 @@ fn read_acl(
         }
     }
 
-    let target = match id.parse() {
-        Ok(id) if parts.is_empty() => Target::Other(Id::Acl(id)),
+    let target = match uuid {
+        Some(id) if parts.is_empty() => Target::Other(Id::Acl(id)),
         _ => Target::parse_acl(&parts)?,
     };
     let has_only_old_values = !written.is_empty() && written.iter().all(|it| it.after.is_none());

@@ -4,6 +4,7 @@
 //! each change that the comparison finds is looked up in the plan.
 
 mod file;
+mod json_text;
 mod judge;
 mod line;
 mod planned;

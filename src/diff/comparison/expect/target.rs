@@ -5,6 +5,7 @@ use super::line::Entry;
 use crate::base::ids::Uuid;
 use crate::diff::Difference;
 use crate::diff::selection::compared_kinds;
+use crate::image::entity_names::quota_shell_name;
 use crate::image::{ConfigResource, Image, QuotaEntity};
 use crate::kafka::codes::{
     AclOperation, AclPatternType, AclPermissionType, AclResourceType, ConfigResourceType,
@@ -74,8 +75,8 @@ impl Target {
         Err(mistake.with_choices(kind, &kinds))
     }
 
-    /// The inverse of [`Id::name`].
-    pub(super) fn parse(kind: Kind, name: &str) -> Result<Self, Mistake> {
+    /// The inverse of [`Id::name`]. `path` is where a diff has the object in the tree, or empty.
+    pub(super) fn parse(kind: Kind, name: &str, path: &str) -> Result<Self, Mistake> {
         let malformed = || {
             Mistake::new(format!("'{kind}:{name}' does not name one object"))
                 .with_help(format!("write it as in {kind}:{}", example_name(kind)))
@@ -113,7 +114,7 @@ impl Target {
             }
             Kind::Quota => {
                 let (entity, key) = owner_and_key()?;
-                Id::Quota(parse_quota_entity(entity).ok_or_else(malformed)?, key.into())
+                Id::Quota(parse_quota_entity(entity, path).ok_or_else(malformed)?, key.into())
             }
             Kind::Scram => {
                 let (user, mechanism) = owner_and_key()?;
@@ -267,7 +268,7 @@ fn parse_code(what: &str, typed: &str, names: &[&'static str]) -> Result<&'stati
 }
 
 /// Parses `user=alice,client-id=<default>`. A user's name may have commas: `user=CN=a,O=b`.
-fn parse_quota_entity(text: &str) -> Option<QuotaEntity> {
+fn parse_quota_entity(text: &str, path: &str) -> Option<QuotaEntity> {
     let mut parts: Vec<(&str, String)> = Vec::new();
     for piece in text.split(',') {
         match piece.split_once('=') {
@@ -275,6 +276,13 @@ fn parse_quota_entity(text: &str) -> Option<QuotaEntity> {
             _ => parts.last_mut()?.1.extend([",", piece]),
         }
     }
-    let parts = parts.iter().map(|(kind, name)| (*kind, (name != "<default>").then_some(&**name)));
+
+    // Only the path tells the default from a user who is called `<default>`.
+    let is_default = |kind: &str, name: &str| {
+        let with_name = QuotaEntity::from_parts([(kind, Some(name))]);
+        name == "<default>" && !path.contains(&quota_shell_name(&with_name))
+    };
+    let parts =
+        parts.iter().map(|(kind, name)| (*kind, (!is_default(kind, name)).then_some(&**name)));
     Some(QuotaEntity::from_parts(parts))
 }

@@ -3,6 +3,7 @@
 use super::target::Target;
 use super::{ExpectedChange, ExpectedField, Mistake, Source};
 use crate::diff::format_setting_value;
+use crate::diff::risk::PAST_ELECTION_FIELD;
 use crate::image::METADATA_VERSION;
 use crate::kafka::codes::SecurityProtocol;
 use crate::kafka::configs::{self, Type};
@@ -22,8 +23,9 @@ fn find_field(kind: Kind, name: &str) -> Option<&'static Field> {
     (field.has_subfields() == part.is_some()).then_some(field)
 }
 
+/// Whether it differs between a rehearsal and the real change, as epochs and times do.
 pub(super) fn is_volatile(kind: Kind, name: &str) -> bool {
-    find_field(kind, name).is_some_and(|field| field.is_volatile)
+    name == PAST_ELECTION_FIELD || find_field(kind, name).is_some_and(|field| field.is_volatile)
 }
 
 pub(super) fn compared_field_names(kind: Kind) -> Vec<&'static str> {
