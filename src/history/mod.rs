@@ -24,8 +24,8 @@ pub mod shutdown;
 pub use crate::model::nodes::BrokerPhase;
 pub(crate) use cluster::cause_finder::CauseFinder;
 pub(crate) use cluster::importance::{
-    EventRanking, Importance, RankedEvent, changed_object, describe_fold, is_short_lived_acl,
-    split_into_folds,
+    EventRanking, Importance, MAX_SHORT_LIFE_MS, RankedEvent, changed_object, describe_fold,
+    is_short_lived_acl, split_into_folds,
 };
 pub use cluster::{AffectedPartitions, ClusterHistory, HistoryOptions, IntervalKind, Reassignment};
 pub(crate) use cluster::{Interval, total_duration, unwritable_periods, watched};

@@ -132,6 +132,27 @@ impl fmt::Display for HumanDuration {
     }
 }
 
+/// Whether this value of a config means no limit. For other keys, -1 leaves a choice to Kafka or to
+/// the operating system.
+// Kafka: UnifiedLog.deleteOldSegments, KafkaRaftLog.maybeClean, SocketServer's memory pool, the
+// idle expiry of Selector, and RemoteIndexCache.
+pub(crate) fn means_no_limit(key: &str, number: i64) -> bool {
+    match key.strip_prefix("log.").unwrap_or(key) {
+        // -2 means the same as the whole retention.
+        "local.retention.ms" | "local.retention.bytes" => number == -1,
+        "retention.ms"
+        | "retention.minutes"
+        | "retention.hours"
+        | "retention.bytes"
+        | "metadata.max.retention.ms"
+        | "metadata.max.retention.bytes"
+        | "queued.max.request.bytes"
+        | "connections.max.idle.ms"
+        | "remote.log.index.file.cache.ttl.ms" => number < 0,
+        _ => false,
+    }
+}
+
 /// Formats a config value in the unit that its name implies: `7 days` for retention.ms, `1.0 GiB`
 /// for segment.bytes. Returns `None` if that adds no information.
 pub(crate) fn humanize_config_value(key: &str, number: &str) -> Option<String> {
@@ -145,7 +166,8 @@ pub(crate) fn humanize_config_value(key: &str, number: &str) -> Option<String> {
     let is_time = key.ends_with(".ms");
     let is_size = key.ends_with("bytes") || key.ends_with("byte_rate");
     match number {
-        -1 | i64::MAX if is_time || is_size => Some("no limit".to_owned()),
+        -1 if means_no_limit(key, number) => Some("no limit".to_owned()),
+        i64::MAX if is_time || is_size => Some("no limit".to_owned()),
         1000.. if is_time => {
             let exact_unit = UNITS.iter().find(|(size, ..)| number >= *size && number % size == 0);
             Some(exact_unit.map_or_else(

@@ -21,7 +21,7 @@ mod width;
 
 pub(crate) use amount::{
     ByteSize, HumanDuration, Thousands, counted, humanize_config_value, join_all,
-    join_all_with_noun, join_and, join_with_noun, parse_byte_size,
+    join_all_with_noun, join_and, join_with_noun, means_no_limit, parse_byte_size,
 };
 pub(crate) use append::{Append, lookup_padded_digits};
 pub(crate) use encoded::{Base64, Hex, is_utf16, reject_utf16};
@@ -37,7 +37,7 @@ pub use shell::shell_quote;
 pub(crate) use shell::{escape_keeping_shell_quotes, shell_comment, shell_quote_path};
 pub(crate) use similarity::{distance_if_similar, similar_names};
 pub use time::Rfc3339;
-pub(crate) use time::spec::{ParseTimeSpecError, TimeSpec, parse_duration_ms};
+pub(crate) use time::spec::{ParseTimeSpecError, TimeSpec, WrittenUnit, parse_duration_ms};
 pub(crate) use time::zone::{
     TimeZone, active_offset_ms_at_wall_clock, wall_clock, zone_label, zone_name, zone_offset_ms,
 };

@@ -1,8 +1,8 @@
 //! A point in time as every command takes it: an offset, a time, or the last one at which nothing
 //! was wrong.
 
-use crate::base::ids::Offset;
-use crate::base::text::HumanTime;
+use crate::base::ids::{Offset, Timestamp};
+use crate::base::text::{HumanTime, TimeSpec};
 use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{Failure, interrupted_error, usage_error};
 use crate::cli::output::progress::TerminalProgress;
@@ -173,6 +173,14 @@ pub(crate) fn resolve_period(
 /// Resolves `--at` against the log at a path.
 pub(crate) fn resolve_at(at: MomentSpec, path: &Path, ctx: &Context) -> Result<Moment, Failure> {
     with_resolver(path, &ctx.request(Needs::Everything), ctx, |resolver| resolver.moment(at))
+}
+
+/// What relative times count from in the log at a path.
+pub(crate) fn last_record_time(path: &Path, ctx: &Context) -> Result<Option<Timestamp>, Failure> {
+    Ok(match resolve_at(MomentSpec::Relative(TimeSpec::RelativeMs(0)), path, ctx)? {
+        Moment::Time(time) => Some(time),
+        Moment::Offset(_) => None,
+    })
 }
 
 fn with_resolver<T>(

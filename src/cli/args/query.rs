@@ -1,11 +1,14 @@
 //! The query options that `list`, `history` and `diff` share.
 
+use crate::base::ids::Timestamp;
 use crate::base::text::Escaped;
 use crate::cli::exit_status::Failure;
-use crate::query::table::{Query, QueryError, QueryText, Schema};
+use crate::diagnosis::rule_runner::code_names;
+use crate::query::table::{Clock, Query, QueryError, QueryText, Schema, Surroundings};
 use crate::render::wrap_text;
 use clap::Args;
 use itertools::Itertools as _;
+use std::cell::OnceCell;
 
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct QueryArgs {
@@ -48,10 +51,23 @@ pub(crate) struct QueryArgs {
 }
 
 impl QueryArgs {
-    pub(crate) fn parse(&self, schema: Schema) -> Result<Query, Failure> {
+    /// `read_last_record_time` is called only if a condition has a relative time.
+    pub(crate) fn parse(
+        &self,
+        schema: Schema,
+        read_last_record_time: impl Fn() -> Result<Option<Timestamp>, Failure>,
+    ) -> Result<Query, Failure> {
         let Self { filters, sort, columns, limit, count_by, sum, min, max } = self;
         let text = QueryText { filters, sort, columns, count_by, sum, min, max, limit: *limit };
-        Ok(Query::parse(&text, schema)?)
+
+        let time = OnceCell::new();
+        let clock =
+            Clock::LastRecord(&|| *time.get_or_init(&read_last_record_time).as_ref().ok()?);
+        let query = Query::parse(&text, schema, &Surroundings { clock, problem_codes: code_names });
+        match time.into_inner() {
+            Some(Err(failure)) => Err(failure),
+            _ => Ok(query?),
+        }
     }
 
     /// Whether any of these options was given.

@@ -125,6 +125,10 @@ pub(crate) fn all_codes() -> impl Iterator<Item = Code> {
     RULES.iter().map(|rule| rule.code()).chain(Code::ALL.iter().copied())
 }
 
+pub(crate) fn code_names() -> Vec<&'static str> {
+    all_codes().map(Code::as_str).collect()
+}
+
 /// The IDs of the rules that do not run, because they read credentials or quotas that are unknown.
 pub(crate) fn skipped_rules(state: &State) -> Vec<&'static str> {
     let skipped = RULES.iter().filter(|rule| rule.reads_unknowns(state.image()));

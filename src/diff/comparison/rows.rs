@@ -2,15 +2,19 @@
 
 use super::unrated::unrated;
 use super::{Comparison, DifferenceOutcome, OutcomeFilter, UnratedChange};
+use crate::diff::risk::PAST_ELECTION_FIELD;
 use crate::diff::selection::compared_kinds;
 use crate::diff::whole_topics::TopicPart;
 use crate::diff::{Action, AssessedDifference, RiskCode, RiskLevel};
+use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Field, FieldChange, Id, Kind, ObjectKey, PossibleValues, Value};
 use crate::query::table::{Filter, Match, Precision, Row, Schema};
+use itertools::Itertools as _;
 use serde::{Serialize, Serializer};
 use std::borrow::Cow;
 use std::collections::HashMap;
 use std::convert::Infallible;
+use std::sync::LazyLock;
 
 const UNRATED: &str = "unrated";
 
@@ -29,13 +33,33 @@ static COLUMNS: &[Field] = &[
     Field::text("topic", "the topic, or the topic of a partition or a config"),
     Field::number("partition", "number", "the number of a partition"),
     Field::number("node", "node ID", "a node, or the node of a static config"),
-    Field::text("resourceType", "the type of a config's resource"),
+    Field::text("resourceType", "the type of a config's resource")
+        .one_of(ConfigResourceType::names),
     Field::text("resource", "what a config, a quota or a credential belongs to"),
     Field::text("name", "a key, a mechanism, a feature, or the ID of an ACL or a token"),
-    Field::text("field", "the field that differs").default_column(),
+    Field::text("field", "the field that differs").one_of(field_names).default_column(),
     Field::of_any_type("before", "its value in the first state").default_column(),
     Field::of_any_type("after", "its value in the second state").default_column(),
 ];
+
+/// The names of the fields that can differ. `features.*` stands for each of its subfields.
+pub(crate) fn diffed_field_names() -> Vec<&'static str> {
+    static NAMES: LazyLock<Vec<String>> = LazyLock::new(|| {
+        let name = |field: &Field| {
+            let parts = if field.has_subfields() { ".*" } else { "" };
+            format!("{}{parts}", field.name)
+        };
+        compared_kinds().flat_map(Kind::diffed_fields).map(name).unique().collect()
+    });
+    NAMES.iter().map(String::as_str).collect()
+}
+
+/// A diff adds some fields to those of the objects.
+fn field_names() -> Vec<&'static str> {
+    let mut names = diffed_field_names();
+    names.extend(["partitions", "replicationFactor", "configs.*", "acl", PAST_ELECTION_FIELD]);
+    names
+}
 
 /// A change, ready to be split into rows.
 pub(crate) struct ChangeRows<'a> {

@@ -11,7 +11,7 @@ use foldhash::{HashMap, HashSet};
 use std::collections::BTreeMap;
 
 /// What exists for longer may have been relied on, so its removal matters.
-const MAX_SHORT_LIFE_MS: i64 = DAY_MS;
+pub(crate) const MAX_SHORT_LIFE_MS: i64 = DAY_MS;
 /// In a longer list, the less important events are folded.
 const MAX_UNFOLDED_EVENTS: usize = 50;
 

@@ -4,15 +4,17 @@ use super::EventRow;
 use super::intervals::PARTITION_INTERVALS;
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::ids::{Offset, Timestamp};
+use crate::diff::Action;
 use crate::history::{
-    BrokerPhase, ClusterEvent, ClusterEventKind, ClusterHistory, Coverage, Gap, HistoryBounds,
-    IntervalKind,
+    BrokerChange, BrokerPhase, ClusterEvent, ClusterEventKind, ClusterHistory, ControllerChange,
+    Coverage, Gap, HistoryBounds, IntervalKind, MAX_SHORT_LIFE_MS, changed_object,
 };
 use crate::image::State;
 use crate::log::Log;
-use crate::model::{Field, Kind, PossibleValues, Value};
+use crate::model::{Field, Id, Kind, PossibleValues, Value};
 use crate::query::table::{Match, Query, Row};
 use crate::record::ClearElrRecord;
+use std::collections::HashSet;
 
 /// The parts of a period whose rows may be missing.
 #[derive(Debug)]
@@ -21,6 +23,8 @@ pub(crate) struct BlindSpots {
     gaps: Vec<Gap>,
     /// The records before a snapshot, where an unknown value may hide an outage.
     rewound: Vec<Gap>,
+    /// All records before a snapshot, unless they are the first of the log.
+    with_unknown_past: Vec<Gap>,
     /// The records before a snapshot, if one of the log's records clears ELRs.
     with_unknown_elrs: Vec<Gap>,
     has_unknown_brokers: bool,
@@ -43,9 +47,12 @@ impl BlindSpots {
             state.log_tally().metadata().any(|(api_key, _)| api_key == ClearElrRecord::API_KEY);
         let with_unknown_elrs =
             if clears_elrs { rewound_parts(state.image().log(), bounds) } else { Vec::new() };
+        let mut with_unknown_past = rewound_parts(state.image().log(), bounds);
+        with_unknown_past.retain(|part| part.first_offset > Some(Offset(0)));
         Self {
             gaps,
             rewound,
+            with_unknown_past,
             with_unknown_elrs,
             has_unknown_brokers: !coverage.brokers_of_unknown_phase.is_empty(),
             is_damaged: state.has_unaccepted_damage(),
@@ -57,15 +64,19 @@ impl BlindSpots {
         !self.rewound.is_empty()
     }
 
-    /// Tells the rows of events whether they may lack some of their effects.
+    /// Tells the rows of events, which are in log order, what is uncertain about them.
     pub(crate) fn mark(&self, rows: &mut [EventRow<'_>]) {
+        let mut unregistered = HashSet::new();
         for row in rows {
+            let Some(event) = row.source() else { continue };
             let offset = Some(row.offset());
-            row.may_miss_effects = row.source().is_some_and(can_affect_partitions)
-                && self
-                    .rewound
-                    .iter()
-                    .any(|it| (it.first_offset..=it.last_offset).contains(&offset));
+            let has_row = |part: &&Gap| (part.first_offset..=part.last_offset).contains(&offset);
+            row.may_miss_effects =
+                can_affect_partitions(event) && self.rewound.iter().any(|part| has_row(&part));
+
+            let Some(part) = self.with_unknown_past.iter().find(has_row) else { continue };
+            row.may_be_unimportant = may_be_unimportant(event, part);
+            row.other_events = events_of_known_node(event, &mut unregistered);
         }
     }
 
@@ -169,6 +180,40 @@ impl Row for RemovedConfig<'_, '_> {
             "parent" => self.deletion.row_id().into(),
             _ => self.deletion.value(column),
         }
+    }
+}
+
+/// Whether an event of a rewound part is ranked by the worst that its object's past could be.
+fn may_be_unimportant(event: &ClusterEvent, part: &Gap) -> bool {
+    let may_be_short_lived = event.kind_removed_by_id().is_some()
+        && part.from.is_some_and(|from| event.start.time.millis_since(from) <= MAX_SHORT_LIFE_MS);
+    let has_unknown_old_value =
+        matches!(changed_object(event), Some((Id::Config(..) | Id::Quota(..), Action::Set)));
+    event.is_uncertain || may_be_short_lived || has_unknown_old_value
+}
+
+/// What the first kept records of a node are if it has been there before. `unregistered` collects
+/// the nodes that are known to have gone.
+fn events_of_known_node(
+    event: &ClusterEvent,
+    unregistered: &mut HashSet<Id>,
+) -> &'static [&'static str] {
+    use {BrokerChange as B, ClusterEventKind as K, ControllerChange as C};
+    let node = match event.kind {
+        K::Broker(id, _) => Id::Broker(id),
+        K::Controller(id, _) => Id::Controller(id),
+        _ => return &[],
+    };
+    match event.kind {
+        K::Broker(_, B::Unregistered) | K::Controller(_, C::Unregistered) => {
+            unregistered.insert(node);
+            &[]
+        }
+        _ if unregistered.contains(&node) => &[],
+        K::Broker(_, B::FirstRegistered) => &["broker-started", "broker-started-uncleanly"],
+        K::Broker(_, B::FirstUp) => &["broker-up-again"],
+        K::Controller(_, C::FirstRegistered) => &["controller-restarted", "controller-returned"],
+        _ => &[],
     }
 }
 

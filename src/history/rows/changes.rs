@@ -1,7 +1,7 @@
 //! The fields that each record changed, as rows. They stream: none outlives its record.
 
-use super::possible_times;
-use crate::diff::{Action, Selection};
+use super::{possible_times, resource_type_names};
+use crate::diff::{Action, Selection, diffed_field_names};
 use crate::history::{
     EventSubject, HistoryOptions, ObjectEvent, ObjectEventKind as Did, ObjectHistory,
     describe_removal,
@@ -17,7 +17,7 @@ use crate::record::{MetadataRecord, Text};
 use itertools::Itertools as _;
 use std::borrow::Cow;
 use std::cell::OnceCell;
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 static COLUMNS: &[Field] = &[
     Field::time("time", "when the record was written").default_column(),
@@ -28,12 +28,12 @@ static COLUMNS: &[Field] = &[
     Field::text("topic", "the topic of that object"),
     Field::number("partition", "number", "the number of that partition"),
     Field::number("node", "node ID", "that broker or controller, or who got the producer IDs"),
-    Field::text("field", "the field that changed").one_of(field_names).default_column(),
+    Field::text("field", "the field that changed").one_of(diffed_field_names).default_column(),
     Field::of_any_type("before", "its old value").default_column(),
     Field::of_any_type("after", "its new value").default_column(),
     Field::text("action", "added, changed or removed; set if it may have existed before")
         .one_of(|| vec!["added", "changed", "removed", "set"]),
-    Field::text("resourceType", "of a config or an ACL"),
+    Field::text("resourceType", "of a config or an ACL").one_of(resource_type_names),
     Field::text("resource", "what a config, quota or credential belongs to"),
     Field::text("name", "the key of a config or quota, a feature, a mechanism, or an ID"),
     Field::text("principal", "of an ACL, credential, token or quota"),
@@ -55,17 +55,6 @@ fn record_names() -> Vec<&'static str> {
     let schemas = Schemas::builtin();
     let all = schemas.all_builtin_metadata().iter().chain(schemas.all_control());
     all.map(|schema| schema.name()).unique().collect()
-}
-
-fn field_names() -> Vec<&'static str> {
-    static NAMES: LazyLock<Vec<String>> = LazyLock::new(|| {
-        let name = |field: &Field| {
-            let parts = if field.has_subfields() { ".*" } else { "" };
-            format!("{}{parts}", field.name)
-        };
-        changing_kinds().flat_map(Kind::diffed_fields).map(name).unique().collect()
-    });
-    NAMES.iter().map(String::as_str).collect()
 }
 
 /// A field that differs.

@@ -1,6 +1,6 @@
 //! Events as rows.
 
-use super::{at_least, possible_times, texts};
+use super::{at_least, possible_times, resource_type_names, texts};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::ids::{Epoch, Offset, Timestamp};
 use crate::base::problem::Severity;
@@ -10,6 +10,7 @@ use crate::history::{
     BrokerChange, ClusterEvent, ClusterEventKind, ControllerChange, Elapsed, EventRanking,
     EventSubject, PartitionEffects, TopicChange,
 };
+use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType};
 use crate::log::Log;
 use crate::model::{Field, FieldType as T, Id, Kind, PossibleValues, Value};
 use crate::query::table::{Query, Row, Schema};
@@ -29,14 +30,14 @@ static COLUMNS: &[Field] = &[
     Field::text("topic", "the topic of that object"),
     Field::number("partition", "number", "the number of that partition"),
     Field::number("node", "node ID", "the ID of that broker or controller"),
-    Field::text("resourceType", "of a config or an ACL"),
+    Field::text("resourceType", "of a config or an ACL").one_of(resource_type_names),
     Field::text("resource", "what a config, quota or credential belongs to"),
     Field::text("name", "the key of a config or quota, a feature, a mechanism, or an ID"),
     Field::text("principal", "of an ACL, credential, token or quota"),
-    Field::text("permissionType", "of an ACL"),
-    Field::text("operation", "of an ACL"),
+    Field::text("permissionType", "of an ACL").one_of(AclPermissionType::names),
+    Field::text("operation", "of an ACL").one_of(AclOperation::names),
     Field::text("resourceName", "of an ACL"),
-    Field::text("patternType", "of an ACL"),
+    Field::text("patternType", "of an ACL").one_of(AclPatternType::names),
     Field::text("host", "of an ACL or quota"),
     Field::text("clientId", "of a quota"),
     Field::number("iterations", "", "of a credential"),
@@ -176,6 +177,12 @@ pub(crate) struct EventRow<'a> {
     /// Whether it is from a time in which unknown values may hide some of its effects.
     #[serde(skip)]
     pub(super) may_miss_effects: bool,
+    /// The events that it would be instead if its node had registered before the files begin.
+    #[serde(skip)]
+    pub(super) other_events: &'static [&'static str],
+    /// Whether it may be important only because the earlier life of its object is unknown.
+    #[serde(skip)]
+    pub(super) may_be_unimportant: bool,
 }
 
 impl<'a> EventRow<'a> {
@@ -383,6 +390,13 @@ impl Row for EventRow<'_> {
             }
             "unclean" if self.unclean.is_none() => {
                 Some(at_least(self.effects.unclean_elections.into()))
+            }
+            "event" if !self.other_events.is_empty() => {
+                let others = self.other_events.iter().map(|name| Value::from(*name));
+                Some(PossibleValues::OneOf(others.chain([self.value(column)]).collect()))
+            }
+            "important" if self.important && self.may_be_unimportant => {
+                Some(PossibleValues::OneOf(vec![true.into(), false.into()]))
             }
             "online" if self.may_miss_effects => Some(at_least(self.value(column))),
             "severity" if self.may_miss_effects && self.severity != Some(Severity::Error) => {

@@ -12,7 +12,14 @@ pub(crate) use events::{EventRow, event_names, event_rows};
 pub(crate) use intervals::{IntervalRow, interval_names};
 
 use crate::base::ids::Timestamp;
+use crate::kafka::codes::{AclResourceType, ConfigResourceType};
 use crate::model::{PossibleValues, Value};
+use itertools::Itertools as _;
+
+/// Every value of the column `resourceType`.
+fn resource_type_names() -> Vec<&'static str> {
+    ConfigResourceType::names().into_iter().chain(AclResourceType::names()).unique().collect()
+}
 
 /// A duration that is only a lower bound.
 fn at_least(value: Value) -> PossibleValues {

@@ -46,6 +46,15 @@ pub(crate) const SUPER_USERS_KEY: &str = "super.users";
 
 pub(crate) const PROVIDERS_KEY: &str = "config.providers";
 
+// Kafka: QuotaConfig.
+pub(crate) const QUOTA_KEYS: [&str; 5] = [
+    "producer_byte_rate",
+    "consumer_byte_rate",
+    "request_percentage",
+    "controller_mutation_rate",
+    "connection_creation_rate",
+];
+
 pub(crate) const AUTO_JOIN_KEY: &str = "controller.quorum.auto.join.enable";
 
 /// The principals in one entry of `super.users`. There are several if commas or spaces stand where

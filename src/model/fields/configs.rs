@@ -38,6 +38,7 @@ const VALUE_TYPE: Field = Field::text(
     "valueType",
     "the type that Kafka gives its values; null for a key that no release defines",
 )
+.one_of(|| configs::Type::ALL.map(configs::Type::name).into())
 .derive(|o, to| to.put(definition(o).map(|known| known.kind.name())));
 
 const DEFAULT: Field = Field::text(

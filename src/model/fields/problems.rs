@@ -4,7 +4,8 @@ use super::{Field, FieldType as T};
 use crate::base::error::Location;
 use crate::base::ids::NodeId;
 use crate::base::problem::{
-    Code, Consequence, Defect, Fix, Problem, SalvageableBatch, Subject, SubjectId, Subjects,
+    Code, Consequence, Defect, Fix, Problem, SalvageableBatch, StartupEffect, Subject, SubjectId,
+    Subjects,
 };
 use crate::base::text::{ByteSize, Hex};
 use crate::model::{Fields, NamedValue, Object, ObjectData, Value, ValueSink};
@@ -61,6 +62,7 @@ pub(crate) static PROBLEM: &[Field] = &[
     Field::text("kafka", "what Kafka does with it")
         .read_defect(|p, to| to.put(p.kafka_behavior.as_deref())),
     Field::text("effect", "a stable code for what Kafka does, if it affects a node's start")
+        .one_of(|| StartupEffect::ALL.map(StartupEffect::name).into())
         .read_defect(|p, to| to.put(p.startup_effect.map(|effect| effect.name()))),
     Field::new("notes", T::Fields, "", "further facts for people").read_problem(|p, to| {
         to.put_all(p.notes.iter().map(|note| Fields::new().with("summary", note.text())))

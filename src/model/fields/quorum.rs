@@ -29,6 +29,7 @@ pub(super) static VOTER: &[Field] = &[
         "source",
         "voters-record if the quorum is dynamic, else leader-change or quorum-state",
     )
+    .one_of(|| vec!["voters-record", "leader-change", "quorum-state"])
     .default_column()
     .derive(|o, to| {
         to.put(match o.data() {

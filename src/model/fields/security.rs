@@ -63,6 +63,7 @@ pub(super) static SCRAM: &[Field] = &[
         "setWith",
         "how it was set: format (by the first run of kafka-storage.sh) or alter",
     )
+    .one_of(|| vec!["format", "alter"])
     .default_column()
     .derive_from_history(|o, d, to| {
         let is_format =

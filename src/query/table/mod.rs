@@ -18,7 +18,7 @@ mod value_order;
 
 pub(crate) use evaluation::{Evaluation, Output};
 pub use filter::Filter;
-pub(crate) use filter::{Match, quote_value};
+pub(crate) use filter::{Clock, Match, Surroundings, quote_value};
 pub(crate) use query::{Query, QueryError, QueryText};
 pub(crate) use row::{Period, Row};
 pub(crate) use rows::RowIndex;

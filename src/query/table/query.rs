@@ -1,6 +1,6 @@
 //! A query: its conditions, order, columns and totals, checked against a schema.
 
-use super::filter::{Filter, FilterError, Match};
+use super::filter::{Filter, FilterError, Match, Surroundings};
 use super::row::Row;
 use super::schema::Schema;
 use super::totals::{Function, Grouping};
@@ -47,11 +47,14 @@ pub(crate) struct Query {
 }
 
 impl Query {
-    pub(crate) fn parse(text: &QueryText<'_>, schema: Schema) -> Result<Self, QueryError> {
-        let filters = text.filters.iter().map(|text| Filter::parse_for(text, schema));
+    pub(crate) fn parse(
+        text: &QueryText<'_>,
+        schema: Schema,
+        surroundings: &Surroundings<'_>,
+    ) -> Result<Self, QueryError> {
         let mut query = Self {
             schema,
-            filters: filters.collect::<Result<_, _>>()?,
+            filters: Filter::parse_all(text.filters, schema, surroundings)?,
             sort: Vec::new(),
             columns: find_columns("--columns", text.columns, schema)?,
             grouping: parse_grouping(text, schema)?,
@@ -116,6 +119,7 @@ impl Query {
 
 fn parse_grouping(text: &QueryText<'_>, schema: Schema) -> Result<Option<Grouping>, QueryError> {
     let keys = find_columns("--count-by", text.count_by, schema)?;
+    check_lists(&keys)?;
     let mut totals = Vec::new();
     for (function, names) in
         [(Function::Sum, text.sum), (Function::Min, text.min), (Function::Max, text.max)]
@@ -128,12 +132,31 @@ fn parse_grouping(text: &QueryText<'_>, schema: Schema) -> Result<Option<Groupin
     Ok((!keys.is_empty() || !totals.is_empty()).then(|| Grouping::new(keys, totals)))
 }
 
+/// Two lists would pair each element with each, such as a topic with the partitions of another.
+/// Only lists of nodes are short, and have pairs that mean something: `added,removed`.
+fn check_lists(keys: &[&Field]) -> Result<(), QueryError> {
+    let lists = Vec::from_iter(keys.iter().filter(|key| is_list(key)));
+    let has_only_nodes = lists.iter().all(|list| list.value_type == FieldType::Numbers);
+    if lists.len() < 2 || has_only_nodes {
+        return Ok(());
+    }
+
+    let names = join_and(lists.iter().map(|list| list.name));
+    Err(QueryError::Column {
+        option: "--count-by",
+        message: format!("{names} are lists, whose elements do not belong together"),
+        hint: "count by one of them at a time".to_owned(),
+    })
+}
+
+fn is_list(column: &Field) -> bool {
+    column.value_type == FieldType::Fields || column.value_type.element_type().is_some()
+}
+
 fn check_total(function: Function, column: &Field, schema: Schema) -> Result<(), QueryError> {
     let applies_to = |column: &Field| match function {
         Function::Sum => column.value_type.is_numeric(),
-        Function::Min | Function::Max => {
-            column.value_type != FieldType::Fields && column.value_type.element_type().is_none()
-        }
+        Function::Min | Function::Max => !is_list(column),
     };
     if applies_to(column) {
         return Ok(());

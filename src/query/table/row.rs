@@ -2,8 +2,7 @@
 
 use super::totals::Precision;
 use super::value_order::{
-    as_kafka_reads, as_number_if_possible, as_rank, as_set, to_comparable,
-    with_no_limit_as_infinity,
+    as_amount, as_kafka_reads, as_number_if_possible, as_rank, as_set, to_comparable,
 };
 use crate::model::{Field, Id, PossibleValues, Value};
 use std::borrow::Cow;
@@ -117,9 +116,6 @@ pub(crate) trait Row {
         if column.has_any_type {
             value = as_number_if_possible(value);
         }
-        if column.has_unit_of_key {
-            return with_no_limit_as_infinity(column, self.id(), value);
-        }
-        as_rank(column, value)
+        as_rank(column, as_amount(column, self.id(), value))
     }
 }

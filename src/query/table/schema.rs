@@ -31,6 +31,18 @@ impl Schema {
         }
     }
 
+    /// Whether its column `name` has the keys of configs or quotas, or the names of features.
+    pub(super) fn has_keys(self) -> bool {
+        use Kind::{Config, ConfigDifference, EffectiveConfig, Feature, Quota, StaticConfig};
+        matches!(
+            self,
+            Self::Rows { .. }
+                | Self::Objects(
+                    Config | StaticConfig | EffectiveConfig | ConfigDifference | Quota | Feature
+                )
+        )
+    }
+
     /// Looks up a column, ignoring case, hyphens and underscores.
     pub(crate) fn field(self, name: &str) -> Result<&'static Field, UnknownField> {
         match self {

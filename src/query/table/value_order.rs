@@ -1,11 +1,14 @@
 //! Ordering of values.
 
-use crate::base::text::java_cmp;
+use crate::base::text::{java_cmp, means_no_limit};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ALLOW_EVERYONE_KEY};
 use crate::kafka::secrets::REDACTED;
 use crate::model::{Field, Id, NamedValue, Value, ValueFormat};
 use std::cmp::Ordering;
+
+/// Where -1 stands in an order if it means no limit.
+pub(super) const NO_LIMIT: Value = Value::Real(f64::INFINITY);
 
 /// A value with a total order: numbers by value regardless of unit, text in Java string order
 /// after the texts that are numbers, lists lexicographically, and null last. The order between
@@ -68,27 +71,45 @@ pub(super) enum KeyUnit {
 
 impl KeyUnit {
     pub(super) fn of(field: &Field, id: Option<&Id>) -> Option<Self> {
-        const BY_END_OF_KEY: [(&str, KeyUnit); 8] = [
+        if field.unit == "ms" {
+            return Some(Self::Millis(1.0));
+        }
+        Self::of_key(key_of(field, id)?)
+    }
+
+    pub(super) fn of_key(key: &str) -> Option<Self> {
+        const BY_END_OF_KEY: [(&str, KeyUnit); 11] = [
             ("bytes", KeyUnit::Bytes),
             ("byte_rate", KeyUnit::Bytes),
             ("bytes.per.second", KeyUnit::Bytes),
+            (".throttled.rate", KeyUnit::Bytes),
+            (".buffer.size", KeyUnit::Bytes),
             (".ms", KeyUnit::Millis(1.0)),
+            (".millis", KeyUnit::Millis(1.0)),
             (".seconds", KeyUnit::Millis(1000.0)),
             (".secs", KeyUnit::Millis(1000.0)),
             (".minutes", KeyUnit::Millis(60_000.0)),
             (".hours", KeyUnit::Millis(3_600_000.0)),
         ];
-        let key: &str = match id {
-            _ if field.unit == "ms" => return Some(Self::Millis(1.0)),
-            Some(
-                Id::Config(_, key)
-                | Id::StaticConfig(_, key)
-                | Id::EffectiveConfig(_, key)
-                | Id::Quota(_, key),
-            ) => key,
-            _ => field.name,
-        };
         BY_END_OF_KEY.into_iter().find(|(end, _)| key.ends_with(end)).map(|(_, unit)| unit)
+    }
+}
+
+/// The key of the config or quota whose value a field has in the row `id`.
+fn key_of<'k>(field: &Field, id: Option<&'k Id>) -> Option<&'k str> {
+    if field.is_named_after_config() {
+        return Some(field.name);
+    }
+    match id? {
+        Id::Config(_, key)
+        | Id::StaticConfig(_, key)
+        | Id::EffectiveConfig(_, key)
+        | Id::Quota(_, key)
+            if field.has_unit_of_key && !field.is_duration() =>
+        {
+            Some(key)
+        }
+        _ => None,
     }
 }
 
@@ -115,12 +136,40 @@ pub(super) fn as_kafka_reads(field: &Field, id: Option<&Id>, value: Value) -> Va
     }
 }
 
-/// A duration or a size of -1 means no limit, as in `retention.ms`, and is above all others.
-pub(super) fn with_no_limit_as_infinity(field: &Field, id: Option<&Id>, value: Value) -> Value {
-    if as_integer(&value) == Some(-1) && KeyUnit::of(field, id).is_some() {
-        return Value::Real(f64::INFINITY);
+/// What a value stands for in an order. No limit is above all numbers. Any other negative duration
+/// or size leaves the choice to Kafka or to another config, and is like no value.
+pub(super) fn as_amount(field: &Field, id: Option<&Id>, value: Value) -> Value {
+    meaning_of_negative(field, id, &value).unwrap_or(value)
+}
+
+/// Like [`as_amount`], except that a comparison with zero is about the number as it is written.
+pub(super) fn as_amount_beside(
+    field: &Field,
+    id: Option<&Id>,
+    value: Value,
+    other: &Value,
+) -> Value {
+    match meaning_of_negative(field, id, &value) {
+        Some(Value::Null) if as_float(other).is_some_and(|number| number <= 0.0) => value,
+        meaning => meaning.unwrap_or(value),
     }
-    value
+}
+
+pub(super) fn is_no_limit(field: &Field, id: Option<&Id>, value: &Value) -> bool {
+    meaning_of_negative(field, id, value) == Some(NO_LIMIT)
+}
+
+/// `None` for a value that stands for itself.
+fn meaning_of_negative(field: &Field, id: Option<&Id>, value: &Value) -> Option<Value> {
+    if !field.has_unit_of_key {
+        return None;
+    }
+    let number = i64::try_from(as_integer(value)?).ok().filter(|number| *number < 0)?;
+    let key = key_of(field, id)?;
+    if means_no_limit(key, number) {
+        return Some(NO_LIMIT);
+    }
+    KeyUnit::of_key(key).map(|_| Value::Null)
 }
 
 /// A text that is a number as that number, so that it has one place among other numbers.

@@ -135,6 +135,14 @@ pub(crate) fn looks_like_condition(text: &str) -> bool {
             || SPACED_OPERATORS.iter().any(|operator| rest.starts_with(operator)))
 }
 
+/// The word that would name the list if a text began like `inv* in topics`.
+pub(crate) fn list_searched_by(text: &str) -> Option<&str> {
+    match text.split_whitespace().collect_vec()[..] {
+        [_, "in", list, ..] | [_, "not", "in", list, ..] => Some(list),
+        _ => None,
+    }
+}
+
 /// The first word of a text, which may be the name of a column, and what follows it.
 pub(crate) fn split_after_name(text: &str) -> (&str, &str) {
     let is_name_char = |c: char| c.is_alphanumeric() || matches!(c, '_' | '-' | '.');

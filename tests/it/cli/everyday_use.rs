@@ -98,7 +98,7 @@ fn empty_table_has_a_note_and_succeeds() {
         (&["tokens"][..], "no tokens"),
         (&["partitions", "--where", "leader = 7"], "--where"),
         (&["partitions", "--where", "topic = ordrs"], "topic = orders?"),
-        (&["acls", "--where", "principal = billing"], "principal = User:billing?"),
+        (&["acls", "--where", "principal = User:biling"], "principal = User:billing?"),
         (&["topic:x*"], "topic:x*"),
         (&["config:orders"], "config:TOPIC:orders"),
         (&["acl:User:billing"], "principal = User:billing"),
@@ -168,7 +168,6 @@ fn in_compares_each_value_as_equality_does() {
         let unequal = rows(format!("{field} != {one} and {field} != {other}"));
         assert_eq!(rows(format!("{field} not in ({one}, {other})")), unequal, "{kind}");
     }
-    assert_eq!(column("name", &["configs", "--where", "value in ('3d', 4d)"]), [""; 0]);
 }
 
 #[test]

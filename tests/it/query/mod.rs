@@ -2,6 +2,7 @@
 
 mod changes;
 pub(crate) mod kafka_tree;
+mod meaning;
 mod questions;
 mod random_queries;
 

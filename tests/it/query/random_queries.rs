@@ -10,6 +10,8 @@ use std::collections::BTreeSet;
 
 const REAL: &str = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
 const QUERIES: u64 = 60;
+/// From the errors for a test that can never match.
+const IMPOSSIBLE: [&str; 3] = ["the earlier test of", "never negative", "less than 0"];
 
 /// A command, and the columns that queries are made of.
 struct Source {
@@ -70,11 +72,19 @@ type Test = Box<dyn Fn(&Value) -> bool>;
 fn check(source: &Source) {
     let all = rows(source.command);
     let mut partial_answers = 0;
+    let mut refused = 0;
     for seed in 0..QUERIES {
         let random = &mut Random::new(seed);
         let (condition, test) = condition(source, &all, 2, random);
         let matching = Vec::from_iter(all.iter().filter(|row| test(row)).cloned());
         partial_answers += u64::from(!matching.is_empty() && matching.len() < all.len());
+
+        // Two random tests of one column may leave no value between them.
+        let probe = kraftlens([source.command, &["--where", &condition, "-n", "0"]].concat());
+        if probe.status == 2 && IMPOSSIBLE.iter().any(|words| probe.err.contains(words)) {
+            refused += 1;
+            continue;
+        }
 
         let mut options = vec!["--where".to_owned(), condition];
         let mut expected = if random.percent(50) {
@@ -106,6 +116,7 @@ fn check(source: &Source) {
         }
     }
     assert!(partial_answers > QUERIES / 3, "only {partial_answers} conditions split the rows");
+    assert!(refused < QUERIES / 5, "{refused} conditions were refused");
 }
 
 fn condition(source: &Source, all: &[Value], depth: u32, random: &mut Random) -> (String, Test) {
@@ -213,7 +224,8 @@ fn totals(
     random: &mut Random,
 ) -> Vec<Value> {
     let key_count = random.below(3);
-    let keys = random.sample(&[source.texts, source.lists].concat(), key_count);
+    let list = *random.pick(source.lists);
+    let keys = random.sample(&[source.texts, &[list]].concat(), key_count);
     let totaled = random.sample(source.numbers, 3);
     if !keys.is_empty() {
         options.extend(["--count-by".to_owned(), keys.join(",")]);

@@ -73,6 +73,20 @@ fn a_wrong_condition_gets_the_nearest_name_and_is_dropped() {
 }
 
 #[test]
+fn a_relative_time_counts_from_the_last_record() {
+    let (browser, _) = open_demo(&["2", "/event = broker-down and time > -1h", "<Enter>"]);
+    assert_eq!(saved_rows(&browser).len(), 1);
+    let (_, screen) = open_demo(&["3", "/name ~ orders* and created < 23:59"]);
+    assert!(screen.contains("23:59 is after the last record"), "{screen}");
+}
+
+#[test]
+fn a_condition_that_cannot_match_is_not_searched_for_as_text() {
+    let (_, screen) = open_demo(&["2", "/inv* in topics", "<Enter>"]);
+    assert!(screen.contains("wildcards work only after ~"), "{screen}");
+}
+
+#[test]
 fn a_filtered_table_shows_its_totals() {
     let (_, screen) = open_demo(&["3", "/name ~ orders*", "<Enter>"]);
     assert!(screen.contains("15 partitions · 45 replicas"), "{screen}");

@@ -24,12 +24,51 @@ pub(crate) enum ParseTimeSpecError {
          write the date and an offset, as in 2026-01-01 14:00 +01:00"
     )]
     OtherZone,
+    #[error("that looks like seconds since 1970; add 000 for milliseconds")]
+    EpochSeconds,
+}
+
+/// The smallest unit that is written in a time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum WrittenUnit {
+    Day,
+    Minute,
+    Second,
+    Millisecond,
+}
+
+impl WrittenUnit {
+    /// `text` is a valid time, and no distance such as `-2h`.
+    pub(crate) fn of(text: &str) -> Self {
+        let is_digit = |c: char| c.is_ascii_digit();
+        let Some((_, minutes)) = text.split_once(':') else {
+            return if text.trim().chars().all(is_digit) { Self::Millisecond } else { Self::Day };
+        };
+        match minutes.trim_start_matches(is_digit).strip_prefix(':') {
+            None => Self::Minute,
+            Some(seconds) if seconds.trim_start_matches(is_digit).starts_with(['.', ',']) => {
+                Self::Millisecond
+            }
+            Some(_) => Self::Second,
+        }
+    }
+
+    /// The end of the unit that begins at `start`.
+    pub(crate) fn last_millisecond_from(self, start: Timestamp) -> Timestamp {
+        let next = match self {
+            Self::Day => after_midnight(start, DAY_MS).0,
+            Self::Minute => start.0.saturating_add(MINUTE_MS),
+            Self::Second => start.0.saturating_add(SECOND_MS),
+            Self::Millisecond => return start,
+        };
+        Timestamp(next - 1)
+    }
 }
 
 /// A time as typed, which may be relative to the log. The numbers are milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum TimeSpec {
-    /// RFC 3339, or a date with an optional time of day.
+    /// RFC 3339, a date with an optional time of day, or milliseconds since 1970.
     Exact(Timestamp),
     /// `-2h30m`, `+10s`.
     RelativeMs(i64),
@@ -48,6 +87,15 @@ impl std::str::FromStr for TimeSpec {
 
     fn from_str(text: &str) -> Result<Self, ParseTimeSpecError> {
         let text = text.trim();
+        // Only the years 2001 to 2286 can be told from seconds, and from a date without hyphens.
+        match text.parse::<i64>() {
+            Ok(ms @ 1_000_000_000_000..10_000_000_000_000) => {
+                return Ok(Self::Exact(Timestamp(ms)));
+            }
+            Ok(1_000_000_000..10_000_000_000) => return Err(ParseTimeSpecError::EpochSeconds),
+            _ => {}
+        }
+
         // A server log has its times in brackets.
         let text = text.strip_prefix('[').and_then(|it| it.strip_suffix(']')).unwrap_or(text);
         let result = Self::parse_without_zone_label(text);

@@ -12,7 +12,7 @@ use crate::render::formats::rows::RowFormat;
 use std::io;
 
 pub(super) fn parse(args: &DiffArgs) -> Result<Query, Failure> {
-    let query = args.query.parse(ChangeRows::SCHEMA)?;
+    let query = args.query.parse(ChangeRows::SCHEMA, || Ok(None))?;
     if args.expect.is_some() && args.query.is_used() {
         return Err(usage_error(
             "--expect cannot be used with a query; narrow it with --only, --ignore or an object",

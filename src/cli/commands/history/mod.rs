@@ -9,7 +9,7 @@ mod table;
 
 use crate::base::ids::Timestamp;
 use crate::base::text::{WallTime, zone_label};
-use crate::cli::args::at_flag::FromToArgs;
+use crate::cli::args::at_flag::{FromToArgs, last_record_time};
 use crate::cli::args::operands::path_and_object;
 use crate::cli::args::period::NeededCopies;
 use crate::cli::args::query::{QueryArgs, describe_columns};
@@ -130,7 +130,7 @@ impl HistoryArgs {
     }
 
     /// The kinds that `--only` and `--ignore` name are among its conditions.
-    fn parse_query(&self) -> Result<Query, Failure> {
+    fn parse_query(&self, ctx: &Context) -> Result<Query, Failure> {
         let (schema, column) = match self.row_kind() {
             RowKind::Event => (EventRow::SCHEMA, "event"),
             RowKind::Interval => (IntervalRow::SCHEMA, "interval"),
@@ -138,7 +138,7 @@ impl HistoryArgs {
         };
         let mut query = self.query.clone();
         query.filters.extend(self.kinds.to_conditions(column));
-        query.parse(schema)
+        query.parse(schema, || last_record_time(&self.path, ctx))
     }
 }
 
@@ -181,7 +181,7 @@ pub(crate) fn run(args: &HistoryArgs, ctx: &Context, console: &mut Console<'_>) 
     args.kinds = KindNames::split_off(&mut args.selection, rows)?;
     let args = &args;
 
-    let query = &args.parse_query()?;
+    let query = &args.parse_query(ctx)?;
     let selection = parse_selection(args)?;
     let bounds = args.bounds.resolve(&args.path, input, ctx)?;
     let options = HistoryOptions {

@@ -101,7 +101,7 @@ pub(crate) fn run(args: &ListArgs, ctx: &Context, console: &mut Console<'_>) -> 
         return help(*kind, console);
     }
     // Validate the arguments before reading the input.
-    let request = ListRequest::parse(args, *kind)?;
+    let request = ListRequest::parse(args, *kind, ctx)?;
     if matches!(kind, Kind::StaticConfig | Kind::EffectiveConfig | Kind::ConfigDifference)
         && let Some(files) = args.operands.config_files(ctx)?
     {
@@ -367,8 +367,11 @@ fn explain_empty_table(
 
 /// A test for a name that one of `rows` has, in place of a similar name that none has.
 fn similar_condition(table: &Table<'_>, rows: &[RowIndex], filters: &[Filter]) -> Option<String> {
+    /// Each is compared with all rows, and a list may have thousands.
+    const MAX_SPELL_CHECKED_NAMES: usize = 5;
     for field in table.kind.fields().filter(|field| is_name_column(field.name)) {
-        for wanted in filters.iter().flat_map(|filter| filter.texts_asked_of(field.name)) {
+        let asked = filters.iter().flat_map(|filter| filter.texts_asked_of(field.name));
+        for wanted in asked.take(MAX_SPELL_CHECKED_NAMES) {
             let values = distinct_values(table, rows, field);
             let known = values.iter().filter_map(Value::as_text);
             if let [similar, ..] = similar_names(wanted, known)[..]
@@ -462,8 +465,12 @@ struct ListRequest {
 }
 
 impl ListRequest {
-    fn parse(args: &ListArgs, kind: Kind) -> Result<Self, Failure> {
-        let query = args.query.parse(Schema::Objects(kind))?;
+    fn parse(args: &ListArgs, kind: Kind, ctx: &Context) -> Result<Self, Failure> {
+        let query = args.query.parse(Schema::Objects(kind), || {
+            let input = &ctx.request(Needs::Nothing);
+            let state = ctx.read_unchecked_state(&args.operands.path(ctx)?, input)?;
+            Ok(Some(state.image().provenance().time))
+        })?;
         let columns = query.shown_columns(args.format == RowFormat::Text);
         let mut used_columns =
             if query.grouping.is_some() { query.total_columns() } else { columns.clone() };

@@ -252,20 +252,12 @@ impl<'a> States<'a> {
                 refuse_near_miss("Kafka has no feature", name, known.chain([METADATA_VERSION]))
             }
             Target::Other(Id::Quota(_, key)) => {
-                refuse_near_miss("Kafka has no quota", key, QUOTA_KEYS.into_iter())
+                refuse_near_miss("Kafka has no quota", key, configs::QUOTA_KEYS.into_iter())
             }
             _ => Ok(()),
         }
     }
 }
-
-const QUOTA_KEYS: [&str; 5] = [
-    "producer_byte_rate",
-    "consumer_byte_rate",
-    "request_percentage",
-    "controller_mutation_rate",
-    "connection_creation_rate",
-];
 
 fn refuse_near_miss<'n>(
     complaint: &str,

@@ -3,10 +3,12 @@
 use super::literal::{parse_number, parse_size};
 use crate::base::text::parse_duration_ms;
 use crate::model::{Field, FieldType, Id, Value};
-use crate::query::table::value_order::{
-    KeyUnit, is_number, value_order, with_no_limit_as_infinity,
-};
+use crate::query::table::value_order::{KeyUnit, as_amount, is_number, value_order};
 use std::cmp::Ordering;
+use std::fmt;
+
+pub(super) const HOW_TO_WRITE_AMOUNTS: &str =
+    "write a plain number, a duration such as 500ms, 12h or 7d, or a size such as 10K or 2GiB";
 
 /// A duration or a size. `5m` is both, and the key of each row decides.
 #[derive(Clone, Debug)]
@@ -47,11 +49,23 @@ impl Amount {
             return Some(Ordering::Equal);
         }
 
-        let amount = match KeyUnit::of(field, id)? {
-            KeyUnit::Bytes => self.bytes?,
-            KeyUnit::Millis(unit) => self.millis? as f64 / unit,
-        };
-        let value = with_no_limit_as_infinity(field, id, value);
+        let amount = self.in_unit(KeyUnit::of(field, id)?)?;
+        let value = as_amount(field, id, value);
         is_number(&value).then(|| value_order(&value, &Value::Real(amount)))
+    }
+
+    /// `None` for a duration in bytes, or a size in a unit of time.
+    pub(super) fn in_unit(&self, unit: KeyUnit) -> Option<f64> {
+        match unit {
+            KeyUnit::Bytes => self.bytes,
+            KeyUnit::Millis(unit) => Some(self.millis? as f64 / unit),
+        }
+    }
+}
+
+/// As it was written.
+impl fmt::Display for Amount {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.text)
     }
 }

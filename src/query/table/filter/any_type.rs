@@ -30,7 +30,7 @@ pub(super) fn compare(
     if matches!(wanted, Value::List(_)) && column.field().is_some_and(|it| row.is_set(it)) {
         wanted = as_set(wanted);
     }
-    comparison.eval(&value, &wanted)
+    comparison.eval_in_row(row.id(), (column, value), (other, wanted))
 }
 
 /// Whether a literal is another way to write null for the field of this row, as -1 is for a leader.

@@ -33,12 +33,8 @@ pub(super) fn expand(predicate: Predicate) -> Expression {
 /// A test for each value that passes, if the predicate compares the order of a ranked field.
 fn expand_ranks(predicate: &Predicate) -> Option<Vec<Expression>> {
     use Operand::{Field, Literal};
-    let (field, comparison, literal) = match predicate {
-        Predicate::Compare(Field(field), comparison, Literal(value)) => (field, *comparison, value),
-        Predicate::Compare(Literal(value), comparison, Field(field)) => {
-            (field, comparison.mirrored(), value)
-        }
-        _ => return None,
+    let Predicate::Compare(Field(field), comparison, Literal(literal)) = predicate else {
+        return None;
     };
     if !field.is_ranked || comparison.is_equality() {
         return None;
@@ -58,8 +54,7 @@ fn tested_value(predicate: &Predicate) -> Option<(&'static model::Field, &str)> 
     use Comparison::{Equal, NotEqual};
     use Operand::{Field, Literal};
     match predicate {
-        Predicate::Compare(Field(field), Equal | NotEqual, Literal(value))
-        | Predicate::Compare(Literal(value), Equal | NotEqual, Field(field)) => {
+        Predicate::Compare(Field(field), Equal | NotEqual, Literal(value)) => {
             Some((*field, value.as_text()?))
         }
         Predicate::Matches(field, Matcher::Exact(text)) => Some((*field, text)),

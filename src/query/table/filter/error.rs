@@ -27,6 +27,12 @@ impl FilterError {
         Self { hint: Some(hint.into()), ..self }
     }
 
+    /// The message and the hint on one line; escaped.
+    pub(crate) fn to_line(&self) -> String {
+        let hint = self.hint.as_ref().map(|hint| format!(": {hint}")).unwrap_or_default();
+        escape(&format!("{}{hint}", self.message)).into_owned()
+    }
+
     /// Returns the filter, escaped for a terminal, and a line of carets aligned under the error.
     pub fn text_and_carets(&self) -> (String, String) {
         let part = |range: Range<usize>| escape(self.filter_text.get(range).unwrap_or_default());

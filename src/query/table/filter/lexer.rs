@@ -1,6 +1,7 @@
 //! The filter lexer.
 
 use super::error::FilterError;
+use crate::log::java_text::is_invisible;
 use std::ops::Range;
 
 /// A token and its byte range in the input.
@@ -43,6 +44,7 @@ pub(super) fn tokenize(text: &str) -> Result<Vec<Token>, FilterError> {
                     .with_hint("use not, != or !~"));
             } else {
                 let length = word_length(rest);
+                check_characters(&rest[..length], start)?;
                 (TokenKind::Word(rest[..length].to_owned()), length)
             };
         tokens.push(Token { kind, span: start..start + length });
@@ -60,6 +62,27 @@ fn word_length(rest: &str) -> usize {
         c.is_whitespace() || "()<>=!~,\"'".contains(c) && !(is_in_braces && c == ',')
     };
     rest.find(ends).unwrap_or(rest.len())
+}
+
+/// Refuses what a chat or an editor puts in place of a quote or a hyphen. As a part of a word, it
+/// would only keep the value from matching.
+fn check_characters(word: &str, start: usize) -> Result<(), FilterError> {
+    for (index, c) in word.char_indices() {
+        let (message, hint) = match c {
+            '`' | '´' | '‘'..='‟' | '«' | '»' | '‹' | '›' | '′' | '″' | '＂' | '＇' => {
+                (format!("{c} is not a quote here"), "use straight quotes: \" or '")
+            }
+            '\u{2010}'..='\u{2015}' | '\u{2212}' | '\u{ff0d}' => (
+                format!("{c} is not a hyphen"),
+                "type - instead, or quote the value if it is meant",
+            ),
+            _ if is_invisible(c) => ("this is an invisible character".to_owned(), "delete it"),
+            _ => continue,
+        };
+        let span = start + index..start + index + c.len_utf8();
+        return Err(FilterError::new(&span, message).with_hint(hint));
+    }
+    Ok(())
 }
 
 /// Quotes a text for a filter. Double quotes are safe inside a shell's single quotes.

@@ -1,13 +1,8 @@
 //! The types that fields have in filters, and the literals of each type.
 
-use super::error::FilterError;
-use crate::base::ids::{Timestamp, Uuid};
-use crate::base::text::{TimeSpec, similar_names};
+use crate::base::ids::Uuid;
+use crate::base::text::TimeSpec;
 use crate::model::{Field, FieldType, Value, reserved_directory_name};
-use std::ops::Range;
-
-/// A hint names only the nearest value of an enumeration that has more.
-const MAX_LISTED_VALUES: usize = 8;
 
 pub(super) fn type_in_filters(field: &Field) -> FieldType {
     match field.value_type {
@@ -36,38 +31,6 @@ pub(super) fn describe_type(kind: FieldType) -> &'static str {
     }
 }
 
-/// The value of an enumeration in its usual case. Fails for a value that the field can never have.
-pub(super) fn canonical_enum_value(
-    field: &Field,
-    text: String,
-    span: &Range<usize>,
-) -> Result<String, FilterError> {
-    if let Some(value) = field.value_for_kafka_term(&text) {
-        return Ok(value.to_owned());
-    }
-
-    let values = field.allowed_values();
-    if let Some(value) = values.iter().find(|value| value.eq_ignore_ascii_case(&text)) {
-        return Ok((*value).to_owned());
-    }
-
-    // `features.*` stands for every name that begins that way.
-    let mut prefixes = values.iter().filter_map(|value| value.strip_suffix('*'));
-    if values.is_empty() || text.starts_with("unknown (") || prefixes.any(|it| text.starts_with(it))
-    {
-        return Ok(text);
-    }
-
-    let hint = match similar_names(&text, values.iter().copied()).first() {
-        _ if field.name == "field" && text.contains('.') => {
-            format!("for a config or a quota, write name = {text}")
-        }
-        Some(nearest) if values.len() > MAX_LISTED_VALUES => format!("did you mean {nearest}?"),
-        _ => format!("it is one of {}", values.join(", ")),
-    };
-    Err(FilterError::new(span, format!("{} is never {text}", field.name)).with_hint(hint))
-}
-
 /// Whether a word means null. The displayed forms `none` and `-` also do, except for text.
 pub(super) fn is_null_literal(word: &str, kind: FieldType) -> bool {
     let is_text = kind == FieldType::Text;
@@ -86,9 +49,8 @@ pub(super) fn parse_literal(word: &str, kind: FieldType) -> Option<Value> {
             "false" | "no" => Some(false.into()),
             _ => None,
         },
-        FieldType::Time => match (word.parse(), word.parse()) {
-            (Ok(millis), _) => Some(Value::Time(Timestamp(millis))),
-            (_, Ok(TimeSpec::Exact(time))) => Some(Value::Time(time)),
+        FieldType::Time => match word.parse() {
+            Ok(TimeSpec::Exact(time)) => Some(Value::Time(time)),
             _ => None,
         },
         FieldType::Uuid => {

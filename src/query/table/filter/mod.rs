@@ -19,29 +19,41 @@
 //! Values compare as they sort (`value_order`), except that a number is neither less nor greater
 //! than a text. The value of a config or quota can be compared with an amount such as `7d` or `1G`.
 //! That of a config is compared as Kafka reads it, and a pattern matches either spelling.
+//!
+//! The parser builds `Clause`s, and refuses the names that cannot exist. `impossible` then checks
+//! the tests against each other, before they become the `Expression` that is evaluated.
 
 mod amount;
 mod any_type;
 mod broad_values;
+mod clause;
 mod error;
+mod impossible;
 mod lexer;
 mod literal;
+mod names;
 mod parser;
+mod surroundings;
 #[cfg(test)]
 mod tests;
+mod time;
 mod undecided;
 mod unlisted;
 
+pub(crate) use surroundings::{Clock, Surroundings};
 pub(crate) use {error::FilterError, lexer::quote_value, undecided::Match};
 
 use super::row::Row;
 use super::rows::Table;
 use super::schema::Schema;
-use super::value_order::{as_kafka_reads, as_set, have_order, value_order};
+use super::value_order::{
+    OrderedValue, as_amount_beside, as_kafka_reads, as_set, have_order, value_order,
+};
 use crate::base::text::GlobPattern;
 use crate::model::{Field, Id, Kind, Object, Value, ValueFormat};
 use amount::Amount;
 use std::cmp::Ordering;
+use std::collections::BTreeSet;
 
 /// A parsed filter, type-checked against the columns of its rows.
 #[derive(Debug)]
@@ -51,15 +63,31 @@ impl Filter {
     /// Parses a filter for rows of `kind`.
     ///
     /// # Errors
-    /// Fails on a syntax error or an invalid field, operator or value. The error includes the
-    /// position.
+    /// Fails on a syntax error, an invalid field, operator or value, a relative time, or a test
+    /// that can never match. The error includes the position.
     pub fn parse(text: &str, kind: Kind) -> Result<Self, FilterError> {
-        Self::parse_for(text, Schema::Objects(kind))
+        Self::parse_for(text, Schema::Objects(kind), &Surroundings::NONE)
     }
 
     /// Like [`Self::parse`], for any rows.
-    pub(crate) fn parse_for(text: &str, schema: Schema) -> Result<Self, FilterError> {
-        parser::parse(text, schema).map(Self)
+    pub(crate) fn parse_for(
+        text: &str,
+        schema: Schema,
+        surroundings: &Surroundings<'_>,
+    ) -> Result<Self, FilterError> {
+        Ok(Self::parse_all(&[text], schema, surroundings)?.remove(0))
+    }
+
+    /// Parses conditions that a row must all meet.
+    pub(crate) fn parse_all(
+        texts: &[impl AsRef<str>],
+        schema: Schema,
+        surroundings: &Surroundings<'_>,
+    ) -> Result<Vec<Self>, FilterError> {
+        let clauses = texts.iter().map(|text| parser::parse(text.as_ref(), schema, surroundings));
+        let clauses: Vec<_> = clauses.collect::<Result<_, _>>()?;
+        impossible::check(&clauses, schema)?;
+        Ok(clauses.into_iter().map(|clause| Self(clause.into_expression())).collect())
     }
 
     /// A substring search in the topic name of topics or partitions. It ignores case unless `text`
@@ -116,6 +144,9 @@ impl Filter {
                     Comparison::Equal,
                     Operand::Literal(value),
                 )) if field.name == field_name => values.push(value),
+                Expression::Predicate(Predicate::OneOf(field, set)) if field.name == field_name => {
+                    values.extend(set.iter().map(|value| &value.0));
+                }
                 _ => {}
             }
         }
@@ -190,6 +221,7 @@ enum Predicate {
     IsTrue(&'static Field),
     Compare(Operand, Comparison, Operand),
     CompareAmount(&'static Field, Comparison, Amount),
+    OneOf(&'static Field, BTreeSet<OrderedValue>),
     Contains(&'static Field, Operand),
     Matches(&'static Field, Matcher),
     /// A substring search in any of these fields.
@@ -304,9 +336,10 @@ impl Predicate {
     fn fields(&self) -> impl Iterator<Item = &'static Field> {
         let mut searched: &[&'static Field] = &[];
         let operands = match self {
-            Self::IsTrue(field) | Self::Matches(field, _) | Self::CompareAmount(field, ..) => {
-                [Some(*field), None]
-            }
+            Self::IsTrue(field)
+            | Self::Matches(field, _)
+            | Self::CompareAmount(field, ..)
+            | Self::OneOf(field, _) => [Some(*field), None],
             Self::Compare(left, _, right) => [left.field(), right.field()],
             Self::Contains(field, operand) => [Some(*field), operand.field()],
             Self::Search(fields, _) => {
@@ -319,9 +352,10 @@ impl Predicate {
 
     fn is_same_per_topic(&self) -> bool {
         match self {
-            Self::IsTrue(field) | Self::Matches(field, _) | Self::CompareAmount(field, ..) => {
-                field.same_per_topic
-            }
+            Self::IsTrue(field)
+            | Self::Matches(field, _)
+            | Self::CompareAmount(field, ..)
+            | Self::OneOf(field, _) => field.same_per_topic,
             Self::Compare(left, _, right) => left.is_same_per_topic() && right.is_same_per_topic(),
             Self::Contains(field, operand) => field.same_per_topic && operand.is_same_per_topic(),
             Self::Search(fields, _) => fields.iter().all(|field| field.same_per_topic),
@@ -343,9 +377,11 @@ impl Predicate {
                     _ if left.is_set() || right.is_set() => {
                         comparison.eval(&as_set(left.value(row)), &as_set(right.value(row)))
                     }
-                    _ if !comparison.is_equality() => {
-                        comparison.eval(&left.ordered_value(row), &right.ordered_value(row))
-                    }
+                    _ if !comparison.is_equality() => comparison.eval_in_row(
+                        row.id(),
+                        (left, left.value(row)),
+                        (right, right.value(row)),
+                    ),
                     _ => comparison.eval(
                         &right.normalize(row.id(), left.value(row)),
                         &left.normalize(row.id(), right.value(row)),
@@ -358,6 +394,7 @@ impl Predicate {
                     None => *comparison == Comparison::NotEqual,
                 }
             }
+            Self::OneOf(field, values) => values.contains(&OrderedValue(single_value(field, row))),
             Self::Contains(field, operand) => {
                 if let Some(Some(number)) = operand.read_int_without_decoding(row)
                     && let Some(has) = row.list_contains_broker(field, number)
@@ -391,6 +428,18 @@ impl Predicate {
                 })
             }
         }
+    }
+}
+
+/// The value that `=` compares with a name or a number.
+fn single_value(field: &Field, row: &impl Row) -> Value {
+    if let Some(number) = row.read_int_without_decoding(field) {
+        return number.into();
+    }
+    match row.comparable_value(field) {
+        // A table shows a list with one element as that element.
+        Value::List(mut list) if field.has_any_type && list.len() == 1 => list.remove(0),
+        value => value,
     }
 }
 
@@ -440,11 +489,11 @@ impl Operand {
         }
     }
 
-    /// Like [`Self::value`], but a topic's unlimited retention is above every number.
-    fn ordered_value(&self, row: &impl Row) -> Value {
+    /// Its `value` in the row `id`, as it is ordered against `other`.
+    fn amount(&self, id: Option<&Id>, value: Value, other: &Value) -> Value {
         match self {
-            Self::Field(field) if field.is_named_after_config() => row.sort_value(field),
-            _ => self.value(row),
+            Self::Field(field) => as_amount_beside(field, id, value, other),
+            Self::Length(_) | Self::Literal(_) => value,
         }
     }
 
@@ -470,6 +519,20 @@ impl Comparison {
         }
     }
 
+    /// Like `eval`, for the values of two operands in the row `id`, where -1 may mean no limit.
+    fn eval_in_row(
+        self,
+        id: Option<&Id>,
+        (left, left_value): (&Operand, Value),
+        (right, right_value): (&Operand, Value),
+    ) -> bool {
+        if self.is_equality() {
+            return self.eval(&left_value, &right_value);
+        }
+        let left_amount = left.amount(id, left_value, &right_value);
+        self.eval(&left_amount, &right.amount(id, right_value, &left_amount))
+    }
+
     /// Like `eval`, but for integers. `None` means null.
     fn eval_ints(self, left: Option<i64>, right: Option<i64>) -> bool {
         match (self, left, right) {
@@ -493,6 +556,11 @@ impl Comparison {
 
     fn is_equality(self) -> bool {
         matches!(self, Self::Equal | Self::NotEqual)
+    }
+
+    /// Whether it is false for equal values.
+    fn is_strict(self) -> bool {
+        !self.accepts(Ordering::Equal)
     }
 
     fn accepts(self, order: Ordering) -> bool {

@@ -1,13 +1,15 @@
 //! The filter parser and type checker.
 
-use super::amount::Amount;
+use super::amount::{Amount, HOW_TO_WRITE_AMOUNTS};
+use super::clause::{Clause, Test};
 use super::error::FilterError;
 use super::lexer::{Token, TokenKind, tokenize};
 use super::literal::{
-    canonical_enum_value, describe_type, element_type, is_null_literal, parse_literal,
-    parse_number, type_in_filters,
+    describe_type, element_type, is_null_literal, parse_literal, parse_number, type_in_filters,
 };
-use super::{Comparison, Expression, Matcher, Operand, Predicate, broad_values};
+use super::names::NameCheck;
+use super::surroundings::Surroundings;
+use super::{Comparison, Matcher, Operand, Predicate, time};
 use crate::base::text::GlobPattern;
 use crate::kafka::configs::{Scope, exact_definition};
 use crate::model::{Field, FieldType, Kind, Value};
@@ -22,14 +24,21 @@ const MAX_REGEX_BYTES: usize = 1 << 20;
 
 type Result<T> = std::result::Result<T, FilterError>;
 
-pub(super) fn parse(text: &str, schema: Schema) -> Result<Expression> {
-    let parsed = tokenize(text)
-        .and_then(|tokens| Parser { schema, tokens, position: 0, depth: 0 }.parse_all());
+pub(super) fn parse<'t>(
+    text: &'t str,
+    schema: Schema,
+    surroundings: &Surroundings<'_>,
+) -> Result<Clause<'t>> {
+    let parsed = tokenize(text).and_then(|tokens| {
+        Parser { text, schema, surroundings, tokens, position: 0, depth: 0 }.parse_all()
+    });
     parsed.map_err(|error| FilterError { filter_text: text.to_owned(), ..error })
 }
 
-struct Parser {
+struct Parser<'t, 's> {
+    text: &'t str,
     schema: Schema,
+    surroundings: &'s Surroundings<'s>,
     tokens: Vec<Token>,
     position: usize,
     depth: usize,
@@ -57,9 +66,13 @@ impl Term {
             TermKind::Word(_) | TermKind::Quoted(_) => None,
         }
     }
+
+    fn is_quoted(&self) -> bool {
+        matches!(self.kind, TermKind::Quoted(_))
+    }
 }
 
-impl Parser {
+impl<'t> Parser<'t, '_> {
     /// The next token. The last one, `End`, repeats.
     fn peek(&self) -> &Token {
         &self.tokens[self.position.min(self.tokens.len() - 1)]
@@ -103,8 +116,8 @@ impl Parser {
         }
     }
 
-    fn parse_all(mut self) -> Result<Expression> {
-        let expression = self.parse_or()?;
+    fn parse_all(mut self) -> Result<Clause<'t>> {
+        let clause = self.parse_or()?;
         if self.peek().kind != TokenKind::End {
             return Err(FilterError::new(&self.peek().span, "unexpected text after the condition")
                 .with_hint(
@@ -112,21 +125,21 @@ impl Parser {
                      operators",
                 ));
         }
-        Ok(expression)
+        Ok(clause)
     }
 
-    fn parse_or(&mut self) -> Result<Expression> {
-        self.parse_joined("or", Expression::Any, |parser| {
-            parser.parse_joined("and", Expression::All, Self::parse_not)
+    fn parse_or(&mut self) -> Result<Clause<'t>> {
+        self.parse_joined("or", Clause::Any, |parser| {
+            parser.parse_joined("and", Clause::All, Self::parse_not)
         })
     }
 
     fn parse_joined(
         &mut self,
         keyword: &str,
-        join: fn(Vec<Expression>) -> Expression,
-        parse_part: fn(&mut Self) -> Result<Expression>,
-    ) -> Result<Expression> {
+        join: fn(Vec<Clause<'t>>) -> Clause<'t>,
+        parse_part: fn(&mut Self) -> Result<Clause<'t>>,
+    ) -> Result<Clause<'t>> {
         let mut parts = vec![parse_part(self)?];
         while self.eat_word(keyword) {
             parts.push(parse_part(self)?);
@@ -134,14 +147,14 @@ impl Parser {
         Ok(if parts.len() == 1 { parts.remove(0) } else { join(parts) })
     }
 
-    fn parse_not(&mut self) -> Result<Expression> {
+    fn parse_not(&mut self) -> Result<Clause<'t>> {
         let start = self.peek().span.clone();
         self.depth += 1;
         if self.depth > MAX_DEPTH {
             return Err(FilterError::new(&start, format!("nested more than {MAX_DEPTH} deep")));
         }
-        let expression = if self.eat_word("not") {
-            Expression::Not(Box::new(self.parse_not()?))
+        let clause = if self.eat_word("not") {
+            self.parse_not()?.negated()
         } else if self.eat_symbol("(") {
             let inner = self.parse_or()?;
             self.expect_close(&start)?;
@@ -150,24 +163,28 @@ impl Parser {
             self.parse_predicate()?
         };
         self.depth -= 1;
-        Ok(expression)
+        Ok(clause)
     }
 
-    fn parse_predicate(&mut self) -> Result<Expression> {
+    fn parse_predicate(&mut self) -> Result<Clause<'t>> {
         let left = self.parse_term()?;
         let is_negated = (self.peek_is_word(1, "in") || self.peek_is_word(1, "contains"))
             && self.eat_word("not")
             || self.peek_is_symbol("!~");
         let test = if self.eat_word("in") {
-            self.parse_in(&left)?
+            self.parse_in(&left, is_negated)?
         } else {
-            broad_values::expand(self.parse_operation(&left)?)
+            self.parse_operation(&left)?
         };
-        Ok(if is_negated { Expression::Not(Box::new(test)) } else { test })
+        Ok(if is_negated { test.negated() } else { test })
+    }
+
+    fn test(&self, predicate: Predicate, span: &Range<usize>) -> Clause<'t> {
+        Clause::Test(Test { predicate, text: self.text, span: span.clone() })
     }
 
     /// Parses any operator but `in`, and what follows it.
-    fn parse_operation(&mut self, left: &Term) -> Result<Predicate> {
+    fn parse_operation(&mut self, left: &Term) -> Result<Clause<'t>> {
         match self.peek().kind.clone() {
             TokenKind::Symbol("~" | "!~" | "=~") => self.parse_match(left),
             TokenKind::Symbol("=" | "==") => self.parse_comparison(left, Comparison::Equal),
@@ -178,7 +195,7 @@ impl Parser {
             TokenKind::Symbol(">=") => self.parse_comparison(left, Comparison::GreaterOrEqual),
             _ if self.eat_word("contains") => self.parse_contains(left),
             _ if self.eat_word("is") => self.parse_is_null(left),
-            _ => self.parse_bare_field(left),
+            _ => Ok(self.test(self.parse_bare_field(left)?, &left.span)),
         }
     }
 
@@ -307,7 +324,7 @@ impl Parser {
         })
     }
 
-    fn parse_match(&mut self, left: &Term) -> Result<Predicate> {
+    fn parse_match(&mut self, left: &Term) -> Result<Clause<'t>> {
         let field = self.expect_field(left)?;
         let operator = self.next();
         if !matches!(
@@ -317,20 +334,34 @@ impl Parser {
             return Err(wrong_type_error(field, &operator.span, ", but patterns match only text"));
         }
         let Token { kind, span } = self.next();
+        let is_quoted = matches!(kind, TokenKind::Quoted(_));
         let (TokenKind::Word(pattern) | TokenKind::Quoted(pattern)) = kind else {
             return Err(expected_here_error(&span, "a pattern"));
         };
+
+        let names = self.name_check(field, &span, is_quoted);
         let matcher = if operator.kind == TokenKind::Symbol("=~") {
             Matcher::Regex(compile_regex(&pattern, &span)?)
         } else if let Some(glob) = GlobPattern::new(&pattern) {
             Matcher::Glob(glob)
         } else {
-            Matcher::Exact(canonical_enum_value(field, pattern, &span)?)
+            let matcher = Matcher::Exact(names.check_value(pattern)?);
+            return Ok(self.test(Predicate::Matches(field, matcher), &span));
         };
-        Ok(Predicate::Matches(field, matcher))
+        names.check_pattern(&pattern, &matcher)?;
+        Ok(self.test(Predicate::Matches(field, matcher), &span))
     }
 
-    fn parse_comparison(&mut self, left: &Term, comparison: Comparison) -> Result<Predicate> {
+    fn name_check<'a>(
+        &self,
+        field: &'static Field,
+        span: &'a Range<usize>,
+        is_quoted: bool,
+    ) -> NameCheck<'a> {
+        NameCheck::new(field, (self.schema, self.surroundings), span, is_quoted)
+    }
+
+    fn parse_comparison(&mut self, left: &Term, comparison: Comparison) -> Result<Clause<'t>> {
         let operator = self.next();
         if let Some(value_type) = left.value_type() {
             check_order(value_type, comparison, &operator.span)?;
@@ -341,49 +372,98 @@ impl Parser {
             && let Some(element) = element_type(field)
             && self.peek_is_symbol("(")
         {
-            let list = Operand::Literal(Value::List(self.parse_values(element)?));
-            return Ok(Predicate::Compare(Operand::Field(field), comparison, list));
+            let open = self.peek().span.clone();
+            let list = Operand::Literal(Value::List(self.parse_values(field, element)?));
+            return Ok(
+                self.test(Predicate::Compare(Operand::Field(field), comparison, list), &open)
+            );
         }
-        self.parse_compared_term(left, comparison, &operator.span)
+
+        let right = self.parse_right_term(left.value_type())?;
+        if left.value_type().is_some() {
+            return self.compare(left, comparison, &right);
+        }
+        let value_type = self.type_beside_value(left, &right)?;
+        check_order(value_type, comparison, &operator.span)?;
+        self.compare(&right, comparison.mirrored(), left)
     }
 
-    /// Parses the term that `left` is compared with, after an operator or in the list of `in`.
-    fn parse_compared_term(
-        &mut self,
-        left: &Term,
-        comparison: Comparison,
-        operator: &Range<usize>,
-    ) -> Result<Predicate> {
-        let right = self.parse_right_term(left.value_type())?;
-        let with_unit = match (&left.kind, &right.kind) {
-            (TermKind::Field(field), TermKind::Word(word)) => {
-                compare_with_amount(field, comparison, word, &right.span)?
+    /// The type of a comparison that begins with a value. Fails if that is more likely to be a
+    /// misspelled column, as in `type = topic`.
+    fn type_beside_value(&self, left: &Term, right: &Term) -> Result<FieldType> {
+        let value_type = right.value_type().ok_or_else(|| self.not_a_field_error(left))?;
+        let TermKind::Word(word) = &left.kind else { return Ok(value_type) };
+        let is_value = match (&right.kind, value_type) {
+            _ if !word.starts_with(char::is_alphabetic) => true,
+            (TermKind::Field(field), FieldType::Text) => {
+                field.allowed_values().iter().any(|value| value.eq_ignore_ascii_case(word))
             }
-            (TermKind::Word(word), TermKind::Field(field)) => {
-                compare_with_amount(field, comparison.mirrored(), word, &left.span)?
-            }
-            _ => None,
+            (_, FieldType::Time) => self.suggest_field(word).is_none(),
+            _ => parse_literal(word, value_type).is_some(),
         };
-        if let Some(predicate) = with_unit {
-            return Ok(predicate);
+        if is_value { Ok(value_type) } else { Err(self.not_a_field_error(left)) }
+    }
+
+    /// Compares a column, or its length, with any term.
+    fn compare(&self, left: &Term, comparison: Comparison, right: &Term) -> Result<Clause<'t>> {
+        let value_type = left.value_type().ok_or_else(|| self.not_a_field_error(left))?;
+        if let (TermKind::Field(field), TermKind::Word(word) | TermKind::Quoted(word)) =
+            (&left.kind, &right.kind)
+        {
+            if is_time(field, comparison, word) {
+                return self.compare_with_time(field, comparison, word, &right.span);
+            }
+            // A config's value is text, but quotes do not make `"7d"` anything but a duration.
+            let is_config_value = field.has_unit_of_key && value_type == FieldType::Text;
+            if (is_config_value || !right.is_quoted())
+                && let Some(predicate) = compare_with_amount(field, comparison, word, &right.span)?
+            {
+                return Ok(self.test(predicate, &right.span));
+            }
         }
 
-        // A word on the left that is no literal of the right side's type is probably a misspelled
-        // field.
-        let fits = |value_type: &FieldType| match &left.kind {
-            TermKind::Word(word) => parse_literal(word, *value_type).is_some(),
-            _ => true,
+        let mut other = self.type_check_term(right, value_type)?;
+        let column = self.type_check_term(left, value_type)?;
+        if let Operand::Field(field) = column {
+            other = self.normalize(field, other, right)?;
+        }
+        Ok(self.test(Predicate::Compare(column, comparison, other), &right.span))
+    }
+
+    fn compare_with_time(
+        &self,
+        field: &'static Field,
+        comparison: Comparison,
+        word: &str,
+        span: &Range<usize>,
+    ) -> Result<Clause<'t>> {
+        let mut tests = Vec::new();
+        for (bound, time) in time::parse_bounds(word, comparison, self.surroundings.clock, span)? {
+            let time = Operand::Literal(Value::Time(time));
+            tests.push(self.test(Predicate::Compare(Operand::Field(field), bound, time), span));
+        }
+        let all = Clause::All(tests);
+        Ok(if comparison == Comparison::NotEqual { all.negated() } else { all })
+    }
+
+    /// Normalizes what a field, or an element of it, is compared with: Kafka's id -1 becomes null,
+    /// a config value may be a number, and the value of an enumeration gets its usual case.
+    fn normalize(&self, field: &'static Field, operand: Operand, term: &Term) -> Result<Operand> {
+        let value = match operand {
+            Operand::Literal(Value::Int(-1)) if field.unit.ends_with(" ID") => Value::Null,
+            Operand::Literal(Value::Text(text)) => {
+                let text =
+                    self.name_check(field, &term.span, term.is_quoted()).check_value(text)?;
+                // Each row decides how a column of any type reads it.
+                if field.has_unit_of_key && !field.has_any_type {
+                    parse_number(&text).unwrap_or(Value::Text(text))
+                } else {
+                    Value::Text(text)
+                }
+            }
+            operand => return Ok(operand),
         };
-        let value_type = left
-            .value_type()
-            .or(right.value_type().filter(fits))
-            .ok_or_else(|| self.not_a_field_error(left))?;
-        let b = self.type_check_term(&right, value_type)?;
-        let a = self.type_check_term(left, value_type)?;
-        check_order(value_type, comparison, operator)?;
-        let a = a.normalized_for(&b, &left.span)?;
-        let b = b.normalized_for(&a, &right.span)?;
-        Ok(Predicate::Compare(a, comparison, b))
+        Ok(Operand::Literal(value))
     }
 
     /// Checks that a term has type `wanted`, or parses it as a literal of that type.
@@ -411,7 +491,6 @@ impl Parser {
     fn literal(&self, word: &str, span: &Range<usize>, wanted: FieldType) -> Result<Value> {
         parse_literal(word, wanted).ok_or_else(|| {
             let hint = match wanted {
-                FieldType::Time => Some("write times as 2026-01-01 or 2026-01-01T14:00:00Z"),
                 FieldType::Size => {
                     Some("write sizes as 1467392, 10K, 1.4M or 2GiB; units are powers of 1024")
                 }
@@ -431,14 +510,18 @@ impl Parser {
         })
     }
 
-    /// Parses `(value, ...)`.
-    fn parse_values(&mut self, wanted: FieldType) -> Result<Vec<Value>> {
+    /// Parses `(value, ...)`, which the list `field` is compared with.
+    fn parse_values(&mut self, field: &'static Field, wanted: FieldType) -> Result<Vec<Value>> {
         let open = self.next().span;
         let mut values = Vec::new();
         while !self.peek_is_symbol(")") {
             let Token { kind, span } = self.next();
+            let is_quoted = matches!(kind, TokenKind::Quoted(_));
             values.push(match kind {
                 TokenKind::Word(word) if is_null_literal(&word, wanted) => Value::Null,
+                TokenKind::Word(word) | TokenKind::Quoted(word) if wanted == FieldType::Text => {
+                    self.name_check(field, &span, is_quoted).check_value(word)?.into()
+                }
                 TokenKind::Word(word) | TokenKind::Quoted(word) => {
                     self.literal(&word, &span, wanted)?
                 }
@@ -458,7 +541,7 @@ impl Parser {
         Ok(values)
     }
 
-    fn parse_in(&mut self, left: &Term) -> Result<Expression> {
+    fn parse_in(&mut self, left: &Term, is_negated: bool) -> Result<Clause<'t>> {
         if !self.peek_is_symbol("(") {
             let list = self.parse_term()?;
             let (field, element) = self.expect_list(&list)?;
@@ -466,8 +549,7 @@ impl Parser {
                 Some(left_type) if field.has_any_type => left_type,
                 _ => element,
             };
-            let operand = self.type_check_term(left, wanted)?;
-            return Ok(Expression::Predicate(Predicate::Contains(field, operand)));
+            return self.test_for_element(field, left, wanted);
         }
         let value_type = left.value_type().ok_or_else(|| self.not_a_field_error(left))?;
         if value_type.element_type().is_some() {
@@ -482,74 +564,73 @@ impl Parser {
         let open = self.next().span;
         let mut alternatives = Vec::new();
         while !self.peek_is_symbol(")") && self.peek().kind != TokenKind::End {
-            let equality = self.parse_compared_term(left, Comparison::Equal, &open)?;
-            alternatives.push(broad_values::expand(equality));
+            let right = self.parse_right_term(Some(value_type))?;
+            alternatives.push(self.compare(left, Comparison::Equal, &right)?);
             if !self.eat_symbol(",") {
                 break;
             }
         }
-        self.expect_close(&open)?;
-        Ok(Expression::Any(alternatives))
+        let end = self.expect_close(&open)?;
+
+        // A script may have nothing to exclude.
+        if alternatives.is_empty() && !is_negated {
+            return Err(FilterError::new(&(open.start..end), "nothing is in an empty list")
+                .with_hint("list the values, as in (a, b)"));
+        }
+        Ok(Clause::Any(alternatives))
     }
 
-    fn parse_contains(&mut self, left: &Term) -> Result<Predicate> {
+    fn test_for_element(
+        &self,
+        list: &'static Field,
+        element: &Term,
+        wanted: FieldType,
+    ) -> Result<Clause<'t>> {
+        let operand = self.normalize(list, self.type_check_term(element, wanted)?, element)?;
+        Ok(self.test(Predicate::Contains(list, operand), &element.span))
+    }
+
+    fn parse_contains(&mut self, left: &Term) -> Result<Clause<'t>> {
         let field = self.expect_field(left)?;
-        let element = field
-            .value_type
-            .element_type()
-            .or(left.value_type().filter(|left_type| *left_type == FieldType::Text));
-        let element = element
-            .ok_or_else(|| wrong_type_error(field, &left.span, ", neither list nor text"))?;
-        let right = self.parse_right_term(Some(element))?;
-        Ok(Predicate::Contains(field, self.type_check_term(&right, element)?))
+        if let Some(element) = field.value_type.element_type() {
+            let right = self.parse_right_term(Some(element))?;
+            return self.test_for_element(field, &right, element);
+        }
+        if left.value_type() != Some(FieldType::Text) {
+            return Err(wrong_type_error(field, &left.span, ", neither list nor text"));
+        }
+
+        let right = self.parse_right_term(Some(FieldType::Text))?;
+        let part = self.type_check_term(&right, FieldType::Text)?;
+        if let Operand::Literal(Value::Text(text)) = &part {
+            self.name_check(field, &right.span, right.is_quoted()).check_part(text)?;
+        }
+        Ok(self.test(Predicate::Contains(field, part), &right.span))
     }
 
-    fn parse_is_null(&mut self, left: &Term) -> Result<Predicate> {
+    fn parse_is_null(&mut self, left: &Term) -> Result<Clause<'t>> {
         let field = self.expect_field(left)?;
         let comparison =
             if self.eat_word("not") { Comparison::NotEqual } else { Comparison::Equal };
+        let span = self.peek().span.clone();
         if !["null", "none", "-"].iter().any(|null| self.eat_word(null)) {
-            return Err(expected_here_error(&self.peek().span, "null")
+            return Err(expected_here_error(&span, "null")
                 .with_hint("`is null`, `is not null`; values are compared with ="));
         }
-        Ok(Predicate::Compare(Operand::Field(field), comparison, Operand::Literal(Value::Null)))
+        let null = Operand::Literal(Value::Null);
+        Ok(self.test(Predicate::Compare(Operand::Field(field), comparison, null), &span))
     }
 }
 
-impl Operand {
-    /// Normalizes a literal compared with this operand: Kafka's id -1 becomes null, a config value
-    /// may be a number, and the value of an enumeration gets its usual case.
-    fn normalize_literal(&self, value: Value, span: &Range<usize>) -> Result<Value> {
-        match (self, value) {
-            (Self::Field(field), Value::Int(-1)) if field.unit.ends_with(" ID") => Ok(Value::Null),
-            // Each row decides how it is read.
-            (Self::Field(field), value) if field.has_any_type => Ok(value),
-            (Self::Field(field), Value::Text(text)) if field.has_unit_of_key => {
-                Ok(parse_number(&text).unwrap_or(Value::Text(text)))
-            }
-            // Kafka: Topic.validate allows none of the characters of a wildcard.
-            (Self::Field(field), Value::Text(text))
-                if field.is_topic_name() && GlobPattern::new(&text).is_some() =>
-            {
-                let name = field.name;
-                Err(FilterError::new(span, "wildcards work only after ~ and !~")
-                    .with_hint(format!("write {name} ~ {text}, or {name} !~ {text}")))
-            }
-            (Self::Field(field), Value::Text(text)) => {
-                canonical_enum_value(field, text, span).map(Value::Text)
-            }
-            (_, value) => Ok(value),
-        }
+/// Whether a word is to be read as a time. In a column of any type, only a date is one.
+fn is_time(field: &Field, comparison: Comparison, word: &str) -> bool {
+    if field.value_type == FieldType::Time {
+        return !is_null_literal(word, FieldType::Time);
     }
-
-    /// This operand, normalized for comparison with `other`.
-    fn normalized_for(self, other: &Self, span: &Range<usize>) -> Result<Self> {
-        if let Self::Literal(value) = self {
-            other.normalize_literal(value, span).map(Self::Literal)
-        } else {
-            Ok(self)
-        }
-    }
+    field.has_any_type
+        && !comparison.is_equality()
+        && parse_number(word).is_none()
+        && parse_literal(word, FieldType::Time).is_some()
 }
 
 fn check_order(
@@ -586,10 +667,7 @@ fn compare_with_amount(
         }
         // A rack may be called 1a.
         _ if is_text && comparison.is_equality() => return Ok(None),
-        _ if field.has_unit_of_key && is_text => {
-            "write durations as 500ms, 30s, 5m, 12h or 7d, and sizes as 10K, 1.4M or 2GiB"
-                .to_owned()
-        }
+        _ if field.has_unit_of_key && is_text => HOW_TO_WRITE_AMOUNTS.to_owned(),
         _ if field.has_unit_of_key && field.unit == "ms" => {
             "write a duration such as 30s, 12h or 7d".to_owned()
         }

@@ -40,7 +40,7 @@ fn each_operator_selects_expected_brokers() {
         ("id >= 2.5", "3 4 5"),
         ("id in (1, 4, 9)", "1 4"),
         ("id not in (1, 4, 9)", "2 3 5"),
-        ("id in ()", ""),
+        ("id not in ()", "1 2 3 4 5"),
         ("not id = 3", "1 2 4 5"),
         ("id = 1 or id = 2 and rack = nowhere", "1"),
         ("(id = 1 or id = 2) and rack = nowhere", ""),
@@ -73,7 +73,7 @@ fn each_operator_selects_expected_brokers() {
         ("epoch = 100 or 104 = epoch", "4"),
         ("originTime >= 2026-01-01T00:00:00Z", "1 2 3 4 5"),
         ("originTime < 2026-01-01T00:00:00Z", ""),
-        ("originTime > 0", "1 2 3 4 5"),
+        ("originTime > 1700000000000", "1 2 3 4 5"),
         ("id = id", "1 2 3 4 5"),
         ("id > leads and epoch >= id", "1 2 3 4 5"),
     ] {

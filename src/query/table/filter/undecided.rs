@@ -5,7 +5,9 @@ use super::{Comparison, Filter, Operand, Predicate, three_valued_and};
 use crate::model::{Id, Object, PossibleValues, Value};
 use crate::query::table::row::Row;
 use crate::query::table::rows::Table;
-use crate::query::table::value_order::{as_kafka_reads, is_number, value_order};
+use crate::query::table::value_order::{
+    OrderedValue, as_amount_beside, as_kafka_reads, is_number, value_order,
+};
 use itertools::Itertools as _;
 use std::cmp::Ordering;
 
@@ -145,16 +147,19 @@ impl Predicate {
     fn decide_between(&self, id: Option<&Id>, low: &Value, high: &Value) -> Option<bool> {
         let field = self.fields().next()?;
         let read = |value: &Value| as_kafka_reads(field, id, value.clone());
-        let decide = |comparison: Comparison, literal: &Value| {
-            comparison.decide_range(&read(low), &read(high), &read(literal))
-        };
 
         match self {
             Self::Compare(Operand::Field(_), comparison, Operand::Literal(literal)) => {
-                decide(*comparison, literal)
+                let mut ends = [read(low), read(high)];
+                if !comparison.is_equality() {
+                    ends = ends.map(|end| as_amount_beside(field, id, end, literal));
+                }
+                comparison.decide_range(&ends[0], &ends[1], &read(literal))
             }
-            Self::Compare(Operand::Literal(literal), comparison, Operand::Field(_)) => {
-                decide(comparison.mirrored(), literal)
+            Self::OneOf(_, values) => {
+                let [low, high] = [low, high].map(|end| OrderedValue(read(end)));
+                let has_member = values.range(&low..).next().is_some_and(|it| *it <= high);
+                (!has_member || low == high).then_some(has_member)
             }
             Self::CompareAmount(field, comparison, amount) => comparison.decide_orders(
                 amount.compare(field, id, low.clone())?,

@@ -58,8 +58,10 @@ impl Predicate {
         }
 
         let tests_name = self.fields().any(|field| matches!(field.name, "principal" | "name"));
-        let spells_name_out =
-            matches!(self, Self::Compare(_, Comparison::Equal, Operand::Literal(_)));
+        let spells_name_out = matches!(
+            self,
+            Self::Compare(_, Comparison::Equal, Operand::Literal(_)) | Self::OneOf(..)
+        );
         let has_any_name = matches!(
             object.id(),
             Id::User(name) | Id::EffectiveConfig(_, name) if **name == *ANY_NAME

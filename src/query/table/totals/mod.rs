@@ -3,7 +3,10 @@
 mod accumulator;
 
 use super::row::Row;
-use super::value_order::{OrderedValue, as_rank, directed_order, from_sort_value, value_order};
+use super::value_order::{
+    NO_LIMIT, OrderedValue, as_amount, as_rank, directed_order, from_sort_value, is_no_limit,
+    value_order,
+};
 use crate::model::{Field, FieldType, PossibleValues, Value};
 use accumulator::Accumulator;
 use itertools::Itertools as _;
@@ -45,16 +48,15 @@ impl Precision {
 
     /// Of the value that a row has in a column.
     pub(crate) fn of(row: &impl Row, column: &Field, value: &Value) -> Self {
-        match (value, row.possible_values(column)) {
-            (Value::AtLeast(_), _) => Self::AT_LEAST,
-            (Value::Unknown, _) | (_, Some(PossibleValues::Any)) => Self::UNKNOWN,
-            (_, None) => Self::EXACT,
-            (_, Some(PossibleValues::Between(low, high))) => Self::among(&[low, high], value),
-            (_, Some(PossibleValues::OneOf(values))) => Self::among(
-                &Vec::from_iter(values.into_iter().map(|it| as_rank(column, it))),
-                value,
-            ),
-        }
+        let possible = match (value, row.possible_values(column)) {
+            (Value::AtLeast(_), _) => return Self::AT_LEAST,
+            (Value::Unknown, _) | (_, Some(PossibleValues::Any)) => return Self::UNKNOWN,
+            (_, None) => return Self::EXACT,
+            (_, Some(PossibleValues::Between(low, high))) => vec![low, high],
+            (_, Some(PossibleValues::OneOf(values))) => values,
+        };
+        let place_of = |value| as_rank(column, as_amount(column, row.id(), value));
+        Self::among(&Vec::from_iter(possible.into_iter().map(place_of)), &place_of(value.clone()))
     }
 
     fn among(possible: &[Value], value: &Value) -> Self {
@@ -180,6 +182,8 @@ struct Group {
     count: u64,
     /// Whether one of its rows may not match after all.
     has_undecided_row: bool,
+    /// The indexes of the keys whose value means no limit in one of its rows.
+    unlimited_keys: Vec<usize>,
     totals: Vec<Accumulator>,
 }
 
@@ -206,7 +210,8 @@ impl<'g> Tally<'g> {
         self.texts.clear();
         for column in &grouping.keys {
             let Some(text) = row.exact_text(column) else {
-                return self.add_to_groups(row, is_certain);
+                let values = grouping.keys.iter().map(|column| key_values(row, column));
+                return self.add_to_groups(row, &Vec::from_iter(values), is_certain);
             };
             self.texts.extend_from_slice(text.as_bytes());
             self.texts.push(TEXT_SEPARATOR);
@@ -225,31 +230,30 @@ impl<'g> Tally<'g> {
         self.groups[position].add(row, grouping, is_certain);
     }
 
-    /// Adds a row to each group whose key begins with `self.key`.
-    fn add_to_groups(&mut self, row: &impl Row, is_certain: bool) {
-        let grouping = self.grouping;
-        let Some(column) = grouping.keys.get(self.key.len()) else {
-            let position = self.find_or_add_group();
-            return self.groups[position].add(row, grouping, is_certain);
+    /// Adds a row to each group whose key begins with `self.key`, and goes on with `remaining`.
+    fn add_to_groups(&mut self, row: &impl Row, remaining: &[Vec<Value>], is_certain: bool) {
+        let Some((values, later)) = remaining.split_first() else {
+            return self.add_to_group(row, is_certain);
         };
-
-        // A list counts once for each distinct element, or as null if it is empty.
-        match row.comparable_value(column) {
-            Value::List(list) if list.is_empty() => self.add_with_key(Value::Null, row, is_certain),
-            Value::List(list) => {
-                for element in list.into_iter().sorted_by(value_order).dedup() {
-                    self.add_with_key(element, row, is_certain);
-                }
-            }
-            value => self.add_with_key(value, row, is_certain),
+        for value in values {
+            self.has_unknown_key |= value.is_unknown();
+            let value = if value.is_unknown() { Value::Unknown } else { value.clone() };
+            self.key.push(OrderedValue(value));
+            self.add_to_groups(row, later, is_certain);
+            self.key.pop();
         }
     }
 
-    fn add_with_key(&mut self, value: Value, row: &impl Row, is_certain: bool) {
-        self.has_unknown_key |= value.is_unknown();
-        self.key.push(OrderedValue(if value.is_unknown() { Value::Unknown } else { value }));
-        self.add_to_groups(row, is_certain);
-        self.key.pop();
+    /// Adds a row to the group with `self.key`.
+    fn add_to_group(&mut self, row: &impl Row, is_certain: bool) {
+        let position = self.find_or_add_group();
+        let group = &mut self.groups[position];
+        group.add(row, self.grouping, is_certain);
+        for (index, (column, value)) in self.grouping.keys.iter().zip(&self.key).enumerate() {
+            if is_no_limit(column, row.id(), &value.0) && !group.unlimited_keys.contains(&index) {
+                group.unlimited_keys.push(index);
+            }
+        }
     }
 
     /// The position of the group with `self.key`.
@@ -286,24 +290,27 @@ impl<'g> Tally<'g> {
         let grouping = self.grouping;
         let may_lack_rows = may_lack_rows || self.has_unknown_key;
         let mut groups = self.into_groups();
-        groups.sort_by_key(|(_, group)| Reverse(group.count));
+        groups.sort_by_key(|(_, group)| (Reverse(group.count), group.unlimited_keys.len()));
 
-        let mut rows = Vec::from_iter(groups.into_iter().map(|(key, group)| {
+        let mut rows = Vec::from_iter(groups.into_iter().map(|(key, mut group)| {
+            let unlimited_keys = std::mem::take(&mut group.unlimited_keys);
             let keys = key.into_iter().zip(&grouping.keys).map(|(OrderedValue(value), field)| {
                 let precision =
                     if value.is_unknown() { Precision::UNKNOWN } else { Precision::EXACT };
                 Cell { value: as_rank(field, value), precision }
             });
-            Vec::from_iter(keys.chain(group.finish(may_lack_rows)))
+            let cells = keys.chain(group.finish(may_lack_rows)).collect();
+            FinishedGroup { cells, unlimited_keys }
         }));
 
         rows.sort_by(|a, b| {
             let mut orders = grouping.sort.iter().map(|&(index, is_descending)| {
-                directed_order(&a[index].value, &b[index].value, is_descending)
+                directed_order(a.sort_value(index), b.sort_value(index), is_descending)
             });
             orders.find(|order| order.is_ne()).unwrap_or(Ordering::Equal)
         });
         rows.truncate(limit.unwrap_or(usize::MAX));
+        let mut rows = Vec::from_iter(rows.into_iter().map(|group| group.cells));
 
         let mut fields = Vec::from_iter(grouping.fields().map(Some));
         fields.insert(grouping.keys.len(), None);
@@ -317,10 +324,31 @@ impl<'g> Tally<'g> {
     }
 }
 
+/// The values that a row counts for: each distinct element of a list, or null if it is empty.
+fn key_values(row: &impl Row, column: &Field) -> Vec<Value> {
+    match row.comparable_value(column) {
+        Value::List(list) if list.is_empty() => vec![Value::Null],
+        Value::List(list) => list.into_iter().sorted_by(value_order).dedup().collect(),
+        value => vec![value],
+    }
+}
+
+struct FinishedGroup {
+    cells: Vec<Cell>,
+    unlimited_keys: Vec<usize>,
+}
+
+impl FinishedGroup {
+    fn sort_value(&self, index: usize) -> &Value {
+        static ABOVE_ALL: Value = NO_LIMIT;
+        if self.unlimited_keys.contains(&index) { &ABOVE_ALL } else { &self.cells[index].value }
+    }
+}
+
 impl Group {
     fn new(grouping: &Grouping) -> Self {
         let totals = grouping.totals.iter().map(|(function, _)| Accumulator::new(*function));
-        Self { count: 0, has_undecided_row: false, totals: totals.collect() }
+        Self { totals: totals.collect(), ..Self::default() }
     }
 
     fn add(&mut self, row: &impl Row, grouping: &Grouping, is_certain: bool) {
@@ -334,6 +362,9 @@ impl Group {
     fn merge(&mut self, other: Self) {
         self.count += other.count;
         self.has_undecided_row |= other.has_undecided_row;
+        self.unlimited_keys.extend(other.unlimited_keys);
+        self.unlimited_keys.sort_unstable();
+        self.unlimited_keys.dedup();
         for (total, other) in self.totals.iter_mut().zip(other.totals) {
             total.merge(other);
         }

@@ -12,7 +12,9 @@ use super::{ListView, Listing};
 use crate::base::text::{Thousands, escape};
 use crate::image::Needs;
 use crate::model::{Field, FieldType};
-use crate::query::table::{Filter, MatchCounts, Query, QueryText, Schema};
+use crate::query::table::{
+    Clock, Filter, MatchCounts, Query, QueryError, QueryText, Schema, Surroundings,
+};
 use crate::tui::data::context::Context;
 use crate::tui::data::copy_items::CopyItem;
 use crate::tui::data::table_file::RowSource;
@@ -22,7 +24,9 @@ use crate::tui::views::{Response, Selection, TitleSummary, View};
 use crate::tui::widgets::canvas::Canvas;
 use crate::tui::widgets::cursor::ListCursor;
 use crate::tui::widgets::grid::Column;
-use crate::tui::widgets::text_filter::{Matcher, looks_like_condition, split_after_name};
+use crate::tui::widgets::text_filter::{
+    Matcher, list_searched_by, looks_like_condition, split_after_name,
+};
 use std::io;
 use std::sync::Arc;
 
@@ -89,14 +93,16 @@ impl QueryTable {
     fn parse(&self, text: &str) -> (&Arc<RowKind>, Option<String>) {
         let mut best = (&self.kinds[0], None);
         let mut understood = None;
+        let surroundings = Surroundings { clock: Clock::NotRead, ..Surroundings::NONE };
         for kind in &self.kinds {
-            let Err(error) = Filter::parse_for(text, kind.schema) else { return (kind, None) };
+            let Err(error) = Filter::parse_for(text, kind.schema, &surroundings) else {
+                return (kind, None);
+            };
             let name = text.get(error.span.clone()).unwrap_or_default();
             let is_near = kind.schema.field(name).map_or_else(|it| it.nearest.is_some(), |_| true);
             if understood < Some((error.span.start, is_near)) {
                 understood = Some((error.span.start, is_near));
-                let hint = error.hint.map(|hint| format!(": {hint}")).unwrap_or_default();
-                best = (kind, Some(escape(&format!("{}{hint}", error.message)).into_owned()));
+                best = (kind, Some(error.to_line()));
             }
         }
         best
@@ -109,19 +115,25 @@ impl Request {
         Some(format!("{}{}", if is_descending { "-" } else { "" }, self.kind.shown[column]))
     }
 
-    /// The queries for the rows and for their totals.
-    fn queries(&self, limit: Option<usize>) -> Option<[Query; 2]> {
+    /// The queries for the rows and for their totals. A relative time is only checked here.
+    fn queries(&self, limit: Option<usize>, ctx: &Context) -> Result<[Query; 2], QueryError> {
         let owned = |names: &[&str]| Vec::from_iter(names.iter().map(ToString::to_string));
         let filters = self.condition.as_slice();
         let sort = &Vec::from_iter(self.sort_argument());
         let columns = &owned(self.kind.shown);
         let totals = owned(self.kind.totals);
-        let (count_by, sum) = totals.split_at_checked(1)?;
+        let (count_by, sum) = totals.split_at(1);
 
         let rows = QueryText { filters, sort, columns, limit, ..QueryText::default() };
         let totals = QueryText { filters, count_by, sum, ..QueryText::default() };
-        let [rows, totals] = [rows, totals].map(|text| Query::parse(&text, self.kind.schema).ok());
-        Some([rows?, totals?])
+        let clock = Clock::LastRecord(&|| {
+            let last = ctx.state.image().log().applicable_batches().next_back()?;
+            Some(last.header.max_timestamp)
+        });
+        let surroundings = Surroundings { clock, ..Surroundings::NONE };
+        let [rows, totals] =
+            [rows, totals].map(|text| Query::parse(&text, self.kind.schema, &surroundings));
+        Ok([rows?, totals?])
     }
 
     fn to_list(&self) -> ListView {
@@ -138,7 +150,16 @@ impl Request {
     }
 
     fn load(&self, ctx: &Context, progress: &TaskProgress) -> Option<Listing> {
-        let [query, totals] = self.queries(Some(MAX_LISTED_ROWS))?;
+        let [query, totals] = match self.queries(Some(MAX_LISTED_ROWS), ctx) {
+            Ok(queries) => queries,
+            Err(error) => {
+                let reason = match error {
+                    QueryError::Condition(error) => error.to_line(),
+                    error => error.to_string(),
+                };
+                return Some(Listing::new(Vec::new(), reason).with_summary(""));
+            }
+        };
         let mut collector =
             Collector::new(&query, Some(&totals), &query.columns, &self.matcher, ctx, progress);
         let Fed { mut command_line, may_lack_rows } =
@@ -202,10 +223,11 @@ fn grid_column(field: &Field) -> Column {
 impl View for QueryTable {
     fn is_comparison(&self, text: &str) -> bool {
         let (name, rest) = split_after_name(text.trim());
-        let is_column = self.kinds.iter().any(|kind| kind.schema.field(name).is_ok());
+        let is_column = |name: &str| self.kinds.iter().any(|it| it.schema.field(name).is_ok());
         // A single word is more likely to be searched for, even if it is a flag.
         looks_like_condition(text)
-            || (is_column && rest.starts_with('='))
+            || (is_column(name) && rest.starts_with('='))
+            || list_searched_by(text).is_some_and(is_column)
             || (!rest.is_empty() && self.parse(text).1.is_none())
     }
 
@@ -314,7 +336,7 @@ impl View for QueryTable {
     fn rows_to_save(&self) -> Option<RowSource> {
         let request = self.request.clone();
         Some(Box::new(move |ctx, file| {
-            let [mut query, _] = request.queries(None).ok_or(io::ErrorKind::InvalidInput)?;
+            let [mut query, _] = request.queries(None, ctx).map_err(io::Error::other)?;
             // A replay keeps all names of partitions only for a query that has their column.
             let all = query.schema.fields().collect();
             let shown = std::mem::replace(&mut query.columns, all);

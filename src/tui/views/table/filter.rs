@@ -1,11 +1,13 @@
 //! What is typed at `/` over a table: a text to find, or a condition as `--where` takes it.
 
 use super::column_title;
+use crate::base::ids::Timestamp;
 use crate::base::text::escape;
+use crate::diagnosis::rule_runner::code_names;
 use crate::model::{Field, FieldType, Kind};
-use crate::query::table::{Filter, quote_value};
+use crate::query::table::{Clock, Filter, Schema, Surroundings, quote_value};
 use crate::tui::widgets::text_filter::{
-    Matcher, QUOTES, Syntax, looks_like_condition, split_after_name,
+    Matcher, QUOTES, Syntax, list_searched_by, looks_like_condition, split_after_name,
 };
 
 /// A filter that is being typed or stays.
@@ -73,8 +75,9 @@ impl FilterInput {
         }
     }
 
-    /// A condition, or the search of the names that comes before that of the cells.
-    pub(super) fn to_filter(&self, kind: Kind) -> Option<Filter> {
+    /// A condition, or the search of the names that comes before that of the cells. Relative times
+    /// count from `now`, and may turn out to be invalid only with it.
+    pub(super) fn resolve(&mut self, kind: Kind, now: Timestamp) -> Option<Filter> {
         match &self.parsed {
             ParsedFilter::Text(text) if !searches_names_first(text, kind) => None,
             ParsedFilter::Text(text) => {
@@ -89,7 +92,15 @@ impl FilterInput {
                 };
                 Some(if matcher.negated { !filter } else { filter })
             }
-            ParsedFilter::Condition(condition) => Filter::parse(condition, kind).ok(),
+            ParsedFilter::Condition(condition) => {
+                match parse_condition(condition, kind, Clock::LastRecord(&|| Some(now))) {
+                    Ok(filter) => Some(filter),
+                    Err(error) => {
+                        self.parsed = ParsedFilter::Invalid(error);
+                        None
+                    }
+                }
+            }
             ParsedFilter::Empty | ParsedFilter::Invalid(_) => None,
         }
     }
@@ -151,16 +162,22 @@ pub(super) fn is_comparison(text: &str, kind: Kind) -> bool {
     let (_, rest) = split_after_name(text);
     match classify(text, kind) {
         ParsedFilter::Condition(_) => true,
-        ParsedFilter::Invalid(_) => rest.starts_with('=') || looks_like_condition(text),
+        ParsedFilter::Invalid(_) => {
+            rest.starts_with('=') || looks_like_condition(text) || list_searched_by(text).is_some()
+        }
         ParsedFilter::Empty | ParsedFilter::Text(_) => false,
     }
 }
 
 /// Why a text is no valid condition; escaped.
 pub(super) fn condition_error(text: &str, kind: Kind) -> Option<String> {
-    let error = Filter::parse(text, kind).err()?;
-    let hint = error.hint.map(|hint| format!(": {hint}")).unwrap_or_default();
-    Some(escape(&format!("{}{hint}", error.message)).into_owned())
+    parse_condition(text, kind, Clock::NotRead).err()
+}
+
+/// The error is escaped.
+fn parse_condition(text: &str, kind: Kind, clock: Clock<'_>) -> Result<Filter, String> {
+    let surroundings = Surroundings { clock, problem_codes: code_names };
+    Filter::parse_for(text, Schema::Objects(kind), &surroundings).map_err(|error| error.to_line())
 }
 
 fn classify(text: &str, kind: Kind) -> ParsedFilter {
@@ -184,6 +201,7 @@ fn classify(text: &str, kind: Kind) -> ParsedFilter {
     let keyword = ["not", "len"].contains(&first) && rest.starts_with([' ', '(']);
     if column
         || keyword
+        || list_searched_by(text).is_some_and(|name| kind.field(name).is_ok())
         || looks_like_condition(text)
         || text.starts_with('(') && text.contains(' ')
     {
@@ -204,7 +222,7 @@ fn starts_with_comparison(text: &str) -> bool {
 
 /// Turns `RF = 1`, as the table's heading suggests it, into `replicationFactor = 1`.
 fn replace_column_title(text: &str, kind: Kind) -> String {
-    if Filter::parse(text, kind).is_ok() {
+    if condition_error(text, kind).is_none() {
         return text.to_owned();
     }
 
@@ -241,6 +259,8 @@ mod tests {
         ] {
             assert_eq!(classify(typed, Kind::Partition), parsed, "{typed}");
         }
+        assert_eq!(classify("created > -1d", Kind::Topic), Condition("created > -1d".to_owned()));
+        assert!(matches!(classify("a* in racks", Kind::Partition), ParsedFilter::Invalid(_)));
         assert_eq!(classify("RF = 1", Kind::Topic), Condition("RF = 1".to_owned()));
         for typed in
             ["leader=x", "leader =", "leader = x", "(leader = 3", "not lead = 3", "boss = 3"]

@@ -100,7 +100,7 @@ impl TableView {
     pub(super) fn start_query(&mut self, ctx: &Context) {
         let kind = self.kind;
         let sorted = self.sort_field_and_descending;
-        let typed = self.filter_input.to_filter(self.kind);
+        let typed = self.filter_input.resolve(kind, ctx.state.image().provenance().time);
         let cell_matcher = self.filter_input.cell_matcher();
         let has_typed_filter = self.filter_input.is_active();
         let fields = self.column_fields.clone();

@@ -1,7 +1,7 @@
 //! What the rows of a filtered table add up to: `120 partitions · 360 replicas · 1 offline`.
 
 use crate::model::{Kind, Value};
-use crate::query::table::{Filter, Query, QueryText, RowIndex, Schema, Table, tally};
+use crate::query::table::{Filter, Query, QueryText, RowIndex, Schema, Surroundings, Table, tally};
 use crate::tui::views::list_view::total_text;
 use itertools::{Itertools as _, izip};
 
@@ -35,8 +35,8 @@ pub(super) fn describe_totals(
 ) -> String {
     let columns = summed_columns(table.kind);
     let sum = &Vec::from_iter(columns.iter().map(|(name, _)| (*name).to_owned()));
-    let query =
-        Query::parse(&QueryText { sum, ..QueryText::default() }, Schema::Objects(table.kind));
+    let text = QueryText { sum, ..QueryText::default() };
+    let query = Query::parse(&text, Schema::Objects(table.kind), &Surroundings::NONE);
     let Ok(Query { grouping: Some(grouping), .. }) = query else { return String::new() };
     if rows.len() > MAX_ROWS {
         return String::new();

@@ -1,0 +1,206 @@
+//! Refuses a test that can never match, by itself or beside the tests that it is joined with. Such a
+//! condition would pass every gate.
+
+mod config_values;
+mod ranges;
+
+use super::clause::{Clause, Test};
+use super::error::FilterError;
+use super::names::known_keys;
+use super::{Comparison, Matcher, Operand, Predicate};
+use crate::model::{FieldType, Value};
+use crate::query::table::schema::Schema;
+use crate::query::table::value_order::as_float;
+
+type Result<T> = std::result::Result<T, FilterError>;
+
+/// What the tests around a clause say about the rows that it is applied to.
+#[derive(Clone, Copy, Default)]
+struct Subject<'c> {
+    /// The configs, quotas or fields whose values the rows can have. `None` for any.
+    keys: Option<&'c [&'c str]>,
+    /// Whether all rows are about a topic or a partition.
+    is_topic: bool,
+}
+
+/// Checks conditions that a row must all meet.
+pub(super) fn check(conditions: &[Clause<'_>], schema: Schema) -> Result<()> {
+    check_all(conditions, Subject::default(), schema)
+}
+
+fn check_all(parts: &[Clause<'_>], outer: Subject<'_>, schema: Schema) -> Result<()> {
+    let mut conjuncts = Vec::new();
+    flatten(parts, &mut conjuncts);
+
+    let mut keys = None;
+    if schema.has_keys() {
+        keys = conjuncts.iter().find_map(|part| required(part, &keys_of));
+    }
+    let subject = Subject {
+        keys: keys.as_deref().or(outer.keys),
+        is_topic: outer.is_topic || conjuncts.iter().any(|it| required(it, &topic_kind).is_some()),
+    };
+    for part in &conjuncts {
+        check_clause(part, subject, schema)?;
+    }
+    ranges::check_overlap(&conjuncts)
+}
+
+fn flatten<'c, 't>(parts: &'c [Clause<'t>], conjuncts: &mut Vec<&'c Clause<'t>>) {
+    for part in parts {
+        match part {
+            Clause::All(inner) => flatten(inner, conjuncts),
+            _ => conjuncts.push(part),
+        }
+    }
+}
+
+fn check_clause(clause: &Clause<'_>, subject: Subject<'_>, schema: Schema) -> Result<()> {
+    match clause {
+        Clause::All(parts) => check_all(parts, subject, schema),
+        Clause::Any(parts) => {
+            parts.iter().try_for_each(|part| check_clause(part, subject, schema))?;
+            ranges::check_exclusions(parts)
+        }
+        Clause::Not(part) => check_clause(part, subject, schema),
+        Clause::Test(test) => {
+            check_comparison(test)?;
+            if subject.is_topic {
+                check_column_of_topic(test)?;
+            }
+            config_values::check(test, subject.keys)
+        }
+    }
+}
+
+/// The texts of which a row must have one to meet the clause. `of_test` gives those of one test.
+fn required<'c>(
+    clause: &'c Clause<'_>,
+    of_test: &impl Fn(&'c Predicate) -> Option<Vec<&'c str>>,
+) -> Option<Vec<&'c str>> {
+    match clause {
+        Clause::All(parts) => parts.iter().find_map(|part| required(part, of_test)),
+        Clause::Any(parts) => {
+            let each: Option<Vec<_>> = parts.iter().map(|part| required(part, of_test)).collect();
+            Some(each?.concat()).filter(|texts| !texts.is_empty())
+        }
+        Clause::Not(_) => None,
+        Clause::Test(test) => of_test(&test.predicate),
+    }
+}
+
+/// The name of the column and the text, if it tests for exactly that text.
+fn tested_text(predicate: &Predicate) -> Option<(&'static str, &str)> {
+    match predicate {
+        Predicate::Compare(Operand::Field(field), Comparison::Equal, Operand::Literal(value)) => {
+            Some((field.name, value.as_text()?))
+        }
+        Predicate::Matches(field, Matcher::Exact(text)) => Some((field.name, text)),
+        _ => None,
+    }
+}
+
+fn keys_of(predicate: &Predicate) -> Option<Vec<&str>> {
+    match (tested_text(predicate), predicate) {
+        (Some(("name", key)), _) => Some(vec![key]),
+        // The field of a config or a feature says less than its name.
+        (Some(("field", "value" | "level")), _) => None,
+        (Some(("field", name)), _) => Some(vec![name.strip_prefix("configs.").unwrap_or(name)]),
+        (None, Predicate::Matches(field, matcher)) if field.name == "name" => {
+            let keys: Vec<&str> = known_keys().filter(|key| matcher.matches_text(key)).collect();
+            Some(keys).filter(|keys| !keys.is_empty())
+        }
+        _ => None,
+    }
+}
+
+fn topic_kind(predicate: &Predicate) -> Option<Vec<&str>> {
+    match tested_text(predicate)? {
+        ("kind", kind @ ("topic" | "partition")) => Some(vec![kind]),
+        ("event", event) if event.starts_with("topic-") => Some(vec!["topic"]),
+        _ => None,
+    }
+}
+
+/// `list topics` calls the column `name`, but the rows of a history or a diff do not.
+fn check_column_of_topic(test: &Test<'_>) -> Result<()> {
+    let field = match &test.predicate {
+        Predicate::Compare(Operand::Field(field), _, Operand::Literal(Value::Text(_)))
+        | Predicate::Matches(field, _)
+        | Predicate::Contains(field, _) => field,
+        _ => return Ok(()),
+    };
+    if !matches!(field.name, "name" | "resource" | "resourceName") {
+        return Ok(());
+    }
+    Err(test
+        .error(format!("{} is always null for a topic or a partition", field.name))
+        .with_hint("the name of the topic is in the column topic"))
+}
+
+fn check_comparison(test: &Test<'_>) -> Result<()> {
+    let Predicate::Compare(left, comparison, right) = &test.predicate else { return Ok(()) };
+    let Some(field) = left.field() else { return Ok(()) };
+    let name = field.name;
+    let literal = match (left, right) {
+        (Operand::Field(_), Operand::Field(other)) if *other == field && comparison.is_strict() => {
+            return Err(test.error(format!("{name} never differs from itself")));
+        }
+        (_, Operand::Literal(literal)) => literal,
+        _ => return Ok(()),
+    };
+
+    if comparison.is_equality() {
+        let is_fraction = matches!(literal, Value::Real(number) if number.fract() != 0.0);
+        if is_fraction && field.value_type == FieldType::Number {
+            return Err(test.error(format!("{name} is a whole number")));
+        }
+        return Ok(());
+    }
+
+    let is_id = field.unit.ends_with(" ID");
+    if *literal == Value::Null || (is_id && is_below_zero(*comparison, literal)) {
+        let null = if is_id { "an ID of -1 is null, which" } else { "null" };
+        return Err(test
+            .error(format!("{null} is neither less nor greater than any value"))
+            .with_hint(format!("write {name} is null, or {name} is not null")));
+    }
+    if is_below_zero(*comparison, literal) && is_never_negative(left) {
+        return Err(test.error("this value is never negative"));
+    }
+    if field.is_ranked {
+        let values = field.allowed_values();
+        let end = match comparison {
+            Comparison::Less => values.first(),
+            Comparison::Greater => values.last(),
+            _ => None,
+        };
+        if end.is_some_and(|end| literal.as_text() == Some(end)) {
+            return Err(test
+                .error(format!("no {name} lies beyond this one"))
+                .with_hint(format!("in ascending order, they are {}", values.join(", "))));
+        }
+    }
+    Ok(())
+}
+
+/// Whether only negative numbers pass.
+fn is_below_zero(comparison: Comparison, literal: &Value) -> bool {
+    as_float(literal).is_some_and(|number| match comparison {
+        Comparison::Less => number <= 0.0,
+        Comparison::LessOrEqual => number < 0.0,
+        _ => false,
+    })
+}
+
+fn is_never_negative(operand: &Operand) -> bool {
+    match operand {
+        Operand::Field(field) => {
+            field.value_type == FieldType::Size
+                || field.is_duration()
+                || matches!(field.unit, "partitions" | "replicas")
+        }
+        Operand::Length(_) => true,
+        Operand::Literal(_) => false,
+    }
+}
