@@ -16,9 +16,12 @@ pub(crate) mod odd_properties;
 pub(crate) mod random_acls;
 pub(crate) mod random_history;
 pub(crate) mod recorded_starts;
+mod saved;
 pub(crate) mod sweep;
 pub(crate) mod tree_diff;
 
+#[allow(unused_imports, reason = "each test binary uses only a part")]
+pub(crate) use saved::unpack;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -179,18 +182,6 @@ pub(crate) fn count_leaders_not_live(image: &kraftlens::internal::image::Image) 
     partitions
         .filter(|partition| partition.leader().0 != -1 && !is_live(partition.leader().0))
         .count() as u64
-}
-
-/// Unpacks one directory of a .tar.zst, and returns its new path.
-pub(crate) fn unpack(archive: &Path, name: &str, into: &Path) -> PathBuf {
-    let file = std::fs::File::open(archive).unwrap();
-    let mut archive = tar::Archive::new(zstd::Decoder::new(file).unwrap());
-    for mut entry in archive.entries().unwrap().map(Result::unwrap) {
-        if entry.path().unwrap().starts_with(name) {
-            entry.unpack_in(into).unwrap();
-        }
-    }
-    into.join(name)
 }
 
 /// As `sha256sum` prints it.

@@ -18,17 +18,12 @@ const BIG_SEGMENT: &str = "data/big-0/00000000000000000000.log";
 
 pub(crate) fn saved(name: &str) -> Drill {
     let archive = if name.starts_with("busy") { "incident-moments" } else { "silent-losses" };
-    let file =
-        fs::File::open(project().join(format!("tests/data/chaos/{archive}.tar.zst"))).unwrap();
-    let mut archive = tar::Archive::new(zstd::Decoder::new(file).unwrap());
+    let archive = project().join(format!("tests/data/chaos/{archive}.tar.zst"));
+    let unpacked = tempfile::tempdir().unwrap();
 
+    // A drill's nodes are directly in its directory, which is still empty.
     let drill = Drill(tempfile::tempdir().unwrap());
-    for entry in archive.entries().unwrap() {
-        let mut entry = entry.unwrap();
-        if let Ok(relative) = entry.path().unwrap().into_owned().strip_prefix(name) {
-            entry.unpack(drill.root().join(relative)).unwrap();
-        }
-    }
+    fs::rename(crate::support::unpack(&archive, name, unpacked.path()), drill.root()).unwrap();
     drill
 }
 
