@@ -79,6 +79,14 @@ impl<'a> HistoryQuestion<'a> {
         })
     }
 
+    /// The caveat of a list of some intervals that a silence could add to. A gap has its own.
+    pub(crate) fn find_silence(&self, history: &ClusterHistory) -> Option<Caveat> {
+        if self.blind_spots.missing_rows(self.query).is_some() {
+            return None;
+        }
+        self.blind_spots.intervals_in_silence(self.query, history)
+    }
+
     /// A row for each of the events and their parts, and what the query finds among them.
     pub(crate) fn events<'e>(
         &self,

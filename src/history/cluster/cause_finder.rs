@@ -42,6 +42,7 @@ impl<'a> Siblings<'a> {
         let mut spanning = (first..started).rev().filter(|it| offset <= events[*it].end.offset);
         spanning.find_map(|index| match self.parts.get(&index) {
             Some(parts) => Some((index, parts.containing(offset)?.1)),
+            None if events[index].is_silence() => None,
             None => Some((index, &events[index])),
         })
     }

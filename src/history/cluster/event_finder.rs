@@ -13,7 +13,7 @@ impl EventFinder {
     /// `events` are not folded, and need not be in order.
     pub(in crate::history) fn new(events: &[ClusterEvent]) -> Self {
         let mut ranges = Vec::new();
-        for (index, event) in events.iter().enumerate() {
+        for (index, event) in events.iter().enumerate().filter(|(_, event)| !event.is_silence()) {
             ranges.push((event.start.offset, event.end.offset, index));
         }
         ranges.sort_unstable();

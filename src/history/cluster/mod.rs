@@ -113,7 +113,7 @@ pub enum IntervalKind {
     },
     /// Partitions whose reassignments began together, and were completed or canceled together.
     Reassignment(Box<Reassignment>),
-    /// Records are missing, or there was no leader for long.
+    /// Records are missing, or the log was silent for long.
     ClusterStateUnknown,
 }
 

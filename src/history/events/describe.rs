@@ -120,6 +120,10 @@ impl ClusterEvent {
             Kind::MissingOffsets { first, last } => {
                 format!("offsets {first}-{last} are missing or damaged")
             }
+            Kind::Silence => {
+                let length = elapsed.map_or_else(String::new, |elapsed| format!(" {elapsed}"));
+                format!("the leader wrote no record{length}")
+            }
             Kind::VotersSet(ids) => format!("the voters are now {}", join_and(ids)),
             Kind::Reset(reset) => reset.to_string(),
             Kind::Restart { broker } => format!("broker {broker} restarted{took}"),
@@ -303,6 +307,9 @@ impl ClusterEvent {
             }
             Kind::MissingOffsets { .. } => {
                 details.push("what happened there is unknown".to_owned())
+            }
+            Kind::Silence => {
+                details.push(format!("availability is unknown until {}", HumanTime(self.end.time)))
             }
             Kind::Restart { .. } | Kind::RollingRestart => {
                 details.extend(self.describe_overlap());

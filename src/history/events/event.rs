@@ -6,6 +6,7 @@ use crate::base::ids::{Epoch, NodeId, Offset, Timestamp, Uuid};
 use crate::base::problem::Severity;
 use crate::base::text::named;
 use crate::diff::{Action, RiskCode};
+use crate::history::silence::LONG_SILENCE_MS;
 use crate::history::{Elapsed, EventSubject};
 use crate::log::Reset;
 use crate::model::{Id, Kind, ObjectKey, Value};
@@ -105,6 +106,8 @@ pub(crate) enum ClusterEventKind {
     OtherObject(Arc<ObjectUpdate>),
     /// These offsets, both inclusive, are not in the files or are damaged.
     MissingOffsets { first: Offset, last: Offset },
+    /// The leader wrote nothing for long, and then went on. It spans the two records around that.
+    Silence,
     /// The cluster gave up its log. Earlier events are from the former one.
     Reset(Reset),
     /// A controlled shutdown, a registration and the broker's return.
@@ -312,6 +315,19 @@ impl ClusterEvent {
         }
     }
 
+    /// Whether it is, or ends, a time in which partitions may have been unavailable without a record.
+    pub(crate) fn may_hide_outage(&self) -> bool {
+        match self.kind {
+            K::Election { no_leader_ms, .. } => no_leader_ms >= Some(LONG_SILENCE_MS),
+            _ => self.is_silence(),
+        }
+    }
+
+    /// Such an event has no record of its own, and is the cause of nothing.
+    pub(crate) fn is_silence(&self) -> bool {
+        self.kind == K::Silence
+    }
+
     pub(crate) fn is_reset(&self) -> bool {
         matches!(self.kind, K::Reset(_))
     }
@@ -331,6 +347,7 @@ impl ClusterEvent {
             }
             K::OtherObject(update) => return format!("{}-{}", update.id.kind(), update.action),
             K::MissingOffsets { .. } => "missing",
+            K::Silence => "silence",
             K::Reset(reset) => reset.event_name(),
             K::Restart { .. } => "restart",
             K::RollingRestart => "rolling-restart",
@@ -354,6 +371,7 @@ impl ClusterEvent {
             K::OtherPartitionChanges => return self.effects.object_key(),
             K::VotersSet(_)
             | K::MissingOffsets { .. }
+            | K::Silence
             | K::Reset(_)
             | K::RollingRestart
             | K::Group => {
@@ -396,7 +414,7 @@ impl ClusterEvent {
                 )
             }
             K::Controller(_, change) => change == ControllerChange::UnknownIdUnregistered,
-            K::Reset(_) => true,
+            K::Reset(_) | K::Silence => true,
             _ => false,
         } || self.effects.count(Effect::DoubtfulElection) > 0;
         let without_children = if self.effects.went_offline > 0

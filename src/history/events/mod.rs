@@ -13,6 +13,7 @@ mod partitions;
 mod reassignments;
 mod refused_writes;
 pub(super) mod select;
+mod silences;
 pub(super) mod unseen;
 
 use super::cluster::event_finder::EventFinder;
@@ -45,6 +46,7 @@ use nodes::NodeTracker;
 use partitions::PartitionTracker;
 use reassignments::ReassignmentTracker;
 use refused_writes::RefusalTracker;
+use silences::{SilenceTracker, is_no_op_batch};
 use std::cell::Cell;
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -114,6 +116,7 @@ pub(crate) struct HistoryRecorder {
     upcoming_offset_gaps: VecDeque<(Offset, Offset)>,
     /// Empty if the log has no gaps.
     stretches: Vec<Stretch>,
+    silences: SilenceTracker,
     nodes: NodeTracker,
     partitions: PartitionTracker,
     reassignments: ReassignmentTracker,
@@ -170,6 +173,7 @@ impl HistoryRecorder {
                 .map(|(first, last, _)| (first, last))
                 .collect(),
             stretches: gaps::find_stretches(log),
+            silences: SilenceTracker::default(),
             nodes: NodeTracker::default(),
             partitions: PartitionTracker::default(),
             reassignments: ReassignmentTracker::default(),
@@ -562,11 +566,6 @@ impl HistoryRecorder {
     }
 }
 
-fn is_no_op_batch(batch: &Batch<'_>) -> bool {
-    !batch.header.is_control()
-        && matches!(batch.records().next(), Some(Ok(record)) if record.is_no_op())
-}
-
 impl Observer for HistoryRecorder {
     fn on_partial_change(&mut self, record: RecordRef, change: PartialChange<'_>) {
         self.partly_known_object_changed(record, change);
@@ -609,6 +608,7 @@ impl Observer for HistoryRecorder {
         if self.partitions.has_expired_transitions(now) {
             self.flush_transitions();
         }
+        self.track_silences(batch);
     }
 
     fn on_new_partitions(&mut self, topic: Uuid, partitions: &[Partition]) {

@@ -5,7 +5,7 @@ use super::node_changes::{BrokerLife, controller_change};
 use crate::base::ids::{Epoch, NodeId, Offset};
 use crate::diff::{Action, describe_registration_changes, for_each_record_diff};
 use crate::history::shutdown::has_clean_shutdown_file;
-use crate::history::silence::{MIN_SILENCE_MS, Silence};
+use crate::history::silence::{LONG_SILENCE_MS, MAX_FENCING_DELAY_MS, MIN_SILENCE_MS, Silence};
 use crate::history::{
     BrokerChange, BrokerPhase, ClusterEventKind, ControllerChange, IntervalKind, PointInTime,
     ReleaseChange,
@@ -17,9 +17,6 @@ use crate::model::{Id, Object, ObjectData};
 use crate::record::MetadataRecord;
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet};
-
-/// After this long without a leader, the last known state of the brokers says nothing.
-const BROKER_STATE_EXPIRY_MS: i64 = 60_000;
 
 #[derive(Debug, Default)]
 pub(super) struct NodeTracker {
@@ -168,7 +165,12 @@ impl HistoryRecorder {
             None => self.stretch_start.offset,
         };
         let start = self.events[index].start;
-        let silence = Silence::hiding_failure(self.log(), last_seen, start.offset);
+        let of_same_leader = self.silences.last_silence.filter(|silence| {
+            last_seen <= silence.start.offset
+                && start.millis_since(silence.end) <= MAX_FENCING_DELAY_MS
+        });
+        let silence =
+            of_same_leader.or_else(|| Silence::hiding_failure(self.log(), last_seen, start.offset));
         let is_inferred = self.log().gap_ending_at(start.offset).is_some();
 
         let event = &mut self.events[index];
@@ -422,7 +424,7 @@ impl HistoryRecorder {
             self.close_interval(interval, start);
 
             // Without a leader nobody is fenced, so the log no longer shows which brokers run.
-            if start.millis_since(last) >= BROKER_STATE_EXPIRY_MS {
+            if start.millis_since(last) >= LONG_SILENCE_MS {
                 let interval = self.open_interval(IntervalKind::ClusterStateUnknown, last);
                 self.close_interval(interval, start);
             }

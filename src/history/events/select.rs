@@ -70,6 +70,7 @@ impl HistoryRecorder {
             K::Topic { id, .. } => self.subject(Id::Topic(*id)),
             K::OtherObject(update) => update.subject.to_record_subject(update.id.clone()),
             K::MissingOffsets { .. } | K::Reset(_) => return true,
+            K::Silence => return self.asks_about_availability(),
             K::OtherPartitionChanges | K::Restart { .. } | K::RollingRestart | K::Group => {
                 return false;
             }
@@ -128,6 +129,19 @@ impl HistoryRecorder {
                 self.taken_topic_names.insert(Arc::clone(topic));
             }
         }
+    }
+
+    /// Whether the selection has more than settings: who led, and what was up.
+    fn asks_about_availability(&self) -> bool {
+        const KINDS: [Kind; 3] = [Kind::Partition, Kind::Broker, Kind::EpochLeader];
+        let selection = &self.options.selection;
+        let is_about_it = |term: &SelectionTerm| match term {
+            SelectionTerm::AdminSettings => false,
+            SelectionTerm::Field(name) => matches!(name.as_str(), "leader" | "isr" | "fenced"),
+            _ => KINDS.into_iter().any(|kind| term.can_match(kind)),
+        };
+        KINDS.into_iter().any(|kind| selection.can_select(kind))
+            && (selection.only.is_empty() || selection.only.iter().any(is_about_it))
     }
 
     /// Whether particular partitions are asked for, and so every broker event that hits them.

@@ -148,12 +148,11 @@ impl LogActivity {
             let time = header.max_timestamp;
             match before {
                 None => activity.first_batch_bytes = header.length.into(),
-                // An idle run has no pause, however long it lasts.
-                Some(_) if batch.idle_count_before() > 0 => {}
-                Some((after, from)) if time.millis_since(from) >= Self::MIN_CONTROLLER_GAP_MS => {
-                    activity.controller_gaps.push(ControllerGap { after, from, to: time });
+                Some((after, from)) => {
+                    if let Some(end) = silence::end_of_long_pause(from, &batch) {
+                        activity.controller_gaps.push(ControllerGap { after, from, to: end.time });
+                    }
                 }
-                Some(_) => {}
             }
             // A new leader's clock may be behind the previous leader's.
             let latest = before.map_or(time, |(_, latest)| latest.max(time));

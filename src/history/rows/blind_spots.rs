@@ -131,22 +131,34 @@ impl BlindSpots {
         }
 
         let mut hidden = Vec::from(PARTITION_INTERVALS);
-        let brokers = BrokerPhase::ALL.map(BrokerPhase::name);
         if self.has_unknown_brokers {
-            hidden.extend(brokers);
+            hidden.extend(BrokerPhase::ALL.map(BrokerPhase::name));
         }
         if self.rewound.iter().any(|part| MissingRow::may_match(query, part, Some(&hidden))) {
             return Some(Caveat::doubt(CaveatCode::UnknownPast, Coverage::MAY_MISS_OUTAGES));
         }
+        self.intervals_in_silence(query, history)
+    }
 
-        hidden.extend(brokers);
-        let silences = history.intervals.iter();
-        let mut silences = silences.filter(|it| it.kind == IntervalKind::ClusterStateUnknown);
-        silences.find(|silence| {
-            let period = Gap::between(Some(silence.start), Some(silence.end));
+    /// Set if the query could match an outage that no record shows, although none is missing.
+    pub(crate) fn intervals_in_silence(
+        &self,
+        query: &Query,
+        history: &ClusterHistory,
+    ) -> Option<Caveat> {
+        let mut hidden = Vec::from(PARTITION_INTERVALS);
+        // Only a record begins one.
+        hidden.retain(|name| *name != "reassignment");
+        hidden.extend(BrokerPhase::ALL.map(BrokerPhase::name));
+
+        let unknown = history.intervals.iter();
+        let mut unknown = unknown.filter(|it| it.kind == IntervalKind::ClusterStateUnknown);
+        unknown.find(|interval| {
+            let period = Gap::between(Some(interval.start), Some(interval.end));
             MissingRow::may_match(query, &period, Some(&hidden))
         })?;
-        let summary = "outages may be missing where the log was silent, because it had no leader";
+        let summary = "outages may be missing where the log was silent for a minute or more; \
+            --intervals --only unknown lists those times";
         Some(Caveat::doubt(CaveatCode::MissingRecords, summary))
     }
 }

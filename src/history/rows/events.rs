@@ -96,7 +96,7 @@ pub(crate) fn event_names() -> Vec<&'static str> {
     names.extend(ControllerChange::ALL.map(ControllerChange::name));
     names.push("voters-set");
     names.extend(OF_OBJECTS.iter().map(String::as_str));
-    names.extend(["missing", "cut"]);
+    names.extend(["missing", "silence", "cut"]);
     names.extend(["log-rolled-back", "log-started-over", "log-replaced", "log-repaired"]);
     names.into_iter().unique().collect()
 }
@@ -381,8 +381,11 @@ impl Row for EventRow<'_> {
     }
 
     fn possible_values(&self, column: &Field) -> Option<PossibleValues> {
+        let may_hide_outage = || self.source.is_some_and(ClusterEvent::may_hide_outage);
         match column.name {
             "time" => possible_times(self.not_before, self.time),
+            "offline" if may_hide_outage() => Some(at_least(self.value(column))),
+            "offlineMs" if may_hide_outage() => Some(PossibleValues::Any),
             "durationMs" if self.duration_is_lower_bound => Some(at_least(self.value(column))),
             "offlineMs" if self.offline_is_lower_bound => Some(at_least(self.value(column))),
             "moved" if self.moved.is_none() => {
@@ -399,7 +402,10 @@ impl Row for EventRow<'_> {
                 Some(PossibleValues::OneOf(vec![true.into(), false.into()]))
             }
             "online" if self.may_miss_effects => Some(at_least(self.value(column))),
-            "severity" if self.may_miss_effects && self.severity != Some(Severity::Error) => {
+            "severity"
+                if (self.may_miss_effects || may_hide_outage())
+                    && self.severity != Some(Severity::Error) =>
+            {
                 Some(PossibleValues::OneOf(vec![self.value(column), "error".into()]))
             }
             name => self.lacks_name(name).then_some(PossibleValues::Any),

@@ -32,6 +32,8 @@ mod selections;
 #[cfg(feature = "cli")]
 mod series;
 #[cfg(feature = "cli")]
+mod silences;
+#[cfg(feature = "cli")]
 mod time_zone;
 #[cfg(feature = "cli")]
 mod whole_past;
