@@ -62,12 +62,6 @@ pub(super) fn find(history: &AccessHistory, image: &Image, filter: &AccessFilter
         caveats.push(Caveat::remark(CaveatCode::MissingRecords, INCOMPLETE_ACLS_NOTE));
     }
 
-    // Each of these could change a verdict, but only another authorizer could add a row.
-    let is_doubt = filter.operation.is_some() || authorizer.settings.custom_authorizer().is_some();
-    for summary in authorizer.describe_doubts() {
-        caveats.push(Caveat { code: CaveatCode::UnusualAuthorizer, summary, is_doubt });
-    }
-
     if let Some(summary) = missing_topic_note(image, &scope.resources) {
         caveats.push(Caveat::remark(CaveatCode::UnknownName, summary));
     }

@@ -13,9 +13,10 @@ use crate::image::{Image, State};
 use crate::log::Moment;
 use crate::model::OLDER_SNAPSHOT_HELP;
 use crate::model::access::{
-    AccessFilter, AccessHistory, Period, Permission, Principal, Reason, Right, UnseenSettings,
+    AccessFilter, AccessHistory, AuthorizerDoubt, Period, Permission, Principal, Reason, Right,
+    UnseenSettings,
 };
-use wording::{describe_answer, describe_open_answer, summarize_rights};
+use wording::{describe_answer, describe_doubtful_answer, describe_open_answer, summarize_rights};
 
 /// The rights that a filter selects, and what could add to them or take them away.
 pub(crate) struct AccessReview<'a> {
@@ -49,18 +50,26 @@ impl<'a> AccessReview<'a> {
         let summary = summarize_rights(authorizer, &rights, filter, None, !unseen.is_empty());
         let mut review = Self::new(summary, rights, filter);
 
+        let mut is_verdict = false;
         if authorizer.is_probably_disabled() {
             review.permission = None;
         } else if let Some(operation) = filter.operation
             && scope.principal != Principal::Everyone
             && filter.has_resource()
         {
+            is_verdict = true;
             let permission = authorizer.answer(scope, operation);
             review.permission = Some(permission);
             review.summary = describe_answer(authorizer, scope, operation, permission);
             if permission != Permission::Partly && review.depends_on(&unseen, history) {
                 review.summary = describe_open_answer(authorizer, scope, operation, &unseen);
             }
+        }
+        let doubt = review.note_unusual_authorizer(history);
+        if let Some((doubt, operation)) = doubt.zip(filter.operation)
+            && is_verdict
+        {
+            review.summary = describe_doubtful_answer(authorizer, scope, operation, doubt);
         }
         review.note_other_settings(history);
 
@@ -94,6 +103,7 @@ impl<'a> AccessReview<'a> {
                 summarize_rights(authorizer, &rights, filter, Some(bounds), !unseen.is_empty());
             review = Self { gaps: coverage.gaps(bounds), ..Self::new(summary, rights, filter) };
             review.note_limits_of_period(history, bounds);
+            review.note_unusual_authorizer(history);
         } else {
             let summary = "Unknown: these files do not cover this period.".to_owned();
             review = Self { gaps: coverage.gaps(bounds), ..Self::new(summary, Vec::new(), filter) };
@@ -143,6 +153,15 @@ impl<'a> AccessReview<'a> {
 
     pub(crate) fn add_unread_file(&mut self) {
         self.undermine(Doubt::UnreadFile, "Unknown, because a file was not read. By the others");
+    }
+
+    /// An ACL may have been added or removed since the node died.
+    pub(crate) fn add_dead_node(&mut self, caveat: Caveat) {
+        if caveat.is_doubt {
+            let introduction = "Unknown, because this node is not running. Last known";
+            self.undermine(Doubt::NotCovered, introduction);
+        }
+        self.caveats.push(Caveat { summary: to_sentence(&caveat.summary), ..caveat });
     }
 
     pub(crate) fn add_contradictions(&mut self, contradictions: Vec<Contradiction>) {
@@ -223,6 +242,36 @@ impl<'a> AccessReview<'a> {
         } else {
             self.caveats.extend(caveats::assumption_about(unseen));
         }
+    }
+
+    /// Adds why the real cluster may decide otherwise, and returns the first reason that leaves this
+    /// answer open.
+    fn note_unusual_authorizer(
+        &mut self,
+        history: &'a AccessHistory,
+    ) -> Option<AuthorizerDoubt<'a>> {
+        let is_gate = self.filter.operation.is_some();
+        let is_granted =
+            self.filter.is_single_request() && self.permission == Some(Permission::Yes);
+        let mut first = None;
+        for doubt in history.authorizer.find_doubts() {
+            // Each could change a verdict, but only another authorizer could add a row.
+            let is_doubt = match doubt {
+                AuthorizerDoubt::OtherClass(_) => true,
+                AuthorizerDoubt::DuplicateAcl { .. } => is_gate,
+                AuthorizerDoubt::EveryClientIsSuperUser => is_gate && !is_granted,
+            };
+            let code = CaveatCode::UnusualAuthorizer;
+            self.caveats.push(Caveat { code, summary: doubt.describe(), is_doubt });
+            if is_doubt {
+                first = first.or(Some(doubt));
+            }
+        }
+
+        let cause = first?.to_clause();
+        self.summary = format!("Unknown, because {cause}. By the ACLs: {}", self.summary);
+        self.permission = None;
+        first
     }
 
     /// Between two copies, the settings of either may have been in force.

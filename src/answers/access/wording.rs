@@ -5,8 +5,8 @@ use crate::history::HistoryBounds;
 use crate::kafka::codes::AclOperation;
 use crate::log::Moment;
 use crate::model::access::{
-    AUTHORIZER_KEY, AccessFilter, Authorization, Authorizer, Deciders, Hosts, Permission,
-    Principal, Reason, Resources, Right, Scope, UnseenSettings,
+    AUTHORIZER_KEY, AccessFilter, Authorization, Authorizer, AuthorizerDoubt, Deciders, Hosts,
+    Permission, Principal, Reason, Resources, Right, Scope, UnseenSettings,
 };
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
@@ -93,6 +93,22 @@ pub(super) fn describe_answer(
     }
 }
 
+fn describe_open_question(scope: &Scope, operation: AclOperation) -> String {
+    let who = scope.principal.describe();
+    format!("Unknown whether {who} may {operation} {}", scope.describe_resources_and_hosts())
+}
+
+/// Like [`describe_answer`], if the real cluster may decide otherwise.
+pub(super) fn describe_doubtful_answer(
+    authorizer: &Authorizer,
+    scope: &Scope,
+    operation: AclOperation,
+    doubt: AuthorizerDoubt<'_>,
+) -> String {
+    let why = describe_reason(authorizer, authorizer.decide(scope, operation).reason, scope);
+    format!("{}. {why}, but {}.", describe_open_question(scope, operation), doubt.to_clause())
+}
+
 /// The same if it depends on settings that were not seen.
 pub(super) fn describe_open_answer(
     authorizer: &Authorizer,
@@ -100,9 +116,7 @@ pub(super) fn describe_open_answer(
     operation: AclOperation,
     unseen: &UnseenSettings,
 ) -> String {
-    let who = scope.principal.describe();
-    let question =
-        format!("Unknown whether {who} may {operation} {}", scope.describe_resources_and_hosts());
+    let question = describe_open_question(scope, operation);
     let decision = authorizer.decide(scope, operation);
     let why = describe_reason(authorizer, decision.reason, scope);
     if decision.is_allowed {

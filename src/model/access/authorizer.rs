@@ -48,6 +48,19 @@ pub enum Reason<'a> {
     NotGranted,
 }
 
+/// Why the real cluster may not decide as an [`Authorizer`] does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum AuthorizerDoubt<'a> {
+    /// `authorizer.class.name` has this class, whose rules are unknown.
+    OtherClass(&'a str),
+    DuplicateAcl {
+        acl: &'a Acl,
+        original: &'a Acl,
+    },
+    /// No listener authenticates, and `User:ANONYMOUS` is a super user.
+    EveryClientIsSuperUser,
+}
+
 impl Authorizer {
     /// `files` are the `server.properties` of any nodes, or empty.
     pub fn new(image: &Image, files: &[ServerProperties]) -> Self {
@@ -154,32 +167,51 @@ impl Authorizer {
         matches!(reason, Reason::Acl(_)) || self.settings.is_seen(reason, principal, deciders)
     }
 
-    /// Why the real cluster may decide otherwise, in sentences. Empty if there is no such reason.
-    pub(crate) fn describe_doubts(&self) -> Vec<String> {
+    /// Why the real cluster may decide otherwise. Empty if there is no such reason.
+    pub(crate) fn find_doubts(&self) -> Vec<AuthorizerDoubt<'_>> {
         let mut doubts = Vec::new();
         if let Some(class) = self.settings.custom_authorizer() {
-            doubts.push(format!(
-                "The authorizer is {class}, whose rules are unknown. This is what \
-                 StandardAuthorizer would decide."
-            ));
+            doubts.push(AuthorizerDoubt::OtherClass(class));
         }
-        if self.settings.has_any_authorizer() && self.settings.is_every_client_super_user {
-            doubts.push(
-                "In practice, every client may do everything: no listener authenticates, so all \
-                 clients are User:ANONYMOUS, which is a super user."
-                    .to_owned(),
-            );
+        if !self.settings.has_any_authorizer() {
+            return doubts;
         }
-        if self.settings.has_any_authorizer()
-            && let Some((acl, original)) = self.acls.duplicates().next()
-        {
-            doubts.push(format!(
+        if let Some((acl, original)) = self.acls.duplicates().next() {
+            doubts.push(AuthorizerDoubt::DuplicateAcl { acl, original });
+        }
+        if self.settings.is_every_client_super_user {
+            doubts.push(AuthorizerDoubt::EveryClientIsSuperUser);
+        }
+        doubts
+    }
+}
+
+impl AuthorizerDoubt<'_> {
+    /// The cause, as a clause.
+    pub(crate) fn to_clause(self) -> &'static str {
+        match self {
+            Self::OtherClass(_) => "another authorizer than Kafka's decides",
+            Self::DuplicateAcl { .. } => "Kafka fails to load these ACLs",
+            Self::EveryClientIsSuperUser => "every client connects as a super user",
+        }
+    }
+
+    /// The details, in sentences.
+    pub(crate) fn describe(self) -> String {
+        match self {
+            Self::OtherClass(class) => format!(
+                "The authorizer is {class}, whose rules are unknown. Only the ACLs in the \
+                 metadata were read."
+            ),
+            Self::DuplicateAcl { acl, original } => format!(
                 "ACL {} duplicates {}, so Kafka fails to load the ACLs: see `kraftlens explain \
                  duplicate-acl`.",
                 acl.id, original.id
-            ));
+            ),
+            Self::EveryClientIsSuperUser => "In practice, every client may do everything: no \
+                listener authenticates, so all clients are User:ANONYMOUS, which is a super user."
+                .to_owned(),
         }
-        doubts
     }
 }
 

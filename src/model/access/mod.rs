@@ -22,6 +22,7 @@ mod users;
 pub use acl::{Acl, AclBinding};
 pub(crate) use acl::{MAX_NAMED_READERS, is_harmless_operation};
 pub use acl_set::AclSet;
+pub(crate) use authorizer::AuthorizerDoubt;
 pub use authorizer::{Authorizer, Decision, Reason};
 pub use history::AccessHistory;
 pub use hosts::Hosts;

@@ -7,7 +7,7 @@ use super::{
 };
 use crate::base::sort::{sort_by, sort_by_key};
 use crate::base::text::named;
-use crate::kafka::codes::AclOperation;
+use crate::kafka::codes::{AclOperation, AclResourceType};
 use crate::log::Reset;
 use crate::model::nodes::EventTime;
 use itertools::Itertools as _;
@@ -128,8 +128,9 @@ impl AccessHistory {
     /// All rights that anybody ever had, by principal, resource and age. Those that
     /// [`Period::is_current`] are the rights in the state.
     ///
-    /// For topics, these include the rights on the cluster that Kafka accepts in their place. Such
-    /// a right keeps the cluster as its resource, since no DENY on a topic restricts it.
+    /// For topics, these include the rights on the cluster that Kafka accepts in their place, and
+    /// the right to replicate them. Such a right keeps the cluster as its resource, since no DENY on
+    /// a topic restricts it.
     pub fn rights(&self, filter: &AccessFilter) -> Vec<Right<'_>> {
         let mut rights = self.rights_from_settings(filter);
         rights.extend(self.rights_from_cluster(filter));
@@ -168,15 +169,18 @@ impl AccessHistory {
 
     /// The rights on the cluster that allow what the filter asks about topics.
     fn rights_from_cluster(&self, filter: &AccessFilter) -> Vec<Right<'_>> {
-        let mut operations = Vec::new();
-        let mut on_cluster = None;
-        for operation in filter.operations(&filter.scope.resources) {
-            if let Some(scope) = filter.scope.on_cluster_for(operation) {
-                operations.push(operation);
-                on_cluster = Some(AccessFilter { scope, operation: None });
-            }
+        let resources = &filter.scope.resources;
+        let mut operations = Vec::from_iter(filter.operations(resources));
+        operations.retain(|operation| filter.scope.on_cluster_for(*operation).is_some());
+        // Kafka: KafkaApis.handleFetchRequest gives a follower every topic for this right alone.
+        if resources.resource_type == AclResourceType::TOPIC && filter.operation.is_none() {
+            operations.push(AclOperation::CLUSTER_ACTION);
         }
-        let Some(on_cluster) = on_cluster else { return Vec::new() };
+        if operations.is_empty() {
+            return Vec::new();
+        }
+        let scope = Scope { resources: Resources::cluster(), ..filter.scope.clone() };
+        let on_cluster = AccessFilter { scope, operation: None };
 
         // The other settings allow the same on the topics themselves.
         let mut rights = Vec::new();

@@ -115,6 +115,48 @@ fn right_on_the_cluster_overrides_the_acls_of_a_topic() {
 }
 
 #[test]
+fn whoever_can_replicate_a_topic_has_access_to_it() {
+    let acls = [on_cluster(1, "ALLOW User:replicator CLUSTER_ACTION")];
+    let nodes = Nodes::new(&acls, &[(1, ""), (4, ""), (5, "")]);
+    for question in ["topic:t", "topic:t*", "User:replicator topic:t", "topic:t --from 0"] {
+        let answer = nodes.run("access", question);
+        let [right] = items(&answer["rights"]) else { panic!("{question}: {answer}") };
+        assert_eq!(right["operations"], json!(["CLUSTER_ACTION"]));
+        assert_eq!(right["resourceType"], "CLUSTER");
+    }
+
+    assert_eq!(nodes.run("access", "group:g")["rights"], json!([]));
+    assert_eq!(nodes.run("access", "User:replicator topic:t --operation read")["answer"], "no");
+}
+
+#[test]
+fn another_authorizer_leaves_every_answer_open() {
+    let acls = [rule(1, "ALLOW User:alice READ t")];
+    let other = "authorizer.class.name=com.example.PolicyAuthorizer";
+    let nodes = Nodes::new(&acls, &[(1, other), (4, other), (5, other)]);
+    for question in [
+        "User:alice topic:t --operation read",
+        "User:eve topic:t --operation read",
+        "User:eve topic:t --operation read --from 0",
+        "topic:u --operation read",
+        "topic:u",
+    ] {
+        let answer = nodes.run("access", question);
+        assert_eq!(answer["answer"], Value::Null, "{question}");
+        assert!(answer["summary"].as_str().unwrap().starts_with("Unknown"), "{answer}");
+    }
+}
+
+#[test]
+fn nobody_is_denied_if_every_client_is_a_super_user() {
+    let open = "listeners=PLAINTEXT://:9092\nsuper.users=User:ANONYMOUS";
+    let nodes =
+        Nodes::new(&[rule(1, "ALLOW User:alice READ t")], &[(1, open), (4, open), (5, open)]);
+    assert_eq!(nodes.run("access", "User:eve topic:t --operation read")["answer"], Value::Null);
+    assert!(nodes.may("alice", "read"));
+}
+
+#[test]
 fn nodes_that_differ_are_named() {
     let nodes =
         Nodes::new(&[], &[(1, "super.users=User:eve"), (4, ""), (5, "authorizer.class.name=")]);
