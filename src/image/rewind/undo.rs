@@ -119,6 +119,7 @@ impl<'a> Undo<'a> {
     fn finish(mut self, snapshot_end: Offset) -> Option<Rewind> {
         let first = self.first_batch?;
         let first = first.folded().next().unwrap_or(first);
+        self.remove_possible_leftovers();
 
         for object in self.unknowns.objects.values_mut() {
             if let Some(oldest) = self.repeated_credentials.end_run(self.log, object.next_record) {
@@ -162,6 +163,19 @@ impl<'a> Undo<'a> {
             possible_repeats,
             base: Box::new(base),
         })
+    }
+
+    /// Kafka can leave the configs of a deleted topic in a snapshot. If one of these records deletes
+    /// a topic, they may be those of that one: unknown before it, and gone after it.
+    fn remove_possible_leftovers(&mut self) {
+        if !self.unknowns.has_nameless_topic() {
+            return;
+        }
+        let resources = self.image.configs.iter().map(|(resource, _)| resource);
+        let leftovers = resources.filter(|resource| self.image.lacks_topic_of(resource));
+        for name in Vec::from_iter(leftovers.map(|resource| Arc::clone(&resource.name))) {
+            self.image.configs.remove_topic(&name);
+        }
     }
 
     /// Goes back from `last` to the batch with the index `first`, or to a gap or damage.

@@ -2,7 +2,7 @@
 
 use super::one_story::Unpacked;
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json};
-use crate::support::{copy_dir, project};
+use crate::support::{case, copy_dir, project};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -285,4 +285,19 @@ fn gate_says_why_it_cannot_rule_out_a_recreated_topic() {
     let ran = kraftlens([&["diff", KEPT, "--fail-on", "topic-recreated"][..], &period].concat());
     assert_eq!(ran.status, 2);
     insta::assert_snapshot!(ran.err, @"note: 1 change of high risk may have other risks too, which depend on unknown values; compare with a bundle or snapshot from that time instead");
+}
+
+/// Its topic is deleted at offset 23, and the snapshot ends at 29.
+#[test]
+fn a_leftover_config_is_not_shown_before_the_snapshot_that_has_it() {
+    let configs = |variant: &str, at: &str| {
+        let path = case("configs/leftover-of-a-deleted-topic").join(variant);
+        let ran = kraftlens(["list", arg(&path), "configs", "--at", at]);
+        (ran.out.contains("retention.ms"), ran.status)
+    };
+    for variant in ["kept", "whole", "clean"] {
+        assert_eq!(configs(variant, "26"), (false, 0), "{variant}");
+    }
+    assert_eq!(configs("kept", "20"), (false, 1));
+    assert_eq!(configs("kept", "30"), (true, 0));
 }
