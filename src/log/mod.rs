@@ -48,7 +48,7 @@ pub(crate) use discovery::search::{
     BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLE_TOP_FILES, BUNDLED_PARTITIONS_DIR,
     BUNDLED_PARTITIONS_FILE, DiscoveredPaths, LOG_DIR_ONLY_FILES, MAC_ATTRIBUTES_DIR,
     SINGLE_FILES_SUFFIX, STRAY_FILE_REASON, UnreadFile, contains_metadata, discover,
-    discover_until, examine, is_discovery_marker, is_skipped_by_search, may_be_config,
+    discover_until, examine, holds_node, is_discovery_marker, is_skipped_by_search, may_be_config,
 };
 pub(crate) use file::{
     BACKUP_DIR_PREFIX, MASKED_MARKER_FILE, METADATA_DIR, file_name, has_metadata_dir_name,

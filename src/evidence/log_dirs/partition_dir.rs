@@ -265,6 +265,9 @@ impl PartitionDir {
         }
 
         dir.topic_id = read_topic_id(storage, path)?;
+        if dir.topic_id == TopicIdFile::Missing && crate::log::holds_node(storage, path) {
+            return None;
+        }
         dir.read_leader_epochs(storage, path);
         let entries = storage.entries(path);
         let segments = dir.read_listing(storage, entries.as_deref().unwrap_or_default());

@@ -437,6 +437,15 @@ fn may_hold_node(storage: &Storage, dir: &Path) -> bool {
         && storage.list(dir).unwrap_or_default().iter().any(|path| storage.is_dir(path))
 }
 
+/// Whether such a folder has a node's directories further down, and no segment of its own.
+pub(crate) fn holds_node(storage: &Storage, dir: &Path) -> bool {
+    let has_node =
+        |found: &DiscoveredPaths| !found.log_dirs.is_empty() || !found.metadata_dirs.is_empty();
+    may_hold_node(storage, dir)
+        && !storage.list(dir).unwrap_or_default().iter().any(|path| has_exact_name(path))
+        && discover_until(storage, dir, has_node).is_ok_and(|found| has_node(&found))
+}
+
 /// The segments and snapshots among the `files` of a folder.
 fn find_loose_files(storage: &Storage, dir: &Path, files: &[PathBuf]) -> Vec<PathBuf> {
     if is_data_partition(storage, dir) {

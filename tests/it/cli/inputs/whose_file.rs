@@ -320,6 +320,23 @@ fn a_copy_of_meta_properties_beside_its_only_node_is_no_disk() {
 }
 
 #[test]
+fn a_folder_that_holds_a_node_is_no_partition() {
+    let temp = tempfile::tempdir().unwrap();
+    let node = real_node("calm/broker-5", temp.path());
+    let ticket = node.parent().unwrap();
+    let identity = fs::read_to_string(node.join("data/meta.properties")).unwrap();
+    let of_new_disk = identity + "\ndirectory.id=AAAAAAAAAAAAAAAAAAAEkw\n";
+    fs::write(ticket.join("meta.properties"), of_new_disk).unwrap();
+
+    let has_topic = |name: &str| {
+        let replicas = run_json(&["list", arg(ticket), "replicas"]);
+        items(&replicas["rows"]).iter().any(|row| row["topic"] == name)
+    };
+    fs::create_dir_all(ticket.join("notes-1/drafts")).unwrap();
+    assert_eq!([has_topic("broker"), has_topic("notes")], [false, true]);
+}
+
+#[test]
 fn backups_of_several_nodes_on_a_new_disk_do_not_make_a_start_safe() {
     let temp = tempfile::tempdir().unwrap();
     let cluster = real_node("calm", temp.path());
