@@ -56,6 +56,8 @@ pub(crate) enum CaveatCode {
     UnknownName,
     /// The cluster was shut down, so everything looks offline.
     ClusterStopped,
+    /// The metadata is that of a node which was killed, so the cluster may have changed since.
+    DeadNode,
 }
 
 impl Caveat {

@@ -237,7 +237,11 @@ impl Node {
 
     /// Whether its files are at the very path that its `server.properties` names, and so no copy.
     pub(crate) fn is_in_place(&self) -> bool {
-        let Some(config) = &self.config else { return false };
+        self.config.as_ref().is_some_and(|config| self.is_at_path_in(config))
+    }
+
+    /// Whether `config` names the very path of its files.
+    pub(super) fn is_at_path_in(&self, config: &ServerProperties) -> bool {
         let storage = self.log.storage();
         let place = storage.canonical(self.path());
         let mut configured = config.metadata_and_log_dirs().into_iter();

@@ -64,7 +64,7 @@ impl Premises {
             not_checked.retain(|entry| entry.kind != Unchecked::AllConfigs);
         }
 
-        let mut readiness = Readiness::new(cluster, outcome);
+        let mut readiness = Readiness::before_any_start(cluster, outcome, given);
         readiness.has_fatal_config =
             diagnosis.actionable_causes().any(|cause| cause.fatal_config().is_some());
         if let Some(backup) = &diagnosis.backup_before_start {

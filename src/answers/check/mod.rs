@@ -9,10 +9,12 @@ mod unseen_elections;
 
 pub(crate) use blind_spot::BlindSpot;
 
+use super::dead_node;
 use crate::base::answer::{Answer, Conclusion, Doubt};
 use crate::base::caveat::Caveat;
-use crate::base::problem::{Problem, Severity};
+use crate::base::problem::{Code, Problem, Severity};
 use crate::diagnosis::rule_runner::AuditOptions;
+use crate::diagnosis::rules::RULES;
 use crate::diagnosis::{Cause, CauseFilter, Diagnosis, diagnose};
 use crate::evidence::series::{CopyReceipt, Receipt};
 use crate::history::Gap;
@@ -157,6 +159,7 @@ impl Check<'_> {
             if !has_failed {
                 unseen = unseen_configs::of_selected_rules(self, assessment);
                 unseen.extend(unseen_directories::of_selected_codes(self, assessment));
+                unseen.extend(self.find_hidden_dead_node(assessment));
             }
             let mut doubt = unseen_configs::of_min_isr(self, assessment, has_failed, progress)?;
             if doubt.is_none() && self.names_rules() {
@@ -193,6 +196,22 @@ impl Check<'_> {
             nodes.for_each(|node| judged.answer.add_defects(node.defects()));
         }
         Some(judged)
+    }
+
+    /// `--only` hides killed-node, although the rules that it names judge that node's last state.
+    fn find_hidden_dead_node(&self, assessment: &Assessment) -> Option<Caveat> {
+        let codes = &self.filter.only_codes;
+        let names_rule = RULES.iter().any(|rule| codes.contains(rule.code().as_str()));
+        if self.command != CheckCommand::Audit || !self.names_rules() || !names_rule {
+            return None;
+        }
+
+        let Assessment { cluster, diagnosis, .. } = assessment;
+        let killed = diagnosis.causes.iter().find(|it| it.problem.code == Code::KilledNode)?;
+        if self.filter.is_suppressed(killed) {
+            return None;
+        }
+        dead_node::find_doubt(cluster, cluster.best_node(), &[])
     }
 
     fn is_failed_by(&self, findings: &CheckFindings<'_>) -> bool {

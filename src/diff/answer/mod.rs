@@ -35,6 +35,8 @@ pub(crate) struct Sources {
     pub(crate) has_gaps: bool,
     /// Set if files contradict each other, or were not read.
     pub(crate) doubt: Option<Doubt>,
+    /// Set if a state that stands for the running cluster is that of a dead node.
+    pub(crate) dead_node: Option<Caveat>,
     /// For each state, the sets of files that may have been in effect, if backups leave that open.
     pub(crate) possible_files: [Vec<Vec<ServerProperties>>; 2],
     /// The topic configs on which the nodes disagree in the second state, but not in the first.
@@ -83,9 +85,10 @@ impl<'q, 'a> DiffQuestion<'q, 'a> {
         !self.has_complete_states() || self.not_compared.iter().any(|caveat| caveat.is_doubt)
     }
 
-    /// Whether both states were read in full, and nothing contradicts them.
+    /// Whether both states were read in full, are current, and nothing contradicts them.
     pub(crate) fn has_complete_states(&self) -> bool {
         !self.sources.has_gaps
+            && self.sources.dead_node.is_none()
             && self.sources.doubt != Some(Doubt::Contradiction)
             && !self.is_damaged()
     }
@@ -100,6 +103,7 @@ impl<'q, 'a> DiffQuestion<'q, 'a> {
         let is_tripped = self.gate.is_tripped(&totals);
         let mut verdict = Answer::of_check(is_tripped)
             .with_doubts(self.sources.doubt)
+            .with_caveats(self.sources.dead_node.clone())
             .with_caveats(self.not_compared.iter().cloned())
             .with_caveats(self.nodes_with_unknown_defaults())
             .with_caveats(self.check_order(&totals))
@@ -131,6 +135,7 @@ impl<'q, 'a> DiffQuestion<'q, 'a> {
         let mut answer = report
             .answer()
             .with_doubts(self.sources.doubt)
+            .with_caveats(self.sources.dead_node.clone())
             .with_caveats(self.not_compared.iter().cloned())
             .with_caveats(self.find_undated_file_change());
         if self.is_damaged() {

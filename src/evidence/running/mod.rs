@@ -6,6 +6,7 @@
 
 mod changing_partitions;
 mod copies;
+mod killed;
 mod new_partitions;
 mod reread;
 

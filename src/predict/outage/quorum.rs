@@ -101,6 +101,11 @@ impl RemainingVoters {
         self.remaining.iter().filter(|id| !self.broken.contains(id)).count()
     }
 
+    /// Whether too many voters are broken for a majority, even if none fails.
+    pub(crate) fn has_lost_majority_already(&self) -> bool {
+        self.all.len() < self.majority + self.broken.len()
+    }
+
     pub(super) fn loses_voter(&self) -> bool {
         self.remaining.len() < self.all.len()
     }

@@ -4,6 +4,7 @@ use super::component::voter_ids;
 use crate::base::ids::{Epoch, NodeId, Offset, Uuid};
 use crate::evidence::{Assumption, Cluster, Node};
 use crate::image::Image;
+use crate::log::ServerProperties;
 use crate::model::availability::ReplicaKey;
 use crate::model::known::KnownImage;
 use crate::predict::{IncompleteReplica, NodeStart, Outcome, ReplicaRecovery};
@@ -21,6 +22,8 @@ pub struct Readiness {
     pub(super) running: BTreeSet<i32>,
     /// The other nodes that were given.
     not_running: BTreeSet<i32>,
+    /// Those of them that are known to be dead, in a question about the running cluster.
+    killed: BTreeSet<i32>,
     /// The nodes whose disk is not that of a voter.
     pub(super) without_vote: BTreeSet<i32>,
     /// The voters of which no file was given.
@@ -70,6 +73,18 @@ impl Readiness {
         readiness
     }
 
+    /// The same for a cluster as it runs now, in which nobody has started the killed nodes yet. The
+    /// `given` files may be those of any nodes.
+    pub(crate) fn before_any_start(
+        cluster: &Cluster,
+        outcome: &Outcome,
+        given: &[ServerProperties],
+    ) -> Self {
+        let nodes = cluster.one_copy_per_node().into_iter().map(|index| &cluster.nodes[index]);
+        let killed = nodes.filter(|node| node.was_killed(given)).filter_map(|node| node.id());
+        Self { killed: killed.map(|id| id.0).collect(), ..Self::new(cluster, outcome) }
+    }
+
     /// The same once these nodes are up, and have caught up with every leader.
     pub(crate) fn after_catching_up(&self, ids: &BTreeSet<i32>) -> Self {
         Self { caught_up: ids.clone(), ..self.clone() }
@@ -117,7 +132,7 @@ impl Readiness {
         }
         // If none is seen to run, these are copies, or all of them would be started.
         if self.running.is_empty() {
-            self.cannot_start.contains(&id)
+            self.cannot_start.contains(&id) || self.killed.contains(&id)
         } else {
             self.not_running.contains(&id)
         }

@@ -294,7 +294,9 @@ pub(crate) fn describe_impact(outage: &Outage<'_>) -> String {
     });
     let mut harms: Vec<String> = partitions.collect();
     let quorum = &outage.quorum;
-    if outage.loses_quorum() {
+    if quorum.has_lost_majority_already() {
+        harms.push("the controllers would still have no majority".to_owned());
+    } else if outage.loses_quorum() {
         harms.push("the controllers would lose their majority".to_owned());
     } else if quorum.is_at_risk() {
         harms.push("the controllers may not elect a new leader".to_owned());

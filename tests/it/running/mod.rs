@@ -3,6 +3,7 @@
 
 mod advice;
 mod copies;
+mod dead_nodes;
 mod max_age;
 mod passing_changes;
 mod stops;

@@ -120,6 +120,12 @@ pub(crate) fn run(args: &AccessArgs, ctx: &Context, console: &mut Console<'_>) -
     if doubts.lacks_files {
         review.add_unread_file();
     }
+    let is_gate = args.operation.is_some();
+    if bounds.to.is_none()
+        && let Some(caveat) = ctx.find_dead_node(&args.path, state.image().log(), is_gate, input)
+    {
+        review.add_dead_node(caveat);
+    }
     review.add_contradictions(doubts.contradictions);
     let answer = review.answer(&state);
 

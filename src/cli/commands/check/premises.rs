@@ -3,7 +3,8 @@
 use super::assess_newest_copies;
 use crate::answers::maintenance::Obstacle;
 use crate::base::answer::Answer;
-use crate::base::text::{Escaped, Thousands, counted, sentence_to_clause};
+use crate::base::caveat::CaveatCode;
+use crate::base::text::{Escaped, Thousands, counted, sentence_to_clause, to_sentence};
 use crate::cli::args::contradictions::StateCaveats;
 use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{Failure, usage_error};
@@ -66,7 +67,8 @@ impl CheckedCluster {
         }
 
         let state = assessment.cluster.best_node().state();
-        let caveats = ctx.check_state(&[path.to_owned()], state, &|_| true, input);
+        let mut caveats = ctx.check_state(&[path.to_owned()], state, &|_| true, input);
+        caveats.others.extend(ctx.find_dead_node(path, state.image().log(), true, input));
         Ok(Self { assessment, premises, caveats, audit_command: audit })
     }
 
@@ -91,7 +93,20 @@ impl CheckedCluster {
             answer.describe_doubt_about_files().map(str::to_owned),
             Some(Tone::Warning),
         );
+        let dead_node = answer.caveats().iter().find(|it| it.code == CaveatCode::DeadNode);
+        let dead_node = dead_node.map(|caveat| &caveat.summary);
+        if let Some(reason) = dead_node
+            && answer.is_unknown()
+        {
+            page.line(format!("Unknown: {reason}."), Tone::Warning);
+        }
         page.append(body);
+        if let Some(reason) = dead_node
+            && !answer.is_unknown()
+            && self.premises.error.is_none()
+        {
+            page.paragraph(vec![Row::note(&to_sentence(reason))]);
+        }
         if let Some(error) = self.describe_existing_error() {
             page.add_to_first_paragraph(error, Tone::Warning);
         }

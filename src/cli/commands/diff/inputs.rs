@@ -116,6 +116,10 @@ impl<'a> DiffInput<'a> {
         keys.map(|(resource, key)| Id::Config(resource, key)).collect()
     }
 
+    fn find_dead_node(&self) -> Option<Caveat> {
+        self.ctx.find_dead_node(self.path, self.state.image().log(), true, &self.request)
+    }
+
     pub(super) fn is_damaged(&self) -> bool {
         self.state.damage().next().is_some()
     }
@@ -392,7 +396,14 @@ impl<'a> DiffInputs<'a> {
             let earlier = self.before.disputed_configs();
             disputed_configs.retain(|config| !earlier.contains(config));
         }
+
+        // Of one cluster, the first state is meant to be old.
+        let mut dead_node = self.after.find_dead_node();
+        if dead_node.is_none() && self.compares_by_name {
+            dead_node = self.before.find_dead_node();
+        }
         Sources {
+            dead_node,
             disputed_configs,
             names: sides.map(|input| input.path.display().to_string()),
             are_whole_copies: args.from.is_none() && args.to.is_none(),

@@ -78,6 +78,9 @@ pub(super) fn run(
     let has_records = others.is_empty();
     others.extend(check_names(args, &state, bounds, ctx)?);
     others.extend(ctx.input_caveats(paths, input));
+    if bounds.to.is_none() {
+        others.extend(ctx.find_dead_node(&args.path, &log, args.fail_on_match, input));
+    }
 
     let question = HistoryQuestion::new(query, bounds, &history.coverage, &state);
     let events;
@@ -104,6 +107,9 @@ pub(super) fn run(
         let is_document = matches!(args.format, HistoryFormat::Json | HistoryFormat::Markdown);
         let missed = question.find_missed_outages(&options.selection);
         others.extend(missed.filter(|caveat| caveat.is_doubt || is_document));
+        if args.intervals && !args.kinds.includes("unknown") {
+            others.extend(question.find_silence(&history));
+        }
     }
 
     let caveats = Caveats {

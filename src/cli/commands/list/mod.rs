@@ -162,6 +162,11 @@ fn list_table(
             ctx.catalog(std::slice::from_ref(path), input).find_nodes_with_other_configs(&state);
         answer = question.compare_nodes(answer, &table, &others);
     }
+    // These two tables are about what is on the disk.
+    if !matches!(kind, Kind::Replica | Kind::File) {
+        let log = state.image().log();
+        answer = answer.with_caveats(ctx.find_dead_node(path, log, args.fail_on_match, input));
+    }
     let mut hints = Vec::new();
     if rows.is_empty() && !answer.caveats().iter().any(|caveat| caveat.is_doubt) {
         hints.extend(explain_empty_table(&table, name, request, ctx)?);

@@ -1,6 +1,5 @@
 use crate::diagnosis::Cause;
 use crate::diagnosis::findings::framework::*;
-use crate::evidence::{Node, RunState};
 use crate::predict::Outcome;
 
 /// Nodes whose own files were left open by a process that has ended.
@@ -19,7 +18,7 @@ impl KilledNode {
         causes: &[Cause],
     ) -> Option<Self> {
         let mut nodes = cluster.one_copy_per_node();
-        nodes.retain(|&index| was_killed(&cluster.nodes[index]));
+        nodes.retain(|&index| cluster.nodes[index].was_killed(&[]));
         if nodes.is_empty() {
             return None;
         }
@@ -31,18 +30,6 @@ impl KilledNode {
         });
         Some(Self { nodes, to_start })
     }
-}
-
-/// A copy of a running node looks the same, so only the node's own files can show it, and only now.
-fn was_killed(node: &Node) -> bool {
-    let is_present = node.log.options().internal.live_probe.is_some()
-        && node.log.storage().archive().is_none()
-        && node.log.cutoff_offset().is_none();
-    // Kafka: FileLock.destroy deletes the lock file at the end of a shutdown.
-    is_present
-        && node.run_state() == RunState::KilledOrCopied
-        && node.log_dirs.iter().any(|disk| disk.has_lock_file)
-        && node.is_in_place()
 }
 
 /// Whether another problem says how to start a node, or to keep it down.
