@@ -5,7 +5,7 @@ use super::comparison::DifferenceOutcome;
 use super::{Action, AssessedDifference, Difference};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::{
-    REDACTED, is_redacted_by_hand, is_secret_config, is_secret_property, is_setting, mask_property,
+    REDACTED, is_redacted_by_hand, is_secret_config, is_secret_in_file, is_setting, mask_in_file,
 };
 use crate::log::ServerProperties;
 use crate::model::{FieldChange, Id, Value};
@@ -33,25 +33,22 @@ pub(crate) fn server_properties_differences(
     let mut differences = Vec::new();
     for key in keys {
         let texts = [before, after].map(|file| file.get(key).map(str::trim_ascii));
-        if let [Some(old), Some(new)] = texts
-            && (may_be_equal(key, old, new) || is_incomparable(key, before, after))
+        if let [Some(_), Some(_)] = texts
+            && (may_be_equal(key, before, after) || is_incomparable(key, before, after))
         {
             continue;
         }
 
-        let to_value = |text: &str| {
-            if is_secret_property(key, text) {
-                Value::Secret(text.to_owned())
-            } else {
-                Value::Text(text.to_owned())
-            }
+        let to_value = |file: &ServerProperties| {
+            let text = file.get(key)?.trim_ascii().to_owned();
+            Some(if is_secret_in_file(file, key) { Value::Secret(text) } else { Value::Text(text) })
         };
         let action = match texts {
             [None, _] => Action::Added,
             [_, None] => Action::Removed,
             _ => Action::Changed,
         };
-        let [before, after] = texts.map(|text| text.map(to_value));
+        let [before, after] = [before, after].map(to_value);
         let change = FieldChange { name: "value".into(), before, after, is_volatile: false };
         differences.push(Difference {
             id: Id::StaticConfig(node, key.into()),
@@ -76,13 +73,14 @@ pub(super) fn is_incomparable(key: &str, one: &ServerProperties, other: &ServerP
 }
 
 /// Whether two values are equal, or one may be a masked form of the other.
-fn may_be_equal(key: &str, old: &str, new: &str) -> bool {
-    let is_mask_of = |mask: &str, text: &str| {
-        mask_property(key, text).is_some_and(|masked| masked.trim_ascii() == mask)
+fn may_be_equal(key: &str, one: &ServerProperties, other: &ServerProperties) -> bool {
+    let is_mask_of = |mask: &str, text: &str, file: &ServerProperties| {
+        mask_in_file(file, key).is_some_and(|masked| masked.trim_ascii() == mask)
             || (is_redacted_by_hand(mask)
                 && is_secret_config(ConfigResourceType::BROKER, key, text))
     };
-    old == new || is_mask_of(old, new) || is_mask_of(new, old)
+    let [old, new] = [one, other].map(|file| file.get(key).unwrap_or_default().trim_ascii());
+    old == new || is_mask_of(old, new, other) || is_mask_of(new, old, one)
 }
 
 /// The static configs that brokers began or ceased to report, which are one change for each broker.

@@ -14,6 +14,7 @@ mod frame;
 pub(crate) mod generated;
 mod java_utf8;
 pub mod json;
+pub(crate) mod masks;
 mod owned;
 mod reencode;
 pub mod schema;

@@ -3,7 +3,7 @@
 use crate::image::Image;
 use crate::kafka::configs::{CONTROLLER_NAMES_KEY, PROTOCOL_MAP_KEY};
 use crate::kafka::hosts::{is_loopback, is_wildcard};
-use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
+use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_in_file};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::model::effective_configs::configured_listeners;
 use crate::model::nodes::quorum_routes::{Destination, QuorumRoutes, Route};
@@ -58,7 +58,7 @@ pub(in crate::diagnosis) fn find_conflicts(
 /// Whether a value is unknown, or must not be quoted.
 fn is_hidden(file: &ServerProperties, key: &str) -> bool {
     file.get(key).is_some_and(|value| {
-        is_masked_or_from_provider(Some(value)) || is_secret_property(key, value)
+        is_masked_or_from_provider(Some(value)) || is_secret_in_file(file, key)
     })
 }
 

@@ -225,7 +225,9 @@ impl DiffAnswer {
         }
         if !totals.unrated.is_empty() {
             let objects = counted(Thousands(totals.unrated_object_count()), "object", "objects");
-            let cause = if self.has_unknown_past {
+            let cause = if totals.are_unrated_only_by_masks() {
+                "masked values. Compare unmasked files instead"
+            } else if self.has_unknown_past {
                 "unknown values before the oldest snapshot. Compare with a bundle or snapshot from \
                  that time instead"
             } else {

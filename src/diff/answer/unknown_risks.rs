@@ -58,6 +58,12 @@ impl DiffQuestion<'_, '_> {
             return None;
         }
 
+        // `masked_secrets` has the caveat for these.
+        let is_masked = !totals.unrated.is_empty() && totals.are_unrated_only_by_masks();
+        if is_masked && !has_partly_rated_past && (self.gate.fails_on_any() || !is_doubt) {
+            return None;
+        }
+
         let mut clauses = Vec::new();
         if partly_rated > 0 {
             let changes = counted(Thousands(partly_rated), "change", "changes");
@@ -78,7 +84,9 @@ impl DiffQuestion<'_, '_> {
             clauses.push("some risks may be missing, because they depend on unknown values".into());
         }
 
-        let (code, cure) = if has_unknown_past {
+        let (code, cure) = if is_masked {
+            (CaveatCode::NotCompared, "compare unmasked files")
+        } else if has_unknown_past {
             (CaveatCode::UnknownPast, "compare with a bundle or snapshot from that time instead")
         } else {
             (CaveatCode::UnknownConfigs, "include a broker's server.properties for both states")

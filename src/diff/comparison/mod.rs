@@ -27,7 +27,7 @@ use super::{
 use crate::image::{ConfigResource, Image, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::{is_masked_value, is_redacted_by_hand, is_secret_config};
-use crate::log::ServerProperties;
+use crate::log::{SecretChange, ServerProperties};
 use crate::model::known::{Known, KnownImage, KnownState, NotKnown};
 use crate::model::{Id, Kind, Object, RecordSubject, compare_secrets};
 use crate::source::RecordRef;
@@ -64,6 +64,13 @@ impl Totals {
     /// Whether the states certainly differ in something that is selected.
     pub fn has_changes(&self) -> bool {
         self.changes > 0 || self.unrated.iter().any(|change| change.is_certain)
+    }
+
+    /// Whether all unrated changes are of masked secrets that may be the same again.
+    pub(in crate::diff) fn are_unrated_only_by_masks(&self) -> bool {
+        self.unrated
+            .iter()
+            .all(|it| !it.is_certain && it.change.difference.has_only_masked_values())
     }
 
     /// An object can have two unrated changes: of its known fields, and of its unknown ones.
@@ -369,7 +376,11 @@ impl<'a> Comparison<'a> {
 
         let is_unknown = |old: Option<&RecordRef>, new: &RecordRef| {
             old.is_some_and(|old| {
-                compare_secrets((before.log(), *old), (after.log(), *new)).is_none()
+                let change = compare_secrets((before.log(), *old), (after.log(), *new));
+                change.is_none_or(|change| {
+                    change != SecretChange::NONE
+                        && self.describer(false).count_undoable_changes(*old, *new).is_some()
+                })
             })
         };
 
@@ -533,7 +544,9 @@ impl<'a> Comparison<'a> {
         match self.select(difference, object) {
             None => (is_change && !is_doubtful).then_some(DifferenceOutcome::Unselected),
             Some(_) if is_doubtful => Some(DifferenceOutcome::HiddenByDamage),
-            Some((difference, Ok(reach))) => Some(self.assess(difference, reach)),
+            Some((difference, Ok(reach))) => {
+                Some(self.unrated_if_possibly_undone(self.assess(difference, reach)))
+            }
             Some((difference, Err(NotKnown))) => Some(unrated::unrated(difference, false)),
         }
     }

@@ -111,6 +111,26 @@ impl<'a> Comparison<'a> {
         topic.is_some_and(|id| unknowns.object(&Id::Topic(id)).is_some())
     }
 
+    /// A masked secret that was changed several times may be the same again.
+    pub(super) fn unrated_if_possibly_undone(
+        &self,
+        outcome: DifferenceOutcome,
+    ) -> DifferenceOutcome {
+        let DifferenceOutcome::Change(change) = &outcome else { return outcome };
+        if self.describer(false).describe_masked_changes(&change.difference).is_none() {
+            return outcome;
+        }
+
+        // `risks_hidden_in_masked_logs` has these two. Any other is in doubt through this change.
+        let is_about_secret =
+            |code| matches!(code, RiskCode::SecretChanged | RiskCode::ScramPasswordChanged);
+        let mut risks = change.risks.iter().chain(&change.possible_risks);
+        let is_fully_rated = change.is_fully_rated && risks.all(|risk| is_about_secret(risk.code));
+        let change = AssessedDifference::unrated(change.difference.clone());
+        let change = AssessedDifference { is_fully_rated, ..change };
+        DifferenceOutcome::Unrated(UnratedChange { change, is_certain: false })
+    }
+
     /// A change that may have more risks keeps its level only if that cannot get worse.
     pub(super) fn unrated_unless_level_is_known(
         &self,

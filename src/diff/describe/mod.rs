@@ -1,5 +1,6 @@
 //! Describes changes in plain language.
 
+mod masked;
 pub(super) mod message;
 mod state_sentences;
 mod unrated;
@@ -111,27 +112,6 @@ impl<'a> Describer<'a> {
                 None => self.describe_non_topic(difference),
             },
         }
-    }
-
-    /// A masked log shows only whether each record changed a secret, and not whether a later one
-    /// changed it back. `None` unless there are several such records.
-    fn describe_masked_changes(self, difference: &Difference) -> Option<String> {
-        let is_masked = self.before.is_masked() || self.after.is_masked();
-        if !is_masked || self.is_cross_cluster || difference.action != Action::Changed {
-            return None;
-        }
-        let name = match (&difference.id, difference.old_and_new("value")) {
-            (Id::Config(_, key), [Some(Value::Secret(_)), Some(Value::Secret(_))]) => {
-                key.to_string()
-            }
-            (Id::Scram(mechanism, _), _) if difference.field("iterations").is_none() => {
-                format!("{} credential", ScramMechanism(*mechanism).display_name())
-            }
-            _ => return None,
-        };
-
-        let count = self.after.count_masked_changes(self.before.offset(), difference.after_record?);
-        (count > 1).then(|| format!("{name} was set {count} times, and may be the same again"))
     }
 
     /// What to say instead of each key, if a broker reports it in only one of the images.

@@ -11,7 +11,7 @@ use crate::image::Image;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::definition;
 use crate::kafka::hosts::is_wildcard;
-use crate::kafka::secrets::{is_masked_or_from_provider, redact_free_text};
+use crate::kafka::secrets::{is_masked_or_from_provider, redact_free_path};
 use crate::log::{
     BUNDLED_SERVER_PROPERTIES, BUNDLED_UNMATCHED_PROPERTIES, LogOptions, METADATA_DIR,
     ServerProperties, discover,
@@ -373,7 +373,10 @@ impl Collector<'_> {
                 && storage.is_missing(&path.join(METADATA_DIR));
 
             if self.is_blank_disk(&path) || (is_its_place && is_unformatted && !is_partial_copy) {
-                self.add_unformatted_disk(node, &redact_nonexistent_suffix(&storage, &path));
+                self.add_unformatted_disk(
+                    node,
+                    &redact_nonexistent_suffix(&storage, &config, &path),
+                );
             }
         }
     }
@@ -398,7 +401,7 @@ impl Collector<'_> {
         // A link to a volume that is not mounted leads nowhere.
         let is_gone = (storage.is_missing(&dir) || storage.is_broken_link(&dir))
             && leads_beside(&storage, named, path)
-            && redact_nonexistent_suffix(&storage, &dir) == dir
+            && redact_nonexistent_suffix(&storage, &config, &dir) == dir
             && !nodes.iter().filter_map(Node::id).any(|other| other.0 == id);
         let options = if is_gone {
             // Only through an overlay can a path be opened that does not exist.
@@ -519,10 +522,14 @@ fn leads_beside(storage: &Storage, named: &Path, neighbor: &Path) -> bool {
 
 /// The part of a configured path that does not exist may be a remark, and the path goes into
 /// bundles and reports.
-fn redact_nonexistent_suffix(storage: &Storage, path: &Path) -> PathBuf {
+fn redact_nonexistent_suffix(storage: &Storage, file: &ServerProperties, path: &Path) -> PathBuf {
     let existing = path.ancestors().find(|dir| storage.is_dir(dir)).unwrap_or(Path::new(""));
     let missing = path.strip_prefix(existing).unwrap_or(path).to_string_lossy();
-    if missing.is_empty() { path.to_owned() } else { existing.join(redact_free_text(&missing)) }
+    if missing.is_empty() {
+        path.to_owned()
+    } else {
+        existing.join(redact_free_path(file, &missing))
+    }
 }
 
 /// Gives each file to the nodes that it names, and the only file to the only node if it is that

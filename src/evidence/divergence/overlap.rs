@@ -4,9 +4,8 @@ use crate::base::ids::{Epoch, Offset};
 use crate::base::problem::Severity;
 use crate::diff::{Selection, diff};
 use crate::image::State;
-use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{Batch, IDLE_BATCH_SIZE, Log, Record, Records};
-use crate::record::Frame;
+use crate::record::masks::eq_ignoring_masks;
 use crate::source::RecordRef;
 use std::sync::Arc;
 
@@ -187,15 +186,6 @@ fn records_equal(x: &Record<'_>, batch_x: &Batch<'_>, y: &Record<'_>, batch_y: &
         && (x.value == y.value
             || (batch_x.header.has_masked_secrets() || batch_y.header.has_masked_secrets())
                 && eq_ignoring_masks(x.value.unwrap_or_default(), y.value.unwrap_or_default()))
-}
-
-/// Masking replaces bytes in place, and a mask matches any byte.
-pub(crate) fn eq_ignoring_masks(x: &[u8], y: &[u8]) -> bool {
-    let is_mask = |byte: &u8| [MASK_BYTE, 0xff].contains(byte);
-    let frame_version =
-        usize::from([x, y].iter().any(|value| value.first() == Some(&Frame::MASKED_FRAME_VERSION)));
-    x.len() == y.len()
-        && x.iter().zip(y).skip(frame_version).all(|(a, b)| a == b || is_mask(a) || is_mask(b))
 }
 
 /// A cursor over one log that advances by batch, or by record within a batch.

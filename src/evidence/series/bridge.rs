@@ -3,13 +3,13 @@
 //! inferred about an object that is unknown after it.
 
 use crate::base::ids::Position;
-use crate::evidence::divergence::overlap::eq_ignoring_masks;
 use crate::image::rewind::Key;
 use crate::image::{Broker, BrokerList, ConfigResource, FieldSet, Image, Partition, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::writer::BatchWriter;
 use crate::log::{BatchSource, BridgedGap, JoinedBatch, LogFile, MASKED_SECRETS_FLAG};
 use crate::model::{Id, Kind, Object, ObjectData, diff_fields};
+use crate::record::masks::eq_ignoring_masks;
 use crate::record::{RecordBuilder, fields, record};
 use crate::source::RecordRef;
 use itertools::Itertools as _;

@@ -8,7 +8,7 @@ use crate::evidence::series::CopyPeriod;
 use crate::evidence::{
     Cluster, Node, PackedDoubt, Place, Sighting, can_check_unflushed_segments, collect,
 };
-use crate::kafka::secrets::{REDACTED, is_secret_property};
+use crate::kafka::secrets::{REDACTED, is_secret_property, redact_free_path};
 use crate::log::{
     BUNDLE_TOP_FILES, BUNDLED_SERVER_PROPERTIES, BUNDLED_UNMATCHED_PROPERTIES, Log, LogOptions,
     METADATA_DIR_SIDE_FILES, ReadDepth, SINGLE_FILES_SUFFIX, ServerProperties, discover,
@@ -154,6 +154,9 @@ impl BundleContents {
             for disk in &node.log_dirs {
                 if let Some(place) = &disk.place
                     && !is_secret_property("log.dirs", &place.configured)
+                    && node.config.as_ref().is_none_or(|file| {
+                        redact_free_path(file, &place.configured) == place.configured
+                    })
                 {
                     self.entries.insert(normalize_path(&disk.path), place.clone());
                 }

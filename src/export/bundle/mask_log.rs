@@ -5,22 +5,18 @@
 //! uncompressed.
 
 use crate::base::bytes::Cursor;
-use crate::kafka::secrets::{self, MASK_BYTE};
+use crate::kafka::secrets::for_each_hidden_part;
 use crate::log::writer::update_crc;
 use crate::log::{
     BatchEntry, BatchHeader, FileKind, HEADER_SIZE, LOG_OVERHEAD, Log, MASKED_SECRETS_FLAG, Record,
     ScannedFile, SecretChange, Tail,
 };
-use crate::record::dynamic::{self, Struct, Value};
+use crate::record::masks::UNPARSABLE_BYTE;
 use crate::record::schema::Schemas;
-use crate::record::{self, ConfigRecord, Field, Frame, FrameError, UserScramCredentialRecord};
+use crate::record::{ConfigRecord, Frame, UserScramCredentialRecord};
 use rayon::prelude::*;
 use std::borrow::Cow;
 use std::ops::Range;
-
-/// Replaces bytes that cannot be parsed. A run of it is not a valid length or varint, so it cannot
-/// be parsed either.
-const UNPARSABLE_BYTE: u8 = 0xff;
 
 /// The fields of a damaged batch's header that are kept: offset, length, epoch, attributes, last
 /// offset delta, both timestamps, and the record count. The CRC is not among them, since it would
@@ -226,43 +222,13 @@ impl Masker<'_> {
     }
 
     fn mask_record(&mut self, record: &Record<'_>, is_control: bool) {
-        let key = record.key.unwrap_or_default();
+        for_each_hidden_part(record, is_control, self.schemas, &mut |part, byte| {
+            self.fill(part, byte);
+        });
+
         let value = record.value.unwrap_or_default();
-        for (name, value) in record.headers() {
-            self.fill(name, MASK_BYTE);
-            self.fill(value.unwrap_or_default(), MASK_BYTE);
-        }
-        if is_control {
-            // The key is a version and a type.
-            self.fill(key.get(4..).unwrap_or_default(), UNPARSABLE_BYTE);
-            return match dynamic::decode_control(Schemas::builtin(), key, value) {
-                Ok(Some(control)) => self.mask_decoded(&control.data, control.leftover),
-                Ok(None) | Err(_) => self.fill(value, UNPARSABLE_BYTE),
-            };
-        }
-        self.fill(key, MASK_BYTE);
-        let frame = match Frame::parse(value) {
-            Ok(frame) => frame,
-            Err(FrameError::Kafka28Preview) => return self.fill(value, 0),
-            Err(FrameError::UnknownFrameVersion(_)) => return self.fill(value, MASK_BYTE),
-            Err(_) => return self.fill(value, UNPARSABLE_BYTE),
-        };
-        // Nearly all records are partitions, for which the typed reader is much faster.
-        if !secrets::carries_secrets(frame.api_key)
-            && record::read(value).is_ok_and(|it| it.unknown_tag_count == 0)
-        {
-            return;
-        }
-        match dynamic::decode(self.schemas, value) {
-            Ok(decoded)
-                if !secrets::redefines_secret_record_type(frame.api_key, decoded.schema.name()) =>
-            {
-                self.mask_decoded(&decoded.data, decoded.leftover);
-            }
-            _ => self.fill(frame.body, UNPARSABLE_BYTE),
-        }
         let masked = self.masked_slice(value);
-        if masked != value && masked.first() == Some(&1) {
+        if !is_control && masked != value && masked.first() == Some(&1) {
             masked[0] = Frame::MASKED_FRAME_VERSION;
         }
     }
@@ -283,33 +249,6 @@ impl Masker<'_> {
         let mut cursor = Cursor::at(buffer, record.reference.position().0 as usize);
         if let Ok(attributes) = cursor.varint().and_then(|_| cursor.take(1)) {
             self.fill(attributes, SecretChange::to_mark(change));
-        }
-    }
-
-    fn mask_decoded(&mut self, data: &Struct<'_>, leftover: &[u8]) {
-        self.mask_value(Value::Struct(*data), false);
-        self.fill(leftover, UNPARSABLE_BYTE);
-    }
-
-    fn mask_value(&mut self, value: Value<'_>, is_secret: bool) {
-        match value {
-            Value::Text(text) if is_secret => self.fill(text.bytes(), MASK_BYTE),
-            Value::Bytes(bytes) if is_secret => self.fill(bytes, MASK_BYTE),
-            Value::Array(list) => {
-                list.iter().for_each(|(item, _)| self.mask_value(item, is_secret))
-            }
-            Value::Struct(data) => {
-                data.for_each_unknown_tag(&mut |_, span| self.fill(data.bytes(span), MASK_BYTE));
-                for field in data.fields() {
-                    if let Field::Present(value) = field.value {
-                        self.mask_value(
-                            value,
-                            is_secret || secrets::should_redact_field(&data, field.index),
-                        );
-                    }
-                }
-            }
-            _ => {}
         }
     }
 }

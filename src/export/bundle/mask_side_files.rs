@@ -3,8 +3,8 @@
 use crate::base::zeros::without_trailing_zeros;
 use crate::evidence::log_dirs::parse_offset_checkpoint;
 use crate::kafka::configs::checks::flaws_for_bundle;
-use crate::kafka::secrets::{REDACTED, mask_property};
-use crate::log::java_text::{self, format_property, parse_properties, without_invisible};
+use crate::kafka::secrets::{REDACTED, mask_in_file};
+use crate::log::java_text::{self, format_property, parse_properties};
 use crate::log::{ServerProperties, file_name, format_masked_properties, is_valid_side_file};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -76,9 +76,6 @@ fn sanitize_known_file(path: &Path, bytes: &[u8]) -> Option<String> {
 
 /// Writes a `server.properties` without secrets and comments.
 pub(super) fn mask_server_properties(file: &ServerProperties) -> Vec<u8> {
-    // A key with an invisible character stays as it is, so that it is reported from the bundle too.
-    let settings = file
-        .entries()
-        .filter_map(|(key, value)| Some((key, mask_property(&without_invisible(key), value)?)));
+    let settings = file.entries().filter_map(|(key, _)| Some((key, mask_in_file(file, key)?)));
     format_masked_properties(settings, &flaws_for_bundle(file))
 }

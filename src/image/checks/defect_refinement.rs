@@ -7,6 +7,7 @@ use crate::base::problem::{CausedBy, Code, DataLoss, Defect, Defects, Severity};
 use crate::base::sort::sort_by_key;
 use crate::image::Image;
 use crate::image::decoded::{DecodedRecord, type_name};
+use crate::kafka::secrets::may_show_checksum;
 use crate::log::{FileKind, Log, Record, TrustMode};
 use crate::record::{self, MetadataRecord};
 use crate::source::RecordRef;
@@ -16,10 +17,24 @@ use std::sync::Arc;
 /// Finalizes the defects of one pass.
 pub(crate) fn refine_defects(defects: &mut Defects, image: &Image) {
     let log = image.log();
+    add_checksums(defects, log);
     annotate_removed_topics(defects, log);
     link_conflicts_to_damage(defects, log);
     mark_unreachable(defects, log);
     update_loads_if_record_skipped(defects, image);
+}
+
+/// The text of a problem ends up in alerts, so not even `--reveal` adds a CRC over a secret.
+fn add_checksums(defects: &mut Defects, log: &Log) {
+    defects.update_each(|defect| {
+        if defect.code == Code::CrcMismatch
+            && let Some((batch, _)) = log.find_at_location(&defect.location)
+            && may_show_checksum(&batch)
+        {
+            defect.expected = Some(batch.computed_crc().to_string());
+            defect.found = Some(batch.header.crc.to_string());
+        }
+    });
 }
 
 /// For records that refer to a deleted topic, adds the topic's name and the record that removed it.

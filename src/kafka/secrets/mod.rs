@@ -6,14 +6,19 @@
 
 mod config_keys;
 mod fields;
+mod hidden_bytes;
 mod name_heuristics;
 mod server_properties;
+mod stray_entries;
 mod values;
 
 pub(crate) use fields::{field_value, redacts_supplied_schema_value, should_redact_field};
+pub(crate) use hidden_bytes::{for_each_hidden_part, may_show_checksum};
 pub(crate) use server_properties::{
-    is_secret_property, is_setting, mask_property, redact_free_text, reportable_flaws,
+    is_secret_in_file, is_secret_property, is_setting, mask_in_file, mask_property,
+    redact_free_path, reportable_flaws,
 };
+pub(crate) use stray_entries::{has_stray_entry, is_stray_entry};
 
 use super::codes::ConfigResourceType;
 use super::configs;
@@ -23,10 +28,7 @@ use std::collections::HashSet;
 use std::sync::OnceLock;
 
 pub(crate) use crate::record::json::REDACTED;
-
-/// What a masked bundle has in place of each byte of a secret: ASCII DEL, which no real value
-/// consists of.
-pub(crate) const MASK_BYTE: u8 = 0x7f;
+pub(crate) use crate::record::masks::MASK_BYTE;
 
 /// Whether a value is what a masked bundle has in place of a secret.
 pub(crate) fn is_masked_value(value: impl AsRef<[u8]>) -> bool {
@@ -68,7 +70,12 @@ pub(crate) fn is_redacted_by_hand(value: &str) -> bool {
 /// Whether a config value is hidden, in every output. A plugin or a vendor may call its password
 /// anything, so this includes any text under a key that Kafka does not define for the resource.
 pub(crate) fn is_secret_config(resource: ConfigResourceType, key: &str, value: &str) -> bool {
-    is_evident_secret(resource, key, value) || is_text(value) && !is_kafkas_key(resource, key)
+    // A principal such as `User:kafka@EXAMPLE.COM` looks just like a login.
+    let may_be_login = values::has_login(value) && key != configs::SUPER_USERS_KEY;
+    is_evident_secret(resource, key, value)
+        || may_be_login
+        || values::redact_defaults(value) != value
+        || is_text(value) && !is_kafkas_key(resource, key)
 }
 
 fn is_kafkas_key(resource: ConfigResourceType, key: &str) -> bool {

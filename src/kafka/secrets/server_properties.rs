@@ -5,7 +5,9 @@
 //! type. Any word could be a password, so a text is kept only if it is a path, a URL, a class, a
 //! word that Kafka knows, or a name that the checks compare with the metadata.
 
-use super::{REDACTED, is_redacted_by_hand, is_secret_config};
+use super::stray_entries::{first_stray_entry, has_stray_entry};
+use super::values::redact_defaults;
+use super::{REDACTED, is_masked_or_from_provider, is_redacted_by_hand, is_secret_config};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Type, parse_java_double};
 use crate::log::ServerProperties;
@@ -15,24 +17,32 @@ use regex::Regex;
 use std::sync::LazyLock;
 
 /// The configs whose values name listeners, hosts, directories and racks.
-static NAMING_KEY: LazyLock<Regex> = LazyLock::new(|| {
+pub(super) static NAMING_KEY: LazyLock<Regex> = LazyLock::new(|| {
     regex(
         r"(?x) listeners$ | listener\.names?$ | protocol\.map$ | ^controller\.quorum\.
             | log\.dirs?$ | \.(rack|connect)$",
     )
 });
 
-/// A path, a variable, a URL, a class, a Kafka version, or a standard name of TLS or SASL.
+/// A path, a URL, a class, a Kafka version, or a standard name of TLS or SASL. No path has a colon,
+/// which is how a password gets attached to one.
 static HARMLESS_TEXT: LazyLock<Regex> = LazyLock::new(|| {
     regex(
-        r"(?x) ^( / | \$\{ | [a-z]+:// | ([a-z][a-z0-9_]*\.){2,}[A-Z]
-            | [0-9]\.[0-9.]{1,4}(-IV[0-9])?$
-            | TLS(v1[.0-3]*|_[A-Z0-9_]+)?$
-            | (?i:PKCS12|PEM|PLAIN|SCRAM-SHA-(256|512)|OAUTHBEARER)$ )",
+        r"(?x) ^( /[^:]*
+            | [a-z]+:// (\[[0-9a-fA-F:]+\] | [^/:]*) (:[0-9]*)? (/[^:]*)?
+            | ([a-z][a-z0-9_]*\.){2,}[A-Z][\w.$]*
+            | [0-9]\.[0-9.]{1,4}(-IV[0-9])?
+            | TLS(v1[.0-3]*|_[A-Z0-9_]+)?
+            | (?i:PKCS12|PEM|PLAIN|SCRAM-SHA-(256|512)|OAUTHBEARER) )$",
     )
 });
 
-fn regex(pattern: &str) -> Regex {
+static VARIABLE: LazyLock<Regex> = LazyLock::new(|| regex(r"\$\{[^}]*\}?"));
+
+/// Replaces an entry that Kafka refuses, so that the checks refuse it in a bundle too.
+const INVALID_ENTRY: &str = "[invalid]";
+
+pub(super) fn regex(pattern: &str) -> Regex {
     Regex::new(pattern).expect("the patterns are part of the program, and a test uses them")
 }
 
@@ -47,6 +57,26 @@ pub(crate) fn is_setting(key: &str, value: &str) -> bool {
 pub(crate) fn is_secret_property(key: &str, value: &str) -> bool {
     is_secret_config(ConfigResourceType::BROKER, key, value)
         || mask_property(key, value).as_deref() != Some(value)
+}
+
+/// Like [`is_secret_property`], and also for what only the rest of the file gives away. Prefer this
+/// wherever the file is at hand.
+pub(crate) fn is_secret_in_file(file: &ServerProperties, key: &str) -> bool {
+    file.get(key).is_some_and(|value| is_secret_property(key, value)) || has_stray_entry(file, key)
+}
+
+/// A setting's value for a masked bundle. `None` if it is not set, or the line is no setting.
+pub(crate) fn mask_in_file(file: &ServerProperties, key: &str) -> Option<String> {
+    // A key with an invisible character stays as it is, so that it is reported from the bundle too.
+    let masked = mask_property(&without_invisible(key), file.get(key)?)?;
+    let Some(first_stray) = first_stray_entry(file, key) else { return Some(masked) };
+
+    // Masking a variable may have removed commas.
+    if !is_list(key) || masked.contains("${") {
+        return Some(REDACTED.to_owned());
+    }
+    let entries = masked.split(',').enumerate();
+    Some(entries.map(|(index, entry)| if index < first_stray { entry } else { REDACTED }).join(","))
 }
 
 /// The flaws of a file, without those of lines that are no settings, and without any character
@@ -79,7 +109,7 @@ fn is_harmless_character(key: &str, value: &str, character: char) -> bool {
         && (!is_secret_property(key, &meant) || !is_secret_property(key, &start))
 }
 
-/// The value for a masked bundle. `None` for a line that is no setting.
+/// Masks what a value shows to be doubtful by itself. `None` for a line that is no setting.
 pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
     let definition = configs::definition(ConfigResourceType::BROKER, key);
     let kind = definition.map(|config| config.kind);
@@ -89,12 +119,10 @@ pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
     let is_harmless = |text: &str| {
         let is_known =
             text.is_empty() || definition.is_none_or(|config| configs::is_known_word(config, text));
-        is_single_word(text)
-            && (is_known || NAMING_KEY.is_match(key) || HARMLESS_TEXT.is_match(text))
+        is_single_word(text) && (is_known || has_harmless_form(key, text))
     };
+    let value = &*redact_defaults(value);
     let text = value.trim_ascii();
-    let is_list = kind == Some(Type::List)
-        || ["listener.security.protocol.map", "metadata.log.dir"].contains(&key);
 
     if text.is_empty() {
         return Some(value.to_owned());
@@ -118,7 +146,9 @@ pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
             parse_java_double(text).is_some()
         }
         Some(Type::Boolean) => text.to_lowercase().parse::<bool>().is_ok(),
-        _ if is_list => return Some(mask_list(value, &is_harmless)),
+        _ if is_list(key) => {
+            return Some(mask_list(&replace_invalid_entries(key, value), &is_harmless));
+        }
         _ if key == "super.users" => text
             .split_terminator(';')
             .map(str::trim_ascii)
@@ -127,6 +157,55 @@ pub(crate) fn mask_property(key: &str, value: &str) -> Option<String> {
         _ => is_harmless(text) && text.rsplit_once('@').is_none_or(|(user, _)| !user.contains(':')),
     };
     Some(if is_valid { value } else { REDACTED }.to_owned())
+}
+
+fn is_list(key: &str) -> bool {
+    let definition = configs::definition(ConfigResourceType::BROKER, key);
+    definition.is_some_and(|config| config.kind == Type::List)
+        || ["listener.security.protocol.map", "metadata.log.dir"].contains(&key)
+}
+
+/// For a single word that Kafka does not know.
+fn has_harmless_form(key: &str, text: &str) -> bool {
+    let literal = VARIABLE.replace_all(text, "");
+    if key.ends_with("log.dir") || key.ends_with("log.dirs") || key == "zookeeper.connect" {
+        return find_attached_word(&literal).is_none();
+    }
+    NAMING_KEY.is_match(key) || literal.is_empty() || HARMLESS_TEXT.is_match(&literal)
+}
+
+/// The position of a colon that is followed by more than a port, a part of a device's name, or the
+/// rest of a path.
+fn find_attached_word(text: &str) -> Option<usize> {
+    static WORD: LazyLock<Regex> = LazyLock::new(|| regex(r":[^/\\:]*[[:alpha:]--[a-f]]"));
+    WORD.find(text).map(|found| found.start())
+}
+
+/// No check quotes an address without a port, or a listener without a protocol. What stands in the
+/// place of those may be a secret.
+fn replace_invalid_entries(key: &str, list: &str) -> String {
+    let is_valid_end: fn(&str) -> bool = match key {
+        "listeners"
+        | "advertised.listeners"
+        | "controller.quorum.voters"
+        | "controller.quorum.bootstrap.servers" => {
+            |end| end.parse::<i64>().is_ok() || end.starts_with("//")
+        }
+        "listener.security.protocol.map" => is_protocol,
+        _ => return list.to_owned(),
+    };
+    let is_invalid = |entry: &str| {
+        let end = entry.rsplit(':').next().unwrap_or_default();
+        let is_unknown = entry.contains('$') || is_masked_or_from_provider(Some(entry));
+        is_single_word(entry) && !end.is_empty() && !is_unknown && !is_valid_end(end)
+    };
+    let entries = list.split(',');
+    entries.map(|it| if is_invalid(it.trim_ascii()) { INVALID_ENTRY } else { it }).join(",")
+}
+
+pub(super) fn is_protocol(name: &str) -> bool {
+    let protocols = ["PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"];
+    protocols.iter().any(|protocol| protocol.eq_ignore_ascii_case(name))
 }
 
 /// Masks the entries from the first one with free text on. Their number stays, since checks count
@@ -143,10 +222,18 @@ fn mask_list(list: &str, is_harmless: &dyn Fn(&str) -> bool) -> String {
     list.split(',').enumerate().map(mask).join(",")
 }
 
-/// Redacts everything after the name, address or path with which a text begins.
-pub(crate) fn redact_free_text(text: &str) -> String {
-    text.split_once(|c| !is_word_char(c))
-        .map_or_else(|| text.to_owned(), |(token, _)| format!("{token}{REDACTED}"))
+/// Redacts what may have been attached to a part of a log directory's path in `file`.
+pub(crate) fn redact_free_path(file: &ServerProperties, text: &str) -> String {
+    let keys = ["log.dirs", "log.dir", "metadata.log.dir"];
+    if keys.iter().any(|key| super::is_stray_entry(file, key, |entry| entry.ends_with(text))) {
+        return REDACTED.to_owned();
+    }
+
+    let ends = [text.find(|c| !is_word_char(c)), find_attached_word(text)];
+    match ends.into_iter().flatten().min() {
+        Some(end) => format!("{}{REDACTED}", &text[..end]),
+        None => text.to_owned(),
+    }
 }
 
 fn is_single_word(text: &str) -> bool {
@@ -166,7 +253,9 @@ fn is_principal(text: &str) -> bool {
         is_single_word(name)
             || name.split(',').all(|part| part.split_once('=').is_some_and(is_attribute))
     };
-    text.split_once(':').is_some_and(|(kind, name)| is_single_word(kind) && is_name(name))
+    // With a dot, it is the key of a line that a backslash has joined to this one.
+    let is_kind = |kind: &str| is_single_word(kind) && !kind.contains('.');
+    text.split_once(':').is_some_and(|(kind, name)| is_kind(kind) && is_name(name))
 }
 
 fn has_config_key_syntax(key: &str) -> bool {
@@ -237,11 +326,9 @@ mod tests {
         let keeps = |key: &&str| mask_property(key, "Hunter2").unwrap().contains("Hunter2");
         assert_eq!(
             keys.filter(keeps).join(" "),
-            "advertised.listeners broker.rack control.plane.listener.name \
-             controller.listener.names controller.quorum.bootstrap.servers \
-             controller.quorum.voters cordoned.log.dirs early.start.listeners \
-             inter.broker.listener.name listener.security.protocol.map listeners log.dir log.dirs \
-             metadata.log.dir remote.log.metadata.manager.listener.name zookeeper.connect"
+            "broker.rack control.plane.listener.name controller.listener.names cordoned.log.dirs \
+             early.start.listeners inter.broker.listener.name log.dir log.dirs metadata.log.dir \
+             remote.log.metadata.manager.listener.name zookeeper.connect"
         );
         assert_eq!(
             mask_property("process.roles", "controller,Hunter2").unwrap(),

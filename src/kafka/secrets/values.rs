@@ -1,6 +1,9 @@
 //! Detects secrets under harmless-looking keys: passwords in URLs and options, and keys in headers.
 
-use super::name_heuristics;
+use super::{REDACTED, is_text, name_heuristics};
+use regex::{Captures, Regex};
+use std::borrow::Cow;
+use std::sync::LazyLock;
 
 /// Well-known prefixes of keys and tokens: PEM, JSON web tokens, and keys of cloud and code hosting
 /// providers.
@@ -38,6 +41,36 @@ fn has_address_userinfo(value: &str) -> bool {
             && host
                 .split_once(':')
                 .is_some_and(|(_, port)| port.starts_with(|c: char| c.is_ascii_digit()))
+    })
+}
+
+/// `user:password@host`, even without a port. A principal looks the same.
+pub(super) fn has_login(value: &str) -> bool {
+    let is_login = |(user, password): (&str, &str)| {
+        let user = user.trim_ascii_start();
+        // An address with a remark that has an email address.
+        let is_port = password.split_once(' ').is_some_and(|(port, _)| port.parse::<u16>().is_ok());
+        user.chars().all(|c| c.is_alphanumeric() || "._-+%".contains(c))
+            && !["", "RULE"].contains(&user)
+            && !password.starts_with("//")
+            && !is_port
+    };
+    let entries = value.split([',', ';']);
+    entries.filter_map(|entry| entry.rsplit_once('@')?.0.split_once(':')).any(is_login)
+}
+
+/// Replaces the default in `${env:NAME:-default}`, unless it is a number or a boolean. Whatever is
+/// kept out of a file by a variable may well be a secret.
+pub(super) fn redact_defaults(value: &str) -> Cow<'_, str> {
+    static DEFAULT: LazyLock<Regex> =
+        LazyLock::new(|| super::server_properties::regex(r"(\$\{[^}]*?:[-=])([^}]*)"));
+
+    if !value.contains("${") {
+        return value.into();
+    }
+    DEFAULT.replace_all(value, |parts: &Captures<'_>| {
+        let default = if is_text(&parts[2]) { REDACTED } else { &parts[2] };
+        format!("{}{default}", &parts[1])
     })
 }
 

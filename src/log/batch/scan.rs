@@ -195,8 +195,7 @@ impl ScannedFile {
             };
             Defect::new(code, Location::new(&self.path, position, first), message).lost(lost)
         };
-        let computed = header.compute_crc(batch);
-        let is_valid = computed == header.crc;
+        let is_valid = header.compute_crc(batch) == header.crc;
         entry.flags |= flags | if is_valid { BatchEntry::VALID_CRC } else { 0 };
         if magic != 2 {
             entry.flags |= BatchEntry::UNSUPPORTED_MAGIC;
@@ -219,11 +218,8 @@ impl ScannedFile {
                 batch,
             )
             .identified_by(first);
-            self.batch_defects.push(
-                defect
-                    .expected_found(computed, header.crc)
-                    .kafka_behavior(KAFKA_TRUNCATION_BEHAVIOR),
-            );
+            // The CRCs may confirm a guessed password, so `refine_defects` decides about them.
+            self.batch_defects.push(defect.kafka_behavior(KAFKA_TRUNCATION_BEHAVIOR));
         } else {
             // The checksum has just brought these bytes into the CPU's cache.
             entry.has_only_credentials = has_only_credentials(header, batch, self.buffer);

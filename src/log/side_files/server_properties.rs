@@ -28,6 +28,8 @@ pub struct ServerProperties {
     pub path: Arc<Path>,
     /// The line and the value of each key. Kafka trims every value, and so does this.
     properties: BTreeMap<String, (usize, String)>,
+    /// For each value that is on several lines.
+    written_lines: BTreeMap<String, Vec<String>>,
     /// Each file is looked up among all others by this, so it is parsed only once.
     node_id: Option<i32>,
     flaws: Vec<Flaw>,
@@ -134,10 +136,18 @@ impl ServerProperties {
             Flaw::find_all(&properties)
         };
 
+        // The last of a repeated key wins.
+        let mut written_lines = BTreeMap::new();
+        for property in &mut properties {
+            written_lines.insert(property.key.clone(), std::mem::take(&mut property.written_lines));
+        }
+        written_lines.retain(|_, lines| !lines.is_empty());
+
         let to_entry = |it: Property| (it.key, (it.line, java_text::trim(&it.value).to_owned()));
         let mut file = Self {
             path: path.into(),
             properties: properties.into_iter().map(to_entry).collect(),
+            written_lines,
             node_id: None,
             flaws,
             is_masked,
@@ -176,6 +186,7 @@ impl ServerProperties {
         let mut file = Self {
             path: Path::new("").into(),
             properties: BTreeMap::new(),
+            written_lines: BTreeMap::new(),
             node_id: None,
             flaws: Vec::new(),
             is_masked: false,
@@ -192,6 +203,7 @@ impl ServerProperties {
     pub(crate) fn edit(&mut self, key: &str, value: Option<&str>) {
         self.has_original_lines = false;
         self.flaws.retain(|flaw| flaw.key != key);
+        self.written_lines.remove(key);
         match value {
             Some(value) => self.properties.insert(key.to_owned(), (0, value.to_owned())),
             None => self.properties.remove(key),
@@ -337,6 +349,11 @@ impl ServerProperties {
     pub(crate) fn line(&self, key: &str) -> Option<usize> {
         let (line, _) = self.properties.get(key)?;
         self.has_original_lines.then_some(*line)
+    }
+
+    /// The lines that backslashes have joined to a value, with their escapes. Empty if it is on one.
+    pub(crate) fn written_lines(&self, key: &str) -> &[String] {
+        self.written_lines.get(key).map(Vec::as_slice).unwrap_or_default()
     }
 
     /// The entries of a comma-separated setting.

@@ -6,7 +6,8 @@ use crate::base::text::join_and;
 use crate::image::Image;
 use crate::kafka::configs::{ALLOW_EVERYONE_KEY, SUPER_USERS_KEY, split_joined_principals};
 use crate::kafka::secrets::{
-    is_masked_or_from_provider, is_secret_property, is_secret_static_config,
+    has_stray_entry, is_masked_or_from_provider, is_secret_in_file, is_secret_property,
+    is_secret_static_config,
 };
 use crate::log::ServerProperties;
 use itertools::Itertools as _;
@@ -200,7 +201,14 @@ fn read_nodes(
         node.is_controller = file.is_controller() || (!file.has_roles() && node.is_controller);
         // An excerpt says nothing about the keys that it lacks.
         let if_absent = file.is_complete().then_some("");
-        node.fill_in(|key| file.get(key).or(if_absent).map(Cow::from));
+        node.fill_in(|key| {
+            // Super users are hidden one by one, where their own text gives a secret away.
+            let is_hidden = match key {
+                AUTHORIZER_KEY => is_secret_in_file(file, key),
+                _ => has_stray_entry(file, key),
+            };
+            if is_hidden { None } else { file.get(key).or(if_absent).map(Cow::from) }
+        });
         nodes.push(node);
     }
 

@@ -444,6 +444,7 @@ impl Setting {
     pub(crate) fn is_secret_on_broker(&self) -> bool {
         let Some(value) = &self.value else { return false };
         match self.source {
+            _ if self.has_stray_entry => true,
             ConfigSource::Default => false,
             ConfigSource::File => secrets::is_secret_property(&self.key, value),
             _ => secrets::is_secret_static_config(&self.key, value),

@@ -3,7 +3,7 @@
 use super::BrokerConfigs;
 use crate::image::{Broker, ConfigResource, Image};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
+use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_in_file};
 use crate::log::ServerProperties;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -77,7 +77,7 @@ pub(crate) fn configured_listeners(
 /// `None` if the value is unknown, or must not be quoted.
 fn visible_list<'a>(file: &'a ServerProperties, key: &str) -> Option<Vec<&'a str>> {
     let value = file.get(key)?;
-    if is_masked_or_from_provider(Some(value)) || is_secret_property(key, value) {
+    if is_masked_or_from_provider(Some(value)) || is_secret_in_file(file, key) {
         return None;
     }
     file.get_list(key)

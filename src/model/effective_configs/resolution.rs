@@ -8,7 +8,7 @@ use crate::image::{ConfigResource, Image, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope, Type};
 use crate::kafka::releases::ReleaseRange;
-use crate::kafka::secrets::{is_hidden_value, is_masked_value};
+use crate::kafka::secrets::{has_stray_entry, is_hidden_value, is_masked_value};
 use crate::log::ServerProperties;
 use crate::model::nodes::{NodeHistory, possible_releases};
 use crate::source::RecordRef;
@@ -63,6 +63,8 @@ pub struct Setting {
     pub value: Option<String>,
     /// The record that set the value, if any.
     pub record: Option<RecordRef>,
+    /// Whether its file shows that a secret may be joined to the value.
+    pub(crate) has_stray_entry: bool,
 }
 
 impl Setting {
@@ -82,7 +84,7 @@ impl Setting {
         value: Option<String>,
         record: Option<RecordRef>,
     ) -> Self {
-        Self { source, key: key.to_owned(), value, record }
+        Self { source, key: key.to_owned(), value, record, has_stray_entry: false }
     }
 
     /// A static config from a broker's registration.
@@ -499,7 +501,8 @@ pub(super) fn static_setting(
     };
     let file = file?;
     let value = file.get(key).or_else(|| file.get(other_name))?;
-    Some(Setting::new(ConfigSource::File, key, Some(value.to_owned()), None))
+    let setting = Setting::new(ConfigSource::File, key, Some(value.to_owned()), None);
+    Some(Setting { has_stray_entry: has_stray_entry(file, key), ..setting })
 }
 
 /// The broker configs that give a topic config its default, highest precedence first.

@@ -290,7 +290,7 @@ fn value_and_is_secret<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, bool)> 
         Id::StaticConfig(_, key) => {
             if let ObjectData::ConfigFile(file) = object.data() {
                 let value = file.get(key)?;
-                return Some((value.into(), secrets::is_secret_property(key, value)));
+                return Some((value.into(), secrets::is_secret_in_file(file, key)));
             }
             let ObjectData::Broker(broker) = object.data() else { return None };
             let value = object.records().static_configs(broker)?.get(key)??;

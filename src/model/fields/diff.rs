@@ -27,6 +27,11 @@ impl FieldChange {
     pub(crate) fn has_no_values(&self) -> bool {
         [&self.before, &self.after].into_iter().flatten().all(Value::is_empty)
     }
+
+    /// Whether it has a text on both sides, and a masked bundle lacks one of them.
+    pub(crate) fn has_masked_value(&self) -> bool {
+        is_either_masked(&self.before, &self.after)
+    }
 }
 
 /// The fields that differ between two states of an object; all of them when it is in one state

@@ -37,9 +37,10 @@ impl<'a> KnownImage<'a> {
         Ok(None)
     }
 
-    /// How often the log has changed a masked secret after an offset. `record` has set it last.
-    pub(crate) fn count_masked_changes(self, after: Offset, record: RecordRef) -> usize {
-        self.image.log().count_secret_changes(after, record)
+    /// How often the log has changed a masked secret after an offset, if it may be the same again.
+    /// `record` has set it last.
+    pub(crate) fn count_undoable_changes(self, after: Offset, record: RecordRef) -> Option<usize> {
+        self.image.log().count_undoable_secret_changes(after, record)
     }
 
     pub(crate) fn has_elr(self) -> Known<bool> {

@@ -9,7 +9,7 @@ use crate::kafka::configs::checks::{Check, Mistake, MistakeCertainty, Settings};
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::levels;
 use crate::kafka::releases::{NEWEST_RELEASE, Release};
-use crate::kafka::secrets::{REDACTED, is_secret_property, is_secret_static_config};
+use crate::kafka::secrets::{REDACTED, is_secret_in_file, is_secret_static_config};
 use crate::log::ServerProperties;
 use crate::model::effective_configs::BrokerConfigs;
 use serde::Serialize;
@@ -81,9 +81,11 @@ impl ConfigProblem {
         }
     }
 
-    fn redact_secret(&mut self) {
-        let is_secret = match self.file {
-            Some(_) => is_secret_property(&self.key, &self.value),
+    fn redact_secret(&mut self, files: &[ServerProperties]) {
+        let is_secret = match &self.file {
+            Some(path) => files.iter().any(|file| {
+                file.path.to_string_lossy() == **path && is_secret_in_file(file, &self.key)
+            }),
             None => is_secret_static_config(&self.key, &self.value),
         };
         if is_secret && !self.is_about_whole_file {
@@ -183,7 +185,7 @@ impl StaticConfigCheck {
 
         if !request.reveals_secrets {
             for problem in check.refused.iter_mut().chain(&mut check.removed) {
-                problem.redact_secret();
+                problem.redact_secret(files);
             }
         }
         check

@@ -43,12 +43,14 @@ pub(crate) struct ByteField<'a> {
 }
 
 /// The fields of a batch header; empty for magic 0 and 1.
-pub(crate) fn header_fields<'a>(batch: &Batch<'a>) -> Vec<ByteField<'a>> {
+pub(crate) fn header_fields<'a>(batch: &Batch<'a>, reveal: bool) -> Vec<ByteField<'a>> {
     if batch.header.magic < 2 {
         return Vec::new();
     }
     let to_field = |&(path, start, length): &(&str, usize, usize)| {
-        let unredacted_bytes = batch.bytes().get(start..start + length);
+        let is_hidden = path == "crc" && redaction::shown_crc(batch, reveal).is_none();
+        let unredacted_bytes =
+            if is_hidden { None } else { batch.bytes().get(start..start + length) };
         let number = unredacted_bytes.unwrap_or_default().iter().enumerate();
         // All fields are signed except the CRC.
         let value = number.fold(0i64, |sum, (n, byte)| match n {
@@ -60,7 +62,7 @@ pub(crate) fn header_fields<'a>(batch: &Batch<'a>) -> Vec<ByteField<'a>> {
             position: batch.position().0 + start as u64,
             length,
             unredacted_bytes,
-            value_text: value.to_string(),
+            value_text: if is_hidden { String::new() } else { value.to_string() },
             has_children: false,
         }
     };

@@ -4,6 +4,7 @@
 //! unknown records and tags, leftover bytes, keys and headers.
 
 use crate::kafka::secrets;
+use crate::log::Batch;
 use crate::record::Frame;
 use crate::record::dynamic;
 use crate::record::json::RedactFn;
@@ -12,6 +13,20 @@ use crate::record::schema::Schemas;
 pub(crate) use secrets::{
     REDACTED, field_value, redacts_supplied_schema_value, should_redact_field,
 };
+
+/// The stored CRC of a batch, unless it is hidden. The computed one is hidden along with it.
+pub(crate) fn shown_crc(batch: &Batch<'_>, reveal: bool) -> Option<u32> {
+    (reveal || secrets::may_show_checksum(batch)).then_some(batch.header.crc)
+}
+
+/// If damage has lowered the magic, a byte of the real CRC is read as the attributes.
+pub(crate) fn without_misread_crc<'a>(batch: &Batch<'a>, reveal: bool) -> Batch<'a> {
+    let mut batch = *batch;
+    if !reveal && batch.header.magic < 2 && !batch.has_valid_crc() {
+        batch.header.attributes = 0;
+    }
+    batch
+}
 
 /// The redaction callback for a built-in record type, or `None` if nothing needs redacting.
 pub(crate) fn redactor(reveal: bool, api_key: i16) -> Option<RedactFn> {

@@ -77,9 +77,16 @@ pub(super) fn to_html(inputs: &ClusterReport<'_>, report: &Report<'_>) -> Markup
 
 fn file_row(path: &Path, log: &Log, shows_checksum: bool) -> Markup {
     let (size, hash) = size_and_sha256(path, log, shows_checksum).unzip();
+    // How well an archive compresses depends on the secrets in it.
+    let is_archive = log.storage().archive().is_some_and(|archive| **archive.path() == *path);
+    let size = match size {
+        _ if is_archive && !shows_checksum && !log.is_masked() => String::new(),
+        Some(size) => Thousands(size).to_string(),
+        None => "unknown".to_owned(),
+    };
     html! { tr.file {
         td { (text_to_html(&path.file_name().unwrap_or_default().to_string_lossy())) }
-        td.number { @if let Some(size) = size { (Thousands(size)) } @else { "unknown" } }
+        td.number { (size) }
         @if shows_checksum {
             td.hash { (hash.flatten().as_deref().unwrap_or("could not be read")) }
         }

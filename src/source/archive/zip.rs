@@ -176,10 +176,8 @@ impl DataLocation {
     pub(super) fn describe_crc_mismatch(&self, bytes: &[u8]) -> Option<String> {
         let mut crc = Crc::new();
         crc.update(bytes);
-        let stored = self.expected_crc;
-        let computed = crc.sum();
-        (computed != stored)
-            .then(|| format!("its CRC in the zip is {stored}, but the computed CRC is {computed}"))
+        // Either CRC would confirm a guess at a password in the file.
+        (crc.sum() != self.expected_crc).then(|| "it does not match its CRC in the zip".to_owned())
     }
 }
 

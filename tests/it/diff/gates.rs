@@ -221,8 +221,16 @@ fn masked_password_that_was_set_twice_may_be_the_same() {
     let case = Case::new("changed-back");
     case.expect(0, "bundle ./configs --out ./a.tgz -q");
     case.expect(0, "bundle ./changed-back --out ./b.tgz -q");
-    let ran = case.expect(1, "diff ./a.tgz ./b.tgz --only settings");
-    assert!(ran.out.contains("was set 2 times, and may be the same again"), "{}", ran.out);
+    for paths in ["./a.tgz ./b.tgz", "./b.tgz ./a.tgz"] {
+        let ran = case.expect(2, &format!("diff {paths} --only settings"));
+        assert!(ran.out.contains("was set 2 times, and may be the same again"), "{}", ran.out);
+        assert!(!(ran.out + &ran.err).contains("server.properties"));
+    }
+    let ran = case.expect(2, "diff ./a.tgz ./b.tgz --only settings -o json");
+    assert!(serde_json::from_str::<serde_json::Value>(&ran.out).unwrap()["differs"].is_null());
+    case.expect(2, "diff ./a.tgz ./b.tgz --fail-on secret-changed");
+    case.expect(0, "diff ./a.tgz ./b.tgz --fail-on topic-removed");
+    case.expect(0, "diff ./a.tgz ./b.tgz --only settings --ignore secret-changed");
     case.expect(0, "diff ./configs ./changed-back --only settings");
 }
 

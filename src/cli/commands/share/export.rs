@@ -1,6 +1,6 @@
 //! `export`: tables of many clusters in one directory, for DuckDB, Spark or Trino.
 
-use super::{admit_output, assess_redacting_crcs};
+use super::{admit_output, assess_with_history};
 use crate::answers::share;
 use crate::base::answer::Doubt;
 use crate::base::error::{Error, ErrorKind, Location};
@@ -80,7 +80,7 @@ pub(crate) fn run(args: &ExportArgs, ctx: &Context, console: &mut Console<'_>) -
              table",
         ));
     }
-    let assessed = ctx.leak_if_exiting(assess_redacting_crcs(&args.paths, ctx)?);
+    let assessed = ctx.leak_if_exiting(assess_with_history(&args.paths, ctx)?);
     admit_output(&args.out, &args.paths, &assessed, ctx)?;
     if assessed.clusters.len() > 1
         && (args.cluster_name.is_some() || !ctx.server_properties.is_empty())

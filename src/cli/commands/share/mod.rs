@@ -5,7 +5,6 @@ pub(crate) mod export;
 pub(crate) mod report;
 
 use super::check::{AssessedClusters, assess_paths};
-use crate::base::problem::Code;
 use crate::cli::context::Context;
 use crate::cli::exit_status::Failure;
 use crate::cli::output::guard::{admit, output_guard};
@@ -13,20 +12,11 @@ use crate::diagnosis::DiagnoseOptions;
 use crate::image::Needs;
 use std::path::{Path, PathBuf};
 
-/// Judges the paths, and drops the CRCs of damaged batches: they would confirm a guessed password.
-fn assess_redacting_crcs(paths: &[PathBuf], ctx: &Context) -> Result<AssessedClusters, Failure> {
+/// Judges the paths, with the history of all their copies.
+fn assess_with_history(paths: &[PathBuf], ctx: &Context) -> Result<AssessedClusters, Failure> {
     let mut input = ctx.request(Needs::Everything);
     input.series = Some(ctx.catalog(paths, &input));
-    let mut assessed = assess_paths(paths, &DiagnoseOptions::default(), &input, ctx)?;
-    let causes =
-        assessed.clusters.iter_mut().flat_map(|assessment| &mut assessment.diagnosis.causes);
-    let problems =
-        causes.flat_map(|cause| std::iter::once(&mut cause.problem).chain(&mut cause.symptoms));
-    for problem in problems.filter(|problem| problem.code == Code::CrcMismatch) {
-        problem.expected = None;
-        problem.found = None;
-    }
-    Ok(assessed)
+    assess_paths(paths, &DiagnoseOptions::default(), &input, ctx)
 }
 
 /// Fails if `out` would change the `given` files, or anything that was assessed.

@@ -1,6 +1,6 @@
 //! `report`: one HTML page for somebody who will never run the tool.
 
-use super::{admit_output, assess_redacting_crcs};
+use super::{admit_output, assess_with_history};
 use crate::answers::share;
 use crate::base::answer::Answer;
 use crate::base::sort::sort_by_key;
@@ -54,7 +54,7 @@ pub(crate) struct ReportArgs {
 }
 
 pub(crate) fn run(args: &ReportArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
-    let assessed = ctx.leak_if_exiting(assess_redacting_crcs(&args.paths, ctx)?);
+    let assessed = ctx.leak_if_exiting(assess_with_history(&args.paths, ctx)?);
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
     let Some(first) = assessed.clusters.first() else { return Ok(Answer::error()) };
     let mut answer = share::of_report(&assessed.clusters, &assessed.read_errors);

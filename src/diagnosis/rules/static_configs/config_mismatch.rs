@@ -3,7 +3,7 @@ use crate::diagnosis::cross_node::config_conflicts::{Conflict, find_conflicts};
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::configs::{ALLOW_EVERYONE_KEY, ConfigReader, SUPER_USERS_KEY, reader_of};
 use crate::kafka::releases::Release;
-use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
+use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_in_file};
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::effective_configs::{ConfigValue, MisplacedConfig, setting_name};
 use crate::model::nodes::quorum_routes::QuorumRoutes;
@@ -199,7 +199,7 @@ fn check_inter_broker_listener(context: &Context<'_>, violations: &mut Violation
     const KEY: &str = "inter.broker.listener.name";
     for (id, file) in context.configs_by_node().filter(|(_, file)| file.is_broker()) {
         let Some(listener) = file.get(KEY).map(str::trim_ascii) else { continue };
-        if is_masked_or_from_provider(Some(listener)) || is_secret_property(KEY, listener) {
+        if is_masked_or_from_provider(Some(listener)) || is_secret_in_file(file, KEY) {
             continue;
         }
 

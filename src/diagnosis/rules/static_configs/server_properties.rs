@@ -10,7 +10,7 @@ use crate::kafka::configs::checks::{
 use crate::kafka::configs::{BOOTSTRAP_SERVERS_KEY, SUPER_USERS_KEY};
 use crate::kafka::hosts::is_loopback;
 use crate::kafka::releases::Release;
-use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property, redact_free_text};
+use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_in_file, redact_free_path};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties, file_name};
 use crate::model::nodes::quorum_routes::voter_set::{
     find_renamed_hosts, find_unserved_endpoint, is_unreachable, lacks_static_voters,
@@ -348,7 +348,7 @@ fn check_missing_static_voters(
 fn find_voter_address(context: &Context<'_>, voter: i32) -> Option<String> {
     let label = voter.to_string();
     for file in context.node_configs {
-        if file.get(STATIC_VOTERS_KEY).is_some_and(|it| is_secret_property(STATIC_VOTERS_KEY, it)) {
+        if is_secret_in_file(file, STATIC_VOTERS_KEY) {
             continue;
         }
         for (id, host, port) in file.addresses(STATIC_VOTERS_KEY) {
@@ -551,8 +551,8 @@ fn check_metadata_dir(context: &Context<'_>, file: &ServerProperties) -> Option<
         .into_iter()
         .max_by_key(|dir| matched(dir))
         .filter(|dir| matched(dir) > matched(configured))?;
-    let configured = redact_free_text(configured);
-    let actual = redact_free_text(actual);
+    let configured = redact_free_path(file, configured);
+    let actual = redact_free_path(file, actual);
     let fault = format!("the metadata log is in {actual}, but the file expects it in {configured}");
     Some(
         Misconfiguration::new(

@@ -4,7 +4,7 @@ use crate::kafka::configs::{
     CorrectedLine, DangerousConfig, Type, WrongKey, definition, find_wrong_key,
     inheriting_topic_configs,
 };
-use crate::kafka::secrets::{is_masked_value, is_secret_property, is_setting};
+use crate::kafka::secrets::{is_masked_value, is_secret_in_file, is_setting};
 use crate::log::ServerProperties;
 use crate::log::java_text::{BYTE_ORDER_MARK, as_typed, is_invisible};
 use crate::model::effective_configs::{NO_NODE, scale, unit_factor};
@@ -178,7 +178,7 @@ fn find_remedy<'a>(
     if let Some(other) = find_overriding_key(file, &name) {
         let meant = scale(new_value.trim_ascii(), unit_factor(&name, other));
         let actual = file.get(other).unwrap_or_default().trim_ascii();
-        let is_hidden = is_secret_property(key, value) || is_masked_value(value);
+        let is_hidden = is_secret_in_file(file, key) || is_masked_value(value);
         if is_hidden || meant.eq_ignore_ascii_case(actual) {
             return Remedy::AlreadySet;
         }

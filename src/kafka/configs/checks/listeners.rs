@@ -2,7 +2,7 @@
 
 use super::{
     ADVERTISED, CONTROLLER_NAMES, Check, Checker, LISTENERS, MistakeCertainty, PROTOCOL_MAP, Roles,
-    quote, values,
+    values,
 };
 use crate::base::text::join_and;
 use crate::kafka::configs::{Scope, exact_definition};
@@ -159,7 +159,7 @@ fn parse_controller_names(checker: &mut Checker<'_>, roles: Roles) -> Option<Vec
         checker.refuse(Check::ControllerNames, CONTROLLER_NAMES, fault, fix);
         return None;
     }
-    Some(names.into_iter().map(str::to_owned).collect())
+    Some(names.into_iter().map(|name| checker.quote(CONTROLLER_NAMES, name)).collect())
 }
 
 fn parse_inter_broker_name(checker: &mut Checker<'_>) -> Option<String> {
@@ -179,7 +179,8 @@ fn parse_inter_broker_name(checker: &mut Checker<'_>) -> Option<String> {
         let fix = format!("set {INTER_BROKER_NAME} to one name, without quotes or comments");
         checker.refuse(Check::InterBrokerListener, INTER_BROKER_NAME, fault, fix);
     }
-    Some(endpoint?.name)
+    let quoted = checker.quote(INTER_BROKER_NAME, name);
+    endpoint.map(|endpoint| if quoted == name { endpoint.name } else { quoted })
 }
 
 fn parse_protocol_map(
@@ -256,7 +257,7 @@ fn check_early_listeners(checker: &mut Checker<'_>, bound: &[Endpoint]) {
     let names = names_of(bound);
     for name in checker.list(KEY).unwrap_or_default() {
         if !names.contains(name) {
-            let name = quote(KEY, name);
+            let name = checker.quote(KEY, name);
             let fault = format!("{KEY} has {name}, which is not in listeners");
             let fix = format!("remove {name} from {KEY}, or write a listener's name in upper case");
             checker.refuse(Check::EarlyListener, KEY, fault, fix).identified_by(name);

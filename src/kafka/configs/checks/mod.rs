@@ -22,7 +22,7 @@ use crate::base::problem::Fingerprint;
 use crate::base::sort::sort_by_key;
 use crate::base::text::named;
 use crate::kafka::releases::{NEWEST_RELEASE, Release};
-use crate::kafka::secrets::{REDACTED, is_masked_or_from_provider, mask_property};
+use crate::kafka::secrets::{REDACTED, is_masked_or_from_provider, is_stray_entry, mask_property};
 use crate::log::ServerProperties;
 use itertools::Itertools as _;
 use std::cmp::Reverse;
@@ -308,6 +308,16 @@ impl<'a> Checker<'a> {
         Some(if self.is_at_least(4, 2) { entries.unique().collect() } else { entries.collect() })
     }
 
+    /// An entry of the value of `key`, or a placeholder if it could be a secret.
+    fn quote(&self, key: &str, entry: &str) -> String {
+        let file = self.settings.file;
+        let is_stray = file.is_some_and(|file| is_stray_entry(file, key, |it| it == entry));
+        match mask_property(key, entry) {
+            Some(masked) if !is_stray => masked,
+            _ => REDACTED.to_owned(),
+        }
+    }
+
     /// Records a mistake that stops the node. If `fault` has other values than `key`, pass them to
     /// [`Mistake::identified_by`].
     #[track_caller]
@@ -343,9 +353,4 @@ impl<'a> Checker<'a> {
         });
         &mut self.mistakes[index]
     }
-}
-
-/// A part of the value of `key`, or a placeholder if it could be a secret.
-fn quote(key: &str, text: &str) -> String {
-    mask_property(key, text).unwrap_or_else(|| REDACTED.to_owned())
 }

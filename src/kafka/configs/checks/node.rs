@@ -1,6 +1,6 @@
 //! The node itself: its roles, its ID, its directories, and what is left from ZooKeeper mode.
 
-use super::{Check, Checker, ROLES, Roles, quote};
+use super::{Check, Checker, ROLES, Roles};
 use itertools::Itertools as _;
 
 const NODE_ID: &str = "node.id";
@@ -100,7 +100,7 @@ fn check_cordoned_dirs(checker: &mut Checker<'_>, dirs_key: &str, dirs: &[&str])
         return;
     }
     if let Some(other) = cordoned.iter().find(|dir| !dirs.contains(dir)) {
-        let fault = format!("{KEY} has {}, which is not in {dirs_key}", quote(KEY, other));
+        let fault = format!("{KEY} has {}, which is not in {dirs_key}", checker.quote(KEY, other));
         let fix = format!("set {KEY} to entries of {dirs_key}, or to * alone");
         checker.refuse(Check::CordonedDirs, KEY, fault, fix).identified_by((other, dirs_key));
     }

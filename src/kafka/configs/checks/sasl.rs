@@ -1,7 +1,7 @@
 //! SASL: whether the nodes use mechanisms that they also accept, and have a login for each.
 
 use super::listeners::Listeners;
-use super::{Check, Checker, MistakeCertainty, PROTOCOL_MAP, Roles, quote};
+use super::{Check, Checker, MistakeCertainty, PROTOCOL_MAP, Roles};
 use regex::Regex;
 use std::sync::LazyLock;
 
@@ -120,7 +120,7 @@ fn check_is_enabled(
         return true;
     }
 
-    let shown = quote(key, mechanism);
+    let shown = checker.quote(key, mechanism);
     let is_default = checker.is_unset(key);
     let origin = if is_default { " by default" } else { "" };
     let fault = format!("{key} is {shown}{origin}, which is not in {enabled_key}");
@@ -128,7 +128,7 @@ fn check_is_enabled(
         Some(first) if !checker.is_unset(&enabled_key) => {
             format!(
                 "enable {shown}, or set {key}={} if the other nodes use that",
-                quote(ENABLED, first)
+                checker.quote(ENABLED, first)
             )
         }
         _ => format!("add {shown} to {enabled_key}"),
@@ -148,7 +148,7 @@ fn check_login(
 ) {
     let prefix = format!("listener.name.{}", listener.to_lowercase());
     let key = format!("{prefix}.{}.sasl.jaas.config", mechanism.to_lowercase());
-    let shown = quote(ENABLED, mechanism);
+    let shown = checker.quote(ENABLED, mechanism);
     let usage = format!("listener {listener} uses SASL ({PROTOCOL_MAP}) with {shown} ({source})");
 
     if checker.is_set(&key) {

@@ -310,14 +310,25 @@ impl Log {
         }
     }
 
-    /// How many records after an offset, up to `record`, are known to change what it sets.
-    pub(crate) fn count_secret_changes(&self, after: Offset, record: RecordRef) -> usize {
-        let Some(origin) = self.origin(record) else { return 0 };
-        let Some(record) = self.record(record) else { return 0 };
-        let Effect::Sets(key, _) = Effect::of(&record) else { return 0 };
-        let offsets_by_key: &HashMap<Key<'_>, _> = &self.secret_changes().offsets_by_key;
-        let offsets = offsets_by_key.get(&key).into_iter().flatten();
-        offsets.filter(|offset| after < **offset && **offset <= origin.offset).count()
+    /// How many records after an offset, up to `record`, change what it sets. `None` unless one of
+    /// them may have undone the others.
+    pub(crate) fn count_undoable_secret_changes(
+        &self,
+        after: Offset,
+        record: RecordRef,
+    ) -> Option<usize> {
+        let last = self.origin(record)?.offset;
+        let Effect::Sets(key, _) = Effect::of(&self.record(record)?) else { return None };
+        let all = self.secret_changes();
+        let offsets_by_key: &HashMap<Key<'_>, _> = &all.offsets_by_key;
+        let offsets = offsets_by_key.get(&key)?.iter().filter(|it| after < **it && **it <= last);
+        let changes: Vec<_> =
+            offsets.map(|offset| all.at(*offset).unwrap_or(SecretChange::SET_AGAIN)).collect();
+
+        // What has changed exactly once differs, whatever has happened to the rest.
+        let salt_count = changes.iter().filter(|change| change.salt).count();
+        let value_count = changes.iter().filter(|change| change.value).count();
+        (changes.len() > 1 && salt_count != 1 && value_count != 1).then_some(changes.len())
     }
 
     /// How the credential or config that `record` sets differs from its version at offset `after`.

@@ -11,6 +11,8 @@ pub(crate) struct Property {
     pub value: String,
     /// The value with its escapes, one character for each byte.
     pub written_value: String,
+    /// The same in the lines that backslashes have joined. Empty if it is on one line.
+    pub written_lines: Vec<String>,
 }
 
 /// Parses properties, with comments, escapes, backslash continuations, and `=`, `:` or white space
@@ -23,6 +25,7 @@ pub(crate) fn parse_properties(bytes: &[u8]) -> Result<Vec<Property>, String> {
     let text: String = bytes.iter().copied().map(char::from).collect();
     let mut properties = Vec::new();
     let mut joined = String::new();
+    let mut line_ends = Vec::new();
     let mut first_line = 0;
 
     // The empty line ends a continuation at the end of the file.
@@ -39,22 +42,38 @@ pub(crate) fn parse_properties(bytes: &[u8]) -> Result<Vec<Property>, String> {
         let backslash_count = line.chars().rev().take_while(|c| *c == '\\').count();
         if backslash_count & 1 == 1 {
             joined.pop();
+            line_ends.push(joined.len());
             continue;
         }
 
-        let property = parse_property(&joined, first_line);
+        let property = parse_property(&joined, first_line, &line_ends);
         properties.push(property.ok_or_else(|| describe_bad_escape(first_line))?);
         joined.clear();
+        line_ends.clear();
     }
     Ok(properties)
 }
 
-fn parse_property(text: &str, line: usize) -> Option<Property> {
+/// `line_ends` has the positions in `text` at which a backslash has joined the next line.
+fn parse_property(text: &str, line: usize, line_ends: &[usize]) -> Option<Property> {
     let (key, rest) = unescape_until(text, |c| c == '=' || c == ':' || WHITESPACE.contains(&c))?;
     let rest = rest.trim_start_matches(WHITESPACE);
     let rest = rest.strip_prefix(['=', ':']).unwrap_or(rest).trim_start_matches(WHITESPACE);
     let (value, _) = unescape_until(rest, |_| false)?;
-    Some(Property { line, key, value, written_value: rest.to_owned() })
+
+    let mut written_lines = Vec::new();
+    let mut start = text.len().saturating_sub(rest.len());
+    for &end in line_ends {
+        // The others are before the value.
+        if end >= start {
+            written_lines.push(text.get(start..end)?.to_owned());
+            start = end;
+        }
+    }
+    if !written_lines.is_empty() {
+        written_lines.push(text.get(start..)?.to_owned());
+    }
+    Some(Property { line, key, value, written_value: rest.to_owned(), written_lines })
 }
 
 /// It has no backslash, which would be escaped when it is printed.

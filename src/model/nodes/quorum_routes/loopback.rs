@@ -4,7 +4,7 @@ use super::address_book::{Listeners, MAX_LOGGED_ADDRESSES, normalize};
 use super::{QuorumRoutes, bootstrap_key, controller_listener_names, is_set};
 use crate::kafka::configs::BOOTSTRAP_SERVERS_KEY;
 use crate::kafka::hosts::{is_loopback, is_wildcard, may_be_same_host};
-use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
+use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_in_file};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
@@ -160,7 +160,7 @@ fn has_loopback_listener(file: &ServerProperties, key: &str) -> bool {
 
 /// Whether `key` has loopback for a listener. `None` if it lacks that listener, or is secret.
 fn is_on_loopback(file: &ServerProperties, key: &str, listener: &str) -> Option<bool> {
-    if is_secret_property(key, file.get(key)?) {
+    if is_secret_in_file(file, key) {
         return None;
     }
 

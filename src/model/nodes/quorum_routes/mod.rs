@@ -18,7 +18,7 @@ pub(crate) use protocols::ProtocolConflict;
 use crate::image::{Image, Voter};
 use crate::kafka::configs::{BOOTSTRAP_SERVERS_KEY, CONTROLLER_NAMES_KEY, PROTOCOL_MAP_KEY};
 use crate::kafka::hosts::is_loopback;
-use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_property};
+use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_in_file};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use address_book::AddressBook;
 use itertools::Itertools as _;
@@ -342,7 +342,7 @@ impl<'a> QuorumRoutes<'a> {
         let is_static = key == STATIC_VOTERS_KEY && self.image.quorum().voters().is_none();
         let mut list = AddressList { key, is_static, routes: Vec::new(), is_complete: false };
         let Some(text) = file.get(key) else { return list };
-        if is_masked_or_from_provider(Some(text)) || is_secret_property(key, text) {
+        if is_masked_or_from_provider(Some(text)) || is_secret_in_file(file, key) {
             return list;
         }
 
@@ -374,7 +374,7 @@ impl<'a> QuorumRoutes<'a> {
 /// Never empty. `None` if they are missing or hidden.
 fn controller_listener_names(file: &ServerProperties) -> Option<Vec<&str>> {
     let text = file.get(CONTROLLER_NAMES_KEY)?;
-    if is_masked_or_from_provider(Some(text)) || is_secret_property(CONTROLLER_NAMES_KEY, text) {
+    if is_masked_or_from_provider(Some(text)) || is_secret_in_file(file, CONTROLLER_NAMES_KEY) {
         return None;
     }
     file.get_list(CONTROLLER_NAMES_KEY).filter(|names| !names.is_empty())

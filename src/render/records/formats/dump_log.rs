@@ -187,7 +187,9 @@ impl RecordFormatter for DumpLogFormatter {
     }
 
     fn begin_batch(&mut self, batch: &Batch<'_>, out: &mut String) {
+        let batch = &redaction::without_misread_crc(batch, self.reveal);
         let header = &batch.header;
+        let crc = redaction::shown_crc(batch, self.reveal);
         if header.magic < 2 {
             // Kafka: the offset of a compressed message is that of its last record.
             out.push_str(&format!("offset: {}", header.base_offset));
@@ -220,7 +222,7 @@ impl RecordFormatter for DumpLogFormatter {
             header.length,
             header.magic,
             header.codec(),
-            header.crc,
+            crc.map_or_else(|| redaction::REDACTED.to_owned(), |crc| crc.to_string()),
             batch.has_valid_crc(),
         ));
         if matches!(header.codec(), Codec::Unknown(_)) {

@@ -11,8 +11,13 @@ use std::fmt::Write as _;
 
 const BYTES_PER_LINE: usize = 12;
 
-pub(super) fn write_batch_header(batch: &Batch<'_>, paint: Colorizer, out: &mut String) {
-    header_fields(batch).iter().for_each(|field| write_line(field, paint, out));
+pub(super) fn write_batch_header(
+    batch: &Batch<'_>,
+    reveal: bool,
+    paint: Colorizer,
+    out: &mut String,
+) {
+    header_fields(batch, reveal).iter().for_each(|field| write_line(field, paint, out));
 }
 
 pub(super) fn write_record(

@@ -42,8 +42,9 @@ impl RecordFormatter for JsonlFormatter {
     }
 
     fn begin_batch(&mut self, batch: &Batch<'_>, out: &mut String) {
-        let header = &batch.header;
-        let is_crc_wrong = !batch.has_valid_crc();
+        let header = redaction::without_misread_crc(batch, self.reveal).header;
+        let crc = redaction::shown_crc(batch, self.reveal);
+        let shows_computed_crc = crc.is_some() && !batch.has_valid_crc();
         out.add("{\"kind\":\"batch\",\"file\":")
             .add(&self.file_path_json)
             .add(",\"position\":")
@@ -74,9 +75,9 @@ impl RecordFormatter for JsonlFormatter {
             header.producer_id,
             header.producer_epoch,
             header.base_sequence,
-            header.crc,
-            !is_crc_wrong,
-            or_null(is_crc_wrong.then(|| batch.computed_crc())),
+            or_null(crc),
+            batch.has_valid_crc(),
+            or_null(shows_computed_crc.then(|| batch.computed_crc())),
             batch.is_trusted(),
             batch.may_be_applied(),
         ));

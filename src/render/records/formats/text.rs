@@ -10,7 +10,7 @@ use crate::log::{Batch, Divergence, LogFile, RecordError, TimestampType, file_na
 use crate::record::{MetadataRecord, ParsedRecord};
 use crate::render::Tone;
 use crate::render::formats::color::Colorizer;
-use crate::render::records::{RecordContent, RecordContext, RecordLine};
+use crate::render::records::{RecordContent, RecordContext, RecordLine, redaction};
 use std::fmt::{self, Write as _};
 
 pub(crate) struct TextFormatter {
@@ -80,7 +80,7 @@ impl TextFormatter {
     }
 
     fn batch_line(&self, batch: &Batch<'_>) -> String {
-        let header = &batch.header;
+        let header = redaction::without_misread_crc(batch, self.reveal).header;
         let name = file_name(&batch.file.path);
         let mut line = self
             .paint
@@ -126,8 +126,10 @@ impl TextFormatter {
             add(format_args!("{}", self.paint.colorize(Tone::Error, text)));
         }
         if !batch.has_valid_crc() {
-            let text =
-                format!("CRC wrong! stored {}, computed {}", header.crc, batch.computed_crc());
+            let text = match redaction::shown_crc(batch, self.reveal) {
+                Some(crc) => format!("CRC wrong! stored {crc}, computed {}", batch.computed_crc()),
+                None => "CRC wrong!".to_owned(),
+            };
             add(format_args!("{}", self.paint.colorize(Tone::Error, text)));
         }
         if batch.is_truncated() {
@@ -157,7 +159,7 @@ impl RecordFormatter for TextFormatter {
         self.flush_noops(out);
         out.add(&line).add("\n");
         if self.shows_raw_bytes {
-            hex_dump::write_batch_header(batch, self.paint, out);
+            hex_dump::write_batch_header(batch, self.reveal, self.paint, out);
         }
     }
 

@@ -56,21 +56,21 @@ pub(super) fn write_server_properties(path: &Path) {
 const SKIPPED_SWITCHES: [&str; 2] = ["follow", "yes"];
 
 /// What the arguments of a command are filled in with.
-struct Inputs {
-    node: PathBuf,
+pub(super) struct Inputs {
+    pub node: PathBuf,
     /// For commands that take several paths.
-    cluster: PathBuf,
+    pub cluster: PathBuf,
     /// The other side of a comparison.
-    without_secrets: PathBuf,
-    server_properties: PathBuf,
-    plan: PathBuf,
-    out: PathBuf,
+    pub without_secrets: PathBuf,
+    pub server_properties: PathBuf,
+    pub plan: PathBuf,
+    pub out: PathBuf,
 }
 
 /// Each way to give an argument, as the words to add.
 type Choices = Vec<Vec<String>>;
 
-fn choices(all: &[&[&str]]) -> Choices {
+pub(super) fn choices(all: &[&[&str]]) -> Choices {
     all.iter().map(|args| args.iter().map(ToString::to_string).collect()).collect()
 }
 
@@ -120,7 +120,7 @@ impl Inputs {
         }
     }
 
-    fn command_lines(&self, command: &Command) -> Vec<Vec<String>> {
+    pub(super) fn command_lines(&self, command: &Command) -> Vec<Vec<String>> {
         let mut switches = choices(&[&[]]);
         let mut options = Vec::new();
         let mut positionals = Vec::new();
@@ -144,7 +144,7 @@ impl Inputs {
     }
 
     /// Returns what a command prints and writes, and apart from that its stderr.
-    fn run(&self, line: &[String]) -> (String, String) {
+    pub(super) fn run(&self, line: &[String]) -> (String, String) {
         fs::create_dir(&self.out).unwrap();
         let ran = kraftlens(line);
 
@@ -218,9 +218,14 @@ fn decoded(path: &Path) -> String {
         return rows.into_iter().map(Result::unwrap).join("\n");
     }
     if bytes.starts_with(b"\x1f\x8b") {
-        let mut tar = Vec::new();
-        flate2::read::MultiGzDecoder::new(&*bytes).read_to_end(&mut tar).unwrap();
-        return String::from_utf8_lossy(&tar).into_owned();
+        let mut text = String::new();
+        let mut tar = tar::Archive::new(flate2::read::MultiGzDecoder::new(&*bytes));
+        for mut member in tar.entries().unwrap().map(Result::unwrap) {
+            let mut content = member.path_bytes().into_owned();
+            member.read_to_end(&mut content).unwrap();
+            text.extend(content.into_iter().map(char::from));
+        }
+        return text;
     }
     String::from_utf8(bytes).unwrap()
 }

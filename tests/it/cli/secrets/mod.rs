@@ -1,6 +1,9 @@
 //! Plants a canary secret in every place that is masked, and searches every output for it.
 
+mod checksums;
 mod every_output;
+mod joined_values;
+mod same_output;
 mod screens;
 mod server_logs;
 

@@ -36,23 +36,31 @@ fn open_node_with_secrets() -> (TempDir, HeadlessApp) {
     (temp, browser)
 }
 
-/// The keys that lead to a canary, of one in `n` ways.
-fn find_leaks(browser: &mut HeadlessApp, n: usize) -> Vec<String> {
+/// One in `n` ways to a screen, each with all that it shows.
+pub(super) fn visit_screens(browser: &mut HeadlessApp, n: usize) -> Vec<(String, String)> {
     let tabs = iproduct!(1..=8, ["", "<Tab>"]).map(|(tab, panel)| format!("{tab}{panel}"));
     let views = Vec::from_iter(tabs.chain(PROMPTS.map(|line| format!(":{line}<Enter>"))));
-    // Only their common start, since a column may cut off the rest.
-    let forms = encodings("canary-");
 
-    let mut leaks = Vec::new();
+    let mut screens = Vec::new();
     for (view, row, action) in sweep::sample(n, iproduct!(&views, ROWS, ACTIONS)) {
         let mut seen = browser.press(&format!("<Esc><Esc>{view}")).wait_for_screen();
         seen += &browser.press(&format!("{row}{action}")).wait_for_screen();
         seen += &browser.saved_rows().unwrap_or_default();
+        screens.push((format!("{view}{row}{action}"), seen));
+    }
+    screens
+}
 
+/// The keys that lead to a canary, of one in `n` ways.
+fn find_leaks(browser: &mut HeadlessApp, n: usize) -> Vec<String> {
+    // Only their common start, since a column may cut off the rest.
+    let forms = encodings("canary-");
+    let mut leaks = Vec::new();
+    for (keys, seen) in visit_screens(browser, n) {
         // The view of the bytes has spaces between them.
         let seen = seen.replace(' ', "");
         if forms.iter().any(|form| seen.contains(form)) {
-            leaks.push(format!("{view}{row}{action}"));
+            leaks.push(keys);
         }
     }
     leaks

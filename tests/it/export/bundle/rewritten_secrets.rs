@@ -90,6 +90,25 @@ fn secret_is_unknown_across_a_gap() {
 }
 
 #[test]
+fn credential_differs_only_if_its_salt_or_its_keys_changed_once() {
+    for (salts_and_keys, status) in [
+        (&[(1, 1), (1, 1)][..], 0),
+        (&[(1, 2), (1, 2)], 1),
+        (&[(2, 2), (2, 3)], 1),
+        (&[(1, 2), (1, 1)], 2),
+        (&[(2, 2), (1, 1)], 2),
+    ] {
+        let temp = tempfile::tempdir().unwrap();
+        let mut batches = vec![vec![credential("ann", 1, 1)]];
+        let before = masked(&write_node(&temp.path().join("before"), &batches));
+        batches.extend(salts_and_keys.iter().map(|it| vec![credential("ann", it.0, it.1)]));
+        let after = masked(&write_node(&temp.path().join("after"), &batches));
+        let ran = kraftlens(["diff", arg(&before), arg(&after)]);
+        assert_eq!(ran.status, status, "{salts_and_keys:?}: {}{}", ran.out, ran.err);
+    }
+}
+
+#[test]
 fn marks_do_not_show_that_a_password_is_shared_or_used_again() {
     let bundles = [[1, 1, 2, 1], [3, 4, 5, 6]].map(|keys| {
         let temp = tempfile::tempdir().unwrap();
