@@ -131,7 +131,10 @@ fn hash_file(files: &Storage, path: &Path) -> Result<String, Error> {
 }
 
 impl Manifest {
-    pub(crate) const VERSION: u32 = 1;
+    /// Only a bundle with padded masks needs it. A reader that lacks it would take them for other
+    /// records than those on the node.
+    pub(crate) const VERSION: u32 = 2;
+    pub(crate) const VERSION_WITHOUT_PADDING: u32 = 1;
 
     /// The key of a path in `files`. Bytes that are not UTF-8 are escaped, so that different names
     /// stay different.

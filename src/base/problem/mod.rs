@@ -117,6 +117,8 @@ pub struct Defect {
     pub caused_by: Option<CausedBy>,
     /// What sets it apart from other defects of its code.
     pub special_case: Option<DefectSpecialCase>,
+    /// Whether it is in a masked bundle, after padding that the file on the node does not have.
+    pub(crate) is_position_shifted: bool,
     /// Tells the same fault in another place. `None` if it can be in only one.
     pub(crate) fingerprint: Option<Fingerprint>,
 }
@@ -240,6 +242,7 @@ impl Defect {
             needed_level: None,
             caused_by: None,
             special_case: None,
+            is_position_shifted: false,
             fingerprint: None,
         }
     }

@@ -32,12 +32,17 @@ impl Diagnosis {
         }
 
         let segment = node.log.segments().last()?;
+        let advice = match node.log.last_unshifted_position(segment) {
+            Some(_) => "To tell which, audit the node's own files.".to_owned(),
+            None => format!(
+                "If {} has more than {} bytes on the node, copy it again.",
+                segment.path.display(),
+                segment.size
+            ),
+        };
         Some(format!(
             "The log ends before its newest snapshot, as in a copy that was cut short, or on a \
-             follower that has just fetched one. If {} has more than {} bytes on the node, copy it \
-             again.",
-            segment.path.display(),
-            segment.size
+             follower that has just fetched one. {advice}"
         ))
     }
 

@@ -20,7 +20,14 @@ impl From<Defect> for Problem {
             None if defect.code == Code::SharedDirectoryId => advise_on_shared_directory(),
             None => Vec::from_iter(advise_on_code(&defect)),
         };
-        Self { fixes, ..Self::without_advice(defect) }
+        let problem = Self { fixes, ..Self::without_advice(defect) };
+        if problem.is_position_shifted {
+            return problem.note(
+                "Masking has shifted the bytes of this file. For their positions on the node, \
+                 audit its own files.",
+            );
+        }
+        problem
     }
 }
 
@@ -52,6 +59,10 @@ fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> Option<Fix> 
         DefectSpecialCase::RenamedSnapshot => Fix::edit_files(format!(
             "{MOVE_AWAY}. It was renamed, unless the controllers' clocks differ by that much"
         )),
+        DefectSpecialCase::CutBeforeSnapshot if defect.is_position_shifted => Fix::inspect(
+            "this copy may have been cut short. Audit the node's own files, together with the \
+             other nodes, before you start it",
+        ),
         DefectSpecialCase::CutBeforeSnapshot => Fix::inspect(format!(
             "if the file on the node has more than {} bytes, copy it again. Otherwise, audit the \
              node together with the others before you start it",
@@ -96,6 +107,12 @@ fn advise_on_code(defect: &Defect) -> Option<Fix> {
         }
         // A batch begins with its offset, whose first bytes are zeros.
         Code::ZeroTail if defect.lost.as_ref()?.bytes? < size_of::<Offset>() as u64 => {
+            if defect.is_position_shifted {
+                return Some(Fix::inspect(
+                    "this is either from a crash, or from a copy that was cut short. To tell \
+                     which, audit the node's own files",
+                ));
+            }
             return Some(Fix::inspect(format!(
                 "this is either from a crash, or from a copy that was cut short. If the file on \
                  the node has more than {} bytes, copy it again. Otherwise, leave it as it is",

@@ -1,14 +1,12 @@
 //! Finds damage to the offset or the epoch of a batch. The CRC does not cover them, so the damage
 //! looks like a newer history. Another copy of the same batch shows what they were.
 
+use super::overlap::have_same_content;
 use crate::base::error::Location;
 use crate::base::problem::Code;
 use crate::evidence::{Node, NodeIndex};
 use crate::log::{Batch, FileKind};
 use std::sync::Arc;
-
-/// The bytes of baseOffset, batchLength and partitionLeaderEpoch.
-const BYTES_OUTSIDE_CRC: usize = 16;
 
 /// The first batch of a node that is out of sequence, and that another node has with the right
 /// offset and epoch. The place has the right offset.
@@ -27,20 +25,18 @@ pub(crate) fn find_damaged_header(node: NodeIndex, all_nodes: &[Arc<Node>]) -> O
             let [before, after] = [-1, 1].map(|step| log.batch(neighbor(step)?));
             let FileKind::Segment { base_offset } = batch.file.kind else { return None };
             let offset = before.map_or(base_offset, |before| before.header.next_offset());
-            let is_same = |a: &Batch<'_>, b: &Batch<'_>| {
-                a.bytes().get(BYTES_OUTSIDE_CRC..) == b.bytes().get(BYTES_OUTSIDE_CRC..)
-            };
             // If the log continued from the wrong header, the histories really differ.
             let is_followed = |intact: &Batch<'_>, after: Batch<'_>| {
                 let right = intact.log.trusted_batch_at(intact.header.next_offset());
                 let follows = after.header.base_offset == intact.header.next_offset()
                     && right.is_none_or(|right| right.header.epoch == after.header.epoch);
-                follows || right.is_some_and(|right| is_same(&right, &after))
+                follows || right.is_some_and(|right| have_same_content(&right, &after))
             };
             let has_intact = |other: &Arc<Node>| {
                 other.log.trusted_batch_at(offset).is_some_and(|intact| {
-                    intact.bytes() != batch.bytes()
-                        && is_same(&intact, &batch)
+                    (intact.header.base_offset, intact.header.epoch)
+                        != (batch.header.base_offset, batch.header.epoch)
+                        && have_same_content(&intact, &batch)
                         && after.is_none_or(|after| is_followed(&intact, after))
                         && !batches_at_discontinuities(other).contains(&intact.index)
                 })

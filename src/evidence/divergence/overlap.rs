@@ -93,7 +93,10 @@ pub fn overlap(left: &Log, right: &Log) -> LogOverlap {
                 let last =
                     left.segments_end().min(right.segments_end()).unwrap_or_default().plus(-1);
                 let batches = left.trusted_batch_at(last).zip(right.trusted_batch_at(last));
-                overlap.has_same_tail = batches.is_some_and(|(x, y)| x.bytes() == y.bytes());
+                overlap.has_same_tail = batches.is_some_and(|(x, y)| {
+                    (x.header.base_offset, x.header.epoch) == (y.header.base_offset, y.header.epoch)
+                        && have_same_content(&x, &y)
+                });
 
                 // Different records can lead to the same state, as when two first leaders have each
                 // written the bootstrap records. A different epoch would be a damaged header.
@@ -186,6 +189,22 @@ fn records_equal(x: &Record<'_>, batch_x: &Batch<'_>, y: &Record<'_>, batch_y: &
         && (x.value == y.value
             || (batch_x.header.has_masked_secrets() || batch_y.header.has_masked_secrets())
                 && eq_ignoring_masks(x.value.unwrap_or_default(), y.value.unwrap_or_default()))
+}
+
+/// Whether two batches are the same in all that a CRC covers, except for masks.
+pub(super) fn have_same_content(x: &Batch<'_>, y: &Batch<'_>) -> bool {
+    /// The bytes of baseOffset, batchLength and partitionLeaderEpoch.
+    const BYTES_OUTSIDE_CRC: usize = 16;
+
+    if !x.header.has_masked_secrets() && !y.header.has_masked_secrets() {
+        return x.bytes().get(BYTES_OUTSIDE_CRC..) == y.bytes().get(BYTES_OUTSIDE_CRC..);
+    }
+    let is_same = |(x, y): &(Record<'_>, Record<'_>)| {
+        x.timestamp == y.timestamp
+            && eq_ignoring_masks(x.value.unwrap_or_default(), y.value.unwrap_or_default())
+    };
+    let same_count = x.records().flatten().zip(y.records().flatten()).filter(is_same).count();
+    [x, y].iter().all(|batch| usize::try_from(batch.header.record_count) == Ok(same_count))
 }
 
 /// A cursor over one log that advances by batch, or by record within a batch.

@@ -9,7 +9,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::log::writer::BatchWriter;
 use crate::log::{BatchSource, BridgedGap, JoinedBatch, LogFile, MASKED_SECRETS_FLAG};
 use crate::model::{Id, Kind, Object, ObjectData, diff_fields};
-use crate::record::masks::eq_ignoring_masks;
+use crate::record::masks::{eq_ignoring_masks, eq_ignoring_padding};
 use crate::record::{RecordBuilder, fields, record};
 use crate::source::RecordRef;
 use itertools::Itertools as _;
@@ -290,11 +290,11 @@ impl Bridge<'_> {
     fn is_same_record(&self, old: RecordRef, new: RecordRef) -> bool {
         let old_value = self.before.log().record_value(old).unwrap_or_default();
         let new_value = self.after.log().record_value(new).unwrap_or_default();
-        if old_value == new_value {
+        if eq_ignoring_padding(old_value, new_value) {
             return true;
         }
 
-        // Masking changes the first byte. Between two masked records, every difference is real.
+        // Masking changes the first byte. Between two masked records, any other difference is real.
         old_value.first() != new_value.first() && eq_ignoring_masks(old_value, new_value)
     }
 

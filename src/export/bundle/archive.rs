@@ -26,7 +26,7 @@ impl<'a> ArchiveWriter<'a> {
         masked: bool,
     ) -> io::Result<Self> {
         let manifest = Manifest {
-            version: Manifest::VERSION,
+            version: Manifest::VERSION_WITHOUT_PADDING,
             kraftlens_version: env!("CARGO_PKG_VERSION").to_owned(),
             created: JsonTime(time).to_string(),
             masked,

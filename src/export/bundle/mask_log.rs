@@ -1,17 +1,17 @@
 //! Rewrites a segment or snapshot without its secrets, and without any byte that cannot be parsed.
 //!
-//! Bytes are replaced in place, so offsets, positions and sizes stay, and damage is found where it
-//! was. The exception is a compressed batch with a secret, which Kafka never writes: it is stored
+//! Offsets stay, and damage is found between the same batches. Positions stay too, up to the first
+//! config whose mask is padded. A compressed batch with a secret, which Kafka never writes, is stored
 //! uncompressed.
 
-use crate::base::bytes::Cursor;
+use crate::base::bytes::{Cursor, put_varlong};
 use crate::kafka::secrets::for_each_hidden_part;
 use crate::log::writer::update_crc;
 use crate::log::{
     BatchEntry, BatchHeader, FileKind, HEADER_SIZE, LOG_OVERHEAD, Log, MASKED_SECRETS_FLAG, Record,
     ScannedFile, SecretChange, Tail,
 };
-use crate::record::masks::UNPARSABLE_BYTE;
+use crate::record::masks::{UNPARSABLE_BYTE, pad_masks};
 use crate::record::schema::Schemas;
 use crate::record::{ConfigRecord, Frame, UserScramCredentialRecord};
 use rayon::prelude::*;
@@ -169,8 +169,9 @@ fn mask_batch<'a>(
 ) -> Cow<'a, [u8]> {
     let (buffer, start) = entry.record_buffer_and_start(file.source.bytes(entry.record_buffer));
     let original = &buffer[start..];
-    let mut out = [&raw[..HEADER_SIZE], original].concat();
-    let mut masker = Masker { original, masked: &mut out[HEADER_SIZE..], schemas };
+    let mut masked = original.to_vec();
+    let mut masker = Masker { original, masked: &mut masked, schemas };
+    let mut padded_records = Vec::new();
     // A running node may have replaced the batch since the file was read.
     let log = log.filter(|log| {
         log.trusted_batch_at(header.base_offset).is_some_and(|batch| batch.bytes() == raw)
@@ -180,6 +181,9 @@ fn mask_batch<'a>(
             Ok(record) => {
                 masker.mask_record(&record, header.is_control());
                 masker.mark_record(&record, buffer, log);
+                if !header.is_control() {
+                    padded_records.extend(masker.pad_record(&record, start));
+                }
             }
             Err(error) => {
                 let mut rest = Cursor::at(buffer, error.position.0 as usize);
@@ -191,6 +195,15 @@ fn mask_batch<'a>(
             }
         }
     }
+
+    let mut out = raw[..HEADER_SIZE].to_vec();
+    let mut copied = 0;
+    for (range, padded) in padded_records {
+        out.extend(&masked[copied..range.start]);
+        out.extend(padded);
+        copied = range.end;
+    }
+    out.extend(&masked[copied..]);
     if out[HEADER_SIZE..] == *original {
         return Cow::Borrowed(raw);
     }
@@ -231,6 +244,33 @@ impl Masker<'_> {
         if !is_control && masked != value && masked.first() == Some(&1) {
             masked[0] = Frame::MASKED_FRAME_VERSION;
         }
+    }
+
+    /// Where a masked record is in the copy, and its bytes with the masks padded. `None` if it has
+    /// none to pad. `start` is the position of the batch's first record.
+    fn pad_record(&mut self, record: &Record<'_>, start: usize) -> Option<(Range<usize>, Vec<u8>)> {
+        let value = pad_masks(self.masked_slice(record.value?))?;
+        let position = (record.reference.position().0 as usize).checked_sub(start)?;
+        let range = position..position + record.length as usize;
+
+        // The length, then the attributes, both deltas and the key.
+        let mut cursor = Cursor::new(self.masked.get(range.clone())?);
+        cursor.varint().ok()?;
+        let body_start = cursor.position();
+        cursor.take(1).and_then(|_| cursor.varlong()).and_then(|_| cursor.varint()).ok()?;
+        cursor.varint().and_then(|_| cursor.take(record.key.map_or(0, <[u8]>::len))).ok()?;
+        let mut body = cursor.bytes_since(body_start).to_vec();
+
+        // The value, and the headers after it.
+        cursor.varint().and_then(|length| cursor.take(length as usize)).ok()?;
+        put_varlong(&mut body, value.len() as i64);
+        body.extend(value);
+        body.extend(cursor.rest());
+
+        let mut padded = Vec::new();
+        put_varlong(&mut padded, body.len() as i64);
+        padded.extend(body);
+        Some((range, padded))
     }
 
     /// Notes what a record changes, if it has just been masked. `buffer` is the one that it is in.

@@ -24,13 +24,13 @@ use crate::evidence::log_dirs::{
 use crate::evidence::series::BUNDLE_PERIODS;
 use crate::evidence::{Manifest, Sighting, find_denied_partitions, reread_mismatches};
 use crate::image::Progress;
-use crate::kafka::secrets::MASK_BYTE;
 use crate::log::{
     BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BaseSnapshot, BatchEntry, FileContent,
     FileKind, LOG_DIR_ONLY_FILES, LeaderEpochs, LiveProbe, Log, LogOptions, MASKED_MARKER_FILE,
     METADATA_DIR, METADATA_DIR_SIDE_FILES, ScannedFile, ServerProperties, file_name,
     may_be_log_file, parse_log_file_offset, scan_and_salvage_file,
 };
+use crate::record::masks::MASK_BYTE;
 use crate::record::schema::Schemas;
 use crate::source::{LinkError, Links, Storage};
 use archive::ArchiveWriter;
@@ -388,9 +388,11 @@ impl Packer<'_> {
             Ok(LoadedFile::Log(FileContent::DataTopicLog, _)) => return Ok(()),
             Ok(LoadedFile::Log(content, file)) => {
                 self.advance_progress(file.size as usize)?;
-                self.reading_cost.add(name, &file);
                 let is_metadata = file.entries.iter().any(BatchEntry::is_valid_v2);
                 let is_named = FileKind::find_in_name(&file_name(path)).is_some();
+                if reveal {
+                    self.reading_cost.add(name, &file);
+                }
                 if reveal && is_metadata {
                     return Ok(self.archive.add_file(name, permissions, file.bytes())?);
                 }
@@ -401,7 +403,15 @@ impl Packer<'_> {
                 {
                     return Ok(self.archive.add_file(name, permissions, &bytes)?);
                 }
-                self.mask(content, &file)?
+
+                // Nothing may depend on the sizes in the original.
+                let mut masked = ScannedFile::probe(path, self.mask(content, &file)?, 0);
+                masked.kind = file.kind;
+                self.reading_cost.add(name, &masked);
+                if masked.has_padded_masks() {
+                    self.archive.manifest.version = Manifest::VERSION;
+                }
+                return Ok(self.archive.add_file(name, permissions, masked.bytes())?);
             }
         };
         Ok(self.archive.add_file(name, permissions, &bytes)?)

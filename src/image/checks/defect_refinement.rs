@@ -18,6 +18,7 @@ use std::sync::Arc;
 pub(crate) fn refine_defects(defects: &mut Defects, image: &Image) {
     let log = image.log();
     add_checksums(defects, log);
+    mark_shifted_positions(defects, log);
     annotate_removed_topics(defects, log);
     link_conflicts_to_damage(defects, log);
     mark_unreachable(defects, log);
@@ -33,6 +34,23 @@ fn add_checksums(defects: &mut Defects, log: &Log) {
         {
             defect.expected = Some(batch.computed_crc().to_string());
             defect.found = Some(batch.header.crc.to_string());
+        }
+    });
+}
+
+/// Somebody might cut the node's file at the byte where a bundle has its damage.
+fn mark_shifted_positions(defects: &mut Defects, log: &Log) {
+    let mut last_unshifted_by_file = HashMap::new();
+    defects.update_each(|defect| {
+        if defect.code.is_data_damage()
+            && let Some((file, position)) = read_position(log, &defect.location)
+            && let Some(last) = *last_unshifted_by_file
+                .entry(file)
+                .or_insert_with(|| log.last_unshifted_position(log.files().get(file)?))
+            && position > last
+        {
+            defect.is_position_shifted = true;
+            defect.add_identifying_facts(());
         }
     });
 }

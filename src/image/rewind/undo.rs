@@ -17,8 +17,9 @@ use crate::kafka::codes::{ConfigResourceType, NO_LEADER, ZkMigrationState, leade
 use crate::kafka::configs::survives_kafka_replay;
 use crate::kafka::levels;
 use crate::log::{Batch, Log, Record, Rewind};
+use crate::record::masks::is_mask;
 use crate::record::{
-    self, ControlRecord, MetadataRecord, PartitionChangeRecord, PartitionRecord, TopicRecord,
+    self, ControlRecord, MetadataRecord, PartitionChangeRecord, PartitionRecord, Text, TopicRecord,
     UserScramCredentialRecord,
 };
 use crate::source::RecordRef;
@@ -559,7 +560,11 @@ pub(super) fn removes_object(record: &MetadataRecord<'_>) -> bool {
 fn have_same_value<'a>(in_log: &MetadataRecord<'a>, in_snapshot: &MetadataRecord<'a>) -> bool {
     use MetadataRecord as R;
     match (in_log, in_snapshot) {
-        (R::Config(a), R::Config(b)) => a.value == b.value,
+        (R::Config(a), R::Config(b)) => {
+            // In a series of bundles, only some may have padded their masks.
+            let is_masked = |value: Option<Text<'_>>| value.is_some_and(|it| is_mask(it.bytes()));
+            a.value == b.value || (is_masked(a.value) && is_masked(b.value))
+        }
         (R::ClientQuota(a), R::ClientQuota(b)) => {
             !a.remove && a.value.to_bits() == b.value.to_bits()
         }

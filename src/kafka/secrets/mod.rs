@@ -22,18 +22,18 @@ pub(crate) use stray_entries::{has_stray_entry, is_stray_entry};
 
 use super::codes::ConfigResourceType;
 use super::configs;
+use crate::record::masks::is_mask;
 use crate::record::schema::{self, Schemas, Struct};
 use config_keys::is_secret_key;
 use std::collections::HashSet;
 use std::sync::OnceLock;
 
 pub(crate) use crate::record::json::REDACTED;
-pub(crate) use crate::record::masks::MASK_BYTE;
 
 /// Whether a value is what a masked bundle has in place of a secret.
 pub(crate) fn is_masked_value(value: impl AsRef<[u8]>) -> bool {
     let value = value.as_ref();
-    value == REDACTED.as_bytes() || !value.is_empty() && value.iter().all(|byte| *byte == MASK_BYTE)
+    value == REDACTED.as_bytes() || is_mask(value)
 }
 
 /// Whether a value in a `server.properties` is masked, at least in part, or comes from a config

@@ -284,8 +284,9 @@ fn predict_truncation(log: &Log, defects: &Defects) -> Option<StartupEvent> {
         None => truncation.describe_deletions(),
     };
     let name = location.file.as_deref().map(file_name).unwrap_or_default();
-    let mut description =
-        format!("Kafka would truncate {name} at byte {position}{later_segments}.");
+    let place =
+        if log.is_shifted(location) { String::new() } else { format!(" at byte {position}") };
+    let mut description = format!("Kafka would truncate {name}{place}{later_segments}.");
     let mut local = format!("On startup, Kafka would truncate this segment{later_segments}.");
     if index.is_none() {
         description = format!("{description} {loss}");

@@ -8,9 +8,10 @@
 use crate::base::ids::Offset;
 use crate::log::batch::torn_tail::uncompressed_records;
 use crate::log::{BaseSnapshot, Batch, Log, LogOptions, Moment, MomentRange, Record};
+use crate::record::masks::{eq_ignoring_padding, is_masked_record};
 use crate::record::{
     self, AbortTransactionRecord, BeginTransactionRecord, ConfigRecord, EndTransactionRecord,
-    Frame, MetadataRecord, UserScramCredentialRecord,
+    MetadataRecord, UserScramCredentialRecord,
 };
 use crate::source::RecordRef;
 use foldhash::HashMap;
@@ -59,7 +60,7 @@ pub(crate) fn may_hide_change(record: &Record<'_>) -> bool {
 }
 
 fn is_masked(record: &Record<'_>) -> bool {
-    record.value.and_then(<[u8]>::first) == Some(&Frame::MASKED_FRAME_VERSION)
+    record.value.is_some_and(is_masked_record)
 }
 
 fn lacks_mark(record: &Record<'_>) -> bool {
@@ -377,12 +378,12 @@ impl Batch<'_> {
             return false;
         };
         let is_as_good = |(record, other): (Record<'_>, Record<'_>)| {
-            (record.offset, record.timestamp, record.value)
-                == (other.offset, other.timestamp, other.value)
+            (record.offset, record.timestamp) == (other.offset, other.timestamp)
+                && record.value.zip(other.value).is_some_and(|(x, y)| eq_ignoring_padding(x, y))
                 && (lacks_mark(&other) || record.attributes == other.attributes)
         };
         header.epoch == self.header.epoch
-            && header.length == self.header.length
+            && header.record_count == self.header.record_count
             && self.records().flatten().zip(records.flatten()).all(is_as_good)
     }
 }

@@ -2,6 +2,7 @@
 
 mod command;
 mod masking;
+mod padding;
 mod rewritten_secrets;
 mod same_answers;
 

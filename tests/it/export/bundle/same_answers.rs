@@ -1,6 +1,6 @@
 //! A bundle is diagnosed like its directories.
 
-use super::{pack, unpack};
+use super::{decompress, pack, unpack};
 use crate::assessed::{assess_all, assess_path, assess_paths, codes};
 use crate::cli::{arg, kraftlens};
 use crate::support::{all_cases, case, copy_dir, samples, subdirs, sweep, walk};
@@ -52,6 +52,12 @@ fn facts(answers: &[Assessment]) -> Vec<String> {
     facts
 }
 
+/// The same as [`facts`], without the byte positions, which the padding of a mask shifts.
+fn unshifted_facts(answers: &[Assessment]) -> Vec<String> {
+    let position = regex::Regex::new(r"Position\(\d+\)").unwrap();
+    facts(answers).iter().map(|fact| position.replace(fact, "").into_owned()).collect()
+}
+
 /// The plans, with only the last component of each path.
 fn plans(answers: &[Assessment]) -> String {
     let plans: Vec<_> = answers.iter().map(|answer| &answer.plan).collect();
@@ -88,7 +94,11 @@ fn every_case_and_sample_keeps_its_problems_and_its_plan() {
         let is_inside = path.starts_with(&log_dir) && path.is_dir();
         let expected = assess(if is_inside { &log_dir } else { path });
         for reveal in [false, true].into_iter().filter(|_| !expected.is_empty()) {
-            let found = assess(&pack(path, &temp.path().join("b.tar.gz"), reveal));
+            let bundle = pack(path, &temp.path().join("b.tar.gz"), reveal);
+            let is_padded =
+                memchr::memmem::find(&decompress(&bundle), b"\"version\": 2,\n  \"kraft").is_some();
+            let facts = if is_padded { unshifted_facts } else { facts };
+            let found = assess(&bundle);
             assert_eq!(facts(&found), facts(&expected), "{path:?}, reveal: {reveal}");
             assert!(!reveal || plans(&found) == plans(&expected), "{path:?}: {}", plans(&found));
         }
@@ -353,7 +363,7 @@ fn masked_snapshot_keeps_a_footer_in_a_damaged_batch() {
 
         let masked = pack(&node, &temp.path().join("b.tar.gz"), false);
         let damage = format!("byte {field}, and {zeros_after} zeros");
-        assert_eq!(facts(&assess(&masked)), facts(&assess(&node)), "{damage}");
+        assert_eq!(unshifted_facts(&assess(&masked)), unshifted_facts(&assess(&node)), "{damage}");
     }
 }
 
