@@ -123,7 +123,7 @@ mod model;
 #[cfg(any(feature = "cli", test))]
 mod query;
 
-// Judge: what is there, what Kafka would do, what is wrong, what to do.
+// Judge: what is there, what Kafka would do, what is wrong, what a log says, what to do.
 #[cfg(feature = "cli")]
 mod answers;
 #[cfg(any(feature = "cli", test))]
@@ -134,6 +134,8 @@ mod evidence;
 mod plan;
 #[cfg(any(feature = "cli", test))]
 mod predict;
+#[cfg(any(feature = "cli", test))]
+mod server_log;
 
 // Write: repaired metadata, files for others, pages and machine-readable formats.
 #[cfg(feature = "cli")]
@@ -245,7 +247,7 @@ pub mod internal {
 
     expose!(
         base, source, record, log, kafka, image, model, query, diff, history, evidence, predict,
-        diagnosis, plan
+        diagnosis, server_log, plan
     );
     expose!(recover);
     #[cfg(feature = "cli")]

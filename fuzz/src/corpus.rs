@@ -461,7 +461,7 @@ fn filters() -> Vec<Vec<u8>> {
 fn server_logs() -> Vec<Vec<u8>> {
     let prefixes =
         ["", "kafka-1  | ", "2026-01-01T00:00:00Z stdout F ", "Jan 01 00:00:00 a b[1]: "];
-    let messages = kraftlens::internal::diagnosis::explain::known_messages();
+    let messages = kraftlens::internal::server_log::known_messages();
 
     let mut logs =
         vec![br#"{"level":"ERROR","message":"a","stack_trace":"b.AnError: c"}"#.to_vec()];

@@ -671,7 +671,7 @@ pub fn properties(data: &[u8]) {
 /// A server log: each run and failure has a line that exists, quotes are short, and the latest
 /// failures come first.
 pub fn server_log(data: &[u8]) {
-    use kraftlens::internal::diagnosis::explain::{MessageKind, ServerLog};
+    use kraftlens::internal::server_log::{MessageKind, ServerLog};
 
     let log = ServerLog::read(data).expect("reading from memory");
     let line_count = data.split(|byte| matches!(byte, b'\n' | b'\r')).count() as u64;

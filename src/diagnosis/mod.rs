@@ -6,7 +6,7 @@
 mod causes;
 mod consequences;
 mod cross_node;
-pub mod explain;
+pub(crate) mod explanation;
 pub mod findings;
 mod headline;
 #[cfg(test)]
@@ -27,7 +27,7 @@ pub use causes::disproved::{Disproof, Disproved};
 pub(crate) use causes::filter::{CauseFilter, to_baseline};
 pub use node_files::backup::BackupStatus;
 pub use node_files::liveness::MaxAge;
-pub(crate) use node_files::liveness::describe_running_nodes;
+pub(crate) use node_files::liveness::{describe_running_nodes, find_leaderless_nodes};
 pub use situation::Situation;
 
 use crate::base::ids::Offset;

@@ -4,7 +4,6 @@ use crate::base::caveat::CaveatCode;
 use crate::base::error::{Error, Result};
 use crate::base::text::join_and;
 use crate::cli::context::{Context, InputRequest};
-use crate::diagnosis::explain::ServerLog;
 use crate::evidence::{collect, has_node_configs};
 use crate::image::Needs;
 use crate::kafka::codes::ConfigResourceType;
@@ -15,6 +14,7 @@ use crate::log::{
     file_name, has_kafka_name, is_unrelated_archive, may_be_config,
 };
 use crate::log::{ServerProperties, parse_voter_ids};
+use crate::server_log::ServerLog;
 use crate::source::{STDIN, Storage, default_to_current_dir, is_archive};
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};

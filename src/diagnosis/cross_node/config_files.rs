@@ -298,7 +298,7 @@ fn find_not_checked(files: &[ServerProperties]) -> Vec<NotChecked> {
 }
 
 /// The keys whose values are masked or come from a provider, except secrets.
-pub(in crate::diagnosis) fn hidden_keys(file: &ServerProperties) -> impl Iterator<Item = &str> {
+pub(crate) fn hidden_keys(file: &ServerProperties) -> impl Iterator<Item = &str> {
     let hidden = file.entries().filter(|(_, value)| is_masked_or_from_provider(Some(value)));
     hidden
         .map(|(key, _)| key)

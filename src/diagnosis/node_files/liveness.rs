@@ -16,7 +16,7 @@ pub struct MaxAge {
 }
 
 /// The nodes whose `quorum-state` is in a later epoch than any that had a leader, with that epoch.
-pub(in crate::diagnosis) fn find_leaderless_nodes(cluster: &Cluster) -> Vec<(NodeId, Epoch)> {
+pub(crate) fn find_leaderless_nodes(cluster: &Cluster) -> Vec<(NodeId, Epoch)> {
     let (mut last_led, _) = cluster.best_node().log_end();
     let mut nodes = Vec::new();
     for index in cluster.one_copy_per_node() {

@@ -4,7 +4,7 @@ use crate::cli::generated_docs::check_generated;
 use crate::cli::{arg, kraftlens};
 use crate::support::{project, sweep};
 use kraftlens::internal::base::ids::{NodeId, Offset};
-use kraftlens::internal::diagnosis::explain::{
+use kraftlens::internal::server_log::{
     LogLine, LoggedFailure, MessageKind, ServerLog, Timing, known_messages,
 };
 use serde_json::{Value, json};

@@ -4,7 +4,7 @@ use super::server_log::read;
 use super::whole_logs::Story;
 use crate::cli::{arg, kraftlens};
 use crate::support::project;
-use kraftlens::internal::diagnosis::explain::Timing;
+use kraftlens::internal::server_log::Timing;
 use std::fs;
 use std::path::Path;
 

@@ -5,7 +5,7 @@ use super::server_log::read;
 use super::whole_logs::{Story, lead};
 use crate::cli::{arg, items, kraftlens, only_cluster, run_json};
 use kraftlens::internal::base::ids::NodeId;
-use kraftlens::internal::diagnosis::explain::{RunEnding, ServerLog, Timing};
+use kraftlens::internal::server_log::{RunEnding, ServerLog, Timing};
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 use std::fs;

@@ -10,7 +10,7 @@ const ROWS: &[&[&str]] = &[
     &["base", "source", "record", "log"],
     &["kafka", "image"],
     &["model", "query", "diff", "history"],
-    &["evidence", "predict", "diagnosis", "plan", "answers"],
+    &["evidence", "predict", "diagnosis", "server_log", "plan", "answers"],
     &["export", "recover", "render"],
     &["tui", "cli"],
 ];
@@ -109,7 +109,8 @@ fn only_plan_builds_steps_and_edits() {
     assert!(!modules.is_empty() && modules.iter().all(|module| module == "plan"), "{modules:?}");
 }
 
-/// Readers record defects. Whatever is downstream of the diagnosis only reads its problems.
+/// Readers record defects. Whatever is downstream of the diagnosis only reads its problems, but a
+/// server log adds those that it takes the log to find.
 #[test]
 fn only_diagnosis_builds_or_changes_problems() {
     let writes = regex::Regex::new(concat!(
@@ -128,9 +129,8 @@ fn only_diagnosis_builds_or_changes_problems() {
     let mut writers: Vec<_> =
         files.filter(|path| writes.is_match(&std::fs::read_to_string(path).unwrap())).collect();
     assert!(writers.iter().any(|path| path.starts_with(src.join("diagnosis"))));
-    writers.retain(|path| {
-        !path.starts_with(src.join("diagnosis")) && !path.starts_with(src.join("base/problem"))
-    });
+    let allowed = ["base/problem", "diagnosis", "server_log"];
+    writers.retain(|path| !allowed.iter().any(|dir| path.starts_with(src.join(dir))));
     assert!(writers.is_empty(), "{writers:?}");
 }
 

@@ -20,8 +20,8 @@ use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::Timestamp;
 use crate::base::problem::Problem;
 use crate::base::text::{Escaped, counted};
-use crate::diagnosis::explain::{Audited, ServerLog, ServerLogAnswer};
 use crate::diagnosis::rule_runner::Baseline;
+use crate::server_log::{Audited, ServerLog, ServerLogAnswer};
 use std::sync::Arc;
 
 use crate::cli::args::contradictions::StateCaveats;

@@ -7,15 +7,16 @@ use crate::base::text::{capitalize, distance_if_similar};
 use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Failure, usage_error};
 use crate::cli::output::console::{Console, Tone};
-use crate::diagnosis::explain::{
-    Explanation, LogHistory, LogLine, LoggedFailure, NodeRun, ServerLog, ServerLogReader, Timing,
-};
+use crate::diagnosis::explanation::Explanation;
 use crate::diagnosis::rule_runner::{all_codes, find_rule};
 use crate::diff::RiskCode;
 use crate::query::tree::Secrets;
 use crate::render::formats::json;
 use crate::render::formats::rows::DocumentFormat;
 use crate::render::{Page, Row};
+use crate::server_log::{
+    LogHistory, LogLine, LoggedFailure, NodeRun, ServerLog, ServerLogReader, Timing,
+};
 use crate::source::{STDIN, Storage, open_stdin, open_stream};
 use clap::Args;
 use encoding_rs_io::DecodeReaderBytesBuilder;

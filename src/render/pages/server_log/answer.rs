@@ -2,8 +2,8 @@
 
 use super::logged_row;
 use crate::base::text::join_and;
-use crate::diagnosis::explain::{CauseAnswer, LoggedFailure, MessageKind, ServerLogAnswer, Timing};
 use crate::render::{Page, Row, Tone};
+use crate::server_log::{CauseAnswer, LoggedFailure, MessageKind, ServerLogAnswer, Timing};
 
 impl ServerLogAnswer {
     /// `has_clusters` is false if only config files were passed.

@@ -5,11 +5,11 @@ mod answer;
 use crate::base::ids::Timestamp;
 use crate::base::problem::Code;
 use crate::base::text::{Rfc3339, Thousands, capitalize, counted, join_and, truncate_end};
-use crate::diagnosis::explain::{
+use crate::render::{Page, Row, Tone};
+use crate::server_log::{
     CauseAnswer, Entries, Incident, KnownMessage, LogHistory, LoggedFailure, NodeRun, Obstacle,
     Subjects, Timing, Zone,
 };
-use crate::render::{Page, Row, Tone};
 
 const MAX_OTHER_FAILURES: usize = 5;
 const MAX_OTHER_INCIDENTS: usize = 20;

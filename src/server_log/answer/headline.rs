@@ -4,11 +4,11 @@ use super::inquiry::{Audited, Inquiry};
 use crate::base::problem::Code;
 use crate::base::text::{join_and, to_sentence};
 use crate::diagnosis::Cause;
-use crate::diagnosis::explain::confirmation::{CauseCertainty, Confirmation, find_named_setting};
-use crate::diagnosis::explain::incidents::{Entries, Incident, LogHistory, Obstacle, Zone};
-use crate::diagnosis::explain::server_log::{LoggedFailure, ServerLog};
-use crate::diagnosis::explain::witness::CauseAnswer;
 use crate::diagnosis::rules::Property;
+use crate::server_log::confirmation::{CauseCertainty, Confirmation, find_named_setting};
+use crate::server_log::incidents::{Entries, Incident, LogHistory, Obstacle, Zone};
+use crate::server_log::reading::{LoggedFailure, ServerLog};
+use crate::server_log::witness::CauseAnswer;
 
 /// What the log says by itself.
 pub(super) fn of_log(log: &ServerLog) -> String {

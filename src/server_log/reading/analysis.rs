@@ -4,7 +4,7 @@ use super::compile;
 use super::entry::{Entry, reports_death};
 use super::subjects::{Subjects, Target, find_logging_node};
 use crate::base::ids::NodeId;
-use crate::diagnosis::explain::catalog::{CATALOG, Identified, KnownMessage, MessageKind};
+use crate::server_log::catalog::{CATALOG, Identified, KnownMessage, MessageKind};
 use foldhash::quality::FixedState;
 use regex::Regex;
 use std::hash::BuildHasher as _;

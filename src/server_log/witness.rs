@@ -9,7 +9,7 @@ use super::incidents::LogHistory;
 use super::named_values::{
     look_up_cluster_id, look_up_level, look_up_rejecting_config, look_up_topic_config,
 };
-use super::server_log::LoggedFailure;
+use super::reading::LoggedFailure;
 use crate::base::error::Location;
 use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Command, Fix, Problem};

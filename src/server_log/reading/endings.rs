@@ -4,7 +4,7 @@ use super::clock::is_before;
 use super::runs::{Launch, OpenRun, Runs};
 use super::{LogLine, LoggedFailure, Strength, Timing};
 use crate::base::ids::{NodeId, Timestamp};
-use crate::diagnosis::explain::catalog::MessageKind;
+use crate::server_log::catalog::MessageKind;
 
 /// Kafka retries a connection at least every 30 seconds. After a longer silence it has succeeded.
 pub(super) const MAX_MS_BETWEEN_RETRIES: i64 = 45 * 1000;

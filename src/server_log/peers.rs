@@ -2,12 +2,12 @@
 
 use super::answer::Audited;
 use super::incidents::LogHistory;
-use super::server_log::{LoggedFailure, Timing};
+use super::reading::{LoggedFailure, Timing};
 use super::witness::{Status, Witnessed};
 use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Fix, Note, Problem, Severity};
 use crate::base::text::{join_all_with_noun, to_sentence};
-use crate::diagnosis::node_files::liveness::find_leaderless_nodes;
+use crate::diagnosis::find_leaderless_nodes;
 use crate::diagnosis::rules::quorum::failed_elections::{check_connections_fix, run_together_fix};
 use crate::evidence::Cluster;
 

@@ -5,11 +5,11 @@ use super::{Ending, Entries, Incident, LogHistory, MAX_AFTERMATH_MS};
 use crate::base::ids::{NodeId, Timestamp};
 use crate::base::problem::Code;
 use crate::base::text::{HumanTime, active_offset_ms_at_wall_clock};
-use crate::diagnosis::explain::catalog::MessageKind;
-use crate::diagnosis::explain::server_log::{LoggedFailure, Timing, UnprovenStart, UtcOffset};
 use crate::evidence::Cluster;
 use crate::history::{BrokerPhase, ClusterEventKind, ControllerChange, IntervalKind};
 use crate::model::nodes::EventTime;
+use crate::server_log::catalog::MessageKind;
+use crate::server_log::reading::{LoggedFailure, Timing, UnprovenStart, UtcOffset};
 
 /// What has ended a failure, although its log does not show that.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -2,8 +2,6 @@
 
 use crate::base::ids::{NodeId, Timestamp};
 use crate::base::sort::sort_by_key;
-use crate::diagnosis::explain::catalog::Condition;
-use crate::diagnosis::explain::server_log::{DeniedRequest, Target};
 use crate::history::silence::{MAX_FENCING_DELAY_MS, Silence};
 use crate::history::watched::{PartitionState, WatchedHistory};
 use crate::history::{BrokerPhase, ClusterHistory, HistoryIndex, IntervalKind, unwritable_periods};
@@ -12,6 +10,8 @@ use crate::log::Log;
 use crate::model::access::{AccessHistory, Hosts, Period, Principal, Resources, Scope};
 use crate::model::availability::ElectionLoss;
 use crate::model::nodes::EventTime;
+use crate::server_log::catalog::Condition;
+use crate::server_log::reading::{DeniedRequest, Target};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A broker's record and the partition changes that follow from it are at most this far apart.

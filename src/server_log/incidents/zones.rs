@@ -1,8 +1,8 @@
 //! Ties the clock of a log to that of the metadata.
 
 use crate::base::ids::Timestamp;
-use crate::diagnosis::explain::server_log::{Anchor, AnchorEvent, UtcOffset};
 use crate::history::watched::WatchedHistory;
+use crate::server_log::reading::{Anchor, AnchorEvent, UtcOffset};
 
 /// The time zones that the entries of one process show.
 #[derive(Debug, Default)]

@@ -10,8 +10,8 @@ use super::runs::{Beginning, OpenRun, Phase, Runs};
 use super::subjects::{Target, find_logging_node};
 use super::{FullText, LogLine, LoggedFailure, NodeRun, Strength, Timing};
 use crate::base::ids::{NodeId, Timestamp};
-use crate::diagnosis::explain::catalog::{CATALOG, MessageKind, Sieve};
 use crate::query::tree::Secrets;
+use crate::server_log::catalog::{CATALOG, MessageKind, Sieve};
 use std::sync::LazyLock;
 
 /// Threads write their entries slightly out of order.

@@ -5,7 +5,7 @@ mod sieve;
 
 pub(super) use sieve::Sieve;
 
-use super::server_log::{RunEnding, compile};
+use super::reading::{RunEnding, compile};
 use crate::base::problem::Code;
 use crate::base::text::named;
 use crate::diagnosis::rule_runner::all_codes;

@@ -1,10 +1,10 @@
 //! The incidents of a server log in JSON.
 
 use crate::base::ids::{NodeId, Timestamp};
-use crate::diagnosis::explain::catalog::Condition;
-use crate::diagnosis::explain::incidents::{Ending, Entries, Incident, LogHistory, Obstacle, Zone};
-use crate::diagnosis::explain::server_log::LogLine;
 use crate::model::nodes::EventTime;
+use crate::server_log::catalog::Condition;
+use crate::server_log::incidents::{Ending, Entries, Incident, LogHistory, Obstacle, Zone};
+use crate::server_log::reading::LogLine;
 use serde::Serialize;
 
 /// The entries of the log, sorted by what held at their time.

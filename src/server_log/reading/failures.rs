@@ -5,7 +5,7 @@ use super::endings::{self, MAX_MS_BETWEEN_RETRIES};
 use super::runs::{Launch, OpenRun, RunEnding, Runs};
 use super::{EarlierCause, LogLine, LogTime, LoggedFailure, NodeRun, Strength, Timing};
 use crate::base::ids::{NodeId, Timestamp};
-use crate::diagnosis::explain::catalog::{CATALOG, KnownMessage, MessageKind};
+use crate::server_log::catalog::{CATALOG, KnownMessage, MessageKind};
 use std::cmp::Reverse;
 
 /// How many different unknown errors are kept, besides those that ended a run. The rest is counted.

@@ -1,7 +1,7 @@
 //! Compares the values that a message names with those in the metadata.
 
 use super::incidents::LogHistory;
-use super::server_log::{LoggedFailure, Timing};
+use super::reading::{LoggedFailure, Timing};
 use super::witness::{Status, Witnessed};
 use crate::base::ids::NodeId;
 use crate::base::problem::{Code, Fix, Problem, Severity};

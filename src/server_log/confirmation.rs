@@ -5,7 +5,7 @@
 
 use super::catalog::{Condition, KnownMessage, MessageKind};
 use super::incidents::{Incident, LogHistory};
-use super::server_log::{LoggedFailure, Subjects, partition_dir};
+use super::reading::{LoggedFailure, Subjects, partition_dir};
 use crate::base::ids::{NodeId, Timestamp};
 use crate::base::problem::{Code, Problem, Severity, Subject, SubjectId};
 use crate::diagnosis::rules::Property;

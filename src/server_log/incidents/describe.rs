@@ -5,12 +5,12 @@ use super::{Circumstance, Incident};
 use crate::base::ids::Timestamp;
 use crate::base::problem::Code;
 use crate::base::text::{BareTime, HumanTime, WallTime, join_and, join_with_noun, to_sentence};
-use crate::diagnosis::explain::catalog::Condition;
 use crate::diagnosis::rules::security::unmatched_acl_host;
 use crate::history::BrokerPhase;
 use crate::model::access::Period;
 use crate::model::availability::ElectionLoss;
 use crate::model::nodes::EventTime;
+use crate::server_log::catalog::Condition;
 use std::collections::BTreeSet;
 
 /// Whether an incident still matters in the last state.

@@ -4,7 +4,7 @@ use super::compile;
 use super::entry::head;
 use super::quote::MAX_QUOTE_BYTES;
 use crate::base::ids::{NodeId, Offset};
-use crate::diagnosis::explain::catalog::{Condition, KnownMessage};
+use crate::server_log::catalog::{Condition, KnownMessage};
 use regex::Regex;
 use serde::Serialize;
 use std::sync::LazyLock;

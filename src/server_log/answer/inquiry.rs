@@ -1,17 +1,15 @@
 //! Looks for the explanation of each failure in a server log, and decides which failure leads.
 
-use crate::diagnosis::explain::catalog::MessageKind;
-use crate::diagnosis::explain::confirmation::{
-    CauseCertainty, Confirmation, find_confirming_cause,
-};
-use crate::diagnosis::explain::incidents::{Entries, Incident, LogHistory, Obstacle, Sequel, Zone};
-use crate::diagnosis::explain::peers::find_missing_leader;
-use crate::diagnosis::explain::server_log::{LoggedFailure, Strength, Timing};
-use crate::diagnosis::explain::witness::{LogWitness, Status, Witnessed};
 use crate::diagnosis::{Diagnosis, Scope};
 use crate::evidence::Cluster;
 use crate::kafka::releases::Release;
 use crate::log::ServerProperties;
+use crate::server_log::catalog::MessageKind;
+use crate::server_log::confirmation::{CauseCertainty, Confirmation, find_confirming_cause};
+use crate::server_log::incidents::{Entries, Incident, LogHistory, Obstacle, Sequel, Zone};
+use crate::server_log::peers::find_missing_leader;
+use crate::server_log::reading::{LoggedFailure, Strength, Timing};
+use crate::server_log::witness::{LogWitness, Status, Witnessed};
 
 /// A cluster, and what its files show without a log.
 #[derive(Clone, Copy)]
@@ -113,7 +111,7 @@ fn has_concurrent_error(failures: &[LoggedFailure], reason: Option<&Reason>) -> 
 
 impl<'a> Inquiry<'a> {
     /// The position of the failure that leads, and its reason. `failures` are in the order of
-    /// [`crate::diagnosis::explain::ServerLog`], which decides between equals.
+    /// [`crate::server_log::ServerLog`], which decides between equals.
     pub(super) fn find_lead(&self, failures: &[LoggedFailure]) -> (usize, Option<Reason>) {
         let mut candidates = Vec::new();
         let mut has_specific_failure = false;

@@ -1,24 +1,4 @@
-//! One description for every code, whether a rule or a reader reports it, and the way from
-//! Kafka's own messages to these codes.
-
-mod answer;
-mod catalog;
-mod confirmation;
-mod incidents;
-mod named_values;
-mod peers;
-mod server_log;
-mod witness;
-
-pub(crate) use answer::{Audited, ServerLogAnswer};
-pub use catalog::{KnownMessage, MessageKind, PossibleCause, known_messages};
-pub(crate) use incidents::{Entries, Incident, LogHistory, Obstacle, Zone};
-pub(crate) use server_log::ServerLogReader;
-pub use server_log::{
-    EarlierCause, LogLine, LogTime, LoggedFailure, NodeRun, RunEnding, ServerLog, Strength,
-    Subjects, Timing, UtcOffset,
-};
-pub(crate) use witness::CauseAnswer;
+//! One description for every code, whether a rule or a reader reports it.
 
 use crate::base::problem::Code;
 use crate::diagnosis::rules::find_rule;

@@ -11,7 +11,7 @@ use super::confirmation::{
     CauseCertainty, find_cause_of_incident, is_about_its_node, is_about_named_object,
 };
 use super::incidents::{Entries, Incident, LogHistory, Sequel};
-use super::server_log::{LoggedFailure, NodeRun, ServerLog, Timing};
+use super::reading::{LoggedFailure, NodeRun, ServerLog, Timing};
 use super::witness::{CauseAnswer, Status, Witnessed};
 use crate::base::problem::{Code, Problem};
 use crate::base::text::to_sentence;

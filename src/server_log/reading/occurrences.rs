@@ -158,7 +158,7 @@ impl Run {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::diagnosis::explain::ServerLog;
+    use crate::server_log::ServerLog;
 
     #[test]
     fn runs_get_longer_instead_of_more() {

@@ -9,7 +9,7 @@ pub(crate) use describe::Ending;
 pub(crate) use sequels::Sequel;
 
 use super::catalog::{Condition, MessageKind};
-use super::server_log::{
+use super::reading::{
     AnchorEvent, LogLine, LogTime, LoggedFailure, Run, Series, ServerLog, Target, UtcOffset,
 };
 use crate::base::ids::Timestamp;
