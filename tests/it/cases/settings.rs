@@ -4,7 +4,9 @@
 use super::absent_configs::outline;
 use super::proofs::{bundle, gate};
 use crate::cli::{arg, codes, kraftlens, only_cluster};
+use crate::support::builder::{batch_bytes, config};
 use crate::support::{project, unpack};
+use kraftlens::{Epoch, Offset, Timestamp};
 use serde_json::json;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -83,6 +85,20 @@ fn a_start_is_safe_if_no_voter_allows_unclean_elections() {
     for name in ["unset", "all-old"] {
         let (_temp, dir) = saved(&format!("next-controller/{name}"));
         assert_eq!(gate(&[&dir]), json!([0, null]), "{name}");
+    }
+}
+
+#[test]
+fn a_voters_unclean_setting_from_a_provider_is_not_taken_for_false() {
+    for (value, is_safe) in [("${file:limits.txt:unclean}", false), ("false", true)] {
+        let (_temp, dir) = saved("next-controller/unset");
+        let setting = config(4, "5", "unclean.leader.election.enable", Some(value));
+        let batch = batch_bytes(Offset(80), Epoch(1), Timestamp(1_799_063_182_000), &[setting]);
+        for node in ["node-4", "node-5"] {
+            let log = dir.join(node).join("data/__cluster_metadata-0/00000000000000000000.log");
+            fs::write(&log, [fs::read(&log).unwrap(), batch.clone()].concat()).unwrap();
+        }
+        assert_eq!(gate(&[&dir])[0] == 0, is_safe, "{value}");
     }
 }
 

@@ -100,6 +100,21 @@ fn a_dynamic_setting_of_the_authorizer_hides_no_drift() {
 }
 
 #[test]
+fn a_setting_that_a_custom_authorizer_may_apply_is_deleted_only_with_a_condition() {
+    for (class, has_condition) in [
+        ("org.apache.kafka.metadata.authorizer.StandardAuthorizer", false),
+        ("com.example.Authorizer", true),
+    ] {
+        let line = format!("authorizer.class.name={class}");
+        let default = [cluster_default("super.users", "User:admin")];
+        let cluster = Cluster::new(KAFKA_4_4, &[&line], &default);
+        let page = kraftlens(cluster.args("audit", &["--only=ignored-broker-config"])).out;
+        assert!(page.contains("--delete-config super.users"), "{page}");
+        assert_eq!(page.contains("no custom authorizer"), has_condition, "{page}");
+    }
+}
+
+#[test]
 fn a_default_that_is_too_large_a_step_hides_no_drift() {
     const KEY: &str = "num.io.threads";
     let default = [cluster_default(KEY, "8")];

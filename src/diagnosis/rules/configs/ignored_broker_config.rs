@@ -1,6 +1,8 @@
 use crate::diagnosis::rules::framework::*;
-use crate::kafka::configs::{ConfigReader, reader_of, why_broker_ignores};
-use crate::model::effective_configs::NO_NODE;
+use crate::kafka::configs::{
+    ALLOW_EVERYONE_KEY, ConfigReader, SUPER_USERS_KEY, reader_of, why_broker_ignores,
+};
+use crate::model::effective_configs::{ConfigValue, NO_NODE};
 use crate::model::nodes::possible_releases;
 
 pub(crate) const RULE: Rule = rule!("ignored-broker-config",
@@ -10,7 +12,7 @@ pub(crate) const RULE: Rule = rule!("ignored-broker-config",
     meaning:
         "The value is invalid, the key cannot be set at this level, or the brokers' release does \
          not have it. Brokers then fall back to the cluster-wide default, and then to \
-         server.properties.",
+         server.properties. A value from a config provider is unknown, and is not reported.",
     advice: "Delete the config if you do not need it. That changes nothing for the brokers.",
     kafka_references: "DynamicBrokerConfig, AbstractKafkaConfig",
     properties: [ApacheKafkaOnly],
@@ -71,5 +73,23 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             });
         }
     }
-    violations.add_fix_per_object(None, delete_config_fix);
+
+    let is_unproven = |id: &Id| matches!(id, Id::Config(_, key) if may_reach_plugin(context, key));
+    let mut condition = None;
+    if violations.first_ids().iter().any(is_unproven) {
+        condition = Some("if the nodes use no custom authorizer");
+    }
+    violations.add_fix_per_object(condition, delete_config_fix);
+}
+
+/// Whether a key is for the authorizer, and some broker may have one that applies it at run time.
+fn may_reach_plugin(context: &Context<'_>, key: &str) -> bool {
+    let configs = &context.broker_configs;
+    let may_have_plugin = |broker| {
+        let class = configs.winning_value(broker, &configs.chain(broker, "authorizer.class.name"));
+        let ConfigValue::Text(class) = class else { return true };
+        !class.is_empty() && !class.starts_with("org.apache.kafka.")
+    };
+    [ALLOW_EVERYONE_KEY, SUPER_USERS_KEY].contains(&key)
+        && configs.broker_ids().any(may_have_plugin)
 }
