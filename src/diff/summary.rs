@@ -233,17 +233,16 @@ impl<'a> SummaryBuilder<'a> {
             return;
         };
         let action = first_change.difference.action;
-        let mut risks = first_change.risks.iter().map(|risk| risk.code);
-        let risk = risks.find(|code| TOPIC_ROW_RISKS.contains(code));
+        let risk = first_change.risks.iter().find(|risk| TOPIC_ROW_RISKS.contains(&risk.code));
         let mut message = format!(
             "{} {}",
             format_ids("partition", &partition_ids),
             self.describer.describe_partition_presence(action)
         );
-        if let Some(code @ RiskCode::KeyedPartitionsAdded) = risk {
-            message += &format!("; {}", code.reason());
+        if let Some(keyed) = risk.filter(|risk| risk.code == RiskCode::KeyedPartitionsAdded) {
+            message += &format!("; {}", keyed.reason);
         }
-        let class = GroupClass::new(Kind::Topic, action, risk);
+        let class = GroupClass::new(Kind::Topic, action, risk.map(|risk| risk.code));
         self.add_to_group(class, Message::text(message), &first_change);
     }
 

@@ -6,6 +6,9 @@
 use crate::base::ids::{NodeId, Uuid};
 use crate::base::problem::{Command, ConfigEdit, ConfigScope, Fix};
 
+/// The file that a user saves the offsets of consumer groups in.
+pub(crate) const OFFSETS_FILE: &str = "offsets.csv";
+
 /// Where the admin tools can connect, as `host:port`. A command shows `HOST:PORT` in place of an
 /// unknown address.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -56,6 +59,14 @@ pub(crate) enum AdminCommand {
     },
     /// Lists the open transactions on a broker that no coordinator will end (KIP-664).
     FindHangingTransactions(NodeId),
+    /// Prints the offsets of all consumer groups as CSV. The groups must have no members.
+    ExportGroupOffsets,
+    /// Sets them from [`OFFSETS_FILE`].
+    ImportGroupOffsets,
+    /// Prints every offset that was committed, whichever partition holds it.
+    ReadOffsetsTopic {
+        is_before_3_9: bool,
+    },
     /// Creates a topic with these configs, unless it exists.
     CreateTopic(String, TopicLayout, Vec<(String, String)>),
     /// Deletes a topic, if it exists.
@@ -213,6 +224,8 @@ impl AdminCommand {
         let quorum = || tool("kafka-metadata-quorum.sh");
         let election = |kind| tool("kafka-leader-election.sh").option("--election-type", kind);
         let topics = |action| tool("kafka-topics.sh").args(&[action]);
+        let reset_offsets =
+            || tool("kafka-consumer-groups.sh").args(&["--reset-offsets", "--all-groups"]);
         // Kafka: TopicCommand takes the name of an existing topic as a regular expression.
         let pattern = |topic: &str| topic.replace('.', "[.]");
         let argv = match self {
@@ -250,6 +263,24 @@ impl AdminCommand {
             }
             Self::FindHangingTransactions(id) => {
                 tool("kafka-transactions.sh").args(&["find-hanging"]).option("--broker-id", id)
+            }
+            Self::ExportGroupOffsets => {
+                reset_offsets().args(&["--all-topics", "--to-current", "--dry-run", "--export"])
+            }
+            Self::ImportGroupOffsets => {
+                reset_offsets().option("--from-file", OFFSETS_FILE).args(&["--execute"])
+            }
+            Self::ReadOffsetsTopic { is_before_3_9 } => {
+                let formatter = if *is_before_3_9 {
+                    "kafka.coordinator.group.GroupMetadataManager$OffsetsMessageFormatter"
+                } else {
+                    "org.apache.kafka.tools.consumer.OffsetsMessageFormatter"
+                };
+                tool("kafka-console-consumer.sh")
+                    .option("--topic", "__consumer_offsets")
+                    .args(&["--from-beginning"])
+                    .option("--timeout-ms", 20_000)
+                    .option("--formatter", formatter)
             }
             Self::CreateTopic(topic, layout, configs) => {
                 let mut argv =

@@ -67,6 +67,9 @@ impl Premises {
         let mut readiness = Readiness::before_any_start(cluster, outcome, given);
         readiness.has_fatal_config =
             diagnosis.actionable_causes().any(|cause| cause.fatal_config().is_some());
+        for problem in diagnosis.causes.iter().flat_map(|cause| cause.problems()) {
+            readiness.with_old_coordinator_count.extend(&problem.with_old_coordinator_count);
+        }
         if let Some(backup) = &diagnosis.backup_before_start {
             readiness.possible_last_copies.extend(backup.replicas());
         }

@@ -23,6 +23,8 @@ pub struct Problem {
     pub(crate) endangers_start: bool,
     /// Whether it keeps a start from being called safe, although `verify` does not report it.
     pub(crate) casts_doubt_on_start: bool,
+    /// The brokers that started before a coordinator's topic was expanded.
+    pub(crate) with_old_coordinator_count: Vec<i32>,
     /// The effects on partitions.
     pub consequences: Vec<Consequence>,
     /// Further facts.
@@ -76,6 +78,7 @@ impl Problem {
             is_before_shutdown: false,
             endangers_start: false,
             casts_doubt_on_start: false,
+            with_old_coordinator_count: Vec::new(),
         }
     }
 

@@ -161,6 +161,7 @@ pub const RULES: &[&Rule] = &[
     &topics::reserved_topic::RULE,
     &topics::no_offsets_topic::RULE,
     &topics::unreplicated_offsets::RULE,
+    &topics::grown_coordinator_topic::RULE,
     &voters::two_voters::RULE,
     &partitions::single_rack::RULE,
     &configs::leftover_throttle::RULE,

@@ -7,6 +7,7 @@ use super::{
 use crate::base::ids::Uuid;
 use crate::base::lazy::get_or_init_parallel;
 use crate::image::BrokerList;
+use crate::model::availability::coordinators::CoordinatorTopic;
 use crate::model::availability::{DirectoryChange, ElectionLoss, MIN_ISR_KEY, PastElection};
 use crate::model::known::{Known, KnownPartition, KnownState, NotKnown};
 use crate::model::{FieldChange, Id};
@@ -118,7 +119,13 @@ impl RiskAssessor<'_> {
         if self.before.topic(topic.id())?.is_some()
             || (self.is_cross_cluster && !self.is_new(topic)?)
         {
-            // The coordinators' topics are compacted too.
+            if let Some(coordinator) = CoordinatorTopic::named(topic.name())
+                && !self.is_cross_cluster
+            {
+                found.add_with_reason(R::KeyedPartitionsAdded, coordinator.describe_growth());
+                return Ok(());
+            }
+
             let mut is_keyed = Ok(Maybe::No);
             for broker in new.list(BrokerList::Replicas)?.iter() {
                 is_keyed = match (is_keyed, self.has_policy(topic, broker, "compact")) {

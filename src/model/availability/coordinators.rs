@@ -4,6 +4,52 @@
 use crate::base::text::java_hash;
 use crate::kafka::codes::AclResourceType;
 
+/// An internal topic whose partition count decides where a coordinator looks for its state.
+// Kafka: BrokerMetadataPublisher gives the coordinators that count only once, on startup.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct CoordinatorTopic {
+    pub name: &'static str,
+    /// The broker config with which Kafka creates it.
+    pub count_key: &'static str,
+    /// Whose state it holds, in the plural.
+    pub clients: &'static str,
+    /// What they keep there.
+    pub state: &'static str,
+}
+
+pub(crate) const COORDINATOR_TOPICS: [CoordinatorTopic; 3] =
+    [CoordinatorTopic::OFFSETS, CoordinatorTopic::TRANSACTIONS, CoordinatorTopic::SHARE_GROUPS];
+
+impl CoordinatorTopic {
+    pub(crate) const OFFSETS: Self = Self {
+        name: "__consumer_offsets",
+        count_key: "offsets.topic.num.partitions",
+        clients: "consumer groups",
+        state: "offsets",
+    };
+    pub(crate) const TRANSACTIONS: Self = Self {
+        name: "__transaction_state",
+        count_key: "transaction.state.log.num.partitions",
+        clients: "transactional producers",
+        state: "transactions",
+    };
+    pub(crate) const SHARE_GROUPS: Self = Self {
+        name: "__share_group_state",
+        count_key: "share.coordinator.state.topic.num.partitions",
+        clients: "share groups",
+        state: "offsets",
+    };
+
+    pub(crate) fn named(name: &str) -> Option<Self> {
+        COORDINATOR_TOPICS.into_iter().find(|topic| topic.name == name)
+    }
+
+    /// What new partitions do, as a clause.
+    pub(crate) fn describe_growth(self) -> String {
+        format!("{} lose their {} when the brokers restart", self.clients, self.state)
+    }
+}
+
 /// What a client can ask the coordinator of.
 // Kafka: FindCoordinatorRequest.CoordinatorType.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -36,8 +82,8 @@ impl CoordinatorType {
 
     pub(crate) fn topic(self) -> &'static str {
         match self {
-            Self::Group => "__consumer_offsets",
-            Self::Transaction => "__transaction_state",
+            Self::Group => CoordinatorTopic::OFFSETS.name,
+            Self::Transaction => CoordinatorTopic::TRANSACTIONS.name,
         }
     }
 

@@ -100,6 +100,9 @@ pub struct Outage<'a> {
     pub failed: FailedComponents,
     /// The nodes among them that may not start again, because of a problem that `audit` shows.
     pub cannot_restart: Vec<i32>,
+    /// The brokers among them whose restart would move groups or transactional IDs to partitions
+    /// that lack their state, because an internal topic was expanded.
+    pub would_move_coordinators: Vec<i32>,
     /// The other nodes that could lose contact with the quorum, going by their server.properties.
     /// Such a broker is fenced, which the counts of partitions leave out.
     pub could_be_cut_off: Vec<i32>,
@@ -184,10 +187,12 @@ impl<'a> Outage<'a> {
             metadata_elsewhere: failed.brokers_that_may_halt.clone(),
             reach_other_voters: BTreeSet::new(),
         };
+        let outdated = &cluster.readiness.with_old_coordinator_count;
         let mut outage = Self {
             cluster: Arc::clone(cluster),
             failed: failed.clone(),
             cannot_restart: nodes.filter(|id| cluster.readiness.may_not_restart(*id)).collect(),
+            would_move_coordinators: outdated.intersection(&failed.brokers).copied().collect(),
             could_be_cut_off: Vec::new(),
             cut_off_by: BTreeSet::new(),
             partitions_losing_replica: 0,
@@ -404,10 +409,12 @@ impl<'a> Outage<'a> {
         failed_complete_replicas.min(if self.cluster.is_elr_enabled { wanted } else { 1 })
     }
 
-    /// Whether partitions are harmed, the quorum is lost, or a node may be cut off or not return.
+    /// Whether partitions are harmed, the quorum is lost, or a node may be cut off or not return
+    /// unharmed.
     pub fn is_harmful(&self) -> bool {
         !self.affected_partitions.is_empty()
             || !self.cannot_restart.is_empty()
+            || !self.would_move_coordinators.is_empty()
             || !self.could_be_cut_off.is_empty()
             || self.loses_quorum()
             || self.quorum.is_at_risk()

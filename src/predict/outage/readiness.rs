@@ -18,6 +18,8 @@ pub struct Readiness {
     cannot_start: BTreeSet<i32>,
     /// Whether a dynamic config keeps nodes from starting. Those that are up keep running.
     pub(crate) has_fatal_config: bool,
+    /// The brokers whose next start makes them look for groups or transactions in other partitions.
+    pub(crate) with_old_coordinator_count: BTreeSet<i32>,
     /// The nodes whose process is known to run.
     pub(super) running: BTreeSet<i32>,
     /// The other nodes that were given.

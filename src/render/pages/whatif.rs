@@ -110,11 +110,19 @@ fn describe_safe_brokers(all: &[Outage<'_>]) -> (String, Tone) {
     (sentences.join(" "), if open.is_empty() { Tone::Heading } else { Tone::Warning })
 }
 
-/// What would settle the open questions of these outages.
+/// What would settle the open questions of these outages, and what must come before them.
 fn help_rows(outages: &[Outage<'_>]) -> Vec<Row> {
     let questions = outages.iter().flat_map(Outage::open_questions);
     let summaries = questions.map(|question| question.to_caveat().summary).unique();
-    summaries.map(|summary| Row::prose("help:", to_sentence(&summary))).collect()
+    let mut rows = Vec::from_iter(summaries.map(|it| Row::prose("help:", to_sentence(&it))));
+
+    if outages.iter().any(|outage| !outage.would_move_coordinators.is_empty()) {
+        let text = "Partitions were added to an internal topic, and a broker reads their count on \
+            startup. Before any broker restarts, export the groups' offsets as `kraftlens audit` \
+            shows.";
+        rows.push(Row::prose("help:", text));
+    }
+    rows
 }
 
 /// Each assumption as a clause that follows "if".
@@ -305,6 +313,9 @@ pub(crate) fn describe_impact(outage: &Outage<'_>) -> String {
     if !outage.cannot_restart.is_empty() {
         let nodes = join_with_noun("node", &outage.cannot_restart);
         harms.push(format!("{nodes} may not start again"));
+    }
+    if !outage.would_move_coordinators.is_empty() {
+        harms.push("groups or transactions would lose their state at the restart".to_owned());
     }
     if !harms.is_empty() {
         return join_and(harms);

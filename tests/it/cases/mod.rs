@@ -7,6 +7,7 @@ mod broker_starts;
 mod damage;
 mod directories;
 mod distributions;
+mod grown_topics;
 mod joined_clusters;
 mod migration;
 mod named_files;

@@ -23,6 +23,7 @@ from pathlib import Path
 from judges.live.advice import (  # noqa: F401
     brokers,
     configs,
+    coordinators,
     elections,
     last_copies,
     needed_nodes,

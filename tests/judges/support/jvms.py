@@ -15,6 +15,7 @@ TOOL_CLASSES = {
     "kafka-cluster": kafka.MAIN_CLASSES["cluster"],
     "kafka-configs": kafka.MAIN_CLASSES["configs"],
     "kafka-console-consumer": kafka.MAIN_CLASSES["consume"],
+    "kafka-consumer-groups": "org.apache.kafka.tools.consumer.group.ConsumerGroupCommand",
     "kafka-features": kafka.MAIN_CLASSES["features"],
     "kafka-leader-election": kafka.MAIN_CLASSES["election"],
     "kafka-metadata-quorum": kafka.MAIN_CLASSES["quorum"],

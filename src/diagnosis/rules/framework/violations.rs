@@ -72,6 +72,7 @@ pub struct Violations<'a> {
     faulty_nodes: Vec<NodeId>,
     endangers_start: bool,
     casts_doubt_on_start: bool,
+    with_old_coordinator_count: Vec<i32>,
     /// Whether `summary_if_one` makes the description of the only object redundant.
     is_summary_full: bool,
 }
@@ -107,6 +108,7 @@ impl<'a> Violations<'a> {
             faulty_nodes: Vec::new(),
             endangers_start: false,
             casts_doubt_on_start: false,
+            with_old_coordinator_count: Vec::new(),
             is_summary_full: false,
         }
     }
@@ -372,6 +374,11 @@ impl<'a> Violations<'a> {
         self.faulty_nodes = ids.iter().copied().map(NodeId).collect();
     }
 
+    /// Has `whatif` warn of a restart of these brokers.
+    pub(crate) fn add_brokers_with_old_count(&mut self, ids: &[i32]) {
+        self.with_old_coordinator_count.extend(ids);
+    }
+
     /// Has `verify` report the problem too, so that a start is not called safe.
     pub(crate) fn set_endangers_start(&mut self) {
         self.endangers_start = true;
@@ -578,6 +585,7 @@ impl<'a> Violations<'a> {
             faulty_nodes: self.faulty_nodes,
             endangers_start: self.endangers_start,
             casts_doubt_on_start: self.casts_doubt_on_start,
+            with_old_coordinator_count: self.with_old_coordinator_count,
             ..problem
         })
     }

@@ -212,6 +212,7 @@ const TESTED_ELSEWHERE: &[&str] = &[
     "reserved-topic",
     "unreplicated-offsets",
     "no-offsets-topic",
+    "grown-coordinator-topic",
     "two-voters",
     "stopped-voter",
     "replaced-voter-directory",

@@ -1,0 +1,253 @@
+use crate::diagnosis::rules::framework::*;
+use crate::kafka::admin_commands::OFFSETS_FILE;
+use crate::kafka::releases::Release;
+use crate::log::Origin;
+use crate::model::availability::coordinators::{COORDINATOR_TOPICS, CoordinatorTopic};
+use crate::model::effective_configs::ConfigValue;
+
+pub(crate) const RULE: Rule = rule!("grown-coordinator-topic", Severity::Warning, CHECK, {
+    title: "Partitions that were added to a coordinator's topic",
+    summary: SummaryTemplate::WithNames("topic", "{has|have} more partitions than before"),
+    meaning:
+        "A broker reads the partition count of __consumer_offsets, __transaction_state and \
+         __share_group_state only on startup. After partitions are added, each restart moves \
+         groups and transactional IDs to partitions that lack their state. Consumers then fall \
+         back to auto.offset.reset, and open transactions can hang. This becomes a note a week \
+         after the last broker has restarted. It is also a note if the log does not go back far \
+         enough, and the brokers are configured for fewer partitions.",
+    advice:
+        "Partitions cannot be removed. Stop the consumers and export their offsets before any \
+         broker restarts, and import them once all brokers have restarted.",
+    kafka_references: "BrokerMetadataPublisher.initializeManagers, offsets.topic.num.partitions",
+});
+
+const CHECK: Check = Check::State(check);
+
+/// Kafka's default for offsets.retention.minutes and transactional.id.expiration.ms.
+const STATE_LIFETIME_MS: i64 = 7 * 24 * 3_600_000;
+
+/// The last time that a coordinator's topic got more partitions.
+struct Growth<'a> {
+    kind: CoordinatorTopic,
+    topic: &'a Topic,
+    old_count: usize,
+    record: RecordRef,
+    origin: Origin,
+    /// The brokers that last started before it, and so use the old count.
+    stale: Vec<i32>,
+    restarted: Vec<&'a Broker>,
+}
+
+impl<'a> Growth<'a> {
+    fn find(context: &Context<'a>, kind: CoordinatorTopic, topic: &'a Topic) -> Option<Self> {
+        let log = context.log();
+        let record = topic.partitions().last()?.creation_record();
+        let origin = log.origin(record).filter(|it| it.is_logged() && !it.is_migrated)?;
+
+        // The partitions of one request are in one batch, and so have the same time.
+        let is_older = |partition: &Partition| {
+            let created = log.origin(partition.creation_record());
+            created.is_some_and(|it| !it.is_logged() || it.time != origin.time)
+        };
+        let old_count = topic.partitions().iter().rposition(is_older)? + 1;
+
+        // A broker's epoch is the offset at which its process first registered.
+        let brokers = context.image().cluster().brokers().values().map(|broker| &**broker);
+        let (stale, restarted): (Vec<_>, _) = brokers.partition(|it| it.epoch < origin.offset.0);
+        let stale = stale.iter().map(|broker| broker.id).collect();
+        Some(Self { kind, topic, old_count, record, origin, stale, restarted })
+    }
+
+    /// Whether every broker has the new count, and Kafka has dropped the old state by now.
+    fn is_over(&self, context: &Context<'_>) -> bool {
+        let is_old = |broker: &&Broker| {
+            let started = context.log().origin(broker.registration);
+            started.is_some_and(|it| context.now.millis_since(it.time) > STATE_LIFETIME_MS)
+        };
+        self.stale.is_empty() && self.restarted.iter().all(is_old)
+    }
+
+    fn summary(&self) -> String {
+        let CoordinatorTopic { name, clients, state, .. } = self.kind;
+        if self.stale.is_empty() {
+            format!("{clients} may have lost their {state}, because {name} was expanded")
+        } else {
+            format!("{clients} would lose their {state} on restart, because {name} was expanded")
+        }
+    }
+
+    fn detail(&self) -> String {
+        let old = self.old_count;
+        let new = self.topic.partitions().len();
+        let time = HumanTime(self.origin.time);
+        let grew = format!("it grew from {old} to {new} partitions at {time}");
+        let stale = join_with_noun("broker", &self.stale);
+        let clients = self.kind.clients;
+
+        if self.stale.is_empty() {
+            format!("{grew}, and the restarts since then moved {clients} to other partitions")
+        } else if self.restarted.is_empty() {
+            format!("{grew}, and the next start of {stale} moves {clients} to other partitions")
+        } else {
+            let restarted = Vec::from_iter(self.restarted.iter().map(|broker| broker.id));
+            let restarted = join_with_noun("broker", &restarted);
+            format!(
+                "{grew}. The brokers started with different counts: {stale} with {old}, and \
+                 {restarted} with {new}"
+            )
+        }
+    }
+}
+
+fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let topics = context.image().topics();
+    let mut has_summary = false;
+    violations.set_severity(Severity::Info);
+
+    for kind in COORDINATOR_TOPICS {
+        let Some(topic) = topics.by_name(kind.name) else { continue };
+        let Some(growth) = Growth::find(context, kind, topic) else {
+            check_configured_count(context, kind, topic, violations);
+            continue;
+        };
+
+        // A baseline that accepts one growth does not accept the next.
+        let count = topic.partitions().len().to_string();
+        let id = Id::Topic(topic.id());
+        let is_new = violations.add_with_value(id, count, Some(growth.record), growth.detail());
+        if !is_new || growth.is_over(context) {
+            continue;
+        }
+        violations.set_severity(Severity::Warning);
+        if !has_summary {
+            violations.set_summary(growth.summary());
+            has_summary = true;
+        }
+        if !growth.stale.is_empty() {
+            violations.set_endangers_start();
+            violations.add_brokers_with_old_count(&growth.stale);
+        }
+        add_fixes(context, &growth, violations);
+    }
+}
+
+/// For a topic that is older than the log. A broker that has started since has its present count.
+fn check_configured_count(
+    context: &Context<'_>,
+    kind: CoordinatorTopic,
+    topic: &Topic,
+    violations: &mut Violations<'_>,
+) {
+    let is_logged = |record| context.log().origin(record).is_some_and(|it| it.is_logged());
+    if is_logged(topic.record()) {
+        return;
+    }
+
+    let count = topic.partitions().len();
+    let configs = &context.broker_configs;
+    let may_be_stale = |broker: &&Arc<Broker>| {
+        let chain = configs.chain(broker.id, kind.count_key);
+        let ConfigValue::Text(configured) = configs.winning_value(broker.id, &chain) else {
+            return false;
+        };
+        !is_logged(broker.registration) && configured.parse().is_ok_and(|it: usize| it < count)
+    };
+    let brokers = context.image().cluster().brokers().values().filter(may_be_stale);
+    let brokers = Vec::from_iter(brokers.map(|broker| broker.id));
+    if brokers.is_empty() {
+        return;
+    }
+
+    let CoordinatorTopic { count_key, clients, state, .. } = kind;
+    let detail = format!(
+        "it has {count} partitions, which is more than {count_key}. If they were added after {} \
+         last started, {clients} would lose their {state} on restart",
+        join_with_noun("broker", &brokers)
+    );
+    violations.add(Id::Topic(topic.id()), topic.record(), detail);
+}
+
+fn add_fixes(context: &Context<'_>, growth: &Growth<'_>, violations: &mut Violations<'_>) {
+    let is_pending = growth.restarted.is_empty() && !context.is_before_shutdown;
+    match growth.kind {
+        CoordinatorTopic::OFFSETS => add_offset_fixes(context, growth, is_pending, violations),
+        CoordinatorTopic::TRANSACTIONS => {
+            if !growth.stale.is_empty() {
+                violations.add_fix(
+                    "have the transactional producers end their transactions, and keep them idle \
+                     until every broker uses the new count",
+                );
+            }
+            if let Some(broker) = context.registered_brokers().next() {
+                let find = AdminCommand::FindHangingTransactions(NodeId(broker.id));
+                let fix = Fix::inspect("look for hanging transactions on each broker");
+                violations.add_fix_when(AFTER_RESTARTS, fix.command(context.admin_command(find)));
+            }
+        }
+        _ => {
+            if is_pending {
+                violations.add_fix(Fix::inspect(
+                    "before any broker restarts, close the share consumers and note the start \
+                     offsets of their groups with kafka-share-groups.sh",
+                ));
+            }
+            violations.add_fix_when(
+                AFTER_RESTARTS,
+                "reset the start offsets of the share groups before their consumers resume",
+            );
+        }
+    }
+}
+
+const AFTER_RESTARTS: &str = "once every broker has restarted";
+
+// Checked with Kafka 3.9.2 and 4.4.0: either way, every group got its offset back.
+fn add_offset_fixes(
+    context: &Context<'_>,
+    growth: &Growth<'_>,
+    is_pending: bool,
+    violations: &mut Violations<'_>,
+) {
+    let import = |text: String| {
+        Fix::new(text).command(context.admin_command(AdminCommand::ImportGroupOffsets))
+    };
+    if is_pending {
+        let export = Fix::inspect(format!(
+            "before any broker restarts, close all consumers and export their offsets to \
+             {OFFSETS_FILE}"
+        ));
+        violations.add_fix(export.command(context.admin_command(AdminCommand::ExportGroupOffsets)));
+        violations.add_fix_when(
+            AFTER_RESTARTS,
+            import("import the offsets before the consumers resume".to_owned()),
+        );
+        return;
+    }
+
+    let partitions = match growth.old_count {
+        1 => "partition 0".to_owned(),
+        count => format!("partitions 0 to {}", count - 1),
+    };
+    violations.add_note(format!(
+        "The old offsets stay in {partitions} of {} until they expire.",
+        growth.kind.name
+    ));
+    if !growth.stale.is_empty() {
+        violations.add_fix(Fix::wait(
+            "keep all consumers closed until their offsets are restored, or they fall back to \
+             auto.offset.reset",
+        ));
+    }
+
+    let is_before_3_9 = context.broker_release().is_some_and(|it| it < Release::new(3, 9));
+    let read = AdminCommand::ReadOffsetsTopic { is_before_3_9 };
+    let export = Fix::inspect(format!(
+        "export each group's last old offsets to {OFFSETS_FILE}, as lines of \
+         GROUP,TOPIC,PARTITION,OFFSET. To read them, run"
+    ));
+    violations.add_fix(export.command(context.admin_command(read)));
+    violations.add_fix_when(
+        if growth.stale.is_empty() { "if groups have lost their offsets" } else { AFTER_RESTARTS },
+        import("import them while those groups have no consumers".to_owned()),
+    );
+}
