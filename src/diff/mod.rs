@@ -20,7 +20,7 @@ mod whole_topics;
 
 pub(crate) use answer::{DiffAnswer, DiffQuestion, FailOn, Gate, Sources};
 pub(crate) use comparison::RiskFilter;
-#[cfg(feature = "cli")]
+#[cfg(any(feature = "cli", test))]
 pub(crate) use comparison::rows::{ChangeRows, Conditions, diffed_field_names};
 pub use comparison::{Comparison, Totals, UnratedChange, expect};
 pub(crate) use cross_cluster::{are_different_clusters, share_any_id};

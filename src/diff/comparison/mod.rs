@@ -1,7 +1,7 @@
 //! A diff as people and scripts get it: with risks and totals, and without the artifacts of damage.
 
 pub mod expect;
-#[cfg(feature = "cli")]
+#[cfg(any(feature = "cli", test))]
 pub(super) mod rows;
 mod unrated;
 mod unseen;

@@ -13,7 +13,7 @@ use crate::history::{
 use crate::kafka::codes::{AclOperation, AclPatternType, AclPermissionType};
 use crate::log::Log;
 use crate::model::{Field, FieldType as T, Id, Kind, PossibleValues, Value};
-use crate::query::table::{Query, Row, Schema};
+use crate::query::table::{Precision, Query, Row, Schema};
 use itertools::Itertools as _;
 use serde::Serialize;
 use std::borrow::Cow;
@@ -374,6 +374,13 @@ impl Row for EventRow<'_> {
 
     fn may_be_unrelated(&self) -> bool {
         self.uncertain
+    }
+
+    /// The first kept record of an object may only repeat its value.
+    fn count_precision(&self) -> Precision {
+        let update = self.source.and_then(ClusterEvent::object_update);
+        let may_be_repeated = update.is_some_and(|update| update.action == Action::Set);
+        Precision { may_be_higher: false, may_be_lower: may_be_repeated }
     }
 
     fn is_unknown(&self, column: &Field) -> bool {

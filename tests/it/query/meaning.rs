@@ -147,6 +147,7 @@ fn a_value_that_its_key_rules_out_is_refused() {
             ("name = unclean.leader.election.enable and value = yes", "yes", "true or false"),
             ("name = cleanup.policy and value != compacted", "compacted", "compact"),
             ("name = retention.ms and value < 0", "0", "value = -1"),
+            ("name = retention.ms and value ~ 1h", "1h", "without a unit"),
             ("value > -1", "-1", "value != -1"),
             ("value = −1", "−", "not a hyphen"),
             ("name = retension.ms", "retension.ms", "did you mean retention.ms?"),
@@ -176,6 +177,8 @@ fn a_name_that_cannot_exist_is_refused() {
             ("object = invoices", "invoices", "topic:orders"),
             ("object ~ inv*", "inv*", "topic:inv*"),
             ("principal = alice", "alice", "User:alice"),
+            ("principal != user:alice", "user:alice", "User:alice"),
+            ("principal ~ ali*", "ali*", "User:ali*"),
             ("operation = wirte", "wirte", "WRITE"),
             ("event ~ topic-delted*", "topic-delted*", "topic-deleted"),
             ("event !~ Topic-*", "Topic-*", "no value of event"),
@@ -232,7 +235,7 @@ fn a_valid_name_that_is_absent_passes_the_gate() {
         ("name = my.plugin.key and after = 7d", 0),
         ("name = 'retension.ms'", 0),
         ("principal = User:* or resourceName = * or resourceName = 'a*'", 0),
-        ("principal = 'User:O’Brien'", 0),
+        ("principal = 'User:O’Brien' or principal = 'user:a' or principal ~ *ali*", 0),
     ] {
         let output = story.run("history --fail-on-match", condition);
         assert_eq!(output.status, status, "{condition}: {}", output.err);
@@ -324,7 +327,9 @@ fn totals_before_the_oldest_snapshot_allow_the_truth() {
         let options = ["--from", "679", "--where", condition, "--max", "offset"];
         rows(&[&["history", &path][..], &options].concat()).remove(0)
     };
-    for condition in ["event = controller-registered", "important and kind = quota"] {
+    for condition in
+        ["event = controller-registered", "event = config-set", "important and kind = quota"]
+    {
         let kept = count("kept", condition);
         let whole = count("whole", condition);
         assert!(kept["count"].as_u64() > whole["count"].as_u64(), "{condition}");

@@ -15,12 +15,20 @@ pub struct FilterError {
     pub span: Range<usize>,
     /// A suggested fix.
     pub hint: Option<String>,
+    /// Whether it names a column that these rows lack, and that other rows may have.
+    pub(crate) is_unknown_column: bool,
 }
 
 impl FilterError {
     /// The text is added when the error leaves the parser.
     pub(super) fn new(span: &Range<usize>, message: impl Into<String>) -> Self {
-        Self { message: message.into(), filter_text: String::new(), span: span.clone(), hint: None }
+        Self {
+            message: message.into(),
+            filter_text: String::new(),
+            span: span.clone(),
+            hint: None,
+            is_unknown_column: false,
+        }
     }
 
     pub(super) fn with_hint(self, hint: impl Into<String>) -> Self {

@@ -79,11 +79,9 @@ impl<'a> NameCheck<'a> {
             Form::Topic => self.check_topic(&text, &text)?,
             Form::Partition => self.check_partition(&text)?,
             Form::Object => self.check_object(&text)?,
-            Form::Principal if !text.contains(':') => {
-                return Err(self.never(&text).with_hint(format!("did you mean User:{text}?")));
-            }
+            Form::Principal => self.check_principal(&text)?,
             Form::Key => self.check_key(&text)?,
-            Form::Principal | Form::Any => {}
+            Form::Any => {}
         }
         Ok(text)
     }
@@ -116,6 +114,12 @@ impl<'a> NameCheck<'a> {
                 let has_alternatives = pattern.contains('{');
                 let wildcards = if has_alternatives { "*?\\{,}" } else { "*?\\" };
                 self.check_topic_characters(pattern, wildcards)
+            }
+            (Form::Principal, Matcher::Glob(glob)) if !pattern.contains(':') => {
+                if glob.can_match_prefix("User:") || glob.can_match_prefix("Group:") {
+                    return Ok(());
+                }
+                Err(self.no_match(pattern).with_hint(format!("add its type: User:{pattern}")))
             }
             (Form::Object, Matcher::Glob(glob)) => {
                 let can_match = |kind: &Kind| {
@@ -248,6 +252,17 @@ impl<'a> NameCheck<'a> {
             ));
         }
         topic_of_object(text).map_or(Ok(()), |topic| self.check_topic(topic, text))
+    }
+
+    fn check_principal(&self, text: &str) -> Result<()> {
+        let name = match text.split_once(':') {
+            None => text,
+            // Kafka stores such an ACL, but it applies to nobody.
+            Some(("user" | "USER", name)) if !self.is_quoted => name,
+            Some(_) => return Ok(()),
+        };
+        Err(FilterError::new(self.span, format!("{text} is not a principal"))
+            .with_hint(format!("did you mean User:{name}?")))
     }
 
     /// Plugins have keys of their own, so only a near miss of one of Kafka's is a mistake.

@@ -286,7 +286,8 @@ impl<'t> Parser<'t, '_> {
         let all =
             || format!("they have {}", self.schema.fields().map(|field| field.name).format(", "));
         let hint = self.suggest_config(word).or_else(|| self.suggest_field(word));
-        FilterError::new(&term.span, format!("{} have no field {word}", self.schema.plural()))
+        let message = format!("{} have no field {word}", self.schema.plural());
+        FilterError { is_unknown_column: true, ..FilterError::new(&term.span, message) }
             .with_hint(hint.unwrap_or_else(all))
     }
 

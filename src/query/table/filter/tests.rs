@@ -190,9 +190,9 @@ fn unknown_enum_value_is_rejected() {
 /// The carets line up with the error even after wide or escaped characters.
 #[test]
 fn carets_align_by_display_width() {
-    let error = Filter::parse("topic = '日本\u{1b}' and x = 1", Kind::Partition).unwrap_err();
+    let error = Filter::parse("value = '日本\u{1b}' and x = 1", Kind::Config).unwrap_err();
     let (text, carets) = error.text_and_carets();
-    assert_eq!(text, "topic = '日本\\x1b' and x = 1");
+    assert_eq!(text, "value = '日本\\x1b' and x = 1");
     assert_eq!(carets, "                       ^");
 }
 

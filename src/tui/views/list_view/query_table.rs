@@ -100,8 +100,9 @@ impl QueryTable {
             };
             let name = text.get(error.span.clone()).unwrap_or_default();
             let is_near = kind.schema.field(name).map_or_else(|it| it.nearest.is_some(), |_| true);
-            if understood < Some((error.span.start, is_near)) {
-                understood = Some((error.span.start, is_near));
+            let progress = Some((!error.is_unknown_column, error.span.start, is_near));
+            if understood < progress {
+                understood = progress;
                 best = (kind, Some(error.to_line()));
             }
         }

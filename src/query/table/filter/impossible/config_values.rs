@@ -5,22 +5,27 @@ use crate::base::text::means_no_limit;
 use crate::kafka::configs::{QUOTA_KEYS, Scope, Type, exact_definition, topic_value_error};
 use crate::kafka::secrets::REDACTED;
 use crate::model::{Field, FieldType, Value};
-use crate::query::table::filter::Predicate;
 use crate::query::table::filter::amount::{Amount, HOW_TO_WRITE_AMOUNTS};
 use crate::query::table::filter::clause::Test;
 use crate::query::table::filter::literal::parse_number;
 use crate::query::table::filter::names::feature_names;
+use crate::query::table::filter::{Matcher, Operand, Predicate};
 use crate::query::table::value_order::{KeyUnit, as_float};
 
 /// `keys` are those that the other tests allow, or `None` for any.
 pub(super) fn check(test: &Test<'_>, keys: Option<&[&str]>) -> Result<()> {
-    if let Predicate::CompareAmount(field, comparison, amount) = &test.predicate {
-        return match keys {
-            Some(keys) if holds_value_of_row(field) => {
-                check_unit(test, amount, keys, comparison.is_equality())
-            }
-            _ => Ok(()),
-        };
+    match (&test.predicate, keys) {
+        (Predicate::CompareAmount(field, comparison, amount), Some(keys))
+            if holds_value_of_row(field) =>
+        {
+            return check_unit(test, amount, keys, comparison.is_equality());
+        }
+        (
+            Predicate::Matches(field, Matcher::Exact(text))
+            | Predicate::Contains(field, Operand::Literal(Value::Text(text))),
+            Some(keys),
+        ) if holds_value_of_row(field) => return check_text(test, text, keys),
+        _ => {}
     }
 
     let Some((field, comparison, literal)) = test.as_comparison() else { return Ok(()) };
@@ -72,6 +77,16 @@ fn check_unit(test: &Test<'_>, amount: &Amount, keys: &[&str], is_equality: bool
     Err(test.error(format!("{key} cannot have the unit of {amount}")).with_hint(hint))
 }
 
+/// `~` and `contains` see the digits of a number, and no unit.
+fn check_text(test: &Test<'_>, text: &str, keys: &[&str]) -> Result<()> {
+    if Amount::has_unit(text) && keys.iter().all(|key| is_numeric(key)) {
+        return Err(test
+            .error(format!("{} is stored without a unit", keys[0]))
+            .with_hint("compare it with =, < or >"));
+    }
+    Ok(())
+}
+
 /// Whoever writes `< 0` or `> -1` takes -1 for the smallest value.
 fn check_negative_bound(test: &Test<'_>, field: &Field, keys: &[&str]) -> Result<()> {
     let is_plain_number = |key: &&str| type_of(key).is_some() && !means_no_limit(key, -1);
@@ -80,7 +95,7 @@ fn check_negative_bound(test: &Test<'_>, field: &Field, keys: &[&str]) -> Result
     }
     let name = field.name;
     Err(test
-        .error("a value of -1 is not less than 0 where it means no limit, or none")
+        .error("-1 does not count as less than 0, because it can mean no limit")
         .with_hint(format!("write {name} = -1, or {name} != -1")))
 }
 
