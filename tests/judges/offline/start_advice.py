@@ -3,9 +3,11 @@
 Advice to start a broker must not lose messages, and must be plain where the start is harmless.
 
 A seed plays a story on a model of Kafka's controller for one partition, and of each replica's
-messages. Stories vary the producer (acks=all, acks=1 or idempotent), forced elections, and a
-retention that is shortened at the end. `audit -o json` is asked about six views of each, which
---work keeps:
+messages. Stories vary the producer (acks=all, acks=1 or idempotent), forced elections, a
+retention that is shortened at the end, a message that a power failure takes from one replica, and
+writes without a quorum. A voter may also have a dynamic config, a file or a release of its own, and
+the advice has to hold under each voter as the next controller. `audit -o json` is asked about six
+views of each story, which --work keeps:
 
 whole       the whole logs of the three controllers
 kept        a late snapshot, and a segment that has the story but not the creation of the topic

@@ -22,15 +22,33 @@ FEATURES = [
     ]
 ]
 CHECKPOINT_SECONDS = 5
+# Kafka 3.8 ignores unclean.leader.election.enable.
+OLD_FEATURES = [{"Name": "metadata.version", "MinSupportedVersion": 1, "MaxSupportedVersion": 20}]
 SESSION_TIMEOUT_MS = 9000
+START_MS = 1767225600000
+
+# What sets a voter apart from the active controller, which is the first. Each has the voters with a
+# dynamic config that allows unclean elections, those whose file does, and those that run Kafka 3.8.
+VoterSettings = namedtuple("VoterSettings", "dynamic in_file old", defaults=[(), (), ()])
+VOTER_SETTINGS = {
+    "alike": VoterSettings(),
+    "dynamic": VoterSettings(dynamic=(102,)),
+    "file": VoterSettings(in_file=(103,)),
+    "half-upgraded": VoterSettings(in_file=VOTERS, old=(101,)),
+    "all-old": VoterSettings(in_file=VOTERS, old=VOTERS),
+    "only-on-old": VoterSettings(dynamic=(102,), old=(101, 102)),
+}
 
 # The producer is "acks-all" (and never interrupted), "acks-1" or "idempotent".
 Setup = namedtuple(
-    "Setup", "replicas min_isr has_elr allows_unclean producer", defaults=["acks-all"]
+    "Setup",
+    "replicas min_isr has_elr allows_unclean producer voters",
+    defaults=["acks-all", "alike"],
 )
-Batch = namedtuple("Batch", "idle_before records")
+# After an outage of the quorum, a new epoch begins before the batch.
+Batch = namedtuple("Batch", "idle_before records outage_ms", defaults=[0])
 # The claim of a safe start does not cover a message that was still being replicated.
-Message = namedtuple("Message", "number leader_epoch is_covered")
+Message = namedtuple("Message", "number leader_epoch is_covered time")
 PartitionState = namedtuple(
     "PartitionState", "Leader Isr EligibleLeaderReplicas LastKnownElr LeaderRecoveryState"
 )
@@ -62,7 +80,11 @@ class Broker:
         self.is_up = False
         self.stopped_cleanly = True
         self.is_in_controlled_shutdown = False
+        # Whether it has shut down cleanly, although the metadata has it up.
+        self.has_stopped_unrecorded = False
         self.messages = ()
+        # The epoch and the offset at which it last began to lead.
+        self.led_from = None
         self.high_watermark = 0
         self.has_folder = True
         # How many batches it had fetched when it stopped.
@@ -76,10 +98,12 @@ class Cluster:
 
     def __init__(self, setup):
         self.setup = setup
+        self.voter_settings = VOTER_SETTINGS[setup.voters]
         self.story = []
         self.batches = []
         self.idle = 0
         self.offset = 1
+        self.next_batch_time = START_MS + IDLE_MS
         self.brokers = {id: Broker(2000 + id) for id in range(1, setup.replicas + 1)}
         self.leader = 1
         self.isr = list(self.brokers)
@@ -117,6 +141,20 @@ class Cluster:
         other.applies_edited_retention = self.has_edited_retention
         return other
 
+    def under_worst_controller(self):
+        """The same cluster, once any of its voters has become the active controller."""
+        other = self.clone()
+        if self.has_voter_that_allows_unclean():
+            other.setup = self.setup._replace(allows_unclean=True)
+        return other
+
+    def has_voter_that_allows_unclean(self):
+        dynamic, in_file, old = self.voter_settings
+        return bool({*dynamic, *in_file} - {*old})
+
+    def now(self):
+        return self.next_batch_time + self.idle * IDLE_MS
+
     def stopped(self):
         return [id for id, broker in self.brokers.items() if not broker.is_up]
 
@@ -135,19 +173,25 @@ class Cluster:
         return self.leader != NO_LEADER and self.brokers[id].always_led_since
 
     def could_be_elected(self, id):
-        return id in self.isr + self.elr + self.last_known_elr or self.setup.allows_unclean
+        allows_unclean = self.setup.allows_unclean or self.has_voter_that_allows_unclean()
+        return id in self.isr + self.elr + self.last_known_elr or allows_unclean
 
     # Records
 
-    def append(self, *records):
+    def append(self, *records, outage_ms=0):
         records = [it for it in records if it]
         if records:
-            self.batches.append(Batch(self.idle, records))
-            self.offset += self.idle + len(records)
+            self.batches.append(Batch(self.idle, records, outage_ms))
+            leader_changes = 1 if outage_ms else 0
+            self.offset += self.idle + leader_changes + len(records)
+            self.next_batch_time = self.now() + outage_ms + (leader_changes + 1) * IDLE_MS
             self.idle = 0
 
+    def partition_version(self):
+        return 1 if self.voter_settings.old else 2
+
     def cluster_records(self):
-        levels = {"metadata.version": 29}
+        levels = {"metadata.version": 20 if self.voter_settings.old else 29}
         if self.setup.has_elr:
             levels["eligible.leader.replicas.version"] = 1
 
@@ -155,9 +199,12 @@ class Cluster:
         for name, level in levels.items():
             records.append(Record("FeatureLevelRecord", 0, dict(Name=name, FeatureLevel=level)))
         for id in VOTERS:
-            fields = dict(ControllerId=id, IncarnationId=900 + id, Features=FEATURES)
+            features = OLD_FEATURES if id in self.voter_settings.old else FEATURES
+            fields = dict(ControllerId=id, IncarnationId=900 + id, Features=features)
             fields["EndPoints"] = endpoints("CONTROLLER", f"ctl-{id}", 9093)
             records.append(Record("RegisterControllerRecord", 0, fields))
+        for id in self.voter_settings.dynamic:
+            records.append(config_record(BROKER_CONFIG, str(id), UNCLEAN_KEY, "true"))
         if self.setup.has_elr:
             records.append(config_record(BROKER_CONFIG, "", "min.insync.replicas", "1"))
         if self.setup.producer == "idempotent":
@@ -185,7 +232,7 @@ class Cluster:
         return [
             Record("TopicRecord", 0, dict(Name="orders", TopicId=TOPIC_ID)),
             *[config_record(TOPIC_CONFIG, "orders", *config) for config in configs.items()],
-            Record("PartitionRecord", 2, partition),
+            Record("PartitionRecord", self.partition_version(), partition),
         ]
 
     def directories(self):
@@ -277,7 +324,8 @@ class Cluster:
         self.leader, self.isr, self.elr, self.last_known_elr, self.recovering = new
         self.leader_epoch += "Leader" in fields
         self.partition_epoch += 1
-        return Record("PartitionChangeRecord", 2, dict(fields, TopicId=TOPIC_ID))
+        fields["TopicId"] = TOPIC_ID
+        return Record("PartitionChangeRecord", self.partition_version(), fields)
 
     # The brokers
 
@@ -292,7 +340,10 @@ class Cluster:
         self.idle += seconds * 1000 // IDLE_MS
 
     def replicate(self, lagging):
-        truth = self.brokers[self.leader].messages
+        leader = self.brokers[self.leader]
+        truth = leader.messages
+        if not leader.led_from or leader.led_from[0] != self.leader_epoch:
+            leader.led_from = self.leader_epoch, len(truth)
         for id in self.running():
             broker = self.brokers[id]
             kept = tuple(message for message in broker.messages if message in truth)
@@ -310,9 +361,9 @@ class Cluster:
         if has_min_isr:
             self.uncommitted -= set(self.brokers[self.leader].messages)
 
-    def write(self, ids, is_covered):
+    def write(self, ids, is_covered, delay_ms=0):
         self.produced += 1
-        message = Message(self.produced, self.leader_epoch, is_covered)
+        message = Message(self.produced, self.leader_epoch, is_covered, self.now() + delay_ms)
         self.uncommitted |= {message}
         for id in ids:
             self.brokers[id].messages += (message,)
@@ -329,9 +380,12 @@ class Cluster:
             self.write([self.leader], is_covered=False)
 
     def stop(self, id, cleanly):
+        self.interrupt_producer(id)
+        self.fence(id, cleanly)
+
+    def fence(self, id, cleanly):
         broker = self.brokers[id]
         was_leader = self.leader == id
-        self.interrupt_producer(id)
         broker.is_up = False
         broker.stopped_cleanly = cleanly
 
@@ -353,9 +407,51 @@ class Cluster:
             change = None
         self.append(change, self.broker_change(id, Fenced=1))
 
+    def fence_all(self, last):
+        """They are all dead already. The controller takes them in any order, and this is the worst."""
+        end = len(self.batches)
+        for id in sorted(self.running(), key=lambda id: id == last):
+            self.fence(id, cleanly=False)
+            self.brokers[id].metadata_end = end
+
+    def lose_power(self, id, with_controllers):
+        """All brokers crash. The last message has not reached the disk of `id`, or any checkpoint."""
+        produced = self.produced
+        self.produce()
+        if self.produced > produced:
+            self.brokers[id].messages = self.brokers[id].messages[:-1]
+
+        self.append(IDLE)
+        if with_controllers:
+            self.before_power_cut = self.clone()
+        self.fence_all(last=id)
+
+    def lose_quorum(self, id, delay_ms, crashed):
+        """Follower `id` stops, but stays in the ISR. The others lead on, and stop after the delay."""
+        self.append(IDLE)
+        if self.setup.producer != "acks-all":
+            is_covered = self.setup.producer == "acks-1" and delay_ms > SESSION_TIMEOUT_MS
+            self.write([other for other in self.isr if other != id], is_covered, delay_ms)
+
+        stopped_cleanly = [other for other in self.running() if other not in crashed]
+        for other in stopped_cleanly:
+            self.checkpoint(self.brokers[other])
+        self.before_power_cut = self.clone()
+
+        end = len(self.batches)
+        running = self.running()
+        self.append(IDLE, outage_ms=delay_ms + SESSION_TIMEOUT_MS)
+        self.fence_all(last=id)
+        for other in running:
+            self.brokers[other].metadata_end = end
+        for other in stopped_cleanly:
+            self.brokers[other].stopped_cleanly = True
+            self.before_power_cut.brokers[other].has_stopped_unrecorded = True
+
     def start(self, id, on_empty_disk):
         broker = self.brokers[id]
         if on_empty_disk:
+            broker.led_from = None
             broker.directory += 10
             broker.messages = ()
             broker.high_watermark = 0
@@ -382,9 +478,10 @@ class Cluster:
 
     def play(self, event, seconds=10):
         self.story.append(event)
-        verb, _, id = event.partition(" ")
-        id = int(id or 0)
+        verb, *numbers = event.split()
+        id, *more = [int(number) for number in numbers] or [0]
         if verb == "delete-folder":
+            self.brokers[id].led_from = None
             self.brokers[id].messages = ()
             self.brokers[id].has_folder = False
         elif verb.startswith("start"):
@@ -404,6 +501,13 @@ class Cluster:
             self.take_snapshot()
         elif verb == "wait":
             seconds = 360
+        elif verb in ("blackout", "blackout-of-brokers"):
+            self.lose_power(id, with_controllers=verb == "blackout")
+        elif verb == "lose-quorum":
+            # lose-quorum FOLLOWER SECONDS CRASHED...
+            self.lose_quorum(id, delay_ms=more[0] * 1000, crashed=more[1:])
+        elif verb == "regain-quorum":
+            self.before_power_cut = None
         elif verb in ("shutdown", "power-cut"):
             self.before_power_cut = self.clone() if verb == "power-cut" else None
             for other in reversed(self.running()):

@@ -23,6 +23,7 @@ def audit_view(binary, root, view):
 
 
 def find_losses(cluster, answer):
+    cluster = cluster.under_worst_controller()
     lists = read_lists(answer)
     if kraftlens.shows_no_risk(answer["start"]):
         lists["the verdict"] = [Action("start", list(cluster.brokers))]

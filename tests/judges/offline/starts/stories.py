@@ -2,7 +2,7 @@
 
 import random
 
-from judges.offline.starts.cluster import NO_LEADER, Cluster, Setup
+from judges.offline.starts.cluster import NO_LEADER, VOTER_SETTINGS, Cluster, Setup
 
 CRASH_LOOP = "stop 2, stop 3, kill 1, start 1, kill 1, start 2, start 3, elect, snapshot"
 FORCED_AND_FAILED = (
@@ -32,6 +32,19 @@ WRITTEN = [
     # Random stories in which a start that was advised plainly lost messages.
     (Setup(3, 1, False, False), FORCED_AND_FAILED, 2),
     (Setup(2, 2, True, True), "kill 1, delete-folder 1, stop 2, start 2, kill 2, wait, snapshot"),
+    # A follower, and then the leader, loses its last message in a power failure.
+    (Setup(3, 2, True, False, "idempotent"), "snapshot, blackout 2"),
+    (Setup(3, 2, False, False), "snapshot, blackout 1"),
+    (Setup(2, 1, False, False), "snapshot, blackout-of-brokers 2, start 2"),
+    # The leader goes on without a quorum, for two hours or for a second.
+    (Setup(2, 1, False, False, "acks-1"), "snapshot, lose-quorum 2 7200 2"),
+    (Setup(2, 1, False, False, "acks-1"), "snapshot, lose-quorum 2 1 2"),
+    (Setup(2, 1, False, False, "acks-1"), "snapshot, lose-quorum 2 7200, regain-quorum"),
+    # Only the next controller may allow unclean elections.
+    *[
+        (Setup(3, 1, False, False, voters=name), "stop 2, wait, snapshot, stop 3, shutdown")
+        for name in ("dynamic", "file", "half-upgraded", "all-old")
+    ],
 ]
 ENDINGS = [[], ["wait"], ["wait", "shutdown"], ["wait", "power-cut"]]
 
@@ -51,6 +64,7 @@ def play_random_story(seed):
     """One story in three is ordinary: no data is removed, and no election is forced or allowed.
 
     Those with an odd seed also vary the producer, the end of a forced election, and the retention.
+    Of all stories, one in four has voters that differ, and one in three ends in an outage.
     """
     rng = random.Random(seed)
     is_varied = seed % 2 == 1
@@ -62,6 +76,9 @@ def play_random_story(seed):
     if is_varied:
         producer = rng.choices(["acks-1", "idempotent", "acks-all"], [3, 2, 1])[0]
         setup = setup._replace(producer=producer, min_isr=rng.choice([1, 2, 2]))
+    if not setup.allows_unclean and rng.random() < 0.3:
+        voters = rng.choice([name for name in VOTER_SETTINGS if name != "alike"])
+        setup = setup._replace(voters=voters, has_elr=has_elr and not VOTER_SETTINGS[voters].old)
     cluster = Cluster(setup)
 
     length = rng.randint(4 if is_rough else 1, 12)
@@ -75,13 +92,42 @@ def play_random_story(seed):
         if step == snapshot_after:
             cluster.play("snapshot")
 
-    if not cluster.stopped():
-        cluster.play(f"{rng.choice(['kill', 'stop'])} {id}")
-    for event in rng.choices(ENDINGS, [3, 4, 2, 1])[0]:
+    if replicas > 1 and rng.random() < 0.4 and recover_isr(rng, cluster):
+        ending = choose_outage(rng, cluster)
+    else:
+        if not cluster.stopped():
+            cluster.play(f"{rng.choice(['kill', 'stop'])} {id}")
+        ending = rng.choices(ENDINGS, [3, 4, 2, 1])[0]
+    for event in ending:
         cluster.play(event)
     if is_varied and rng.random() < 0.15:
         cluster.play("edit-retention")
     return cluster
+
+
+def recover_isr(rng, cluster):
+    """Starts brokers until the partition has a leader and a follower. Returns whether it does."""
+    for id in rng.sample(cluster.stopped(), len(cluster.stopped())):
+        if cluster.leader == NO_LEADER or len(cluster.isr) < 2:
+            cluster.play(f"start {id}")
+    return cluster.leader != NO_LEADER and len(cluster.isr) > 1
+
+
+def choose_outage(rng, cluster):
+    """The events of a power failure or a lost quorum. Afterwards, the short replica may start."""
+    if rng.random() < (0.7 if cluster.setup.producer == "acks-1" else 0.2):
+        id = rng.choice([id for id in cluster.isr if id != cluster.leader])
+        crashed = [other for other in cluster.running() if rng.random() < 0.3]
+        loss = " ".join(map(str, ["lose-quorum", id, rng.choice([1, 30, 7200]), *crashed]))
+        events = rng.choice([[loss], [loss, "regain-quorum"]])
+    else:
+        id = rng.choice(cluster.isr)
+        events = [f"{rng.choice(['blackout', 'blackout-of-brokers'])} {id}"]
+
+    has_controllers = events[-1].startswith(("regain-quorum", "blackout-of-brokers"))
+    if has_controllers and rng.random() < 0.5:
+        events.append(f"start {id}")
+    return events
 
 
 def choose_event(rng, cluster, id, is_rough):
