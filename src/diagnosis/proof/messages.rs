@@ -1,11 +1,12 @@
 //! The proofs that a start removes no message in a way that the simulation leaves out.
 
 use super::{MissingProof, Proven};
-use crate::base::text::{Thousands, counted, join_and, join_with_noun};
+use crate::base::text::{Thousands, counted, join_all_with_noun, join_and, join_with_noun};
+use crate::diagnosis::name_backup_contents;
 use crate::predict::{ExposedTail, Removal, RemovalCause, RiskyFile, UnknownReason};
 use itertools::Itertools as _;
 
-/// No election truncates an uncommitted message that may have been acknowledged.
+/// No election truncates a message above the saved high watermark that may have been acknowledged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Tails(());
 
@@ -20,13 +21,27 @@ pub(super) fn prove_tails(tails: &[ExposedTail]) -> Proven<Tails> {
 
     let lacking = Vec::from_iter(tails.iter().flat_map(|tail| &tail.lacking).sorted().dedup());
     let count = tails.iter().map(|tail| tail.message_count).fold(0, u64::saturating_add);
+    let acks = if tails.iter().any(|tail| tail.may_be_committed) { "all" } else { "1" };
     let cause = format!(
-        "{} could be elected without the last {} of {}, which may have been acknowledged with acks=1",
+        "{} could be elected without the last {} of {}, which may have been acknowledged with \
+         acks={acks}",
         join_with_noun("broker", &lacking),
         counted(Thousands(count), "message", "messages"),
         join_and(tails.iter().map(ExposedTail::name))
     );
-    Err(MissingProof::new(UnknownReason::UncommittedMessages).because(cause))
+    let missing = MissingProof::new(UnknownReason::UncommittedMessages).because(cause);
+    if !tails.iter().any(ExposedTail::needs_backup) {
+        return Err(missing);
+    }
+
+    // Copies may be those of a running cluster, and then get no steps that would say so.
+    let partitions = tails.iter().map(|tail| (&*tail.topic, tail.partition)).collect();
+    let holders = Vec::from_iter(tails.iter().flat_map(|tail| &tail.holders).sorted().dedup());
+    Err(missing.settled_by(format!(
+        "before a start, back up {} on {}",
+        name_backup_contents(&partitions),
+        join_all_with_noun("broker", &holders)
+    )))
 }
 
 pub(super) fn prove_no_removals(removals: &[Removal]) -> Proven<NoRemovals> {

@@ -5,6 +5,7 @@
 pub(super) mod assumption;
 mod committed;
 mod divergence;
+mod last_leader;
 mod log_start;
 mod misplaced;
 mod old_disks;
@@ -13,6 +14,7 @@ mod replica_copy;
 pub(crate) mod topic_configs;
 mod truncation;
 
+pub(crate) use last_leader::LastLeader;
 pub use replica_copy::ReplicaCopy;
 
 use super::Assumption;
@@ -141,8 +143,12 @@ impl<'a> Inventory<'a> {
         };
 
         let key = PartitionKey { topic, topic_id, partition, is_compacted: false };
-        let replicas = assigned_replicas(&self.image.partition_view(known));
+        let view = self.image.partition_view(known);
+        let replicas = assigned_replicas(&view);
         let mut copies = replica_copy::find_copies(self, key);
+        if let Some(leader) = LastLeader::of(&view) {
+            leader.mark_lost_tail(self, &mut copies);
+        }
         if replicas.len() == 1 {
             for copy in &mut copies {
                 let broker = &self.brokers[&copy.broker];

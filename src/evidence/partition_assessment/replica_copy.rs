@@ -41,7 +41,8 @@ pub struct ReplicaCopy<'a> {
     pub start: Offset,
     /// The offset after its last batch that can be trusted.
     pub end: Offset,
-    /// How far its log once went at least, according to its own disk. Never below `end`.
+    /// How far its log once went at least, according to its own disk or to its followers. Never
+    /// below `end`.
     pub former_end: Offset,
     /// Below this offset, retention deletes its messages too early, because of a wrong time index.
     pub expires_early_below: Option<Offset>,
@@ -187,7 +188,7 @@ impl<'a> ReplicaCopy<'a> {
         self.holds.intersection(&self.summary.gaps.iter().cloned().collect())
     }
 
-    /// Whether its own files show that its log may once have gone further.
+    /// Whether the files show that its log may once have gone further.
     pub fn has_damaged_end(&self) -> bool {
         self.end < self.former_end
             || self.corrupt.end() > Some(self.end)

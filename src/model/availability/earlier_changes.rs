@@ -2,7 +2,7 @@
 //! as they take.
 
 use super::PartitionKey;
-use crate::base::ids::Offset;
+use crate::base::ids::{Offset, Timestamp};
 use crate::image::DecodedRecord;
 use crate::kafka::codes::{fencing_change, shutdown_change};
 use crate::log::{Batch, Log};
@@ -14,11 +14,18 @@ use crate::record::{
 /// A record about one partition.
 #[derive(Clone, Copy)]
 pub(super) enum Earlier<'a> {
-    /// With the brokers that its batch fences or shuts down.
-    Change(&'a PartitionChangeRecord<'a>, &'a [i32]),
+    Change(&'a PartitionChangeRecord<'a>, &'a Circumstances),
     Creation(&'a PartitionRecord<'a>),
     /// The state in a snapshot. Older records may follow.
     Snapshot(&'a PartitionRecord<'a>),
+}
+
+/// What the batch of a change says about it.
+pub(super) struct Circumstances {
+    pub(super) time: Timestamp,
+    /// The brokers that the batch fences or shuts down.
+    pub(super) stopping: Vec<i32>,
+    pub(super) is_controlled_shutdown: bool,
 }
 
 pub(super) trait Question {
@@ -52,7 +59,7 @@ pub(super) fn read_backwards<Q: Question>(log: &Log, last: Offset, questions: &m
             search.read_snapshot(log);
         }
         let Some(records) = search.read_records(&batch, last) else { break };
-        search.read_batch(&records);
+        search.read_batch(&records, batch.header.max_timestamp);
         read_from = batch.first_covered_offset();
     }
 
@@ -105,13 +112,17 @@ impl<Q: Question> Search<'_, Q> {
         Some(records)
     }
 
-    fn read_batch(&mut self, records: &[MetadataRecord<'_>]) {
-        let stopping: Vec<i32> = records.iter().filter_map(stopping_broker).collect();
+    fn read_batch(&mut self, records: &[MetadataRecord<'_>], time: Timestamp) {
+        let circumstances = Circumstances {
+            time,
+            stopping: records.iter().filter_map(stopping_broker).collect(),
+            is_controlled_shutdown: records.iter().any(begins_controlled_shutdown),
+        };
         for record in records.iter().rev() {
             match record {
                 MetadataRecord::PartitionChange(change) => {
                     let partition = (change.topic_id, change.partition_id);
-                    self.show(partition, Earlier::Change(change, &stopping));
+                    self.show(partition, Earlier::Change(change, &circumstances));
                 }
                 MetadataRecord::Partition(created) => {
                     let partition = (created.topic_id, created.partition_id);
@@ -149,10 +160,14 @@ fn stopping_broker(record: &MetadataRecord<'_>) -> Option<i32> {
     match record {
         MetadataRecord::FenceBroker(fence) => Some(fence.id),
         MetadataRecord::BrokerRegistrationChange(change) => {
-            let is_stopping = change.fenced.value() == fencing_change::FENCE
-                || change.in_controlled_shutdown.value() == shutdown_change::IN_CONTROLLED_SHUTDOWN;
-            is_stopping.then_some(change.broker_id)
+            let is_fenced = change.fenced.value() == fencing_change::FENCE;
+            (is_fenced || begins_controlled_shutdown(record)).then_some(change.broker_id)
         }
         _ => None,
     }
+}
+
+fn begins_controlled_shutdown(record: &MetadataRecord<'_>) -> bool {
+    let MetadataRecord::BrokerRegistrationChange(change) = record else { return false };
+    change.in_controlled_shutdown.value() == shutdown_change::IN_CONTROLLED_SHUTDOWN
 }

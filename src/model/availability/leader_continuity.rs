@@ -112,7 +112,7 @@ impl Question for OpenReplica {
 
     fn see(&mut self, record: Earlier<'_>) -> bool {
         self.proof = match record {
-            Earlier::Change(change, stopping) => self.see_change(change, stopping),
+            Earlier::Change(change, batch) => self.see_change(change, &batch.stopping),
             Earlier::Snapshot(state) => self.see_isr(state.isr),
             Earlier::Creation(created) => match self.see_isr(created.isr) {
                 // A replica that has never been in the ISR has no messages of its own.

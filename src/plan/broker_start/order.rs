@@ -2,7 +2,7 @@
 //! that may lead, and the others truncate their logs to match it.
 //!
 //! If a topic allows unclean elections, that is any replica. An unknown setting counts as allowed.
-//! And a replica that may always lead can lack the last messages that were written with `acks=1`.
+//! And a replica that may always lead can lack the last messages, after a crash or with `acks=1`.
 
 use super::wording;
 use crate::base::ids::NodeId;
@@ -89,7 +89,7 @@ impl<'a> StartOrder<'a> {
             }
 
             let mut lacking = tail.lacking.iter().filter(|id| stopped.contains(id));
-            if !tail.first_leaders.is_empty() && lacking.all(|id| deferrable.contains(id)) {
+            if !tail.needs_backup() && lacking.all(|id| deferrable.contains(id)) {
                 ordered.push(tail);
             } else {
                 unprotected.push(tail);

@@ -154,7 +154,7 @@ pub(super) fn back_up_tails(tails: &[&ExposedTail]) -> Fix {
     let count = tails.iter().map(|tail| tail.message_count).fold(0, u64::saturating_add);
     let reason = format!(
         ". The start could truncate {} that may have been acknowledged",
-        counted(Thousands(count), "uncommitted message", "uncommitted messages")
+        counted(Thousands(count), "message", "messages")
     );
     backup_fix(&partitions, Vec::from_iter(holders), &reason)
 }

@@ -240,7 +240,8 @@ impl Assessment {
         let has_edit =
             self.plan.steps.iter().any(|step| matches!(step.action, Action::Edit { .. }));
         let has_error = self.diagnosis.worst_severity_once_started() == Some(Severity::Error);
-        if self.diagnosis.outcome.is_intact() && !has_edit && !has_error {
+        let needs_backup = self.plan.loss.tails.iter().any(|tail| tail.needs_backup());
+        if self.diagnosis.outcome.is_intact() && !has_edit && !has_error && !needs_backup {
             return Some(SimplerRepair::PlainStart);
         }
 

@@ -47,7 +47,7 @@ pub struct Loss {
     /// The partitions that lack committed messages, or may after a start. In `__consumer_offsets`
     /// these are group offsets.
     pub messages: Vec<MessageLoss>,
-    /// The uncommitted messages that are lost unless the brokers start in a certain order. They do
+    /// The messages above the saved high watermarks that an election can truncate. They do
     /// not count for [`Self::is_empty`], since nothing shows that they were acknowledged.
     #[serde(skip)]
     pub tails: Vec<ExposedTail>,

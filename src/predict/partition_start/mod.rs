@@ -6,6 +6,7 @@
 mod election;
 pub(super) mod exposed_topics;
 mod incomplete_replica;
+mod quorum_times;
 mod tails;
 pub(super) mod unclean_setting;
 
@@ -147,7 +148,7 @@ pub(super) fn predict_partitions(
     sort_by(&mut all.incomplete, |a, b| (&a.topic, a.partition).cmp(&(&b.topic, b.partition)));
 
     let history = scenario.history.unwrap_or(image.log());
-    all.tails = tails::find_exposed_tails(all_uneven, history, image.provenance().offset);
+    all.tails = tails::find_exposed_tails(all_uneven, history, image);
     all
 }
 

@@ -23,6 +23,7 @@ mod replaced_directories;
 mod secrets;
 mod settings;
 mod state;
+mod tails;
 mod transactions;
 mod truncations;
 mod versions;

@@ -70,13 +70,13 @@ fn assert_gate(dir: &Path, status: i32, reason: Option<&str>) {
 }
 
 #[track_caller]
-fn assert_safe(dir: &Path) {
+pub(super) fn assert_safe(dir: &Path) {
     assert_gate(dir, 0, None);
 }
 
 /// A missing proof is no problem.
 #[track_caller]
-fn assert_unproven(dir: &Path, reason: &str) {
+pub(super) fn assert_unproven(dir: &Path, reason: &str) {
     assert_gate(dir, 2, Some(reason));
     assert_eq!(kraftlens(["verify", arg(dir)]).status, 0);
 }
@@ -87,7 +87,7 @@ fn edit_config(node: &Path, edit: impl Fn(String) -> String) {
 }
 
 /// The last line for a key counts.
-fn set(node: &Path, line: &str) {
+pub(super) fn set(node: &Path, line: &str) {
     edit_config(node, |text| format!("{text}\n{line}\n"));
 }
 
@@ -219,12 +219,17 @@ fn absent_configs_do_not_hide_acks_1_messages() {
 }
 
 #[test]
-fn batches_that_were_never_acknowledged_or_still_being_replicated_may_go() {
-    for name in ["rolling-stop/idempotent", "rolling-stop/power-cut"] {
-        let (_temp, dir) = saved(name);
-        assert_safe(&dir);
-        assert_eq!(gate_of_archive(&dir), json!([0, null]), "{name}");
-    }
+fn batches_that_were_never_acknowledged_may_go() {
+    let (_temp, dir) = saved("rolling-stop/idempotent");
+    assert_safe(&dir);
+    assert_eq!(gate_of_archive(&dir), json!([0, null]));
+}
+
+#[test]
+fn batches_that_a_power_cut_may_have_taken_from_a_replica_may_not() {
+    let (_temp, dir) = saved("rolling-stop/power-cut");
+    assert_eq!(gate(&[&dir]), json!([2, "uncommitted-messages"]));
+    assert_eq!(gate_of_archive(&dir), json!([2, "uncommitted-messages"]));
 }
 
 #[test]

@@ -34,6 +34,7 @@ from judges.live.advice import (  # noqa: F401
     shutdowns,
     starts,
     stops,
+    tails,
 )
 from judges.live.advice.cluster import Cluster, Servers
 from judges.live.advice.story import STORIES, AdviceChanged, LostRace
