@@ -2,20 +2,13 @@
 
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::HumanTime;
-use crate::evidence::{Cluster, Node};
+use crate::evidence::Cluster;
 use crate::log::ServerProperties;
 
-/// The doubt of an answer that is read from the end of this node's log, if the node is dead. What
+/// The doubt of an answer about the latest state, if that ends with the log of a dead node. What
 /// the answer has found stands. The `given` files may be those of any nodes.
-pub(crate) fn find_doubt(
-    cluster: &Cluster,
-    node: &Node,
-    given: &[ServerProperties],
-) -> Option<Caveat> {
-    if !cluster.may_have_outlived(node, given) {
-        return None;
-    }
-
+pub(crate) fn find_doubt(cluster: &Cluster, given: &[ServerProperties]) -> Option<Caveat> {
+    let node = cluster.dead_node_at_end(given)?;
     let name = node.id().map_or("this node".to_owned(), |id| format!("node {id}"));
     let end = node.last_record_time().map(|time| HumanTime(time).to_string());
     let end = end.as_deref().unwrap_or("its last record");

@@ -6,6 +6,7 @@
 pub(crate) mod args;
 pub mod commands;
 mod context;
+mod dead_node;
 mod exit_status;
 mod follow;
 mod in_process;

@@ -211,7 +211,7 @@ impl Check<'_> {
         if self.filter.is_suppressed(killed) {
             return None;
         }
-        dead_node::find_doubt(cluster, cluster.best_node(), &[])
+        dead_node::find_doubt(cluster, &[])
     }
 
     fn is_failed_by(&self, findings: &CheckFindings<'_>) -> bool {

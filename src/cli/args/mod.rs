@@ -2,7 +2,6 @@
 
 pub(crate) mod at_flag;
 pub(super) mod contradictions;
-mod dead_node;
 pub(crate) mod fail_on;
 pub(crate) mod global;
 pub(crate) mod input_path;

@@ -5,7 +5,7 @@ use crate::log::ServerProperties;
 
 impl Node {
     /// A copy of a running node looks the same, so only the node's own files can show this, and
-    /// only now. Its `server.properties` proves that they are its own, and may be among the `given`.
+    /// only now. Its `server.properties` proves whose they are, and may be among the `given`.
     pub(crate) fn was_killed(&self, given: &[ServerProperties]) -> bool {
         let is_present = self.log.options().internal.live_probe.is_some()
             && self.log.storage().archive().is_none()
@@ -24,9 +24,14 @@ impl Node {
 }
 
 impl Cluster {
-    /// Whether a node was killed, and no running node shows that nothing has happened since.
-    pub(crate) fn may_have_outlived(&self, node: &Node, given: &[ServerProperties]) -> bool {
-        node.was_killed(given)
-            && !self.nodes.iter().any(|other| other.is_live() && other.log_end() == node.log_end())
+    /// The killed node with which the latest state ends, unless a running node shows that nothing
+    /// has happened since. A copy that ends there too, such as its backup, does not show that.
+    pub fn dead_node_at_end(&self, given: &[ServerProperties]) -> Option<&Node> {
+        let end = self.best_node().log_end();
+        if self.nodes.iter().any(|node| node.is_live() && node.log_end() == end) {
+            return None;
+        }
+        let mut nodes = self.nodes.iter().map(|node| &**node);
+        nodes.find(|node| node.log_end() >= end && node.was_killed(given))
     }
 }

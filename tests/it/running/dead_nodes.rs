@@ -1,6 +1,7 @@
 //! Questions about the running cluster, asked of a node that was killed. The files are from real
 //! Kafka: controllers 1 to 3, and brokers 4 to 7 with a min ISR of 2.
 
+use super::FakeKafka;
 use crate::cli::inputs::stdin::run_with_stdin;
 use crate::cli::{RunOutput, arg, items, kraftlens, run_json};
 use crate::recover::append_batch_after;
@@ -122,6 +123,30 @@ fn gates_pass_beside_a_newer_copy() {
         assert_status(cluster, gate, 0);
     }
     assert_status(cluster, "whatif controller:2", 1);
+}
+
+#[test]
+fn backup_beside_a_dead_node_does_not_make_it_current() {
+    let (_temp, node) = dead_controller();
+    let cluster = node.parent().unwrap();
+    let (_other, copy) = copy_of("controller-1");
+    copy_dir(&copy.join("data"), &cluster.join("backup"));
+    fs::remove_file(cluster.join("backup/.lock")).unwrap();
+    assert_status(cluster, GATES[3].0, 2);
+}
+
+#[test]
+fn running_node_with_the_same_records_shows_that_they_are_current() {
+    let (_temp, node) = dead_controller();
+    let cluster = node.parent().unwrap();
+    let (_other, copy) = copy_of("controller-2");
+    copy_dir(&copy, &cluster.join("controller-2"));
+
+    let is_outdated = |running: &[i32]| {
+        let answer = FakeKafka::new(running, 0).assess(cluster);
+        answer.cluster.dead_node_at_end(&[]).is_some()
+    };
+    assert_eq!([is_outdated(&[]), is_outdated(&[2])], [true, false]);
 }
 
 #[test]

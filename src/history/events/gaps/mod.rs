@@ -2,6 +2,7 @@
 //! only the time up to the gap counts, as a lower bound.
 
 mod copies;
+pub(super) mod silences;
 
 use super::HistoryRecorder;
 use crate::base::ids::Timestamp;

@@ -3,8 +3,8 @@
 //! Such a pause hides no record. But nobody was fenced in it, so the log does not show which
 //! brokers served their clients.
 
-use super::HistoryRecorder;
 use crate::base::ids::{Epoch, Timestamp};
+use crate::history::events::HistoryRecorder;
 use crate::history::silence::{LONG_SILENCE_MS, Silence, end_of_long_pause};
 use crate::history::{ClusterEvent, ClusterEventKind, Elapsed, IntervalKind, PointInTime};
 use crate::log::{Batch, MIN_PAUSE_MS};
@@ -13,14 +13,14 @@ use std::collections::BinaryHeap;
 /// The pauses of the current leader. Each has its own metadata.max.idle.interval.ms, so only its
 /// own idle records show whether a pause is unusual.
 #[derive(Debug, Default)]
-pub(super) struct SilenceTracker {
+pub(in crate::history::events) struct SilenceTracker {
     epoch: Epoch,
     last_idle_record: Option<Timestamp>,
     /// The shortest time between two of its idle records so far.
     idle_interval_ms: Option<i64>,
     /// The length, start and end of each pause that may yet turn out to be a silence.
     pauses: BinaryHeap<(i64, PointInTime, PointInTime)>,
-    pub(super) last_silence: Option<Silence>,
+    pub(in crate::history::events) last_silence: Option<Silence>,
 }
 
 impl SilenceTracker {
@@ -53,14 +53,14 @@ impl SilenceTracker {
     }
 }
 
-pub(super) fn is_no_op_batch(batch: &Batch<'_>) -> bool {
+pub(in crate::history::events) fn is_no_op_batch(batch: &Batch<'_>) -> bool {
     !batch.header.is_control()
         && matches!(batch.records().next(), Some(Ok(record)) if record.is_no_op())
 }
 
 impl HistoryRecorder {
-    /// Adds the silences that `batch` ends or proves. One that ends with an election belongs to that.
-    pub(super) fn track_silences(&mut self, batch: &Batch<'_>) {
+    /// Adds the silences that `batch` ends or proves. An election accounts for its own.
+    pub(in crate::history::events) fn track_silences(&mut self, batch: &Batch<'_>) {
         if batch.header.epoch != self.silences.epoch {
             self.silences = SilenceTracker { epoch: batch.header.epoch, ..Default::default() };
         } else if let Some(start) = self.previous_batch_end
