@@ -231,7 +231,9 @@ fn text_marks_damage() {
     let dir = project().join("tests/data/dump-log");
     let text = |name: &str| records(&dir.join(name), &["00000000000000000000.log"]);
     let (out, err, status) = text("bad-crc");
-    assert!(out.contains("CRC wrong! stored 788759856, computed 788759857"));
+    assert!(out.contains("CRC wrong!\n"), "{out}");
+    let (revealed, ..) = records(&dir.join("bad-crc"), &["00000000000000000000.log", "--reveal"]);
+    assert!(revealed.contains("CRC wrong! stored 788759856, computed 788759857"));
     assert!(out.contains("\n? 3  config  [redacted]\n"), "{out}");
     assert!(err.contains("[crc-mismatch]"));
     assert_eq!(status, 1);

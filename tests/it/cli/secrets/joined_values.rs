@@ -49,7 +49,7 @@ pub(super) fn write_broker(node: &Path, lines: &str) {
 fn listed_value(lines: &str) -> String {
     let temp = tempfile::tempdir().unwrap();
     write_broker(temp.path(), lines);
-    builder::write(&temp.path().join("data/__cluster_metadata-0"), &builder::cluster());
+    builder::write(&temp.path().join("data/__cluster_metadata-0"), &builder::cluster()[..2]);
     let (key, _) = lines.split_once('=').unwrap();
     let listed = run_json(&["list", arg(temp.path()), "static-configs"]);
     let row = items(&listed["rows"]).iter().find(|row| row["name"] == key).unwrap();

@@ -1,7 +1,7 @@
 //! The padding of masks hides the length of a password, and shifts the bytes after it.
 
 use super::{decompress, pack};
-use crate::assessed::{assess_path, assess_paths, codes};
+use crate::assessed::{assess_paths, codes};
 use crate::cli::{arg, kraftlens, run_json};
 use crate::support::builder::{broker, cluster, config, producer_ids, write};
 use crate::support::{project, samples};
@@ -65,7 +65,7 @@ fn password_that_cannot_fit_a_mask_is_another_record() {
     fs::remove_file(other.join("server.properties")).unwrap();
     fs::write(other.join("data/meta.properties"), "version=1\nnode.id=2\ncluster.id=c\n").unwrap();
     let both = assess_paths(&[bundle, other]);
-    assert!(codes(&both).contains(&"contradiction"), "{:?}", codes(&both));
+    assert!(codes(&both).contains(&"split-brain"), "{:?}", codes(&both));
 }
 
 #[test]
@@ -80,7 +80,8 @@ fn bundle_without_padding_agrees_with_a_new_one_and_with_the_node() {
     let history = kraftlens(["history", arg(&old)]).out;
     for other in [&new, &again, &node] {
         assert_eq!(run_json(&["diff", arg(&old), arg(other)])["differs"], false, "{other:?}");
-        assert_eq!(codes(&assess_paths(&[old.clone(), other.clone()])), codes(&assess_path(&old)));
+        // Both are of one node, and of the same moment.
+        assert_eq!(codes(&assess_paths(&[old.clone(), other.clone()])), ["duplicate-node-id"]);
     }
     assert_eq!(kraftlens(["history", arg(&new)]).out, history);
 }

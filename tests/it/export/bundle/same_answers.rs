@@ -299,7 +299,7 @@ fn file_that_is_given_with_its_directory_raises_no_alarm() {
         .unwrap();
     let bundle = temp.path().join("b.tgz");
     assert_eq!(kraftlens(["bundle", arg(&node), arg(&segment), "--out", arg(&bundle)]).status, 0);
-    assert_eq!(facts(&assess(&bundle)), facts(&assess(&node)));
+    assert_eq!(unshifted_facts(&assess(&bundle)), unshifted_facts(&assess(&node)));
 }
 
 #[test]
