@@ -14,7 +14,6 @@ mod frame;
 pub(crate) mod generated;
 mod java_utf8;
 pub mod json;
-pub(crate) mod masks;
 mod owned;
 mod reencode;
 pub mod schema;
@@ -26,6 +25,7 @@ pub use control::{ControlRecord, control_type, read_control, read_control_with_s
 pub(crate) use control::{ControlRecordError, ParsedControlRecord};
 pub(crate) use dynamic::decode_with_newest_layout;
 pub use dynamic::kafka_compat::decode_as_kafka;
+pub(crate) use dynamic::masks;
 pub(crate) use encode::EncodeError;
 pub use encode::{RecordBuilder, control_key, encode_body, put_frame, record};
 pub use frame::Frame;

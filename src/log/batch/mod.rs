@@ -9,7 +9,6 @@ mod folded;
 pub(crate) mod header;
 pub(crate) mod idle;
 pub(super) mod outline;
-mod padding;
 pub(super) mod record_at_location;
 pub(crate) mod records;
 pub(super) mod reencoded;

@@ -4,6 +4,7 @@
 //! each access, so memory use never depends on counts in the input.
 
 pub(crate) mod kafka_compat;
+pub(crate) mod masks;
 mod reader;
 pub(crate) mod unknown_tags;
 

@@ -2,6 +2,7 @@
 //! has a single entry.
 
 pub(crate) mod chunked_list;
+mod padding;
 pub(crate) mod secret_changes;
 pub(crate) mod transactions;
 

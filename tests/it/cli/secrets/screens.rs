@@ -44,7 +44,10 @@ pub(super) fn visit_screens(browser: &mut HeadlessApp, n: usize) -> Vec<(String,
     let mut screens = Vec::new();
     for (view, row, action) in sweep::sample(n, iproduct!(&views, ROWS, ACTIONS)) {
         let mut seen = browser.press(&format!("<Esc><Esc>{view}")).wait_for_screen();
-        seen += &browser.press(&format!("{row}{action}")).wait_for_screen();
+        // Otherwise the selected row would depend on how fast the end of the list is loaded.
+        let (jump, moves) = row.split_at(1);
+        browser.press(jump).wait_for_screen();
+        seen += &browser.press(&format!("{moves}{action}")).wait_for_screen();
         seen += &browser.saved_rows().unwrap_or_default();
         screens.push((format!("{view}{row}{action}"), seen));
     }

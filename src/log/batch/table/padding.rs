@@ -1,10 +1,10 @@
 //! Where the padded masks of a bundle have shifted the bytes of a file from their place on the node.
 
-use super::header::BatchHeader;
-use super::records::Records;
-use super::scan::ScannedFile;
 use crate::base::error::Location;
 use crate::base::ids::Position;
+use crate::log::batch::header::BatchHeader;
+use crate::log::batch::records::Records;
+use crate::log::batch::scan::ScannedFile;
 use crate::log::{Log, LogFile};
 use crate::record::masks::has_padded_mask;
 

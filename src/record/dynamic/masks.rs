@@ -3,10 +3,10 @@
 //! Bytes are replaced in place. The mask of a config's value is then padded, so that it does not
 //! show the length of a password. The bundles of 0.1.0 have no padding.
 
-use super::dynamic::{self, FieldView, Value};
-use super::schema::Schemas;
-use super::{ConfigRecord, Frame, RegisterBrokerRecord};
+use super::{FieldView, Value, decode};
 use crate::base::bytes::put_uvarint;
+use crate::record::schema::Schemas;
+use crate::record::{ConfigRecord, Frame, RegisterBrokerRecord};
 use std::ops::Range;
 
 /// Replaces each byte of a secret: ASCII DEL, which no real value consists of.
@@ -99,7 +99,7 @@ impl<'a> ConfigValues<'a> {
             return None;
         }
 
-        let data = dynamic::decode(Schemas::builtin(), record).ok()?.data;
+        let data = decode(Schemas::builtin(), record).ok()?.data;
         let text_of = |field: FieldView<'a>| match field.value.present()? {
             Value::Text(text) => Some((field.span?, text.bytes())),
             _ => None,
