@@ -2,7 +2,7 @@
 //! own.
 
 use crate::base::problem::{
-    CausedBy, Code, Consequence, ConsequenceKind, Defects, Problem, Severity,
+    CausedBy, Code, Consequence, ConsequenceKind, DefectSpecialCase, Defects, Problem, Severity,
 };
 use crate::diagnosis::causes::cause::{Cause, Scope};
 use crate::diagnosis::findings::Symptom;
@@ -69,7 +69,7 @@ const CAUSAL_LINKS: &[CausalLink] = {
         (
             &[SnapshotDiffersFromLog],
             &[SnapshotsDisagree, Code::UNREGISTERED_BROKER, Code::ORPHAN_TOPIC_CONFIG],
-            always,
+            |cause, _| cause.problem.special_case != Some(DefectSpecialCase::InUnusedSnapshot),
         ),
         // The rule names a faulty node only if that broker is fenced, and all its nodes are alike.
         (&[Code::STATIC_VOTERS], &[Code::BROKER_DOWN], |cause, symptom| {

@@ -72,6 +72,12 @@ fn advise_on_detail(detail: &DefectSpecialCase, defect: &Defect) -> Option<Fix> 
             "copy the directory and remove .deleted from the name of {name}, which may contain \
              the missing state"
         )),
+        DefectSpecialCase::InUnusedSnapshot if defect.code == Code::SnapshotDiffersFromLog => {
+            Fix::inspect(
+                "compare the snapshots with those of other nodes and backups, to find out whether \
+                 a file was edited. Until then, do not rely on answers about that time",
+            )
+        }
         DefectSpecialCase::InUnusedSnapshot => Fix::inspect("check the disk for errors"),
         DefectSpecialCase::ForeignLogDir => Fix::new(
             "correct log.dirs in server.properties. If that disk is meant for Kafka, use a new, \

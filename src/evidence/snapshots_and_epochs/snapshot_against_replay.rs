@@ -107,7 +107,7 @@ fn has_inapplicable_record(state: &State) -> bool {
     })
 }
 
-fn is_unexplained(difference: &Difference, replayed: &State) -> bool {
+pub(super) fn is_unexplained(difference: &Difference, replayed: &State) -> bool {
     difference_defect(difference, replayed, Location::default()).severity == Severity::Error
 }
 
@@ -139,21 +139,30 @@ pub(crate) fn find_unexplained_differences(replayed: &State, loaded: &State) -> 
     found
 }
 
-/// Skips the configs that the snapshot has kept of a deleted topic. They are no fault of the file,
-/// and the rule `orphan-topic-config` reports them.
 fn for_each_difference(replayed: &State, loaded: &State, mut visit: impl FnMut(Difference)) {
-    let deleted_names = LazyCell::new(|| {
-        let deleted = Lifetimes::read(replayed.image()).changes.deleted_topics;
-        deleted.into_values().map(|topic| topic.name).collect::<HashSet<_>>()
-    });
+    let deleted_names = LazyCell::new(|| deleted_topic_names(replayed));
     let Ok(()) = diff(replayed, loaded, &Selection::for_snapshot_contents(), &mut |difference| {
-        let is_leftover = difference.action == Action::Added
-            && topic_with_extra_config(&difference).is_some_and(|it| deleted_names.contains(it));
-        if !is_leftover {
+        if !is_leftover_config(&difference, || &*deleted_names) {
             visit(difference);
         }
         Ok::<_, Infallible>(())
     });
+}
+
+/// This replays the log again.
+pub(super) fn deleted_topic_names(state: &State) -> HashSet<String> {
+    let deleted = Lifetimes::read(state.image()).changes.deleted_topics;
+    deleted.into_values().map(|topic| topic.name.to_string()).collect()
+}
+
+/// Whether it is a config that the snapshot has kept of a deleted topic. That is no fault of the
+/// file, and the rule `orphan-topic-config` reports it.
+pub(super) fn is_leftover_config<'a>(
+    difference: &Difference,
+    deleted_names: impl FnOnce() -> &'a HashSet<String>,
+) -> bool {
+    difference.action == Action::Added
+        && topic_with_extra_config(difference).is_some_and(|name| deleted_names().contains(&**name))
 }
 
 /// Explains a difference that is expected, because Kafka's snapshot writer cannot represent it at
@@ -198,7 +207,11 @@ fn explain_if_expected(image: &Image, difference: &Difference) -> Option<String>
     }
 }
 
-fn difference_defect(difference: &Difference, replayed: &State, location: Location) -> Defect {
+pub(super) fn difference_defect(
+    difference: &Difference,
+    replayed: &State,
+    location: Location,
+) -> Defect {
     let file_name = location.file.as_ref().and_then(|file| file.file_name()).unwrap_or_default();
     let name = file_name.display();
     let object = difference.object_description();

@@ -211,3 +211,72 @@ fn incomparable_snapshot_reports_no_difference() {
     fs::write(damaged.path().join("00000000000000000000.log"), bytes).unwrap();
     assert_eq!(differences(&damaged.path()), []);
 }
+
+/// A log that creates three topics, with a snapshot after each. Those at the `wrong` offsets lack the
+/// first topic.
+fn dir_with_three_snapshots(wrong: &[i64]) -> MetadataDir {
+    let topics = [topic("orders", 7), topic("payments", 8), topic("refunds", 9)];
+    let mut dir = MetadataDir::new();
+    dir.data(1, &[level()]);
+    for (index, end) in (0..topics.len()).zip(3..) {
+        dir.data(1, &topics[index..=index]);
+        let mut writer = SnapshotWriter::new(Epoch(1), TIME, TIME, &[]);
+        writer.push(&level());
+        for value in &topics[usize::from(wrong.contains(&end))..=index] {
+            writer.push(value);
+        }
+        dir.write_file(&format!("{end:020}-0000000001.checkpoint"), writer.finish());
+    }
+    dir.write_file("00000000000000000000.log", &dir.segment);
+    dir
+}
+
+#[test]
+fn each_older_snapshot_is_compared_with_the_log() {
+    use Severity::{Error, Warning};
+    let cases: [(&[i64], &[(i64, Severity)]); 6] = [
+        (&[], &[]),
+        (&[3], &[(3, Warning)]),
+        (&[4], &[(4, Warning)]),
+        (&[3, 4], &[(3, Warning), (4, Warning)]),
+        (&[5], &[(5, Error)]),
+        // What has lasted until the newest snapshot is one problem.
+        (&[3, 4, 5], &[(5, Error)]),
+    ];
+    for (wrong, expected) in cases {
+        let dir = dir_with_three_snapshots(wrong);
+        let mut found = Vec::new();
+        for problem in differences(&dir.path()) {
+            assert!(problem.summary.contains("orders"), "{}", problem.summary);
+            let name = problem.location.file.as_deref().unwrap().file_name().unwrap();
+            found.push((name.to_str().unwrap()[..20].parse().unwrap(), problem.severity));
+        }
+        assert_eq!(found, expected, "{wrong:?}");
+    }
+}
+
+#[test]
+fn wrong_older_snapshot_fails_verify_and_forbids_no_start() {
+    use crate::cli::{arg, kraftlens, only_cluster};
+    let sound = dir_with_three_snapshots(&[]);
+    assert_eq!(kraftlens(["verify", arg(&sound.path())]).status, 0);
+
+    let dir = dir_with_three_snapshots(&[4]);
+    assert_eq!(kraftlens(["verify", arg(&dir.path())]).status, 1);
+    let answer = only_cluster(&["verify", arg(&dir.path())]);
+    assert_eq!(answer["start"]["verdict"], "unknown");
+    let steps = answer["plan"]["steps"].as_array().unwrap();
+    assert!(steps.iter().all(|step| step["action"]["fix"] == "inspect"), "{steps:?}");
+}
+
+/// The checks that one node has passed spare another only the same content.
+#[test]
+fn wrong_older_snapshot_is_found_after_a_sound_node() {
+    use kraftlens::internal::evidence::snapshots_and_epochs::{PassedChecks, check_every_record};
+    let passed = PassedChecks::default();
+    for (wrong, count) in [(&[][..], 0), (&[], 0), (&[4], 1), (&[3], 1)] {
+        let dir = dir_with_three_snapshots(wrong);
+        let log = Log::open(&dir.path(), &LogOptions::default()).unwrap();
+        assert_eq!(check_every_record(&log, &passed).count(Severity::Warning), count, "{wrong:?}");
+    }
+}
