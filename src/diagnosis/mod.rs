@@ -54,7 +54,8 @@ pub(crate) use cross_node::rule_causes::does_mask_hide_mistake;
 use cross_node::{rule_causes, start_checks};
 use findings::{
     ClusterFacts, CopiedWhileRunning, Finding, IncompleteReplicas, InterruptedApply, KilledNode,
-    LostUsers, NoSegments, NotPermitted, OldLastRecord, StrayedTopics, TooNewRecord, UnsafeStart,
+    LostUsers, NoSegments, NotPermitted, OldLastRecord, ReplicasDiffer, StrayedTopics,
+    TooNewRecord, UnsafeStart,
 };
 pub(crate) use headline::{Impact, count_by_severity, count_strayed_messages};
 use itertools::Itertools as _;
@@ -295,6 +296,7 @@ fn check_cluster(
     causes.extend(to_causes(NoSegments::find(&facts), cluster));
     causes.extend(to_causes(StrayedTopics::find(&facts), cluster));
     causes.extend(cause::group_by_disk(IncompleteReplicas::find(&facts, operations), cluster));
+    causes.extend(to_causes(ReplicasDiffer::find(&facts), cluster));
     causes
 }
 

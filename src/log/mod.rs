@@ -29,7 +29,7 @@ pub(crate) use batch::entry::{BatchEntry, slice_or_empty};
 pub use batch::header::{BatchHeader, Codec};
 pub(crate) use batch::header::{HEADER_SIZE, LOG_OVERHEAD, MASKED_SECRETS_FLAG, TimestampType};
 pub(crate) use batch::idle::{IDLE_BATCH_SIZE, IDLE_RECORD_SIZE, MIN_PAUSE_MS};
-pub(crate) use batch::outline::read_outline;
+pub(crate) use batch::outline::{has_outlined_abort, read_outline};
 pub use batch::records::{Record, RecordError, RecordErrorKind, Records};
 pub(crate) use batch::scan::ScannedFile;
 pub use batch::scan_cache::ScanCache;

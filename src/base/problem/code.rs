@@ -270,6 +270,10 @@ codes! {
     OverlappingSegments = "overlapping-segments", Warning;
     /// A replica with committed messages that a later leader has replaced.
     DivergedReplica = "diverged-replica", Error;
+    /// Replicas with different messages at the same offset and leader epoch.
+    ReplicasDiffer = "replicas-differ", Error;
+    /// A segment with aborted transactions that its transaction index lacks.
+    MissingTransactionIndex = "missing-transaction-index", Warning;
     /// A log directory on a file system without free space.
     DiskFull = "disk-full", Error;
     /// A directory or symlink that could not be read.

@@ -65,9 +65,11 @@ mod partition_dirs {
     pub(super) mod foreign_metadata;
     pub(super) mod metadata_behind_data;
     pub(super) mod misnamed_directory;
+    pub(super) mod missing_transaction_index;
     pub(super) mod no_topic_id;
     pub(super) mod orphan_directory;
     pub(super) mod overlapping_segments;
+    pub(super) mod replicas_differ;
     pub(super) mod stray_directory;
     pub(super) mod strayed_topics;
     pub(super) mod stuck_retention;
@@ -151,9 +153,11 @@ findings! {
         partition_dirs::foreign_metadata => ForeignMetadata,
         partition_dirs::metadata_behind_data => MetadataBehindData,
         partition_dirs::misnamed_directory => MisnamedDirectory,
+        partition_dirs::missing_transaction_index => MissingTransactionIndex,
         partition_dirs::no_topic_id => NoTopicId,
         partition_dirs::orphan_directory => OrphanDirectory,
         partition_dirs::overlapping_segments => OverlappingSegments,
+        partition_dirs::replicas_differ => ReplicasDiffer,
         partition_dirs::stray_directory => StrayDirectory,
         partition_dirs::strayed_topics => StrayedTopics,
         partition_dirs::stuck_retention => StuckRetention,

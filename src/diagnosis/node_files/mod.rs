@@ -9,10 +9,10 @@ mod obstacles;
 
 use super::findings::{
     AbsentDirectory, BlankDisk, DeletedTopicData, DirFacts, DiskFull, DuplicateDirectory, EmptyLog,
-    Finding, ForeignMetadata, MetadataBehindData, MisnamedDirectory, NoDirectoryId, NoTopicId,
-    NodeFacts, OrphanDirectory, OverlappingSegments, PartitionsWithoutMetadata, StrayDirectory,
-    StuckRetention, UnreadDirectory, UnregisteredDirectory, UnregisteredNode, WrongDirectory,
-    ZookeeperDirectory,
+    Finding, ForeignMetadata, MetadataBehindData, MisnamedDirectory, MissingTransactionIndex,
+    NoDirectoryId, NoTopicId, NodeFacts, OrphanDirectory, OverlappingSegments,
+    PartitionsWithoutMetadata, StrayDirectory, StuckRetention, UnreadDirectory,
+    UnregisteredDirectory, UnregisteredNode, WrongDirectory, ZookeeperDirectory,
 };
 use super::rule_runner::run_log_dir_rules;
 use super::{Cause, Scope, Situation};
@@ -75,6 +75,7 @@ impl NodeCheck<'_> {
         self.check_registration();
         self.add(StuckRetention::find(facts));
         self.add(OverlappingSegments::find(facts));
+        self.add(MissingTransactionIndex::find(facts));
         self.check_partition_dirs();
         self.add(MetadataBehindData::find(facts));
         self.add(DeletedTopicData::find(facts, may_be_running));

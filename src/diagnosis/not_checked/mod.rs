@@ -453,8 +453,44 @@ fn unseen_partition_files(cluster: &Cluster) -> Vec<NotChecked> {
         let phrase = "partition directories that are links or unreadable";
         entries.push(NotChecked::new(Unchecked::UnreadablePartitions, phrase));
     }
-    entries.extend(unseen_segments_of_topics(cluster));
+    match unseen_segments_of_topics(cluster) {
+        Some(entry) => entries.push(entry),
+        None => entries.extend(unseen_in_packed_segments(cluster)),
+    }
     entries
+}
+
+/// What a bundle or a stream does not keep of the segments, although every batch was read.
+fn unseen_in_packed_segments(cluster: &Cluster) -> Vec<NotChecked> {
+    let mut has_unchecked_aborts = false;
+    let mut has_bundled_messages = false;
+    for (disk, dir) in cluster.nodes.iter().flat_map(|node| node.partition_dirs()) {
+        if dir.may_have_messages() {
+            has_unchecked_aborts |= dir.loaded_summary().is_some_and(|it| !it.has_checked_aborts);
+            has_bundled_messages |= disk.has_only_summaries;
+        }
+    }
+
+    let mut entries = Vec::new();
+    if has_unchecked_aborts && has_transactions(cluster) {
+        let phrase = "transaction indexes (pass the log directories themselves)";
+        entries.push(NotChecked::new(Unchecked::FlushedSegments, phrase));
+    }
+    if has_bundled_messages && cluster.nodes.len() > 1 {
+        let phrase = "whether the replicas have the same messages (bundles do not show that)";
+        entries.push(NotChecked::new(Unchecked::FlushedSegments, phrase));
+    }
+    entries
+}
+
+fn may_have_unread_aborts(cluster: &Cluster) -> bool {
+    let dirs = cluster.log_dirs().flat_map(|disk| &disk.partitions);
+    let mut logs = dirs.filter_map(|dir| dir.loaded_summary());
+    has_transactions(cluster) && logs.any(|log| log.unread_bytes() > 0)
+}
+
+fn has_transactions(cluster: &Cluster) -> bool {
+    cluster.best_node().state().image().topics().by_name("__transaction_state").is_some()
 }
 
 fn unseen_segments_of_topics(cluster: &Cluster) -> Option<NotChecked> {
@@ -473,6 +509,10 @@ fn unseen_segments_of_topics(cluster: &Cluster) -> Option<NotChecked> {
         Some(ReadDepth::Listing | ReadDepth::NewestSegment) => {
             (Unchecked::FlushedSegments, "older segments on running brokers (use `verify`)")
         }
+        Some(ReadDepth::SegmentEnds) if may_have_unread_aborts(cluster) => (
+            Unchecked::FlushedSegments,
+            "the contents of topic segments and transaction indexes (use --deep)",
+        ),
         Some(ReadDepth::SegmentEnds) => {
             (Unchecked::FlushedSegments, "the contents of topic segments (use --deep)")
         }

@@ -5,15 +5,17 @@ use super::checkpoints::OffsetCheckpoints;
 use super::dir_name::DirName;
 use super::ownership::find_kafka_user;
 use super::partition_dir::PartitionDir;
+use super::partition_summary::PartitionSummary;
 use crate::base::error::{Error, Result};
 use crate::base::ids::{Offset, Uuid};
 use crate::evidence::Place;
 use crate::log::{
     BACKUP_DIR_PREFIX, BUNDLED_PARTITIONS_DIR, LogOptions, MAC_ATTRIBUTES_DIR, MetaProperties,
-    ReadDepth, SideFileError, file_name,
+    ReadDepth, ReadProgress, SideFileError, file_name,
 };
 use crate::source::{DirEntry, EntryKind, FilePermissions, Links, Storage, Volume};
 use rayon::prelude::*;
+use std::collections::HashSet;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -201,6 +203,26 @@ impl LogDir {
             }
         });
         self.partitions = partitions;
+    }
+
+    /// Reads every batch of those of its partition directories that are among `paths`.
+    pub(crate) fn read_every_batch(
+        &mut self,
+        paths: &HashSet<PathBuf>,
+        progress: Option<&dyn ReadProgress>,
+    ) {
+        self.partitions.par_iter_mut().for_each(|dir| {
+            let path = self.path.join(&*dir.name);
+            if !paths.contains(&path) {
+                return;
+            }
+            let summary = PartitionSummary::load(&self.storage, &path, ReadDepth::EveryBatch, None);
+            dir.summary = Some(Arc::new(summary));
+            dir.unchecked_bytes = 0;
+            if let Some(progress) = progress {
+                progress.advance();
+            }
+        });
     }
 
     /// Establishes the order that [`Self::dirs_named`] relies on.

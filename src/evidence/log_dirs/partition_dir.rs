@@ -317,7 +317,7 @@ impl PartitionDir {
     }
 
     /// From where Kafka would check its log on startup. `None` if it would trust the log, or runs.
-    fn recovery_point(&self, disk: &LogDir) -> Option<Offset> {
+    pub(super) fn recovery_point(&self, disk: &LogDir) -> Option<Offset> {
         if disk.has_clean_shutdown_file || disk.is_locked {
             return None;
         }

@@ -2,6 +2,8 @@
 //! grow with the number of messages: the offset index of each segment leads to its last few
 //! batches.
 
+use super::aborted_transactions::{TransactionIndexCheck, UnindexedAborts};
+use super::replica_comparison::BatchChecksum;
 use super::segment_overlap::SegmentOverlap;
 use super::segment_scan::{
     DamageKind, EpochRange, Segment, SegmentDamage, SegmentScan, TAIL_READ_BYTES,
@@ -39,6 +41,10 @@ pub struct PartitionSummary {
     /// The leader epoch of the last valid batch; `None` if there is no batch.
     #[serde(rename = "lastEpoch")]
     pub last_epoch: Option<Epoch>,
+    /// That batch, unless the cleaner has rewritten it. A bundle has no checksum of messages, since
+    /// it would confirm a guess at them.
+    #[serde(skip)]
+    pub last_batch: Option<BatchChecksum>,
     /// The epochs in `leader-epoch-checkpoint` with their start offsets; empty if it is absent or
     /// malformed.
     #[serde(rename = "epochs")]
@@ -132,6 +138,15 @@ pub struct PartitionSummary {
     /// Set if every batch was read nevertheless, from the segment with this recovery point on.
     #[serde(rename = "checkedFrom", default, skip_serializing_if = "Option::is_none")]
     pub checked_from: Option<Offset>,
+    /// The part of `size_bytes` in which every batch was checked. Zero in an older bundle.
+    #[serde(rename = "checkedBytes", default)]
+    pub checked_bytes: u64,
+    /// The segments whose transaction index lacks an aborted transaction that was read.
+    #[serde(rename = "unindexedAborts", default, skip_serializing_if = "Vec::is_empty")]
+    pub unindexed_aborts: Vec<UnindexedAborts>,
+    /// Whether all aborted transactions were read. A stream leaves too little of them.
+    #[serde(rename = "hasCheckedAborts", default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_checked_aborts: bool,
 }
 
 /// An oldest segment that retention would delete long after the next one, if that came first.
@@ -194,6 +209,10 @@ impl PartitionSummary {
 
     /// Whether it equals a summary from a bundle, which may be older than some of the fields.
     pub(crate) fn matches_bundled(mut self, bundled: &Self) -> bool {
+        self.last_batch = bundled.last_batch;
+        self.checked_bytes = bundled.checked_bytes;
+        self.unindexed_aborts.clone_from(&bundled.unindexed_aborts);
+        self.has_checked_aborts = bundled.has_checked_aborts;
         if bundled.later_segments.is_none() {
             self.later_segments = None;
         }
@@ -217,6 +236,20 @@ impl PartitionSummary {
     /// The file name of [`Self::ignored_segment`].
     pub(crate) fn ignored_segment_name(&self) -> Option<String> {
         self.ignored_segment.map(|base| format!("{:020}.log", base.0))
+    }
+
+    /// The size of the segments of which only the ends were read.
+    pub(crate) fn unread_bytes(&self) -> u64 {
+        if self.depth == ReadDepth::EveryBatch {
+            return 0;
+        }
+        let newest = self.newest_segment_base_and_size.map(|(_, size)| size);
+        self.size_bytes.or(newest).unwrap_or(0).saturating_sub(self.checked_bytes)
+    }
+
+    /// Whether Kafka would truncate messages if it recovered all segments.
+    pub(crate) fn has_invalid_batches(&self) -> bool {
+        self.damage.iter().any(|it| it.kind != DamageKind::Missing && !it.offsets.is_empty())
     }
 
     /// The offsets before its first segment, if something other than Kafka removed them.
@@ -299,6 +332,7 @@ impl PartitionSummary {
             _ => depth,
         };
         let mut epoch_runs = Vec::new();
+        let mut transactions = TransactionIndexCheck::default();
         let mut remaining = files.segments.as_slice();
         while let [(base, path), later @ ..] = remaining {
             remaining = later;
@@ -328,8 +362,11 @@ impl PartitionSummary {
                 .find_missing_rest(storage, &segment, &scan)
                 .or_else(|| files.find_missing_segment(storage, &segment, &scan));
             summary.damage.extend(missing);
+            transactions.add_segment(storage, &segment, &scan);
             epoch_runs.extend(scan.epoch_runs);
         }
+        summary.unindexed_aborts = transactions.unindexed;
+        summary.has_checked_aborts = depth == ReadDepth::EveryBatch && !transactions.is_outlined;
         summary.gaps.retain(|gap| !files.swap_segments.contains(&gap.start));
         summary.gaps.reverse();
         summary.indexed_timestamp.take_if(|indexed| Some(*indexed) <= summary.max_timestamp);
@@ -365,7 +402,10 @@ impl PartitionSummary {
 
     /// Adds the segment that follows those added so far.
     fn add_segment(&mut self, segment: &Segment<'_>, scan: &SegmentScan) {
-        self.last_epoch = scan.last_epoch.or(self.last_epoch);
+        if scan.last_epoch.is_some() {
+            self.last_epoch = scan.last_epoch;
+            self.last_batch = scan.last_batch;
+        }
         self.max_producer_id = self.max_producer_id.max(scan.max_producer_id);
         self.max_timestamp = self.max_timestamp.max(scan.max_timestamp);
         self.damage.extend_from_slice(&scan.damage);
@@ -378,6 +418,9 @@ impl PartitionSummary {
                 self.later_segments.get_or_insert_default().push(time, scan.size);
             }
             self.size_bytes = Some(self.size_bytes.unwrap_or(0).saturating_add(scan.size));
+            if scan.is_checked {
+                self.checked_bytes = self.checked_bytes.saturating_add(scan.size);
+            }
         }
 
         if let Some(next_base) = segment.next_base {

@@ -1,5 +1,7 @@
 //! Reads the batches of one segment of a partition: the last few, or all of them.
 
+use super::aborted_transactions::TransactionScan;
+use super::replica_comparison::BatchChecksum;
 use super::wrong_epochs::{EpochRun, add_to_runs};
 use crate::base::bytes::Cursor;
 use crate::base::ids::{Epoch, Offset};
@@ -93,11 +95,15 @@ pub(super) struct Segment<'a> {
 #[derive(Default)]
 pub(super) struct SegmentScan {
     pub size: u64,
+    /// Whether the CRC of every batch was checked.
+    pub is_checked: bool,
     /// The offset after the last valid batch, or the base offset if there is none.
     pub end: Offset,
     /// The offset after the last batch that was written in full, but has a wrong CRC.
     pub corrupt_end: Option<Offset>,
     pub last_epoch: Option<Epoch>,
+    pub last_batch: Option<BatchChecksum>,
+    pub transactions: TransactionScan,
     pub batch_epochs: Vec<EpochRange>,
     pub epoch_runs: Vec<EpochRun>,
     pub max_producer_id: Option<i64>,
@@ -176,6 +182,45 @@ impl Segment<'_> {
         Some(header.ok().flatten().is_some_and(|it| offsets.contains(&it.base_offset)))
     }
 
+    /// Whether the batch with this offset is intact, and passes `test`. False if the offset index
+    /// does not lead near it.
+    pub(super) fn has_intact_batch(
+        &self,
+        storage: &Storage,
+        offset: Offset,
+        test: impl Fn(&BatchHeader) -> bool,
+    ) -> io::Result<bool> {
+        /// A follower indexes each fetch only once, and Kafka's default for its size is 1 MiB.
+        const MAX_SEARCH_BYTES: u64 = 16 << 20;
+        let file = storage.reader(self.path)?;
+        // An outline has no header of its own for most batches.
+        if !file.outline().is_empty() {
+            return Ok(false);
+        }
+
+        let mut position = 0;
+        if let Ok(index) = storage.reader(&self.path.with_extension("index")) {
+            let index = OffsetIndex { file: index, base: self.base, segment_size: file.size() };
+            position = index.position_before(offset);
+        }
+
+        let limit = position + MAX_SEARCH_BYTES;
+        let mut reader = BatchReader::new(file, ReadDepth::SegmentEnds);
+        while position < limit
+            && let Some(header) = reader.header_at(position)?
+            && header.base_offset <= offset
+        {
+            let length = u64::from(header.length);
+            if header.last_offset() >= offset {
+                return Ok(test(&header)
+                    && length <= MAX_CHECKED_BATCH_BYTES
+                    && header.compute_crc(reader.bytes_at(position, length)?) == header.crc);
+            }
+            position += length;
+        }
+        Ok(false)
+    }
+
     /// Follows the batches from `position`, where the one with offset `start` is expected.
     // Kafka: LogSegment.recover, which stops at the first invalid batch.
     fn scan_from(
@@ -185,6 +230,10 @@ impl Segment<'_> {
         start: Offset,
     ) -> io::Result<SegmentScan> {
         let mut scan = SegmentScan { size: reader.file.size(), end: start, ..Default::default() };
+        scan.is_checked = reader.depth == ReadDepth::EveryBatch || scan.size <= TAIL_READ_BYTES;
+        if position > 0 {
+            scan.transactions.skip_batches();
+        }
         let mut last_valid_bytes = position..position;
 
         while let Some((found, header)) = reader.next_batch(position, &mut scan)? {
@@ -207,9 +256,13 @@ impl Segment<'_> {
                 let offsets = scan.end..header.base_offset;
                 let invalid = last_valid_bytes.end..bytes.start;
                 scan.add_damage(self.damage(DamageKind::Corrupt, invalid, offsets));
+                scan.transactions.skip_batches();
                 scan.end = header.base_offset;
             }
             scan.add_batch(&header);
+            if header.is_transactional() {
+                reader.add_transactional(&header, found, &mut scan.transactions)?;
+            }
             add_to_runs(&mut scan.epoch_runs, self.base, &header);
             last_valid_bytes = bytes;
         }
@@ -248,6 +301,7 @@ impl SegmentScan {
         self.offset_jump = jumps.then_some(self.end..header.base_offset);
         self.end = header.next_offset();
         self.last_epoch = Some(header.epoch);
+        self.last_batch = BatchChecksum::of(header);
         EpochRange { epoch: header.epoch, offsets: header.base_offset..self.end }
             .append_to(&mut self.batch_epochs);
         self.max_timestamp = self.max_timestamp.max(Some(header.max_timestamp.0));
@@ -329,6 +383,25 @@ impl BatchReader {
         let length = u64::from(header.length);
         let is_complete = length >= min_length && position + length <= self.file.size();
         Ok(is_complete.then_some(header))
+    }
+
+    fn add_transactional(
+        &mut self,
+        header: &BatchHeader,
+        position: u64,
+        transactions: &mut TransactionScan,
+    ) -> io::Result<()> {
+        /// Kafka's markers have 78 bytes.
+        const MAX_MARKER_BYTES: u32 = 128;
+        if self.outline.contains_key(&position) {
+            transactions.add_outlined(header);
+        } else if header.is_control() {
+            let batch = self.bytes_at(position, header.length.min(MAX_MARKER_BYTES).into())?;
+            transactions.add_marker(header, header.is_abort_marker(batch));
+        } else {
+            transactions.add_messages(header);
+        }
+        Ok(())
     }
 
     /// The first batch from `position` on whose CRC is not wrong, and where it begins.
@@ -463,6 +536,23 @@ impl OffsetIndex {
             }
         }
         used
+    }
+
+    /// A byte from which on the segment has the batch with this offset.
+    fn position_before(&self, offset: Offset) -> u64 {
+        let mut position = 0;
+        let mut numbers = 0..self.entry_count();
+        while !numbers.is_empty() {
+            let middle = u64::midpoint(numbers.start, numbers.end);
+            match self.entry(middle) {
+                Some(entry) if entry.offset <= offset => {
+                    position = entry.position;
+                    numbers.start = middle + 1;
+                }
+                _ => numbers.end = middle,
+            }
+        }
+        position
     }
 
     /// The last entry, and then earlier ones at doubling distances.

@@ -91,6 +91,7 @@ fn is_consistent(dir: &PartitionDir) -> bool {
         && dir.denied_last_epoch().is_none()
         && has_only_open_end
         && summary.overlaps.is_empty()
+        && summary.unindexed_aborts.is_empty()
         && summary.former_end.is_none()
         && summary.lost_prefix().is_none()
 }

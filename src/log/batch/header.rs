@@ -21,6 +21,9 @@ pub(crate) const MIN_SIZE_FIELD_V2: i32 = 49;
 /// Minimum record size: one byte each for the length, five fields and the header count.
 pub(crate) const MIN_RECORD_SIZE: u64 = 7;
 
+/// The attribute of a batch that belongs to a producer's transaction.
+pub(super) const TRANSACTIONAL_FLAG: i16 = 0x10;
+
 /// The attribute of a batch whose records were changed for a masked bundle. Kafka uses only the
 /// lower byte.
 pub(crate) const MASKED_SECRETS_FLAG: i16 = 0x4000;
@@ -220,7 +223,16 @@ impl BatchHeader {
 
     /// Whether it belongs to a producer's transaction; never in metadata logs.
     pub(crate) fn is_transactional(&self) -> bool {
-        self.magic >= 2 && self.attributes & 0x10 != 0
+        self.magic >= 2 && self.attributes & TRANSACTIONAL_FLAG != 0
+    }
+
+    /// Whether this header's batch aborts a producer's transaction.
+    // Kafka: ControlRecordType.ABORT, in the key of the only record.
+    pub(crate) fn is_abort_marker(&self, batch: &[u8]) -> bool {
+        self.is_control()
+            && self.record_count == 1
+            && first_key(batch)
+                .is_ok_and(|key| crate::record::control_type(key).is_ok_and(|it| it == 0))
     }
 
     /// What its timestamps mean.
@@ -271,6 +283,18 @@ fn compute_legacy_crc(message: &[u8]) -> u32 {
 /// Bytes on disk of a batch with this size field; 12 when the field is negative.
 pub(crate) fn total_length(size: i32) -> u32 {
     u32::try_from(size).unwrap_or(0).saturating_add(LOG_OVERHEAD as u32)
+}
+
+/// The key of the first record in a batch that is not compressed.
+fn first_key(batch: &[u8]) -> Result<&[u8], CursorError> {
+    let mut cursor = Cursor::new(batch);
+    cursor.take(HEADER_SIZE)?;
+    let _length = cursor.varint()?;
+    let _attributes = cursor.i8()?;
+    let _timestamp_delta = cursor.varlong()?;
+    let _offset_delta = cursor.varint()?;
+    let key_length = cursor.varint()?;
+    cursor.take(usize::try_from(key_length).unwrap_or(0))
 }
 
 /// Parses the base offset, size and magic, which every format has at the same positions.

@@ -1,16 +1,20 @@
 //! The outline of a topic's segment: the headers of its intact batches, with those that simply
 //! follow each other merged into one. It shows a check as much as the batches themselves.
 
-use super::header::{BatchHeader, HEADER_SIZE, LOG_OVERHEAD};
+use super::header::{BatchHeader, HEADER_SIZE, LOG_OVERHEAD, TRANSACTIONAL_FLAG};
 use crate::source::Outlined;
 use itertools::Itertools as _;
 
 /// Far more than a segment has leaders.
 const MAX_OUTLINE_BYTES: usize = 1000 * HEADER_SIZE;
 
+/// The attribute of a header whose batches abort a transaction with messages. Kafka uses only the
+/// lower byte.
+const ABORT_FLAG: i16 = 0x2000;
+
 /// Adds the batch at the start of `bytes` to an outline.
 pub(crate) fn add_to_outline(outline: &mut Vec<u8>, bytes: &[u8]) -> Outlined {
-    let Ok(header) = BatchHeader::parse(bytes) else { return Outlined::NeedsMore };
+    let Ok(mut header) = BatchHeader::parse(bytes) else { return Outlined::NeedsMore };
     let length = header.length as usize;
     if header.magic != 2 || length < HEADER_SIZE || outline.len() >= MAX_OUTLINE_BYTES {
         return Outlined::Refused;
@@ -20,9 +24,25 @@ pub(crate) fn add_to_outline(outline: &mut Vec<u8>, bytes: &[u8]) -> Outlined {
         return Outlined::Refused;
     }
 
+    if header.is_abort_marker(batch) && follows_its_messages(outline, &header) {
+        header.attributes |= ABORT_FLAG;
+    }
     merge_last_two(outline, &header);
     write_header(outline, &header);
     Outlined::Bytes(length)
+}
+
+/// An outline forgets which producers have open transactions, but its last header is never merged.
+fn follows_its_messages(outline: &[u8], marker: &BatchHeader) -> bool {
+    parse_headers(outline).next_back().is_some_and(|last| {
+        let has_messages = last.is_transactional() && !last.is_control() && last.record_count > 0;
+        has_messages && last.producer_id == marker.producer_id
+    })
+}
+
+/// Whether the batches of an outlined header are known to abort a transaction with messages.
+pub(crate) fn has_outlined_abort(header: &BatchHeader) -> bool {
+    header.attributes & ABORT_FLAG != 0
 }
 
 /// The headers of an outline, each with the byte of the segment at which its first batch begins.
@@ -56,6 +76,7 @@ fn merge_last_two(outline: &mut Vec<u8>, next: &BatchHeader) -> Option<()> {
             .length
             .checked_add(second.length)
             .filter(|sum| i32::try_from(*sum).is_ok())?,
+        attributes: first.attributes | (second.attributes & (TRANSACTIONAL_FLAG | ABORT_FLAG)),
         last_offset_delta: last_offset_delta.try_into().ok()?,
         max_timestamp: first.max_timestamp.max(second.max_timestamp),
         producer_id: first.producer_id.max(second.producer_id),

@@ -1,6 +1,7 @@
 //! What is found on the disks: nodes, their files, and how their logs relate.
 
-pub(crate) mod copies;
+pub(crate) mod aborted_transactions;
+mod copies;
 pub(crate) mod log_dirs;
 #[cfg(feature = "cli")]
 mod many_nodes;
