@@ -14,10 +14,12 @@ use crate::evidence::snapshots_and_epochs::{ContradictingLog, check_epochs, chec
 use crate::history::shutdown::{NodeExit, has_outlived_its_broker};
 use crate::image::State;
 use crate::log::{
-    Log, LogOptions, METADATA_DIR, MetaProperties, ReadDepth, Record, ServerProperties,
+    Log, LogOptions, METADATA_DIR, MetaProperties, ReadDepth, ReadProgress, Record,
+    ServerProperties,
 };
 use crate::model::nodes::NodeRole;
 use crate::source::FilePermissions;
+use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
@@ -188,6 +190,34 @@ impl Node {
             state: self.state.clone(),
             defects: self.defects.clone(),
             ..Self::from_log(Arc::new(self.log.with_identity(identity)))
+        }
+    }
+
+    /// The same node, after every batch was read of its partition directories among `paths`.
+    pub(crate) fn with_every_batch_read(
+        &self,
+        paths: &HashSet<PathBuf>,
+        progress: Option<&dyn ReadProgress>,
+    ) -> Self {
+        let mut log_dirs = self.log_dirs.clone();
+        for disk in &mut log_dirs {
+            disk.read_every_batch(paths, progress);
+        }
+        Self {
+            log: Arc::clone(&self.log),
+            log_dirs,
+            config: self.config.clone(),
+            unmatched_config: self.unmatched_config.clone(),
+            unconfigured_dirs: self.unconfigured_dirs.clone(),
+            sighting: self.sighting.clone(),
+            new_partitions: Arc::clone(&self.new_partitions),
+            bundled_at: self.bundled_at,
+            packing: self.packing.clone(),
+            has_shared_log: self.has_shared_log,
+            overlaps: KeptOverlaps::default(),
+            state: self.state.clone(),
+            defects: self.defects.clone(),
+            contradicting_log: OnceLock::new(),
         }
     }
 

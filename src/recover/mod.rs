@@ -13,21 +13,25 @@ mod messages;
 mod plan_file;
 mod proof;
 mod quorum;
+mod reading;
 mod snapshot;
 
 pub use crate::plan::repair::{
-    Certainty, Note, NoteCode, NoteItem, NoteSection, Reason, RecoverOptions, Refusal,
-    SimplerRepair, SourceCopy,
+    Certainty, Note, NoteCode, NoteItem, NoteSection, Reason, RecoverOptions, Refusal, ReplicaRole,
+    SimplerRepair, SourceCopy, UnreadReplica,
 };
 pub use messages::Messages;
 pub use plan_file::{CopiedBatches, DiskPlan, RecoveryPlan};
+pub(crate) use reading::DEFAULT_READ_LIMIT_BYTES;
 
 use crate::base::problem::{Code, Severity};
+use crate::base::text::{ByteSize, Thousands, counted};
 use crate::diagnosis::DiagnoseOptions;
-use crate::evidence::Evidence;
+use crate::evidence::{Cluster, Evidence};
 use crate::plan::assess_by_hand;
 use crate::plan::repair::{Repair, choose_repair};
 use rayon::prelude::*;
+use reading::ReadBudget;
 use serde::Serialize;
 
 /// A repair, and what the operator has to know before applying it.
@@ -43,6 +47,12 @@ pub struct Recovery {
     pub plan: RecoveryPlan,
     /// What it also needs where a log is joined from several replicas.
     pub messages: Messages,
+    /// The replicas that it uses, and in which damage may not have been found.
+    pub unread_replicas: Vec<UnreadReplica>,
+    /// How many bytes it has read that `audit` reads only with `--deep`.
+    pub read_bytes: u64,
+    /// The evidence, with what those bytes show.
+    clusters: Vec<Cluster>,
     /// Whether the operator has asked to remove a config or a node.
     follows_wishes: bool,
     /// What `audit` would report about the repaired cluster.
@@ -74,10 +84,29 @@ impl Recovery {
         self.notes.iter().any(|note| note.section == NoteSection::Lost)
     }
 
+    /// What was not checked, as phrases like those of `audit`.
+    pub fn not_checked(&self) -> Vec<String> {
+        let mut phrases = Vec::new();
+        for (role, one, many) in [
+            (ReplicaRole::Leader, "new leader", "new leaders"),
+            (ReplicaRole::Follower, "follower", "followers"),
+            (ReplicaRole::Source, "other replica", "other replicas"),
+        ] {
+            let replicas = self.unread_replicas.iter().filter(|replica| replica.role == role);
+            let sizes = Vec::from_iter(replicas.map(|replica| replica.bytes));
+            if !sizes.is_empty() {
+                let replicas = counted(Thousands(sizes.len() as u64), one, many);
+                let size = ByteSize(sizes.into_iter().fold(0, u64::saturating_add));
+                phrases.push(format!("the segments of {replicas} ({size})"));
+            }
+        }
+        phrases
+    }
+
     /// A way without this repair that loses nothing more, according to the diagnosis of the same
     /// files.
-    pub fn simpler_repair(&self, evidence: &Evidence) -> Option<SimplerRepair> {
-        let [cluster] = evidence.clusters.as_slice() else { return None };
+    pub fn simpler_repair(&self) -> Option<SimplerRepair> {
+        let [cluster] = self.clusters.as_slice() else { return None };
         // The diagnosis does not know the operator's wishes.
         if self.follows_wishes {
             return None;
@@ -107,7 +136,27 @@ pub fn recover(
     check_exact(evidence)?;
     check_exact(backups)?;
     check_archives(evidence)?;
-    let mut repair = choose_repair(&evidence.clusters, &backups.clusters, options)?;
+
+    // Damage in a replica changes the choice, and the next one has to be read too.
+    let mut clusters = evidence.clusters.clone();
+    let mut budget = ReadBudget::new(options.read_limit_bytes);
+    loop {
+        let repair = choose_repair(&clusters, &backups.clusters, options)?;
+        let dirs = budget.take(&repair.disks.unread_replicas);
+        if dirs.is_empty() {
+            return write_and_prove(repair, &clusters, budget.used(), options);
+        }
+        drop(repair);
+        reading::read_every_batch(&mut clusters, &dirs)?;
+    }
+}
+
+fn write_and_prove(
+    mut repair: Repair<'_>,
+    clusters: &[Cluster],
+    read_bytes: u64,
+    options: &RecoverOptions,
+) -> Result<Recovery, Refusal> {
     let (plan, messages) = write_plan(&mut repair, options)?;
     let remaining_problems = proof::prove(&plan, &mut repair)?;
     quorum::note_outdated_bootstrap_servers(&mut repair);
@@ -126,6 +175,9 @@ pub fn recover(
         notes: repair.notes.finish(),
         plan,
         messages,
+        unread_replicas: repair.disks.unread_replicas,
+        read_bytes,
+        clusters: clusters.to_vec(),
         follows_wishes: !options.drop_configs.is_empty() || !options.lost_nodes.is_empty(),
         remaining_problems,
     })

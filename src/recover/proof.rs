@@ -194,8 +194,10 @@ fn note_remaining_problems(diagnosis: &Diagnosis, repair: &mut Repair<'_>) {
         lockout::MISSING_USER,
     ];
     for cause in diagnosis.actionable_causes() {
-        if cause.scope == Scope::State && !announced.contains(&cause.problem.code) {
-            repair.notes.add(NoteCode::Problem, cause.problem.code, &cause.problem.summary);
+        let code = cause.problem.code;
+        let is_left = cause.scope == Scope::State || code == Code::MissingTransactionIndex;
+        if is_left && !announced.contains(&code) {
+            repair.notes.add(NoteCode::Problem, code, &cause.problem.summary);
         }
     }
 }

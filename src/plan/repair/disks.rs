@@ -1,6 +1,8 @@
 //! The log directories of all nodes, each with the changes that the repair makes to it.
 
-use super::{DiskEdits, NoteCode, Notes, Reason, Refusal, refuse_link, refuse_unreadable};
+use super::{
+    DiskEdits, NoteCode, Notes, Reason, Refusal, UnreadReplica, refuse_link, refuse_unreadable,
+};
 use crate::base::ids::Uuid;
 use crate::base::sort::sort_by_key;
 use crate::base::text::ByteSize;
@@ -35,6 +37,8 @@ pub(crate) struct Disks<'a> {
     pub(super) replica_dirs: HashMap<PathBuf, PathBuf>,
     /// The copies of the metadata of which nothing shows the node.
     pub(super) unidentified_copies: Vec<&'a Path>,
+    /// The replicas that the repair relies on, and that were not read in full.
+    pub unread_replicas: Vec<UnreadReplica>,
 }
 
 impl<'a> Disks<'a> {
@@ -68,7 +72,12 @@ impl<'a> Disks<'a> {
         sort_by_key(&mut all, |disk| {
             (disk.node_id, disk.dir.path.file_name(), disk.dir.directory_id())
         });
-        Ok(Self { all, replica_dirs: HashMap::new(), unidentified_copies })
+        Ok(Self {
+            all,
+            replica_dirs: HashMap::new(),
+            unidentified_copies,
+            unread_replicas: Vec::new(),
+        })
     }
 
     /// Sorted.

@@ -150,6 +150,7 @@ impl PartitionEdits {
 
         summary.empty_time_index.take_if(|base| self.rebuilt_indexes.contains(base));
         summary.stale_time_indexes.retain(|base| !self.rebuilt_indexes.contains(base));
+        summary.unindexed_aborts.retain(|it| !self.rebuilt_indexes.contains(&it.segment));
         if self.rebuilt_indexes.contains(&summary.start_offset) {
             summary.stale_prefix_end = None;
         }

@@ -19,6 +19,7 @@ mod replica_dirs;
 mod source;
 mod topic_ids;
 mod topics;
+mod unread;
 
 pub(crate) use disks::{Disk, META_PROPERTIES, read_summaries};
 pub(crate) use edits::{BatchCopy, DiskEdits, PartitionEdits, name_without_suffix};
@@ -31,6 +32,7 @@ pub use refusal::{Reason, Refusal};
 pub(crate) use refusal::{refuse_link, refuse_unreadable};
 pub use source::SourceCopy;
 pub(crate) use topics::TopicDefinition;
+pub use unread::{ReplicaRole, UnreadReplica};
 
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::evidence::{Cluster, ReplicaContents};
@@ -68,6 +70,8 @@ pub struct RecoverOptions {
     pub source_copy: Option<PathBuf>,
     /// Copies of partition directories, of which the bundles have only a summary.
     pub replica_dirs: Vec<PathBuf>,
+    /// How many bytes of flushed segments to read at most. `None` means 16 GiB.
+    pub read_limit_bytes: Option<u64>,
 }
 
 /// The cluster as it will be, and how its disks get there.

@@ -1,13 +1,14 @@
 //! The pages of `recover` and `apply`.
 
 use crate::base::text::{
-    HumanTime, Thousands, counted, join_all, join_and, sentence_to_clause, shell_quote_path,
+    ByteSize, HumanTime, Thousands, counted, join_all, join_and, sentence_to_clause,
+    shell_quote_path,
 };
 use crate::model::Kind;
 use crate::query::tree::metadata_version_name;
 use crate::recover::{
-    Certainty, DiskPlan, Note, NoteCode, NoteItem, NoteSection, Recovery, RecoveryPlan,
-    SimplerRepair,
+    Certainty, DEFAULT_READ_LIMIT_BYTES, DiskPlan, Note, NoteCode, NoteItem, NoteSection, Recovery,
+    RecoveryPlan, SimplerRepair,
 };
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
@@ -196,6 +197,21 @@ fn describe_losses(notes: &[Note]) -> &'static str {
     }
 }
 
+/// `None` if every batch that the plan relies on was checked.
+fn describe_unread(recovery: &Recovery) -> Option<String> {
+    if recovery.unread_replicas.is_empty() {
+        return None;
+    }
+
+    let help = if recovery.unread_replicas.iter().any(|replica| replica.is_bundled) {
+        "If a disk may be damaged, create the bundles again with --deep.".to_owned()
+    } else {
+        let limit = ByteSize(DEFAULT_READ_LIMIT_BYTES);
+        format!("If a disk may be damaged, add --deep to read more than {limit}.")
+    };
+    Some(format!("Not checked: {}. {help}", recovery.not_checked().join(", ")))
+}
+
 /// `audit_command` is that command for the same paths, and `saved_plan_path` the quoted path of the
 /// plan file.
 pub(crate) fn recovery_page(
@@ -226,9 +242,12 @@ pub(crate) fn recovery_page(
     let restores = format!("This plan restores {topics} ({partitions}).");
     if recovery.may_have_losses() {
         page.line(format!("{restores} {}", describe_losses(notes)), Tone::Error);
-    } else {
+    } else if recovery.unread_replicas.is_empty() {
         page.line(format!("{restores} No loss was found."), Tone::Heading);
+    } else {
+        page.line(format!("{restores} Not all of their messages were checked."), Tone::Heading);
     }
+    page.optional_line(describe_unread(recovery), None);
     page.compact_paragraph(recovery_fact_rows(recovery, verbose));
 
     if !notes.is_empty() {

@@ -19,8 +19,9 @@ mod quorum_routes;
 pub(crate) mod real_advice;
 #[cfg(feature = "cli")]
 mod removed_voters;
-mod rules;
 #[cfg(feature = "cli")]
+mod replica_contents;
+mod rules;
 mod running_voters;
 #[cfg(feature = "cli")]
 mod separate_causes;

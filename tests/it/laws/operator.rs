@@ -34,7 +34,7 @@ impl Site {
     pub(super) fn run(&self, args: &[&str]) -> Result<Vec<u8>, String> {
         let mut command = command();
         command.current_dir(&self.root).args(args);
-        if self.needs_deep && !["apply", "list"].contains(&args[0]) {
+        if self.needs_deep && !["apply", "list", "recover"].contains(&args[0]) {
             command.arg("--deep");
         }
 

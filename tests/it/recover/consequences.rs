@@ -101,7 +101,7 @@ fn plan_that_fixes_nothing_says_so() {
         let path = node.join("server.properties");
         fs::write(&path, fs::read_to_string(&path).unwrap().replace(".west", "")).unwrap();
     }
-    let advice = || drill.recover(&none()).simpler_repair(&drill.evidence());
+    let advice = || drill.recover(&none()).simpler_repair();
     for broker in 4..=6 {
         assert_ne!(advice(), Some(SimplerRepair::NoEffect));
         change_segment(&drill, broker, Vec::clear);

@@ -113,12 +113,12 @@ fn plan_from_a_deep_read_can_be_applied() {
             bytes[100] ^= 1;
         });
     }
-    // After a crash, that segment is read in full anyway.
+    // That segment is read in full, after a crash as well as after a clean shutdown.
     assert_eq!(details(&drill.recover(&none()), NoteCode::CorruptBatch), ["offsets 0-9"]);
     for broker in BROKERS {
         fs::write(drill.path(&format!("broker-{broker}/data/.kafka_cleanshutdown")), "").unwrap();
     }
-    assert!(!drill.recover(&none()).may_have_losses());
+    assert_eq!(details(&drill.recover(&none()), NoteCode::CorruptBatch), ["offsets 0-9"]);
 
     let mut deep = LogOptions::default();
     deep.internal.partition_depth = ReadDepth::EveryBatch;

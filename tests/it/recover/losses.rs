@@ -509,7 +509,7 @@ fn partition_that_only_a_checkpoint_names_is_announced() {
 fn plan_by_hand_is_offered_only_if_it_replaces_an_incomplete_replica() {
     let drill = Drill::new("old-backup");
     remove_batch(&drill, "broker-4/data/orders-1", 2);
-    let simpler = drill.recover(&none()).simpler_repair(&drill.evidence());
+    let simpler = drill.recover(&none()).simpler_repair();
     assert_eq!(simpler, Some(kraftlens::internal::recover::SimplerRepair::ByHand));
 
     let answer = crate::cli::only_cluster(&["audit", crate::cli::arg(drill.root())]);
@@ -523,7 +523,7 @@ fn plan_by_hand_is_offered_only_if_it_replaces_an_incomplete_replica() {
     // Now no replica is complete.
     remove_batch(&drill, "broker-5/data/orders-1", 3);
     remove_batch(&drill, "broker-6/data/orders-1", 4);
-    assert_eq!(drill.recover(&none()).simpler_repair(&drill.evidence()), None);
+    assert_eq!(drill.recover(&none()).simpler_repair(), None);
 }
 
 // Checked with Kafka 4.4.0: left in the ISR, such a replica was elected, and its oldest messages

@@ -6,6 +6,7 @@ mod cluster_identity;
 mod consequences;
 mod damaged_files;
 mod drills;
+mod flushed_segments;
 mod interference;
 mod joined_logs;
 mod links;
@@ -99,6 +100,40 @@ impl Drill {
     /// The same nodes after a crash, with a server.properties that matches their addresses.
     pub(crate) fn startable() -> Self {
         Self::new("topic-deleted")
+    }
+
+    /// A stopped cluster without any damage: controller 1, and `orders-0` on brokers 4 to 6.
+    pub(crate) fn long_segment() -> Self {
+        let temp = tempfile::tempdir().unwrap();
+        let archive = project().join("tests/data/drills/long-segment.tar.zst");
+        for node in subdirs(&crate::support::unpack(&archive, "long-segment", temp.path())) {
+            fs::rename(&node, temp.path().join(node.file_name().unwrap())).unwrap();
+        }
+        fs::remove_dir(temp.path().join("long-segment")).unwrap();
+        Self(temp)
+    }
+
+    /// A file of the first segment of `orders-0`.
+    pub(crate) fn orders_file(&self, broker: i32, extension: &str) -> PathBuf {
+        self.path(&format!("broker-{broker}/data/orders-0/{:020}.{extension}", 0))
+    }
+
+    pub(crate) fn last_batch(segment: &[u8]) -> std::ops::Range<usize> {
+        damaged_files::batches(segment).pop().unwrap()
+    }
+
+    /// Changes the last batch of `orders-0`, and gives it a valid CRC.
+    pub(crate) fn rewrite_last_batch(&self, broker: i32, change: impl FnOnce(&mut [u8])) {
+        let path = self.orders_file(broker, "log");
+        let mut bytes = fs::read(&path).unwrap();
+        let last = Self::last_batch(&bytes);
+        change(&mut bytes[last.clone()]);
+        writer::update_crc(&mut bytes[last]);
+        fs::write(path, bytes).unwrap();
+    }
+
+    pub(crate) fn alter_last_message(&self, broker: i32) {
+        self.rewrite_last_batch(broker, |batch| batch[batch.len() - 2] ^= 1);
     }
 
     pub(crate) fn root(&self) -> &Path {

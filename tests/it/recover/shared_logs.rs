@@ -14,7 +14,7 @@ fn bundles_give_the_plan_of_their_directories_from_their_own_files() {
     let recovery = recover(&evidence, &Evidence::default(), &none()).unwrap();
     let expected = drill.recover(&none());
     assert_eq!(recovery.plan.id(), expected.plan.id());
-    assert_eq!(recovery.simpler_repair(&evidence), expected.simpler_repair(&drill.evidence()));
+    assert_eq!(recovery.simpler_repair(), expected.simpler_repair());
     for node in &evidence.clusters[0].nodes {
         assert!(node.log.files().iter().all(|file| file.path.starts_with(node.path())));
     }

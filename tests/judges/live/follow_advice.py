@@ -23,6 +23,7 @@ from pathlib import Path
 from judges.live.advice import (  # noqa: F401
     brokers,
     configs,
+    contents,
     coordinators,
     elections,
     last_copies,

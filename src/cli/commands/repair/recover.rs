@@ -12,7 +12,8 @@ use crate::diagnosis::describe_running_nodes;
 use crate::evidence::{Evidence, collect};
 use crate::export::{OutputFile, OutputOptions};
 use crate::recover::{
-    Messages, Note, RecoverOptions, Recovery, RepairedCluster, SimplerRepair, SourceCopy, recover,
+    Messages, Note, RecoverOptions, Recovery, RepairedCluster, SimplerRepair, SourceCopy,
+    UnreadReplica, recover,
 };
 use crate::render::formats::json;
 use crate::render::formats::rows::DocumentFormat;
@@ -25,8 +26,8 @@ use std::path::{Path, PathBuf};
 /// Plan how to bring a dead cluster back (experimental)
 ///
 /// Stop all nodes first. The plan rebuilds the metadata to match the partition directories, and
-/// lists what is lost or guessed. Nothing changes until you run `kraftlens apply`. Exits with 1 if
-/// anything may be lost.
+/// lists what is lost or guessed. It checks up to 16 GiB of their segments, or all with --deep.
+/// Nothing changes until you run `kraftlens apply`. Exits with 1 if anything may be lost.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -105,6 +106,10 @@ struct Document<'a> {
     cluster: &'a RepairedCluster,
     /// New voters, then what is lost, may come back, is guessed, is changed and remains.
     notes: &'a [Note],
+    /// What was not read, for people. It does not change the exit status.
+    not_checked: Vec<String>,
+    /// The replicas behind that. Unless it is empty, messages may be lost that no note lists.
+    unread_replicas: &'a [UnreadReplica],
 }
 
 pub(crate) fn run(args: &RecoverArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
@@ -147,7 +152,7 @@ pub(crate) fn run(args: &RecoverArgs, ctx: &Context, console: &mut Console<'_>) 
     let inputs = [&*evidence, &backups];
     let file = args.out.as_ref().map(|out| args.create(out, inputs, ctx)).transpose()?;
     let recovery = recover(&evidence, &backups, &args.options())?;
-    let alternative = recovery.simpler_repair(&evidence);
+    let alternative = recovery.simpler_repair();
 
     // The messages come first, so that no plan is ever without them.
     if let Some(out) = &args.out
@@ -178,6 +183,7 @@ impl RecoverArgs {
             keep_retention: self.keep_retention,
             source_copy: self.source.clone(),
             replica_dirs: self.replica.clone(),
+            read_limit_bytes: None,
         }
     }
 
@@ -205,8 +211,11 @@ impl RecoverArgs {
     ) -> Result<(), Failure> {
         match self.format {
             DocumentFormat::Text => {
-                // Without it, `audit` may not read the data in which the damage was found.
-                let audit = ctx.suggested_command(&["audit"], &self.paths, &["--deep"]);
+                // Without it, `audit` may not find the damage that its steps are for.
+                let needs_deep =
+                    alternative == Some(SimplerRepair::ByHand) && recovery.read_bytes > 0;
+                let flags: &[&str] = if needs_deep { &["--deep"] } else { &[] };
+                let audit = ctx.suggested_command(&["audit"], &self.paths, flags);
 
                 let saved = self.out.as_deref().map(shell_quote_path);
                 let page =
@@ -220,6 +229,8 @@ impl RecoverArgs {
                     source: &recovery.source,
                     cluster: &recovery.repaired_cluster,
                     notes: &recovery.notes,
+                    not_checked: recovery.not_checked(),
+                    unread_replicas: &recovery.unread_replicas,
                 };
                 json::print(&document, console.out)?;
             }

@@ -41,6 +41,10 @@ impl PartitionPlanner<'_, '_> {
         if copy.has_damaged_end() {
             segments.extend(newest_segment(copy));
         }
+        // Kafka truncates a segment at its first invalid batch when it rebuilds the indexes.
+        if copy.summary.unread_bytes() == 0 {
+            segments.extend(copy.dir.segments_with_unindexed_aborts(copy.disk));
+        }
 
         segments.retain(|&segment| !is_recovered_anyway(copy, segment));
         if !segments.is_empty() {

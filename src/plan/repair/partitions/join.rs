@@ -7,7 +7,7 @@ use crate::base::ids::Offset;
 use crate::base::offset_set::OffsetSet;
 use crate::evidence::log_dirs::DamageKind;
 use crate::evidence::partition_assessment::ReplicaCopy;
-use crate::plan::repair::{BatchCopy, NoteCode, list_offsets};
+use crate::plan::repair::{BatchCopy, NoteCode, ReplicaRole, list_offsets};
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -28,6 +28,7 @@ impl PartitionPlanner<'_, '_> {
             let Some(end) = offsets.end() else { continue };
             let Some(source) = self.disks.find_segments(donor) else { continue };
 
+            self.disks.rely_on(donor, ReplicaRole::Source);
             self.copy_batches(leader, donor, &source, &offsets);
             let detail = format!(
                 "{} from broker {} to broker {}",

@@ -8,11 +8,13 @@ mod losses;
 pub(crate) use assignment::Assignment;
 
 use super::earlier_brokers::EarlierBrokers;
-use super::{Disks, MetadataCopies, NoteCode, Notes, Reason, Refusal, TopicDefinition};
+use super::{
+    Disks, MetadataCopies, NoteCode, Notes, Reason, Refusal, ReplicaRole, TopicDefinition,
+};
 use crate::base::ids::{Epoch, Offset};
 use crate::base::offset_set::OffsetSet;
 use crate::evidence::inventory::Inventory;
-use crate::evidence::log_dirs::DirSuffix;
+use crate::evidence::log_dirs::{DirSuffix, ReplicaConflicts};
 use crate::evidence::partition_assessment::{PartitionAssessment, ReplicaCopy};
 use std::cmp::Reverse;
 
@@ -110,12 +112,19 @@ impl PartitionPlanner<'_, '_> {
     fn rank<'c>(&self, assessment: &'c PartitionAssessment<'c>) -> Ranking<'c> {
         let mut ranking = Ranking { required: assessment.committed.clone(), ..Ranking::default() };
 
-        // The last leader decides what is history, as it does in Kafka.
-        let nothing = OffsetSet::default();
-        let newest = assessment.copies().min_by_key(|copy| self.leader_rank(copy, &nothing));
-        let Some(newest) = newest else { return ranking };
-        for copy in assessment.copies() {
-            let offsets = copy.offsets_diverging_from(newest, self.last_shared_epoch(copy, newest));
+        let copies = Vec::from_iter(assessment.copies());
+        let dirs = Vec::from_iter(copies.iter().map(|copy| (copy.disk, copy.dir)));
+        let conflicts = ReplicaConflicts::find(&dirs);
+        let Some(newest_index) = self.find_newest(&copies, &conflicts) else { return ranking };
+        let newest = copies[newest_index];
+
+        for (index, &copy) in copies.iter().enumerate() {
+            let mut offsets =
+                copy.offsets_diverging_from(newest, self.last_shared_epoch(copy, newest));
+            // The epochs do not show where these begin to differ.
+            if offsets.is_empty() && conflicts.are_between(index, newest_index) {
+                offsets = copy.holds.clone();
+            }
             if offsets.is_empty() {
                 ranking.agreeing.push(copy);
             } else {
@@ -130,6 +139,21 @@ impl PartitionPlanner<'_, '_> {
         }
         ranking.agreeing.sort_by_cached_key(|copy| self.leader_rank(copy, &ranking.required));
         ranking
+    }
+
+    /// The last leader decides what is history, as it does in Kafka. Among different messages from
+    /// its epoch, the majority does, unless a split brain gave that epoch to two leaders.
+    fn find_newest(
+        &self,
+        copies: &[&ReplicaCopy<'_>],
+        conflicts: &ReplicaConflicts,
+    ) -> Option<usize> {
+        let nothing = OffsetSet::default();
+        (0..copies.len()).min_by_key(|&index| {
+            let (last_epoch, _) = copies[index].progress();
+            let is_outvoted = self.copies.split_brain.is_none() && conflicts.is_outvoted(index);
+            (Reverse(last_epoch), is_outvoted, self.leader_rank(copies[index], &nothing))
+        })
     }
 
     fn leader_rank(&self, copy: &ReplicaCopy<'_>, required: &OffsetSet) -> LeaderRank {
@@ -164,6 +188,7 @@ impl PartitionPlanner<'_, '_> {
         self.remove_invalid_bytes(leader, &ranking.required.without(&leader.holds));
         self.correct_epochs(leader);
         self.put_in_use(leader);
+        self.disks.rely_on(leader, ReplicaRole::Leader);
         Some(self.join(leader, ranking))
     }
 
@@ -181,6 +206,7 @@ impl PartitionPlanner<'_, '_> {
                 && used.iter().all(|other| other.broker != copy.broker);
             if is_wanted && can_follow(copy, leader) {
                 self.put_in_use(copy);
+                self.disks.rely_on(copy, ReplicaRole::Follower);
                 used.push(copy);
             } else if is_wanted || !copy.holds.intersection(&lost).is_empty() {
                 self.set_aside(NoteCode::IncompleteReplica, copy);

@@ -23,7 +23,8 @@ class Operator:
     def __init__(self, binary, row):
         self.binary = binary
         self.moved_away = []
-        # Only reading every batch finds a flipped bit.
+        # A check finds a flipped bit only with --deep, and says that it has not looked. `recover`
+        # has to find it by itself, since an operator does not know that it is there.
         self.needs_deep = any(
             change["fault"] == "data_segment" and change["did"].startswith("flip")
             for change in row["faults"]
@@ -31,7 +32,7 @@ class Operator:
 
     def run(self, cluster, *args):
         """Returns the output of a command, or raises `Refusal`."""
-        if self.needs_deep and args[0] != "apply":
+        if self.needs_deep and args[0] not in ("recover", "apply"):
             args = [*args, "--deep"]
         result = kraftlens.run(self.binary, *args, cwd=cluster, timeout=300)
         if result.returncode and not result.stdout.startswith("{"):
