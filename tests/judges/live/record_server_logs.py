@@ -2,11 +2,12 @@
 
 tests/judge record_server_logs DIR [STORY]...
 
-Runs these stories in DIR, or all of them, and packs those in DIR/kept into
-tests/data/messages/whole-logs.tar.zst.
+Runs these stories in DIR, or all of them, and packs those in DIR/kept into the archives in
+tests/data/messages that they belong to. The stories about clocks need Debian's libfaketime.
 """
 
 import json
+import os
 import re
 import signal
 import subprocess
@@ -23,7 +24,8 @@ OLD = "3.9.2"
 MIDDLE = "4.1.2"
 NEW = "4.4.0"
 KEPT = Path("kept")
-ARCHIVE = TESTS / "data/messages/whole-logs.tar.zst"
+VOID_TABLE = 9
+SHORT_REGISTRATION = "initial.broker.registration.timeout.ms=15000"
 # Old releases bring a logger of their own, and SLF4J then prints the paths of both.
 HARNESS_WARNING = re.compile(r"(?m)^SLF4J: .*\n")
 
@@ -43,6 +45,7 @@ class Node:
         self.log = story / f"node-{node_id}.log"
         self.address = f"localhost:{9090 + node_id}"
         self.process = None
+        self.environment = dict(os.environ)
 
         listeners = []
         if "broker" in roles:
@@ -75,9 +78,24 @@ class Node:
 
     def launch(self):
         self.launch_position = self.log.stat().st_size
+        # With a pipe in between, a limit on the node's files does not apply to its log.
         with self.log.open("a") as log:
+            writer = subprocess.Popen(["cat"], stdin=subprocess.PIPE, stdout=log)
+        with writer.stdin as pipe:
             command = [kafka.RUN, "logging", self.release, self.file]
-            self.process = subprocess.Popen(command, stdout=log, stderr=log)
+            self.process = subprocess.Popen(command, stdout=pipe, stderr=pipe, env=self.environment)
+
+    def set_clock(self, offset: str) -> None:
+        """Shifts the clock of this node alone, as by `-2h`. Call it once before the launch."""
+        file = self.log.with_suffix(".clock")
+        file.write_text(offset)
+        self.environment |= {
+            "LD_PRELOAD": str(next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"))),
+            "FAKETIME_TIMESTAMP_FILE": str(file),
+            "FAKETIME_CACHE_DURATION": "1",
+            "FAKETIME_DONT_FAKE_MONOTONIC": "1",
+            "FAKETIME_FORCE_MONOTONIC_FIX": "0",
+        }
 
     def expect(self, text):
         """Waits until this launch has logged a text."""
@@ -105,6 +123,7 @@ class Story:
         self.home = Path(name).absolute()
         clusters.remove(self.home)
         self.nodes = []
+        self.drops_packets = False
 
     def add(self, node_id, release, roles="broker,controller", voters=(1,)):
         self.nodes.append(Node(self.home, node_id, release, roles, voters))
@@ -128,6 +147,20 @@ class Story:
         nodes[0].expect("Created log for partition orders-")
         return nodes
 
+    def start_pair(self, release: str) -> tuple[Node, Node]:
+        """Starts controller 1 and broker 2."""
+        nodes = (self.add(1, release, roles="controller"), self.add(2, release, roles="broker"))
+        for node in nodes:
+            node.format()
+        for node in nodes:
+            node.start()
+        return nodes
+
+    def drop_packets(self, selector: str) -> None:
+        """Only in the network namespace of this script, and until the story ends."""
+        ip(f"rule add pref 10 {selector} lookup {VOID_TABLE}")
+        self.drops_packets = True
+
     def keep(self):
         """Copies the files and logs of one moment, and ends the nodes that still run."""
         time.sleep(8)
@@ -145,6 +178,25 @@ class Story:
 
         for node in self.nodes:
             node.stop(signal.SIGKILL)
+        if self.drops_packets:
+            ip("rule del pref 10")
+
+
+def ip(command: str) -> None:
+    subprocess.run(["ip", *command.split()], check=True)
+
+
+def prepare_to_drop_packets() -> None:
+    """Adds a link that leads nowhere. Unlike a blackhole route, it gives the sender no error."""
+    assert "ORACLE_ISOLATED" in os.environ
+    ip("link add void type veth peer name void-peer")
+    ip("link set void arp off up")
+    Path("/proc/sys/net/ipv4/conf/all/route_localnet").write_text("1")
+    ip(f"route add default dev void table {VOID_TABLE}")
+
+    # The rule that delivers packets on loopback must come after those that drop some.
+    ip("rule add pref 100 lookup local")
+    ip("rule del pref 0")
 
 
 def failed_disk(story):
@@ -277,6 +329,143 @@ def busy_day_new(story: Story) -> None:
     busy_day(story, NEW)
 
 
+def started_together(story: Story) -> None:
+    """Two processes of one node are launched at once, and one fails on the files of the other."""
+    node = story.add(1, NEW)
+    node.format()
+    node.launch()
+    first = node.process
+    node.start()
+    wait_for("the end of one process", lambda: first.poll() or node.process.poll())
+    if node.process.poll():
+        node.process = first
+
+
+def first_process_dies(story: Story) -> None:
+    """The lock of a running broker is deleted, and it is launched again. The first one fails."""
+    _, broker = story.start_pair(NEW)
+    first = broker.process
+    (broker.data / ".lock").unlink()
+    broker.set("listeners=PLAINTEXT://localhost:9099")
+    broker.launch()
+    broker.expect("DUPLICATE_BROKER_REGISTRATION")
+
+    # Its next write to the metadata log fails.
+    subprocess.run(["prlimit", "--pid", str(first.pid), "--fsize=1"], check=True)
+    wait_for("the end of the first process", lambda: first.poll() is not None, seconds=90)
+    broker.expect(STARTED)
+
+
+def killed_with_elr(story: Story) -> None:
+    """With eligible leader replicas, Kafka calls the next election unclean."""
+    [node] = story.start_cluster(NEW)
+    node.stop(signal.SIGKILL)
+    node.start()
+
+
+def unclean_election(story: Story) -> None:
+    """The only replica in the ISR is stopped for good, and the other one is elected."""
+    _, first = story.start_pair(NEW)
+    second = story.add(3, NEW, roles="broker")
+    second.format()
+    second.start()
+    tools = Tools(first.address, ".", "work/tools.log")
+    unclean = "--config unclean.leader.election.enable=true"
+    tools.run(f"kafka-topics --create --topic orders --replica-assignment 2:3 {unclean}")
+    tools.kill()
+    second.expect("Created log for partition orders-")
+
+    second.stop()
+    first.stop()
+    second.start()
+
+
+def cut_off_voters(story: Story) -> None:
+    """The packets between three running controllers are dropped."""
+    nodes = [story.add(it, NEW, roles="controller", voters=(1, 2, 3)) for it in (1, 2, 3)]
+    for node in nodes:
+        node.format()
+    for node in nodes:
+        node.launch()
+    for node in nodes:
+        node.expect("registration has been persisted")
+    time.sleep(5)
+    story.drop_packets("ipproto tcp dport 9191-9193")
+    time.sleep(25)
+
+
+def unreached_leader(story: Story) -> None:
+    """The packets of a new broker do not reach the working controller."""
+    story.start_cluster(NEW)
+    broker = story.add(2, NEW, roles="broker")
+    broker.set("controller.quorum.voters=1@127.0.0.9:9191", SHORT_REGISTRATION)
+    broker.format()
+    story.drop_packets("to 127.0.0.9")
+    broker.fail_to_start()
+
+
+def never_registered(story: Story) -> None:
+    """A new broker fetches the metadata, but the controller refuses its log directory."""
+    _, broker = story.start_pair(NEW)
+    clone = story.add(3, NEW, roles="broker")
+    clone.set(SHORT_REGISTRATION)
+    clone.data.mkdir()
+    identity = (broker.data / "meta.properties").read_text()
+    (clone.data / "meta.properties").write_text(identity.replace("node.id=2", "node.id=3"))
+    clone.fail_to_start()
+
+
+def clock_set_back(story: Story) -> None:
+    """A startup fails. Its cause is removed, and the clock set back, before the next one."""
+    [node] = story.start_cluster(NEW)
+    node.stop()
+    (node.data / "lost+found").mkdir()
+    node.fail_to_start()
+    (node.data / "lost+found").rmdir()
+    node.set_clock("-100m")
+    node.start()
+
+
+def clock_goes_back(story: Story) -> None:
+    """The clock of a running broker goes back, and then its controller is restarted."""
+    controller = story.add(1, NEW, roles="controller")
+    broker = story.add(2, NEW, roles="broker")
+    broker.set_clock("+0")
+    for node in (controller, broker):
+        node.format()
+        node.start()
+
+    broker.set_clock("-10m")
+    time.sleep(2)
+    controller.stop()
+    broker.expect("could not be established")
+    controller.start()
+    time.sleep(10)
+
+
+def refused_commands(story: Story) -> None:
+    """Each file has what a tool printed. Broker 3 has been unregistered."""
+    _, broker = story.start_pair(NEW)
+    retired = story.add(3, NEW, roles="broker")
+    retired.format()
+    retired.start()
+    retired.stop()
+
+    tools = Tools(broker.address, ".", "work/tools.log")
+    tools.run("kafka-topics --create --topic orders")
+    tools.run("kafka-cluster unregister --id 3")
+    for name, command in {
+        "topic-exists": "kafka-topics --create --topic orders",
+        "too-few-brokers": "kafka-topics --create --topic clicks --replication-factor 2",
+        "assigned-to-controller": "kafka-topics --create --topic clicks --replica-assignment 1",
+        "assigned-to-retired": "kafka-topics --create --topic clicks --replica-assignment 3",
+        "assigned-to-nobody": "kafka-topics --create --topic clicks --replica-assignment 7",
+        "no-authorizer": "kafka-acls --list",
+    }.items():
+        (story.home / f"{name}.txt").write_text(tools.run(command).output)
+    tools.kill()
+
+
 FAILURES = [
     failed_disk,
     unreachable_voter,
@@ -294,7 +483,20 @@ HEALTHY = [
     busy_day_old,
     busy_day_new,
 ]
-STORIES = {tell.__name__.replace("_", "-"): tell for tell in FAILURES + HEALTHY}
+CIRCUMSTANCES = [
+    started_together,
+    first_process_dies,
+    killed_with_elr,
+    unclean_election,
+    cut_off_voters,
+    unreached_leader,
+    never_registered,
+    clock_set_back,
+    clock_goes_back,
+    refused_commands,
+]
+ARCHIVES = {"whole-logs": FAILURES + HEALTHY, "circumstances": CIRCUMSTANCES}
+STORIES = {it.__name__.replace("_", "-"): it for stories in ARCHIVES.values() for it in stories}
 
 
 def main(arguments):
@@ -302,15 +504,19 @@ def main(arguments):
         sys.exit(__doc__)
 
     kafka.isolate_in(Path(arguments[0]), [OLD, MIDDLE, NEW], may_exist=True)
+    prepare_to_drop_packets()
     for name in arguments[1:] or STORIES:
         story = Story(name)
         STORIES[name](story)
         story.keep()
         print(name, flush=True)
 
-    names = sorted(path.name for path in KEPT.iterdir())
-    pack = ["tar", "-I", "zstd -19", "--sort=name", "--numeric-owner", "-cf", ARCHIVE]
-    subprocess.run([*pack, "-C", KEPT, *names], check=True)
+    for archive, stories in ARCHIVES.items():
+        names = sorted(path.name for path in KEPT.iterdir() if STORIES[path.name] in stories)
+        if names:
+            file = TESTS / f"data/messages/{archive}.tar.zst"
+            pack = ["tar", "-I", "zstd -19", "--sort=name", "--numeric-owner", "-cf", file]
+            subprocess.run([*pack, "-C", KEPT, *names], check=True)
 
 
 if __name__ == "__main__":
