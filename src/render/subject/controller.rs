@@ -4,6 +4,7 @@ use super::history::add_period;
 use super::{PageBuilder, ProblemMarks, Subject};
 use crate::history::{ClusterHistory, IntervalKind};
 use crate::image::Needs;
+use crate::kafka::codes::ConfigResourceType;
 use crate::model::Id;
 use crate::model::known::{Known, KnownImage};
 use crate::model::nodes::{ControllerEvent, ControllerLifecycle, ControllerState};
@@ -77,6 +78,7 @@ impl PageBuilder<'_, '_> {
             page.section("Upgrades", upgrades.into());
         }
         page.section("Node", self.controller_node_rows(controller).into());
+        page.section("Dynamic configs", self.controller_config_rows(controller.id).into());
 
         if let Some(history) = self.read_history() {
             let lanes =
@@ -84,6 +86,17 @@ impl PageBuilder<'_, '_> {
             self.add_history(&history, lanes, &mut page);
         }
         page
+    }
+
+    /// Kafka keeps the configs of a controller under its ID among those of the brokers.
+    fn controller_config_rows(&self, id: i32) -> Vec<Row> {
+        let mut rows = self.dynamic_config_rows(ConfigResourceType::BROKER, &id.to_string());
+        for default in self.dynamic_config_rows(ConfigResourceType::BROKER, "") {
+            if rows.iter().all(|row| row.label != default.label) {
+                rows.push(default);
+            }
+        }
+        rows
     }
 
     fn controller_node_rows(&self, controller: &ControllerLifecycle) -> Vec<Row> {

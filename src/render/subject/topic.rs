@@ -184,7 +184,8 @@ impl<'a> PageBuilder<'_, 'a> {
                 Some(at) => format!(" {at}"),
                 None => self.since(self.last_change(id.clone()).filter(|time| time.is_exact)),
             };
-            let text = format!("{} · set here{since}", format_setting_value(&key, &value));
+            let place = if name.is_empty() { "cluster default" } else { "set here" };
+            let text = format!("{} · {place}{since}", format_setting_value(&key, &value));
             rows.push(self.link_to_object(Row::new(&*key, text), id));
         }
         rows
