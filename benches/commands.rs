@@ -243,20 +243,75 @@ fn measure_server_log(directory: &Path) -> ExitCode {
     tar::Archive::new(decoder).unpack(directory).unwrap();
     let day = fs::read(directory.join("busy-day-new/node-1.log")).unwrap();
 
-    let mut ratio = 0.0;
-    for megabytes in [100, 1_000] {
-        let log = directory.join("server.log");
-        let mut file = fs::File::create(&log).unwrap();
-        for _ in 0..megabytes * 1_000_000 / day.len() {
-            file.write_all(&day).unwrap();
-        }
+    let repeated = |_: usize| day.clone();
+    let shapes: [(&str, &dyn Fn(usize) -> Vec<u8>); 2] =
+        [("busy", &repeated), ("troubled", &troubled_entries)];
 
-        let ours = median_time(KRAFTLENS, &log, EXPLAIN);
-        ratio = ours / median_time("grep", &log, &["-c", "ERROR", "PATH"]);
-        let mebibytes = memory(&log, EXPLAIN);
-        println!("server log of {megabytes} MB: {ours:.2} s, {ratio:.1} greps, {mebibytes} MiB");
+    let mut status = ExitCode::SUCCESS;
+    for (name, part) in shapes {
+        for megabytes in [100, 1_000] {
+            let log = directory.join("server.log");
+            let mut file = std::io::BufWriter::new(fs::File::create(&log).unwrap());
+            for number in 0..megabytes * 1_000_000 / part(0).len() {
+                file.write_all(&part(number)).unwrap();
+            }
+            file.flush().unwrap();
+
+            let ours = median_time(KRAFTLENS, &log, EXPLAIN);
+            let ratio = ours / median_time("grep", &log, &["-c", "ERROR", "PATH"]);
+            let size = memory(&log, EXPLAIN);
+            println!("{name} log of {megabytes} MB: {ours:.2} s, {ratio:.1} greps, {size} MiB");
+            if megabytes == 1_000 && ratio > MAX_GREPS {
+                status = ExitCode::FAILURE;
+            }
+        }
     }
-    if ratio > MAX_GREPS { ExitCode::FAILURE } else { ExitCode::SUCCESS }
+    status
+}
+
+/// Sixteen entries, of which four are warnings or errors. No two entries of a log are equal.
+fn troubled_entries(number: usize) -> Vec<u8> {
+    let partition = format!("topic{}-{}", number % 3_000, number % 6);
+    let offset = 1_000_000_000 + number;
+    let frames =
+        "\tat kafka.server.ReplicaManager.appendRecords(ReplicaManager.scala:1302)\n".repeat(6);
+    let problems = [
+        format!(
+            "ERROR [ReplicaManager broker=1] Error processing append operation on partition \
+             {partition} at {offset} (kafka.server.ReplicaManager)\n\
+             org.apache.kafka.common.errors.NotEnoughReplicasException: The size of the current \
+             ISR Set(1) is insufficient to satisfy the min.isr requirement of 2 for partition \
+             {partition}\n"
+        ),
+        format!(
+            "WARN [ReplicaFetcher replicaId=1, leaderId=2, fetcherId=0] Received \
+             UNKNOWN_TOPIC_ID from the leader for partition {partition} at offset {offset} \
+             (kafka.server.ReplicaFetcherThread)\n"
+        ),
+        format!(
+            "ERROR [KafkaApi-1] Unexpected error handling request {offset:x} for {partition} \
+             (kafka.server.KafkaApis)\njava.lang.IllegalStateException: No state for {partition}\n\
+             {frames}"
+        ),
+        format!(
+            "WARN [Partition {partition} broker=1] Follower 2 has not fetched offset {offset} for \
+             a while (kafka.cluster.Partition)\n"
+        ),
+    ];
+
+    let time = jiff::Timestamp::from_second(1_767_225_600 + number as i64).unwrap();
+    let time = time.strftime("[%Y-%m-%d %H:%M:%S,000]").to_string();
+    let mut text = String::new();
+    for (index, problem) in problems.iter().enumerate() {
+        text += &format!("{time} {problem}");
+        for millis in 3 * index..3 * index + 3 {
+            text += &format!(
+                "{time} INFO [LocalLog partition={partition}, dir=/var/lib/kafka] Rolled new log \
+                 segment at offset {offset} in {millis} ms. (kafka.log.LocalLog)\n"
+            );
+        }
+    }
+    text.into_bytes()
 }
 
 fn measure_busy_cluster(directory: &Path) {
