@@ -673,7 +673,8 @@ pub fn properties(data: &[u8]) {
 pub fn server_log(data: &[u8]) {
     use kraftlens::internal::server_log::{MessageKind, ServerLog};
 
-    let log = ServerLog::read(data).expect("reading from memory");
+    // A log in reverse order is refused.
+    let Ok(log) = ServerLog::read(data) else { return };
     let line_count = data.split(|byte| matches!(byte, b'\n' | b'\r')).count() as u64;
     for failure in &log.failures {
         assert!((1..=line_count).contains(&failure.line.number), "{failure:?}");

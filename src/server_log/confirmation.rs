@@ -61,6 +61,13 @@ pub(crate) fn find_confirming_cause(
         if is_on_other_node(cause, failure, cluster) {
             continue;
         }
+        // A problem of the node itself may name only the node that it conflicts with.
+        let is_of_logging_node = failure.is_of_startup
+            && subjects.topic.is_none()
+            && subjects.node == failure.logged_by
+            && subjects.node.is_some_and(|id| cluster.node_ids(&cause.nodes).contains(&id))
+            && cause.nodes.len() == 1
+            && !cause.problem.code.has(Property::Transient);
         for problem in cause.problems() {
             let mut codes = message.codes().chain(message.effects.iter().copied());
             let Some(likelihood) = codes.position(|code| has_code(problem, code)) else {
@@ -68,7 +75,7 @@ pub(crate) fn find_confirming_cause(
             };
             if is_fault_of_other_node(problem, failure)
                 || is_in_other_file(problem, subjects)
-                || is_about_other_objects(problem, subjects, image)
+                || (!is_of_logging_node && is_about_other_objects(problem, subjects, image))
                 || is_about_other_config(problem, message, subjects)
             {
                 continue;

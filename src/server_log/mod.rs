@@ -2,8 +2,11 @@
 
 mod answer;
 mod catalog;
+mod causes;
 mod confirmation;
+mod facts;
 mod incidents;
+mod layout;
 mod named_values;
 mod peers;
 mod reading;
@@ -11,10 +14,17 @@ mod witness;
 
 pub(crate) use answer::{Audited, ServerLogAnswer};
 pub use catalog::{KnownMessage, MessageKind, PossibleCause, known_messages};
+pub(crate) use causes::Checked;
 pub(crate) use incidents::{Entries, Incident, LogHistory, Obstacle, Zone};
-pub(crate) use reading::ServerLogReader;
+pub use layout::{LogTime, UtcOffset};
 pub use reading::{
-    EarlierCause, LogLine, LogTime, LoggedFailure, NodeRun, RunEnding, ServerLog, Strength,
-    Subjects, Timing, UtcOffset,
+    EarlierCause, LogLine, LoggedFailure, NodeRun, RunEnding, ServerLog, Strength, Subjects, Timing,
 };
-pub(crate) use witness::CauseAnswer;
+pub(crate) use reading::{Purpose, ServerLogReader};
+
+use regex::{Regex, RegexBuilder};
+
+/// Compiles a constant pattern whose classes are ASCII.
+fn compile(pattern: &str) -> Regex {
+    RegexBuilder::new(pattern).unicode(false).build().expect("the pattern is a valid constant")
+}

@@ -90,7 +90,8 @@ fn is_server_log(path: &Path) -> bool {
     if java_text::is_utf16(&bytes) {
         bytes = java_text::ascii_of_utf16(&bytes);
     }
-    ServerLog::read(&bytes[..]).is_ok_and(|log| log.has_log_entries)
+    // It fails only for a log in reverse order.
+    ServerLog::read(&bytes[..]).ok().is_none_or(|log| log.has_log_entries)
 }
 
 /// Segments, snapshots and archives have zero bytes. Parsing one as text would only waste time.

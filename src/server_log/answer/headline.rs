@@ -4,11 +4,10 @@ use super::inquiry::{Audited, Inquiry};
 use crate::base::problem::Code;
 use crate::base::text::{join_and, to_sentence};
 use crate::diagnosis::Cause;
-use crate::diagnosis::rules::Property;
+use crate::server_log::causes::{Checked, Missing};
 use crate::server_log::confirmation::{CauseCertainty, Confirmation, find_named_setting};
 use crate::server_log::incidents::{Entries, Incident, LogHistory, Obstacle, Zone};
 use crate::server_log::reading::{LoggedFailure, ServerLog};
-use crate::server_log::witness::CauseAnswer;
 
 /// What the log says by itself.
 pub(super) fn of_log(log: &ServerLog) -> String {
@@ -110,10 +109,16 @@ fn describe_one_of_several_mistakes(cause: &Cause, failure: &LoggedFailure) -> O
 /// nothing to add to its meaning.
 pub(super) fn describe_remaining_causes(
     failure: &LoggedFailure,
-    answers: &[CauseAnswer],
+    checks: &[Checked],
     inquiry: &Inquiry<'_>,
 ) -> Option<String> {
     let history = inquiry.history;
+    if failure.message?.sole_cause().is_some() {
+        return None;
+    }
+    if failure.clock_step.is_some() && is_beyond_metadata(failure, history) {
+        return Some("The clock of its node went backward, so it was not looked up.".to_owned());
+    }
     if is_beyond_metadata(failure, history) {
         return Some(format!(
             "The metadata does not cover the time of the error in the server log. It covers {}.",
@@ -123,14 +128,14 @@ pub(super) fn describe_remaining_causes(
     if let Some(all_was_well) = describe_healthy_subjects(failure, history) {
         return Some(all_was_well);
     }
-    if answers.is_empty() || failure.run_ending().is_some() {
+    if checks.is_empty() || failure.run_ending().is_some() {
         return None;
     }
     if inquiry.witness(failure).may_lack_its_node() {
         return Some("The files of its node were not passed, so they confirm nothing.".to_owned());
     }
 
-    let text = match answers.iter().filter(|answer| **answer != CauseAnswer::NotFound).count() {
+    let text = match checks.iter().filter(|check| **check != Checked::NotFound).count() {
         0 => "The cause of the error in the server log was not found in the files.",
         1 => "One possible cause remains, but the files do not confirm it.",
         _ => {
@@ -157,41 +162,40 @@ pub(super) fn is_beyond_metadata(failure: &LoggedFailure, history: &LogHistory) 
         && failure.message.is_some_and(|message| message.codes().next().is_some())
         && !history.covered.is_empty()
         && history.misses_time_of(failure)
+        // Then no later metadata may exist.
+        && history.find_end_at_onset(failure).is_none()
 }
 
 /// For a failure that nothing explains.
 pub(super) fn describe_next_step(
     failure: &LoggedFailure,
-    answers: &[CauseAnswer],
+    checks: &[Checked],
     inquiry: &Inquiry<'_>,
 ) -> Option<String> {
     let message = failure.message?;
+    if failure.clock_step.is_some() {
+        return None;
+    }
     if is_beyond_metadata(failure, inquiry.history) {
         return Some("Add a copy of the metadata that covers that time, and audit again.".into());
     }
     // The metadata is the same on every node, and it has been searched.
-    if !failure.is_of_startup && inquiry.history.find_unexplained(failure).is_some() {
+    let is_at_end = inquiry.history.find_end_at_onset(failure).is_some();
+    if !failure.is_of_startup && !is_at_end && inquiry.history.find_unexplained(failure).is_some() {
         return None;
     }
 
-    let may_be_over = message.codes().any(|code| code.has(Property::Transient));
-    if may_be_over && !failure.is_of_startup && failure.last_time.is_some() {
+    if !is_at_end && checks.contains(&Checked::Needs(Missing::StateAtTime)) {
         return Some("To see the cluster at the time of the error, audit it with --at.".into());
     }
 
-    // More files do not help with a cause for which there is no check.
-    let mut has_open_check = false;
-    let mut has_sound_settings = false;
-    for (cause, answer) in message.causes.iter().zip(answers) {
-        has_open_check |= cause.has_check() && *answer == CauseAnswer::NotChecked;
-        has_sound_settings |=
-            cause.code == Some(Code::SERVER_PROPERTIES) && *answer == CauseAnswer::NotFound;
-    }
-
-    let missing = inquiry.witness(failure).describe_missing_files();
-    if has_open_check && !missing.is_empty() {
+    let missing = Missing::join_files(checks);
+    if !missing.is_empty() {
         return Some(format!("Add {}, and audit again.", join_and(missing)));
     }
+    let has_sound_settings = message.causes.iter().zip(checks).any(|(cause, check)| {
+        cause.code == Some(Code::SERVER_PROPERTIES) && *check == Checked::NotFound
+    });
     if has_sound_settings {
         return Some(
             "Check whether a start script or a container overrides server.properties.".into(),

@@ -6,7 +6,7 @@ use crate::kafka::releases::Release;
 use crate::log::ServerProperties;
 use crate::server_log::catalog::MessageKind;
 use crate::server_log::confirmation::{CauseCertainty, Confirmation, find_confirming_cause};
-use crate::server_log::incidents::{Entries, Incident, LogHistory, Obstacle, Sequel, Zone};
+use crate::server_log::incidents::{Entries, Incident, LogHistory, Sequel};
 use crate::server_log::peers::find_missing_leader;
 use crate::server_log::reading::{LoggedFailure, Strength, Timing};
 use crate::server_log::witness::{LogWitness, Status, Witnessed};
@@ -252,7 +252,7 @@ impl<'a> Inquiry<'a> {
         }
 
         let witness = self.witness(failure);
-        if let Some(found) = witness.look_up_named_value(self.history) {
+        if let Some(found) = witness.look_up_named_value() {
             // Files from before an error cannot show that it is over.
             let is_outdated = found.status != Status::Holds && self.history.ends_before(failure);
             return if is_outdated { None } else { Some(found) };
@@ -267,8 +267,12 @@ impl<'a> Inquiry<'a> {
         }
 
         // Of several clusters, nothing shows which one the node was waiting for.
-        let [audited] = self.clusters else { return None };
-        find_missing_leader(failure, *audited, self.history)
+        if let [audited] = self.clusters
+            && let Some(found) = find_missing_leader(failure, *audited, self.history)
+        {
+            return Some(found);
+        }
+        witness.find_fact()
     }
 
     pub(super) fn witness<'f>(&self, failure: &'f LoggedFailure) -> LogWitness<'f>
@@ -276,12 +280,6 @@ impl<'a> Inquiry<'a> {
         'a: 'f,
     {
         let clusters = self.clusters.iter().map(|audited| audited.cluster).collect();
-        let mut witness = LogWitness::new(failure, clusters, self.lone_files);
-        if let Some((Obstacle::NotFound, entries)) = self.history.find_unexplained(failure)
-            && entries.zone != Zone::Unknown
-        {
-            witness.mark_as_looked_up();
-        }
-        witness
+        LogWitness::new(failure, clusters, self.lone_files, self.history)
     }
 }

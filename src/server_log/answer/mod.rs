@@ -7,12 +7,13 @@ mod json;
 pub(crate) use inquiry::Audited;
 
 use super::catalog::MessageKind;
+use super::causes::{CauseAnswer, Checked, Missing};
 use super::confirmation::{
     CauseCertainty, find_cause_of_incident, is_about_its_node, is_about_named_object,
 };
 use super::incidents::{Entries, Incident, LogHistory, Sequel};
 use super::reading::{LoggedFailure, NodeRun, ServerLog, Timing};
-use super::witness::{CauseAnswer, Status, Witnessed};
+use super::witness::{Status, Witnessed};
 use crate::base::problem::{Code, Problem};
 use crate::base::text::to_sentence;
 use crate::diagnosis::{Cause, Scope};
@@ -40,7 +41,12 @@ pub(crate) struct ServerLogAnswer {
     /// The index of the cluster that has this cause; null if it takes the log to find it.
     pub cluster: Option<usize>,
     /// For each of the first failure's possible causes, in their order.
-    pub answers: Vec<CauseAnswer>,
+    answers: Vec<CauseAnswer>,
+    /// For each of those, the input that its check lacks, for people; null if it lacks none.
+    needs: Vec<Option<String>>,
+    /// What both are made from.
+    #[serde(skip)]
+    pub checks: Vec<Checked>,
     /// The audit's other problems about what the first failure names. If nothing explains that
     /// failure, also the errors and warnings about its node.
     pub related: Vec<RelatedProblem>,
@@ -139,6 +145,13 @@ impl ServerLogAnswer {
         answer.add_sequel(&history);
         answer.add_what_is_open(&inquiry);
         answer.history = history;
+        for check in &answer.checks {
+            answer.answers.push(check.answer());
+            answer.needs.push(match check {
+                Checked::Needs(input) => Some(input.to_string()),
+                _ => None,
+            });
+        }
         answer
     }
 
@@ -149,6 +162,8 @@ impl ServerLogAnswer {
             cause: None,
             cluster: None,
             answers: Vec::new(),
+            needs: Vec::new(),
+            checks: Vec::new(),
             related: Vec::new(),
             has_open_failure: is_no_log || log.failures.iter().any(|it| inquiry.is_open(it)),
             failures: log.failures,
@@ -191,15 +206,18 @@ impl ServerLogAnswer {
                     *first = LoggedFailure { timing: first.timing, ..failure };
                 }
             }
-            Reason::Witnessed(Witnessed { sentence, problem, status, next_step }) => {
+            Reason::Witnessed(Witnessed { sentence, problem, status, next_step, assumed_zone }) => {
                 self.headline = match status {
+                    _ if let Some(zone) = assumed_zone => format!(
+                        "{sentence} If the log's times are in {zone}, this explains {error}."
+                    ),
                     Status::Holds | Status::Changed => format!("{sentence} This explains {error}."),
                     Status::Over => format!("{sentence} So {error} is over."),
                 };
                 self.has_end_in_headline = status == Status::Over;
                 self.cause = problem.map(|problem| Cause::new(problem, Scope::Node, []));
                 self.next_step = next_step.map(str::to_owned);
-                self.is_explained = true;
+                self.is_explained = assumed_zone.is_none();
             }
         }
     }
@@ -210,7 +228,8 @@ impl ServerLogAnswer {
             Some((incident, _)) => incident.codes(),
             None => self.cause.iter().flat_map(Cause::problems).flat_map(codes_of).collect(),
         };
-        self.answers = inquiry.witness(failure).answers(&shown);
+        let incident = self.incident.as_ref().map(|(incident, _)| incident);
+        self.checks = inquiry.witness(failure).check_causes(&shown, incident);
     }
 
     fn find_related_problems(&mut self, clusters: &[Audited<'_>], has_reason: bool) {
@@ -260,16 +279,18 @@ impl ServerLogAnswer {
             is_over = true;
         }
         if is_over || headline::is_beyond_metadata(failure, inquiry.history) {
-            self.answers.fill(CauseAnswer::NotChecked);
+            for check in self.checks.iter_mut().filter(|it| **it != Checked::Undecidable) {
+                *check = Checked::Needs(Missing::Coverage);
+            }
         }
         if is_over {
             return;
         }
 
-        if let Some(rest) = headline::describe_remaining_causes(failure, &self.answers, inquiry) {
+        if let Some(rest) = headline::describe_remaining_causes(failure, &self.checks, inquiry) {
             self.headline += &format!(" {rest}");
         }
-        self.next_step = headline::describe_next_step(failure, &self.answers, inquiry);
+        self.next_step = headline::describe_next_step(failure, &self.checks, inquiry);
     }
 
     /// That is no problem by itself: it is how a volume should be mounted for an audit.

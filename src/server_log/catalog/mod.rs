@@ -1,27 +1,30 @@
 //! The messages of Kafka that are known, each with what it can mean. They are in the text files
 //! beside this one, whose format docs/dev/extending.md describes.
 
+mod causes;
 mod sieve;
 
+pub use causes::PossibleCause;
+pub(super) use causes::{Fact, Test};
 pub(super) use sieve::Sieve;
 
-use super::reading::{RunEnding, compile};
+use super::compile;
+use super::layout::Chain;
+use super::reading::RunEnding;
 use crate::base::problem::Code;
 use crate::base::text::named;
 use crate::diagnosis::rule_runner::all_codes;
-use crate::diagnosis::rules::find_rule;
 use crate::diagnosis::rules::partitions::{recovering_partition, unclean_election};
 use crate::kafka::configs::checks::Check;
-use aho_corasick::AhoCorasick;
 use itertools::Itertools as _;
 use regex::Regex;
 use serde::Serialize;
-use std::collections::BTreeSet;
+use std::cell::LazyCell;
 use std::ops::Range;
 use std::sync::LazyLock;
 
 /// If several messages match the same text, the first one counts.
-const FILES: [&str; 7] = [
+const FILES: [&str; 8] = [
     include_str!("machine.txt"),
     include_str!("files.txt"),
     include_str!("records.txt"),
@@ -29,13 +32,15 @@ const FILES: [&str; 7] = [
     include_str!("requests.txt"),
     include_str!("settings.txt"),
     include_str!("cluster.txt"),
+    include_str!("scripts.txt"),
 ];
 
 /// The parts of a message that a `names` line can mark, each with the text that it takes.
-const NAMED_PARTS: [(&str, &str); 8] = [
+const NAMED_PARTS: [(&str, &str); 9] = [
     ("topic", r"[\w.-]+"),
     ("partition", r"\d+"),
     ("config", r"[\w.]+"),
+    ("variable", r"KAFKA_[A-Z_]+"),
     ("required", r"[\w.,-]+"),
     ("stored", r"[\w-]+"),
     ("level", r"\d+"),
@@ -43,9 +48,9 @@ const NAMED_PARTS: [(&str, &str); 8] = [
     ("class", r"(?:[a-z]\w*\.){2,}[A-Z][\w$]*"),
 ];
 
-/// A wording without this much text in a row is not looked for in INFO entries, because the
-/// shortest one sets the speed of that search.
-const MIN_INFO_LITERAL_BYTES: usize = 12;
+/// A wording without this much text in a row is searched for by itself, and not in INFO entries,
+/// because the shortest one sets the speed of the sieve.
+const MIN_LITERAL_BYTES: usize = 12;
 
 pub(super) static CATALOG: LazyLock<Catalog> =
     LazyLock::new(|| Catalog::parse().expect("the catalog is a valid constant"));
@@ -104,6 +109,15 @@ pub struct KnownMessage {
     /// Whether Kafka repeats it for as long as its cause lasts.
     #[serde(skip)]
     pub(super) shows_retry: bool,
+    /// Whether it reports a moment, and not a state that lasts.
+    #[serde(skip)]
+    pub(super) shows_moment: bool,
+    /// Whether the next election with a winner ends it.
+    #[serde(skip)]
+    pub(super) shows_election: bool,
+    /// Whether a start script prints it, so that it did no harm if Kafka was launched afterwards.
+    #[serde(skip)]
+    pub(super) shows_setup: bool,
     /// Whether it may repeat a part of a setting that no check covers.
     #[serde(skip)]
     shows_setting: bool,
@@ -163,32 +177,17 @@ pub enum MessageKind {
     Wrapper,
 }
 
-/// One reason for a message.
-#[derive(Debug, Serialize)]
-#[cfg_attr(test, derive(schemars::JsonSchema))]
-pub struct PossibleCause {
-    /// The problem that `audit` reports for it; null if `audit` does not check this.
-    pub code: Option<Code>,
-    /// For people.
-    #[serde(rename = "summary")]
-    pub text: String,
-    /// Whether it holds if the files lack the value that the message requires.
-    #[serde(skip)]
-    pub(super) is_required_value: bool,
-    /// Whether it is one of the message's conditions, which the history shows.
-    #[serde(skip)]
-    pub(super) is_in_history: bool,
-}
-
 pub(super) struct Catalog {
     messages: Vec<KnownMessage>,
-    /// The longest literal of each pattern.
-    literals: AhoCorasick,
-    /// The same, for rejecting most INFO entries.
+    /// The longest literal of each of `patterns`.
     sieve: Sieve,
-    /// For each literal, the index of its message.
-    owners: Vec<usize>,
+    patterns: Vec<PatternId>,
+    /// Those whose literals are too short for the sieve.
+    short_patterns: Vec<PatternId>,
 }
+
+/// The index of a message, and that of one of its patterns.
+type PatternId = (usize, usize);
 
 /// A message in a chain of causes.
 #[derive(Clone, Copy)]
@@ -208,18 +207,30 @@ impl Catalog {
             }
         }
 
-        let (owners, literals): (Vec<usize>, Vec<&str>) = (messages.iter().enumerate())
-            .flat_map(|(index, message)| message.longest_literals().map(move |it| (index, it)))
-            .unzip();
-        let long = literals.iter().copied().filter(|it| it.len() >= MIN_INFO_LITERAL_BYTES);
-        let sieve = Sieve::new(&Vec::from_iter(long)).ok_or("the literals")?;
-        let literals = AhoCorasick::new(literals).map_err(|_| "the literals")?;
-        Ok(Self { messages, literals, sieve, owners })
+        let mut literals = Vec::new();
+        let mut patterns = Vec::new();
+        let mut short_patterns = Vec::new();
+        for (index, message) in messages.iter().enumerate() {
+            for (position, literal) in message.longest_literals().enumerate() {
+                if literal.len() >= MIN_LITERAL_BYTES {
+                    literals.push(literal);
+                    patterns.push((index, position));
+                } else {
+                    short_patterns.push((index, position));
+                }
+            }
+        }
+        let sieve = Sieve::new(&literals).ok_or("the literals")?;
+        Ok(Self { messages, sieve, patterns, short_patterns })
     }
 
     /// False if no known message is in the text of an INFO entry.
     pub(super) fn may_match(&self, text: &str) -> bool {
-        self.sieve.is_match(text)
+        self.sieve.find_iter(text).next().is_some()
+    }
+
+    pub(super) fn find_by_id(&self, id: &str) -> Option<&KnownMessage> {
+        self.messages.iter().find(|message| message.id == id)
     }
 
     pub(super) fn find_by_ending(&self, ending: RunEnding) -> Option<&KnownMessage> {
@@ -228,19 +239,20 @@ impl Catalog {
 
     /// The first message that has a wording in the text, whatever else it requires.
     pub(super) fn find_wording(&self, text: &str) -> Option<&KnownMessage> {
-        let text = text.to_ascii_lowercase();
-        self.candidates(&text).find(|message| contains_any(&text, &message.patterns))
+        self.find_wordings(text).next()
     }
 
     /// Finds the innermost specific message of a chain, or else the innermost general one. `entry`
     /// is all text around the chain.
-    pub(super) fn identify(&self, chain: &[String], entry: &[&str]) -> Option<Identified<'_>> {
-        let entry = entry.concat().to_ascii_lowercase();
+    pub(super) fn identify(&self, chain: &Chain<'_>, entry: &[&str]) -> Option<Identified<'_>> {
+        let entry = LazyCell::new(|| entry.concat().to_ascii_lowercase());
+        let has_context = |message: &&KnownMessage| {
+            message.contexts.is_empty() || contains_any(&entry, &message.contexts)
+        };
         let mut general = None;
         let mut wrapper = None;
         for (depth, text) in chain.iter().enumerate() {
-            let text = text.to_ascii_lowercase();
-            for message in self.candidates(&text).filter(|known| known.matches(&text, &entry)) {
+            for message in self.find_wordings(text).filter(has_context) {
                 let found = Some(Identified { message, depth });
                 match message.kind {
                     MessageKind::General | MessageKind::Waiting => general = general.or(found),
@@ -259,11 +271,20 @@ impl Catalog {
         general.or(wrapper)
     }
 
-    /// The messages that may match a text in lower case, in the order of the catalog.
-    fn candidates<'a>(&'a self, text: &str) -> impl Iterator<Item = &'a KnownMessage> + use<'a> {
-        let found = self.literals.find_overlapping_iter(text);
-        let indexes = BTreeSet::from_iter(found.map(|it| self.owners[it.pattern().as_usize()]));
-        indexes.into_iter().map(|index| &self.messages[index])
+    /// The messages that have a wording in a text, in the order of the catalog.
+    fn find_wordings<'a>(&'a self, text: &str) -> impl Iterator<Item = &'a KnownMessage> + use<'a> {
+        let text = text.to_ascii_lowercase();
+        let pattern = |(message, index): PatternId| &*self.messages[message].patterns[index];
+
+        let mut found = Vec::from_iter(self.sieve.find_iter(&text).map(|it| self.patterns[it.0]));
+        found.extend(self.short_patterns.iter().filter(|id| text.contains(pattern(**id))));
+        found.sort_unstable();
+        found.dedup();
+        // Without a wildcard, the literal is the whole pattern.
+        found.retain(|id| {
+            !pattern(*id).contains('*') || find_literals(&text, pattern(*id)).is_some()
+        });
+        found.into_iter().map(|(message, _)| &self.messages[message])
     }
 }
 
@@ -297,9 +318,23 @@ impl KnownMessage {
         self.patterns.iter().filter_map(|text| text.split('*').max_by_key(|part| part.len()))
     }
 
-    fn matches(&self, text: &str, entry: &str) -> bool {
-        contains_any(text, &self.patterns)
-            && (self.contexts.is_empty() || contains_any(entry, &self.contexts))
+    pub(super) fn names_topic(&self) -> bool {
+        self.names.iter().any(|pattern| pattern.capture_names().any(|it| it == Some("topic")))
+    }
+
+    /// Its only cause, if that needs no check: the message leaves no other.
+    pub(crate) fn sole_cause(&self) -> Option<&PossibleCause> {
+        match &self.causes[..] {
+            [cause] if cause.test == Test::Outside => Some(cause),
+            _ => None,
+        }
+    }
+
+    pub(super) fn facts(&self) -> impl Iterator<Item = Fact> {
+        self.causes.iter().filter_map(|cause| match cause.test {
+            Test::Fact(fact) => Some(fact),
+            _ => None,
+        })
     }
 
     fn parse(paragraph: &'static str) -> Option<Self> {
@@ -322,6 +357,9 @@ impl KnownMessage {
             precursors: Vec::new(),
             shows_overlap: false,
             shows_retry: false,
+            shows_moment: false,
+            shows_election: false,
+            shows_setup: false,
             shows_setting: false,
             ending: None,
             effects: Vec::new(),
@@ -354,6 +392,9 @@ impl KnownMessage {
                 "after" => message.precursors.extend(value.split(' ')),
                 "shows" if value == "overlap" => message.shows_overlap = true,
                 "shows" if value == "retry" => message.shows_retry = true,
+                "shows" if value == "moment" => message.shows_moment = true,
+                "shows" if value == "election" => message.shows_election = true,
+                "shows" if value == "setup" => message.shows_setup = true,
                 "shows" if value == "setting" => message.shows_setting = true,
                 "run" => {
                     let ending = RunEnding::ALL.into_iter().find(|it| it.name() == value)?;
@@ -365,15 +406,8 @@ impl KnownMessage {
                     }
                 }
                 "means" => message.meaning = value,
-                "code" => message.causes.push(PossibleCause::parse_problem(value)?),
-                "cause" | "value" | "past" => message.causes.push(PossibleCause {
-                    code: None,
-                    text: value.into(),
-                    is_required_value: key == "value",
-                    is_in_history: key == "past",
-                }),
                 "" => message.causes.last_mut()?.text.extend([" ", value]),
-                _ => return None,
+                _ => message.causes.push(PossibleCause::parse(key, value)?),
             }
         }
         Some(message)
@@ -409,25 +443,6 @@ impl MessageKind {
             "wrapper" => Self::Wrapper,
             _ => return None,
         })
-    }
-}
-
-impl PossibleCause {
-    /// Whether `audit` can look for it, given the right files.
-    pub(crate) fn has_check(&self) -> bool {
-        self.code.is_some() || self.is_required_value
-    }
-
-    /// Parses `CODE: SENTENCE`, or `CODE` alone where the title of the problem says enough.
-    fn parse_problem(value: &str) -> Option<Self> {
-        let (name, sentence) = value.split_once(": ").unwrap_or((value, ""));
-        let code = all_codes().find(|code| code.as_str() == name)?;
-        let text = match find_rule(code) {
-            _ if !sentence.is_empty() => sentence.to_owned(),
-            Some(rule) => format!("{}.", rule.title),
-            None => code.description().to_owned(),
-        };
-        Some(Self { code: Some(code), text, is_required_value: false, is_in_history: false })
     }
 }
 

@@ -1,4 +1,4 @@
-//! Tells quickly whether a text has any of several hundred phrases.
+//! Finds quickly which of several hundred phrases a text has.
 //!
 //! Every entry of a log is searched, and nearly none has a phrase. An automaton takes a dependent
 //! memory access for each byte, and a vectorized search handles only a few dozen phrases. This one
@@ -15,10 +15,12 @@ pub(crate) struct Sieve {
     /// By the hash of a window: its index in `groups`, where 0 is the empty one.
     slots: Vec<u16>,
     groups: Vec<Vec<Window>>,
+    phrases: Vec<String>,
 }
 
 struct Window {
-    phrase: String,
+    /// The index of its phrase.
+    phrase: usize,
     /// Where it begins in the phrase.
     offset: usize,
 }
@@ -36,7 +38,7 @@ impl Sieve {
 
         let mut slots = vec![0; 1 << HASH_BITS];
         let mut groups = vec![Vec::new()];
-        for phrase in phrases {
+        for (index, phrase) in phrases.iter().enumerate() {
             // Words that many phrases have, such as "partition", are frequent in logs too.
             let hashes = Vec::from_iter(hash_windows(phrase));
             let frequency = |row: &[usize]| row.iter().map(|hash| counts[*hash]).sum::<u32>();
@@ -48,32 +50,67 @@ impl Sieve {
                     *slot = u16::try_from(groups.len()).ok()?;
                     groups.push(Vec::new());
                 }
-                groups[usize::from(*slot)].push(Window { phrase: (*phrase).to_owned(), offset });
+                groups[usize::from(*slot)].push(Window { phrase: index, offset });
             }
         }
-        Some(Self { stride, slots, groups })
+        let phrases = phrases.iter().map(|phrase| (*phrase).to_owned()).collect();
+        Some(Self { stride, slots, groups, phrases })
     }
 
-    pub(crate) fn is_match(&self, text: &str) -> bool {
-        let text = text.as_bytes();
-        let mut position = 0;
-        while let Some(bytes) = text.get(position..).and_then(<[u8]>::first_chunk) {
-            let group = usize::from(self.slots[hash(*bytes)]);
-            if group != 0 && self.groups[group].iter().any(|it| it.is_at(text, position)) {
-                return true;
-            }
-            position += self.stride;
-        }
-        false
+    /// The index of each phrase in a text, and where it begins.
+    pub(crate) fn find_iter<'a>(&'a self, text: &'a str) -> Matches<'a> {
+        Matches { sieve: self, text: text.as_bytes(), next_position: 0, position: 0, windows: &[] }
     }
 }
 
-impl Window {
-    /// Whether the whole phrase is in a text, with this window at `position`.
-    fn is_at(&self, text: &[u8], position: usize) -> bool {
-        let Some(start) = position.checked_sub(self.offset) else { return false };
-        let found = text.get(start..start + self.phrase.len());
-        found.is_some_and(|found| found.eq_ignore_ascii_case(self.phrase.as_bytes()))
+pub(crate) struct Matches<'a> {
+    sieve: &'a Sieve,
+    text: &'a [u8],
+    next_position: usize,
+    /// Where the text has the hash of `windows`.
+    position: usize,
+    /// Those that have not been compared yet.
+    windows: &'a [Window],
+}
+
+impl Iterator for Matches<'_> {
+    type Item = (usize, usize);
+
+    fn next(&mut self) -> Option<Self::Item> {
+        loop {
+            while let Some(window) = self.windows.split_off_first() {
+                if let Some(start) = self.find_start(window) {
+                    return Some((window.phrase, start));
+                }
+            }
+            self.advance()?;
+        }
+    }
+}
+
+impl Matches<'_> {
+    /// Moves to the next sampled window that some phrase may have.
+    fn advance(&mut self) -> Option<()> {
+        let sieve = self.sieve;
+        let mut position = self.next_position;
+        loop {
+            let bytes = self.text.get(position..)?.first_chunk()?;
+            let group = usize::from(sieve.slots[hash(*bytes)]);
+            if group != 0 {
+                self.position = position;
+                self.next_position = position + sieve.stride;
+                self.windows = &sieve.groups[group];
+                return Some(());
+            }
+            position += sieve.stride;
+        }
+    }
+
+    /// Where the phrase of a window begins, if the text has all of it.
+    fn find_start(&self, window: &Window) -> Option<usize> {
+        let phrase = self.sieve.phrases[window.phrase].as_bytes();
+        let start = self.position.checked_sub(window.offset)?;
+        self.text.get(start..start + phrase.len())?.eq_ignore_ascii_case(phrase).then_some(start)
     }
 }
 

@@ -1,6 +1,7 @@
 //! Incidents in words. Names are not escaped.
 
 use super::episodes::{Absence, Blame};
+use super::sequels::announces_election;
 use super::{Circumstance, Incident};
 use crate::base::ids::Timestamp;
 use crate::base::problem::Code;
@@ -61,7 +62,19 @@ impl Incident {
 
     /// Whether it has not ended, or has lost messages, which its end does not bring back.
     pub(crate) fn is_lasting(&self) -> bool {
-        self.period.is_current() || self.condition() == Condition::UncleanElection
+        if self.condition() == Condition::UncleanElection {
+            return !self.is_return_of_leader();
+        }
+        self.period.is_current()
+    }
+
+    /// Whether the entries only announce that a partition got its last leader back, which Kafka
+    /// calls an unclean election after every kill of a broker with the only replica.
+    fn is_return_of_leader(&self) -> bool {
+        matches!(
+            self.circumstance,
+            Circumstance::UncleanElection { loss: ElectionLoss::Nothing, .. }
+        ) && self.entries.iter().all(|entries| announces_election(&entries.failure))
     }
 
     /// The problems under which `audit` reports it.
@@ -173,16 +186,19 @@ impl Incident {
         }
     }
 
-    /// `None` if its end is in a gap, and for a deletion, which is not expected to end.
+    /// `None` if its end is in a gap, and for a deletion or an election, which do not go on.
     pub(crate) fn ending(&self) -> Option<Ending> {
         let is_for_unknown_client =
             matches!(self.circumstance, Circumstance::Denied { has_principal: false, .. });
         match self.period.until {
+            _ if self.is_return_of_leader() => Some(Ending::Over),
             Some(until) if until.after.is_some() => None,
             Some(_) if self.can_still_occur => Some(Ending::TroubleRemains),
             Some(_) if is_for_unknown_client => Some(Ending::OverForSome),
             Some(_) => Some(Ending::Over),
-            None if self.condition() == Condition::NoTopic => None,
+            None if matches!(self.condition(), Condition::NoTopic | Condition::UncleanElection) => {
+                None
+            }
             None => Some(Ending::NotOver),
         }
     }

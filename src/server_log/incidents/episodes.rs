@@ -13,6 +13,7 @@ use crate::model::nodes::EventTime;
 use crate::server_log::catalog::Condition;
 use crate::server_log::reading::{DeniedRequest, Target};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 /// A broker's record and the partition changes that follow from it are at most this far apart.
 const MAX_CAUSE_DELAY_MS: i64 = 2_000;
@@ -125,6 +126,7 @@ fn end_time(until: Option<EventTime>) -> Timestamp {
 
 /// The past of one cluster.
 pub(super) struct Past {
+    pub log: Arc<Log>,
     pub history: WatchedHistory,
     pub index: HistoryIndex,
     /// By broker ID, oldest first.

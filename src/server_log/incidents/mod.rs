@@ -2,25 +2,28 @@
 
 mod describe;
 mod episodes;
+mod moments;
 mod sequels;
 mod zones;
 
 pub(crate) use describe::Ending;
+pub(crate) use moments::{Moment, When};
 pub(crate) use sequels::Sequel;
 
 use super::catalog::{Condition, MessageKind};
-use super::reading::{
-    AnchorEvent, LogLine, LogTime, LoggedFailure, Run, Series, ServerLog, Target, UtcOffset,
-};
+use super::layout::{LogTime, UtcOffset};
+use super::reading::{AnchorEvent, LogLine, LoggedFailure, Run, Series, ServerLog, Target};
 use crate::base::ids::Timestamp;
 use crate::base::sort::sort_by_key;
 use crate::base::text::{active_offset_ms_at_wall_clock, join_and};
 use crate::evidence::Cluster;
 use crate::history::watched::{WatchList, WatchedHistory};
 use crate::history::{HistoryIndex, HistoryOptions};
+use crate::log::Log;
 use crate::model::access::{AccessHistory, Period};
 use describe::describe_span;
 use episodes::{Absence, Circumstance, Episode, Past};
+use itertools::Itertools as _;
 use sequels::{can_have_sequel, find_truncated_replica};
 use serde::Serialize;
 use std::cell::OnceCell;
@@ -38,7 +41,7 @@ const MAX_CANDIDATES: usize = 16;
 const MAX_SAMPLED_RUNS: usize = 2_000;
 
 /// A server log, joined with the history of a cluster.
-#[derive(Debug, Default)]
+#[derive(Default)]
 pub(crate) struct LogHistory {
     /// Those that are not over first, then by how much their message says.
     pub incidents: Vec<Incident>,
@@ -51,6 +54,8 @@ pub(crate) struct LogHistory {
     /// By the line of the failure.
     pub sequels: BTreeMap<LogLine, Sequel>,
     zones_by_process: BTreeMap<usize, KnownZones>,
+    /// `None` if no failure needs it.
+    past: Option<Past>,
 }
 
 /// Something that happened to the cluster, with the entries that it explains.
@@ -115,27 +120,29 @@ impl LogHistory {
         let all_series = &log.occurrences.series;
         let needs_incidents =
             !all_series.is_empty() || log.failures.iter().any(|failure| !failure.is_of_startup);
-        if !needs_incidents && !log.failures.iter().any(can_have_sequel) {
+        let has_facts = log.failures.iter().any(has_facts);
+        if !needs_incidents && !has_facts && !log.failures.iter().any(can_have_sequel) {
             return Self::default();
         }
 
         let Some(past) = read_past(log, cluster) else { return Self::default() };
         let mut history = Self { omitted_count: log.occurrences.omitted_count, ..Self::default() };
         for (process, anchors) in &log.anchors {
-            history.zones_by_process.insert(*process, KnownZones::new(anchors, &past.history));
+            history.zones_by_process.insert(*process, KnownZones::new(anchors, &past));
         }
         for failure in log.failures.iter().filter(|failure| can_have_sequel(failure)) {
             if let Some(sequel) = history.find_sequel(failure, cluster, &past) {
                 history.sequels.insert(failure.line, sequel);
             }
         }
-        if !needs_incidents {
+        if !needs_incidents && !has_facts {
             return history;
         }
 
-        history.covered.clone_from(&past.history.covered);
+        history.covered = split_at_clock_step(past.history.covered.clone(), &past.log);
         let lookups: Vec<Lookup<'_>> = all_series.iter().map(|it| Lookup::new(it, &past)).collect();
         history.join(&lookups);
+        history.past = Some(past);
         history
     }
 
@@ -309,6 +316,24 @@ impl LogHistory {
     }
 }
 
+fn has_facts(failure: &LoggedFailure) -> bool {
+    failure.message.is_some_and(|message| message.facts().next().is_some())
+}
+
+/// The records of a leader whose clock was set back can end before they begin.
+fn split_at_clock_step(
+    mut periods: Vec<(Timestamp, Timestamp)>,
+    log: &Log,
+) -> Vec<(Timestamp, Timestamp)> {
+    let Some((from, to)) = periods.pop_if(|(from, to)| from > to) else { return periods };
+    let times = log.applicable_batches().map(|batch| batch.header.max_timestamp);
+    let step = times.tuple_windows().max_by_key(|(before, after)| before.millis_since(*after));
+    if let Some((before, after)) = step {
+        periods.extend([(from, before), (after, to)].into_iter().filter(|(from, to)| from <= to));
+    }
+    periods
+}
+
 fn read_past(log: &ServerLog, cluster: &Cluster) -> Option<Past> {
     let mut watched = WatchList::new();
     let mut has_denials = false;
@@ -324,6 +349,11 @@ fn read_past(log: &ServerLog, cluster: &Cluster) -> Option<Past> {
     }
     for (topic, number) in log.failures.iter().filter_map(find_truncated_replica) {
         watched.entry(topic.to_owned()).or_default().insert(number);
+    }
+    for failure in log.failures.iter().filter(|failure| has_facts(failure)) {
+        if let Some(topic) = &failure.subjects.topic {
+            watched.entry(topic.clone()).or_default();
+        }
     }
     for anchor in log.anchors.values().flatten() {
         if let AnchorEvent::IsrUpdate { topic, partition, .. } = &anchor.event {
@@ -346,7 +376,7 @@ fn read_past(log: &ServerLog, cluster: &Cluster) -> Option<Past> {
     let options = HistoryOptions { server_properties: files, ..HistoryOptions::default() };
     let index = HistoryIndex::replay(&metadata_log, &options, &())?;
     let absences = Absence::find_all(&index.cluster, &metadata_log);
-    Some(Past { history, index, absences, access })
+    Some(Past { log: metadata_log, history, index, absences, access })
 }
 
 /// A series, and the episodes that may explain its entries.
@@ -480,7 +510,7 @@ impl Entries {
         if self.newest.line != series.failure.line {
             self.newest = series.failure.clone();
         }
-        self.newest.last_time = Some(LogTime { wall: last, zone: run.zone });
+        self.newest.last_time = Some(LogTime { wall: last, zone: run.zone, uncertainty_ms: 0 });
     }
 
     /// The least says most.

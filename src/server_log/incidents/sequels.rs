@@ -9,7 +9,8 @@ use crate::evidence::Cluster;
 use crate::history::{BrokerPhase, ClusterEventKind, ControllerChange, IntervalKind};
 use crate::model::nodes::EventTime;
 use crate::server_log::catalog::MessageKind;
-use crate::server_log::reading::{LoggedFailure, Timing, UnprovenStart, UtcOffset};
+use crate::server_log::layout::{LogTime, UtcOffset};
+use crate::server_log::reading::{LoggedFailure, Timing, UnprovenStart};
 
 /// What has ended a failure, although its log does not show that.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -48,6 +49,11 @@ pub(super) fn can_have_sequel(failure: &LoggedFailure) -> bool {
     is_dated && (is_open_stop || find_truncated_replica(failure).is_some())
 }
 
+/// Whether it is the controller's own note of an election, and not of lost messages.
+pub(super) fn announces_election(failure: &LoggedFailure) -> bool {
+    failure.message.is_some_and(|message| message.id == "unclean-election")
+}
+
 pub(super) fn find_truncated_replica(failure: &LoggedFailure) -> Option<(&str, i32)> {
     let message = failure.message?;
     if message.kind != MessageKind::Notice || !message.codes().any(|it| it == Code::CorruptReplica)
@@ -78,7 +84,7 @@ impl LogHistory {
             stop = Timestamp(stop.0.saturating_add(lead_ms));
         }
 
-        let sequel = find_broker_sequel(past, cluster, id, failure.broker_epoch)
+        let sequel = find_broker_sequel(past, cluster, id, failure.broker_epoch, stop)
             .or_else(|| find_controller_removal(past, cluster, id))
             .or_else(|| find_controller_start(cluster, id))?;
         let (Sequel::Started(_, time) | Sequel::Unregistered(_, time)) = sequel else {
@@ -91,7 +97,11 @@ impl LogHistory {
     pub(crate) fn has_ended(&self, failure: &LoggedFailure) -> bool {
         use MessageKind::{Refusal, Waiting};
         let Some(message) = failure.message else { return false };
-        if !matches!(message.kind, Refusal | Waiting) || failure.is_of_startup {
+        if failure.has_passed {
+            return true;
+        }
+        let can_end = matches!(message.kind, Refusal | Waiting) || announces_election(failure);
+        if !can_end || failure.is_of_startup {
             return false;
         }
         let has_ceased = |last: Option<Timestamp>| {
@@ -144,10 +154,11 @@ impl LogHistory {
 
     /// Without a zone, a start counts only if it is later in every zone.
     fn latest_possible_time_of(&self, failure: &LoggedFailure) -> Option<Timestamp> {
-        let wall = failure.last_time?.wall;
+        let LogTime { wall, uncertainty_ms, .. } = failure.last_time?;
         let given = active_offset_ms_at_wall_clock(wall).map(|ms| UtcOffset(ms).to_utc(wall));
         let in_any_zone = || UtcOffset::all().map(|zone| zone.to_utc(wall)).max();
-        self.last_time_of(failure).or(given).or_else(in_any_zone)
+        let time = self.last_time_of(failure).or(given).or_else(in_any_zone)?;
+        Some(Timestamp(time.0.saturating_add(uncertainty_ms)))
     }
 }
 
@@ -166,12 +177,13 @@ impl Entries {
 }
 
 /// The unregistration of a broker, or else the last time that it came up. `failed_epoch` is that
-/// of the run that failed.
+/// of the run that failed at `stop`.
 fn find_broker_sequel(
     past: &Past,
     cluster: &Cluster,
     id: NodeId,
     failed_epoch: Option<i64>,
+    stop: Timestamp,
 ) -> Option<Sequel> {
     let mut phases = past.index.cluster.intervals.iter().rev().filter_map(|it| match it.kind {
         IntervalKind::Broker { id: broker, state } if broker == id.0 => Some((state, it)),
@@ -187,7 +199,14 @@ fn find_broker_sequel(
     let start = up.start_time();
     // A broker epoch is the offset of the registration, so it shows the order without a clock.
     let is_earlier = failed_epoch.is_some_and(|epoch| start.offset.0 < epoch);
-    (start.is_exact && !is_earlier).then_some(Sequel::Started(id, start.time))
+
+    // A broker is unfenced before it opens its ports, so the run that failed may have been too.
+    let mut registrations =
+        past.history.registrations.range((id.0, i64::MIN)..=(id.0, start.offset.0));
+    let is_same_run = registrations
+        .next_back()
+        .is_some_and(|((_, epoch), time)| Some(*epoch) == failed_epoch || *time <= stop);
+    (start.is_exact && !is_earlier && !is_same_run).then_some(Sequel::Started(id, start.time))
 }
 
 /// The unregistration of a controller that has not come back.

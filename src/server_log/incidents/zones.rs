@@ -1,8 +1,9 @@
 //! Ties the clock of a log to that of the metadata.
 
+use super::episodes::Past;
 use crate::base::ids::Timestamp;
-use crate::history::watched::WatchedHistory;
-use crate::server_log::reading::{Anchor, AnchorEvent, UtcOffset};
+use crate::server_log::layout::UtcOffset;
+use crate::server_log::reading::{Anchor, AnchorEvent};
 
 /// The time zones that the entries of one process show.
 #[derive(Debug, Default)]
@@ -12,10 +13,10 @@ pub(super) struct KnownZones {
 }
 
 impl KnownZones {
-    pub(super) fn new(anchors: &[Anchor], history: &WatchedHistory) -> Self {
+    pub(super) fn new(anchors: &[Anchor], past: &Past) -> Self {
         let mut zones = Vec::new();
         for anchor in anchors {
-            if let Some(zone) = find_zone(anchor, history) {
+            if let Some(zone) = find_zone(anchor, past) {
                 zones.push((anchor.wall, zone));
             }
         }
@@ -31,11 +32,16 @@ impl KnownZones {
     }
 }
 
-fn find_zone(anchor: &Anchor, history: &WatchedHistory) -> Option<UtcOffset> {
+fn find_zone(anchor: &Anchor, past: &Past) -> Option<UtcOffset> {
+    let history = &past.history;
     match &anchor.event {
         AnchorEvent::Start(time) => UtcOffset::between(anchor.wall, *time),
         AnchorEvent::Registration { broker, epoch } => {
             UtcOffset::between(anchor.wall, *history.registrations.get(&(*broker, *epoch))?)
+        }
+        AnchorEvent::CatchUp(offset) => {
+            let batch = past.log.trusted_batch_at(*offset)?;
+            UtcOffset::between(anchor.wall, batch.header.max_timestamp)
         }
         AnchorEvent::IsrUpdate { topic, partition, partition_epoch } => {
             // A topic that was created again repeats the epochs.

@@ -1,18 +1,18 @@
 //! What the text of an entry says, whichever run wrote it and when.
 
-use super::compile;
-use super::entry::{Entry, reports_death};
-use super::subjects::{Subjects, Target, find_logging_node};
+use super::subjects::{find_logging_node, find_object};
 use crate::base::ids::NodeId;
 use crate::server_log::catalog::{CATALOG, Identified, KnownMessage, MessageKind};
-use foldhash::quality::FixedState;
+use crate::server_log::compile;
+use crate::server_log::layout::{Chain, Entry, Level, reports_death};
+use foldhash::fast::FixedState;
 use regex::Regex;
-use std::hash::BuildHasher as _;
-use std::rc::Rc;
+use std::borrow::Cow;
+use std::hash::{BuildHasher as _, Hash as _, Hasher as _};
 use std::sync::LazyLock;
 
-/// How much text the cache holds before it is emptied.
-const MAX_CACHED_BYTES: usize = 256 << 10;
+/// How many words tell unknown errors apart.
+const MAX_FORM_WORDS: usize = 16;
 
 static FATAL: LazyLock<Regex> = LazyLock::new(|| {
     compile(
@@ -22,8 +22,6 @@ static FATAL: LazyLock<Regex> = LazyLock::new(|| {
          propagate directory failure",
     )
 });
-static FAILED_BEFORE_STARTUP: LazyLock<Regex> =
-    LazyLock::new(|| compile(r"Exiting Kafka due to fatal exception(?: \(|\n)"));
 // Kafka: ControllerServer.startup reports its errors as "caught exception".
 static STARTUP_FAILED: LazyLock<Regex> = LazyLock::new(|| {
     compile(
@@ -32,46 +30,31 @@ static STARTUP_FAILED: LazyLock<Regex> = LazyLock::new(|| {
     )
 });
 
-pub(super) struct Analysis {
+pub(super) struct Analysis<'a> {
     /// The message and its exceptions, innermost first.
-    pub chain: Vec<String>,
+    pub chain: Vec<Cow<'a, str>>,
     pub found: Option<Identified<'static>>,
-    /// Equal for the innermost causes that begin alike, but for their digits.
-    pub wording: u64,
-    /// Equal for the same topic or partition, where the files can show that its trouble is over.
-    pub object: u64,
-    /// What to look up in the history, if that can explain the message.
-    pub target: Option<Target>,
     /// The node that wrote it.
     pub node: Option<NodeId>,
-    /// The class that wrote it, if its message is not known.
-    pub logger: Option<String>,
     /// Whether it has the words with which a process ends.
     pub is_fatal: bool,
-    /// Whether only a startup ends with these words.
-    pub ends_startup: bool,
-    /// Whether the process had not even begun its startup.
-    pub precedes_startup: bool,
+    pub entry: &'a Entry,
 }
 
-impl Analysis {
-    fn new(entry: &Entry) -> Self {
+impl<'a> Analysis<'a> {
+    pub(super) fn new(entry: &'a Entry) -> Self {
         let text = &entry.text;
         let chain = entry.cause_chain();
-        let found = CATALOG.identify(&chain, &[text, &entry.frames]);
-        let with_conditions = found.map(|it| it.message).filter(|it| !it.conditions.is_empty());
-        let is_fatal = FATAL.is_match(text) || reports_death(text);
         Self {
-            wording: chain.first().map_or(0, |text| hash_wording(text)),
-            object: found.map_or(0, |found| hash_object(found.message, &chain)),
-            target: with_conditions.and_then(|message| Target::find(message, &chain)),
+            found: CATALOG.identify(&chain, &[text, &entry.frames]),
             chain,
-            found,
             node: find_logging_node(text),
-            logger: if found.is_none() { entry.logger().map(str::to_owned) } else { None },
-            is_fatal,
-            ends_startup: is_fatal && STARTUP_FAILED.is_match(text),
-            precedes_startup: is_fatal && FAILED_BEFORE_STARTUP.is_match(text),
+            is_fatal: match entry.level {
+                Level::Debug | Level::Info => false,
+                Level::Warn | Level::Error => FATAL.is_match(text),
+                Level::Absent => FATAL.is_match(text) || reports_death(text),
+            },
+            entry,
         }
     }
 
@@ -82,45 +65,45 @@ impl Analysis {
     pub(super) fn kind(&self) -> Option<MessageKind> {
         self.message().map(|message| message.kind)
     }
+
+    /// Whether only a startup ends with its words.
+    pub(super) fn ends_startup(&self) -> bool {
+        self.is_fatal && STARTUP_FAILED.is_match(&self.entry.text)
+    }
+
+    /// Whether the process had not even begun its startup.
+    pub(super) fn precedes_startup(&self) -> bool {
+        let message = self.chain.last().map_or("", |message| message);
+        self.is_fatal && message.ends_with("Exiting Kafka due to fatal exception")
+    }
+
+    /// Equal for unknown errors that differ only in their values.
+    pub(super) fn form(&self) -> u64 {
+        match (self.found, self.chain.first()) {
+            (None, Some(cause)) => hash_form(cause),
+            _ => 0,
+        }
+    }
+
+    /// Equal for the same topic or partition, where the files can show that its trouble is over.
+    pub(super) fn object(&self) -> u64 {
+        self.message().map_or(0, |message| hash_object(message, &self.chain))
+    }
 }
 
-fn hash_wording(text: &str) -> u64 {
-    let letters = Vec::from_iter(text.bytes().filter(|byte| !byte.is_ascii_digit()).take(100));
-    FixedState::default().hash_one(letters)
+/// A word with a digit is a value, such as an offset, a partition or an ID.
+fn hash_form(text: &str) -> u64 {
+    let mut hasher = FixedState::default().build_hasher();
+    let words = text.split(' ').filter(|word| !word.bytes().any(|byte| byte.is_ascii_digit()));
+    for word in words.take(MAX_FORM_WORDS) {
+        word.hash(&mut hasher);
+    }
+    hasher.finish()
 }
 
-fn hash_object(message: &KnownMessage, chain: &[String]) -> u64 {
-    if message.kind != MessageKind::Notice && message.names.is_empty() {
+fn hash_object(message: &KnownMessage, chain: &Chain<'_>) -> u64 {
+    if message.kind != MessageKind::Notice && !message.names_topic() {
         return 0;
     }
-    let Subjects { topic, partition, .. } = Subjects::find(Some(message), chain);
-    FixedState::default().hash_one((topic, partition))
-}
-
-/// A node in trouble repeats a few entries millions of times, so each is analyzed only once.
-#[derive(Default)]
-pub(super) struct Analyses {
-    by_text: foldhash::HashMap<String, Rc<Analysis>>,
-    bytes: usize,
-    /// Reused, so that a lookup allocates nothing.
-    key: String,
-}
-
-impl Analyses {
-    pub(super) fn of(&mut self, entry: &Entry) -> Rc<Analysis> {
-        self.key.clear();
-        self.key.extend([&*entry.text, "\0", &entry.frames]);
-        if let Some(analysis) = self.by_text.get(&self.key) {
-            return Rc::clone(analysis);
-        }
-
-        self.bytes += self.key.len();
-        if self.bytes > MAX_CACHED_BYTES {
-            self.by_text.clear();
-            self.bytes = self.key.len();
-        }
-        let analysis = Rc::new(Analysis::new(entry));
-        self.by_text.insert(self.key.clone(), Rc::clone(&analysis));
-        analysis
-    }
+    FixedState::default().hash_one(find_object(message, chain))
 }

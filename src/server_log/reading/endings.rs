@@ -1,10 +1,10 @@
 //! Whether a later part of a log has ended a failure.
 
-use super::clock::is_before;
 use super::runs::{Launch, OpenRun, Runs};
 use super::{LogLine, LoggedFailure, Strength, Timing};
 use crate::base::ids::{NodeId, Timestamp};
 use crate::server_log::catalog::MessageKind;
+use crate::server_log::layout::is_before;
 
 /// Kafka retries a connection at least every 30 seconds. After a longer silence it has succeeded.
 pub(super) const MAX_MS_BETWEEN_RETRIES: i64 = 45 * 1000;
@@ -49,10 +49,14 @@ pub(super) fn complete(failure: &mut LoggedFailure, launch: Launch, runs: &Runs)
     let run = runs.find(launch);
     if let Some(run) = run {
         failure.broker_epoch = run.broker_epoch;
+        failure.end_of_run = run.last_time;
+        failure.has_passed |= is_past_moment(run, failure);
         failure.unreachable = find_unreachable(run, failure);
         failure.ceased_before = find_end_of_retries(run, failure);
         failure.is_followed_by_service = (run.last_time_in_service().zip(failure.last_time))
-            .is_some_and(|(end, last)| end.wall.millis_since(last.wall) > MAX_CLIENT_BACKOFF_MS);
+            .is_some_and(|(end, last)| {
+                end.wall.millis_since(last.wall) > MAX_CLIENT_BACKOFF_MS + last.uncertainty_ms
+            });
     }
 
     // A refusal that ends a process is that of a tool.
@@ -60,7 +64,8 @@ pub(super) fn complete(failure: &mut LoggedFailure, launch: Launch, runs: &Runs)
     let is_node_known = run.map_or(failure.logged_by.is_some(), |run| runs.is_node_known(run));
     let time = failure.last_time;
     let is_later = |start: &&OpenRun| {
-        start.launch.is_surely_after(launch) && !is_before(start.launch.time, time)
+        start.launch.is_proven_after(launch)
+            || (start.launch.is_surely_after(launch) && !is_before(start.launch.time, time))
     };
     if is_fatal && !is_node_known {
         failure.logged_by = None;
@@ -122,13 +127,22 @@ fn find_start_out_of_order(
         let Some((line, time)) = start.start else { return false };
         let has_later_time = is_before(failure.last_time, time);
         if line.log == failure.line.log {
-            return (line > failure.line) != has_later_time;
+            let has_earlier_time = is_before(time, failure.last_time);
+            return if line > failure.line { has_earlier_time } else { has_later_time };
         }
         has_later_time && is_clock_contradicted(start, failure, run, runs)
     });
     let (line, time) = disputed.filter_map(|start| start.start).max_by_key(|(_, time)| *time)?;
     let lead_ms = time?.wall.millis_since(failure.last_time?.wall).max(0);
     Some(UnprovenStart::OutOfOrder { line, lead_ms })
+}
+
+/// Whether it reports a single moment, after which its node went on serving.
+fn is_past_moment(run: &OpenRun, failure: &LoggedFailure) -> bool {
+    let times = run.last_time_in_service().zip(failure.last_time);
+    failure.message.is_some_and(|message| message.shows_moment)
+        && times
+            .is_some_and(|(end, last)| end.wall.millis_since(last.wall) > MAX_MS_BETWEEN_RETRIES)
 }
 
 /// The time before which a retry would have been followed by another.

@@ -1,11 +1,11 @@
 //! The failures of one stream, each with the run that it belongs to, and their order.
 
-use super::clock::is_before;
 use super::endings::{self, MAX_MS_BETWEEN_RETRIES};
 use super::runs::{Launch, OpenRun, RunEnding, Runs};
-use super::{EarlierCause, LogLine, LogTime, LoggedFailure, NodeRun, Strength, Timing};
+use super::{EarlierCause, LogLine, LoggedFailure, NodeRun, Strength, Timing};
 use crate::base::ids::{NodeId, Timestamp};
 use crate::server_log::catalog::{CATALOG, KnownMessage, MessageKind};
+use crate::server_log::layout::{LogTime, is_before};
 use std::cmp::Reverse;
 
 /// How many different unknown errors are kept, besides those that ended a run. The rest is counted.
@@ -19,8 +19,10 @@ const MAX_MS_FROM_CAUSE_TO_STOP: i64 = 10 * 60 * 1000;
 const MAX_MS_OF_STARTUP_RETRIES: i64 = 60 * 1000;
 /// Every healthy start logs such messages until the other nodes answer.
 pub(super) const RETRIED: [MessageKind; 2] = [MessageKind::Peer, MessageKind::Waiting];
-/// The message for an epoch without a leader. Every election begins with one of these.
-pub(super) const FAILED_ELECTIONS: &str = "no-leader-elected";
+/// The messages for an election without a winner. One of them is normal for every election.
+const FAILED_ELECTIONS: [&str; 2] = ["no-leader-elected", "no-votes"];
+const LOCKED_OUT: &str = "directory-locked";
+const OUTLIVED_FATAL_ERROR: &str = "outlived-fatal-error";
 
 /// Sorts the failure to look at first to the front.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
@@ -48,7 +50,7 @@ struct Tracked {
     /// The run in which it was last logged.
     launch: Launch,
     /// See [`Sighting`].
-    wording: u64,
+    form: u64,
     object: u64,
 }
 
@@ -76,16 +78,16 @@ impl Tracked {
         self.failure.strength == Strength::UnknownError && !self.failure.has_ended_run
     }
 
-    fn is_like(&self, message: Option<&KnownMessage>, wording: u64, node: Option<NodeId>) -> bool {
+    fn is_like(&self, message: Option<&KnownMessage>, form: u64, node: Option<NodeId>) -> bool {
         let has_same_text = match self.failure.message {
             Some(known) => message.is_some_and(|message| std::ptr::eq(message, known)),
-            None => message.is_none() && self.wording == wording,
+            None => message.is_none() && self.form == form,
         };
         has_same_text && may_be_same(self.failure.logged_by, node)
     }
 
     fn repeats(&self, other: &Self) -> bool {
-        self.is_like(other.failure.message, other.wording, other.failure.logged_by)
+        self.is_like(other.failure.message, other.form, other.failure.logged_by)
     }
 
     /// Counts the entries of a repetition as its own.
@@ -117,17 +119,29 @@ impl Tracked {
     }
 }
 
+impl LoggedFailure {
+    fn repeat_at(&mut self, time: Option<LogTime>) {
+        self.has_passed = false;
+        if is_before(time, self.last_time) {
+            return;
+        }
+        let pause = time.zip(self.last_time).map(|(now, last)| now.wall.millis_since(last.wall));
+        if pause.is_some_and(|ms| ms > MAX_MS_BETWEEN_RETRIES) {
+            self.first_time = time;
+        }
+        self.last_time = time;
+    }
+}
+
 fn may_be_same(one: Option<NodeId>, other: Option<NodeId>) -> bool {
     one.zip(other).is_none_or(|(one, other)| one == other)
 }
 
 /// An entry that is a failure, before it has been quoted.
-pub(super) struct Sighting<'a> {
+pub(super) struct Sighting {
     pub message: Option<&'static KnownMessage>,
-    /// Its innermost cause.
-    pub text: &'a str,
     /// Tells unknown errors apart.
-    pub wording: u64,
+    pub form: u64,
     /// Tells the topics or partitions of one message apart.
     pub object: u64,
     pub strength: Strength,
@@ -145,13 +159,13 @@ impl Failures {
     /// A repetition is only counted, unless it is the first of a new run or incident.
     pub(super) fn add(
         &mut self,
-        sighting: &Sighting<'_>,
+        sighting: &Sighting,
         run: &OpenRun,
         describe: impl FnOnce() -> LoggedFailure,
     ) {
         // What ended a run stays as it is, whatever the next one logs while it starts.
         let same = self.all.iter().rposition(|tracked| {
-            tracked.is_like(sighting.message, sighting.wording, run.node)
+            tracked.is_like(sighting.message, sighting.form, run.node)
                 && (tracked.is_in(run)
                     || (!tracked.failure.has_ended_run && tracked.is_ordered_with(run)))
         });
@@ -165,16 +179,16 @@ impl Failures {
                 let failure = &mut tracked.failure;
                 failure.count += 1;
                 failure.has_other_objects |= tracked.object != sighting.object;
-                if !is_older && !is_before(sighting.time, failure.last_time) {
-                    failure.last_time = sighting.time;
+                if !is_older {
+                    failure.repeat_at(sighting.time);
                 }
                 return;
             }
             replaced = Some(self.all.remove(index));
         }
 
-        let Sighting { wording, object, .. } = *sighting;
-        let mut tracked = Tracked { failure: describe(), launch: run.launch, wording, object };
+        let Sighting { form, object, .. } = *sighting;
+        let mut tracked = Tracked { failure: describe(), launch: run.launch, form, object };
         if let Some(replaced) = replaced {
             tracked.absorb(&replaced);
         }
@@ -215,6 +229,7 @@ impl Failures {
         for tracked in self.all.iter_mut().filter(|tracked| tracked.is_in(run)) {
             tracked.launch = run.launch;
             tracked.failure.logged_by = tracked.failure.logged_by.or(run.node);
+            tracked.failure.first_time = tracked.failure.first_time.or(time);
             tracked.failure.last_time = tracked.failure.last_time.or(time);
         }
     }
@@ -226,6 +241,28 @@ impl Failures {
                 tracked.set_aside();
             }
         }
+    }
+
+    /// Ends what only a quorum without a leader causes.
+    pub(super) fn end_election(&mut self, run: &OpenRun) {
+        self.forget(|message| FAILED_ELECTIONS.contains(&message.id), run);
+        for tracked in self.all.iter_mut().filter(|tracked| tracked.is_in(run)) {
+            let failure = &mut tracked.failure;
+            failure.has_passed |= failure.message.is_some_and(|it| it.shows_election);
+        }
+    }
+
+    /// Gives the errors that seemed to end a run to the process that really died of them. Returns
+    /// whether that was only kept out by the lock on the log directory.
+    pub(super) fn pass_to_rival(&mut self, run: &OpenRun, rival: Option<Launch>) -> bool {
+        let mut was_locked_out = false;
+        for tracked in &mut self.all {
+            if tracked.is_in(run) && tracked.failure.has_ended_run {
+                tracked.launch = rival.unwrap_or(tracked.launch);
+                was_locked_out |= tracked.failure.message.is_some_and(|it| it.id == LOCKED_OUT);
+            }
+        }
+        was_locked_out
     }
 
     /// Drops what is normal while a node starts, unless it ended a run.
@@ -352,8 +389,21 @@ impl Failures {
         let (line, time) = run.signal.unwrap_or((summary.line, run.last_time));
         let mut failure = LoggedFailure::of_run(message, summary, line, stream);
         failure.last_time = time;
-        self.all.push(Tracked { failure, launch: run.launch, wording: 0, object: 0 });
+        self.all.push(Tracked { failure, launch: run.launch, form: 0, object: 0 });
         self.mark_as_fatal(run);
+    }
+
+    /// Reports that a run has shared its files with a process that died.
+    fn add_overlap(&mut self, run: &OpenRun, summary: &NodeRun, stream: usize) {
+        let Some(line) = run.outlived_other_process else { return };
+        let Some(message) = CATALOG.find_by_id(OUTLIVED_FATAL_ERROR) else { return };
+        let failure = LoggedFailure {
+            text: "went on starting after a fatal error, without a new launch".to_owned(),
+            // Only a later start checks the files again.
+            last_time: run.last_time,
+            ..LoggedFailure::of_run(message, summary, line, stream)
+        };
+        self.all.push(Tracked { failure, launch: run.launch, form: 0, object: 0 });
     }
 
     /// Finds the earlier error of its node that each notice follows from. Kafka repairs its files
@@ -385,13 +435,14 @@ impl Failures {
         stream: usize,
     ) -> (Vec<LoggedFailure>, Vec<NodeRun>) {
         self.all.retain(|Tracked { failure, .. }| {
-            let is_election = failure.message.is_some_and(|it| it.id == FAILED_ELECTIONS);
+            let is_election = failure.message.is_some_and(|it| FAILED_ELECTIONS.contains(&it.id));
             !(is_election && failure.strength == Strength::Routine && failure.count == 1)
         });
 
         let closed = runs.close();
         for (run, summary) in &closed {
             self.add_ending(run, summary, stream);
+            self.add_overlap(run, summary, stream);
         }
         for Tracked { failure, launch, .. } in &mut self.all {
             endings::complete(failure, *launch, runs);

@@ -1,36 +1,33 @@
 //! Reads a server log, a stack trace or a tool's output, in one pass and in bounded memory.
 //!
-//! Lines lose their prefixes, are sorted by the stream that they came from, and are joined into
-//! entries. These show the runs of each node, and the innermost cause of each error is looked up in
-//! the catalog.
+//! The entries of each stream show the runs of its nodes, and the innermost cause of each error is
+//! looked up in the catalog.
 
 mod analysis;
-mod clock;
+mod anchors;
 mod endings;
-mod entry;
 mod failures;
 mod occurrences;
-mod prefix;
 mod process;
 mod quote;
 mod reader;
 mod runs;
+mod steps;
 mod subjects;
 
-pub(super) use clock::{Anchor, AnchorEvent};
-pub use clock::{LogTime, UtcOffset};
+pub(super) use anchors::{Anchor, AnchorEvent};
 pub(crate) use endings::UnprovenStart;
 pub(super) use occurrences::{Occurrences, Run, Series};
-pub(crate) use reader::ServerLogReader;
+pub(crate) use reader::{Purpose, ServerLogReader};
 pub use runs::{NodeRun, RunEnding};
 pub use subjects::Subjects;
 pub(super) use subjects::{DeniedRequest, Target, partition_dir};
 
 use super::catalog::{Condition, KnownMessage, MessageKind};
+use super::layout::LogTime;
 use crate::base::ids::{NodeId, Timestamp};
-use crate::base::text::{capitalize, counted};
+use crate::base::text::{HumanDuration, capitalize, counted};
 use crate::kafka::secrets::REDACTED;
-use regex::{Regex, RegexBuilder};
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -50,6 +47,8 @@ pub struct ServerLog {
     pub has_log_entries: bool,
     /// The user and group ID that Kafka runs as, if a start script printed them.
     pub user: Option<(u32, u32)>,
+    /// The entry that reports a signal, if that is how the last run ended.
+    final_signal: Option<LogLine>,
     pub(super) occurrences: Occurrences,
     /// By [`LoggedFailure::process`].
     pub(super) anchors: BTreeMap<usize, Vec<Anchor>>,
@@ -84,7 +83,7 @@ pub struct LoggedFailure {
     /// Its innermost cause as it was logged.
     #[serde(skip)]
     pub(super) full_text: FullText,
-    /// Whether `--reveal` would show what the message is.
+    /// Whether `--reveal` would show what its innermost cause is.
     #[serde(skip)]
     pub(crate) is_text_hidden: bool,
     /// Whether its run ended with it, or may have.
@@ -99,6 +98,18 @@ pub struct LoggedFailure {
     /// If Kafka repeats it while its cause lasts: entries before this time have ceased.
     #[serde(skip)]
     pub(super) ceased_before: Option<Timestamp>,
+    /// Whether it reports a moment, and the log shows that its node has got past that.
+    #[serde(skip)]
+    pub(super) has_passed: bool,
+    /// The entry at which the clock of its run had gone back before it.
+    #[serde(skip)]
+    pub(crate) clock_step: Option<ClockStep>,
+    /// The time of the first of the entries that lead up to the last one without a pause.
+    #[serde(skip)]
+    pub(super) first_time: Option<LogTime>,
+    /// The time of the last entry of its run.
+    #[serde(skip)]
+    pub(super) end_of_run: Option<LogTime>,
     /// Whether its node went on serving for longer than a client waits before it tries again.
     #[serde(skip)]
     pub(super) is_followed_by_service: bool,
@@ -144,6 +155,25 @@ pub struct EarlierCause {
     pub line: LogLine,
     /// What has happened, as a sentence.
     pub meaning: &'static str,
+}
+
+/// An entry whose time is well before that of the entry above it.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ClockStep {
+    line: LogLine,
+    millis: i64,
+}
+
+impl ClockStep {
+    pub(crate) fn describe(self) -> String {
+        format!(
+            "The times in this log go backward by {} at {}, so the time of this error is \
+             uncertain. Check the clock of that machine. If you joined several files, pass them \
+             separately.",
+            HumanDuration::in_seconds(self.millis),
+            self.line
+        )
+    }
 }
 
 /// Where an entry begins.
@@ -224,6 +254,10 @@ impl LoggedFailure {
             unproven_start: None,
             broker_epoch: None,
             ceased_before: None,
+            has_passed: false,
+            clock_step: None,
+            first_time: None,
+            end_of_run: None,
             is_followed_by_service: false,
             has_other_objects: false,
             is_remainder: false,
@@ -270,6 +304,10 @@ impl LoggedFailure {
         let node = self.logged_by.map_or("the node".to_owned(), |id| format!("node {id}"));
         let times = if self.count > 1 { format!(" ({} times)", self.count) } else { String::new() };
         Some(capitalize(&match ending {
+            RunEnding::Overlapping if !self.has_ended_run => format!(
+                "{node} {}{times}, so two of its processes have used its log directory at once.",
+                self.text
+            ),
             RunEnding::Overlapping => format!(
                 "{node} was apparently started while it was already running{times}, so two \
                  processes have used its log directory."
@@ -313,7 +351,7 @@ impl ServerLog {
     /// Reads any bytes to their end. Its quotes have no secrets.
     ///
     /// # Errors
-    /// If `input` cannot be read.
+    /// If `input` cannot be read, or has its newest entry first.
     pub fn read(input: impl BufRead) -> io::Result<Self> {
         let mut reader = ServerLogReader::default();
         reader.add(input, LogLine::default())?;
@@ -331,12 +369,9 @@ impl ServerLog {
         };
         if let Some(run) = self.runs.iter().find(|run| run.ending == RunEnding::Starting) {
             text += &format!(", and ends before the start at {} has finished", run.line);
+        } else if let Some(line) = self.final_signal {
+            text += &format!(". Kafka did not fail, but was stopped by a signal at {line}");
         }
         text
     }
-}
-
-/// Compiles a constant pattern whose classes are ASCII.
-pub(super) fn compile(pattern: &str) -> Regex {
-    RegexBuilder::new(pattern).unicode(false).build().expect("the pattern is a valid constant")
 }

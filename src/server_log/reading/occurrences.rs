@@ -1,10 +1,10 @@
 //! When each message was logged about each partition, node or user, in bounded memory.
 
-use super::clock::LogTime;
 use super::subjects::Target;
-use super::{LogLine, LoggedFailure, UtcOffset};
+use super::{LogLine, LoggedFailure};
 use crate::base::ids::Timestamp;
-use std::collections::HashMap;
+use crate::server_log::layout::{LogTime, UtcOffset};
+use foldhash::HashMap;
 
 const MAX_SERIES: usize = 20_000;
 const MAX_RUNS: usize = 200_000;
@@ -168,7 +168,8 @@ mod tests {
         let mut occurrences = Occurrences::default();
         for line in 1..=count {
             let key = SeriesKey { process: 0, message: "", target: None };
-            let time = LogTime { wall: Timestamp(line as i64 * 5_000), zone: None };
+            let time =
+                LogTime { wall: Timestamp(line as i64 * 5_000), zone: None, uncertainty_ms: 0 };
             let line = LogLine { number: line, ..LogLine::default() };
             occurrences.add(key, line, Some(time), || failure.clone());
         }

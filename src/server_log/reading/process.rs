@@ -1,66 +1,36 @@
 //! Follows the entries of one stream, such as a file or a container, through the runs of its nodes.
 
-use super::analysis::{Analyses, Analysis};
-use super::clock::{ANCHOR_WORDS, Anchor, LogTime, collect_anchor, find_utc_start};
-use super::entry::{Entry, Level};
-use super::failures::{FAILED_ELECTIONS, Failures, RETRIED, Sighting};
+use super::analysis::Analysis;
+use super::anchors::{self, Anchor};
+use super::failures::{Failures, RETRIED, Sighting};
 use super::occurrences::{Occurrences, SeriesKey};
 use super::quote::{Quote, shorten};
+use super::reader::Purpose;
 use super::runs::{Beginning, OpenRun, Phase, Runs};
+use super::steps::Step;
 use super::subjects::{Target, find_logging_node};
-use super::{FullText, LogLine, LoggedFailure, NodeRun, Strength, Timing};
-use crate::base::ids::{NodeId, Timestamp};
+use super::{ClockStep, FullText, LogLine, LoggedFailure, NodeRun, Strength, Timing};
+use crate::base::ids::NodeId;
 use crate::query::tree::Secrets;
-use crate::server_log::catalog::{CATALOG, MessageKind, Sieve};
-use std::sync::LazyLock;
+use crate::server_log::catalog::{CATALOG, MessageKind};
+use crate::server_log::layout::{Entry, Level, LogTime, MINUTE_MS};
 
 /// Threads write their entries slightly out of order.
-const MAX_MS_OUT_OF_ORDER: i64 = 60 * 1000;
-
-// Kafka: Log4jControllerRegistration, LoggingSignalHandler, KafkaRaftServer, MetadataLoader,
-// BrokerLifecycleManager, LogManager, QuorumController.
-const PROGRAM_LAUNCHED: &str = "kafka:type=kafka.Log4jController";
-const SERVER_LAUNCHED: &str = "Registered signal handlers";
-const STARTING: [&str; 2] = ["] Starting broker", "] Starting controller"];
-const STARTED: &str = "Kafka Server started";
-const REGISTERED: &str = "Successfully registered broker";
-const CAUGHT_UP: &str = "The loader finished catching up";
-const ELECTION: &str = ", the leader is ";
-const NO_LEADER: &str = ", the leader is (none)";
-const LEADING: &str = "Becoming the active controller";
-const SIGNALED: &str = "Terminating process due to signal";
-const SHUTTING_DOWN: &str = "Transition from STARTED to SHUTTING_DOWN";
-const RECOVERING: &str = " since no clean shutdown file was found";
-const RECOVERED: &str = " (unclean log dirs = ";
-
-/// What makes an INFO entry worth reading, apart from the messages of the catalog.
-static PROGRESS: LazyLock<Sieve> = LazyLock::new(|| {
-    let steps = [
-        PROGRAM_LAUNCHED,
-        SERVER_LAUNCHED,
-        STARTED,
-        REGISTERED,
-        CAUGHT_UP,
-        ELECTION,
-        LEADING,
-        SIGNALED,
-        SHUTTING_DOWN,
-        RECOVERING,
-        RECOVERED,
-    ];
-    let words = steps.into_iter().chain(STARTING).chain(ANCHOR_WORDS);
-    Sieve::new(&Vec::from_iter(words)).expect("the words are long enough")
-});
+const MAX_MS_OUT_OF_ORDER: i64 = MINUTE_MS;
+/// How long the other threads of a process may go on after its fatal error.
+const MAX_MS_TO_DIE: i64 = 1_000;
+/// A process that is starting logs more often. After a longer silence, the log has been cut.
+const MAX_MS_OF_SILENT_STARTUP: i64 = MINUTE_MS;
 
 /// What all streams of a reader add to, or draw on.
 #[derive(Default)]
 pub(super) struct Shared {
     pub occurrences: Occurrences,
     pub secrets: Secrets,
+    pub purpose: Purpose,
     /// The first entry at the level ERROR or FATAL.
     pub first_error: Option<LogLine>,
     pub error_count: u64,
-    pub analyses: Analyses,
 }
 
 #[derive(Default)]
@@ -68,15 +38,10 @@ pub(super) struct Process {
     /// What tells it from the other streams of all logs.
     pub index: usize,
     pub anchors: Vec<Anchor>,
-    /// The beginning of a line that the container runtime has split.
-    pub partial_line: String,
-    /// The last line that had a level.
-    pub last_entry_line: Option<LogLine>,
-    /// Its buffers are reused, since most entries are dropped unread.
-    entry: Entry,
-    is_entry_open: bool,
-    /// The header of the last entry that had one. Its time is parsed only if it is needed.
-    last_header: (String, Option<Timestamp>),
+    /// The time of the last entry that had a level.
+    previous_time: Option<LogTime>,
+    /// The same with its line, if the entry itself had a time.
+    last_logged: Option<(LogLine, LogTime)>,
     /// Whether no INFO entry of the current minute has named its node yet.
     is_node_check_due: bool,
     runs: Runs,
@@ -90,48 +55,30 @@ impl Process {
         process
     }
 
-    /// `prefix_time` is the true time of the line, if its prefix has that.
-    pub(super) fn add_line(
-        &mut self,
-        number: LogLine,
-        line: &str,
-        prefix_time: Option<Timestamp>,
-        shared: &mut Shared,
-    ) {
-        if line.trim_start().is_empty() || (self.is_entry_open && self.entry.try_append(line)) {
-            return;
-        }
-        self.close_entry(shared);
-
-        self.entry.begin(number, line, prefix_time);
-        self.is_entry_open = true;
-        if self.entry.level != Level::Absent {
-            self.last_entry_line = Some(number);
-        }
-    }
-
-    pub(super) fn close_entry(&mut self, shared: &mut Shared) {
-        if !std::mem::take(&mut self.is_entry_open) {
-            return;
-        }
-        let mut entry = std::mem::take(&mut self.entry);
+    pub(super) fn add(&mut self, entry: &Entry, shared: &mut Shared) {
+        self.watch_clock(entry);
         if entry.level != Level::Debug {
-            self.add_entry(&entry, shared);
+            self.add_entry(entry, shared);
         }
-        if !entry.header.is_empty() {
-            std::mem::swap(&mut self.last_header.0, &mut entry.header);
-            self.last_header.1 = entry.prefix_time;
+        if entry.level != Level::Absent {
+            self.previous_time = entry.time();
         }
-        self.entry = entry;
     }
 
-    fn previous_time(&self) -> Option<LogTime> {
-        LogTime::of_entry(&self.last_header.0, self.last_header.1)
+    fn watch_clock(&mut self, entry: &Entry) {
+        let Some(time) = entry.own_time else { return };
+        let Some((line, last)) = self.last_logged.replace((entry.line, time)) else { return };
+        self.is_node_check_due |= time.wall.0 / MINUTE_MS != last.wall.0 / MINUTE_MS;
+
+        let millis = last.wall.millis_since(time.wall);
+        if millis > MAX_MS_OUT_OF_ORDER && line.log == entry.line.log && time.zone == last.zone {
+            self.runs.current.clock_step = Some(ClockStep { line: entry.line, millis });
+        }
     }
 
     /// A tool's output or the report of a death has no time, so it gets that of the entry before.
     fn time_of(&self, entry: &Entry) -> Option<LogTime> {
-        entry.time().or_else(|| self.previous_time())
+        entry.time().or(self.previous_time)
     }
 
     fn add_entry(&mut self, entry: &Entry, shared: &mut Shared) {
@@ -143,13 +90,14 @@ impl Process {
             shared.first_error.get_or_insert(entry.line);
         }
 
-        if entry.level == Level::Info && PROGRESS.is_match(&entry.text) {
-            self.follow_progress(entry);
-            collect_anchor(&mut self.anchors, &entry.header, &entry.text);
+        if entry.level == Level::Info
+            && let Some(step) = Step::find(&entry.text)
+        {
+            self.follow(step, entry);
+            anchors::collect(&mut self.anchors, step, entry, self.runs.current.node);
         }
         if entry.level != Level::Info || CATALOG.may_match(&entry.text) {
-            let analysis = shared.analyses.of(entry);
-            self.add_analyzed(entry, &analysis, shared);
+            self.add_analyzed(&Analysis::new(entry), shared);
         } else if self.runs.current.node.is_none() {
             self.switch_to(find_logging_node(&entry.text), entry);
         } else {
@@ -159,9 +107,6 @@ impl Process {
 
     /// Notices if another node writes to the stream too. Doing so for every entry would be slow.
     fn check_node(&mut self, entry: &Entry) {
-        const MINUTE_END: usize = "[2026-01-01 12:00".len();
-        self.is_node_check_due |=
-            entry.header.get(..MINUTE_END) != self.last_header.0.get(..MINUTE_END);
         if self.is_node_check_due
             && let Some(node) = find_logging_node(&entry.text)
         {
@@ -174,7 +119,7 @@ impl Process {
     /// What came before the first entry with a time gets that time.
     fn set_first_time(&mut self, entry: &Entry, shared: &mut Shared) {
         // The time in a prefix may be in another zone than those of the entries.
-        let time = LogTime::find(&entry.header).and(entry.time());
+        let time = entry.own_time;
         self.runs.current.set_beginning(entry.line, time);
         if time.is_none() {
             return;
@@ -185,21 +130,30 @@ impl Process {
 
     fn switch_to(&mut self, node: Option<NodeId>, entry: &Entry) {
         let Some(node) = node.filter(|node| Some(*node) != self.runs.current.node) else { return };
-        self.runs.current.last_time = self.previous_time();
+        self.runs.current.last_time = self.previous_time;
         self.runs.switch_to(node, entry.line, entry.time());
         self.failures.complete(&self.runs.current, None);
+        self.end_setup();
+    }
+
+    /// Kafka is running, so its start script has got past whatever it complained about.
+    fn end_setup(&mut self) {
+        self.failures.forget(|message| message.shows_setup, &self.runs.current);
     }
 
     fn begin_run(&mut self, entry: &Entry, beginning: Beginning) {
-        self.runs.current.last_time = self.previous_time();
+        self.runs.current.last_time = self.previous_time;
         self.runs.begin(entry.line, entry.time(), beginning);
     }
 
     /// Begins a run whose first lines are not in the log.
     fn continue_in_new_run(&mut self, entry: &Entry) {
-        let node = self.runs.current.node;
+        let OpenRun { node, clock_step, .. } = self.runs.current;
         self.begin_run(entry, Beginning::Missing);
-        self.runs.current.node = node;
+        let run = &mut self.runs.current;
+        run.node = node;
+        run.clock_step = clock_step;
+        run.is_continuation = clock_step.is_some();
     }
 
     /// Whether an older file has begun, or the clock was set back.
@@ -209,73 +163,112 @@ impl Process {
         })
     }
 
-    fn follow_progress(&mut self, entry: &Entry) {
-        let text = &entry.text;
-        if text.starts_with("Registered") && text.contains(PROGRAM_LAUNCHED) {
-            return self.begin_run(entry, Beginning::Program);
-        }
+    fn follow(&mut self, step: Step, entry: &Entry) {
         let run = &mut self.runs.current;
-        if text.contains(SERVER_LAUNCHED) {
-            let is_new = run.phase == Phase::Running && !run.is_started();
-            if run.beginning == Beginning::Program && is_new {
-                run.beginning = Beginning::Server;
+        match step {
+            Step::ProgramLaunched => return self.begin_run(entry, Beginning::Program),
+            Step::ServerLaunched => {
+                let is_new = run.phase == Phase::Running && !run.is_started();
+                if run.beginning == Beginning::Program && is_new {
+                    run.beginning = Beginning::Server;
+                } else {
+                    self.begin_run(entry, Beginning::Server);
+                }
+                return self.end_setup();
+            }
+            Step::SetupFinished => return self.end_setup(),
+            // An excerpt may lack the launch, but a startup does not name the run that failed.
+            Step::Starting | Step::Started if run.phase == Phase::Failed && run.node.is_none() => {
+                self.begin_run(entry, Beginning::Missing);
+            }
+            _ => {}
+        }
+
+        self.switch_to(find_logging_node(&entry.text), entry);
+        if step.is_of_startup() && self.is_right_after_fatal_error(entry) {
+            if !self.has_outlived_fatal_error(step, entry) {
                 return;
             }
-            return self.begin_run(entry, Beginning::Server);
+            self.revive(entry.line);
         }
-
-        // An excerpt may lack the launch, but a startup does not name the run that failed before.
-        let is_startup = STARTING.iter().chain([&STARTED]).any(|words| text.contains(words));
-        if is_startup && run.phase == Phase::Failed && run.node.is_none() {
-            self.begin_run(entry, Beginning::Missing);
-        }
-
-        self.switch_to(find_logging_node(text), entry);
-        if text.contains(STARTED) {
+        if step == Step::Started {
             return self.mark_started(entry);
         }
-        if text.contains(SIGNALED) && self.runs.current.is_overlapping {
-            self.runs.current.last_time = self.runs.current.last_time.or(self.previous_time());
+        if step == Step::Signaled && self.runs.current.is_overlapping {
+            self.runs.current.last_time = self.runs.current.last_time.or(self.previous_time);
             self.runs.resume_overlapped();
         }
         if self.runs.current.phase == Phase::Running {
-            self.follow_running(entry);
+            self.follow_running(step, entry);
         }
     }
 
-    fn follow_running(&mut self, entry: &Entry) {
-        let text = &entry.text;
-        if text.contains(SIGNALED) {
-            self.runs.current.signal = Some((entry.line, self.time_of(entry)));
-        }
+    /// Whether the current run has failed, and the log would have shown another launch since.
+    fn is_right_after_fatal_error(&self, entry: &Entry) -> bool {
+        let run = &self.runs.current;
+        let silence = millis_between(self.previous_time, entry.time());
+        run.phase == Phase::Failed
+            && run.has_seen_launch()
+            && !run.is_started()
+            && run.launch.line.log == entry.line.log
+            && silence.is_some_and(|ms| ms.abs() <= MAX_MS_OF_SILENT_STARTUP)
+    }
 
+    /// Whether a step of a startup cannot be from the process that is dying.
+    fn has_outlived_fatal_error(&self, step: Step, entry: &Entry) -> bool {
+        let delay = millis_between(self.runs.current.fatal_time, entry.time());
+        let uncertainty = entry.time().map_or(0, |time| time.uncertainty_ms);
+        delay.is_some_and(|ms| ms > MAX_MS_TO_DIE + uncertainty)
+            || (step == Step::Started && self.runs.has_rival())
+    }
+
+    /// No process goes on after its fatal error, so there were two.
+    fn revive(&mut self, line: LogLine) {
+        let rival = self.runs.pass_failure_to_rival();
+        if !self.failures.pass_to_rival(&self.runs.current, rival) {
+            self.runs.current.outlived_other_process = Some(line);
+        }
+    }
+
+    fn follow_running(&mut self, step: Step, entry: &Entry) {
+        let time = self.time_of(entry);
         let run = &mut self.runs.current;
-        run.utc_start = run.utc_start.or_else(|| find_utc_start(text));
-        if text.contains(ELECTION)
-            && let Some(epoch) = find_epoch(text)
-        {
-            run.add_quorum_epoch(epoch);
+        match step {
+            Step::Starting => run.has_begun_startup = true,
+            Step::ClockRead(time) => run.utc_start = run.utc_start.or(Some(time)),
+            Step::CaughtUp(high_watermark) => {
+                run.high_watermark = run.high_watermark.or(high_watermark);
+                self.failures.forget(|message| message.kind == MessageKind::Waiting, run);
+                self.order_by_epochs();
+            }
+            Step::Registered(epoch) => {
+                self.failures.set_aside_retries(run);
+                run.broker_epoch = run.broker_epoch.or(epoch);
+                run.unreachable.clear();
+                self.order_by_epochs();
+            }
+            Step::ElectionBegun(epoch) => run.add_quorum_epoch(epoch),
+            Step::LeaderElected(epoch) => {
+                run.add_quorum_epoch(epoch);
+                self.failures.end_election(run);
+            }
+            Step::Recovering(count) => {
+                run.unrecovered_logs =
+                    Some(count.saturating_add(run.unrecovered_logs.unwrap_or(0)));
+            }
+            Step::Recovered => run.unrecovered_logs = None,
+            Step::Signaled => {
+                run.signal = Some((entry.line, time));
+                run.phase = Phase::Terminating;
+            }
+            Step::ShuttingDown => run.phase = Phase::Terminating,
+            _ => {}
         }
-        if STARTING.iter().any(|words| text.contains(words)) {
-            run.has_begun_startup = true;
-        } else if text.contains(CAUGHT_UP) {
-            self.failures.forget(|message| message.kind == MessageKind::Waiting, run);
-        } else if text.contains(LEADING) || (text.contains(ELECTION) && !text.contains(NO_LEADER)) {
-            self.failures.forget(|message| message.id == FAILED_ELECTIONS, run);
-        } else if text.contains(REGISTERED) {
-            self.failures.set_aside_retries(run);
-            run.broker_epoch = run.broker_epoch.or(find_epoch(text));
-            run.unreachable.clear();
-        } else if text.contains(SIGNALED) || text.contains(SHUTTING_DOWN) {
-            run.phase = Phase::Terminating;
-        } else if text.contains(RECOVERING) {
-            // Kafka logs this for each log directory.
-            let count = text.split(' ').find_map(|word| word.parse::<u64>().ok());
-            let sum = count.unwrap_or(0).saturating_add(run.unrecovered_logs.unwrap_or(0));
-            run.unrecovered_logs = Some(sum);
-        } else if text.contains(RECOVERED) {
-            run.unrecovered_logs = None;
-        }
+    }
+
+    fn order_by_epochs(&mut self) {
+        self.runs.order_by_epochs();
+        self.failures.complete(&self.runs.current, None);
     }
 
     fn mark_started(&mut self, entry: &Entry) {
@@ -290,39 +283,37 @@ impl Process {
         self.failures.forget(|message| RETRIED.contains(&message.kind), run);
     }
 
-    fn add_analyzed(&mut self, entry: &Entry, analysis: &Analysis, shared: &mut Shared) {
+    fn add_analyzed(&mut self, analysis: &Analysis<'_>, shared: &mut Shared) {
+        let entry = analysis.entry;
+
         // A launch with a bad config may log nothing before its error, and names no node.
         let run = &self.runs.current;
-        if analysis.precedes_startup && (run.phase != Phase::Running || run.node.is_some()) {
+        if analysis.precedes_startup() && (run.phase != Phase::Running || run.node.is_some()) {
             self.begin_run(entry, Beginning::Missing);
         }
         self.switch_to(analysis.node, entry);
 
-        let has_fatal_words = analysis.is_fatal && entry.level != Level::Info;
-        if analysis.found.is_none() && !entry.is_error() && !has_fatal_words {
+        if analysis.found.is_none() && !entry.is_error() && !analysis.is_fatal {
             return;
         }
         let time = self.time_of(entry);
-        if !entry.header.is_empty() && self.is_before_launch(time) {
+        if entry.level != Level::Absent && self.is_before_launch(time) {
             self.continue_in_new_run(entry);
         }
         if analysis.message().is_some_and(|it| it.shows_overlap) && self.runs.may_overlap() {
             self.runs.current.is_overlapping = true;
         }
-        if let Some(Target::Node(peer)) = analysis.target {
-            self.runs.current.add_unreachable(peer, time);
-        }
 
         let run = &self.runs.current;
-        if run.phase == Phase::Failed || !has_fatal_words {
-            return self.add_failure(entry, analysis, time, false, shared);
+        if run.phase == Phase::Failed || !analysis.is_fatal {
+            return self.add_failure(analysis, time, false, shared);
         }
 
         // A rolled log lacks the startup, so there the error has to tell.
-        let was_running = run.is_started() || (!run.has_seen_launch() && !analysis.ends_startup);
+        let was_running = run.is_started() || (!run.has_seen_launch() && !analysis.ends_startup());
         let stop = time.map(|time| time.wall);
         self.failures.set_aside_survived(run, analysis.message(), stop, was_running);
-        self.add_failure(entry, analysis, time, true, shared);
+        self.add_failure(analysis, time, true, shared);
 
         // A start that ends with a timeout has outlived the errors before it.
         let has_ambiguous_end = analysis.node.is_none() && self.runs.has_other_writer();
@@ -334,62 +325,69 @@ impl Process {
         run.phase = Phase::Failed;
         run.has_ambiguous_end = has_ambiguous_end;
         run.last_time = time;
+        run.fatal_time = time;
     }
 
     fn add_failure(
         &mut self,
-        entry: &Entry,
-        analysis: &Analysis,
+        analysis: &Analysis<'_>,
         time: Option<LogTime>,
         is_fatal: bool,
         shared: &mut Shared,
     ) {
-        let run = &self.runs.current;
         let message = analysis.message();
-        let Some(strength) = find_strength(entry, analysis.kind(), run, is_fatal) else { return };
-        let Some(text) = analysis.chain.first() else { return };
+        let to_look_up = message.filter(|message| !message.conditions.is_empty());
+        let mut target = None;
+        if shared.purpose == Purpose::Audit {
+            target = to_look_up.and_then(|message| Target::find(message, &analysis.chain));
+        }
+        if let Some(Target::Node(peer)) = target {
+            self.runs.current.add_unreachable(peer, time);
+        }
 
-        let Analysis { wording, object, .. } = *analysis;
-        let sighting = Sighting { message, text, wording, object, strength, time };
+        let run = &self.runs.current;
+        let Some(strength) = find_strength(analysis, run, is_fatal) else { return };
+        let sighting =
+            Sighting { message, form: analysis.form(), object: analysis.object(), strength, time };
         let secrets = shared.secrets;
-        let describe = || LoggedFailure {
-            process: self.index,
-            ..describe(entry.line, analysis, &sighting, run, secrets)
-        };
+        let describe =
+            || LoggedFailure { process: self.index, ..describe(analysis, &sighting, run, secrets) };
 
         // Such a message is normal until the other nodes answer.
         let is_starting = run.has_seen_launch() && !run.is_started();
-        if let Some(message) = message.filter(|message| !message.conditions.is_empty())
+        if shared.purpose == Purpose::Audit
+            && let Some(message) = to_look_up
             && !(is_starting && RETRIED.contains(&message.kind))
         {
-            let target = analysis.target.clone();
             let key = SeriesKey { process: self.index, message: message.id, target };
-            shared.occurrences.add(key, entry.line, time, describe);
+            shared.occurrences.add(key, analysis.entry.line, time, describe);
         }
         self.failures.add(&sighting, run, describe);
     }
 
+    /// The entry that reports a signal, if that is how the last run ended.
+    pub(super) fn final_signal(&self) -> Option<LogLine> {
+        self.runs.current.signal.map(|(line, _)| line)
+    }
+
     pub(super) fn finish(mut self) -> (Vec<LoggedFailure>, Vec<NodeRun>) {
-        self.runs.current.last_time = self.previous_time();
+        self.runs.current.last_time = self.previous_time;
         self.failures.finish(&self.runs, self.index)
     }
 }
 
-/// The number in `with broker epoch 13` or `In the new epoch 7,`.
-fn find_epoch(text: &str) -> Option<i64> {
-    let (_, rest) = text.split_once(" epoch ")?;
-    rest.split([' ', ',']).next()?.parse().ok()
+fn millis_between(earlier: Option<LogTime>, later: Option<LogTime>) -> Option<i64> {
+    Some(later?.wall.millis_since(earlier?.wall))
 }
 
 /// `None` for an entry that is not worth reporting.
-fn find_strength(
-    entry: &Entry,
-    kind: Option<MessageKind>,
-    run: &OpenRun,
-    is_fatal: bool,
-) -> Option<Strength> {
+fn find_strength(analysis: &Analysis<'_>, run: &OpenRun, is_fatal: bool) -> Option<Strength> {
     use MessageKind::{General, Harmless, Notice, Peer, Waiting, Wrapper};
-    match kind {
+    let entry = analysis.entry;
+    if analysis.chain.is_empty() {
+        return None;
+    }
+    match analysis.kind() {
         None if is_fatal => Some(Strength::Known(General)),
         None if entry.is_error() => Some(Strength::UnknownError),
         None => None,
@@ -406,14 +404,13 @@ fn find_strength(
 }
 
 fn describe(
-    line: LogLine,
-    analysis: &Analysis,
-    sighting: &Sighting<'_>,
+    analysis: &Analysis<'_>,
+    sighting: &Sighting,
     run: &OpenRun,
     secrets: Secrets,
 ) -> LoggedFailure {
     use MessageKind::{Failure, General, Peer};
-    let Sighting { message, text, strength, time, .. } = *sighting;
+    let Sighting { message, strength, time, .. } = *sighting;
     let quote = Quote::new(analysis, secrets);
 
     // An excerpt lacks the first lines of its run, so there the message has to tell.
@@ -429,12 +426,14 @@ fn describe(
         text: quote.text,
         context: quote.context,
         subjects: quote.subjects,
-        full_text: FullText(shorten(text)),
-        is_text_hidden: message.is_none() && secrets == Secrets::Masked,
+        full_text: FullText(analysis.chain.first().map(|text| shorten(text)).unwrap_or_default()),
+        is_text_hidden: quote.is_cause_hidden,
         logged_by: run.node,
         timing: if is_aftermath { Timing::Earlier } else { Timing::Latest },
+        first_time: time,
         last_time: time,
+        clock_step: run.clock_step,
         is_of_startup: is_starting && !has_cause_in_history,
-        ..LoggedFailure::new(message, line, strength)
+        ..LoggedFailure::new(message, analysis.entry.line, strength)
     }
 }

@@ -2,18 +2,21 @@
 //!
 //! Kafka repeats whatever it was given, so any word of an entry may be a secret. A quote therefore
 //! keeps only what is known to be harmless: the class of an exception, the words that the catalog
-//! has for the message, and the fields that name a node, a partition, a path or a config.
+//! has for the message, the operating system's own error, and the fields that name a node, a
+//! partition, a path or a config.
 
 use super::analysis::Analysis;
-use super::compile;
-use super::entry::{EXCEPTION_CLASS, head};
 use super::subjects::Subjects;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::definition;
 use crate::kafka::secrets::{REDACTED, is_secret_config, is_secret_property};
 use crate::query::tree::Secrets;
-use crate::server_log::catalog::{CATALOG, KnownMessage};
+use crate::server_log::catalog::{CATALOG, KnownMessage, MessageKind};
+use crate::server_log::compile;
+use crate::server_log::layout::{EXCEPTION_CLASS, head};
+use itertools::Itertools as _;
 use regex::Regex;
+use std::borrow::Cow;
 use std::ops::Range;
 use std::sync::LazyLock;
 
@@ -56,15 +59,24 @@ static REASON: LazyLock<Regex> = LazyLock::new(|| {
     compile(&format!(": (?:{})$", reasons.join("|")))
 });
 
+/// The C library's text for an error number, as Java repeats it.
+static SYSTEM_ERROR: LazyLock<Regex> = LazyLock::new(|| {
+    let lines = include_str!("../catalog/system-errors.txt").lines();
+    let texts = lines.filter(|line| !line.starts_with('#')).map(regex::escape).join("|");
+    compile(&format!(r": (?:{texts})\.?$| \((?:{texts})\)"))
+});
+
 /// The texts of a failure, as they may be shown.
 pub(super) struct Quote {
     pub text: String,
     pub context: Option<String>,
     pub subjects: Subjects,
+    /// Whether it lacks the words that say what the cause is.
+    pub is_cause_hidden: bool,
 }
 
 impl Quote {
-    pub(super) fn new(analysis: &Analysis, secrets: Secrets) -> Self {
+    pub(super) fn new(analysis: &Analysis<'_>, secrets: Secrets) -> Self {
         let message = analysis.message();
         let chain = &analysis.chain;
 
@@ -73,9 +85,9 @@ impl Quote {
             Some(found) if found.depth > 0 => chain.get(found.depth),
             _ => chain.iter().skip(1).next_back(),
         };
-        let outer = outer.map(String::as_str);
+        let outer = outer.map(|text| &**text);
 
-        let masked = Vec::from_iter(chain.iter().map(|text| mask_invalid_value(text)));
+        let masked = Vec::from_iter(chain.iter().map(|text| Cow::from(mask_invalid_value(text))));
         let mut subjects = Subjects::find(message, &masked);
 
         // Where a message is unknown or rejects a setting, a path may be any value with a slash.
@@ -88,24 +100,33 @@ impl Quote {
 
         if secrets == Secrets::Revealed {
             let text = chain.first().map(|text| shorten(text)).unwrap_or_default();
-            return Self { text, context: outer.map(shorten), subjects };
+            return Self { text, context: outer.map(shorten), subjects, is_cause_hidden: false };
         }
 
-        let innermost = masked.first().map_or("", String::as_str);
+        let innermost = masked.first().map_or("", |text| text);
         let context = outer.and_then(|outer| {
             let outer = mask_invalid_value(outer);
             let known = CATALOG.find_wording(&outer)?;
             Some(quote_known(known, &outer, &subjects))
         });
-        let text = match message {
+        let wording = match message {
             Some(message) if message.find_own_words(innermost).is_empty() => {
-                let known = CATALOG.find_wording(innermost).unwrap_or(message);
-                quote_known(known, innermost, &subjects)
+                CATALOG.find_wording(innermost)
             }
-            Some(message) => quote_known(message, innermost, &subjects),
-            None => quote_unknown(innermost, analysis.logger.as_deref()),
+            _ => message,
         };
-        Self { text, context, subjects }
+        let text = match wording.or(message) {
+            Some(known) => quote_known(known, innermost, &subjects),
+            None => quote_unknown(innermost, analysis.entry.logger()),
+        };
+
+        // A general message says what failed, and leaves the reason to the rest of its text.
+        let is_reason_known = wording.is_some_and(|it| it.kind != MessageKind::General)
+            || SYSTEM_ERROR.is_match(innermost);
+        let is_cause_hidden = message.is_none()
+            || text.contains(REDACTED)
+            || (!is_reason_known && text.ends_with(OMISSION));
+        Self { text, context, subjects, is_cause_hidden }
     }
 }
 
@@ -150,6 +171,7 @@ fn mask_invalid_value(text: &str) -> String {
 fn quote_unknown(text: &str, logger: Option<&str>) -> String {
     let class = CLASS.find(text).map(|class| class.as_str().trim_end_matches(':'));
     let mut quote = class.unwrap_or("an error without an exception").to_owned();
+    quote.extend(SYSTEM_ERROR.find(text).map(|error| error.as_str()));
     if let Some(logger) = logger {
         quote += &format!(", logged by {logger}");
     }
@@ -167,6 +189,7 @@ fn quote_known(message: &KnownMessage, text: &str, subjects: &Subjects) -> Strin
     if !message.may_quote_setting() {
         kept.extend(FIELD.find_iter(text).map(|field| field.range()));
     }
+    kept.extend(SYSTEM_ERROR.find(text).map(|error| error.range()));
     for name in subjects.names() {
         let ranges = text.match_indices(&name).map(|(start, _)| start..start + name.len());
         kept.extend(ranges.filter(|range| is_whole_word(text, range)));

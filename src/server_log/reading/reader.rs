@@ -1,23 +1,34 @@
 //! Splits logs into lines, and sorts these by the stream that they came from.
 
 use super::failures::Rank;
-use super::prefix::Payload;
 use super::process::{Process, Shared};
-use super::{LogLine, ServerLog, compile, entry, prefix, subjects};
+use super::{LogLine, ServerLog, subjects};
 use crate::base::ids::NodeId;
 use crate::query::tree::Secrets;
+use crate::server_log::compile;
+use crate::server_log::layout::{self, Joiner, MAX_LINE_BYTES, Payload};
 use regex::Regex;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::io::{self, BufRead, Read as _};
 use std::sync::LazyLock;
 
-/// The rest of a longer line is skipped.
-const MAX_LINE_BYTES: usize = 128 << 10;
 /// The lines of further containers are read as those of one.
 const MAX_PROCESSES: usize = 200;
 /// How much of a log is searched for the ID of its node. A start prints all configs before that.
 const HEAD_BYTES: u64 = 256 << 10;
+const REVERSED: &str = "its newest entry comes first; export it with the oldest first (journalctl \
+    without -r), or reverse its lines with `tac`";
+
+/// What a log is read for.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    /// Only its failures and runs are shown.
+    Explain,
+    /// The subject and the time of each entry are also looked up in the history of a cluster.
+    #[default]
+    Audit,
+}
 
 /// Who wrote a log. The logs of one node continue each other, but the start of another node must
 /// not end its failure.
@@ -28,33 +39,45 @@ enum Writer {
     Unnamed(Option<usize>),
 }
 
-/// The streams of one writer.
-struct Processes {
-    /// That of the lines without a prefix, which most logs consist of.
-    bare: Process,
-    by_prefix: BTreeMap<String, Process>,
+/// The lines of a file, a container or a unit.
+struct Stream {
+    joiner: Joiner,
+    process: Process,
 }
 
-impl Processes {
+impl Stream {
+    fn new(index: usize, is_of_container: bool) -> Self {
+        Self { joiner: Joiner::default(), process: Process::new(index, is_of_container) }
+    }
+}
+
+/// The streams of one writer.
+struct Streams {
+    /// That of the lines without a prefix, which most logs consist of.
+    bare: Stream,
+    by_prefix: BTreeMap<String, Stream>,
+}
+
+impl Streams {
     fn new(log: Option<usize>) -> Self {
-        Self { bare: Process::new(first_index(log), false), by_prefix: BTreeMap::new() }
+        Self { bare: Stream::new(first_index(log), false), by_prefix: BTreeMap::new() }
     }
 
-    fn find(&mut self, payload: &Payload<'_>, log: Option<usize>) -> &mut Process {
+    fn find(&mut self, payload: &Payload<'_>, log: Option<usize>) -> &mut Stream {
         let source = &payload.source;
         let count = self.by_prefix.len();
         if source.is_empty() || (count == MAX_PROCESSES && !self.by_prefix.contains_key(source)) {
             return &mut self.bare;
         }
-        let new = || Process::new(first_index(log) + count + 1, payload.is_of_container);
+        let new = || Stream::new(first_index(log) + count + 1, payload.is_of_container);
         self.by_prefix.entry(source.clone()).or_insert_with(new)
     }
 
-    fn all(&mut self) -> impl Iterator<Item = &mut Process> {
+    fn all(&mut self) -> impl Iterator<Item = &mut Stream> {
         std::iter::once(&mut self.bare).chain(self.by_prefix.values_mut())
     }
 
-    fn into_all(self) -> impl Iterator<Item = Process> {
+    fn into_all(self) -> impl Iterator<Item = Stream> {
         std::iter::once(self.bare).chain(self.by_prefix.into_values())
     }
 
@@ -62,7 +85,7 @@ impl Processes {
     fn find_last_logger(&self, host: &str) -> Option<String> {
         let all = self.by_prefix.iter();
         let on_host = all.filter(|(source, _)| source.split(' ').next() == Some(host));
-        let loggers = on_host.filter_map(|(source, it)| Some((it.last_entry_line?, source)));
+        let loggers = on_host.filter_map(|(source, it)| Some((it.joiner.last_entry_line?, source)));
         loggers.max().map(|(_, source)| source.clone())
     }
 }
@@ -75,25 +98,26 @@ fn first_index(log: Option<usize>) -> usize {
 /// Reads several logs into one [`ServerLog`].
 #[derive(Default)]
 pub(crate) struct ServerLogReader {
-    processes: BTreeMap<Writer, Processes>,
+    streams: BTreeMap<Writer, Streams>,
     user: Option<(u32, u32)>,
     shared: Shared,
 }
 
 impl ServerLogReader {
-    pub(crate) fn new(secrets: Secrets) -> Self {
-        Self { shared: Shared { secrets, ..Shared::default() }, ..Self::default() }
+    pub(crate) fn new(secrets: Secrets, purpose: Purpose) -> Self {
+        Self { shared: Shared { secrets, purpose, ..Shared::default() }, ..Self::default() }
     }
 
     /// Reads any bytes to their end. `start` is line 0 of their log. Returns whether any of their
-    /// lines has a level such as INFO.
+    /// lines has a level such as INFO, and fails if their newest entry comes first.
     pub(crate) fn add(&mut self, mut input: impl BufRead, start: LogLine) -> io::Result<bool> {
         let log = start.log;
         let mut head = Vec::new();
         input.by_ref().take(HEAD_BYTES).read_to_end(&mut head)?;
         let node = subjects::find_logging_node(&decode(&head));
         let writer = node.map_or(Writer::Unnamed(log), Writer::Node);
-        let processes = self.processes.entry(writer).or_insert_with(|| Processes::new(log));
+        let streams = self.streams.entry(writer).or_insert_with(|| Streams::new(log));
+        let shared = &mut self.shared;
 
         // Beside line feeds, a carriage return is only that of a progress bar.
         let line_break =
@@ -101,25 +125,23 @@ impl ServerLogReader {
         let mut position = start;
         for_each_line(head.as_slice().chain(input), line_break, |line| {
             position.number += 1;
-            if prefix::is_bare(line) {
-                let mut rest = line;
-                if let Some((torn, error)) = entry::split_joined_error(line) {
-                    processes.bare.add_line(position, torn, None, &mut self.shared);
-                    rest = error;
-                }
-                processes.bare.add_line(position, rest, None, &mut self.shared);
+            if layout::is_bare(line) {
+                let Stream { joiner, process } = &mut streams.bare;
+                joiner.add_bare(position, line, &mut |entry| process.add(entry, shared));
             } else {
                 self.user = find_user(line).or(self.user);
-                add_wrapped_line(processes, &mut self.shared, position, line);
+                add_wrapped_line(streams, shared, position, line);
             }
         })?;
 
-        for process in processes.all() {
-            let unfinished = std::mem::take(&mut process.partial_line);
-            process.add_line(position, &unfinished, None, &mut self.shared);
-            process.close_entry(&mut self.shared);
+        let mut has_entries = false;
+        for Stream { joiner, process } in streams.all() {
+            if joiner.close(position, &mut |entry| process.add(entry, shared)) {
+                return Err(io::Error::other(REVERSED));
+            }
+            has_entries |= joiner.last_entry_line.is_some_and(|line| line.log == log);
         }
-        Ok(processes.all().any(|it| it.last_entry_line.is_some_and(|line| line.log == log)))
+        Ok(has_entries)
     }
 
     pub(crate) fn finish(self) -> ServerLog {
@@ -130,11 +152,14 @@ impl ServerLogReader {
             errors: first_error.map(|line| (line, error_count)),
             has_log_entries: false,
             user: self.user,
+            final_signal: None,
             occurrences,
             anchors: BTreeMap::new(),
         };
-        for mut process in self.processes.into_values().flat_map(Processes::into_all) {
-            log.has_log_entries |= process.last_entry_line.is_some();
+        for stream in self.streams.into_values().flat_map(Streams::into_all) {
+            let Stream { joiner, mut process } = stream;
+            log.has_log_entries |= joiner.last_entry_line.is_some();
+            log.final_signal = log.final_signal.or(process.final_signal());
             log.anchors.insert(process.index, std::mem::take(&mut process.anchors));
             let (failures, runs) = process.finish();
             log.failures.extend(failures);
@@ -167,7 +192,11 @@ fn for_each_line(
         for end in memchr::memchr_iter(line_break, text.as_bytes()) {
             let line = &text[start..end];
             let line = line.trim_start_matches(['\0', '\u{feff}']).trim_end_matches('\r');
-            add(if line.len() > MAX_LINE_BYTES { entry::head(line, MAX_LINE_BYTES) } else { line });
+            add(if line.len() > MAX_LINE_BYTES {
+                layout::head(line, MAX_LINE_BYTES)
+            } else {
+                line
+            });
             start = end + 1;
         }
     };
@@ -213,27 +242,20 @@ fn find_user(line: &str) -> Option<(u32, u32)> {
     Some((found[1].parse().ok()?, found[2].parse().ok()?))
 }
 
-fn add_wrapped_line(processes: &mut Processes, shared: &mut Shared, number: LogLine, line: &str) {
-    let mut payload = prefix::unwrap_line(line, |source| processes.by_prefix.contains_key(source));
+fn add_wrapped_line(streams: &mut Streams, shared: &mut Shared, number: LogLine, line: &str) {
+    let mut payload = layout::unwrap_line(line, |source| streams.by_prefix.contains_key(source));
 
     // These two write about all programs of a host. Kafka's death belongs to Kafka's own log, where
     // a later start can end it.
     if let Some((host, "systemd" | "kernel")) = payload.source.split_once(' ') {
-        if !entry::reports_death(&payload.text) {
+        if !layout::reports_death(&payload.text) {
             return;
         }
-        if let Some(source) = processes.find_last_logger(host) {
+        if let Some(source) = streams.find_last_logger(host) {
             payload.source = source;
         }
     }
 
-    let process = processes.find(&payload, number.log);
-    if process.partial_line.len() < MAX_LINE_BYTES {
-        process.partial_line.push_str(&payload.text);
-    }
-    if !payload.is_partial {
-        for line in std::mem::take(&mut process.partial_line).lines() {
-            process.add_line(number, line, payload.time, shared);
-        }
-    }
+    let Stream { joiner, process } = streams.find(&payload, number.log);
+    joiner.add(number, &payload, &mut |entry| process.add(entry, shared));
 }

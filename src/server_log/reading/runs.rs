@@ -1,9 +1,9 @@
 //! The runs of the nodes in a log, and how each of them ended.
 
-use super::LogLine;
-use super::clock::{HOUR_MS, LogTime, is_before};
+use super::{ClockStep, LogLine};
 use crate::base::ids::{NodeId, Timestamp};
 use crate::base::text::{Rfc3339, counted, named};
+use crate::server_log::layout::{HOUR_MS, LogTime, is_before};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -103,17 +103,24 @@ pub(super) struct Launch {
     pub number: u64,
     pub time: Option<LogTime>,
     pub line: LogLine,
+    /// The run that it follows according to their epochs, whatever the clock says.
+    proven_predecessor: Option<u64>,
 }
 
 impl Launch {
+    pub(super) fn is_proven_after(self, earlier: Self) -> bool {
+        self.line.log == earlier.line.log && self.proven_predecessor >= Some(earlier.number)
+    }
+
     /// Within one log, the position and the clock have to agree. A clock can be set back, and
-    /// `cat server.log*` puts the newest file first, and nothing tells these apart.
+    /// `cat server.log*` puts the newest file first, and nothing tells these apart but
+    /// the epochs.
     pub(super) fn is_surely_after(self, earlier: Self) -> bool {
         if self.line.is_rotated_before(earlier.line) {
             return false;
         }
         if self.number > earlier.number {
-            return !is_before(self.time, earlier.time);
+            return self.is_proven_after(earlier) || !is_before(self.time, earlier.time);
         }
         // Several logs may be passed in any order.
         self.line.log != earlier.line.log && is_before(earlier.time, self.time)
@@ -167,7 +174,17 @@ pub(super) struct OpenRun {
     pub utc_start: Option<Timestamp>,
     /// The first and the highest quorum epoch that its controller has logged.
     pub quorum_epochs: Option<(i64, i64)>,
+    /// The high watermark of the metadata log when it had caught up.
+    pub high_watermark: Option<i64>,
     pub last_time: Option<LogTime>,
+    /// Where its times last went backward.
+    pub clock_step: Option<ClockStep>,
+    /// Whether it began only because they did, so that it may be the rest of the run before it.
+    pub is_continuation: bool,
+    /// When it logged its fatal error.
+    pub fatal_time: Option<LogTime>,
+    /// Where it went on with its startup after another process of its node had died.
+    pub outlived_other_process: Option<LogLine>,
     /// The entry that reports a signal.
     pub signal: Option<(LogLine, Option<LogTime>)>,
     pub unrecovered_logs: Option<u64>,
@@ -210,7 +227,8 @@ impl OpenRun {
         }
     }
 
-    pub(super) fn add_quorum_epoch(&mut self, epoch: i64) {
+    pub(super) fn add_quorum_epoch(&mut self, epoch: Option<i64>) {
+        let Some(epoch) = epoch else { return };
         let (first, highest) = self.quorum_epochs.unwrap_or((epoch, epoch));
         self.quorum_epochs = Some((first, highest.max(epoch)));
     }
@@ -221,6 +239,11 @@ impl OpenRun {
         let quorum = self.quorum_epochs.zip(other.quorum_epochs);
         broker.is_some_and(|(epoch, other)| epoch < other)
             || quorum.is_some_and(|((_, highest), (first, _))| highest < first)
+    }
+
+    fn is_newer_than(&self, other: &Self) -> bool {
+        let high_watermarks = self.high_watermark.zip(other.high_watermark);
+        other.has_lower_epoch_than(self) || high_watermarks.is_some_and(|(own, other)| own > other)
     }
 
     pub(super) fn add_unreachable(&mut self, peer: NodeId, time: Option<LogTime>) {
@@ -284,7 +307,7 @@ impl Runs {
         };
         self.count += 1;
         self.replace_current(OpenRun {
-            launch: Launch { order, number: self.count, time, line },
+            launch: Launch { order, number: self.count, time, line, proven_predecessor: None },
             line: Some(line),
             beginning,
             follows_stop,
@@ -323,6 +346,49 @@ impl Runs {
             }
         }
         self.current.node = Some(node);
+    }
+
+    /// Puts the current run after the latest one of its node whose epochs are lower.
+    pub(super) fn order_by_epochs(&mut self) {
+        let run = &self.current;
+        let earlier = self.others.iter().rev().find(|other| {
+            other.node == run.node
+                && other.launch.line.log == run.launch.line.log
+                && other.launch.number < run.launch.number
+                && run.is_newer_than(other)
+        });
+        let Some(earlier) = earlier.map(|run| run.launch) else { return };
+        let launch = &mut self.current.launch;
+        launch.proven_predecessor = Some(earlier.number);
+        launch.order = launch.order.max(earlier.order);
+    }
+
+    /// The last run before the current one that may be of its node, if it has shown no end.
+    fn find_rival(&self) -> Option<usize> {
+        let index = self.others.iter().rposition(|run| match run.node {
+            Some(_) => run.node == self.current.node,
+            None => run.beginning == Beginning::Server,
+        })?;
+        (self.others[index].phase != Phase::Failed).then_some(index)
+    }
+
+    pub(super) fn has_rival(&self) -> bool {
+        self.find_rival().is_some()
+    }
+
+    /// The current run goes on, so its fatal error was that of another process of its node. Returns
+    /// the launch of that process, if the log has it.
+    pub(super) fn pass_failure_to_rival(&mut self) -> Option<Launch> {
+        let rival = self.find_rival();
+        let run = &mut self.current;
+        run.phase = Phase::Running;
+        run.is_overlapping = false;
+
+        let rival = &mut self.others[rival?];
+        rival.node = run.node;
+        rival.phase = Phase::Failed;
+        rival.last_time = run.fatal_time;
+        Some(rival.launch)
     }
 
     fn all(&self) -> impl Iterator<Item = &OpenRun> + Clone {
@@ -398,10 +464,29 @@ impl Runs {
         self.started().filter(move |run| run.node.or(only_node) == node)
     }
 
+    /// The run of which this one is the rest. A process does not end without a sign, and no other
+    /// begins without a launch.
+    fn find_interrupted(&self, run: &OpenRun) -> Option<&OpenRun> {
+        if !run.is_continuation || run.is_started() {
+            return None;
+        }
+        self.all().find(|other| {
+            other.launch.number + 1 == run.launch.number
+                && other.phase == Phase::Running
+                && other.is_started()
+        })
+    }
+
+    fn find_continuation<'a>(&'a self, run: &'a OpenRun) -> &'a OpenRun {
+        let mut next = self.all().filter(|other| other.launch.number == run.launch.number + 1);
+        next.find(|other| self.find_interrupted(other).is_some()).unwrap_or(run)
+    }
+
     /// The runs of servers, oldest first, each with how it ended.
     pub(super) fn close(&self) -> Vec<(&OpenRun, NodeRun)> {
         let only_node = self.only_node();
         let mut open = Vec::from_iter(self.all().filter(|run| run.is_of_server()));
+        open.retain(|run| self.find_interrupted(run).is_none());
         open.sort_by_key(|run| run.launch);
 
         let mut closed = Vec::new();
@@ -414,12 +499,13 @@ impl Runs {
             let has_successor = open[index + 1..].iter().any(|later| {
                 later.node.or(only_node) == node && later.has_seen_launch() && !later.is_overlapping
             });
+            let rest = self.find_continuation(run);
             let summary = NodeRun {
                 node,
                 line,
                 first_time: run.launch.time.map(|time| time.wall),
-                last_time: run.last_time.map(|time| time.wall),
-                ending: run.ending(has_successor),
+                last_time: rest.last_time.map(|time| time.wall),
+                ending: rest.ending(has_successor),
                 unrecovered_logs: run.unrecovered_logs,
             };
             closed.push((run, summary));

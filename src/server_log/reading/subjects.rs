@@ -1,10 +1,10 @@
 //! The nodes, files and objects that a message names.
 
-use super::compile;
-use super::entry::head;
 use super::quote::MAX_QUOTE_BYTES;
 use crate::base::ids::{NodeId, Offset};
 use crate::server_log::catalog::{Condition, KnownMessage};
+use crate::server_log::compile;
+use crate::server_log::layout::{Chain, head};
 use regex::Regex;
 use serde::Serialize;
 use std::sync::LazyLock;
@@ -23,7 +23,7 @@ pub struct Subjects {
     pub partition: Option<i32>,
     /// An offset in that partition, or else in the metadata log.
     pub offset: Option<Offset>,
-    /// The key of a config.
+    /// The key of a config, or the variable of a container that stands for one.
     pub config: Option<String>,
     /// The value that this config must have, or the cluster ID that was expected.
     pub required: Option<String>,
@@ -66,6 +66,7 @@ struct Patterns {
     request: Regex,
     partition_by_id: Regex,
     node: Regex,
+    node_with_address: Regex,
     path: Regex,
     partition: Regex,
     topic: Regex,
@@ -102,9 +103,10 @@ static PATTERNS: LazyLock<Patterns> = LazyLock::new(|| {
         request: compile(request),
         partition_by_id: compile(r"topicId ([\w-]{22}), partition (\d+)"),
         // Kafka 4.4 writes the connection to a group's coordinator as `node +1`.
-        node: compile(r"(?i)\b(?:broker|controller|node|voter)(?: id| with id)? \+?(\d+)\b"),
+        node: compile(r"(?i)\b(?:broker|controller|node|voter)(?: id| with id)? \+?\d+\b"),
+        node_with_address: compile(r"connecting to node [!-~]+ \(id: -?\d+"),
         path: compile(&paths.join("|")),
-        partition: compile(&format!(r"(?:{before_partition})([\w.-]+-\d+)\b")),
+        partition: compile(&format!(r"(?:{before_partition})[\w.-]+-\d+\b")),
         topic: compile(&topics.join("|")),
         offset: compile(r"(?:at|from|start|for|to) offset (\d+)"),
         config: compile(
@@ -115,7 +117,7 @@ static PATTERNS: LazyLock<Patterns> = LazyLock::new(|| {
 
 impl Subjects {
     /// `chain` has the innermost cause first.
-    pub(super) fn find(message: Option<&KnownMessage>, chain: &[String]) -> Self {
+    pub(super) fn find(message: Option<&KnownMessage>, chain: &Chain<'_>) -> Self {
         let mut subjects = Self::find_by_usual_wording(chain);
         for pattern in message.iter().flat_map(|message| &message.names) {
             if let Some(found) = first_match(pattern, chain) {
@@ -134,7 +136,7 @@ impl Subjects {
         if let Some(partition) = part("partition") {
             self.partition = partition.parse().ok();
         }
-        if let Some(config) = part("config") {
+        if let Some(config) = part("config").or(part("variable")) {
             self.config = Some(config.to_owned());
         }
         if let Some(required) = part("required") {
@@ -173,7 +175,7 @@ impl Subjects {
     }
 
     /// Most messages name their objects in one of a few ways.
-    fn find_by_usual_wording(chain: &[String]) -> Self {
+    fn find_by_usual_wording(chain: &Chain<'_>) -> Self {
         let path = first_capture(&PATTERNS.path, chain).map(|path| path.trim_end_matches('.'));
         let partition = find_partition(chain).or_else(|| split_partition(partition_dir(path?)?));
         let topic = match partition {
@@ -196,7 +198,7 @@ impl Subjects {
 impl Target {
     /// `chain` has the innermost cause first. This runs for every entry of the message, so it looks
     /// only for what its conditions are about.
-    pub(super) fn find(message: &KnownMessage, chain: &[String]) -> Option<Self> {
+    pub(super) fn find(message: &KnownMessage, chain: &Chain<'_>) -> Option<Self> {
         if message.conditions.contains(&Condition::NodeDown) {
             return find_node(chain).map(Self::Node);
         }
@@ -221,9 +223,12 @@ impl Target {
     }
 }
 
-fn find_node(chain: &[String]) -> Option<NodeId> {
+fn find_node(chain: &Chain<'_>) -> Option<NodeId> {
     const MAX_COORDINATOR_ID: i32 = 1_000_000;
-    let id: i32 = first_number(&PATTERNS.node, chain)?;
+    let id = last_word(&PATTERNS.node_with_address, chain)
+        .or_else(|| last_word(&PATTERNS.node, chain))?;
+    // A bootstrap server has a negative ID.
+    let id = id.parse::<i32>().ok().filter(|id| *id >= 0)?;
 
     // Kafka: AbstractCoordinator used to count down from the highest ID for its own connection.
     let from_highest = i32::MAX - id;
@@ -231,23 +236,43 @@ fn find_node(chain: &[String]) -> Option<NodeId> {
 }
 
 /// The name or the ID of a topic, and the number of a partition.
-fn find_partition(chain: &[String]) -> Option<(&str, i32)> {
+fn find_partition<'a>(chain: &'a Chain<'_>) -> Option<(&'a str, i32)> {
     if let Some(found) = first_match(&PATTERNS.partition_by_id, chain) {
         let (_, [topic, index]) = found.extract();
         return Some((topic, index.parse().ok()?));
     }
-    split_partition(first_capture(&PATTERNS.partition, chain)?)
+    split_partition(last_word(&PATTERNS.partition, chain)?)
 }
 
-fn first_match<'a>(pattern: &Regex, chain: &'a [String]) -> Option<regex::Captures<'a>> {
+/// The topic and the partition that a message is about.
+pub(super) fn find_object(
+    message: &KnownMessage,
+    chain: &Chain<'_>,
+) -> (Option<String>, Option<i32>) {
+    if !message.names_topic()
+        && let Some((topic, index)) = find_partition(chain)
+    {
+        return (Some(topic.to_owned()), Some(index));
+    }
+    let subjects = Subjects::find(Some(message), chain);
+    (subjects.topic, subjects.partition)
+}
+
+/// The end of the first match. This is several times as fast as a group.
+fn last_word<'a>(pattern: &Regex, chain: &'a Chain<'_>) -> Option<&'a str> {
+    let found = chain.iter().find_map(|text| pattern.find(head(text, MAX_QUOTE_BYTES)))?;
+    found.as_str().rsplit([' ', '=']).next()
+}
+
+fn first_match<'a>(pattern: &Regex, chain: &'a Chain<'_>) -> Option<regex::Captures<'a>> {
     chain.iter().find_map(|text| pattern.captures(head(text, MAX_QUOTE_BYTES)))
 }
 
-fn first_capture<'a>(pattern: &Regex, chain: &'a [String]) -> Option<&'a str> {
+fn first_capture<'a>(pattern: &Regex, chain: &'a Chain<'_>) -> Option<&'a str> {
     Some(first_match(pattern, chain)?.iter().skip(1).flatten().next()?.as_str())
 }
 
-fn first_number<T: std::str::FromStr>(pattern: &Regex, chain: &[String]) -> Option<T> {
+fn first_number<T: std::str::FromStr>(pattern: &Regex, chain: &Chain<'_>) -> Option<T> {
     first_capture(pattern, chain)?.parse().ok()
 }
 

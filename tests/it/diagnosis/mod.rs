@@ -28,7 +28,9 @@ mod separate_causes;
 #[cfg(feature = "cli")]
 pub(crate) mod server_log;
 #[cfg(feature = "cli")]
+mod server_log_causes;
 mod server_log_endings;
+mod server_log_layouts;
 mod server_log_runs;
 #[cfg(feature = "cli")]
 mod shared_causes;

@@ -2,7 +2,7 @@
 
 use crate::cli::generated_docs::check_generated;
 use crate::cli::{arg, kraftlens};
-use crate::support::{project, sweep};
+use crate::support::project;
 use kraftlens::internal::base::ids::{NodeId, Offset};
 use kraftlens::internal::server_log::{
     LogLine, LoggedFailure, MessageKind, ServerLog, Timing, known_messages,
@@ -13,7 +13,7 @@ use std::fmt::Write as _;
 use std::fs;
 
 /// The ID of the message for the fault that was put in, and Kafka's output.
-fn recordings() -> Vec<(String, String)> {
+pub(super) fn recordings() -> Vec<(String, String)> {
     let mut all = Vec::new();
     for group in ["settings", "disks", "requests", "cluster"] {
         let text =
@@ -116,7 +116,7 @@ fn most_messages_were_seen_in_a_run_and_the_others_are_listed() {
     for file in ["tests/data/cases/starts.jsonl", "tests/data/cases/damaged.jsonl"] {
         texts.extend(json_rows(file).iter().filter_map(exception_line));
     }
-    for archive in ["whole-logs", "reports", "runs"] {
+    for archive in ["whole-logs", "reports", "runs", "circumstances"] {
         texts.extend(logs_in(&format!("tests/data/messages/{archive}.tar.zst")));
     }
     let seen: BTreeSet<&str> = texts.iter().flat_map(|text| read(text)).map(|f| id(&f)).collect();
@@ -159,44 +159,6 @@ fn each_message_is_complete_and_no_other_hides_it() {
         }
     }
     assert!(hidden.is_empty(), "{hidden:#?}");
-}
-
-const TIME: &str = "2026-01-01T00:00:00.123456789Z";
-const TRANSPORTS: &[fn(&str) -> String] = &[
-    |line| format!("{line}\r"),
-    |line| line.replace("ERROR", "\x1b[01;31m\x1b[KERROR\x1b[m\x1b[K"),
-    |line| format!("kafka-1  | {line}"),
-    |line| format!("\x1b[36mkafka_1  |\x1b[0m {TIME} {line}"),
-    |line| format!("2026-01-01 00:00:00 {line}"),
-    |line| format!("2026-01-01 00:00:00 kafka-1  | {line}"),
-    |line| format!("[pod/kafka-0/kafka] {TIME} {line}"),
-    |line| format!("shop kafka-0 kafka {TIME} {line}"),
-    |line| format!("Jan 01 00:00:00 host-7 kafka-server-start.sh[812]: {line}"),
-    |line| format!("2026-01-01T00:00:00+0100 host kafka[1]: {}", line.replace('\t', "#011")),
-    |line| json!({"log": format!("{line}\n"), "stream": "stdout", "time": TIME}).to_string(),
-    |line| json!({"MESSAGE": line, "_PID": "812"}).to_string(),
-    |line| {
-        let (first, second) = line.split_at(line.len() / 2);
-        format!("{TIME} stdout P {first}\n{TIME} stdout F {second}")
-    },
-    // Strimzi's layout has no brackets around the time.
-    |line| match line.strip_prefix("[20") {
-        Some(rest) => format!("20{}", rest.replacen(']', "", 1)),
-        None => line.to_owned(),
-    },
-];
-
-#[test]
-#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
-fn laws_prefixes_change_nothing() {
-    let stride = sweep::quick_or_full(TRANSPORTS.len(), 1);
-    for (index, (expected, output)) in recordings().into_iter().enumerate() {
-        let plain = without_line_numbers(&output);
-        for transport in TRANSPORTS.iter().skip(index % stride).step_by(stride) {
-            let wrapped: String = output.lines().map(|line| transport(line) + "\n").collect();
-            assert_eq!(without_line_numbers(&wrapped), plain, "{expected}: {}", transport(""));
-        }
-    }
 }
 
 fn without_line_numbers(text: &str) -> Vec<Value> {

@@ -32,6 +32,10 @@ impl Story {
         Self::unpack("reports.tar.zst", name)
     }
 
+    pub(super) fn circumstance(name: &str) -> Self {
+        Self::unpack("circumstances.tar.zst", name)
+    }
+
     pub(super) fn read(&self, log: &str) -> String {
         fs::read_to_string(self.dir.join(log)).unwrap()
     }

@@ -395,7 +395,7 @@ fn an_outage_is_not_denied_unless_it_was_looked_up() {
     };
 
     let coordinator = "[2026-12-31 16:04:40,000Z] WARN The coordinator is not available.";
-    assert_eq!(answer_for(coordinator), "not checked)");
+    assert_eq!(answer_for(coordinator), "needs an audit --at the time of the error)");
     let leader = "[2026-12-31 16:05:35,000Z] WARN Got error produce response on topic-partition \
         orders-0, retrying. Error: NOT_LEADER_OR_FOLLOWER";
     assert_eq!(answer_for(leader), "not found in the files)");

@@ -19,7 +19,7 @@ use crate::export::{OutputFile, OutputOptions};
 use crate::kafka::releases::Release;
 use crate::log::may_be_server_log;
 use crate::predict::upgrade::VoterSource;
-use crate::server_log::ServerLog;
+use crate::server_log::{Purpose, ServerLog};
 use crate::source::{STDIN, Storage};
 use clap::{ArgMatches, Args, ValueEnum};
 use std::collections::BTreeSet;
@@ -258,7 +258,8 @@ impl AuditArgs {
             ));
         }
 
-        let (log, skipped) = explain::read_server_logs(&self.server_log, ctx.flags.secrets_mode())?;
+        let (log, skipped) =
+            explain::read_server_logs(&self.server_log, ctx.flags.secrets_mode(), Purpose::Audit)?;
         for error in skipped {
             ctx.queue_note(format!("ignored {error}"));
         }

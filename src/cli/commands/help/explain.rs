@@ -15,7 +15,7 @@ use crate::render::formats::json;
 use crate::render::formats::rows::DocumentFormat;
 use crate::render::{Page, Row};
 use crate::server_log::{
-    LogHistory, LogLine, LoggedFailure, NodeRun, ServerLog, ServerLogReader, Timing,
+    LogHistory, LogLine, LoggedFailure, NodeRun, Purpose, ServerLog, ServerLogReader, Timing,
 };
 use crate::source::{STDIN, Storage, open_stdin, open_stream};
 use clap::Args;
@@ -253,7 +253,7 @@ fn require_failures(subject: &str, is_file: bool, secrets: Secrets) -> Result<Se
     let is_one_word = !subject.contains(char::is_whitespace);
     let is_path = is_one_word && (subject.contains('/') || subject.ends_with(".log"));
     let log = if is_file || is_path || subject == STDIN {
-        let (log, _) = read_server_logs(&[subject.into()], secrets)?;
+        let (log, _) = read_server_logs(&[subject.into()], secrets, Purpose::Explain)?;
         log
     } else {
         if subject.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-')) {
@@ -284,9 +284,10 @@ fn require_failures(subject: &str, is_file: bool, secrets: Secrets) -> Result<Se
     )))
 }
 
-fn read_text(text: &str, secrets: Secrets) -> io::Result<ServerLog> {
-    let mut reader = ServerLogReader::new(secrets);
-    reader.add(text.as_bytes(), LogLine::default())?;
+fn read_text(text: &str, secrets: Secrets) -> Result<ServerLog, Failure> {
+    let mut reader = ServerLogReader::new(secrets, Purpose::Explain);
+    let added = reader.add(text.as_bytes(), LogLine::default());
+    added.map_err(|reason| usage_error(format!("cannot read this text: {reason}")))?;
     Ok(reader.finish())
 }
 
@@ -295,8 +296,9 @@ fn read_text(text: &str, secrets: Secrets) -> io::Result<ServerLog> {
 pub(crate) fn read_server_logs(
     paths: &[PathBuf],
     secrets: Secrets,
+    purpose: Purpose,
 ) -> Result<(ServerLog, Vec<Error>), Error> {
-    let mut reader = ServerLogReader::new(secrets);
+    let mut reader = ServerLogReader::new(secrets, purpose);
     let mut skipped = Vec::new();
     for (start, path) in order_logs(paths) {
         let to_error = |error: io::Error| match error.kind() {

@@ -3,7 +3,7 @@
 use super::logged_row;
 use crate::base::text::join_and;
 use crate::render::{Page, Row, Tone};
-use crate::server_log::{CauseAnswer, LoggedFailure, MessageKind, ServerLogAnswer, Timing};
+use crate::server_log::{Checked, LoggedFailure, MessageKind, ServerLogAnswer, Timing};
 
 impl ServerLogAnswer {
     /// `has_clusters` is false if only config files were passed.
@@ -58,7 +58,7 @@ impl ServerLogAnswer {
             Some(cause) => !cause.needs_action() || failure.run_ending().is_some(),
             None if failure.timing == Timing::BeforeSuccessfulStart => is_verbose,
             None if self.has_end_in_headline && !self.has_open_failure => is_verbose,
-            None => !self.is_explained || self.answers.contains(&CauseAnswer::Confirmed),
+            None => !self.is_explained || self.checks.contains(&Checked::Confirmed),
         };
         let message = if needs_catalog { failure.message } else { None };
         if let Some(message) = message
@@ -73,8 +73,8 @@ impl ServerLogAnswer {
         page.paragraph(rows.collect());
 
         if let Some(message) = message {
-            let answers = if failure.run_ending().is_some() { &[][..] } else { &self.answers[..] };
-            page.add_possible_causes(message, answers, is_verbose);
+            let checks = if failure.run_ending().is_some() { &[][..] } else { &self.checks[..] };
+            page.add_possible_causes(message, checks, is_verbose);
         }
         page.paragraph(self.next_step.iter().map(|text| Row::prose("help:", text)).collect());
 

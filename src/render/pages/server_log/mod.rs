@@ -3,11 +3,10 @@
 mod answer;
 
 use crate::base::ids::Timestamp;
-use crate::base::problem::Code;
 use crate::base::text::{Rfc3339, Thousands, capitalize, counted, join_and, truncate_end};
 use crate::render::{Page, Row, Tone};
 use crate::server_log::{
-    CauseAnswer, Entries, Incident, KnownMessage, LogHistory, LoggedFailure, NodeRun, Obstacle,
+    Checked, Entries, Incident, KnownMessage, LogHistory, LoggedFailure, NodeRun, Obstacle,
     Subjects, Timing, Zone,
 };
 
@@ -31,7 +30,11 @@ impl Page {
             rows.push(Row::new("Subject", subjects.join(", ")));
         }
         rows.extend(times);
-        rows.extend(failure.unproven_start.map(|start| Row::note(&start.describe(failure.line))));
+        if let Some(start) = failure.unproven_start {
+            rows.push(Row::note(&start.describe(failure.line)));
+        } else if let Some(step) = failure.clock_step {
+            rows.push(Row::note(&step.describe()));
+        }
         self.paragraph(rows);
     }
 
@@ -53,37 +56,38 @@ impl Page {
     }
 
     pub(crate) fn add_reveal_hint(&mut self, failures: &[LoggedFailure]) {
-        if failures.iter().any(|failure| failure.is_text_hidden) {
-            let hint = "An unknown error may contain a secret. To see its text, use --reveal.";
+        // Of the other failures, only the unknown ones are quoted.
+        let unknown = failures.iter().filter(|failure| failure.message.is_none());
+        if failures.first().into_iter().chain(unknown).any(|failure| failure.is_text_hidden) {
+            let hint = "Text that may contain a secret was left out. To see it, use --reveal.";
             self.paragraph(vec![Row::note(hint)]);
         }
     }
 
-    /// What a message can mean. `answers` has one entry for each cause, or none without files.
+    /// What a message can mean. `checks` has one entry for each cause, or none without files.
     /// Those that were not found are left out unless `is_verbose`.
     pub(crate) fn add_possible_causes(
         &mut self,
         message: &KnownMessage,
-        answers: &[CauseAnswer],
+        checks: &[Checked],
         is_verbose: bool,
     ) {
         let mut rows = Vec::new();
         let mut hidden_count = 0_u64;
         for (index, cause) in message.causes.iter().enumerate() {
-            if answers.get(index) == Some(&CauseAnswer::NotFound) && !is_verbose {
+            let check = checks.get(index);
+            if check == Some(&Checked::NotFound) && !is_verbose {
                 hidden_count += 1;
                 continue;
             }
 
-            let is_confirmed = answers.get(index) == Some(&CauseAnswer::Confirmed);
-            let label = if is_confirmed { "Likely cause" } else { "Possible cause" };
-            let answer = answers.get(index).map(|answer| match answer {
-                CauseAnswer::Confirmed => "confirmed by the files",
-                CauseAnswer::NotFound => "not found in the files",
-                CauseAnswer::NotChecked => "not checked",
-            });
-            let remarks: Vec<&str> =
-                cause.code.map(Code::as_str).into_iter().chain(answer).collect();
+            let is_sole = message.sole_cause().is_some();
+            let is_likely = is_sole || check == Some(&Checked::Confirmed);
+            let label = if is_likely { "Likely cause" } else { "Possible cause" };
+            let mut remarks = Vec::from_iter(cause.code.map(|code| code.to_string()));
+            if !is_sole {
+                remarks.extend(check.map(describe_check));
+            }
             let mut text = cause.text.clone();
             if !remarks.is_empty() {
                 text += &format!(" ({})", remarks.join(", "));
@@ -150,6 +154,15 @@ impl Page {
             self.line("Also in the log", Tone::Heading);
             self.rows(rows);
         }
+    }
+}
+
+fn describe_check(check: &Checked) -> String {
+    match check {
+        Checked::Confirmed => "confirmed by the files".to_owned(),
+        Checked::NotFound => "not found in the files".to_owned(),
+        Checked::Needs(input) => format!("needs {input}"),
+        Checked::Undecidable => "the files cannot tell".to_owned(),
     }
 }
 

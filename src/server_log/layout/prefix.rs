@@ -1,39 +1,47 @@
-//! Removes what Docker, Kubernetes, journald and JSON layouts put around a line.
+//! Removes what Docker, Kubernetes, journald and tools such as `grep -n` put before a line.
 
-use super::clock::LogTime;
-use super::compile;
-use crate::base::ids::Timestamp;
+use super::entry::is_of_trace;
+use super::header::Header;
+use super::time::LogTime;
+use crate::server_log::compile;
 use regex::Regex;
-use serde_json::Value;
 use std::borrow::Cow;
 use std::sync::LazyLock;
 
 /// What a program wrote.
 #[derive(Default)]
-pub(super) struct Payload<'a> {
+pub(crate) struct Payload<'a> {
     /// The container, pod or unit that wrote it. Empty if the line does not say.
     pub source: String,
     /// Whether that is a container, which runs one node. A program on a host may run several.
     pub is_of_container: bool,
-    /// One line, or several if a JSON layout has packed them together.
     pub text: Cow<'a, str>,
     /// Whether the container runtime has split a long line, and the rest follows.
     pub is_partial: bool,
-    /// The time in the prefix, if that has a zone.
-    pub time: Option<Timestamp>,
+    /// The time in the prefix.
+    pub time: Option<LogTime>,
 }
 
-const SYSLOG_TIME: &str = r"\w{3} [ \d]\d [\d:.]+";
+/// The month is in the language of the user who ran `journalctl`.
+const SYSLOG_TIME: &str = r" ?(?u:[^ \[{])+(?: \d\d?)? [ \d]?\d \d\d:[\d:.,]+";
+/// `journalctl -o short-full`, `short-monotonic` and `short-unix`.
+const OTHER_JOURNAL_TIME: &str =
+    r"(?u:[^ \[{])+ \d{4}-\d\d-\d\d [\d:]+ [\w+-]+|\[ *\d+\.\d+\]|\d+\.\d+";
 const TIME: &str = r"\d{4}-\d\d-\d\dT[\d:.]+(?:Z|[+-][\d:]+)";
 
 static COLOR: LazyLock<Regex> = LazyLock::new(|| compile(r"\x1b\[[\d;]*[mK]"));
-static JSON_ERROR: LazyLock<Regex> =
-    LazyLock::new(|| compile(r#"(?i)(?:level|severity)": ?"(?:error|fatal)""#));
+/// `cat -n`, `grep -n` and `grep -H`. The group is the beginning of what follows.
+static LINE_NUMBER: LazyLock<Regex> = LazyLock::new(|| {
+    let file = r"[\w./-]+\.log[\d.-]*[:-]";
+    let place = format!(r"{file}\d+[:-]|{file}|\d+[:-]");
+    compile(&format!(r"^ *\d+(?:\t|$)|^(?:{place})([\t -/:-~]|\d{{4}}-\d\d-)"))
+});
 
 /// In the order in which they nest. The group of each is the source.
 static SOURCE_PREFIXES: LazyLock<[Regex; 4]> = LazyLock::new(|| {
-    let journald = format!(r"^(?:{SYSLOG_TIME}|{TIME}) ([\w.-]+ [\w.@/-]+)\[\d+\]: ?");
-    let kernel = format!(r"^(?:{SYSLOG_TIME}|{TIME}) ([\w.-]+ kernel): ");
+    let time = format!("{SYSLOG_TIME}|{OTHER_JOURNAL_TIME}|{TIME}");
+    let journald = format!(r"^(?:{time}) ([\w.-]+ [\w.@/-]+)\[\d+\]: ?");
+    let kernel = format!(r"^(?:{time}) ([\w.-]+ kernel): ");
     let docker_compose = r"^(?:\d{4}-\d\d-\d\d [\d:.]+ )?([\w.-]+) +\| ?";
     let kubectl = r"^\[(pod/[\w./-]+)\] ?";
     [compile(&journald), compile(&kernel), compile(docker_compose), compile(kubectl)]
@@ -62,19 +70,24 @@ fn find_stern_prefix(line: &str, is_known_source: impl Fn(&str) -> bool) -> Opti
 }
 
 /// Whether a line is as Kafka wrote it, which most lines of most logs are.
-pub(super) fn is_bare(line: &str) -> bool {
-    (line.starts_with("[2") || line.starts_with('\t'))
+pub(crate) fn is_bare(line: &str) -> bool {
+    (matches!(line.as_bytes(), [b'[', b'2', _, _, _, b'-', ..])
+        || line.starts_with('\t')
+        || is_of_trace(line))
         && memchr::memchr(b'\x1b', line.as_bytes()).is_none()
 }
 
 /// Unwraps one line, which is without its line break.
-pub(super) fn unwrap_line(line: &str, is_known_source: impl Fn(&str) -> bool) -> Payload<'_> {
+pub(crate) fn unwrap_line(line: &str, is_known_source: impl Fn(&str) -> bool) -> Payload<'_> {
     let line = COLOR.replace_all(line, "");
     if is_bare(&line) {
         return Payload { text: line, ..Payload::default() };
     }
 
     let mut rest = &*line;
+    if let Some(found) = LINE_NUMBER.captures(rest) {
+        rest = &rest[found.get(1).map_or(found[0].len(), |next| next.start())..];
+    }
     let mut payload = Payload::default();
     for prefix in &*SOURCE_PREFIXES {
         if let Some(found) = prefix.captures(rest) {
@@ -93,50 +106,20 @@ pub(super) fn unwrap_line(line: &str, is_known_source: impl Fn(&str) -> bool) ->
     }
     if let Some(time) = TIME_PREFIX.find(rest) {
         payload.is_partial = time.as_str().ends_with(" P ");
-        // Before a level, the time belongs to the entry.
+        // Before a header without a time, this one belongs to the entry.
         let after = &rest[time.end()..];
-        if !["ERROR ", "FATAL ", "WARN ", "INFO "].iter().any(|level| after.starts_with(level)) {
+        let lacks_time = Header::parse(after).is_some_and(|header| header.time.is_none());
+        if !lacks_time || Header::parse(rest).is_none() {
             rest = after;
         }
     }
 
     // Only the first line of an entry needs its time.
     if !rest.starts_with('\t') {
-        payload.time = LogTime::find(&line[..line.len() - rest.len()]).and_then(LogTime::utc);
+        payload.time = LogTime::find(&line[..line.len() - rest.len()]);
     }
 
     // rsyslog writes a tab as #011.
     payload.text = rest.replace("#011", "\t").into();
-    while payload.text.starts_with('{')
-        && let Some(inner) = unwrap_json(&payload.text, &mut payload.time)
-    {
-        payload.text = inner.into();
-    }
-
-    // An error in another JSON layout, or one that was cut, is still an error.
-    if payload.text.starts_with('{') && JSON_ERROR.is_match(&payload.text) {
-        payload.text = format!("ERROR {}", payload.text).into();
-    }
     payload
-}
-
-/// Reads Docker's json-file, `journalctl -o json`, and the Logstash and ECS layouts of Log4j. The
-/// result is shorter than `line`. Sets `prefix_time` if Docker has added one.
-fn unwrap_json(line: &str, prefix_time: &mut Option<Timestamp>) -> Option<String> {
-    let object: Value = serde_json::from_str(line).ok()?;
-    let first_of = |paths: &[&str]| paths.iter().find_map(|path| object.pointer(path)?.as_str());
-
-    let mut text = first_of(&["/log", "/MESSAGE", "/message", "/msg"])?.to_owned();
-    if let Some(time) = first_of(&["/time"]).and_then(LogTime::find) {
-        *prefix_time = time.utc();
-    }
-    if let Some(level) = first_of(&["/level", "/log.level", "/severity"]) {
-        let time = first_of(&["/@timestamp", "/timestamp"]).unwrap_or_default();
-        text = format!("[{time}] {} {text}", level.to_ascii_uppercase());
-    }
-    let traces = ["/exception/stacktrace", "/error.stack_trace", "/stack_trace", "/exception"];
-    if let Some(trace) = first_of(&traces) {
-        text = format!("{text}\n{trace}");
-    }
-    Some(text)
 }
