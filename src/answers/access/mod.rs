@@ -244,8 +244,8 @@ impl<'a> AccessReview<'a> {
         }
     }
 
-    /// Adds why the real cluster may decide otherwise, and returns the first reason that leaves this
-    /// answer open.
+    /// Adds why the real cluster may decide otherwise, and returns the first reason that leaves
+    /// this answer open.
     fn note_unusual_authorizer(
         &mut self,
         history: &'a AccessHistory,

@@ -315,7 +315,7 @@ impl ClusterEvent {
         }
     }
 
-    /// Whether it is, or ends, a time in which partitions may have been unavailable without a record.
+    /// Whether it is, or ends, a time in which an outage would have left no record.
     pub(crate) fn may_hide_outage(&self) -> bool {
         match self.kind {
             K::Election { no_leader_ms, .. } => no_leader_ms >= Some(LONG_SILENCE_MS),

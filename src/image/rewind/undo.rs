@@ -166,8 +166,8 @@ impl<'a> Undo<'a> {
         })
     }
 
-    /// Kafka can leave the configs of a deleted topic in a snapshot. If one of these records deletes
-    /// a topic, they may be those of that one: unknown before it, and gone after it.
+    /// Kafka can leave the configs of a deleted topic in a snapshot. If one of these records
+    /// deletes a topic, they may be those of that one: unknown before it, and gone after it.
     fn remove_possible_leftovers(&mut self) {
         if !self.unknowns.has_nameless_topic() {
             return;
