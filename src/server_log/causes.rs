@@ -106,7 +106,7 @@ impl fmt::Display for Missing {
             }
             Self::Originals => "an audit on the node's own machine",
             Self::Segments => "--deep",
-            Self::EntryTime => "the time of the error, and its zone",
+            Self::EntryTime => "the true time of the error",
             Self::StateAtTime => "an audit --at the time of the error",
             Self::Coverage => "metadata from the time of the error",
         })
@@ -302,10 +302,18 @@ impl LogWitness<'_> {
             ids.extend(self.failure.logged_by);
             return Err(Checked::Needs(Missing::Files(FileKind::ServerProperties, ids)));
         }
-        if self.failure.logged_by.is_none() && self.may_lack_its_node() {
-            return require_files(FileKind::ServerProperties, self.absent_loggers());
+        if self.may_lack_its_node() {
+            return self.require_configs_of_absent_nodes();
         }
         Ok(())
+    }
+
+    /// Any node may have logged a message that names none.
+    pub(super) fn require_configs_of_absent_nodes(&self) -> Result<(), Checked> {
+        if self.failure.logged_by.is_some() {
+            return Ok(());
+        }
+        require_files(FileKind::ServerProperties, self.absent_loggers())
     }
 
     /// The nodes of the cluster whose files were not passed, and that may have logged the failure.

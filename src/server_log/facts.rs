@@ -79,6 +79,17 @@ impl LogWitness<'_> {
                 let text = format!("all registered brokers {were} still starting");
                 Ok((is_starting && !brokers.is_empty()).then_some(text))
             }
+            Fact::SessionExpired => {
+                let moment = moment.ok_or(Checked::Needs(Missing::EntryTime))?;
+                let id = self.failure.subjects.node.or(self.failure.logged_by);
+                let id = id.ok_or(Checked::Undecidable)?;
+                // The process may have been stopped before the session expired.
+                let time = self.history.find_next_registration(id, moment);
+                let time = HumanTime(time.ok_or(Checked::Undecidable)?);
+                Ok(Some(format!(
+                    "broker {id} registered at {time}, once its old session had ended"
+                )))
+            }
             Fact::Leader => self.look_up_leader(moment),
             Fact::NoMajority if self.had_leader() => Ok(None),
             Fact::NoMajority => Err(Checked::Undecidable),
@@ -169,6 +180,7 @@ impl LogWitness<'_> {
 
     fn look_up_setting(&self, key: &str, is_wanted: bool) -> Lookup {
         self.require_own_configs()?;
+        self.require_configs_of_absent_nodes()?;
         let files = self.files.iter().map(|(file, _)| file);
         let count = files.clone().filter(|file| file.get(key).is_some()).count();
 
@@ -184,14 +196,21 @@ impl LogWitness<'_> {
     /// Whether the quorum had a leader when the message was last logged, and for a while before.
     pub(super) fn had_leader(&self) -> bool {
         let When::At(moment) = self.history.find_moment(self.failure) else { return false };
-        self.reliable_cluster().is_some() && self.history.leader_at(moment, MIN_WAIT_MS).is_some()
+        self.reliable_cluster().is_some() && self.find_leader(moment).is_some()
+    }
+
+    /// Its ID may be unknown.
+    fn find_leader(&self, moment: Moment) -> Option<Option<NodeId>> {
+        // A leader that has lost its followers goes on writing for a few seconds.
+        if self.history.find_end_at_onset(self.failure).is_some() {
+            return None;
+        }
+        self.history.leader_at(moment, MIN_WAIT_MS)
     }
 
     fn look_up_leader(&self, moment: Option<Moment>) -> Lookup {
         let moment = moment.ok_or(Checked::Needs(Missing::EntryTime))?;
-        let Some(leader) = self.history.leader_at(moment, MIN_WAIT_MS) else {
-            return Err(Checked::Undecidable);
-        };
+        let leader = self.find_leader(moment).ok_or(Checked::Undecidable)?;
 
         // Any node waits a little while it starts, and a running one after each election.
         let failure = self.failure;
@@ -216,7 +235,13 @@ impl LogWitness<'_> {
     fn look_up_stop_of_quorum(&self) -> Lookup {
         self.require_metadata()?;
         let Some(end) = self.history.find_end_at_onset(self.failure) else {
-            return if self.had_leader() { Ok(None) } else { Err(Checked::Undecidable) };
+            return match self.history.find_moment(self.failure) {
+                When::Undated => Err(Checked::Needs(Missing::EntryTime)),
+                When::Uncovered => Err(Checked::Needs(Missing::Coverage)),
+                // The records go on after it.
+                When::At(moment) if !self.history.is_at_end(moment) => Ok(None),
+                When::At(_) => Err(Checked::Undecidable),
+            };
         };
         // The other voters may have gone on without these.
         self.require_voters()?;

@@ -279,8 +279,12 @@ impl ServerLogAnswer {
             is_over = true;
         }
         if is_over || headline::is_beyond_metadata(failure, inquiry.history) {
-            for check in self.checks.iter_mut().filter(|it| **it != Checked::Undecidable) {
-                *check = Checked::Needs(Missing::Coverage);
+            let input =
+                if failure.clock_step.is_some() { Missing::EntryTime } else { Missing::Coverage };
+            for check in &mut self.checks {
+                if !matches!(check, Checked::Undecidable | Checked::Needs(Missing::Files(..))) {
+                    *check = Checked::Needs(input.clone());
+                }
             }
         }
         if is_over {
@@ -358,8 +362,8 @@ fn end_by_later_starts(log: &mut ServerLog, history: &LogHistory) {
             let age = failure.last_time.zip(stop).map(|(time, stop)| time.wall.millis_since(stop));
             node == failure.logged_by && age.is_some_and(|ms| ms <= MAX_SHUTDOWN_MS)
         });
-        let is_in_order =
-            failure.unproven_start.is_none() || history.sequels.contains_key(&failure.line);
+        let needs_own_sequel = failure.unproven_start.is_some() || failure.is_survived_overlap();
+        let is_in_order = !needs_own_sequel || history.sequels.contains_key(&failure.line);
         let is_notice = failure.message.is_some_and(|it| it.kind == MessageKind::Notice);
         if is_of_that_run && is_in_order && !is_notice {
             failure.timing = Timing::BeforeSuccessfulStart;

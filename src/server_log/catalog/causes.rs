@@ -52,6 +52,8 @@ pub(crate) enum Fact {
     Voter,
     /// Fewer brokers were registered than the `{limit}` in the message.
     FewBrokers,
+    /// The broker registered shortly afterwards.
+    SessionExpired,
     BrokersStarting,
     Cordoned,
     Reassigning,
@@ -109,6 +111,7 @@ impl Test {
             "voter" => Fact::Voter,
             "few-brokers" => Fact::FewBrokers,
             "brokers-starting" => Fact::BrokersStarting,
+            "session-expired" => Fact::SessionExpired,
             "cordoned" => Fact::Cordoned,
             "reassigning" => Fact::Reassigning,
             "no-controller-registration" => Fact::NoControllerRegistration,

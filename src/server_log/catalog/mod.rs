@@ -36,7 +36,8 @@ const FILES: [&str; 8] = [
 ];
 
 /// The parts of a message that a `names` line can mark, each with the text that it takes.
-const NAMED_PARTS: [(&str, &str); 9] = [
+const NAMED_PARTS: [(&str, &str); 10] = [
+    ("node", r"\d+"),
     ("topic", r"[\w.-]+"),
     ("partition", r"\d+"),
     ("config", r"[\w.]+"),

@@ -376,7 +376,8 @@ fn read_past(log: &ServerLog, cluster: &Cluster) -> Option<Past> {
     let options = HistoryOptions { server_properties: files, ..HistoryOptions::default() };
     let index = HistoryIndex::replay(&metadata_log, &options, &())?;
     let absences = Absence::find_all(&index.cluster, &metadata_log);
-    Some(Past { log: metadata_log, history, index, absences, access })
+    let is_cut_off = cluster.best_node().log.cutoff_offset().is_some();
+    Some(Past { log: metadata_log, is_cut_off, history, index, absences, access })
 }
 
 /// A series, and the episodes that may explain its entries.

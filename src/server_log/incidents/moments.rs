@@ -18,6 +18,8 @@ const MAX_MS_FROM_ONSET_TO_END: i64 = 15_000;
 const MAX_MS_FROM_END_TO_ONSET: i64 = 30_000;
 /// An election takes less time.
 const MIN_MS_WITHOUT_RECORDS: i64 = 10_000;
+/// Twice the default of broker.session.timeout.ms.
+const MAX_SESSION_MS: i64 = 18_000;
 
 /// When a failure was last logged.
 pub(crate) enum When {
@@ -91,7 +93,7 @@ impl LogHistory {
             zone.to_utc(failure.last_time?.wall).millis_since(end) >= -MAX_AFTERMATH_MS;
         let silence = zone.to_utc(failure.end_of_run?.wall).millis_since(end);
         let is_open = !failure.has_passed && !self.has_ended(failure);
-        let is_cut_off = self.past.as_ref()?.log.cutoff_offset().is_some();
+        let is_cut_off = self.past.as_ref()?.is_cut_off;
         (is_after_end && silence >= MIN_MS_WITHOUT_RECORDS && is_open && !is_cut_off).then_some(end)
     }
 
@@ -137,6 +139,14 @@ impl LogHistory {
             }
         }
         leader
+    }
+
+    /// When a broker registered, if it did so within a session after a moment.
+    pub(crate) fn find_next_registration(&self, id: NodeId, moment: Moment) -> Option<Timestamp> {
+        let registrations = &self.past.as_ref()?.history.registrations;
+        let of_broker = registrations.range((id.0, i64::MIN)..=(id.0, i64::MAX));
+        let mut times = of_broker.map(|(_, time)| *time);
+        times.find(|time| (0..=MAX_SESSION_MS).contains(&time.millis_since(moment.time)))
     }
 
     /// When the topic was created that had a name at a moment, or else in the last state.

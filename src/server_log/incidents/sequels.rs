@@ -45,7 +45,8 @@ impl Sequel {
 /// Whether the files could show that it is over.
 pub(super) fn can_have_sequel(failure: &LoggedFailure) -> bool {
     let is_dated = failure.logged_by.is_some() && failure.last_time.is_some();
-    let is_open_stop = failure.has_ended_run && failure.timing != Timing::BeforeSuccessfulStart;
+    let is_stop = failure.has_ended_run || failure.is_survived_overlap();
+    let is_open_stop = is_stop && failure.timing != Timing::BeforeSuccessfulStart;
     is_dated && (is_open_stop || find_truncated_replica(failure).is_some())
 }
 

@@ -108,7 +108,8 @@ pub(crate) fn unwrap_line(line: &str, is_known_source: impl Fn(&str) -> bool) ->
         payload.is_partial = time.as_str().ends_with(" P ");
         // Before a header without a time, this one belongs to the entry.
         let after = &rest[time.end()..];
-        let lacks_time = Header::parse(after).is_some_and(|header| header.time.is_none());
+        let lacks_time =
+            Header::parse(after.trim_start()).is_some_and(|header| header.time.is_none());
         if !lacks_time || Header::parse(rest).is_none() {
             rest = after;
         }

@@ -304,7 +304,7 @@ impl LoggedFailure {
         let node = self.logged_by.map_or("the node".to_owned(), |id| format!("node {id}"));
         let times = if self.count > 1 { format!(" ({} times)", self.count) } else { String::new() };
         Some(capitalize(&match ending {
-            RunEnding::Overlapping if !self.has_ended_run => format!(
+            RunEnding::Overlapping if self.is_survived_overlap() => format!(
                 "{node} {}{times}, so two of its processes have used its log directory at once.",
                 self.text
             ),
@@ -330,6 +330,11 @@ impl LoggedFailure {
     /// Set if it is the way in which a run ended, and not an entry.
     pub(crate) fn run_ending(&self) -> Option<RunEnding> {
         self.message?.ending
+    }
+
+    /// Whether it says that its run went on after another process of its node had died.
+    pub(super) fn is_survived_overlap(&self) -> bool {
+        self.run_ending() == Some(RunEnding::Overlapping) && !self.has_ended_run
     }
 
     /// What explains it if it held at its time.

@@ -120,9 +120,10 @@ impl Quote {
             None => quote_unknown(innermost, analysis.entry.logger()),
         };
 
-        // A general message says what failed, and leaves the reason to the rest of its text.
-        let is_reason_known = wording.is_some_and(|it| it.kind != MessageKind::General)
-            || SYSTEM_ERROR.is_match(innermost);
+        // An exception with a general message leaves the reason to the rest of its text.
+        let is_general = wording.is_some_and(|known| known.kind == MessageKind::General);
+        let is_reason_known = SYSTEM_ERROR.is_match(innermost)
+            || (wording.is_some() && !(is_general && CLASS.is_match(innermost)));
         let is_cause_hidden = message.is_none()
             || text.contains(REDACTED)
             || (!is_reason_known && text.ends_with(OMISSION));

@@ -130,6 +130,9 @@ impl Subjects {
     /// Takes the parts that a `names` line of the catalog has marked.
     fn set_named(&mut self, found: &regex::Captures<'_>) {
         let part = |name| Some(found.name(name)?.as_str());
+        if let Some(node) = part("node") {
+            self.node = node.parse().ok().map(NodeId);
+        }
         if let Some(topic) = part("topic") {
             self.topic = Some(topic.to_owned());
         }

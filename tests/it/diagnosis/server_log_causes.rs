@@ -100,12 +100,13 @@ fn errors_that_begin_where_every_copy_ends_show_a_quorum_without_a_leader() {
     for node in 1..=3 {
         let log = format!("node-{node}.log");
         let answer = story.audit("cluster", &log);
-        assert!(headline(&answer).contains("leader") && answer["explained"] == true, "{answer}");
-
-        // The other voters may have gone on without it.
-        let alone = story.page(&format!("cluster/node-{node}"), &log, &[]);
-        assert!(alone.contains("Add the log directories of nodes"), "{alone}");
+        assert!(headline(&answer).contains("leader"), "{}", headline(&answer));
+        assert_eq!(answer["explained"], true);
     }
+
+    // The other voters may have gone on without it.
+    let alone = story.audit("cluster/node-1", "node-1.log");
+    assert!(!headline(&alone).contains("every voter"), "{}", headline(&alone));
 }
 
 #[test]

@@ -521,7 +521,7 @@ fn a_known_error_leads_with_its_meaning() {
     let story = Story::reported("new-cluster-id");
     let prefix = "org.apache.kafka.common.errors";
     for (text, is_unknown) in [
-        (format!("{prefix}.TopicExistsException: Topic 'orders' already exists."), false),
+        (format!("{prefix}.InvalidTopicException: Topic name is invalid: '.'"), false),
         ("java.net.BindException: Address already in use".to_owned(), true),
     ] {
         let answer = story.audit_text("restored", &text);
