@@ -46,7 +46,7 @@ impl CoordinatorTopic {
 
     /// What new partitions do, as a clause.
     pub(crate) fn describe_growth(self) -> String {
-        format!("{} lose their {} when the brokers restart", self.clients, self.state)
+        format!("{} could lose their {} when the brokers restart", self.clients, self.state)
     }
 }
 

@@ -315,7 +315,7 @@ pub(crate) fn describe_impact(outage: &Outage<'_>) -> String {
         harms.push(format!("{nodes} may not start again"));
     }
     if !outage.would_move_coordinators.is_empty() {
-        harms.push("groups or transactions would lose their state at the restart".to_owned());
+        harms.push("groups or transactions could lose their state on restart".to_owned());
     }
     if !harms.is_empty() {
         return join_and(harms);

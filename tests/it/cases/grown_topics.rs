@@ -23,7 +23,7 @@ fn run(command: &str, moment: &str, more: &[&str]) -> (i32, String) {
 fn a_growth_gets_a_warning_before_and_after_the_restarts() {
     for (moment, words) in [
         ("changed", "before any broker restarts"),
-        ("stopped", "the next start of brokers 1 and 2 moves consumer groups"),
+        ("stopped", "the next start of broker 1 moves consumer groups"),
         ("one-restarted", "different counts: broker 1 with 4, and broker 2 with 7"),
         ("restarted", "partitions 0 to 3"),
     ] {
@@ -63,7 +63,7 @@ fn a_start_after_the_growth_is_not_called_safe() {
 fn diff_names_the_groups_and_the_restart() {
     let (_temp, dir) = saved("grown-offsets-topic");
     let ran = kraftlens(["diff", arg(&dir.join("before")), arg(&dir.join("changed"))]);
-    let words = "consumer groups lose their offsets when the brokers restart";
+    let words = "consumer groups could lose their offsets when the brokers restart";
     assert!(ran.out.contains(words), "{}", ran.out);
 }
 

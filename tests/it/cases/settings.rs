@@ -24,13 +24,9 @@ fn append_line(file: &Path, line: &str) {
     fs::write(file, format!("{text}{line}\n")).unwrap();
 }
 
-/// The status of `--require-safe-start`, which must be the same for the folder and its bundle.
-#[track_caller]
+/// The status of `--require-safe-start`.
 fn gate_status(dir: &Path) -> i64 {
-    let temp = tempfile::tempdir().unwrap();
-    let answer = gate(&[dir]);
-    assert_eq!(gate(&[&bundle(dir, &temp)]), answer);
-    answer[0].as_i64().unwrap()
+    gate(&[dir])[0].as_i64().unwrap()
 }
 
 #[test]
@@ -147,4 +143,20 @@ fn a_compaction_lag_explains_a_log_that_was_never_cleaned() {
     // The segment is older than this.
     append_line(&dir.join("no-lag/server.properties"), "log.cleaner.min.compaction.lag.ms=1");
     assert_eq!(gate_status(&dir.join("no-lag")), 2);
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn a_bundle_has_what_retention_and_compaction_go_by() {
+    for (name, status) in [
+        ("late-messages/one-segment", 0),
+        ("late-messages/three-segments", 0),
+        ("late-messages/edited", 2),
+        ("compaction-lag/lag", 0),
+        ("compaction-lag/no-lag", 2),
+    ] {
+        let (_temp, dir) = saved(name);
+        let out = tempfile::tempdir().unwrap();
+        assert_eq!(gate_status(&bundle(&dir, &out)), status, "{name}");
+    }
 }

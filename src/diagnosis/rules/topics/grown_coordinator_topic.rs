@@ -72,7 +72,7 @@ impl<'a> Growth<'a> {
         if self.stale.is_empty() {
             format!("{clients} may have lost their {state}, because {name} was expanded")
         } else {
-            format!("{clients} would lose their {state} on restart, because {name} was expanded")
+            format!("{clients} could lose their {state} on restart, because {name} was expanded")
         }
     }
 
@@ -81,21 +81,29 @@ impl<'a> Growth<'a> {
         let new = self.topic.partitions().len();
         let time = HumanTime(self.origin.time);
         let grew = format!("it grew from {old} to {new} partitions at {time}");
-        let stale = join_with_noun("broker", &self.stale);
         let clients = self.kind.clients;
-
         if self.stale.is_empty() {
-            format!("{grew}, and the restarts since then moved {clients} to other partitions")
-        } else if self.restarted.is_empty() {
-            format!("{grew}, and the next start of {stale} moves {clients} to other partitions")
-        } else {
-            let restarted = Vec::from_iter(self.restarted.iter().map(|broker| broker.id));
-            let restarted = join_with_noun("broker", &restarted);
-            format!(
-                "{grew}. The brokers started with different counts: {stale} with {old}, and \
-                 {restarted} with {new}"
-            )
+            return format!(
+                "{grew}, and the restarts since then moved {clients} to other partitions"
+            );
         }
+        let stale = join_with_noun("broker", &self.stale);
+        format!("{grew}, and the next start of {stale} moves {clients} to other partitions")
+    }
+
+    /// A sentence, if some brokers have the old count and some the new one.
+    fn describe_disagreement(&self) -> Option<String> {
+        if self.stale.is_empty() || self.restarted.is_empty() {
+            return None;
+        }
+        let restarted = Vec::from_iter(self.restarted.iter().map(|broker| broker.id));
+        Some(format!(
+            "The brokers started with different counts: {} with {}, and {} with {}.",
+            join_with_noun("broker", &self.stale),
+            self.old_count,
+            join_with_noun("broker", &restarted),
+            self.topic.partitions().len()
+        ))
     }
 }
 
@@ -126,6 +134,9 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if !growth.stale.is_empty() {
             violations.set_endangers_start();
             violations.add_brokers_with_old_count(&growth.stale);
+        }
+        if let Some(disagreement) = growth.describe_disagreement() {
+            violations.add_note(disagreement);
         }
         add_fixes(context, &growth, violations);
     }
@@ -161,7 +172,7 @@ fn check_configured_count(
     let CoordinatorTopic { count_key, clients, state, .. } = kind;
     let detail = format!(
         "it has {count} partitions, which is more than {count_key}. If they were added after {} \
-         last started, {clients} would lose their {state} on restart",
+         last started, {clients} could lose their {state} on restart",
         join_with_noun("broker", &brokers)
     );
     violations.add(Id::Topic(topic.id()), topic.record(), detail);
@@ -201,7 +212,8 @@ fn add_fixes(context: &Context<'_>, growth: &Growth<'_>, violations: &mut Violat
 
 const AFTER_RESTARTS: &str = "once every broker has restarted";
 
-// Checked with Kafka 3.9.2 and 4.4.0: either way, every group got its offset back.
+// Checked with Kafka 3.9.2 and 4.4.0: either way, every group got its offset back. On 3.9, a group
+// finds its old offsets for as long as one broker leads both its old and its new partition.
 fn add_offset_fixes(
     context: &Context<'_>,
     growth: &Growth<'_>,
@@ -232,18 +244,22 @@ fn add_offset_fixes(
         "The old offsets stay in {partitions} of {} until they expire.",
         growth.kind.name
     ));
-    if !growth.stale.is_empty() {
+    if context.is_before_shutdown {
         violations.add_fix(Fix::wait(
-            "keep all consumers closed until their offsets are restored, or they fall back to \
-             auto.offset.reset",
+            "keep all consumers closed after the next start, until their offsets are restored",
+        ));
+    } else if !growth.stale.is_empty() {
+        violations.add_fix(Fix::wait(
+            "before any other broker restarts, close all consumers until their offsets are \
+             restored",
         ));
     }
 
     let is_before_3_9 = context.broker_release().is_some_and(|it| it < Release::new(3, 9));
     let read = AdminCommand::ReadOffsetsTopic { is_before_3_9 };
     let export = Fix::inspect(format!(
-        "export each group's last old offsets to {OFFSETS_FILE}, as lines of \
-         GROUP,TOPIC,PARTITION,OFFSET. To read them, run"
+        "export the affected groups' offsets from before the restarts to {OFFSETS_FILE}, as lines \
+         of GROUP,TOPIC,PARTITION,OFFSET. This shows every commit with its time"
     ));
     violations.add_fix(export.command(context.admin_command(read)));
     violations.add_fix_when(

@@ -111,7 +111,7 @@ impl Transition {
         rated.and(rate(self, found))
     }
 
-    /// Whether it sets or removes a dangerous value that is masked, or comes from a config provider.
+    /// Whether it sets or removes a dangerous value that is masked or from a config provider.
     fn changes_hidden_value(&self) -> bool {
         let mut values = self.old.iter().chain(&self.new);
         self.old != self.new

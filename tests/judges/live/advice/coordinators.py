@@ -1,6 +1,7 @@
 """Stories in which __consumer_offsets gets more partitions."""
 
 import json
+import time
 from pathlib import Path
 
 from confluent_kafka import Consumer, KafkaException, TopicPartition
@@ -11,6 +12,7 @@ from judges.support.jvms import Tools
 
 CODE = "grown-coordinator-topic"
 NODES = (4, 5)
+SECONDS_TO_LOAD = 3
 # Each group commits another offset.
 OFFSETS = {f"group-{number}": 10 + number for number in range(6)}
 
@@ -67,6 +69,9 @@ def output_of(c, command):
 
 
 def import_offsets(c, command, lines):
+    # Kafka 3.9 finds the old offsets for as long as one broker leads all partitions.
+    c.tool("kafka-leader-election --election-type preferred --all-topic-partitions")
+    time.sleep(SECONDS_TO_LOAD)
     kept = count_kept_offsets(c)
     c.given("the restarts have cost offsets", kept < len(OFFSETS), kept)
 
