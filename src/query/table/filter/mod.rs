@@ -36,7 +36,6 @@ mod parser;
 mod surroundings;
 #[cfg(test)]
 mod tests;
-mod time;
 mod undecided;
 mod unlisted;
 

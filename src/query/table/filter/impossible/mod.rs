@@ -1,5 +1,5 @@
-//! Refuses a test that can never match, by itself or beside the tests that it is joined with. Such a
-//! condition would pass every gate.
+//! Refuses a test that can never match, by itself or beside the tests that it is joined with. Such
+//! a condition would pass every gate.
 
 mod config_values;
 mod ranges;
@@ -59,7 +59,13 @@ fn check_clause(clause: &Clause<'_>, subject: Subject<'_>, schema: Schema) -> Re
     match clause {
         Clause::All(parts) => check_all(parts, subject, schema),
         Clause::Any(parts) => {
-            parts.iter().try_for_each(|part| check_clause(part, subject, schema))?;
+            // `value in (true, 1)` finds what it is meant to, although Kafka takes no 1.
+            let has_boolean = parts.iter().any(|part| asks_for_value(part, &["true", "false"]));
+            for part in parts {
+                if !(has_boolean && asks_for_value(part, &["1", "0", "yes", "no", "on", "off"])) {
+                    check_clause(part, subject, schema)?;
+                }
+            }
             ranges::check_exclusions(parts)
         }
         Clause::Not(part) => check_clause(part, subject, schema),
@@ -71,6 +77,13 @@ fn check_clause(clause: &Clause<'_>, subject: Subject<'_>, schema: Schema) -> Re
             config_values::check(test, subject.keys)
         }
     }
+}
+
+/// Whether it tests a config's value for one of these words, in any case.
+fn asks_for_value(clause: &Clause<'_>, words: &[&str]) -> bool {
+    let Clause::Test(test) = clause else { return false };
+    let Some((field, Comparison::Equal, value)) = test.as_comparison() else { return false };
+    field.has_unit_of_key && words.contains(&value.to_line().to_ascii_lowercase().as_str())
 }
 
 /// The texts of which a row must have one to meet the clause. `of_test` gives those of one test.

@@ -1,5 +1,7 @@
 //! The filter parser and type checker.
 
+mod time;
+
 use super::amount::{Amount, HOW_TO_WRITE_AMOUNTS};
 use super::clause::{Clause, Test};
 use super::error::FilterError;
@@ -9,7 +11,7 @@ use super::literal::{
 };
 use super::names::NameCheck;
 use super::surroundings::Surroundings;
-use super::{Comparison, Matcher, Operand, Predicate, time};
+use super::{Comparison, Matcher, Operand, Predicate};
 use crate::base::text::GlobPattern;
 use crate::kafka::configs::{Scope, exact_definition};
 use crate::model::{Field, FieldType, Kind, Value};

@@ -1,10 +1,8 @@
 //! Comparisons with a time, which is read as `--from` and `--to` read it.
 
-use super::Comparison;
-use super::error::FilterError;
-use super::surroundings::Clock;
 use crate::base::ids::Timestamp;
 use crate::base::text::{HumanTime, ParseTimeSpecError, TimeSpec, WrittenUnit};
+use crate::query::table::filter::{Clock, Comparison, FilterError};
 use std::ops::Range;
 
 /// The bounds that a time must all keep, to compare in this way with `word`. For `!=` they are
