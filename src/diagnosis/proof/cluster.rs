@@ -2,7 +2,7 @@
 
 use super::{Facts, MissingProof, Proven};
 use crate::base::ids::NodeId;
-use crate::base::problem::{Fix, FixAction, Precaution};
+use crate::base::problem::{Code, Fix, FixAction, Precaution};
 use crate::base::text::join_with_noun;
 use crate::diagnosis::rules::static_configs::config_mismatch;
 use crate::diagnosis::{Cause, Situation};
@@ -132,9 +132,10 @@ fn is_backup_or_check(fix: &Fix) -> bool {
 }
 
 /// A plan has steps for each problem, and takes each precaution. But its simulation does not have
-/// Kafka's replay bugs, and so cannot show that their cures work.
+/// Kafka's replay bugs, and so cannot show that their cures work. Nor does it know which of two
+/// replicas has the right messages.
 pub(super) fn prove_by_steps(causes: &[Cause]) -> (Proven<NoProblems>, NoPrecaution) {
-    if causes.iter().any(Cause::is_replay_bug) {
+    if causes.iter().any(|it| it.is_replay_bug() || it.problem.code == Code::ReplicasDiffer) {
         return (Err(MissingProof::new(UnknownReason::Problems)), NoPrecaution(()));
     }
     (Ok(NoProblems(())), NoPrecaution(()))

@@ -2,8 +2,7 @@
 //!
 //! The segments of each partition are read into a [`PartitionSummary`].
 
-mod aborted_transactions;
-mod batch_search;
+mod batches;
 mod checkpoints;
 mod deleted_topics;
 mod dir_name;
@@ -12,15 +11,16 @@ mod ownership;
 mod partition_dir;
 mod partition_summary;
 mod producer_ids;
-mod replica_comparison;
 mod replica_list;
 mod segment_overlap;
 mod segment_scan;
 mod segment_sizes;
 mod wrong_epochs;
 
-pub use aborted_transactions::UnindexedAborts;
-pub(crate) use batch_search::find_batches;
+pub use batches::aborted_transactions::UnindexedAborts;
+pub use batches::replica_comparison::BatchChecksum;
+pub(crate) use batches::replica_comparison::{DirOnDisk, ReplicaConflicts};
+pub(crate) use batches::search::find_batches;
 pub(crate) use checkpoints::{
     CLEANER, OFFSET_CHECKPOINTS, parse_offset_checkpoint, read_offset_checkpoint,
 };
@@ -34,8 +34,6 @@ pub use ownership::WrongOwner;
 pub(crate) use ownership::needed_access;
 pub use partition_dir::{PartitionDir, TopicIdFile};
 pub use partition_summary::{LateSegment, PartitionSummary};
-pub use replica_comparison::BatchChecksum;
-pub(crate) use replica_comparison::{DirOnDisk, ReplicaConflicts};
 pub use segment_overlap::SegmentOverlap;
 pub use segment_scan::{DamageKind, EpochRange, SegmentDamage};
 pub use segment_sizes::SegmentSizes;

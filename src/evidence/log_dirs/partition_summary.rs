@@ -2,8 +2,8 @@
 //! grow with the number of messages: the offset index of each segment leads to its last few
 //! batches.
 
-use super::aborted_transactions::{TransactionIndexCheck, UnindexedAborts};
-use super::replica_comparison::BatchChecksum;
+use super::batches::aborted_transactions::{TransactionIndexCheck, UnindexedAborts};
+use super::batches::replica_comparison::BatchChecksum;
 use super::segment_overlap::SegmentOverlap;
 use super::segment_scan::{
     DamageKind, EpochRange, Segment, SegmentDamage, SegmentScan, TAIL_READ_BYTES,

@@ -1,7 +1,7 @@
 //! Reads the batches of one segment of a partition: the last few, or all of them.
 
-use super::aborted_transactions::TransactionScan;
-use super::replica_comparison::BatchChecksum;
+use super::batches::aborted_transactions::TransactionScan;
+use super::batches::replica_comparison::BatchChecksum;
 use super::wrong_epochs::{EpochRun, add_to_runs};
 use crate::base::bytes::Cursor;
 use crate::base::ids::{Epoch, Offset};

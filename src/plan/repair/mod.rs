@@ -19,7 +19,6 @@ mod replica_dirs;
 mod source;
 mod topic_ids;
 mod topics;
-mod unread;
 
 pub(crate) use disks::{Disk, META_PROPERTIES, read_summaries};
 pub(crate) use edits::{BatchCopy, DiskEdits, PartitionEdits, name_without_suffix};
@@ -27,12 +26,12 @@ pub use notes::{Certainty, Note, NoteCode, NoteItem, NoteSection};
 pub(crate) use notes::{Notes, list_offsets};
 pub use offer::SimplerRepair;
 pub(super) use offer::offer_repair;
+pub use partitions::{ReplicaRole, UnreadReplica};
 pub use preparation::Preparation;
 pub use refusal::{Reason, Refusal};
 pub(crate) use refusal::{refuse_link, refuse_unreadable};
 pub use source::SourceCopy;
 pub(crate) use topics::TopicDefinition;
-pub use unread::{ReplicaRole, UnreadReplica};
 
 use crate::base::ids::{Epoch, Offset, Uuid};
 use crate::evidence::{Cluster, ReplicaContents};

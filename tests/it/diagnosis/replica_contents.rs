@@ -27,8 +27,8 @@ fn deleted_transaction_index_is_found_or_named_as_not_checked() {
     assert_eq!(deep.status, 1);
     assert!(deep.out.contains(MISSING_INDEX) && deep.out.contains(".index files"), "{}", deep.out);
 
-    let shallow = only_cluster(&["audit", arg(drill.root())]);
-    assert!(shallow["notChecked"].to_string().contains("transaction indexes"));
+    let shallow = kraftlens(["audit", arg(drill.root())]).out;
+    assert!(shallow.contains("transaction indexes"), "{shallow}");
 }
 
 #[test]

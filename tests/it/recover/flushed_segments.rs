@@ -66,7 +66,8 @@ fn replicas_with_different_damage_are_joined_and_common_damage_is_a_loss() {
     flip_bit(&drill, 5, 30_000);
     flip_bit(&drill, 6, 30_000);
     let lost = details(&drill.recover(&none()), NoteCode::CorruptBatch).concat();
-    assert!(lost.starts_with("offsets 273-"), "{lost}");
+    // Before these are the 271 messages, an aborted one and two transaction markers.
+    assert_eq!(lost, "offsets 274-283");
 }
 
 #[test]
@@ -98,7 +99,7 @@ fn only_a_plan_that_has_read_everything_finds_no_loss() {
     assert!(first_lines.contains("Not checked") && first_lines.contains("--deep"), "{first_lines}");
 
     let answer = run_json(&["recover", arg(bundles.path())]);
-    assert_eq!(items(&answer["notChecked"]).len(), 2);
+    assert_eq!(items(&answer["notSeen"]).len(), 2);
     let replicas = items(&answer["unreadReplicas"]);
     assert_eq!(replicas.len(), 3);
     assert!(replicas.iter().all(|it| it["bytes"] == SEGMENT_BYTES && it["isBundled"] == true));

@@ -107,6 +107,7 @@ struct Document<'a> {
     /// New voters, then what is lost, may come back, is guessed, is changed and remains.
     notes: &'a [Note],
     /// What was not read, for people. It does not change the exit status.
+    #[serde(rename = "notSeen")]
     not_checked: Vec<String>,
     /// The replicas behind that. Unless it is empty, messages may be lost that no note lists.
     unread_replicas: &'a [UnreadReplica],

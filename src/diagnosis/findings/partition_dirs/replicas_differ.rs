@@ -93,7 +93,7 @@ impl ReplicasDiffer {
 
     fn fixes(&self, partitions: &str) -> Vec<Fix> {
         let compare = Fix::inspect(format!(
-            "compare the replicas of {partitions} with `kafka-dump-log.sh --print-data-log`, to \
+            "compare the replicas of {partitions} with kafka-dump-log.sh, to \
              find out which have the right messages"
         ));
         let again = "Run `kraftlens audit` again before you start the broker";

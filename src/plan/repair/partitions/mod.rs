@@ -4,13 +4,13 @@ mod assignment;
 mod files;
 mod join;
 mod losses;
+mod unread;
 
 pub(crate) use assignment::Assignment;
+pub use unread::{ReplicaRole, UnreadReplica};
 
 use super::earlier_brokers::EarlierBrokers;
-use super::{
-    Disks, MetadataCopies, NoteCode, Notes, Reason, Refusal, ReplicaRole, TopicDefinition,
-};
+use super::{Disks, MetadataCopies, NoteCode, Notes, Reason, Refusal, TopicDefinition};
 use crate::base::ids::{Epoch, Offset};
 use crate::base::offset_set::OffsetSet;
 use crate::evidence::inventory::Inventory;

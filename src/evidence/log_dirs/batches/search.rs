@@ -1,8 +1,8 @@
 //! Finds the bytes of a partition's batches by their offsets.
 
-use super::partition_summary::PartitionFiles;
-use super::segment_scan::{BatchReader, Segment};
 use crate::base::ids::Offset;
+use crate::evidence::log_dirs::partition_summary::PartitionFiles;
+use crate::evidence::log_dirs::segment_scan::{BatchReader, Segment};
 use crate::log::ReadDepth;
 use crate::source::Storage;
 use std::io;

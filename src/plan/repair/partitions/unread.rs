@@ -1,8 +1,8 @@
 //! The replicas that a repair relies on, although not all of their batches were checked.
 
-use super::Disks;
 use crate::base::text::serialize_path;
 use crate::evidence::partition_assessment::ReplicaCopy;
+use crate::plan::repair::Disks;
 use serde::Serialize;
 use std::path::PathBuf;
 

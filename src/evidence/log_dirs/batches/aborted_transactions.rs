@@ -4,10 +4,10 @@
 //! transaction without messages, so a marker counts only if its messages were read too.
 // Kafka: ProducerAppendInfo.appendEndTxnMarker, LogSegment.updateTxnIndex.
 
-use super::partition_summary::is_unflushed;
-use super::segment_scan::{Segment, SegmentScan};
-use super::{LogDir, PartitionDir};
 use crate::base::ids::Offset;
+use crate::evidence::log_dirs::partition_summary::is_unflushed;
+use crate::evidence::log_dirs::segment_scan::{Segment, SegmentScan};
+use crate::evidence::log_dirs::{LogDir, PartitionDir};
 use crate::log::{BatchHeader, has_outlined_abort};
 use crate::source::Storage;
 use serde::{Deserialize, Serialize};
@@ -29,7 +29,7 @@ pub struct UnindexedAborts {
 
 /// The transactional batches of one segment.
 #[derive(Default)]
-pub(super) struct TransactionScan {
+pub(in crate::evidence) struct TransactionScan {
     /// Since the last batches that were skipped, by producer ID.
     producers: HashMap<i64, Producer>,
     /// How many transactions with messages were aborted.
@@ -48,19 +48,19 @@ struct Producer {
 }
 
 impl TransactionScan {
-    pub(super) fn skip_batches(&mut self) {
+    pub(in crate::evidence) fn skip_batches(&mut self) {
         self.producers = HashMap::new();
         self.has_skipped = true;
     }
 
-    pub(super) fn add_messages(&mut self, header: &BatchHeader) {
+    pub(in crate::evidence) fn add_messages(&mut self, header: &BatchHeader) {
         // The cleaner keeps a producer's last batch as an empty one.
         if header.record_count > 0 {
             self.producers.entry(header.producer_id).or_default().has_open_messages = true;
         }
     }
 
-    pub(super) fn add_marker(&mut self, header: &BatchHeader, is_abort: bool) {
+    pub(in crate::evidence) fn add_marker(&mut self, header: &BatchHeader, is_abort: bool) {
         let first = Producer { has_open_messages: false, begins_with_abort: is_abort };
         let producer = self.producers.entry(header.producer_id).or_insert(first);
         if producer.has_open_messages && is_abort {
@@ -69,7 +69,7 @@ impl TransactionScan {
         producer.has_open_messages = false;
     }
 
-    pub(super) fn add_outlined(&mut self, header: &BatchHeader) {
+    pub(in crate::evidence) fn add_outlined(&mut self, header: &BatchHeader) {
         self.skip_batches();
         self.is_outlined = true;
         if has_outlined_abort(header) {
@@ -80,17 +80,17 @@ impl TransactionScan {
 
 /// Follows the transactions of a log from segment to segment.
 #[derive(Default)]
-pub(super) struct TransactionIndexCheck {
+pub(in crate::evidence) struct TransactionIndexCheck {
     /// The producers whose last batch so far has messages.
     open: HashSet<i64>,
-    pub(super) unindexed: Vec<UnindexedAborts>,
+    pub(in crate::evidence) unindexed: Vec<UnindexedAborts>,
     /// Whether an outline may hide an aborted transaction.
-    pub(super) is_outlined: bool,
+    pub(in crate::evidence) is_outlined: bool,
 }
 
 impl TransactionIndexCheck {
     /// Checks the segment that follows those added so far.
-    pub(super) fn add_segment(
+    pub(in crate::evidence::log_dirs) fn add_segment(
         &mut self,
         storage: &Storage,
         segment: &Segment<'_>,

@@ -3,10 +3,10 @@
 //! A follower appends its leader's batches unchanged, so an offset and a leader epoch stand for the
 //! same bytes on every broker. Kafka relies on that, and never compares them.
 
-use super::partition_summary::PartitionFiles;
-use super::segment_scan::Segment;
-use super::{LogDir, PartitionDir};
 use crate::base::ids::{Epoch, Offset};
+use crate::evidence::log_dirs::partition_summary::PartitionFiles;
+use crate::evidence::log_dirs::segment_scan::Segment;
+use crate::evidence::log_dirs::{LogDir, PartitionDir};
 use crate::log::BatchHeader;
 use itertools::Itertools as _;
 
@@ -22,7 +22,7 @@ impl BatchChecksum {
     /// `None` for a batch that the cleaner has rewritten, which each broker does at its own time.
     // Kafka: MemoryRecords.filterTo copies a batch, unless it removes a record or sets the delete
     // horizon.
-    pub(super) fn of(header: &BatchHeader) -> Option<Self> {
+    pub(in crate::evidence) fn of(header: &BatchHeader) -> Option<Self> {
         let has_all_records = header.last_offset_delta.checked_add(1) == Some(header.record_count);
         if header.epoch.0 < 0 || !has_all_records || header.delete_horizon().is_some() {
             return None;
