@@ -17,6 +17,8 @@ pub(super) struct LeaderElection<'a> {
     /// See [`Scenario::late_brokers`].
     late_brokers: &'a [NodeIndex],
     unclean_settings: UncleanSettings<'a>,
+    /// Whether so many voters are known to be down that there is no active controller.
+    is_quorum_down: bool,
 }
 
 impl<'a> LeaderElection<'a> {
@@ -30,7 +32,19 @@ impl<'a> LeaderElection<'a> {
         if scenario.assumes_unclean_elections {
             unclean_settings.if_unseen = UncleanSetting::Enabled;
         }
-        Self { inventory, rival_states, late_brokers: scenario.late_brokers, unclean_settings }
+        Self {
+            inventory,
+            rival_states,
+            late_brokers: scenario.late_brokers,
+            unclean_settings,
+            is_quorum_down: is_quorum_down(cluster),
+        }
+    }
+
+    /// Whether a broker runs, and would have been fenced if it had crashed in between. Without a
+    /// quorum, it may have come back from a power failure, and be waiting to register.
+    pub(super) fn has_kept_running(&self, id: i32) -> bool {
+        self.is_running(id) && !self.is_quorum_down
     }
 
     /// The ids of the brokers that can lead before they have caught up with another, sorted.
@@ -172,6 +186,16 @@ impl<'a> LeaderElection<'a> {
     fn is_running(&self, id: i32) -> bool {
         self.inventory.brokers.get(&id).is_some_and(|broker| broker.run_state == RunState::Running)
     }
+}
+
+fn is_quorum_down(cluster: &Cluster) -> bool {
+    let mut down = cluster.one_copy_per_node();
+    down.retain(|&index| cluster.nodes[index].is_known_to_be_down());
+    let down = cluster.node_ids(&down);
+
+    let voters = cluster.voters();
+    let left = voters.ids.iter().filter(|id| !down.contains(id)).count();
+    !voters.ids.is_empty() && left < voters.majority()
 }
 
 /// `None` if the broker's disks are not here.

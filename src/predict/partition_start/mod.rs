@@ -8,6 +8,7 @@ pub(super) mod exposed_topics;
 mod incomplete_replica;
 mod quorum_times;
 mod tails;
+mod truncation;
 pub(super) mod unclean_setting;
 
 pub use incomplete_replica::{IncompleteReplica, ReplicaFault, ReplicaRecovery};

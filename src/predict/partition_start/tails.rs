@@ -1,32 +1,18 @@
-//! The messages above the saved high watermark that a start can truncate.
-//!
-//! A leader acknowledges a message with `acks=1` before it is committed. So a start may truncate a
-//! batch only if it was still being replicated, or if its producer ID shows that it needed
-//! `acks=all`. Neither is a proof if the new leader has crashed: it may have had the batch, and lost
-//! it with its page cache.
-// Checked with Kafka 4.4.0: after a rolling stop, the start of an eligible replica lost 44 of 409.
-// After a power failure, the start of a member of the ISR lost 10 of 21 with acks=all.
+//! The messages above the saved high watermark that a start can truncate, and the brokers that
+//! would keep them.
 
+use super::PartitionStart;
 use super::election::LeaderElection;
 use super::quorum_times::QuorumTimes;
-use super::{PartitionStart, offsets_after_start};
-use crate::base::ids::{NodeId, Offset, Timestamp};
-use crate::base::offset_set::OffsetSet;
+use super::truncation::{Risk, Truncation};
+use crate::base::ids::NodeId;
 use crate::base::sort::sort_by;
-use crate::evidence::RunState;
-use crate::evidence::inventory::Presence;
-use crate::evidence::log_dirs::{LogDir, PartitionDir};
-use crate::evidence::partition_assessment::{LastLeader, Replica, ReplicaCopy};
-use crate::image::{Image, Partition, PartitionView, Topic};
+use crate::image::{Image, Partition, Topic};
 use crate::log::Log;
-use crate::model::availability::{Handover, HandoverSearch, PartitionKey};
+use crate::model::availability::{HandoverSearch, PartitionKey};
 use itertools::Itertools as _;
 use rayon::prelude::*;
 use std::collections::BTreeSet;
-
-/// Their coordinators answer only once a write is committed.
-const COORDINATOR_TOPICS: [&str; 3] =
-    ["__consumer_offsets", "__transaction_state", "__share_group_state"];
 
 /// The last messages of a partition, which may have been acknowledged, and which a broker that
 /// could be elected lacks.
@@ -75,70 +61,6 @@ pub(super) struct UnevenPartition<'a> {
     current_leader: Option<i32>,
 }
 
-/// What the election of one broker would cut from the replica of another.
-struct Truncation<'a> {
-    holder: i32,
-    leader: i32,
-    disk: &'a LogDir,
-    dir: &'a PartitionDir,
-    offsets: OffsetSet,
-    /// The latest timestamp of the holder's messages.
-    written: Option<Timestamp>,
-    /// Whether both are in the ISR, so that the log need not be searched.
-    are_both_in_isr: bool,
-    /// Whether the leader is running, or has flushed its log at a shutdown.
-    is_leader_intact: bool,
-    /// Whether the files prove that no leader has committed these offsets.
-    is_uncommitted: bool,
-    /// Whether the leader is in the ISR or the ELR.
-    is_leader_eligible: bool,
-    /// Whether no election was forced, and the leader has its disk, as far as the present shows.
-    is_orderly: bool,
-    /// Whether every write to this partition waits for the whole ISR.
-    needs_all_acks: bool,
-}
-
-/// What the messages of a truncation may be.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Risk {
-    None,
-    MayBeAcknowledged,
-    MayBeCommitted,
-}
-
-impl Truncation<'_> {
-    /// There is a `search` unless both brokers are in the ISR.
-    fn judge(&self, search: Option<&HandoverSearch>, times: &QuorumTimes<'_>) -> Risk {
-        let has_crashed = !self.is_leader_intact || search.is_some_and(|it| it.ends_in_crash);
-        if has_crashed && !self.is_uncommitted {
-            return Risk::MayBeCommitted;
-        }
-
-        let is_harmless = match search.map_or(Handover::WithinIsr, |it| it.result) {
-            _ if !self.is_orderly => false,
-            Handover::WithinIsr => {
-                let left_at = search.and_then(|it| it.left_at);
-                self.written.is_some_and(|written| times.was_isr_current(written, left_at))
-                    || self.was_never_acknowledged()
-            }
-            Handover::AfterLeaderLeft => self.was_never_acknowledged(),
-            Handover::Unproven => false,
-        };
-        if is_harmless { Risk::None } else { Risk::MayBeAcknowledged }
-    }
-
-    fn was_never_acknowledged(&self) -> bool {
-        if !self.is_leader_eligible {
-            return false;
-        }
-        if self.needs_all_acks {
-            return true;
-        }
-        let start = self.dir.find_producer_id_start(self.disk);
-        start.is_some() && start <= self.offsets.start()
-    }
-}
-
 impl<'a> PartitionStart<'a> {
     /// `None` if no election truncates a message above the high watermark.
     pub(super) fn find_uneven_ends(
@@ -160,38 +82,8 @@ impl<'a> PartitionStart<'a> {
         let mut truncations = Vec::new();
         for leader in replicas.iter().filter(|it| leaders.contains(&it.broker) && !it.is_unknown())
         {
-            let has_its_disk = self.has_its_disk(leader);
-            for copy in replicas.iter().filter_map(|replica| replica.copy.as_ref()) {
-                let is_in_isr = view.isr.contains(&copy.broker);
-                // Without a leader, the election and its truncation are still to come.
-                let has_started = self.leader.is_some()
-                    && self.is_running(leader.broker)
-                    && self.is_running(copy.broker);
-                if copy.broker == leader.broker || has_started {
-                    continue;
-                }
-
-                let offsets = self.find_truncated(copy, leader.copy.as_ref());
-                if !offsets.is_empty() {
-                    truncations.push(Truncation {
-                        holder: copy.broker,
-                        leader: leader.broker,
-                        disk: copy.disk,
-                        dir: copy.dir,
-                        written: copy.summary.max_timestamp.map(Timestamp),
-                        are_both_in_isr: has_its_disk
-                            && is_in_isr
-                            && view.isr.contains(&leader.broker),
-                        is_leader_intact: self.is_running(leader.broker)
-                            || leader.copy.as_ref().is_some_and(|it| self.was_flushed(it)),
-                        is_uncommitted: self.is_uncommitted(&view, copy, &offsets),
-                        offsets,
-                        is_leader_eligible: view.isr.contains(&leader.broker)
-                            || view.elr.contains(&leader.broker),
-                        is_orderly: has_its_disk && (is_in_isr || !partition.is_recovering()),
-                        needs_all_acks: self.needs_all_acks(topic, copy.broker),
-                    });
-                }
+            for holder in replicas.iter().filter_map(|replica| replica.copy.as_ref()) {
+                truncations.extend(self.find_truncation(election, topic, &view, holder, leader));
             }
         }
         if truncations.is_empty() {
@@ -207,79 +99,6 @@ impl<'a> PartitionStart<'a> {
             sure_leaders: election.sure_leaders(partition),
             current_leader: election.current_leader(partition),
         })
-    }
-
-    fn is_running(&self, broker: i32) -> bool {
-        self.inventory.brokers.get(&broker).is_some_and(|it| it.run_state == RunState::Running)
-    }
-
-    fn has_its_disk(&self, replica: &Replica<'_>) -> bool {
-        let broker = self.inventory.brokers.get(&replica.broker);
-        let presence = broker.and_then(|broker| broker.disk_presence(replica.directory));
-        presence != Some(Presence::Gone) && replica.copy.as_ref().is_some_and(|it| !it.is_outdated)
-    }
-
-    /// Whether the last run of its broker ended in a clean shutdown. After a crash, a start that
-    /// never registers leaves a file with another epoch.
-    fn was_flushed(&self, copy: &ReplicaCopy<'_>) -> bool {
-        let registration = self.inventory.image.cluster().brokers().get(&copy.broker);
-        let epochs = copy.disk.clean_shutdown_broker_epoch.zip(registration.map(|it| it.epoch));
-        copy.disk.has_clean_shutdown_file && epochs.is_none_or(|(saved, last)| saved == last)
-    }
-
-    /// Whether the files prove that these last `offsets` of `holder` were never committed.
-    fn is_uncommitted(
-        &self,
-        view: &PartitionView<'_>,
-        holder: &ReplicaCopy<'_>,
-        offsets: &OffsetSet,
-    ) -> bool {
-        let Some(first) = offsets.start() else { return true };
-        let mut copies = self.assessment.replicas.iter().filter_map(|it| it.copy.as_ref());
-
-        // A later leader had all that was committed when it began its epoch.
-        let mut epochs = copies.clone().flat_map(|copy| &copy.summary.epochs);
-        if epochs.any(|&(epoch, start)| Some(epoch) > holder.last_epoch && start <= first) {
-            return true;
-        }
-
-        // A leader that shuts down saves its exact high watermark. That says nothing of the messages
-        // of earlier leaders, because a new leader begins with the lagging value of a follower.
-        let Some(last) = LastLeader::of(view) else { return false };
-        let Some(leader) = copies.find(|copy| copy.broker == last.broker) else { return false };
-        let mut epochs = leader.summary.epochs.iter();
-        self.was_flushed(leader)
-            && leader.checkpointed.high_watermark.is_some_and(|saved| saved <= first)
-            && epochs.any(|&(epoch, start)| epoch == last.epoch && start <= first)
-    }
-
-    // Kafka: up to 3.9, offsets.commit.required.acks can lower that for the offsets of groups.
-    fn needs_all_acks(&self, topic: &Topic, broker: i32) -> bool {
-        let file = self.inventory.brokers.get(&broker).and_then(|it| it.node.config.as_ref());
-        let acks = file.and_then(|file| file.get("offsets.commit.required.acks"));
-        COORDINATOR_TOPICS.contains(&&**topic.name()) && acks.is_none_or(|it| it.trim() == "-1")
-    }
-
-    /// What `holder` would lose as a follower of `leader`, apart from the committed messages that
-    /// the leader lacks. Those make it an incomplete replica.
-    fn find_truncated(
-        &self,
-        holder: &ReplicaCopy<'_>,
-        leader: Option<&ReplicaCopy<'_>>,
-    ) -> OffsetSet {
-        let mut end = Offset(0);
-        let mut replaced = holder.replaced_tail.clone();
-        if let Some(leader) = leader {
-            end = offsets_after_start(leader).end().unwrap_or(leader.start);
-            if holder.has_known_epochs() && leader.has_known_epochs() {
-                let diverging = holder.offsets_diverging_from(leader, holder.last_epoch);
-                replaced = replaced.union(&diverging.below(end));
-            }
-        }
-
-        let beyond_end = holder.holds.at_or_above(end).without(&self.assessment.committed);
-        let kept_from = self.assessment.committed.start().unwrap_or_default();
-        beyond_end.union(&replaced).at_or_above(kept_from)
     }
 }
 

@@ -4,7 +4,9 @@
 use super::absent_configs::outline;
 use super::broker_starts::{audit, broker_down_fixes};
 use super::proofs::{assert_safe, assert_unproven, gate, set};
+use crate::assessed::assess_path;
 use crate::cli::{arg, codes, kraftlens};
+use crate::running::FakeKafka;
 use crate::support::{project, subdirs, unpack};
 use serde_json::json;
 use std::fs;
@@ -63,6 +65,18 @@ fn killed_nodes_with_a_short_follower_start_together_after_a_backup() {
     let answer = audit(&dir, &["."]);
     assert_eq!(codes(&answer), ["killed-node"]);
     assert_eq!(outline(&answer)[..2], ["backup [4,6]", "start [1,4,5,6]"]);
+}
+
+#[test]
+fn running_brokers_may_have_come_back_from_a_crash_while_the_controller_is_down() {
+    let (_temp, dir) = saved("power-failure/short-follower");
+    put_in_place(&dir);
+    let now = assess_path(&dir).cluster.best_node().last_record_time().unwrap();
+    let tail_count = |running: &[i32]| {
+        FakeKafka::at(running, now).assess(&dir).diagnosis.outcome.loss.tails.len()
+    };
+    assert_eq!(tail_count(&[4, 5, 6]), 1);
+    assert_eq!(tail_count(&[1, 4, 5, 6]), 0);
 }
 
 #[test]

@@ -49,7 +49,7 @@ fn open_cluster() -> Drill {
     drill
 }
 
-struct FakeKafka {
+pub(crate) struct FakeKafka {
     running: Vec<i32>,
     now: Timestamp,
     pause_count: AtomicUsize,
@@ -62,7 +62,7 @@ impl FakeKafka {
         Self::at(running, Timestamp(LOG_END.0 + idle_ms))
     }
 
-    fn at(running: &[i32], now: Timestamp) -> Arc<Self> {
+    pub(crate) fn at(running: &[i32], now: Timestamp) -> Arc<Self> {
         Arc::new(Self {
             running: running.to_vec(),
             now,
@@ -85,7 +85,7 @@ impl FakeKafka {
         options
     }
 
-    fn assess(self: &Arc<Self>, path: &Path) -> Assessment {
+    pub(crate) fn assess(self: &Arc<Self>, path: &Path) -> Assessment {
         let options = self.options();
         let read_and_assess = || {
             let evidence = collect(&[path.to_owned()], &[], &options);
