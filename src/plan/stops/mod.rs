@@ -160,7 +160,10 @@ impl Pricer<'_> {
         let Action::Fix { cause_index, fix, .. } = &step.action else { return None };
         let cause = self.diagnosis.causes.get(*cause_index)?;
         let is_about_replicas = cause.incomplete_replicas().is_some()
-            || cause.problem.code == Code::OverlappingSegments;
+            || matches!(
+                cause.problem.code,
+                Code::OverlappingSegments | Code::MissingTransactionIndex | Code::ReplicasDiffer
+            );
         if !is_about_replicas || !changes_disk(fix) {
             return None;
         }

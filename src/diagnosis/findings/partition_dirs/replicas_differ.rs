@@ -91,7 +91,7 @@ impl ReplicasDiffer {
         Some(Self { nodes, has_majority, partitions: vec![partition] })
     }
 
-    fn fixes(&self, partitions: &str) -> Vec<Fix> {
+    fn fixes(&self, brokers: &str, partitions: &str) -> Vec<Fix> {
         let compare = Fix::inspect(format!(
             "compare the replicas of {partitions} with kafka-dump-log.sh, to \
              find out which have the right messages"
@@ -99,7 +99,11 @@ impl ReplicasDiffer {
         let again = "Run `kraftlens audit` again before you start the broker";
         let save_dir = "SAVE_DIR, a directory outside log.dirs";
         let move_aside = if self.has_majority {
-            let text = format!("with the broker stopped, move {partitions} to {save_dir}. {again}");
+            let its = singular_or_plural(&self.nodes, "its", "their");
+            let text = format!(
+                "with {brokers} stopped, move {its} directory of {partitions} to {save_dir}. \
+                 {again}"
+            );
             Fix::edit_files(text).when("if the other replicas have the right messages")
         } else {
             let text = format!(
@@ -197,7 +201,7 @@ impl Report for ReplicasDiffer {
         let listed = self.partitions.iter().take(MAX_LISTED_PARTITIONS);
         let listed = listed.map(|partition| partition.to_subject(&ids)).collect();
         problem.subjects = Subjects { count: self.partitions.len() as u64, listed };
-        problem.fixes = self.fixes(&partitions);
+        problem.fixes = self.fixes(&brokers, &partitions);
         problem
     }
 }

@@ -8,12 +8,11 @@ from confluent_kafka import Producer
 
 from judges.live.advice.clients import within
 from judges.live.advice.cluster import BROKERS, Cluster
-from judges.live.advice.last_copies import PATIENCE, Rescuer, check_the_end
+from judges.live.advice.last_copies import PATIENCE, SETTINGS, Rescuer, check_the_end
 from judges.live.advice.starts import count_messages_in_cluster
 from judges.live.advice.story import Audit, story_on_both_releases
 
-TRANSACTIONS = {"transaction.state.log.replication.factor": 1, "transaction.state.log.min.isr": 1}
-ONE_BROKER = PATIENCE | TRANSACTIONS | {"offsets.topic.replication.factor": 1}
+TRANSACTIONS = {"transaction.state.log.replication.factor": 2, "transaction.state.log.min.isr": 1}
 COMPARE = "compare the replicas of orders-0"
 
 
@@ -86,33 +85,43 @@ def damaged_leader(c: Cluster) -> None:
 @story_on_both_releases
 def deleted_transaction_index(c: Cluster) -> None:
     """A cleanup has deleted the .txnindex, so read_committed consumers get five aborted messages."""
-    c.create([4], brokers=ONE_BROKER)
-    c.topic("orders", "4")
+    brokers = (4, 5)
+    c.create(brokers, brokers=SETTINGS | TRANSACTIONS)
+    c.topic("orders", "4:5")
     produce(c, partition=0, count=10, size=10)
     abort_transaction(c, count=5)
     produce(c, partition=0, count=10, size=10)
     c.given("the aborted messages are hidden", within(20, lambda: c.read("orders") == 20))
     c.check("an intact index raises no alarm", not c.audit("intact").alarms)
-    c.given("broker 4 stops", c.stop(4))
+    c.given("the brokers stop", c.stop(*brokers))
 
-    [index] = replica(4).glob("*.txnindex")
-    index.unlink()
-    c.given("broker 4 is back", c.start(4))
-    c.given("it serves the aborted messages", count_messages_in_cluster(c) == 25)
+    for broker in brokers:
+        [index] = replica(broker).glob("*.txnindex")
+        index.unlink()
+    c.given("the brokers are back", c.start(*brokers))
+    c.given("they serve the aborted messages", count_messages_in_cluster(c) == 25)
+    c.audit("deleted").advises("missing-transaction-index", "`kraftlens audit --deep`")
 
     def move_indexes(_audit: Audit) -> None:
-        c.check("the broker was stopped for that", 4 not in c.running)
-        for file in replica(4).glob("*.index"):
-            shutil.move(file, c.folder)
+        stopped = set(brokers) - c.running
+        c.check("a broker was stopped for that", stopped, stopped)
+        for broker in stopped:
+            saved = rescuer.new_directory()
+            for file in replica(broker).glob("*.index"):
+                shutil.move(file, saved)
 
     rescuer = Rescuer(c, [4], by_hand={"move the .index files of orders-0": move_indexes})
-    rescuer.follow(1, 4)
+    rescuer.options = ["--deep"]
+    rescuer.follow(1, *brokers)
     alarms = rescuer.audits[0].alarms
     c.check("audit warns of it", alarms == {"missing-transaction-index"}, alarms)
     c.check("all nodes start", rescuer.start_the_rest())
     count = count_messages_in_cluster(c)
     c.check("consumers get only the committed messages", count == 20, count)
     check_the_end(c)
+    lead_from(c, 5)
+    count = count_messages_in_cluster(c)
+    c.check("so they do from broker 5, with the new one", count == 21, count)
 
 
 def restore_into_wrong_directory(c: Cluster) -> bytes:
@@ -150,7 +159,7 @@ def replicas_differ(c: Cluster) -> None:
         shutil.move(replica(4), c.folder)
 
     conditions = ["if the other replicas have the right messages"]
-    rescuer = Rescuer(c, [4], conditions, {"move orders-0 to SAVE_DIR": move_replica})
+    rescuer = Rescuer(c, [4], conditions, {"move its directory of orders-0": move_replica})
     rescuer.follow(1, *BROKERS)
     rescuer.audits[0].advises("replicas-differ", COMPARE)
     c.check("no start is called safe", rescuer.audits[0].verdict != "safe")
