@@ -43,8 +43,12 @@ pub(super) fn visit_screens(browser: &mut HeadlessApp, n: usize) -> Vec<(String,
 
     let mut screens = Vec::new();
     for (view, row, action) in sweep::sample(n, iproduct!(&views, ROWS, ACTIONS)) {
-        let mut seen = browser.press(&format!("<Esc><Esc>{view}")).wait_for_screen();
-        // Otherwise the selected row would depend on how fast the end of the list is loaded.
+        // Without the waits, the layout and the selected row would depend on what has been loaded.
+        let (opening, panel) = view.split_at(view.find("<Tab>").unwrap_or(view.len()));
+        let mut seen = browser.press(&format!("<Esc><Esc>{opening}")).wait_for_screen();
+        if !panel.is_empty() {
+            seen += &browser.press(panel).wait_for_screen();
+        }
         let (jump, moves) = row.split_at(1);
         browser.press(jump).wait_for_screen();
         seen += &browser.press(&format!("{moves}{action}")).wait_for_screen();
