@@ -116,14 +116,22 @@ impl<'a> WhatIf<'a> {
         }
 
         let fixes = diagnosis.actionable_causes().flat_map(|cause| &cause.problem.fixes);
-        let whatif = Self {
+        let mut whatif = Self {
             image: diagnosis.audited_state.image(),
             files,
-            readiness: Readiness::new(cluster, &diagnosis.outcome),
+            readiness: Readiness::before_any_start(cluster, &diagnosis.outcome, &[]),
             protected_topics: fixes.flat_map(Fix::protected_topics).map(String::as_str).collect(),
             single_outages: RefCell::default(),
         };
-        (whatif.serving(&BTreeSet::new()).has_majority() != Some(false)).then_some(whatif)
+        // If nothing runs without the killed nodes, every stop comes after their start.
+        if !whatif.may_have_majority() {
+            whatif.readiness = Readiness::new(cluster, &diagnosis.outcome);
+        }
+        whatif.may_have_majority().then_some(whatif)
+    }
+
+    fn may_have_majority(&self) -> bool {
+        self.serving(&BTreeSet::new()).has_majority() != Some(false)
     }
 
     /// Whether the voters are known to keep a leader while these nodes are down together.
