@@ -7,8 +7,8 @@ pub(crate) const RULE: Rule = rule!("no-controller-activity", Severity::Info, Ch
     meaning:
         "An active controller writes a record twice a second, even when idle \
          (metadata.max.idle.interval.ms). A gap of a minute or more means that the controllers \
-         were stopped or could not elect a leader. Shorter pauses without an election mean that the \
-         active controller is stalling. They are a warning if they keep recurring.",
+         were stopped or frozen, or could not elect a leader. Shorter pauses without an election \
+         mean that the active controller is stalling. They are a warning if they keep recurring.",
     advice:
         "Check the controllers' server logs for that period, unless they were stopped on purpose.",
     kafka_references: "NoOpRecord, KIP-835",
