@@ -26,7 +26,7 @@ use crate::kafka::levels::NEXT_RELEASE;
 use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::{FileGroups, Moment};
 use crate::source::{ArchiveCache, STDIN, Storage};
-use args::at_flag::{AtArg, MomentSpec, resolve_at, settle};
+use args::at_flag::{AtArg, MomentSpec, is_in_past, resolve_at, settle};
 use args::global::GlobalArgs;
 use args::input_path;
 use clap::error::ErrorKind as ClapErrorKind;
@@ -360,6 +360,10 @@ impl Cli {
     /// Resolves `--at`.
     fn resolve_at_flag(&self, path: &Path, ctx: &mut Context) -> Result<(), Failure> {
         let when = self.command.as_ref().map_or(self.at.at, Command::at);
+        if !is_in_past(when) {
+            ctx.at = None;
+            return Ok(());
+        }
         ctx.at = when.map(|when| resolve_at(when, path, ctx)).transpose()?;
         if let Some(MomentSpec::Relative(_)) = when
             && let Some(Moment::Time(time)) = ctx.at

@@ -57,6 +57,11 @@ impl FromToArgs {
         self.from.is_some() || self.to.is_some()
     }
 
+    /// Whether the period ends before the present.
+    pub(crate) fn ends_in_past(self) -> bool {
+        is_in_past(self.to)
+    }
+
     /// Resolves them against the log at a path.
     pub(crate) fn resolve(
         self,
@@ -89,6 +94,12 @@ impl FromToArgs {
         };
         Ok(HistoryBounds { from, to })
     }
+}
+
+/// Whether a flag asks about an earlier moment. With `now` or `end`, it asks about the cluster as
+/// it is, which the last record of a dead node does not show.
+pub(crate) fn is_in_past(spec: Option<MomentSpec>) -> bool {
+    spec.is_some_and(|spec| spec != MomentSpec::End)
 }
 
 /// Moves a moment out of the batch or the transaction that it is in, with a note. No node ever had

@@ -110,6 +110,33 @@ fn gates_pass_on_the_past_of_a_dead_node() {
 }
 
 #[test]
+fn now_is_not_the_past() {
+    let (_temp, node) = dead_controller();
+    for (gate, flag) in GATES {
+        assert_status(&node, &format!("{gate} {flag} now"), 2);
+    }
+    assert_status(&node, "whatif controller:2 --at now", 1);
+
+    let line = format!("{} --at now\n", GATES[3].0);
+    assert_eq!(run_with_stdin(&["shell", arg(&node), "--at", "135"], line.as_bytes()).status, 2);
+}
+
+#[test]
+fn restart_waits_for_a_dead_broker_to_catch_up() {
+    let (_temp, node) = copy_of("broker-5");
+    let (_other, copy) = copy_of("broker-4");
+    let cluster = node.parent().unwrap();
+    copy_dir(&copy, &cluster.join("broker-4"));
+    let file = cluster.join("broker-4/server.properties");
+    fs::write(&file, fs::read_to_string(&file).unwrap() + "\nnum.io.threads=8\n").unwrap();
+
+    let waits = || assert_status(cluster, "audit", 1).contains("Wait until node 5 has caught up");
+    assert!(!waits());
+    put_in_place(&node);
+    assert!(waits());
+}
+
+#[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn gates_pass_beside_a_newer_copy() {
     let (_temp, node) = dead_controller();

@@ -121,7 +121,7 @@ pub(crate) fn run(args: &AccessArgs, ctx: &Context, console: &mut Console<'_>) -
         review.add_unread_file();
     }
     let is_gate = args.operation.is_some();
-    if bounds.to.is_none()
+    if !args.bounds.ends_in_past()
         && let Some(caveat) = ctx.find_dead_node(&args.path, state.image().log(), is_gate, input)
     {
         review.add_dead_node(caveat);

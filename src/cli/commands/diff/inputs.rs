@@ -4,7 +4,7 @@ use super::{DiffArgs, DiffFormat};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::error::ErrorKind;
 use crate::base::text::{Escaped, HumanTime};
-use crate::cli::args::at_flag::{resolve_period, settle, settle_before};
+use crate::cli::args::at_flag::{MomentSpec, is_in_past, resolve_period, settle, settle_before};
 use crate::cli::args::contradictions::InputDoubts;
 use crate::cli::args::operands::holds_only_snapshots;
 use crate::cli::context::{Context, InputRequest};
@@ -116,8 +116,12 @@ impl<'a> DiffInput<'a> {
         keys.map(|(resource, key)| Id::Config(resource, key)).collect()
     }
 
-    fn find_dead_node(&self) -> Option<Caveat> {
-        self.ctx.find_dead_node(self.path, self.state.image().log(), true, &self.request)
+    fn find_dead_node(&self, when: Option<MomentSpec>) -> Option<Caveat> {
+        if is_in_past(when) {
+            return None;
+        }
+        let request = self.request.with_moment(None);
+        self.ctx.find_dead_node(self.path, self.state.image().log(), true, &request)
     }
 
     pub(super) fn is_damaged(&self) -> bool {
@@ -398,9 +402,9 @@ impl<'a> DiffInputs<'a> {
         }
 
         // Of one cluster, the first state is meant to be old.
-        let mut dead_node = self.after.find_dead_node();
+        let mut dead_node = self.after.find_dead_node(args.to);
         if dead_node.is_none() && self.compares_by_name {
-            dead_node = self.before.find_dead_node();
+            dead_node = self.before.find_dead_node(args.from);
         }
         Sources {
             dead_node,

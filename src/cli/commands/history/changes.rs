@@ -50,7 +50,7 @@ pub(super) fn run(
         Vec::from_iter(explain_lack_of_records(&coverage, coverage.has_records(), bounds));
     others.extend(check_names(args, &state, bounds, ctx)?);
     others.extend(ctx.input_caveats(paths, input));
-    if bounds.to.is_none() {
+    if !args.bounds.ends_in_past() {
         others.extend(ctx.find_dead_node(&args.path, &log, args.fail_on_match, input));
     }
     others.extend(findings.caveats);

@@ -78,7 +78,7 @@ pub(super) fn run(
     let has_records = others.is_empty();
     others.extend(check_names(args, &state, bounds, ctx)?);
     others.extend(ctx.input_caveats(paths, input));
-    if bounds.to.is_none() {
+    if !args.bounds.ends_in_past() {
         others.extend(ctx.find_dead_node(&args.path, &log, args.fail_on_match, input));
     }
 

@@ -5,7 +5,7 @@ use super::reading::Reading;
 use super::{Interpreter, LineResult, LineStatus, print_failure, tokens};
 use crate::base::answer::Doubt;
 use crate::base::text::{Escaped, HumanTime, shell_quote, shell_quote_path};
-use crate::cli::args::at_flag::{resolve_at, settle};
+use crate::cli::args::at_flag::{MomentSpec, resolve_at, settle};
 use crate::cli::commands::Command;
 use crate::cli::commands::tree::TreeCommand;
 use crate::cli::commands::tree::entries::WorkingDir;
@@ -253,7 +253,8 @@ impl NativeShell {
         if !line.command.as_ref().is_some_and(Command::prints_kafka_tree) {
             at = settle(when, at, &self.path, &ctx.request(Needs::Everything), &ctx);
         }
-        ctx.at = if cli::accepts_flag(name, "at") { at.or(self.ctx.at) } else { None };
+        let is_present = when == Some(MomentSpec::End) || !cli::accepts_flag(name, "at");
+        ctx.at = if is_present { None } else { at.or(self.ctx.at) };
         ctx.max_age_ms = line.command.as_ref().and_then(Command::max_age_ms);
         if ctx.max_age_ms.is_some() && ctx.at.is_some() {
             return Err(usage_error("--max-age cannot be used with --at"));
