@@ -61,7 +61,8 @@ pub(crate) enum AdminCommand {
     FindHangingTransactions(NodeId),
     /// Prints the offsets of all consumer groups as CSV. The groups must have no members.
     ExportGroupOffsets,
-    /// Sets them from [`OFFSETS_FILE`].
+    /// Sets those of the group `GROUP` from [`OFFSETS_FILE`].
+    // Kafka: 3.9 does not list a group that has moved, so --all-groups would leave it out.
     ImportGroupOffsets,
     /// Prints every offset that was committed, whichever partition holds it.
     ReadOffsetsTopic {
@@ -224,8 +225,7 @@ impl AdminCommand {
         let quorum = || tool("kafka-metadata-quorum.sh");
         let election = |kind| tool("kafka-leader-election.sh").option("--election-type", kind);
         let topics = |action| tool("kafka-topics.sh").args(&[action]);
-        let reset_offsets =
-            || tool("kafka-consumer-groups.sh").args(&["--reset-offsets", "--all-groups"]);
+        let reset_offsets = || tool("kafka-consumer-groups.sh").args(&["--reset-offsets"]);
         // Kafka: TopicCommand takes the name of an existing topic as a regular expression.
         let pattern = |topic: &str| topic.replace('.', "[.]");
         let argv = match self {
@@ -264,12 +264,13 @@ impl AdminCommand {
             Self::FindHangingTransactions(id) => {
                 tool("kafka-transactions.sh").args(&["find-hanging"]).option("--broker-id", id)
             }
-            Self::ExportGroupOffsets => {
-                reset_offsets().args(&["--all-topics", "--to-current", "--dry-run", "--export"])
-            }
-            Self::ImportGroupOffsets => {
-                reset_offsets().option("--from-file", OFFSETS_FILE).args(&["--execute"])
-            }
+            Self::ExportGroupOffsets => reset_offsets()
+                .args(&["--all-groups", "--all-topics"])
+                .args(&["--to-current", "--dry-run", "--export"]),
+            Self::ImportGroupOffsets => reset_offsets()
+                .option("--group", "GROUP")
+                .option("--from-file", OFFSETS_FILE)
+                .args(&["--execute"]),
             Self::ReadOffsetsTopic { is_before_3_9 } => {
                 let formatter = if *is_before_3_9 {
                     "kafka.coordinator.group.GroupMetadataManager$OffsetsMessageFormatter"

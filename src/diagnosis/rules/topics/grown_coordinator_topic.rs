@@ -231,7 +231,7 @@ fn add_offset_fixes(
         violations.add_fix(export.command(context.admin_command(AdminCommand::ExportGroupOffsets)));
         violations.add_fix_when(
             AFTER_RESTARTS,
-            import("import the offsets before the consumers resume".to_owned()),
+            import("import the offsets of each GROUP before its consumers resume".to_owned()),
         );
         return;
     }
@@ -264,6 +264,6 @@ fn add_offset_fixes(
     violations.add_fix(export.command(context.admin_command(read)));
     violations.add_fix_when(
         if growth.stale.is_empty() { "if groups have lost their offsets" } else { AFTER_RESTARTS },
-        import("import them while those groups have no consumers".to_owned()),
+        import("import them for each GROUP while it has no consumers".to_owned()),
     );
 }

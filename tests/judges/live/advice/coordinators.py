@@ -76,7 +76,8 @@ def import_offsets(c, command, lines):
     c.given("the restarts have cost offsets", kept < len(OFFSETS), kept)
 
     Path("offsets.csv").write_text("".join(f"{line}\n" for line in lines))
-    output_of(c, command)
+    for group in OFFSETS:
+        output_of(c, command.replace("GROUP", group))
     restored = count_kept_offsets(c)
     c.check("every group has its offset", restored == len(OFFSETS), f"{kept}, then {restored}")
 
