@@ -42,7 +42,9 @@ def check_that_backup_was_needed(c, counts):
     """
     if counts[0] == 150:
         raise LostRace("the longer replica was elected")
-    c.check("the start truncates 100 messages, and the backup has them", counts == [50, 150], counts)
+    c.check(
+        "the start truncates 100 messages, and the backup has them", counts == [50, 150], counts
+    )
     check_the_end(c)
 
 
