@@ -80,7 +80,13 @@ impl<'a> StartOrder<'a> {
     ) -> Option<Fix> {
         let mut ordered = Vec::new();
         let mut unprotected = Vec::new();
+        let starts_voter = cluster.voters_at_start().ids.iter().any(|id| stopped.contains(id));
         for tail in tails {
+            if tail.awaits_quorum && starts_voter {
+                unprotected.push(tail);
+                continue;
+            }
+
             let is_led = tail.current_leader.is_some_and(|id| !stopped.contains(&id));
             if is_led
                 || !stopped.iter().any(|id| tail.holders.contains(id) || tail.lacking.contains(id))

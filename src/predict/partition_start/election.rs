@@ -3,10 +3,12 @@
 // Kafka: ReplicationControlManager.handleBrokerShutdown.
 
 use super::unclean_setting::{UncleanSetting, UncleanSettings};
+use crate::base::ids::Timestamp;
 use crate::evidence::inventory::Inventory;
 use crate::evidence::{Cluster, NodeIndex, RunState};
 use crate::image::{Image, Partition, State, Topic};
 use crate::kafka::features::ELR_VERSION;
+use crate::kafka::timing::DEFAULT_SESSION_TIMEOUT_MS;
 use crate::model::availability::{Standing, Standings, has_lost_directory};
 use crate::predict::Scenario;
 
@@ -41,10 +43,13 @@ impl<'a> LeaderElection<'a> {
         }
     }
 
-    /// Whether a broker runs, and would have been fenced if it had crashed in between. Without a
-    /// quorum, it may have come back from a power failure, and be waiting to register.
-    pub(super) fn has_kept_running(&self, id: i32) -> bool {
-        self.is_running(id) && !self.is_quorum_down
+    /// Whether the brokers that run may have come back from a power failure, and be waiting to
+    /// register. An active controller would have fenced them, and they would accept no writes.
+    /// `written` is the time of a partition's last message.
+    pub(super) fn may_await_quorum(&self, written: Option<Timestamp>) -> bool {
+        let last_record = self.inventory.image.provenance().time;
+        self.is_quorum_down
+            && written.is_none_or(|it| it.millis_since(last_record) <= DEFAULT_SESSION_TIMEOUT_MS)
     }
 
     /// The ids of the brokers that can lead before they have caught up with another, sorted.
@@ -183,7 +188,7 @@ impl<'a> LeaderElection<'a> {
         self.is_running(id) || (is_up && files.is_some_and(|it| !it.node.is_known_to_be_down()))
     }
 
-    fn is_running(&self, id: i32) -> bool {
+    pub(super) fn is_running(&self, id: i32) -> bool {
         self.inventory.brokers.get(&id).is_some_and(|broker| broker.run_state == RunState::Running)
     }
 }

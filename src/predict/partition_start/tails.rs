@@ -32,6 +32,8 @@ pub struct ExposedTail {
     pub lacking: BTreeSet<NodeId>,
     /// Those of them that are running, and that the controller is about to elect.
     pub awaiting_election: Vec<NodeId>,
+    /// Whether one of them is running, and may be elected as soon as there is a quorum.
+    pub awaits_quorum: bool,
     /// The brokers that would keep them, and are sure to be elected if they start first.
     pub first_leaders: Vec<NodeId>,
     /// The leader in the metadata, if it would keep them. It may have failed since.
@@ -165,6 +167,7 @@ impl UnevenPartition<'_> {
             may_be_committed,
             holders: harmful.iter().map(|it| NodeId(it.holder)).collect(),
             awaiting_election: awaiting.filter(|id| !keeps_all(id)).collect(),
+            awaits_quorum: harmful.iter().any(|it| it.awaits_quorum),
             first_leaders: sure_leaders.into_iter().map(NodeId).filter(keeps_all).collect(),
             current_leader: self.current_leader.map(NodeId).filter(keeps_all),
             lacking,

@@ -31,6 +31,8 @@ pub(super) struct Truncation<'a> {
     pub(super) offsets: OffsetSet,
     /// The latest timestamp of the holder's messages.
     written: Option<Timestamp>,
+    /// Whether the leader runs, but may be back from a crash, and waiting for a controller.
+    pub(super) awaits_quorum: bool,
     /// Whether both are in the ISR, so that the log need not be searched.
     pub(super) are_both_in_isr: bool,
     /// Whether the leader has kept running, or has flushed its log at a shutdown.
@@ -96,10 +98,14 @@ impl<'a> PartitionStart<'a> {
         holder: &ReplicaCopy<'a>,
         leader: &Replica<'_>,
     ) -> Option<Truncation<'a>> {
+        let written = holder.summary.max_timestamp.map(Timestamp);
+        let is_leader_running = election.is_running(leader.broker);
+        let awaits_quorum = is_leader_running && election.may_await_quorum(written);
+        let has_kept_running = is_leader_running && !awaits_quorum;
+
         // Without a leader, the election and its truncation are still to come.
-        let has_started = self.leader.is_some()
-            && election.has_kept_running(leader.broker)
-            && election.has_kept_running(holder.broker);
+        let has_started =
+            self.leader.is_some() && has_kept_running && election.is_running(holder.broker);
         if holder.broker == leader.broker || has_started {
             return None;
         }
@@ -116,9 +122,10 @@ impl<'a> PartitionStart<'a> {
             leader: leader.broker,
             disk: holder.disk,
             dir: holder.dir,
-            written: holder.summary.max_timestamp.map(Timestamp),
+            written,
+            awaits_quorum,
             are_both_in_isr: has_its_disk && is_holder_in_isr && is_leader_in_isr,
-            is_leader_intact: election.has_kept_running(leader.broker)
+            is_leader_intact: has_kept_running
                 || leader.copy.as_ref().is_some_and(|copy| self.was_flushed(copy)),
             is_uncommitted: self.is_uncommitted(view, holder, &offsets),
             offsets,

@@ -4,10 +4,11 @@
 use super::absent_configs::outline;
 use super::broker_starts::{audit, broker_down_fixes};
 use super::proofs::{assert_safe, assert_unproven, gate, set};
-use crate::assessed::assess_path;
+use crate::assessed::{assess_path, describe};
 use crate::cli::{arg, codes, kraftlens};
 use crate::running::FakeKafka;
 use crate::support::{project, subdirs, unpack};
+use kraftlens::internal::plan::Assessment;
 use serde_json::json;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -27,6 +28,12 @@ fn put_in_place(dir: &Path) {
     for node in subdirs(dir) {
         set(&node, &format!("log.dirs={}", node.join("data").display()));
     }
+}
+
+fn assess_an_hour_later(dir: &Path, running: &[i32]) -> Assessment {
+    let mut now = assess_path(dir).cluster.best_node().last_record_time().unwrap();
+    now.0 += 60 * 60 * 1000;
+    FakeKafka::at(running, now).assess(dir)
 }
 
 #[test]
@@ -71,12 +78,21 @@ fn killed_nodes_with_a_short_follower_start_together_after_a_backup() {
 fn running_brokers_may_have_come_back_from_a_crash_while_the_controller_is_down() {
     let (_temp, dir) = saved("power-failure/short-follower");
     put_in_place(&dir);
-    let now = assess_path(&dir).cluster.best_node().last_record_time().unwrap();
-    let tail_count = |running: &[i32]| {
-        FakeKafka::at(running, now).assess(&dir).diagnosis.outcome.loss.tails.len()
-    };
-    assert_eq!(tail_count(&[4, 5, 6]), 1);
-    assert_eq!(tail_count(&[1, 4, 5, 6]), 0);
+    let answer = assess_an_hour_later(&dir, &[4, 5, 6]);
+    let first_step = serde_json::to_value(&answer.plan.steps[0].action).unwrap();
+    assert_eq!(first_step["fix"], "backup", "{}", describe(&answer));
+
+    assert_eq!(assess_an_hour_later(&dir, &[1, 4, 5, 6]).diagnosis.outcome.loss.tails, []);
+}
+
+#[test]
+fn broker_that_runs_beside_later_writes_is_not_waiting_for_the_quorum() {
+    // Broker 5 runs, and the writes of node 4 show that the two were not down together.
+    let (_temp, dir) = saved("no-quorum/hours");
+    put_in_place(&dir);
+    let tails = assess_an_hour_later(&dir, &[5]).diagnosis.outcome.loss.tails;
+    assert_eq!(tails.len(), 1);
+    assert!(!tails[0].may_be_committed && !tails[0].awaits_quorum, "{tails:?}");
 }
 
 #[test]
