@@ -6,6 +6,7 @@ use super::incidents::{Moment, When};
 use super::witness::{LogWitness, Status, Witnessed};
 use crate::base::ids::NodeId;
 use crate::base::text::{HumanTime, counted, join_with_noun, to_sentence};
+use crate::diagnosis::find_leaderless_nodes;
 use crate::evidence::Cluster;
 use crate::history::BrokerPhase;
 use crate::image::Image;
@@ -233,7 +234,7 @@ impl LogWitness<'_> {
     }
 
     fn look_up_stop_of_quorum(&self) -> Lookup {
-        self.require_metadata()?;
+        let cluster = self.require_metadata()?;
         let Some(end) = self.history.find_end_at_onset(self.failure) else {
             return match self.history.find_moment(self.failure) {
                 When::Undated => Err(Checked::Needs(Missing::EntryTime)),
@@ -245,8 +246,12 @@ impl LogWitness<'_> {
         };
         // The other voters may have gone on without these.
         self.require_voters()?;
+
+        // A voter's quorum-state shows that it was copied after it had lost its leader.
+        let is_proven = !find_leaderless_nodes(cluster).is_empty();
+        let link = if is_proven { ", so" } else { ". If you copied it after that," };
         Ok(Some(format!(
-            "the metadata of every voter ends at {}, when these errors began, so the quorum has \
+            "the metadata of every voter ends at {}, when these errors began{link} the quorum has \
              had no working leader since",
             HumanTime(end)
         )))

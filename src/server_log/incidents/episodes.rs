@@ -127,8 +127,6 @@ fn end_time(until: Option<EventTime>) -> Timestamp {
 /// The past of one cluster.
 pub(super) struct Past {
     pub log: Arc<Log>,
-    /// Whether it ends at a moment that the user chose, and not with its last record.
-    pub is_cut_off: bool,
     pub history: WatchedHistory,
     pub index: HistoryIndex,
     /// By broker ID, oldest first.

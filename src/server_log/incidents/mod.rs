@@ -54,6 +54,8 @@ pub(crate) struct LogHistory {
     /// By the line of the failure.
     pub sequels: BTreeMap<LogLine, Sequel>,
     zones_by_process: BTreeMap<usize, KnownZones>,
+    /// The processes that have logged the lack of a leader ever since the last record.
+    leaderless_processes: BTreeSet<usize>,
     /// `None` if no failure needs it.
     past: Option<Past>,
 }
@@ -143,6 +145,7 @@ impl LogHistory {
         let lookups: Vec<Lookup<'_>> = all_series.iter().map(|it| Lookup::new(it, &past)).collect();
         history.join(&lookups);
         history.past = Some(past);
+        history.leaderless_processes = history.find_leaderless_processes(&log.failures, cluster);
         history
     }
 
@@ -376,8 +379,7 @@ fn read_past(log: &ServerLog, cluster: &Cluster) -> Option<Past> {
     let options = HistoryOptions { server_properties: files, ..HistoryOptions::default() };
     let index = HistoryIndex::replay(&metadata_log, &options, &())?;
     let absences = Absence::find_all(&index.cluster, &metadata_log);
-    let is_cut_off = cluster.best_node().log.cutoff_offset().is_some();
-    Some(Past { log: metadata_log, is_cut_off, history, index, absences, access })
+    Some(Past { log: metadata_log, history, index, absences, access })
 }
 
 /// A series, and the episodes that may explain its entries.

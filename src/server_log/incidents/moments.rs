@@ -4,18 +4,19 @@ use super::episodes::Past;
 use super::{LogHistory, MAX_AFTERMATH_MS, MAX_SKEW_MS};
 use crate::base::ids::{NodeId, Timestamp};
 use crate::base::text::active_offset_ms_at_wall_clock;
+use crate::evidence::Cluster;
 use crate::history::{BrokerPhase, ClusterEventKind, ControllerChange, Interval, IntervalKind};
 use crate::model::nodes::EventTime;
-use crate::server_log::catalog::Condition;
+use crate::server_log::catalog::{Condition, Fact};
 use crate::server_log::layout::UtcOffset;
 use crate::server_log::reading::LoggedFailure;
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A leader goes on writing for a few seconds after the others have lost it.
 const MAX_MS_FROM_ONSET_TO_END: i64 = 15_000;
-/// Kafka: socket.connection.setup.timeout.max.ms.
-const MAX_MS_FROM_END_TO_ONSET: i64 = 30_000;
+/// Kafka: the timeout of a fetch, and then socket.connection.setup.timeout.ms.
+const MAX_MS_FROM_END_TO_ONSET: i64 = 15_000;
 /// An election takes less time.
 const MIN_MS_WITHOUT_RECORDS: i64 = 10_000;
 /// Twice the default of broker.session.timeout.ms.
@@ -39,6 +40,26 @@ pub(crate) struct Moment {
 
 fn holds_at(interval: &Interval, time: Timestamp) -> bool {
     interval.start.time <= time && (interval.is_ongoing || time < interval.end.time)
+}
+
+/// Whether a failure shows that its node has had no leader for longer than an election takes.
+fn shows_lack_of_leader(failure: &LoggedFailure, voters: &[NodeId]) -> bool {
+    let Some(message) = failure.message else { return false };
+    // A copy may just have been made before some broker, or one voter, went down.
+    if message.conditions.contains(&Condition::NodeDown) {
+        let silent = voters.iter().filter(|voter| failure.unreachable.contains(voter)).count();
+        if silent == 0 || voters.len() - silent > voters.len() / 2 {
+            return false;
+        }
+    }
+
+    let span = if message.shows_election {
+        failure.last_time.zip(failure.end_of_run)
+    } else {
+        failure.first_time.zip(failure.last_time)
+    };
+    !message.shows_moment
+        && span.is_some_and(|(from, to)| to.wall.millis_since(from.wall) >= MIN_MS_WITHOUT_RECORDS)
 }
 
 impl LogHistory {
@@ -75,8 +96,31 @@ impl LogHistory {
         self.covered.last().is_some_and(|(_, end)| end.millis_since(moment.time) <= MAX_SKEW_MS)
     }
 
-    /// The time of the last record, if a failure began then, and its node has logged no recovery.
+    /// The time of the last record, if a failure began then, and its node has had no leader since.
     pub(crate) fn find_end_at_onset(&self, failure: &LoggedFailure) -> Option<Timestamp> {
+        if !self.leaderless_processes.contains(&failure.process) {
+            return None;
+        }
+        self.find_end_near(failure)
+    }
+
+    pub(super) fn find_leaderless_processes(
+        &self,
+        failures: &[LoggedFailure],
+        cluster: &Cluster,
+    ) -> BTreeSet<usize> {
+        // With --at, the records end where the user chose.
+        if cluster.best_node().log.cutoff_offset().is_some() {
+            return BTreeSet::new();
+        }
+        let voters = cluster.voters().ids;
+        let lasting = failures.iter().filter(|failure| shows_lack_of_leader(failure, &voters));
+        lasting.filter(|it| self.find_end_near(it).is_some()).map(|it| it.process).collect()
+    }
+
+    /// The time of the last record, if a failure of the quorum began then and is not over.
+    fn find_end_near(&self, failure: &LoggedFailure) -> Option<Timestamp> {
+        failure.message?.facts().find(|fact| *fact == Fact::QuorumStopped)?;
         let (_, end) = *self.covered.last()?;
         // No other zone would put the onset within seconds of the end.
         let onset = failure.first_time?.wall;
@@ -93,8 +137,7 @@ impl LogHistory {
             zone.to_utc(failure.last_time?.wall).millis_since(end) >= -MAX_AFTERMATH_MS;
         let silence = zone.to_utc(failure.end_of_run?.wall).millis_since(end);
         let is_open = !failure.has_passed && !self.has_ended(failure);
-        let is_cut_off = self.past.as_ref()?.is_cut_off;
-        (is_after_end && silence >= MIN_MS_WITHOUT_RECORDS && is_open && !is_cut_off).then_some(end)
+        (is_after_end && silence >= MIN_MS_WITHOUT_RECORDS && is_open).then_some(end)
     }
 
     /// Whether a condition did not hold if no episode of it was found.

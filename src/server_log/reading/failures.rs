@@ -191,6 +191,12 @@ impl Failures {
         let mut tracked = Tracked { failure: describe(), launch: run.launch, form, object };
         if let Some(replaced) = replaced {
             tracked.absorb(&replaced);
+            // An error with which a node gives up continues its retries.
+            if replaced.is_in(run) && replaced.failure.timing == Timing::Latest {
+                let mut retries = replaced.failure;
+                retries.repeat_at(sighting.time);
+                tracked.failure.first_time = retries.first_time;
+            }
         }
         self.all.push(tracked);
         self.limit_count();

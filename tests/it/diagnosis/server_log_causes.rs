@@ -110,6 +110,22 @@ fn errors_that_begin_where_every_copy_ends_show_a_quorum_without_a_leader() {
 }
 
 #[test]
+fn a_copy_from_just_before_another_failure_shows_no_stopped_quorum() {
+    let story = Story::recorded("first-start");
+    let retry = "WARN [ReplicaFetcher replicaId=1] Connection to node 7 could not be established";
+    let slow = "ERROR [QuorumController id=1] Exceptionally slow controller event x took 3000 ms.";
+    let covered = story.audit_text("cluster", retry)["covered"][0]["to"].take();
+    let end: jiff::Timestamp = covered.as_str().unwrap().parse().unwrap();
+
+    for text in [retry, slow] {
+        let times = [3, 9, 20].map(|seconds| end + jiff::SignedDuration::from_secs(seconds));
+        let log = times.map(|time| format!("{time} {text}\n")).concat();
+        let answer = story.audit_text("cluster", &log);
+        assert!(answer["failed"] == true && answer["explained"] == false, "{}", headline(&answer));
+    }
+}
+
+#[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_node_without_records_is_judged_with_the_leader_that_the_others_show() {
     let story = Story::circumstance("unreached-leader");

@@ -552,7 +552,9 @@ fn errors_of_tools_and_clients_are_told_apart() {
 fn an_unknown_cause_hides_what_was_not_found_and_asks_only_for_missing_files() {
     let story = Story::recorded("lone-voter");
     let log = story.read("node-1.log").replace("could not be established", "was closed");
-    fs::write(story.dir.join("fatal.log"), log).unwrap();
+    // Errors that begin with the last record would show that the quorum has stopped.
+    fs::write(story.dir.join("fatal.log"), log.replace("[2027-01-03 15:0", "[2027-01-03 15:1"))
+        .unwrap();
     let page = story.page("cluster", "fatal.log", &[]);
     assert!(!page.contains("cluster-id-mismatch") && !page.contains("audit again"), "{page}");
     assert!(story.page("cluster", "fatal.log", &["-v"]).contains("cluster-id-mismatch"));
