@@ -211,7 +211,7 @@ impl Process {
             && run.has_seen_launch()
             && !run.is_started()
             && run.launch.line.log == entry.line.log
-            && silence.is_some_and(|ms| ms.abs() <= MAX_MS_OF_SILENT_STARTUP)
+            && silence.is_some_and(|ms| ms.saturating_abs() <= MAX_MS_OF_SILENT_STARTUP)
     }
 
     /// Whether a step of a startup cannot be from the process that is dying.
