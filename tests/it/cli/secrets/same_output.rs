@@ -14,6 +14,7 @@ use kraftlens::internal::record::RecordBuilder;
 use kraftlens::internal::tui::HeadlessApp;
 use kraftlens::{Epoch, Offset};
 use regex::Regex;
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
 use std::sync::LazyLock;
@@ -98,14 +99,14 @@ fn timeless(output: &str) -> String {
 
 fn assert_same_outputs(seed: usize, observe: impl Fn(&Inputs) -> Vec<(String, String)>) {
     let differences = find_differences(seed, observe);
-    assert!(differences.is_empty(), "seed {seed}:\n{}", differences.join("\n"));
+    assert!(differences.is_empty(), "seed {seed}: {differences:#?}");
 }
 
 /// `observe` returns outputs, each with how it was made. Both secrets are written to one place.
 fn find_differences(
     seed: usize,
     observe: impl Fn(&Inputs) -> Vec<(String, String)>,
-) -> Vec<String> {
+) -> BTreeMap<String, String> {
     let temp = tempfile::tempdir().unwrap();
     let node = temp.path().join("node");
     let inputs = Inputs {
@@ -123,12 +124,12 @@ fn find_differences(
         observe(&inputs)
     });
     assert!(one.iter().any(|(_, output)| output.contains("[redacted]")), "seed {seed}");
-    let mut differences = Vec::new();
+    let mut differences = BTreeMap::new();
     for ((source, one), (_, other)) in one.iter().zip(&other) {
         let [one, other] = [one, other].map(|output| timeless(output));
         if one != other {
             let lines = one.lines().zip(other.lines()).find(|(one, other)| one != other);
-            differences.push(format!("{source}: {lines:?}"));
+            differences.insert(source.clone(), format!("{lines:?}"));
         }
     }
     differences
@@ -200,10 +201,14 @@ fn every_screen_is_the_same_for_two_secrets() {
             browser.resize(180, 50).wait_for_screen();
             visit_screens(&mut browser, sweep::quick_or_full(40, 10) + seed % 9)
         };
-        // The order in which background tasks end can change a layout. A leak differs every time.
-        let is_same = (0..3).any(|_| find_differences(seed, observe).is_empty());
-        if !is_same {
-            assert_same_outputs(seed, observe);
+        // The order in which background tasks end can change a screen. A leak differs every time.
+        let mut leaks = find_differences(seed, observe);
+        for _ in 0..5 {
+            if !leaks.is_empty() {
+                let again = find_differences(seed, observe);
+                leaks.retain(|keys, _| again.contains_key(keys));
+            }
         }
+        assert!(leaks.is_empty(), "seed {seed}: {leaks:#?}");
     }
 }

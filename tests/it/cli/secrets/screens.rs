@@ -51,7 +51,10 @@ pub(super) fn visit_screens(browser: &mut HeadlessApp, n: usize) -> Vec<(String,
         }
         let (jump, moves) = row.split_at(1);
         browser.press(jump).wait_for_screen();
-        seen += &browser.press(&format!("{moves}{action}")).wait_for_screen();
+        if !moves.is_empty() {
+            browser.press(moves).wait_for_screen();
+        }
+        seen += &browser.press(action).wait_for_screen();
         seen += &browser.saved_rows().unwrap_or_default();
         screens.push((format!("{view}{row}{action}"), seen));
     }
