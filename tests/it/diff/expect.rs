@@ -385,7 +385,10 @@ fn mistakes_are_named_with_their_place() {
 fn no_entry_hides_behind_a_fence_or_a_comment() {
     let change = Change::new(&[]);
     let entry = json!({"object": "topic:t", "action": "removed"});
-    for start in ["```", "```json ", "````json", "```\n``` ", "# OPS-1\u{2028}"] {
+    let labelled = ["``` json\n", "```json-lines title=\"plan\"\n"];
+    for start in
+        ["```", "```json ", "````json", "```\n``` ", "# OPS-1\u{2028}"].iter().chain(&labelled)
+    {
         assert_eq!(
             change.judge(format!("{start}{entry}```"), &[]),
             "1, missing topic:t",
@@ -417,7 +420,7 @@ fn a_part_that_is_not_understood_is_refused() {
         (r#"{"changes": [], "partitions": []}"#.to_owned(), "'partitions' has no meaning"),
         (r#"{"partitions": [], "topics": [{"topic": "t"}]}"#.to_owned(), "'topics' has no"),
         (r#"{"object": "acl:User:a"}"#.to_owned(), "not the ID of an ACL"),
-        ("```json title\n```".to_owned(), "expected a JSON object"),
+        ("```json {title}\n```".to_owned(), "not valid JSON"),
     ] {
         let output = change.expect(&plan, &[]);
         assert_eq!(output.status, 2, "{plan}");

@@ -206,6 +206,18 @@ fn gate_stops_an_unclean_election_that_has_healed() {
 }
 
 #[test]
+fn a_plan_with_a_past_unclean_election_is_read_but_does_not_excuse_it() {
+    let case = Case::new("healed-election");
+    let diff = "diff ./before ./after --only partitions";
+    let plan = case.run(&format!("{diff} -o jsonl")).out;
+    assert!(plan.contains("leaderRecoveryState.electedAt"), "{plan}");
+
+    fs::write(case.dir.join("plan"), plan).unwrap();
+    let report = case.expect(1, &format!("{diff} --expect ./plan")).out;
+    assert!(report.contains("1 extra") && report.contains("unclean election at"), "{report}");
+}
+
+#[test]
 fn revert_deletes_a_short_retention_before_it_restores_the_policy() {
     let case = Case::new("revert-order");
     for files in ["", " --server-properties ./files"] {

@@ -99,8 +99,10 @@ pub(super) fn skip_filler(mut text: &[u8]) -> &[u8] {
             c.is_whitespace() || ",\u{feff}\x1a".contains(c)
         });
         if text.starts_with(b"```") {
-            // In a chat, the first entry follows on the same line.
-            text = skip_while(skip_while(text, |c| c == '`'), |c| c.is_ascii_alphanumeric());
+            // A fence may have a language and attributes. In a chat, an entry follows on its line.
+            text = skip_while(skip_while(text, |c| c == '`'), |c| {
+                !is_line_break(c) && !"{[`".contains(c)
+            });
         } else if text.starts_with(b"#") || text.starts_with(b"//") {
             text = skip_while(text, |c| !is_line_break(c));
         } else {
