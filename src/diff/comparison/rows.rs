@@ -4,6 +4,7 @@ use super::unrated::unrated;
 use super::{Comparison, DifferenceOutcome, OutcomeFilter, UnratedChange};
 use crate::diff::risk::PAST_ELECTION_FIELD;
 use crate::diff::selection::compared_kinds;
+use crate::diff::server_properties::SEVERAL_KEYS;
 use crate::diff::whole_topics::TopicPart;
 use crate::diff::{Action, AssessedDifference, RiskCode, RiskLevel};
 use crate::kafka::codes::ConfigResourceType;
@@ -78,6 +79,8 @@ pub(crate) struct ChangeRows<'a> {
 pub(crate) struct ChangeRow<'a> {
     of: &'a ChangeRows<'a>,
     field: Option<&'a FieldChange>,
+    /// The config that the field stands for, if the change has several static configs.
+    static_config: Option<Id>,
 }
 
 impl<'a> ChangeRows<'a> {
@@ -118,9 +121,17 @@ impl<'a> ChangeRows<'a> {
     pub(crate) fn iter(&self) -> impl Iterator<Item = ChangeRow<'_>> {
         let mut fields = self.fields.iter().filter(|field| !field.has_no_values());
         let first = fields.next();
-        std::iter::once(first)
-            .chain(fields.map(Some))
-            .map(move |field| ChangeRow { of: self, field })
+        std::iter::once(first).chain(fields.map(Some)).map(move |field| ChangeRow {
+            of: self,
+            field,
+            static_config: self.static_config(field),
+        })
+    }
+
+    fn static_config(&self, field: Option<&FieldChange>) -> Option<Id> {
+        let Id::StaticConfig(node, key) = &self.change.difference.id else { return None };
+        let name = &*field?.name;
+        (**key == *SEVERAL_KEYS).then(|| Id::StaticConfig(*node, name.into()))
     }
 
     fn risk(&self) -> Option<&'static str> {
@@ -193,7 +204,10 @@ impl Row for ChangeRow<'_> {
             "node" => key.node.into(),
             "resourceType" => key.resource_type.as_deref().into(),
             "resource" => key.resource.as_deref().into(),
-            "name" => key.name.as_deref().into(),
+            "name" => match &self.static_config {
+                Some(Id::StaticConfig(_, name)) => (&**name).into(),
+                _ => key.name.as_deref().into(),
+            },
             "field" => self.field.map(|field| &*field.name).into(),
             "before" => self.side(|field| &field.before),
             "after" => self.side(|field| &field.after),
@@ -207,7 +221,7 @@ impl Row for ChangeRow<'_> {
         let key = self.field.and_then(|field| field.name.strip_prefix("configs."));
         let mut ids = change.configs.iter().map(|config| &config.difference.id);
         let config = ids.find(|id| matches!(id, Id::Config(_, name) if Some(&**name) == key));
-        config.or(Some(&change.difference.id))
+        config.or(self.static_config.as_ref()).or(Some(&change.difference.id))
     }
 
     fn changed_field(&self) -> Option<&str> {

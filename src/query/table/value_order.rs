@@ -78,10 +78,12 @@ impl KeyUnit {
     }
 
     pub(super) fn of_key(key: &str) -> Option<Self> {
-        const BY_END_OF_KEY: [(&str, KeyUnit); 11] = [
+        const BY_END_OF_KEY: [(&str, KeyUnit); 13] = [
             ("bytes", KeyUnit::Bytes),
             ("byte_rate", KeyUnit::Bytes),
             ("bytes.per.second", KeyUnit::Bytes),
+            ("bytes.between.snapshots", KeyUnit::Bytes),
+            (".receive.size", KeyUnit::Bytes),
             (".throttled.rate", KeyUnit::Bytes),
             (".buffer.size", KeyUnit::Bytes),
             (".ms", KeyUnit::Millis(1.0)),

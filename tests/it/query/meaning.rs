@@ -12,6 +12,7 @@ use tempfile::TempDir;
 /// 2026-12-07T11:00:00.836Z.
 const DELETED_AT: i64 = 1_796_641_200_836;
 const HOUR: i64 = 3_600_000;
+const DEMO: &str = "sample-snapshots/demo/controller-3001";
 const FORTNIGHT: &str = "1209600000";
 
 /// Two days after they were created, `ledger` loses its limit, `clicks` is cut to an hour, and
@@ -81,6 +82,9 @@ fn no_limit_is_the_greatest_value_in_every_condition() {
         (DIFF, "before < after", "ledger"),
         (DIFF, "after >= 3600001", "ledger"),
         (changes, "after < before", "clicks"),
+        ("list configs", "name = retention.ms and (value < 0 or value > 7d)", "ledger"),
+        ("list configs", "name = retention.ms and value > -1 and value < 7d", "clicks"),
+        (DIFF, "name = retention.ms and (after <= 0 or after > 604800000)", "ledger"),
         ("history", "after > before", "ledger"),
     ] {
         assert_eq!(story.column(command, "resource", condition), expected, "{command} {condition}");
@@ -118,6 +122,32 @@ fn quotes_do_not_turn_an_amount_into_text() {
     }
 }
 
+#[test]
+fn a_value_is_compared_with_its_default() {
+    for (condition, expected) in [
+        ("value = default", "audit"),
+        ("value > default and name = retention.ms and resource ~ pay*", "payments payments.dlq"),
+        ("value < default and name = retention.ms and resource ~ {cl,pay}*", "clickstream"),
+        ("value = 'default' or value = DEFAULT", ""),
+    ] {
+        let rows = rows(&["list", DEMO, "configs", "--where", condition]);
+        let found = rows.iter().map(|row| row["resource"].as_str().unwrap()).join(" ");
+        assert_eq!(found, expected, "{condition}");
+    }
+}
+
+/// They are one change, whose fields are the keys.
+#[test]
+fn static_configs_that_are_first_reported_have_their_names_and_units() {
+    let diff = ["diff", DEMO, "--from", "482190"];
+    let count = |condition| {
+        let options = ["--where", "action = reported", "--where", condition, "--columns", "node"];
+        rows(&[&diff[..], &options].concat()).len()
+    };
+    assert_eq!(count("name = log.cleaner.delete.retention.ms and after = 1d"), 3);
+    assert_eq!(count("name = log.local.retention.ms and after < 1000"), 0);
+}
+
 /// Each condition is marked at `part`, with a message or a hint that has `words`.
 fn assert_refused(command: &str, cases: &[(&str, &str, &str)]) {
     let story = Story::new();
@@ -149,6 +179,9 @@ fn a_value_that_its_key_rules_out_is_refused() {
             ("name = retention.ms and value < 0", "0", "value = -1"),
             ("name = retention.ms and value ~ 1h", "1h", "without a unit"),
             ("value > -1", "-1", "value != -1"),
+            ("name = retention.ms and value <= 0", "0", "value = -1"),
+            ("value < 0 or value < 7d", "0", "value = -1"),
+            ("value > -1 or value < 7d", "-1", "value != -1"),
             ("value = −1", "−", "not a hyphen"),
             ("name = retension.ms", "retension.ms", "did you mean retention.ms?"),
             ("name = retention.*", "retention.*", "name ~ retention.*"),
@@ -185,6 +218,8 @@ fn a_name_that_cannot_exist_is_refused() {
             ("event =~ ^deleted", "^deleted", "no value of event"),
             ("type = topic", "type", "no field type"),
             ("event = topic-deleted and name = invoices", "invoices", "the column topic"),
+            ("event = broker-down and topic = invoices", "invoices", "NAME in topics"),
+            ("kind = acl and topic in (a, b)", "b", "resourceName"),
         ],
     );
     assert_refused("list problems", &[("code = broker-dwn", "broker-dwn", "broker-down")]);
@@ -230,6 +265,11 @@ fn a_valid_name_that_is_absent_passes_the_gate() {
         ("topic in (invoices, x) and topic in (invoices, y)", 1),
         ("offset >= 7 and offset <= 7", 1),
         ("name in (retention.ms, retention.bytes) and after < 1G", 0),
+        ("kind = topic and (name = invoices or topic = invoices)", 1),
+        ("event in (broker-down, topic-deleted) and topic = invoices", 1),
+        ("event = broker-down and topic !~ ci.* and topic != a", 0),
+        ("name = my.plugin.key and after = 2026_01", 0),
+        ("name = metadata.log.max.record.bytes.between.snapshots and after > 10M", 0),
         ("topic = Invoices", 0),
         ("topic = invoices and topic != invoices", 0),
         ("name = my.plugin.key and after = 7d", 0),
@@ -257,6 +297,7 @@ fn times_are_read_as_from_and_to_read_them() {
         ("time = yesterday", 0),
         ("time = 11:00", 1),
         ("time < 1796688000000", 1),
+        ("time > 0", 1),
         ("time > -61m", 1),
         ("time > -59m", 0),
     ] {

@@ -1,6 +1,6 @@
 //! Tests of a config's or a quota's value that its key rules out: `value < 1G` for a retention.ms.
 
-use super::{Result, is_below_zero};
+use super::{Keys, Result, is_below_zero};
 use crate::base::text::means_no_limit;
 use crate::kafka::configs::{QUOTA_KEYS, Scope, Type, exact_definition, topic_value_error};
 use crate::kafka::secrets::REDACTED;
@@ -9,11 +9,10 @@ use crate::query::table::filter::amount::{Amount, HOW_TO_WRITE_AMOUNTS};
 use crate::query::table::filter::clause::Test;
 use crate::query::table::filter::literal::parse_number;
 use crate::query::table::filter::names::feature_names;
-use crate::query::table::filter::{Matcher, Operand, Predicate};
+use crate::query::table::filter::{Comparison, Matcher, Operand, Predicate};
 use crate::query::table::value_order::{KeyUnit, as_float};
 
-/// `keys` are those that the other tests allow, or `None` for any.
-pub(super) fn check(test: &Test<'_>, keys: Option<&[&str]>) -> Result<()> {
+pub(super) fn check(test: &Test<'_>, keys: Keys<'_>) -> Result<()> {
     match (&test.predicate, keys) {
         (Predicate::CompareAmount(field, comparison, amount), Some(keys))
             if holds_value_of_row(field) =>
@@ -42,7 +41,13 @@ pub(super) fn check(test: &Test<'_>, keys: Option<&[&str]>) -> Result<()> {
             _ => Ok(()),
         };
     }
-    if is_below_zero(comparison, literal) || as_float(literal).is_some_and(|it| it < 0.0) {
+    let misses_no_limit = comparison == Comparison::LessOrEqual
+        && as_float(literal) == Some(0.0)
+        && keys.iter().any(|key| means_no_limit(key, -1));
+    if misses_no_limit
+        || is_below_zero(comparison, literal)
+        || as_float(literal).is_some_and(|it| it < 0.0)
+    {
         return check_negative_bound(test, field, keys);
     }
     match literal {
@@ -87,7 +92,7 @@ fn check_text(test: &Test<'_>, text: &str, keys: &[&str]) -> Result<()> {
     Ok(())
 }
 
-/// Whoever writes `< 0` or `> -1` takes -1 for the smallest value.
+/// Whoever writes `< 0`, `<= 0` or `> -1` takes -1 for the smallest value.
 fn check_negative_bound(test: &Test<'_>, field: &Field, keys: &[&str]) -> Result<()> {
     let is_plain_number = |key: &&str| type_of(key).is_some() && !means_no_limit(key, -1);
     if !keys.is_empty() && keys.iter().all(is_plain_number) {
@@ -100,7 +105,8 @@ fn check_negative_bound(test: &Test<'_>, field: &Field, keys: &[&str]) -> Result
 }
 
 fn check_value(test: &Test<'_>, text: &str, keys: &[&str]) -> Result<()> {
-    if text.contains('_') && parse_number(&text.replace('_', "")).is_some() {
+    let has_separators = text.contains('_') && parse_number(&text.replace('_', "")).is_some();
+    if has_separators && keys.iter().all(|key| is_numeric(key)) {
         return Err(test
             .error(format!("{text} is not a number"))
             .with_hint("write it without separators"));

@@ -2,46 +2,45 @@
 //! a condition would pass every gate.
 
 mod config_values;
+mod null_columns;
 mod ranges;
 
 use super::clause::{Clause, Test};
 use super::error::FilterError;
 use super::names::known_keys;
 use super::{Comparison, Matcher, Operand, Predicate};
-use crate::model::{FieldType, Value};
+use crate::model::{Field, FieldType, Value};
 use crate::query::table::schema::Schema;
 use crate::query::table::value_order::as_float;
 
 type Result<T> = std::result::Result<T, FilterError>;
 
-/// What the tests around a clause say about the rows that it is applied to.
-#[derive(Clone, Copy, Default)]
-struct Subject<'c> {
-    /// The configs, quotas or fields whose values the rows can have. `None` for any.
-    keys: Option<&'c [&'c str]>,
-    /// Whether all rows are about a topic or a partition.
-    is_topic: bool,
-}
+/// The configs, quotas or fields whose values the rows can have, according to the tests around a
+/// clause. `None` for any.
+type Keys<'c> = Option<&'c [&'c str]>;
+
+type Direction = [Comparison; 2];
+const ABOVE: Direction = [Comparison::Greater, Comparison::GreaterOrEqual];
+const BELOW: Direction = [Comparison::Less, Comparison::LessOrEqual];
 
 /// Checks conditions that a row must all meet.
 pub(super) fn check(conditions: &[Clause<'_>], schema: Schema) -> Result<()> {
-    check_all(conditions, Subject::default(), schema)
+    check_all(conditions, None, schema)
 }
 
-fn check_all(parts: &[Clause<'_>], outer: Subject<'_>, schema: Schema) -> Result<()> {
+fn check_all(parts: &[Clause<'_>], outer_keys: Keys<'_>, schema: Schema) -> Result<()> {
     let mut conjuncts = Vec::new();
     flatten(parts, &mut conjuncts);
+    null_columns::check(&conjuncts, schema)?;
 
     let mut keys = None;
     if schema.has_keys() {
         keys = conjuncts.iter().find_map(|part| required(part, &keys_of));
     }
-    let subject = Subject {
-        keys: keys.as_deref().or(outer.keys),
-        is_topic: outer.is_topic || conjuncts.iter().any(|it| required(it, &topic_kind).is_some()),
-    };
     for part in &conjuncts {
-        check_clause(part, subject, schema)?;
+        if !is_needless_sign_test(part, ABOVE, conjuncts.iter().copied(), BELOW) {
+            check_clause(part, keys.as_deref().or(outer_keys), schema)?;
+        }
     }
     ranges::check_overlap(&conjuncts)
 }
@@ -55,28 +54,52 @@ fn flatten<'c, 't>(parts: &'c [Clause<'t>], conjuncts: &mut Vec<&'c Clause<'t>>)
     }
 }
 
-fn check_clause(clause: &Clause<'_>, subject: Subject<'_>, schema: Schema) -> Result<()> {
+fn check_clause(clause: &Clause<'_>, keys: Keys<'_>, schema: Schema) -> Result<()> {
     match clause {
-        Clause::All(parts) => check_all(parts, subject, schema),
+        Clause::All(parts) => check_all(parts, keys, schema),
         Clause::Any(parts) => {
             // `value in (true, 1)` finds what it is meant to, although Kafka takes no 1.
             let has_boolean = parts.iter().any(|part| asks_for_value(part, &["true", "false"]));
             for part in parts {
-                if !(has_boolean && asks_for_value(part, &["1", "0", "yes", "no", "on", "off"])) {
-                    check_clause(part, subject, schema)?;
+                let is_other_spelling =
+                    has_boolean && asks_for_value(part, &["1", "0", "yes", "no", "on", "off"]);
+                if !is_other_spelling && !is_needless_sign_test(part, BELOW, parts.iter(), ABOVE) {
+                    check_clause(part, keys, schema)?;
                 }
             }
             ranges::check_exclusions(parts)
         }
-        Clause::Not(part) => check_clause(part, subject, schema),
+        Clause::Not(part) => check_clause(part, keys, schema),
         Clause::Test(test) => {
             check_comparison(test)?;
-            if subject.is_topic {
-                check_column_of_topic(test)?;
-            }
-            config_values::check(test, subject.keys)
+            config_values::check(test, keys)
         }
     }
+}
+
+/// Whether a test takes -1 for the smallest value, but one that it is joined with treats no limit
+/// as it was meant to: `value < 0 or value > 7d`, and `value > -1 and value < 7d`.
+fn is_needless_sign_test<'c, 't: 'c>(
+    clause: &Clause<'_>,
+    direction: Direction,
+    mut joined: impl Iterator<Item = &'c Clause<'t>>,
+    opposite: Direction,
+) -> bool {
+    let Some((field, false)) = bound_of_value(clause, direction) else { return false };
+    joined.any(|other| bound_of_value(other, opposite) == Some((field, true)))
+}
+
+/// The column of a config's value that it bounds, and whether the bound is positive.
+fn bound_of_value(clause: &Clause<'_>, direction: Direction) -> Option<(&'static Field, bool)> {
+    let Clause::Test(test) = clause else { return None };
+    let (field, comparison, is_positive) = match &test.predicate {
+        Predicate::CompareAmount(field, comparison, _) => (*field, *comparison, true),
+        _ => {
+            let (field, comparison, literal) = test.as_comparison()?;
+            (field, comparison, as_float(literal)? > 0.0)
+        }
+    };
+    (field.has_unit_of_key && direction.contains(&comparison)).then_some((field, is_positive))
 }
 
 /// Whether it tests a config's value for one of these words, in any case.
@@ -125,30 +148,6 @@ fn keys_of(predicate: &Predicate) -> Option<Vec<&str>> {
         }
         _ => None,
     }
-}
-
-fn topic_kind(predicate: &Predicate) -> Option<Vec<&str>> {
-    match tested_text(predicate)? {
-        ("kind", kind @ ("topic" | "partition")) => Some(vec![kind]),
-        ("event", event) if event.starts_with("topic-") => Some(vec!["topic"]),
-        _ => None,
-    }
-}
-
-/// `list topics` calls the column `name`, but the rows of a history or a diff do not.
-fn check_column_of_topic(test: &Test<'_>) -> Result<()> {
-    let field = match &test.predicate {
-        Predicate::Compare(Operand::Field(field), _, Operand::Literal(Value::Text(_)))
-        | Predicate::Matches(field, _)
-        | Predicate::Contains(field, _) => field,
-        _ => return Ok(()),
-    };
-    if !matches!(field.name, "name" | "resource" | "resourceName") {
-        return Ok(());
-    }
-    Err(test
-        .error(format!("{} is always null for a topic or a partition", field.name))
-        .with_hint("the name of the topic is in the column topic"))
 }
 
 fn check_comparison(test: &Test<'_>) -> Result<()> {

@@ -382,13 +382,28 @@ impl<'t> Parser<'t, '_> {
             );
         }
 
-        let right = self.parse_right_term(left.value_type())?;
+        let right = if self.peek_is_other_value_of_key(left) {
+            self.parse_term()?
+        } else {
+            self.parse_right_term(left.value_type())?
+        };
         if left.value_type().is_some() {
             return self.compare(left, comparison, &right);
         }
         let value_type = self.type_beside_value(left, &right)?;
         check_order(value_type, comparison, &operator.span)?;
         self.compare(&right, comparison.mirrored(), left)
+    }
+
+    /// Whether the next word is a column, as in `value != default`. Its case must fit, because
+    /// `DEFAULT` is a value of some configs.
+    fn peek_is_other_value_of_key(&self, left: &Term) -> bool {
+        let (TermKind::Field(field), TokenKind::Word(word)) = (&left.kind, &self.peek().kind)
+        else {
+            return false;
+        };
+        field.has_unit_of_key
+            && self.schema.field(word).is_ok_and(|it| it.has_unit_of_key && it.name == word)
     }
 
     /// The type of a comparison that begins with a value. Fails if that is more likely to be a

@@ -43,6 +43,8 @@ pub(super) fn parse_bounds(
 fn parse_spec(word: &str, comparison: Comparison) -> Result<TimeSpec, ParseTimeSpecError> {
     match comparison {
         _ if word == "now" => Ok(TimeSpec::RelativeMs(0)),
+        // It is the same time in seconds and in milliseconds, and where a script's first run begins.
+        _ if word == "0" => Ok(TimeSpec::Exact(Timestamp(0))),
         Comparison::LessOrEqual | Comparison::Greater => TimeSpec::parse_inclusive(word),
         _ => word.parse(),
     }
