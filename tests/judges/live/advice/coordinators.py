@@ -1,13 +1,14 @@
 """Stories in which __consumer_offsets gets more partitions."""
 
 import json
+import re
 import time
 from pathlib import Path
 
 from confluent_kafka import Consumer, KafkaException, TopicPartition
 
 from judges.live.advice.clients import within
-from judges.live.advice.story import story_on_both_releases
+from judges.live.advice.story import LostRace, story_on_both_releases
 from judges.support.jvms import Tools
 
 CODE = "grown-coordinator-topic"
@@ -64,8 +65,11 @@ def output_of(c, command):
     finally:
         tools.kill()
     c.note(f"$ {command}\n{run.output}")
-    c.check("Kafka accepts the advice", run.status == 0)
-    return run.output
+    # The tool exits with 0 after an error, and 3.9 prints a stack trace after a success.
+    c.check("Kafka accepts the advice", run.status == 0 and "Error: " not in run.output)
+
+    # A user gets these lines on standard error.
+    return re.sub(r"(?m)^SLF4J: .*\n", "", run.output)
 
 
 def import_offsets(c, command, lines):
@@ -73,7 +77,8 @@ def import_offsets(c, command, lines):
     c.tool("kafka-leader-election --election-type preferred --all-topic-partitions")
     time.sleep(SECONDS_TO_LOAD)
     kept = count_kept_offsets(c)
-    c.given("the restarts have cost offsets", kept < len(OFFSETS), kept)
+    if kept == len(OFFSETS):
+        raise LostRace("no group has moved to another broker")
 
     Path("offsets.csv").write_text("".join(f"{line}\n" for line in lines))
     for group in OFFSETS:
