@@ -100,3 +100,14 @@ def power_cut_with_short_leader(c):
     count, _ = start_and_count(c, rescuer)
     c.check("the cluster has every message", count == 150, f"{count}, after {rescuer.kinds}")
     check_the_end(c)
+
+
+@story_on_both_releases
+def power_cut_with_brokers_back_first(c):
+    """The brokers are running again, and wait. It is the controller's start that elects one."""
+    cut_power(c, "5:4")
+    c.given("the brokers start", c.start(4, 5, waits=False))
+    # Until then, a running broker may still be creating the partition.
+    time.sleep(60)
+    check_gate(c, 1)
+    check_that_backup_was_needed(c, start_and_count(c, Rescuer(c, harmful=[4])))
