@@ -11,8 +11,8 @@ use std::collections::HashSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// About a minute on one hard disk or cloud volume.
-pub(crate) const DEFAULT_READ_LIMIT_BYTES: u64 = 16 << 30;
+/// About a minute at the 125 to 200 MiB/s of a cloud volume or hard disk.
+pub(crate) const DEFAULT_READ_LIMIT_BYTES: u64 = 8 << 30;
 
 pub(super) struct ReadBudget {
     limit: u64,

@@ -69,7 +69,7 @@ pub struct RecoverOptions {
     pub source_copy: Option<PathBuf>,
     /// Copies of partition directories, of which the bundles have only a summary.
     pub replica_dirs: Vec<PathBuf>,
-    /// How many bytes of flushed segments to read at most. `None` means 16 GiB.
+    /// How many bytes of flushed segments to read at most. `None` means 8 GiB.
     pub read_limit_bytes: Option<u64>,
 }
 

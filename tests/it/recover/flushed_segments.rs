@@ -6,6 +6,7 @@ use super::*;
 use crate::cli::{arg, items, kraftlens, run_json};
 use kraftlens::internal::log::ReadDepth;
 use kraftlens::internal::recover::{ReplicaRole, SimplerRepair};
+use kraftlens::{Epoch, Timestamp};
 
 const SEGMENT_BYTES: u64 = 116_094;
 
@@ -134,4 +135,36 @@ fn replica_with_other_messages_than_the_majority_is_set_aside() {
     assert_eq!(subjects(&recovery, NoteCode::DivergedMessages), ["partition:orders-0"]);
     drill.apply(&recovery.plan);
     assert!(!drill.path("broker-4/data/orders-0").exists());
+}
+
+/// Gives a replica other messages, and one more from a later leader epoch.
+fn restore_longer_log(drill: &Drill, broker: i32) {
+    drill.alter_last_message(broker);
+    let path = drill.orders_file(broker, "log");
+    let mut bytes = fs::read(&path).unwrap();
+    let batch = writer::BatchWriter::new(Offset(1024), Epoch(5), Timestamp(0));
+    batch.record(None, Some(b"other")).write(&mut bytes);
+    fs::write(&path, bytes).unwrap();
+    let epochs = "0\n3\n0 0\n4 24\n5 1024\n";
+    fs::write(path.with_file_name("leader-epoch-checkpoint"), epochs).unwrap();
+}
+
+#[test]
+fn later_epoch_does_not_outweigh_the_majority() {
+    let drill = Drill::long_segment();
+    restore_longer_log(&drill, 4);
+    let recovery = drill.recover(&none());
+    assert_eq!(isr(&recovery), [5, 6]);
+    let diverged = details(&recovery, NoteCode::DivergedMessages).concat();
+    assert!(diverged.starts_with("offsets 0-1024 in "), "{diverged}");
+}
+
+#[test]
+fn other_messages_from_the_same_epoch_do_not_count_as_discarded() {
+    let drill = Drill::long_segment();
+    restore_longer_log(&drill, 4);
+    drill.remove("broker-5/data/orders-0");
+    let recovery = drill.recover(&none());
+    assert_eq!(subjects(&recovery, NoteCode::DivergedMessages), ["partition:orders-0"]);
+    assert!(recovery.may_have_losses());
 }

@@ -26,7 +26,7 @@ use std::path::{Path, PathBuf};
 /// Plan how to bring a dead cluster back (experimental)
 ///
 /// Stop all nodes first. The plan rebuilds the metadata to match the partition directories, and
-/// lists what is lost or guessed. It checks up to 16 GiB of their segments, or all with --deep.
+/// lists what is lost or guessed. It checks up to 8 GiB of their segments, or all with --deep.
 /// Nothing changes until you run `kraftlens apply`. Exits with 1 if anything may be lost.
 #[derive(Debug, Args)]
 #[command(after_help = "\

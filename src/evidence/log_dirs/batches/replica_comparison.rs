@@ -42,7 +42,7 @@ pub(crate) type DirOnDisk<'a> = (&'a LogDir, &'a PartitionDir);
 /// The directories of one partition that have different messages at the same offset and epoch.
 #[derive(Debug, Default)]
 pub(crate) struct ReplicaConflicts {
-    /// Indexes of two directories, and an offset at which they differ.
+    /// Indexes of two directories, the lower one first, and an offset at which they differ.
     pairs: Vec<([usize; 2], Offset)>,
 }
 
@@ -64,8 +64,10 @@ impl ReplicaConflicts {
         self.pairs.iter().map(|(_, offset)| *offset).min()
     }
 
-    pub(crate) fn are_between(&self, one: usize, other: usize) -> bool {
-        self.pairs.iter().any(|(pair, _)| *pair == [one, other] || *pair == [other, one])
+    /// An offset at which these two directories differ.
+    pub(crate) fn offset_between(&self, one: usize, other: usize) -> Option<Offset> {
+        let sorted = [one.min(other), one.max(other)];
+        self.pairs.iter().find(|(pair, _)| *pair == sorted).map(|(_, offset)| *offset)
     }
 
     /// How many directories contradict this one.

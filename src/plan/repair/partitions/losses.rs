@@ -34,7 +34,8 @@ impl PartitionPlanner<'_, '_> {
         let mut has_diverged = false;
         for (copy, offsets) in &ranking.diverged {
             let detail = format!("{} in {}", list_offsets(offsets), copy.path().display());
-            if self.has_rejoined_since(copy, assessment, leader) {
+            // Kafka truncates by epochs, so it has not discarded what differs within one.
+            if !ranking.has_conflict && self.has_rejoined_since(copy, assessment, leader) {
                 self.notes.add(NoteCode::DiscardedMessages, &self.subject, detail);
             } else {
                 self.notes.add(NoteCode::DivergedMessages, &self.subject, detail);

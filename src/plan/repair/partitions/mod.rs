@@ -45,6 +45,8 @@ struct Ranking<'c> {
     diverged: Vec<(&'c ReplicaCopy<'c>, OffsetSet)>,
     /// The offsets that the new leader should have.
     required: OffsetSet,
+    /// Whether two of them have different messages at one offset and leader epoch.
+    has_conflict: bool,
 }
 
 /// How good a leader a directory makes. The lowest wins, and the first field counts most.
@@ -117,12 +119,15 @@ impl PartitionPlanner<'_, '_> {
         let conflicts = ReplicaConflicts::find(&dirs);
         let Some(newest_index) = self.find_newest(&copies, &conflicts) else { return ranking };
         let newest = copies[newest_index];
+        ranking.has_conflict = conflicts.lowest_offset().is_some();
 
         for (index, &copy) in copies.iter().enumerate() {
             let mut offsets =
                 copy.offsets_diverging_from(newest, self.last_shared_epoch(copy, newest));
             // The epochs do not show where these begin to differ.
-            if offsets.is_empty() && conflicts.are_between(index, newest_index) {
+            if let Some(offset) = conflicts.offset_between(index, newest_index)
+                && offsets.below(offset.plus(1)).is_empty()
+            {
                 offsets = copy.holds.clone();
             }
             if offsets.is_empty() {
@@ -141,8 +146,8 @@ impl PartitionPlanner<'_, '_> {
         ranking
     }
 
-    /// The last leader decides what is history, as it does in Kafka. Among different messages from
-    /// its epoch, the majority does, unless a split brain gave that epoch to two leaders.
+    /// The last leader decides what is history, as it does in Kafka. But a replica that the majority
+    /// contradicts does not count, unless a split brain gave one epoch to two leaders.
     fn find_newest(
         &self,
         copies: &[&ReplicaCopy<'_>],
@@ -150,9 +155,8 @@ impl PartitionPlanner<'_, '_> {
     ) -> Option<usize> {
         let nothing = OffsetSet::default();
         (0..copies.len()).min_by_key(|&index| {
-            let (last_epoch, _) = copies[index].progress();
             let is_outvoted = self.copies.split_brain.is_none() && conflicts.is_outvoted(index);
-            (Reverse(last_epoch), is_outvoted, self.leader_rank(copies[index], &nothing))
+            (is_outvoted, self.leader_rank(copies[index], &nothing))
         })
     }
 
