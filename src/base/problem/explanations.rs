@@ -201,8 +201,8 @@ impl Code {
             .multi_controller_advice("Compare it with another controller's snapshot."),
             Self::SnapshotDiffersFromLog => help(
                 "The snapshot does not contain the same objects as the log at that offset.",
-                "Kafka starts from the newest snapshot. Brokers treat the partitions of missing topics \
-                 as strays.",
+                "Kafka starts from the newest snapshot. Brokers treat the partitions of missing \
+                 topics as strays.",
                 "Audit the log directories of all nodes together before you change anything. Older \
                  snapshots can have the same fault.",
             ),

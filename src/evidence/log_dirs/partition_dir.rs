@@ -311,7 +311,9 @@ impl PartitionDir {
         storage: &Storage,
         segments: &BTreeMap<Offset, PathBuf>,
     ) -> Option<bool> {
-        let end = self.loaded_summary()?.end_offset;
+        // A corrupt batch is no fault of the index, and rebuilding that would cut off the rest.
+        let log = self.loaded_summary()?;
+        let end = log.end_after_corrupt_batch.unwrap_or(log.end_offset);
         let (&base, path) = segments.last_key_value().filter(|(base, _)| **base < end)?;
         Segment { path, base, next_base: None }.is_last_index_entry_before(storage, end)
     }

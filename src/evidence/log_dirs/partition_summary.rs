@@ -249,7 +249,11 @@ impl PartitionSummary {
 
     /// Whether Kafka would truncate messages if it recovered all segments.
     pub(crate) fn has_invalid_batches(&self) -> bool {
-        self.damage.iter().any(|it| it.kind != DamageKind::Missing && !it.offsets.is_empty())
+        self.damage.iter().any(|damage| match damage.kind {
+            DamageKind::Corrupt => true,
+            DamageKind::Torn => !damage.offsets.is_empty(),
+            DamageKind::Missing => false,
+        })
     }
 
     /// The offsets before its first segment, if something other than Kafka removed them.

@@ -25,6 +25,7 @@ use crate::predict::{
     AbsentVoters, Loss, Outcome, QuorumElection, Scenario, UnknownReason, Verdict, verdict,
 };
 use replica_repair::{simulate_replica_repair, simulate_restore};
+use std::path::Path;
 
 /// Finds the steps that resolve a diagnosis. If the files are intact, no edits are simulated.
 pub fn plan(cluster: &Cluster, diagnosis: &Diagnosis) -> Plan {
@@ -389,15 +390,26 @@ impl Planner<'_> {
     /// could replace the only intact one.
     fn copies_unchecked_replica(&self) -> bool {
         self.simulation.edits().iter().any(|(_, edit)| match edit {
-            FileEdit::CopyLog { from, .. } => self.cluster.nodes.iter().any(|node| {
-                node.find_partition_dir(from).is_some_and(|dir| dir.unchecked_bytes > 0)
-            }),
+            FileEdit::CopyLog { from, to } => {
+                let mut nodes = self.cluster.nodes.iter();
+                nodes.find_map(|node| node.find_partition_dir(from)).is_some_and(|dir| {
+                    let is_unread = dir.loaded_summary().is_some_and(|log| log.unread_bytes() > 0);
+                    dir.unchecked_bytes > 0 || (is_unread && self.would_be_recovered(to))
+                })
+            }
             FileEdit::RestoreLogDir { from, .. } => self
                 .cluster
                 .log_dirs()
                 .any(|disk| *disk.path == **from && disk.unchecked_bytes() > 0),
             _ => false,
         })
+    }
+
+    /// Whether Kafka would recover this partition directory on startup. It then truncates the log
+    /// at damage that the broker of the original never notices, and the followers do the same.
+    fn would_be_recovered(&self, dir: &Path) -> bool {
+        let mut disks = self.cluster.log_dirs().filter(|disk| dir.parent() == Some(&disk.path));
+        disks.any(|disk| !disk.has_clean_shutdown_file && !disk.is_locked)
     }
 
     fn push_backup(&mut self, nodes: &[NodeIndex]) {

@@ -22,6 +22,7 @@ mod removed_voters;
 #[cfg(feature = "cli")]
 mod replica_contents;
 mod rules;
+#[cfg(feature = "cli")]
 mod running_voters;
 #[cfg(feature = "cli")]
 mod separate_causes;

@@ -1,11 +1,11 @@
 //! Replicas that have all offsets, and would still give consumers the wrong messages.
 
-use crate::assessed::{assess_path, codes, find, finding, ids};
+use crate::assessed::{assess_path, codes, edits, find, finding, ids};
 use crate::cli::{arg, codes as reported_codes, kraftlens, only_cluster};
 use crate::recover::Drill;
 use kraftlens::Severity;
 use kraftlens::internal::log::writer::BatchWriter;
-use kraftlens::internal::plan::Safety;
+use kraftlens::internal::plan::{Action, Safety};
 use kraftlens::{Epoch, Offset, Timestamp};
 use std::fs;
 
@@ -43,14 +43,45 @@ fn index_that_kafka_rebuilds_is_no_problem() {
 
 #[test]
 fn no_rebuild_is_advised_that_would_truncate_a_segment() {
+    let flip_bit: fn(&mut Vec<u8>) = |bytes| bytes[30_000] ^= 1;
+    let insert_between_batches: fn(&mut Vec<u8>) = |bytes| bytes.insert(29_769, 0);
+    for damage in [flip_bit, insert_between_batches] {
+        let drill = Drill::long_segment();
+        fs::remove_file(drill.orders_file(4, "txnindex")).unwrap();
+        let mut bytes = fs::read(drill.orders_file(4, "log")).unwrap();
+        damage(&mut bytes);
+        fs::write(drill.orders_file(4, "log"), bytes).unwrap();
+
+        let page = kraftlens(["audit", "--deep", "-v", arg(drill.root())]).out;
+        assert!(page.contains(MISSING_INDEX) && !page.contains(".index files"), "{page}");
+    }
+}
+
+#[test]
+fn corrupt_batch_casts_no_doubt_on_the_offset_index() {
     let drill = Drill::long_segment();
-    fs::remove_file(drill.orders_file(4, "txnindex")).unwrap();
     let mut bytes = fs::read(drill.orders_file(4, "log")).unwrap();
     bytes[30_000] ^= 1;
     fs::write(drill.orders_file(4, "log"), bytes).unwrap();
 
-    let page = kraftlens(["audit", "--deep", "-v", arg(drill.root())]).out;
-    assert!(page.contains(MISSING_INDEX) && !page.contains(".index files"), "{page}");
+    let page = kraftlens(["audit", "--deep", arg(drill.root())]).out;
+    assert!(page.contains("corrupt-replica") && !page.contains("index"), "{page}");
+}
+
+#[test]
+fn unread_replica_is_checked_before_it_is_copied_to_a_crashed_broker() {
+    let drill = Drill::long_segment();
+    drill.remove("broker-6/data/orders-0");
+    let has_check = || {
+        let answer = assess_path(drill.root());
+        assert!(!edits(&answer).is_empty());
+        answer.plan.steps.iter().any(|step| step.action == Action::VerifyDeep)
+    };
+    assert!(!has_check());
+
+    drill.remove("broker-5/data/.kafka_cleanshutdown");
+    drill.remove("broker-6/data/.kafka_cleanshutdown");
+    assert!(has_check());
 }
 
 #[test]

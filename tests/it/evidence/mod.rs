@@ -1,7 +1,8 @@
 //! What is found on the disks: nodes, their files, and how their logs relate.
 
-pub(crate) mod aborted_transactions;
-mod copies;
+#[cfg(feature = "cli")]
+mod aborted_transactions;
+pub(crate) mod copies;
 pub(crate) mod log_dirs;
 #[cfg(feature = "cli")]
 mod many_nodes;

@@ -93,8 +93,8 @@ impl ReplicasDiffer {
 
     fn fixes(&self, brokers: &str, partitions: &str) -> Vec<Fix> {
         let compare = Fix::inspect(format!(
-            "compare the replicas of {partitions} with kafka-dump-log.sh, to \
-             find out which have the right messages"
+            "compare the replicas of {partitions} with kafka-dump-log.sh, to find out which \
+             have the right messages"
         ));
         let again = "Run `kraftlens audit` again before you start the broker";
         let save_dir = "SAVE_DIR, a directory outside log.dirs";
