@@ -108,6 +108,8 @@ pub struct NodeHistory {
     pub(crate) leader_changes: Vec<(NodeId, EventTime)>,
     /// The registrations of each broker with which its static configs changed.
     static_config_changes: BTreeMap<i32, VecDeque<RecordRef>>,
+    /// The epoch and the time of each broker's registrations.
+    broker_starts: BTreeMap<i32, VecDeque<(i64, Timestamp)>>,
     /// By broker, and under `None` for the whole cluster.
     deleted_defaults: BTreeMap<Option<i32>, VecDeque<DeletedDefault>>,
 }
@@ -126,6 +128,7 @@ impl NodeHistory {
             has_dynamic_quorum: false,
             leader_changes: Vec::new(),
             static_config_changes: BTreeMap::new(),
+            broker_starts: BTreeMap::new(),
             deleted_defaults: BTreeMap::new(),
         };
         ReplayPass::new(&log, &mut history).read_all();
@@ -172,6 +175,12 @@ impl NodeHistory {
         }
         let since = EventTime::from(&self.log.origin(first)?);
         Some((EventTime { is_exact: since.is_exact && previous.is_some(), ..since }, previous))
+    }
+
+    /// When a broker first started after an offset, or else a later start.
+    pub(crate) fn first_start_after(&self, broker: i32, offset: Offset) -> Option<Timestamp> {
+        let mut starts = self.broker_starts.get(&broker)?.iter();
+        starts.find(|(epoch, _)| *epoch >= offset.0).map(|(_, time)| *time)
     }
 
     /// The deleted defaults of topics that were set for this broker, or for all.
@@ -309,7 +318,11 @@ impl Observer for &mut NodeHistory {
         let since = || log.origin(record).as_ref().map(EventTime::from);
         match change {
             Change::Broker { id, after: Some(broker), .. } if broker.registration == record => {
-                self.track_static_configs(*id, record)
+                self.track_static_configs(*id, record);
+                if let Some(since) = since() {
+                    let starts = self.broker_starts.entry(*id).or_default();
+                    push_bounded(starts, (broker.epoch, since.time));
+                }
             }
             Change::Config { before, after: None, .. } => {
                 self.track_deleted_default(record, *before)

@@ -118,8 +118,7 @@ fn help_rows(outages: &[Outage<'_>]) -> Vec<Row> {
 
     if outages.iter().any(|outage| !outage.would_move_coordinators.is_empty()) {
         let text = "Partitions were added to an internal topic, and a broker reads their count on \
-            startup. Before any broker restarts, export the groups' offsets as `kraftlens audit` \
-            shows.";
+            startup. Before any broker restarts, take the steps that `kraftlens audit` shows.";
         rows.push(Row::prose("help:", text));
     }
     rows

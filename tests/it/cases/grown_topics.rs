@@ -55,8 +55,8 @@ fn a_start_after_the_growth_is_not_called_safe() {
     assert_ne!(gate(&[&dir])[0], 0);
 
     let page = kraftlens(["verify", arg(&dir)]).out.to_lowercase();
-    let warning = page.find("keep all consumers closed").expect(&page);
-    assert!(page.find("start all nodes").is_none_or(|start| warning < start), "{page}");
+    let steps = ["keep all consumer groups stopped", "start nodes 1 and 2", "export the affected"];
+    assert!(steps.map(|step| page.find(step).expect(&page)).is_sorted(), "{page}");
 }
 
 #[test]
@@ -67,25 +67,29 @@ fn diff_names_the_groups_and_the_restart() {
     assert!(ran.out.contains(words), "{}", ran.out);
 }
 
-fn registration(epoch: i64) -> RecordBuilder {
+fn registration(broker: i32, epoch: i64) -> RecordBuilder {
     record("RegisterBrokerRecord", 3)
-        .set("BrokerId", 1)
+        .set("BrokerId", broker)
         .set("BrokerEpoch", epoch)
         .set("Fenced", false)
 }
 
 /// A log in which the topic gets its second partition after a minute. The broker restarts after a
-/// day, and the log ends after `days`.
-fn write_growth(dir: &Path, name: &str, days: i64) {
+/// day, and the log ends with `last` after `days`.
+fn write_growth(dir: &Path, name: &str, days: i64, last: &[RecordBuilder]) {
     let at = |millis: i64| Timestamp(1_700_000_000_000 + millis);
-    let first =
-        [feature("metadata.version", 21), registration(1), topic(name, T), partition(T, 0, &[1])];
+    let first = [
+        feature("metadata.version", 21),
+        registration(1, 1),
+        topic(name, T),
+        partition(T, 0, &[1]),
+    ];
     let mut log = builder::LogBuilder::default();
     log.append(at(0), &first);
     log.append(at(60_000), &[partition(T, 1, &[1])]);
     if days > 0 {
-        log.append(at(DAY_MS), &[registration(5)]);
-        log.append(at(days * DAY_MS), &[record("NoOpRecord", 0)]);
+        log.append(at(DAY_MS), &[registration(1, 5)]);
+        log.append(at(days * DAY_MS), last);
     }
     log.write(dir);
 }
@@ -99,10 +103,25 @@ fn each_coordinator_topic_is_checked_until_its_old_state_has_expired() {
     for name in ["__consumer_offsets", "__transaction_state", "__share_group_state"] {
         for (days, is_warning) in [(0, true), (2, true), (9, false)] {
             let temp = tempfile::tempdir().unwrap();
-            write_growth(temp.path(), name, days);
+            write_growth(temp.path(), name, days, &[record("NoOpRecord", 0)]);
             let cluster = only_cluster(&["audit", arg(temp.path()), "-v"]);
             let problem = find_problem(&cluster).unwrap();
             assert_eq!(problems(&cluster).contains(&problem), is_warning, "{name} after {days}");
         }
+    }
+}
+
+#[test]
+fn neither_a_later_restart_nor_a_broker_that_stays_down_renews_the_warning() {
+    for (last, is_warning) in [
+        (registration(1, 6), false),
+        (registration(2, 0).set("Fenced", true), false),
+        (registration(2, 0), true),
+    ] {
+        let temp = tempfile::tempdir().unwrap();
+        write_growth(temp.path(), "__consumer_offsets", 9, &[last]);
+        let cluster = only_cluster(&["audit", arg(temp.path()), "-v"]);
+        let problem = find_problem(&cluster).unwrap();
+        assert_eq!(problems(&cluster).contains(&problem), is_warning, "{problem}");
     }
 }

@@ -4,6 +4,7 @@ use crate::kafka::releases::Release;
 use crate::log::Origin;
 use crate::model::availability::coordinators::{COORDINATOR_TOPICS, CoordinatorTopic};
 use crate::model::effective_configs::ConfigValue;
+use crate::model::nodes::NodeHistory;
 
 pub(crate) const RULE: Rule = rule!("grown-coordinator-topic", Severity::Warning, CHECK, {
     title: "Partitions that were added to a coordinator's topic",
@@ -53,18 +54,28 @@ impl<'a> Growth<'a> {
 
         // A broker's epoch is the offset at which its process first registered.
         let brokers = context.image().cluster().brokers().values().map(|broker| &**broker);
-        let (stale, restarted): (Vec<_>, _) = brokers.partition(|it| it.epoch < origin.offset.0);
+        let (mut stale, restarted): (Vec<_>, Vec<_>) =
+            brokers.partition(|it| it.epoch < origin.offset.0);
+        // Once the running brokers have the new count, the start of another moves nothing.
+        if stale.iter().all(|it| it.fenced) && restarted.iter().any(|it| !it.fenced) {
+            stale.clear();
+        }
         let stale = stale.iter().map(|broker| broker.id).collect();
         Some(Self { kind, topic, old_count, record, origin, stale, restarted })
     }
 
     /// Whether every broker has the new count, and Kafka has dropped the old state by now.
     fn is_over(&self, context: &Context<'_>) -> bool {
-        let is_old = |broker: &&Broker| {
-            let started = context.log().origin(broker.registration);
-            started.is_some_and(|it| context.now.millis_since(it.time) > STATE_LIFETIME_MS)
-        };
-        self.stale.is_empty() && self.restarted.iter().all(is_old)
+        if !self.stale.is_empty() {
+            return false;
+        }
+
+        // Only a broker's first restart moves anything.
+        let history = NodeHistory::read(context.image());
+        self.restarted.iter().all(|broker| {
+            let started = history.first_start_after(broker.id, self.origin.offset);
+            started.is_some_and(|time| context.now.millis_since(time) > STATE_LIFETIME_MS)
+        })
     }
 
     fn summary(&self) -> String {
@@ -109,7 +120,7 @@ impl<'a> Growth<'a> {
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let topics = context.image().topics();
-    let mut has_summary = false;
+    let mut growths = Vec::new();
     violations.set_severity(Severity::Info);
 
     for kind in COORDINATOR_TOPICS {
@@ -127,9 +138,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
             continue;
         }
         violations.set_severity(Severity::Warning);
-        if !has_summary {
+        if growths.is_empty() {
             violations.set_summary(growth.summary());
-            has_summary = true;
         }
         if !growth.stale.is_empty() {
             violations.set_endangers_start();
@@ -138,8 +148,36 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         if let Some(disagreement) = growth.describe_disagreement() {
             violations.add_note(disagreement);
         }
-        add_fixes(context, &growth, violations);
+        growths.push(growth);
     }
+
+    if context.is_before_shutdown {
+        add_start(context, &growths, violations);
+    }
+    for growth in &growths {
+        add_fixes(context, growth, violations);
+    }
+}
+
+/// For a stopped cluster, whose start the warning would otherwise hold up.
+fn add_start(context: &Context<'_>, growths: &[Growth<'_>], violations: &mut Violations<'_>) {
+    let pending = growths.iter().filter(|growth| !growth.stale.is_empty());
+    let clients = Vec::from_iter(pending.map(|growth| growth.kind.clients));
+    if clients.is_empty() {
+        return;
+    }
+    violations.add_fix(Fix::wait(format!(
+        "keep all {} stopped until you have taken the steps below",
+        join_all(clients)
+    )));
+
+    let image = context.image();
+    let mut nodes = BTreeSet::from_iter(image.quorum().voter_ids());
+    let running = image.cluster().brokers().values().filter(|broker| !broker.fenced);
+    nodes.extend(running.map(|broker| NodeId(broker.id)));
+    let nodes = Vec::from_iter(nodes);
+    let start = format!("start {}", join_all_with_noun("node", &nodes));
+    violations.add_fix(Fix::start(nodes, start));
 }
 
 /// For a topic that is older than the log. A broker that has started since has its present count.
@@ -178,12 +216,13 @@ fn check_configured_count(
     violations.add(Id::Topic(topic.id()), topic.record(), detail);
 }
 
+// The steps for transactions and share groups have not been run with Kafka, so they change nothing.
 fn add_fixes(context: &Context<'_>, growth: &Growth<'_>, violations: &mut Violations<'_>) {
     let is_pending = growth.restarted.is_empty() && !context.is_before_shutdown;
     match growth.kind {
         CoordinatorTopic::OFFSETS => add_offset_fixes(context, growth, is_pending, violations),
         CoordinatorTopic::TRANSACTIONS => {
-            if !growth.stale.is_empty() {
+            if !growth.stale.is_empty() && !context.is_before_shutdown {
                 violations.add_fix(
                     "have the transactional producers end their transactions, and keep them idle \
                      until every broker uses the new count",
@@ -204,7 +243,10 @@ fn add_fixes(context: &Context<'_>, growth: &Growth<'_>, violations: &mut Violat
             }
             violations.add_fix_when(
                 AFTER_RESTARTS,
-                "reset the start offsets of the share groups before their consumers resume",
+                Fix::inspect(
+                    "check the start offsets of the share groups with kafka-share-groups.sh before \
+                     their consumers resume",
+                ),
             );
         }
     }
@@ -244,11 +286,7 @@ fn add_offset_fixes(
         "The old offsets stay in {partitions} of {} until they expire.",
         growth.kind.name
     ));
-    if context.is_before_shutdown {
-        violations.add_fix(Fix::wait(
-            "keep all consumers closed after the next start, until their offsets are restored",
-        ));
-    } else if !growth.stale.is_empty() {
+    if !growth.stale.is_empty() && !context.is_before_shutdown {
         violations.add_fix(Fix::wait(
             "before any other broker restarts, close all consumers until their offsets are \
              restored",
