@@ -160,8 +160,24 @@ impl<'a> ValueChange<'a> {
         Some(code.unwrap_or(R::ConfigChanged))
     }
 
+    /// The high risks that a broker config can have, depending on what a config provider supplies.
+    pub(super) fn risks_of_provided_values(&self) -> Vec<RiskCode> {
+        let [old, new] = [&self.old, &self.new]
+            .map(|value| (!configs::has_provider_variable(value)).then_some(value.as_str()));
+        // Most of a plugin's settings are its credentials.
+        let is_rated = self.danger.is_some_and(|danger| danger != DangerousConfig::Plugins);
+        if !is_rated || (old.is_some() && new.is_some()) {
+            return Vec::new();
+        }
+        let risks = possible_config_risks(ConfigResourceType::BROKER, self.name, old, new);
+        risks.into_iter().filter(|code| code.is_high()).collect()
+    }
+
     fn is_same(&self) -> bool {
         match self.name {
+            _ if [&self.old, &self.new].iter().any(|it| configs::has_provider_variable(it)) => {
+                self.old == self.new
+            }
             "cleanup.policy" | SUPER_USERS_KEY => self.old_items() == self.new_items(),
             configs::ALLOW_EVERYONE_KEY => is_true(&self.old) == is_true(&self.new),
             _ => self.old == self.new,

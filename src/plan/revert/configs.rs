@@ -8,7 +8,9 @@ use crate::diff::{StepOrder, decides_what_is_kept};
 use crate::image::{ConfigResource, QuotaEntity};
 use crate::kafka::admin_commands::{AdminCommand, ConfigChange};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::{DangerousConfig, Scope, THREAD_COUNT_KEYS, exact_definition};
+use crate::kafka::configs::{
+    DangerousConfig, PROVIDERS_KEY, Scope, THREAD_COUNT_KEYS, exact_definition,
+};
 use crate::kafka::secrets::is_masked_value;
 use crate::model::Value;
 use crate::model::nodes::ConfigRoute;
@@ -31,6 +33,8 @@ pub(super) struct ConfigBatch {
 
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum BatchKeys {
+    /// The config providers and their settings, on which other values depend.
+    Providers,
     Ordinary,
     /// Kafka checks these against each other, so they are run or skipped together.
     Retention,
@@ -104,6 +108,8 @@ impl RevertPlanner<'_> {
         let danger = DangerousConfig::of(kind, key);
         let keys = if kind == ConfigResourceType::BROKER && THREAD_COUNT_KEYS.contains(&&**key) {
             BatchKeys::ThreadCount(key.clone())
+        } else if kind == ConfigResourceType::BROKER && key.starts_with(PROVIDERS_KEY) {
+            BatchKeys::Providers
         } else if decides_what_is_kept(kind, key) {
             BatchKeys::Retention
         } else if matches!(danger, Some(DangerousConfig::Addresses | DangerousConfig::Security)) {
@@ -257,7 +263,10 @@ impl RevertPlanner<'_> {
         order: &mut StepOrder<'_>,
     ) -> bool {
         let steps = edits.steps();
-        let is_linked = matches!(batch.keys, BatchKeys::Retention | BatchKeys::Listeners);
+        let is_linked = matches!(
+            batch.keys,
+            BatchKeys::Providers | BatchKeys::Retention | BatchKeys::Listeners
+        );
         let mut plain = ConfigEdits::default();
         let mut guarded = ConfigEdits::default();
         let mut warnings = Vec::new();
@@ -283,7 +292,10 @@ impl RevertPlanner<'_> {
                 return false;
             }
 
-            let is_safe = hazards.is_empty() && self.try_without_guard(edits, together);
+            // A value that has lost its provider is invalid, so a default would apply instead.
+            let is_safe = hazards.is_empty()
+                && phase != RevertPhase::DeleteProviders
+                && self.try_without_guard(edits, together);
             if is_safe {
                 self.configured.apply(&broker_edits);
             }
@@ -391,6 +403,7 @@ impl ConfigBatch {
     fn phase(&self, edits: &ConfigEdits) -> RevertPhase {
         let only_sets = edits.to_delete.is_empty();
         match self.entity.as_slice() {
+            _ if self.keys == BatchKeys::Providers && !only_sets => RevertPhase::DeleteProviders,
             [("topics", _)] if only_sets => RevertPhase::SetTopicConfigs,
             [("topics", _)] => RevertPhase::DeleteTopicConfigs,
             [("brokers", None)] => RevertPhase::ChangeClusterDefaults,

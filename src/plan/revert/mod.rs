@@ -91,6 +91,8 @@ enum RevertPhase {
     OtherConfigsAndQuotas,
     /// The retention steps that had to wait for a later one.
     PostponedConfigs,
+    /// After the values that come from them.
+    DeleteProviders,
     AddDenyAcls,
     AddAllowAcls,
     RemoveAllowAcls,

@@ -65,6 +65,19 @@ fn a_change_from_or_to_a_retention_from_a_provider_passes_no_gate() {
 }
 
 #[test]
+fn a_revert_deletes_a_provider_after_its_values_and_only_on_request() {
+    let (_temp, dir) = saved("retention-from-provider");
+    let [old, new] = ["before", "set"].map(|moment| dir.join(moment));
+    let script = kraftlens(["diff", arg(&old), arg(&new), "-ocommands"]).out;
+    let steps = ["guarded 'restore log.retention.ms", "guarded 'restore config.providers and"];
+    assert!(steps.map(|step| script.find(step).expect(&script)).is_sorted(), "{script}");
+
+    let script = kraftlens(["diff", arg(&new), arg(&old), "-ocommands", "--reveal"]).out;
+    let steps = ["run 'restore config.providers and", "guarded 'restore log.retention.ms"];
+    assert!(steps.map(|step| script.find(step).expect(&script)).is_sorted(), "{script}");
+}
+
+#[test]
 fn a_start_covers_the_configs_and_the_release_of_every_voter() {
     for name in ["on-node-5", "half-upgraded"] {
         let (_temp, dir) = saved(&format!("next-controller/{name}"));

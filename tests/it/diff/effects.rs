@@ -250,6 +250,22 @@ fn producer_is_locked_out_without_its_last_transactional_id() {
 }
 
 #[test]
+fn value_from_a_provider_passes_the_gate_only_if_no_value_is_a_high_risk() {
+    for (key, status) in [
+        ("allow.everyone.if.no.acl.found", 2),
+        ("offsets.retention.minutes", 2),
+        ("ssl.keystore.location", 0),
+        ("ssl.keystore.password", 0),
+        ("rsm.config.secret", 0),
+    ] {
+        let lines =
+            format!("config.providers=env\nconfig.providers.env.class=a.B\n{key}=${{env:A}}\n");
+        let output = diff(&[], ("", &lines), &["--fail-on", "high"]);
+        assert_eq!(output.status, status, "{key}: {}", output.out);
+    }
+}
+
+#[test]
 fn malformed_value_is_hidden_but_is_no_secret() {
     let output = diff(&[], ("threads=8", "threads=16 # hunter2"), &["-o", "json"]);
     assert!(!has_code(&output, R::SecretChanged) && !output.out.contains("hunter2"));

@@ -101,6 +101,9 @@ impl RiskAssessor<'_> {
             return Err(NotKnown);
         }
 
+        for possible in values.risks_of_provided_values() {
+            found.add_possible(possible, configs::PROVIDERS_KEY);
+        }
         if values.danger == Some(DangerousConfig::LogDirs) {
             code = if self.drops_directory(node)? {
                 R::DataDirectoryDropped
