@@ -5,16 +5,21 @@ use super::causes::{Checked, Missing};
 use super::incidents::{Moment, When};
 use super::witness::{LogWitness, Status, Witnessed};
 use crate::base::ids::NodeId;
-use crate::base::text::{HumanTime, counted, join_with_noun, to_sentence};
+use crate::base::text::{HumanTime, counted, join_and, join_with_noun, to_sentence};
 use crate::diagnosis::find_leaderless_nodes;
 use crate::evidence::Cluster;
 use crate::history::BrokerPhase;
-use crate::image::Image;
+use crate::image::{Broker, Image};
 use crate::kafka::levels::{CONTROLLER_REGISTRATION, MetadataVersionText};
+use crate::model::availability::ElectionLoss;
+use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
+use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
 /// A shorter wait for a leader is normal, and a leader that is younger need not be known yet.
 const MIN_WAIT_MS: i64 = 10_000;
+/// Kafka: the default of delivery.timeout.ms, for which a producer repeats a batch.
+const MAX_DELIVERY_MS: i64 = 120_000;
 
 /// What holds, in a sentence, or `None` if it does not. The error says why that is unknown.
 type Lookup<T = String> = Result<Option<T>, Checked>;
@@ -31,6 +36,7 @@ impl LogWitness<'_> {
             Fact::Set(key) => return Ok(self.look_up_setting(key, true)?.map(holds)),
             Fact::Unset(key) => return Ok(self.look_up_setting(key, false)?.map(holds)),
             Fact::QuorumStopped => return Ok(self.look_up_stop_of_quorum()?.map(holds)),
+            Fact::FormerController => return Ok(self.look_up_former_controller()?.map(holds)),
             _ => {}
         }
 
@@ -66,8 +72,11 @@ impl LogWitness<'_> {
             | Fact::Unregistered
             | Fact::UnknownId
             | Fact::BrokerUp => self.look_up_node(fact, cluster, moment, &brokers()),
-            Fact::FewBrokers => {
-                let wanted = self.failure.subjects.limit.ok_or(Checked::Undecidable)?;
+            Fact::FewBrokers | Fact::FewBrokersForRemoteMetadata => {
+                let wanted = match fact {
+                    Fact::FewBrokers => self.failure.subjects.limit.ok_or(Checked::Undecidable)?,
+                    _ => self.find_remote_metadata_factor()?,
+                };
                 let count = brokers().len() as u64;
                 let has = if moment.is_some() { "had" } else { "has" };
                 let brokers = counted(count, "broker", "brokers");
@@ -91,6 +100,8 @@ impl LogWitness<'_> {
                     "broker {id} registered at {time}, once its old session had ended"
                 )))
             }
+            Fact::UncleanLeader => self.look_up_unclean_leader(image, moment),
+            Fact::TimestampLimit => self.look_up_timestamp_limit(cluster, moment),
             Fact::Leader => self.look_up_leader(moment),
             Fact::NoMajority if self.had_leader() => Ok(None),
             Fact::NoMajority => Err(Checked::Undecidable),
@@ -114,11 +125,11 @@ impl LogWitness<'_> {
             }
             Fact::Cordoned => {
                 let brokers = image.cluster().brokers().values();
-                let ids = Vec::from_iter(
-                    brokers.filter(|it| image.has_cordoned_dirs(it)).map(|it| it.id),
-                );
+                let cordoned = brokers.filter(|it| has_only_cordoned_dirs(image, it));
+                let ids = Vec::from_iter(cordoned.map(|it| it.id));
                 let names = join_with_noun("broker", &ids);
-                Ok((!ids.is_empty()).then(|| format!("log directories of {names} are cordoned")))
+                Ok((!ids.is_empty())
+                    .then(|| format!("all log directories of {names} are cordoned")))
             }
             Fact::Reassigning => {
                 let count = image.topics().partition_counts().reassigning as u64;
@@ -177,6 +188,88 @@ impl LogWitness<'_> {
             (Fact::BrokerUp, Some(BrokerPhase::Up), _) => Some(format!("broker {id} was up")),
             _ => None,
         })
+    }
+
+    fn look_up_former_controller(&self) -> Lookup {
+        let cluster = self.require_metadata()?;
+        let only_node = self.nodes.iter().exactly_one().ok().and_then(|(_, node)| node.id());
+        let id = self.failure.logged_by.or(only_node).ok_or(Checked::Undecidable)?;
+        let controllers = cluster.best_node().state().image().cluster().controllers();
+        if controllers.contains_key(&id.0) || cluster.voters().ids.contains(&id) {
+            return Ok(Some(format!("node {id} has been a controller")));
+        }
+        // Old releases do not register controllers, and new ones can unregister them.
+        Err(Checked::Undecidable)
+    }
+
+    fn look_up_unclean_leader(&self, image: &Image, moment: Option<Moment>) -> Lookup {
+        let subjects = &self.failure.subjects;
+        let named = subjects.topic.as_deref().zip(subjects.partition);
+        let (topic, index) = named.ok_or(Checked::Undecidable)?;
+        image.topics().by_name(topic).ok_or(Checked::Undecidable)?;
+        let moment = moment.ok_or(Checked::Needs(Missing::EntryTime))?;
+
+        match self.history.find_unclean_election((topic, index), moment) {
+            None => Ok(None),
+            Some((at, ElectionLoss::Possible))
+                if moment.time.millis_since(at.time) <= MAX_DELIVERY_MS =>
+            {
+                Ok(Some(format!("partition {topic}-{index} had an unclean election {at}")))
+            }
+            // A producer that was idle notices the loss only with its next batch.
+            Some(_) => Err(Checked::Undecidable),
+        }
+    }
+
+    fn look_up_timestamp_limit(&self, cluster: &Cluster, moment: Option<Moment>) -> Lookup {
+        let image = cluster.best_node().state().image();
+        let topic = self.failure.subjects.topic.as_ref().ok_or(Checked::Undecidable)?;
+        image.topics().by_name(topic).ok_or(Checked::Undecidable)?;
+        let any_broker = image.cluster().brokers().keys().next().copied();
+        let broker = self.failure.logged_by.map(|id| id.0).or(any_broker);
+        let broker = broker.ok_or(Checked::Undecidable)?;
+
+        let files = cluster.server_properties(&[]);
+        let configs = EffectiveConfigs::from_files(image, &files);
+        let mut limits = Vec::new();
+        for side in ["before", "after", "difference"] {
+            let key = format!("message.timestamp.{side}.max.ms");
+            if let Some(setting) = configs.topic_settings(topic, broker, &key).into_iter().next()
+                && setting.source != ConfigSource::Default
+                && let Some(ms) = setting.value.and_then(|it| it.trim().parse::<i64>().ok())
+                && ms < i64::MAX
+            {
+                let origin = setting.record.and_then(|record| image.log().origin(record));
+                if origin.zip(moment).is_some_and(|(set, moment)| set.time > moment.time) {
+                    return Err(Checked::Needs(Missing::StateAtTime));
+                }
+                limits.push(format!("{key}={ms}"));
+            }
+        }
+        if !limits.is_empty() {
+            return Ok(Some(format!("topic {topic} has {}", join_and(limits))));
+        }
+
+        // A limit may be static, or may have been removed since.
+        self.require_own_configs()?;
+        if moment.is_some_and(|it| !self.history.is_at_end(it)) {
+            return Err(Checked::Needs(Missing::StateAtTime));
+        }
+        Ok(None)
+    }
+
+    fn find_remote_metadata_factor(&self) -> Result<i64, Checked> {
+        const KEY: &str = "remote.log.metadata.topic.replication.factor";
+        self.require_own_configs()?;
+        let mut factors = Vec::new();
+        for (file, _) in self.files.iter().filter(|(file, _)| file.may_be_of_broker()) {
+            let prefix = file.get("remote.log.metadata.manager.impl.prefix");
+            factors.push(match file.get(&format!("{}{KEY}", prefix.unwrap_or("rlmm.config."))) {
+                Some(value) => value.trim().parse().ok(),
+                None => file.is_complete().then_some(3),
+            });
+        }
+        factors.into_iter().all_equal_value().ok().flatten().ok_or(Checked::Undecidable)
     }
 
     fn look_up_setting(&self, key: &str, is_wanted: bool) -> Lookup {
@@ -256,6 +349,14 @@ impl LogWitness<'_> {
             HumanTime(end)
         )))
     }
+}
+
+/// With any other directory, a broker still takes new replicas.
+fn has_only_cordoned_dirs(image: &Image, broker: &Broker) -> bool {
+    let Some(view) = image.broker_view(broker) else { return false };
+    let Some(cordoned) = view.cordoned_dirs else { return false };
+    image.has_cordoned_dirs(broker)
+        && view.log_dirs.iter().all(|dir| cordoned.iter().any(|it| it == dir))
 }
 
 fn find_brokers(image: &Image) -> BTreeMap<i32, BrokerPhase> {

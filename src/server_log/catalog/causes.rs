@@ -52,6 +52,8 @@ pub(crate) enum Fact {
     Voter,
     /// Fewer brokers were registered than the `{limit}` in the message.
     FewBrokers,
+    /// The same for the replication factor of __remote_log_metadata.
+    FewBrokersForRemoteMetadata,
     /// The broker registered shortly afterwards.
     SessionExpired,
     BrokersStarting,
@@ -65,6 +67,12 @@ pub(crate) enum Fact {
     NoMajority,
     /// Every copy of the metadata ends where the message begins.
     QuorumStopped,
+    /// The partition had just had an unclean election.
+    UncleanLeader,
+    /// The topic or its broker sets a limit on timestamps.
+    TimestampLimit,
+    /// The node that logged it has been a controller.
+    FormerController,
     /// The server.properties of the node has this key.
     Set(&'static str),
     Unset(&'static str),
@@ -110,6 +118,10 @@ impl Test {
             "broker-up" => Fact::BrokerUp,
             "voter" => Fact::Voter,
             "few-brokers" => Fact::FewBrokers,
+            "few-brokers-for-remote-metadata" => Fact::FewBrokersForRemoteMetadata,
+            "unclean-leader" => Fact::UncleanLeader,
+            "timestamp-limit" => Fact::TimestampLimit,
+            "former-controller" => Fact::FormerController,
             "brokers-starting" => Fact::BrokersStarting,
             "session-expired" => Fact::SessionExpired,
             "cordoned" => Fact::Cordoned,

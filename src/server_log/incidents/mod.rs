@@ -355,7 +355,7 @@ fn read_past(log: &ServerLog, cluster: &Cluster) -> Option<Past> {
     }
     for failure in log.failures.iter().filter(|failure| has_facts(failure)) {
         if let Some(topic) = &failure.subjects.topic {
-            watched.entry(topic.clone()).or_default();
+            watched.entry(topic.clone()).or_default().extend(failure.subjects.partition);
         }
     }
     for anchor in log.anchors.values().flatten() {

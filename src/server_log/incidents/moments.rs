@@ -6,6 +6,7 @@ use crate::base::ids::{NodeId, Timestamp};
 use crate::base::text::active_offset_ms_at_wall_clock;
 use crate::evidence::Cluster;
 use crate::history::{BrokerPhase, ClusterEventKind, ControllerChange, Interval, IntervalKind};
+use crate::model::availability::ElectionLoss;
 use crate::model::nodes::EventTime;
 use crate::server_log::catalog::{Condition, Fact};
 use crate::server_log::layout::UtcOffset;
@@ -33,7 +34,7 @@ pub(crate) enum When {
 
 #[derive(Clone, Copy)]
 pub(crate) struct Moment {
-    time: Timestamp,
+    pub time: Timestamp,
     /// Set if neither the log nor `--time-zone` gives the zone.
     pub assumed_zone: Option<UtcOffset>,
 }
@@ -200,6 +201,17 @@ impl LogHistory {
         let life = lives.iter().rfind(|it| it.period.since.is_none_or(|it| it.time <= time))?;
         let was_deleted = life.period.until.is_some_and(|until| until.time < time);
         if was_deleted { None } else { life.period.since }
+    }
+
+    /// The last unclean election of a partition before a moment.
+    pub(crate) fn find_unclean_election(
+        &self,
+        (topic, index): (&str, i32),
+        moment: Moment,
+    ) -> Option<(EventTime, ElectionLoss)> {
+        let states = self.past.as_ref()?.history.topics.get(topic)?.partitions.get(&index)?;
+        let mut elections = states.iter().filter_map(|state| Some((state.since, state.election?)));
+        elections.rfind(|(since, _)| since.time.millis_since(moment.time) <= MAX_SKEW_MS)
     }
 
     /// When a node was unregistered that had not registered again at a moment, or at the end.

@@ -80,10 +80,12 @@ impl LogHistory {
         }
 
         // The files also have a start from before the clock was set back.
-        let mut stop = self.latest_possible_time_of(failure)?;
+        let time = failure.last_time?;
+        let mut lead = failure.clock_step.map_or(0, |step| step.lead_ms(time));
         if let Some(UnprovenStart::OutOfOrder { lead_ms, .. }) = failure.unproven_start {
-            stop = Timestamp(stop.0.saturating_add(lead_ms));
+            lead = lead.max(lead_ms);
         }
+        let stop = Timestamp(self.latest_possible_time_of(failure)?.0.saturating_add(lead));
 
         let sequel = find_broker_sequel(past, cluster, id, failure.broker_epoch, stop)
             .or_else(|| find_controller_removal(past, cluster, id))

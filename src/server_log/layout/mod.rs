@@ -36,6 +36,8 @@ pub(super) struct Joiner {
     partial_line: String,
     /// A JSON object that spans several lines, and where it begins.
     open_object: Option<(LogLine, String)>,
+    /// Whether the last JSON object was only a collector's wrapper around a line.
+    has_wrapped_lines: bool,
     order: Order,
     /// The last line that had a level.
     pub last_entry_line: Option<LogLine>,
@@ -68,10 +70,14 @@ impl Joiner {
         let mut text = std::mem::take(&mut self.partial_line);
         let mut collected = payload.time;
         while let Some(json) = JsonLine::parse(&text) {
-            if json.level.is_some() {
+            // A collector may guess a level for each line of a stack trace too.
+            let is_of_trace = json.text.starts_with('\t') || entry::is_of_trace(&json.text);
+            if json.level.is_some() && !(is_of_trace && self.has_wrapped_lines) {
+                self.has_wrapped_lines = false;
                 self.close_object(None, emit);
                 return self.add_json(line, &json, collected, emit);
             }
+            self.has_wrapped_lines = true;
             collected = json.time.or(collected);
             text = json.text;
         }
@@ -161,7 +167,15 @@ impl Joiner {
         }
 
         match Header::parse(text.trim()) {
-            Some(header) => self.begin_entry(line, &header, collected, emit),
+            Some(header) => {
+                if header.time.is_none()
+                    && let Some(before) = text.trim().strip_suffix(header.message)
+                    && let Some(time) = time::find_time_of_day(before)
+                {
+                    self.order.add_time_of_day(time);
+                }
+                self.begin_entry(line, &header, collected, emit);
+            }
             None if self.is_entry_open && self.entry.try_append(text) => {}
             None => self.begin_entry(line, &Header::absent(text), collected, emit),
         }
@@ -177,11 +191,12 @@ impl Joiner {
         self.close_entry(emit);
         self.entry.begin(line, header, collected);
         self.is_entry_open = true;
-        if header.level != Level::Absent {
-            self.last_entry_line = Some(line);
+        if header.level == Level::Absent {
+            return;
         }
-        if let Some(time) = header.time {
-            self.order.add(time.utc().unwrap_or(time.wall));
+        self.last_entry_line = Some(line);
+        if let Some(time) = header.time.or(collected) {
+            self.order.add(time);
         }
     }
 

@@ -50,7 +50,7 @@ static SOURCE_PREFIXES: LazyLock<[Regex; 4]> = LazyLock::new(|| {
 /// `--timestamps`, the files of a container runtime, and Docker Desktop.
 static TIME_PREFIX: LazyLock<Regex> = LazyLock::new(|| {
     compile(&format!(
-        r"^(?:{TIME}(?: std(?:out|err) [FP])?|\d{{4}}-\d\d-\d\d [\d:.]+(?: \|)?)(?: |$)"
+        r"^(?:{TIME}(?: std(?:out|err) [FP])?|\d{{4}}-\d\d-\d\d [\d:.]+(?: \|)?)(?:[ \t]|$)"
     ))
 });
 

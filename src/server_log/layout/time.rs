@@ -77,6 +77,13 @@ impl LogTime {
     }
 }
 
+/// Finds a time such as `12:00:00.000`, and puts it on the first day of 1970.
+pub(super) fn find_time_of_day(text: &str) -> Option<Timestamp> {
+    static TIME: LazyLock<Regex> = LazyLock::new(|| compile(r"\b\d\d:\d\d:\d\d[.,\d]*"));
+    let text = format!("1970-01-01 {}", TIME.find(text)?.as_str());
+    Some(LogTime::parse(text.as_bytes())?.wall)
+}
+
 fn parse_digits(digits: &[u8]) -> Option<i64> {
     let mut number = 0;
     for digit in digits {

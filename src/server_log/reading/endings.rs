@@ -84,6 +84,13 @@ pub(super) fn complete(failure: &mut LoggedFailure, launch: Launch, runs: &Runs)
         failure.timing = Timing::BeforeSuccessfulStart;
     } else if is_fatal {
         failure.unproven_start = find_start_out_of_order(failure, run, runs);
+        // The clock may also have gone back between two runs.
+        if let Some((node, time)) = failure.logged_by.zip(time)
+            && let Some(step) = runs.find_clock_step(node, failure.line)
+            && step.lead_ms(time) > 0
+        {
+            failure.clock_step = Some(step);
+        }
     }
 }
 

@@ -161,10 +161,17 @@ pub struct EarlierCause {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ClockStep {
     line: LogLine,
+    /// The time of the entry above it.
+    from: Timestamp,
     millis: i64,
 }
 
 impl ClockStep {
+    /// How far the clock had been ahead of a later entry's time, or 0.
+    pub(crate) fn lead_ms(self, time: LogTime) -> i64 {
+        self.from.millis_since(time.wall).max(0)
+    }
+
     pub(crate) fn describe(self) -> String {
         format!(
             "The times in this log go backward by {} at {}, so the time of this error is \

@@ -6,14 +6,14 @@ use super::failures::{Failures, RETRIED, Sighting};
 use super::occurrences::{Occurrences, SeriesKey};
 use super::quote::{Quote, shorten};
 use super::reader::Purpose;
-use super::runs::{Beginning, OpenRun, Phase, Runs};
+use super::runs::{Beginning, Casualty, OpenRun, Phase, Runs};
 use super::steps::Step;
 use super::subjects::{Target, find_logging_node};
 use super::{ClockStep, FullText, LogLine, LoggedFailure, NodeRun, Strength, Timing};
 use crate::base::ids::NodeId;
 use crate::query::tree::Secrets;
 use crate::server_log::catalog::{CATALOG, MessageKind};
-use crate::server_log::layout::{Entry, Level, LogTime, MINUTE_MS};
+use crate::server_log::layout::{Entry, Level, LogTime, MINUTE_MS, reports_death};
 
 /// Threads write their entries slightly out of order.
 const MAX_MS_OUT_OF_ORDER: i64 = MINUTE_MS;
@@ -44,6 +44,8 @@ pub(super) struct Process {
     last_logged: Option<(LogLine, LogTime)>,
     /// Whether no INFO entry of the current minute has named its node yet.
     is_node_check_due: bool,
+    /// Whether a script has complained, and no node has logged anything since.
+    has_script_error: bool,
     runs: Runs,
     failures: Failures,
 }
@@ -72,7 +74,8 @@ impl Process {
 
         let millis = last.wall.millis_since(time.wall);
         if millis > MAX_MS_OUT_OF_ORDER && line.log == entry.line.log && time.zone == last.zone {
-            self.runs.current.clock_step = Some(ClockStep { line: entry.line, millis });
+            let step = ClockStep { line: entry.line, from: last.wall, millis };
+            self.runs.current.clock_step = Some(step);
         }
     }
 
@@ -88,6 +91,11 @@ impl Process {
         if entry.level == Level::Error {
             shared.error_count += 1;
             shared.first_error.get_or_insert(entry.line);
+        }
+
+        // A script may also run beside Kafka, as one that creates topics does.
+        if self.has_script_error && find_logging_node(&entry.text).is_some() {
+            self.end_setup();
         }
 
         if entry.level == Level::Info
@@ -138,6 +146,7 @@ impl Process {
 
     /// Kafka is running, so its start script has got past whatever it complained about.
     fn end_setup(&mut self) {
+        self.has_script_error = false;
         self.failures.forget(|message| message.shows_setup, &self.runs.current);
     }
 
@@ -189,7 +198,11 @@ impl Process {
             if !self.has_outlived_fatal_error(step, entry) {
                 return;
             }
-            self.revive(entry.line);
+            match self.runs.current.casualty {
+                Casualty::OwnNode => self.revive(entry.line),
+                Casualty::AnyNode => self.runs.current.has_ambiguous_end = true,
+                Casualty::OtherProgram => {}
+            }
         }
         if step == Step::Started {
             return self.mark_started(entry);
@@ -317,6 +330,7 @@ impl Process {
 
         // A start that ends with a timeout has outlived the errors before it.
         let has_ambiguous_end = analysis.node.is_none() && self.runs.has_other_writer();
+        let casualty = self.find_casualty(analysis);
         let run = &mut self.runs.current;
         if !was_running && analysis.kind() != Some(MessageKind::Waiting) {
             self.failures.promote_earliest_error(run);
@@ -326,6 +340,19 @@ impl Process {
         run.has_ambiguous_end = has_ambiguous_end;
         run.last_time = time;
         run.fatal_time = time;
+        run.casualty = casualty;
+    }
+
+    fn find_casualty(&self, fatal: &Analysis<'_>) -> Casualty {
+        // No logger of a server wrote such a text, so it takes a second launch to blame one.
+        let is_death_of_rival = reports_death(&fatal.entry.text) && self.runs.has_rival();
+        if fatal.entry.level == Level::Absent && !is_death_of_rival {
+            Casualty::OtherProgram
+        } else if fatal.node.is_none() && self.runs.has_other_running_node() {
+            Casualty::AnyNode
+        } else {
+            Casualty::OwnNode
+        }
     }
 
     fn add_failure(
@@ -336,6 +363,9 @@ impl Process {
         shared: &mut Shared,
     ) {
         let message = analysis.message();
+        if analysis.entry.level == Level::Absent {
+            self.has_script_error |= message.is_some_and(|message| message.shows_setup);
+        }
         let to_look_up = message.filter(|message| !message.conditions.is_empty());
         let mut target = None;
         if shared.purpose == Purpose::Audit {

@@ -149,6 +149,18 @@ pub(super) enum Beginning {
     Server,
 }
 
+/// Whose fatal error a run has logged, should its startup go on.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(super) enum Casualty {
+    /// That of a second process of its node.
+    #[default]
+    OwnNode,
+    /// That of any of the nodes that share its stream.
+    AnyNode,
+    /// That of a tool, or of another Java program on its machine.
+    OtherProgram,
+}
+
 /// A run that is being read.
 #[derive(Default)]
 pub(super) struct OpenRun {
@@ -183,6 +195,7 @@ pub(super) struct OpenRun {
     pub is_continuation: bool,
     /// When it logged its fatal error.
     pub fatal_time: Option<LogTime>,
+    pub casualty: Casualty,
     /// Where it went on with its startup after another process of its node had died.
     pub outlived_other_process: Option<LogLine>,
     /// The entry that reports a signal.
@@ -399,6 +412,13 @@ impl Runs {
         self.all().find(|run| run.launch.number == launch.number)
     }
 
+    /// Of the times at which the clock of a node went back before a line, the latest.
+    pub(super) fn find_clock_step(&self, node: NodeId, line: LogLine) -> Option<ClockStep> {
+        let steps =
+            self.all().filter(|run| run.node == Some(node)).filter_map(|run| run.clock_step);
+        steps.filter(|it| it.line.log == line.log && it.line <= line).max_by_key(|it| it.from)
+    }
+
     /// The node of the stream, if it names only one.
     pub(super) fn only_node(&self) -> Option<NodeId> {
         let mut nodes = self.all().filter_map(|run| run.node);
@@ -408,9 +428,12 @@ impl Runs {
 
     /// Whether an entry that names no node may be from another one than that of the current run.
     pub(super) fn has_other_writer(&self) -> bool {
+        self.is_interleaved && self.has_other_running_node()
+    }
+
+    pub(super) fn has_other_running_node(&self) -> bool {
         let is_other = |run: &OpenRun| run.node.is_some() && run.node != self.current.node;
-        self.is_interleaved
-            && self.others.iter().any(|run| is_other(run) && run.phase == Phase::Running)
+        self.others.iter().any(|run| is_other(run) && run.phase == Phase::Running)
     }
 
     /// Whether it is known whose run has failed. A bad config ends one before it names its node,

@@ -158,6 +158,54 @@ fn epochs_order_the_runs_when_the_clock_goes_back() {
 }
 
 #[test]
+fn a_start_in_the_files_may_be_from_before_the_clock_went_back() {
+    let story = Story::circumstance("killed-with-elr");
+    let fatal = "ERROR [BrokerServer id=1] Encountered fatal fault: Stale file handle";
+    for launch in ["", "2020-01-01T00:00:00Z INFO Registered signal handlers for TERM\n"] {
+        let failed = |before: &str| {
+            let line = format!("{before}T00:00:00Z INFO [Partition a-0 broker=1] Log loaded");
+            let log = format!("{line}\n{launch}2020-01-01T00:00:01Z {fatal}\n");
+            story.audit_text("cluster", &log)["failed"].take()
+        };
+        assert_eq!([failed("2040-01-01"), failed("2020-01-01")], [true, false], "{launch}");
+    }
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn a_sequence_is_out_of_order_because_of_an_election_only_after_it() {
+    let story = Story::circumstance("unclean-election");
+    let error = "ERROR Out of order sequence number for producer 7 in partition orders-0";
+    let answer = |time: &str| story.audit_text("cluster", &format!("{time} {error}"));
+    let after = answer("2027-01-08T21:50:07Z");
+    assert!(headline(&after).starts_with("Partition orders-0 had an unclean election"), "{after}");
+    assert_eq!(answer("2027-01-08T21:50:00Z")["answers"][1], "not-found");
+    assert_eq!(answer("")["needs"][1], "the true time of the error");
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn the_settings_and_the_roles_of_a_node_are_looked_up() {
+    let story = Story::circumstance("refused-commands");
+    let timestamp = "ERROR [ReplicaManager broker=2] INVALID_TIMESTAMP on partition orders-0";
+    let tiered = "ERROR [RemoteLogManager id=2] Timed out to initialize the resources within 1 ms";
+    let vote = "ERROR [RaftManager id=1] Epoch 4 with a voted candidate but without a local id";
+    let answer = |text: &str| story.audit_text("cluster", text);
+
+    assert_eq!(answer(timestamp)["answers"][1], "not-found");
+    assert!(headline(&answer(tiered)).starts_with("The cluster has only 1 broker for 3 replicas."));
+    assert!(headline(&answer(vote)).starts_with("Node 1 has been a controller."));
+    assert_eq!(answer(&vote.replace("id=1", "id=2"))["explained"], false);
+
+    let file = "cluster/node-2/server.properties";
+    let settings = "log.message.timestamp.before.max.ms=1000\n\
+        rlmm.config.remote.log.metadata.topic.replication.factor=1\n";
+    std::fs::write(story.dir.join(file), format!("{}\n{settings}", story.read(file))).unwrap();
+    assert!(headline(&answer(timestamp)).contains("has message.timestamp.before.max.ms=1000."));
+    assert_eq!(answer(tiered)["answers"][0], "not-found");
+}
+
+#[test]
 fn the_page_of_a_controller_has_the_dynamic_configs_that_reach_it() {
     let story = Story::circumstance("refused-commands");
     let page = kraftlens(["cat", arg(&story.dir.join("cluster")), "controller:1"]).out;

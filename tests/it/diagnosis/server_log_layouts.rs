@@ -5,7 +5,7 @@ use super::whole_logs::Story;
 use crate::cli::{arg, kraftlens, run_json};
 use crate::support::random_history::random::Random;
 use crate::support::sweep;
-use kraftlens::internal::server_log::{RunEnding, ServerLog};
+use kraftlens::internal::server_log::{RunEnding, ServerLog, Timing};
 use regex::Regex;
 use serde_json::{Value, json};
 use std::fs;
@@ -119,7 +119,7 @@ const TIME: &str = "2026-01-01T00:00:00.123456789Z";
 type Collector = fn(&str) -> String;
 const PLAIN: Collector = str::to_owned;
 
-const COLLECTORS: [Collector; 20] = [
+const COLLECTORS: [Collector; 21] = [
     PLAIN,
     |line| format!("{line}\r"),
     |line| line.replace("ERROR", "\x1b[01;31m\x1b[KERROR\x1b[m\x1b[K"),
@@ -138,6 +138,7 @@ const COLLECTORS: [Collector; 20] = [
     |line| format!("    17\t{line}"),
     |line| format!("logs/server.log:17:{line}"),
     |line| json!({"log": format!("{line}\n"), "stream": "stdout", "time": TIME}).to_string(),
+    |line| format!("{TIME}\t{line}"),
     |line| json!({"MESSAGE": line, "_PID": "812"}).to_string(),
     |line| {
         let (first, second) = line.split_at(line.len() / 2);
@@ -299,6 +300,34 @@ fn a_log_with_its_newest_entry_first_is_refused() {
 }
 
 #[test]
+fn a_reversed_log_is_refused_without_a_date_of_its_own() {
+    for (prefix, suffix) in
+        [("", ".000 [main]"), ("01 Jan 2026 ", ""), ("2026-01-01T", "Z h k[1]:")]
+    {
+        let is_read = |times: [&str; 3]| {
+            let log = times.map(|time| format!("{prefix}{time}{suffix} INFO Rolled\n")).concat();
+            ServerLog::read(log.as_bytes()).is_ok()
+        };
+        assert!(!is_read(["12:00:09", "12:00:05", "12:00:01"]), "{prefix}");
+        assert!(is_read(["12:00:01", "12:00:05", "12:00:09"]), "{prefix}");
+    }
+    // These may be of three days.
+    assert!(ServerLog::read(&b"20:00:00 INFO a\n12:00:00 INFO b\n04:00:00 INFO c"[..]).is_ok());
+}
+
+#[test]
+fn a_level_that_a_collector_has_guessed_does_not_split_a_trace() {
+    let trace = "java.io.IOException: No space left on device\n\tat kafka.A.b(A.scala:1)";
+    let log = entries("12:30", &["ERROR Exiting Kafka due to fatal exception"]).concat() + trace;
+    let wrap = |line: &str| json!({"message": line, "level": "error"}).to_string() + "\n";
+    assert_eq!(summarize(&String::from_iter(log.lines().map(wrap))), summarize(&log));
+
+    // Here the objects are the entries.
+    let own = json!({"message": "Rolled", "level": "INFO"}).to_string() + "\n";
+    assert_eq!(read(&(own + &wrap("java.nio was slow"))).len(), 1);
+}
+
+#[test]
 fn a_jvm_that_exits_on_a_full_heap_ends_its_run() {
     let up = entries("12:30", &GOOD_RUN).concat();
     let error = "java.lang.OutOfMemoryError: Java heap space";
@@ -333,6 +362,36 @@ fn only_a_second_process_goes_on_starting_after_a_fatal_error() {
         "INFO [BrokerServer id=1] Transition from STARTED to SHUTTING_DOWN"
     ));
     assert!(!overlaps("12:40:00,000", GOOD_RUN[2]));
+}
+
+#[test]
+fn the_death_of_another_program_or_node_shows_no_second_process() {
+    let starting = entries("12:30", &GOOD_RUN[..2]).concat();
+    let started = entry("2026-01-01 12:30:09,000", GOOD_RUN[2]);
+    let overlaps = |log: &str| {
+        read(log).iter().any(|it| it.message.is_some_and(|it| it.id == "outlived-fatal-error"))
+    };
+    let tool = "Exception in thread \"main\" joptsimple.UnrecognizedOptionException: zookeeper";
+    let killed = "Out of memory: Killed process 99 (java)";
+    for death in [tool, killed] {
+        assert!(!overlaps(&format!("{starting}{death}\n{started}")), "{death}");
+    }
+    let up = entries("12:29", &GOOD_RUN).concat();
+    assert!(overlaps(&format!("{up}{starting}{killed}\n{started}")));
+
+    // Node 2 may be the one that has died, so the start of node 1 ends nothing.
+    let fatal = entry("2026-01-01 12:30:02,000", "ERROR Encountered fatal fault: File too large");
+    let shared = format!("{}{starting}{fatal}{started}", starting.replace("id=1", "id=2"));
+    assert!(!overlaps(&shared));
+    assert_eq!(read(&shared)[0].timing, Timing::Latest);
+}
+
+#[test]
+fn a_script_beside_a_running_node_has_not_kept_it_from_starting() {
+    let log = entries("12:30", &GOOD_RUN).concat() + "/topics.sh: line 4: nc: command not found\n";
+    assert_eq!(read(&log)[0].message.unwrap().id, "script-failed");
+    let later = entries("12:31", &["INFO [Partition a-0 broker=1] Log loaded"]).concat();
+    assert!(read(&(log + &later)).is_empty());
 }
 
 #[test]
