@@ -1,5 +1,6 @@
 """The story that each seed plays."""
 
+import itertools
 import random
 
 from judges.offline.starts.cluster import NO_LEADER, VOTER_SETTINGS, Cluster, Setup
@@ -11,7 +12,7 @@ FORCED_AND_FAILED = (
 )
 
 # Seeds 0, 2, 4 and 6 lost messages on real Kafka. Each is followed by its near miss.
-# A third item gives the seconds between events: with 2, no high watermark is checkpointed.
+# Further items give the seconds between events, in turn: with 2, no high watermark is checkpointed.
 WRITTEN = [
     (Setup(3, 2, True, False), "kill 1, kill 2, kill 3, start-empty 3, wait, snapshot"),
     (Setup(3, 2, True, False), "kill 1, kill 2, kill 3, start 3, wait, snapshot"),
@@ -45,6 +46,25 @@ WRITTEN = [
         (Setup(3, 1, False, False, voters=name), "stop 2, wait, snapshot, stop 3, shutdown")
         for name in ("dynamic", "file", "half-upgraded", "all-old")
     ],
+    # Random stories in which a harmless start got a backup, after a loss in the past.
+    (
+        Setup(2, 1, True, False),
+        "kill 2, stop 1, wait, wait, start 2, start-lagging 1, stop 1, kill 2, start-empty 2, "
+        "start-lagging 1, snapshot, kill 1",
+        *[2, 30, 10, 10, 10, 30, 10, 10, 30, 30, 10, 2],
+    ),
+    (
+        Setup(2, 1, True, True),
+        "stop 1, wait, kill 2, wait, start-lagging 1, start-empty 2, kill 2, kill 1, "
+        "start-empty 1, wait, start 2, snapshot, stop 2, wait",
+        *[2, 10, 10, 30, 2, 2, 30, 30, 30, 10, 2, 10, 30, 10],
+    ),
+    (
+        Setup(3, 2, False, False),
+        "stop 1, kill 3, wait, kill 2, delete-folder 1, start-empty 2, kill 2, start 3, elect, "
+        "start 2, start 1, kill 3, snapshot",
+        *[10, 2, 30, 10, 10, 10, 10, 2, 10, 10, 30, 2, 10],
+    ),
 ]
 ENDINGS = [[], ["wait"], ["wait", "shutdown"], ["wait", "power-cut"]]
 
@@ -55,8 +75,8 @@ def play_story(seed):
 
     setup, events, *seconds = WRITTEN[seed]
     cluster = Cluster(setup)
-    for event in events.split(", "):
-        cluster.play(event, *seconds)
+    for event, pause in zip(events.split(", "), itertools.cycle(seconds or [10])):
+        cluster.play(event, pause)
     return cluster
 
 
