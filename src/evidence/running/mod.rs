@@ -63,6 +63,24 @@ impl Node {
         Some(self.sighting.as_ref()?.time.millis_since(self.last_record_time()?).max(0))
     }
 
+    /// Whether it runs, but no longer gets the records that an active controller writes.
+    pub(crate) fn is_cut_off(&self) -> bool {
+        let gets_records = self.sighting.as_ref().is_some_and(|sighting| sighting.is_log_growing);
+        if gets_records || self.last_record_age_ms() <= Some(MAX_LAG_MS) {
+            return false;
+        }
+        let file = self.log.side_files().quorum_state.as_ref();
+        file.is_some_and(|file| file.leader_id.0 < 0) || self.gets_idle_records()
+    }
+
+    /// The leader's metadata.max.idle.interval.ms decides, and only its records are sure to show that.
+    fn gets_idle_records(&self) -> bool {
+        let file = self.config.as_ref();
+        let interval = file.and_then(|file| file.get("metadata.max.idle.interval.ms"));
+        let mut records = self.log.applicable_batches().rev().flat_map(|batch| batch.records());
+        interval != Some("0") && records.any(|record| record.is_ok_and(|record| record.is_no_op()))
+    }
+
     /// Whether it may be in the middle of creating, moving or deleting a partition. Its directories
     /// then prove nothing about that one.
     pub(crate) fn is_changing(&self, topic_id: Uuid, partition: i32) -> bool {

@@ -182,7 +182,7 @@ impl<'a> LeaderElection<'a> {
     }
 
     /// A copy that was not closed counts, as long as the metadata has its broker up.
-    fn may_be_running(&self, id: i32) -> bool {
+    pub(super) fn may_be_running(&self, id: i32) -> bool {
         let is_up = self.inventory.image.cluster().brokers().get(&id).is_some_and(|it| !it.fenced);
         let files = self.inventory.brokers.get(&id);
         self.is_running(id) || (is_up && files.is_some_and(|it| !it.node.is_known_to_be_down()))
@@ -194,8 +194,14 @@ impl<'a> LeaderElection<'a> {
 }
 
 fn is_quorum_down(cluster: &Cluster) -> bool {
+    // A copy or a bundle cannot show that its node is dead, but the silence of the others does.
+    let running = cluster.running_nodes();
+    let is_silent = !running.is_empty() && running.iter().all(|&it| cluster.nodes[it].is_cut_off());
     let mut down = cluster.one_copy_per_node();
-    down.retain(|&index| cluster.nodes[index].is_known_to_be_down());
+    down.retain(|&index| {
+        let node = &cluster.nodes[index];
+        node.is_known_to_be_down() || (is_silent && !node.is_running())
+    });
     let down = cluster.node_ids(&down);
 
     let voters = cluster.voters();

@@ -32,7 +32,7 @@ pub struct ExposedTail {
     pub lacking: BTreeSet<NodeId>,
     /// Those of them that are running, and that the controller is about to elect.
     pub awaiting_election: Vec<NodeId>,
-    /// Whether one of them is running, and may be elected as soon as there is a quorum.
+    /// Whether one of them may be running, and be elected as soon as there is a quorum.
     pub awaits_quorum: bool,
     /// The brokers that would keep them, and are sure to be elected if they start first.
     pub first_leaders: Vec<NodeId>,

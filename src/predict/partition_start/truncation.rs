@@ -31,7 +31,7 @@ pub(super) struct Truncation<'a> {
     pub(super) offsets: OffsetSet,
     /// The latest timestamp of the holder's messages.
     written: Option<Timestamp>,
-    /// Whether the leader runs, but may be back from a crash, and waiting for a controller.
+    /// Whether the leader may be back from a crash, and waiting for a controller.
     pub(super) awaits_quorum: bool,
     /// Whether both are in the ISR, so that the log need not be searched.
     pub(super) are_both_in_isr: bool,
@@ -99,9 +99,9 @@ impl<'a> PartitionStart<'a> {
         leader: &Replica<'_>,
     ) -> Option<Truncation<'a>> {
         let written = holder.summary.max_timestamp.map(Timestamp);
-        let is_leader_running = election.is_running(leader.broker);
-        let awaits_quorum = is_leader_running && election.may_await_quorum(written);
-        let has_kept_running = is_leader_running && !awaits_quorum;
+        let awaits_quorum =
+            election.may_await_quorum(written) && election.may_be_running(leader.broker);
+        let has_kept_running = election.is_running(leader.broker) && !awaits_quorum;
 
         // Without a leader, the election and its truncation are still to come.
         let has_started =

@@ -86,6 +86,32 @@ fn running_brokers_may_have_come_back_from_a_crash_while_the_controller_is_down(
 }
 
 #[test]
+fn copy_of_the_controller_counts_as_down_once_the_running_brokers_get_no_records() {
+    let (_temp, dir) = saved("power-failure/short-follower");
+    let answer = assess_an_hour_later(&dir, &[4, 5, 6]);
+    let first_step = serde_json::to_value(&answer.plan.steps[0].action).unwrap();
+    assert_eq!(first_step["fix"], "backup", "{}", describe(&answer));
+
+    let now = answer.cluster.best_node().last_record_time().unwrap();
+    assert_eq!(FakeKafka::at(&[4, 5, 6], now).assess(&dir).diagnosis.outcome.loss.tails, []);
+}
+
+#[test]
+fn dead_controller_starts_after_a_backup_if_the_brokers_are_only_copies() {
+    for (name, expected) in
+        [("short-follower", &["backup [4,6]", "start [1]"][..]), ("equal", &["start [1]"])]
+    {
+        let (_temp, dir) = saved(&format!("power-failure/{name}"));
+        let node = subdirs(&dir).into_iter().find(|it| arg(it).ends_with("-1")).unwrap();
+        set(&node, &format!("log.dirs={}", node.join("data").display()));
+
+        let mut steps = outline(&audit(&dir, &["."]));
+        steps.retain(|step| step.starts_with("backup") || step.starts_with("start"));
+        assert_eq!(steps, expected);
+    }
+}
+
+#[test]
 fn broker_that_runs_beside_later_writes_is_not_waiting_for_the_quorum() {
     // Broker 5 runs, and the writes of node 4 show that the two were not down together.
     let (_temp, dir) = saved("no-quorum/hours");

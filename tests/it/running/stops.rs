@@ -150,13 +150,16 @@ fn copy_to_a_new_disk_is_compared_with_the_other_replicas() {
     crate::support::copy_dir(&source, &dir.join("node-4/data/orders-0"));
     assert!(assess_path(&dir).diagnosis.verdict.is_safe());
 
-    // Broker 5 has a second batch, which the copy lacks.
+    // Broker 5 has a second batch, which the copy lacks. Broker 4 wrote it as the last leader.
     let segment = source.join("00000000000000000000.log");
     let batch = fs::read(&segment).unwrap();
     fs::write(&segment, [&batch[..], &100i64.to_be_bytes(), &batch[8..]].concat()).unwrap();
     let answer = assess_path(&dir);
     assert!(!answer.diagnosis.verdict.is_safe());
-    assert_eq!(outline(&answer)[..2], ["backup [5]", "start [4]"], "{}", describe(&answer));
+    let expected = ["stop [4, 5]", "edit [4]", "start [1, 4, 5]"];
+    assert_eq!(outline(&answer)[..3], expected, "{}", describe(&answer));
+    let to = dir.join("node-4/data/orders-0");
+    assert_eq!(edits(&answer), [(4, &FileEdit::CopyLog { from: source, to })]);
 }
 
 #[test]

@@ -2,7 +2,6 @@ use crate::base::text::HumanDuration;
 use crate::diagnosis::MaxAge;
 use crate::diagnosis::findings::framework::*;
 use crate::evidence::Node;
-use crate::kafka::timing::MAX_LAG_MS;
 use std::path::Path;
 
 /// Nodes that should be writing records, and show no sign of life.
@@ -95,7 +94,7 @@ fn find_stopped_majority(cluster: &Cluster) -> Option<OldLastRecord> {
 
     // A copy holds no lock either, although its node may be running on another machine.
     let are_originals = stopped.iter().all(|&index| cluster.nodes[index].is_in_place());
-    if !are_originals && !running.iter().all(|&index| is_cut_off(&cluster.nodes[index])) {
+    if !are_originals && !running.iter().all(|&index| cluster.nodes[index].is_cut_off()) {
         return None;
     }
     Some(OldLastRecord { path: first.path().into(), silence: Silence::StoppedMajority(stopped) })
@@ -103,26 +102,10 @@ fn find_stopped_majority(cluster: &Cluster) -> Option<OldLastRecord> {
 
 fn find_cut_off(cluster: &Cluster) -> Option<OldLastRecord> {
     let mut nodes = cluster.running_nodes();
-    nodes.retain(|&index| is_cut_off(&cluster.nodes[index]));
+    nodes.retain(|&index| cluster.nodes[index].is_cut_off());
     let path = cluster.nodes[*nodes.first()?].path().into();
     let age_ms = nodes.iter().filter_map(|&node| cluster.nodes[node].last_record_age_ms()).min()?;
     Some(OldLastRecord { path, silence: Silence::CutOff { nodes, age_ms } })
-}
-
-fn is_cut_off(node: &Node) -> bool {
-    let gets_records = node.sighting.as_ref().is_some_and(|sighting| sighting.is_log_growing);
-    if gets_records || node.last_record_age_ms() <= Some(MAX_LAG_MS) {
-        return false;
-    }
-    let file = node.log.side_files().quorum_state.as_ref();
-    file.is_some_and(|file| file.leader_id.0 < 0) || gets_idle_records(node)
-}
-
-/// The leader's metadata.max.idle.interval.ms decides, and only its records are sure to show that.
-fn gets_idle_records(node: &Node) -> bool {
-    let interval = node.config.as_ref().and_then(|file| file.get("metadata.max.idle.interval.ms"));
-    let mut records = node.log.applicable_batches().rev().flat_map(|batch| batch.records());
-    interval != Some("0") && records.any(|record| record.is_ok_and(|record| record.is_no_op()))
 }
 
 impl Report for OldLastRecord {
@@ -224,7 +207,7 @@ impl OldLastRecord {
 
 fn fixes_for_old_copy(node: Option<&Node>) -> Vec<Fix> {
     let Some(node) = node else { return vec![Fix::new(CHECK_BACKUP_JOB)] };
-    if is_cut_off(node) || node.is_live() {
+    if node.is_cut_off() || node.is_live() {
         return vec![Fix::new(
             "check that the quorum has a leader and that this node can reach it",
         )];
