@@ -244,8 +244,7 @@ fn measure_server_log(directory: &Path) -> ExitCode {
     let day = fs::read(directory.join("busy-day-new/node-1.log")).unwrap();
 
     let repeated = |_: usize| day.clone();
-    let shapes: [(&str, &dyn Fn(usize) -> Vec<u8>); 2] =
-        [("busy", &repeated), ("troubled", &troubled_entries)];
+    let shapes = [("busy", &repeated as &dyn Fn(usize) -> _), ("troubled", &troubled_entries)];
 
     let mut status = ExitCode::SUCCESS;
     for (name, part) in shapes {

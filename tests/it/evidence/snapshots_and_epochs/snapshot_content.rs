@@ -234,7 +234,9 @@ fn dir_with_three_snapshots(wrong: &[i64]) -> MetadataDir {
 #[test]
 fn each_older_snapshot_is_compared_with_the_log() {
     use Severity::{Error, Warning};
-    let cases: [(&[i64], &[(i64, Severity)]); 6] = [
+    /// The end of each snapshot that is reported, and how.
+    type Reported = &'static [(i64, Severity)];
+    let cases: [(&[i64], Reported); 6] = [
         (&[], &[]),
         (&[3], &[(3, Warning)]),
         (&[4], &[(4, Warning)]),
