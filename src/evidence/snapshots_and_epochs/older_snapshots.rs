@@ -8,13 +8,15 @@ use super::snapshot_against_replay::{
     is_unexplained, reopen_from_earliest,
 };
 use super::{Check, Fingerprint, OpenSnapshot, PassedChecks};
+use crate::base::ids::Offset;
 use crate::base::problem::Defects;
-use crate::diff::{Selection, diff};
-use crate::image::{NoObserver, PausedPass, State};
+use crate::diff::{Action, Difference, Selection, diff};
+use crate::image::{DecodedRecord, NoObserver, PausedPass, State};
 use crate::log::Log;
 use crate::model::Id;
+use crate::record::{MetadataRecord, RemoveUserScramCredentialRecord};
 use std::cell::OnceCell;
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;
 use std::sync::Arc;
 
@@ -42,6 +44,18 @@ struct ReportedElsewhere {
     deleted_topics: HashSet<String>,
     /// The newest snapshot is wrong about these too.
     objects: HashSet<Id>,
+    /// For each SCRAM mechanism, where the log first deletes one of its credentials.
+    first_scram_deletions: HashMap<i8, Offset>,
+}
+
+impl ReportedElsewhere {
+    /// Whether a snapshot that ends at `end` lacks a user whom Kafka may have dropped along with
+    /// another (KAFKA-20774). The finding `lost-users` has those that are still missing.
+    fn is_lost_user(&self, difference: &Difference, end: Offset) -> bool {
+        let Id::Scram(mechanism, _) = &difference.id else { return false };
+        difference.action == Action::Removed
+            && self.first_scram_deletions.get(mechanism).is_some_and(|offset| *offset < end)
+    }
 }
 
 impl<'a> OlderSnapshots<'a> {
@@ -137,6 +151,7 @@ impl<'a> OlderSnapshots<'a> {
             if is_unexplained(&difference, replayed) {
                 let known = self.reported_elsewhere();
                 if !known.objects.contains(&difference.id)
+                    && !known.is_lost_user(&difference, snapshot.log.first_applied_offset())
                     && !is_leftover_config(&difference, || &known.deleted_topics)
                 {
                     defects.push(difference_defect(&difference, replayed, file.location()));
@@ -155,9 +170,26 @@ impl<'a> OlderSnapshots<'a> {
             ReportedElsewhere {
                 deleted_topics: deleted_topic_names(&replayed),
                 objects: differences.into_iter().map(|difference| difference.id).collect(),
+                first_scram_deletions: find_first_scram_deletions(&self.earliest),
             }
         })
     }
+}
+
+fn find_first_scram_deletions(log: &Log) -> HashMap<i8, Offset> {
+    let mut deletions = HashMap::new();
+    for batch in log.folded_batches_from(log.segment_batch_indexes(), log.first_applied_offset()) {
+        for record in batch.records().map_while(Result::ok) {
+            if !batch.header.is_control()
+                && record.api_key() == Some(RemoveUserScramCredentialRecord::API_KEY)
+                && let Some(parsed) = DecodedRecord::decode(log, &record).parsed()
+                && let MetadataRecord::RemoveUserScramCredential(deletion) = &parsed.record
+            {
+                deletions.entry(deletion.mechanism).or_insert(record.offset);
+            }
+        }
+    }
+    deletions
 }
 
 fn is_complete(state: &State) -> bool {
