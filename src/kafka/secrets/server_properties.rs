@@ -196,11 +196,17 @@ fn replace_invalid_entries(key: &str, list: &str) -> String {
     };
     let is_invalid = |entry: &str| {
         let end = entry.rsplit(':').next().unwrap_or_default();
-        let is_unknown = entry.contains('$') || is_masked_or_from_provider(Some(entry));
-        is_single_word(entry) && !end.is_empty() && !is_unknown && !is_valid_end(end)
+        is_single_word(entry) && !end.is_empty() && !has_placeholder(entry) && !is_valid_end(end)
     };
     let entries = list.split(',');
     entries.map(|it| if is_invalid(it.trim_ascii()) { INVALID_ENTRY } else { it }).join(",")
+}
+
+/// Whether it has a variable or a redaction. A `$` is not enough, since many passwords have one.
+pub(super) fn has_placeholder(text: &str) -> bool {
+    static SHELL_VARIABLE: LazyLock<Regex> =
+        LazyLock::new(|| regex(r"(?x) (^|[^$]) \$[A-Z_][A-Z0-9_]+\b | [:/@] \$[a-z_]"));
+    is_masked_or_from_provider(Some(text)) || SHELL_VARIABLE.is_match(text)
 }
 
 pub(super) fn is_protocol(name: &str) -> bool {

@@ -1,7 +1,7 @@
 //! Entries of a `server.properties` that have the shape of their type, but that the rest of the file
 //! shows to be out of place: a backslash has joined a line to them, or no other setting names them.
 
-use super::server_properties::{NAMING_KEY, is_protocol};
+use super::server_properties::{NAMING_KEY, has_placeholder, is_protocol};
 use crate::kafka::configs::SUPER_USERS_KEY;
 use crate::log::ServerProperties;
 use itertools::Itertools as _;
@@ -41,12 +41,14 @@ pub(super) fn first_stray_entry(file: &ServerProperties, key: &str) -> Option<us
 
     // A misspelled name is worth showing, and is in upper case like nearly all others.
     let is_conventional = |name: &str| !name.contains(|c: char| c.is_lowercase() || c == ':');
-    let is_stray = |entry: &str| {
-        // What follows the first word is masked in any case, as are variables.
+    let is_stray = |(index, entry): (usize, &str)| {
+        // What follows the first word is masked in any case.
         let name = entry.split([' ', '\t', '#']).next().unwrap_or_default();
-        !name.contains(['$', '[']) && !is_conventional(name) && !is_known_listener(file, key, name)
+        let is_doubtful = joined.is_some_and(|joined| index >= joined)
+            || !has_placeholder(name) && !is_conventional(name);
+        is_doubtful && !is_known_listener(file, key, name)
     };
-    entries(file, key).position(is_stray).into_iter().chain(joined).min()
+    entries(file, key).enumerate().position(is_stray)
 }
 
 fn entries<'a>(file: &'a ServerProperties, key: &str) -> impl Iterator<Item = &'a str> + use<'a> {
@@ -56,13 +58,16 @@ fn entries<'a>(file: &'a ServerProperties, key: &str) -> impl Iterator<Item = &'
 /// The first entry that is continued in the middle of a word, or by a line that does not belong.
 fn first_joined_entry(file: &ServerProperties, key: &str) -> Option<usize> {
     const SEPARATORS: [char; 4] = [',', ';', ' ', '\t'];
+    /// No value ends like this, so the backslash after it is there on purpose.
+    const OPEN_ENDS: [&str; 3] = ["://", "@", "."];
 
     let mut index = 0;
     let mut is_inside_word = false;
     for (line, next) in file.written_lines(key).iter().tuple_windows() {
         index += line.matches(',').count();
         if !line.is_empty() {
-            is_inside_word = !line.ends_with(SEPARATORS);
+            is_inside_word =
+                !line.ends_with(SEPARATORS) && !OPEN_ENDS.iter().any(|end| line.ends_with(end));
         }
 
         let word = next.split(SEPARATORS).next().unwrap_or_default();
@@ -78,7 +83,8 @@ fn first_joined_entry(file: &ServerProperties, key: &str) -> Option<usize> {
 /// Whether a word at the start of a line is a bare one, in a setting that takes any name.
 fn is_odd_word(file: &ServerProperties, key: &str, word: &str) -> bool {
     NAMING_KEY.is_match(key)
-        && !word.contains([':', '/', '\\', '$'])
+        && !word.contains([':', '/', '\\'])
+        && !has_placeholder(word)
         && !is_known_listener(file, key, word)
 }
 

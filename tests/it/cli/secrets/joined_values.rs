@@ -64,11 +64,45 @@ fn value_with_an_attached_secret_is_hidden() {
 }
 
 #[test]
+fn secret_with_a_dollar_or_a_bracket_is_not_taken_for_a_placeholder() {
+    for lines in [
+        "early.start.listeners=PLAINTEXT,Pa$$w0rd",
+        "early.start.listeners=PLAINTEXT,Pa[w0rd",
+        "early.start.listeners=PLAINTEXT,\\\nPA$$W0RD",
+        "listeners=PLAINTEXT://b1:9092,Pa$$w0rd",
+        "log.dirs=/node/data,\\\n$ecret",
+    ] {
+        assert_eq!(listed_value(lines), "[redacted]", "{lines}");
+    }
+}
+
+#[test]
+fn listener_name_on_a_continued_line_is_checked_as_kafka_reads_it() {
+    for (lines, is_refused) in [
+        ("inter.broker.listener.name=PLAIN\\\nTEXT", false),
+        ("controller.listener.names=CONTROL\\\nLER", false),
+        // No other setting has this name, so it is hidden.
+        ("controller.listener.names=\\\nKRAFT", false),
+        ("inter.broker.listener.name=PLAINTEXT\\\nKRAFT", true),
+    ] {
+        let temp = tempfile::tempdir().unwrap();
+        write_broker(temp.path(), lines);
+        let out = kraftlens(["audit", arg(&temp.path().join("server.properties"))]).out;
+        assert_eq!(out.contains("Kafka would refuse to start"), is_refused, "{lines}: {out}");
+        assert!(!out.contains("KRAFT"), "{out}");
+    }
+}
+
+#[test]
 fn value_that_is_continued_on_purpose_is_shown() {
     for (lines, value) in [
         ("advertised.listeners=\\\n  PLAINTEXT://b1:9092", "PLAINTEXT://b1:9092"),
         ("super.users=User:ops;\\\n  User:kafka@SHOP.COM", "User:ops;User:kafka@SHOP.COM"),
         ("log.dirs=/node/data,\\\n  /pci-00:1f/data", "/node/data,/pci-00:1f/data"),
+        ("controller.quorum.voters=1@\\\n  c1.\\\n  shop:9093", "1@c1.shop:9093"),
+        ("listeners=PLAINTEXT://\\\n  b1:9092", "PLAINTEXT://b1:9092"),
+        ("listeners=A://$HOST:$PORT,B://$host:$port", "A://$HOST:$PORT,B://$host:$port"),
+        ("log.dirs=/node/data,\\\n  $DATA_DIR", "/node/data,$DATA_DIR"),
         ("log.dirs=C:/kafka/data", "C:/kafka/data"),
         ("listeners=a://[::1]:1\\\n  ,b://:2\nearly.start.listeners=b", "a://[::1]:1,b://:2"),
         ("early.start.listeners=CONTROLLER,\\\n  own\nlisteners=OWN://:1", "CONTROLLER,own"),
