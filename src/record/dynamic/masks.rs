@@ -69,9 +69,10 @@ pub(crate) fn eq_ignoring_masks(x: &[u8], y: &[u8]) -> bool {
         && x.texts().zip(y.texts()).all(|(a, b)| a == b || stands_for(a, b) || stands_for(b, a))
 }
 
-/// Whether two masked values are the same, apart from their padding.
+/// Whether two masked values are the same, or one is the other with padding. Unpadded masks of
+/// different lengths are of different secrets.
 pub(crate) fn eq_ignoring_padding(x: &[u8], y: &[u8]) -> bool {
-    x == y || pad_masks(x).is_some_and(|padded| Some(padded) == pad_masks(y))
+    x == y || pad_masks(x).as_deref() == Some(y) || pad_masks(y).as_deref() == Some(x)
 }
 
 /// A mask matches any byte.
@@ -148,5 +149,25 @@ impl<'a> ConfigValues<'a> {
         out.extend(content);
         out.extend(bytes(whole.end..self.record.len()));
         out
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A masked ConfigRecord for the key `k` of all brokers.
+    fn config(mask_length: u8) -> Vec<u8> {
+        let mut record = vec![Frame::MASKED_FRAME_VERSION, 4, 0, 4, 1, 2, b'k', mask_length + 1];
+        record.extend(vec![MASK_BYTE; usize::from(mask_length)]);
+        record.push(0);
+        record
+    }
+
+    #[test]
+    fn unpadded_masks_of_different_lengths_differ() {
+        assert!(eq_ignoring_padding(&config(8), &config(64)));
+        assert!(eq_ignoring_padding(&config(64), &config(12)));
+        assert!(!eq_ignoring_padding(&config(8), &config(12)));
     }
 }
