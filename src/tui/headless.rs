@@ -94,10 +94,11 @@ pub(super) fn parse_keys(text: &str) -> Vec<Key> {
 }
 
 /// A browser of 120x40 without a terminal. Its background tasks run on threads, as they do with
-/// one.
+/// one, unless it was opened inline.
 pub struct HeadlessApp {
     model: Model,
-    events: Receiver<Event>,
+    /// None if the tasks run inline.
+    events: Option<Receiver<Event>>,
     screen: Terminal<TestBackend>,
 }
 
@@ -115,10 +116,27 @@ impl HeadlessApp {
         load(path).map(Self::from_loaded)
     }
 
+    /// Like [`Self::open`], but each task ends before the next begins, so that the same keys always
+    /// give the same screen.
+    ///
+    /// # Errors
+    /// When the path cannot be read.
+    pub fn open_inline(path: &Path) -> Result<Self> {
+        Ok(Self::with_executor(load(path)?, Executor::Inline, None))
+    }
+
     fn from_loaded(loaded: LoadedState) -> Self {
-        let size = (120, 40);
         let (sender, events) = channel();
-        let mut model = Model::new(LoadingState::default(), settings(Executor::from(sender)), size);
+        Self::with_executor(loaded, Executor::from(sender), Some(events))
+    }
+
+    fn with_executor(
+        loaded: LoadedState,
+        executor: Executor,
+        events: Option<Receiver<Event>>,
+    ) -> Self {
+        let size = (120, 40);
+        let mut model = Model::new(LoadingState::default(), settings(executor), size);
         model.update(Action::Loaded(Box::new(Ok(loaded))));
         let Ok(screen) = Terminal::new(TestBackend::new(size.0, size.1));
         Self { model, events, screen }
@@ -177,8 +195,10 @@ impl HeadlessApp {
     }
 
     fn wait_for_task(&mut self) {
-        let event = self.events.recv();
-        assert!(matches!(event, Ok(Event::Action(Action::TaskDone))), "a background task failed");
+        if let Some(events) = &self.events {
+            let is_done = matches!(events.recv(), Ok(Event::Action(Action::TaskDone)));
+            assert!(is_done, "a background task failed");
+        }
         self.model.update(Action::TaskDone);
     }
 

@@ -33,7 +33,8 @@ impl Executor {
         &self,
         work: impl FnOnce(&TaskProgress) -> Option<T> + Send + 'static,
     ) -> Task<T> {
-        let task = Task { result: Arc::default(), progress: TaskProgress::default() };
+        let counters = Counters { is_inline: matches!(self, Self::Inline), ..Counters::default() };
+        let task = Task { result: Arc::default(), progress: TaskProgress(Arc::new(counters)) };
         let slot = Arc::clone(&task.result);
         let progress = task.progress.clone();
         let run = move || {
@@ -61,6 +62,7 @@ pub(crate) struct TaskProgress(Arc<Counters>);
 
 #[derive(Debug, Default)]
 struct Counters {
+    is_inline: bool,
     canceled: AtomicBool,
     total: AtomicUsize,
     done: AtomicUsize,
@@ -79,6 +81,12 @@ impl Progress for TaskProgress {
 }
 
 impl TaskProgress {
+    /// Whether to return a partial result. Nothing is drawn while an inline task runs, so its result
+    /// never depends on the clock.
+    pub(super) fn is_time_slice_over(&self, began: Instant, slice: Duration) -> bool {
+        !self.0.is_inline && began.elapsed() > slice
+    }
+
     /// None if the task was canceled.
     pub(super) fn continue_unless_canceled(&self) -> Option<()> {
         self.advance(0).then_some(())

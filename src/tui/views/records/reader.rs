@@ -235,7 +235,7 @@ pub(super) fn read_chunk(
     let mut resume_at = Some(from);
     while let Some(position) = resume_at {
         let remaining = limit - rows.len();
-        if remaining == 0 || began.elapsed() > MAX_CHUNK_READ_TIME {
+        if remaining == 0 || progress.is_time_slice_over(began, MAX_CHUNK_READ_TIME) {
             break;
         }
         let batch_index = if forward || position.record_index > 0 {

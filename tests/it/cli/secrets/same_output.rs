@@ -97,16 +97,8 @@ fn timeless(output: &str) -> String {
     NOW.replace_all(output, "").into_owned()
 }
 
-fn assert_same_outputs(seed: usize, observe: impl Fn(&Inputs) -> Vec<(String, String)>) {
-    let differences = find_differences(seed, observe);
-    assert!(differences.is_empty(), "seed {seed}: {differences:#?}");
-}
-
 /// `observe` returns outputs, each with how it was made. Both secrets are written to one place.
-fn find_differences(
-    seed: usize,
-    observe: impl Fn(&Inputs) -> Vec<(String, String)>,
-) -> BTreeMap<String, String> {
+fn assert_same_outputs(seed: usize, observe: impl Fn(&Inputs) -> Vec<(String, String)>) {
     let temp = tempfile::tempdir().unwrap();
     let node = temp.path().join("node");
     let inputs = Inputs {
@@ -132,7 +124,7 @@ fn find_differences(
             differences.insert(source.clone(), format!("{lines:?}"));
         }
     }
-    differences
+    assert!(differences.is_empty(), "seed {seed}: {differences:#?}");
 }
 
 fn run_all(inputs: &Inputs, lines: Vec<Vec<String>>) -> Vec<(String, String)> {
@@ -196,19 +188,10 @@ fn every_command_gives_the_same_output_for_two_secrets() {
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_screen_is_the_same_for_two_secrets() {
     for seed in seeds() {
-        let observe = |inputs: &Inputs| {
-            let mut browser = HeadlessApp::open(&inputs.cluster).unwrap();
+        assert_same_outputs(seed, |inputs| {
+            let mut browser = HeadlessApp::open_inline(&inputs.cluster).unwrap();
             browser.resize(180, 50).wait_for_screen();
             visit_screens(&mut browser, sweep::quick_or_full(40, 10) + seed % 9)
-        };
-        // The order in which background tasks end can change a screen. A leak differs every time.
-        let mut leaks = find_differences(seed, observe);
-        for _ in 0..5 {
-            if !leaks.is_empty() {
-                let again = find_differences(seed, observe);
-                leaks.retain(|keys, _| again.contains_key(keys));
-            }
-        }
-        assert!(leaks.is_empty(), "seed {seed}: {leaks:#?}");
+        });
     }
 }

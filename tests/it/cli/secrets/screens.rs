@@ -31,7 +31,7 @@ fn open_node_with_secrets() -> (TempDir, HeadlessApp) {
     fs::write(temp.path().join("data/meta.properties"), identity).unwrap();
     write_server_properties(&temp.path().join("server.properties"));
 
-    let mut browser = HeadlessApp::open(temp.path()).unwrap();
+    let mut browser = HeadlessApp::open_inline(temp.path()).unwrap();
     browser.resize(180, 50).wait_for_screen();
     (temp, browser)
 }
