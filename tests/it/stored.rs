@@ -100,6 +100,14 @@ fn damaged_bundle_shows_all_of_its_damage() {
 }
 
 #[test]
+fn padded_bundle_has_the_state_of_its_node() {
+    let node = samples().join("kafka-4.4.0-dynamic/controller-3001");
+    let bundle = stored("padded.tar.gz");
+    let output = kraftlens(["diff", arg(&bundle), arg(&node)]);
+    assert_eq!(output.status, 0, "{}{}", output.out, output.err);
+}
+
+#[test]
 fn manifest_tells_of_the_running_node_and_the_full_disk() {
     let cluster = only_cluster(&["audit", arg(&stored("running.tar.gz"))]);
     let found = all_codes(&cluster["problems"]);
