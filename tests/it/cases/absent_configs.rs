@@ -102,6 +102,7 @@ fn either_file_of_a_kafka_3_distribution_may_be_the_one_in_use() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn ignored_file_in_the_folder_of_a_node_is_not_merely_absent() {
     for name in ["sample-log-dirs", "copied-file", "beside-a-spare"] {
         let (_temp, dir) = saved(&format!("own-file-ignored/{name}"));

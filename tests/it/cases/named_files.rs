@@ -90,6 +90,7 @@ fn two_nodes_on_this_host_cannot_share_a_directory() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn named_config_is_read_inside_a_passed_folder() {
     let hosts = Hosts::new();
     let files = [1, 2, 3].map(|node| hosts.add_kraft_config(node));
@@ -115,6 +116,7 @@ fn named_config_is_read_inside_a_passed_folder() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn only_the_option_settles_which_of_two_configs_is_in_use() {
     let hosts = Hosts::new();
     let [first, second] = [hosts.config(3), hosts.add_kraft_config(3)];

@@ -5,7 +5,7 @@ use super::absent_configs::outline;
 use super::broker_starts::{audit, broker_down_fixes};
 use crate::assessed::assess_path;
 use crate::cli::{arg, codes, items, kraftlens};
-use crate::support::{copy_dir, project, subdirs, unpack, walk};
+use crate::support::{copy_dir, project, subdirs, sweep, unpack, walk};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -60,13 +60,15 @@ fn gate_of_archive(dir: &Path) -> Value {
     gate(&[&archive])
 }
 
-/// Asserts the answer for a folder, for its bundle, and for the bundles of its nodes.
+/// Asserts the answer for a folder, and in a full run for its bundle and the bundles of its nodes.
 #[track_caller]
 fn assert_gate(dir: &Path, status: i32, reason: Option<&str>) {
     let expected = json!([status, reason]);
     assert_eq!(gate(&[dir]), expected, "the folder");
-    assert_eq!(gate_of_bundles(&[dir.to_owned()]), expected, "one bundle");
-    assert_eq!(gate_of_bundles(&subdirs(dir)), expected, "a bundle of each node");
+    if sweep::is_full() {
+        assert_eq!(gate_of_bundles(&[dir.to_owned()]), expected, "one bundle");
+        assert_eq!(gate_of_bundles(&subdirs(dir)), expected, "a bundle of each node");
+    }
 }
 
 #[track_caller]
@@ -137,6 +139,7 @@ fn warning_hides_neither_the_order_nor_the_backup_that_a_start_needs() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn error_hides_neither_the_order_nor_the_backup_that_a_start_needs() {
     let page_with_error = |name: &str, node: &str| {
         let (_temp, dir) = saved(name);
@@ -180,8 +183,9 @@ fn no_problem_hides_the_precautions_of_any_saved_cluster() {
         |node| fs::create_dir(node.join("data/junk")).unwrap(),
         |node| fs::remove_file(node.join("data/meta.properties")).unwrap(),
     ];
-    for name in ["rolling-stop/acks-1", "acks-1/shutdown", "acks-1/outage", "retention/policy"] {
-        for fault in faults {
+    let names = ["rolling-stop/acks-1", "acks-1/shutdown", "acks-1/outage", "retention/policy"];
+    for name in sweep::one_in(4, names) {
+        for fault in sweep::one_in(4, faults) {
             for node in ["node-1", "node-5"] {
                 let (_temp, dir) = saved(name);
                 fault(&dir.join(node));
@@ -233,6 +237,7 @@ fn batches_that_a_power_cut_may_have_taken_from_a_replica_may_not() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn index_entry_inside_a_batch_is_found_in_an_archive_of_any_order() {
     let (temp, dir) = saved("rolling-stop/idempotent");
     let gates_of_each_order = || {
@@ -604,6 +609,7 @@ fn broker_that_is_behind_waits_for_a_leader_that_a_power_cut_may_have_stopped() 
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn second_config_is_seen_however_the_nodes_are_passed() {
     let (_temp, dir) = saved("second-config");
     for name in ["two-files", "with-a-backup"] {

@@ -6,7 +6,7 @@ use crate::support::builder::{
     topic,
 };
 use crate::support::coordinators::assert_coordinators_match;
-use crate::support::{case, copy_dir, has_facts, project, unpack};
+use crate::support::{case, copy_dir, has_facts, project, sweep, unpack};
 use kraftlens::Kind;
 use kraftlens::internal::base::ids::{Timestamp, Uuid};
 use kraftlens::internal::base::text::Rfc3339;
@@ -379,6 +379,7 @@ fn a_policy_gate_keeps_its_status_if_nobody_reads_the_rows() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_note_that_is_asked_for_is_shown() {
     let path = "sample-snapshots/kafka-3.9.2-static";
     let audit = |more: &[&str]| kraftlens([&["audit", path], more].concat());
@@ -395,7 +396,7 @@ fn a_note_that_is_asked_for_is_shown() {
 
 #[test]
 fn completions_have_the_names_that_cat_and_access_take() {
-    for command in ["cat", "access"] {
+    for command in sweep::one_in(2, ["cat", "access"]) {
         for (typed, prefix) in [("gr", "group:"), ("tr", "transactional-id:")] {
             assert_eq!(kraftlens(["complete", "--", command, DEMO, typed]).out.trim(), prefix);
             assert_eq!(

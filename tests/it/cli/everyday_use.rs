@@ -2,6 +2,7 @@
 
 use crate::cli::{arg, items, kraftlens, run_json};
 use crate::support::builder::{T, U, acl, broker, cluster, feature, partition, topic, write};
+use crate::support::sweep;
 use kraftlens::Kind;
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::cli::{help_pages, run_in_process};
@@ -154,12 +155,13 @@ fn config_values_compare_as_numbers_in_their_unit() {
 
 #[test]
 fn in_compares_each_value_as_equality_does() {
-    for (kind, field, [one, other], shown) in [
+    let cases = [
         ("configs", "value", ["3d", "100M"], "resource"),
         ("topics", "retention.ms", ["3d", "1000"], "name"),
         ("quotas", "value", ["50M", "1"], "entity"),
         ("brokers", "state", ["down", "fenced"], "id"),
-    ] {
+    ];
+    for (kind, field, [one, other], shown) in sweep::one_in(4, cases) {
         let rows = |condition: String| column(shown, &[kind, "--where", &condition]);
         let equal = rows(format!("{field} = {one} or {field} = {other}"));
         assert_ne!(equal, [""; 0], "{kind}");
@@ -212,7 +214,7 @@ fn history_of_the_isr_has_the_events_that_shrank_it() {
 
 #[test]
 fn period_ends_at_the_first_such_time_after_its_start() {
-    for command in ["history", "records", "diff", "access"] {
+    for command in sweep::one_in(4, ["history", "records", "diff", "access"]) {
         let run = |from, to| kraftlens([command, DEMO, "--from", from, "--to", to]);
         let short = run("16:00", "18:00");
         let full = run("2026-12-07 16:00", "2026-12-07 18:00");

@@ -341,6 +341,7 @@ fn an_unclean_election_has_a_condition() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn the_commands_accept_the_objects_of_problems() {
     let cluster = super::only_cluster(&["audit", "sample-snapshots/demo"]);
     let problem = &cluster["problems"][0];
@@ -380,6 +381,7 @@ fn every_answer_from_a_state_has_the_envelope() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_problem_needs_its_promised_keys() {
     let schema = Schema::from_pointer("audit.json", "/$defs/ProblemEntry");
     let problem = &super::only_cluster(&["audit", "sample-snapshots/demo"])["problems"][0];

@@ -1,7 +1,7 @@
 //! The limits of our own process are no fact about Kafka's files.
 
 use super::{arg, kraftlens};
-use crate::support::{copy_dir, project};
+use crate::support::{copy_dir, project, sweep};
 use std::process::{Command, Output};
 
 const DEMO: &str = "sample-snapshots/demo";
@@ -36,7 +36,8 @@ fn work_goes_on_if_no_thread_can_be_started() {
     // No stack of this size can be mapped.
     let no_threads = "export RUST_MIN_STACK=4611686018427387904";
     let node = format!("{DEMO}/controller-3001");
-    for args in [&["audit", DEMO][..], &["list", DEMO, "topics"], &["diff", &node, &node]] {
+    let cases = [&["audit", DEMO][..], &["list", DEMO, "topics"], &["diff", &node, &node]];
+    for args in sweep::one_in(3, cases) {
         let output = run_after(no_threads, args);
         let usual = kraftlens(args);
         assert_eq!(output.status.code(), Some(usual.status), "{output:?}");

@@ -94,6 +94,7 @@ fn verify_says_whether_a_start_is_safe_unless_the_files_are_loose() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn gate_passes_only_one_whole_and_readable_cluster() {
     let drill = Drill::startable();
     let whole = arg(drill.root());
@@ -312,6 +313,7 @@ fn emptied_segment_is_not_taken_for_one_that_was_left_out() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn state_before_a_shutdown_is_not_guessed_in_silence() {
     let (_temp, node) = copy_of(&samples().join("kafka-4.3.1-dynamic/controller-3001"));
     let check = ["audit", arg(&node), "--only", "single-rack"];

@@ -5,7 +5,7 @@ use super::{RunOutput, arg, codes, items, kraftlens, only_cluster, run_json};
 use crate::support::builder::{
     T, broker, config, controller, feature, partition, topic, voters, write,
 };
-use crate::support::{case, copy_dir, project, unpack};
+use crate::support::{case, copy_dir, project, sweep, unpack};
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::kafka::features::supported_ranges;
 use kraftlens::internal::kafka::releases::Release;
@@ -188,6 +188,7 @@ fn whatif_cannot_tell_where_a_min_isr_of_two_would_stop_writes() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_guessed_min_isr_is_a_doubt_only_with_one_replica_in_sync() {
     let folder = Folder::new("guessed");
     for (line, without_files, with_files) in [
@@ -219,11 +220,12 @@ fn a_guessed_min_isr_is_a_doubt_only_with_one_replica_in_sync() {
 #[test]
 fn a_replica_that_is_behind_is_a_doubt_where_it_may_be_elected() {
     let folder = Folder::of_archive("answers/starts", "unclean-in-a-file");
-    for line in [
+    let cases = [
         "audit @/shutdown --only missing-replica",
         "list @/shutdown problems --where code=missing-replica --fail-on-match",
         "list @/shutdown problems --where severity=error --fail-on-match",
-    ] {
+    ];
+    for line in sweep::one_in(3, cases) {
         let (text, _) = folder.expect(line, 2, "");
         assert!((text.out + &text.err).contains("unclean.leader.election.enable"), "{line}");
         folder.expect(&format!("{line} --server-properties @/configs/shutdown"), 1, "");
@@ -260,6 +262,7 @@ fn an_offline_partition_may_be_waiting_for_an_unclean_election() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn what_compares_a_directory_with_its_file_does_not_pass_without_that() {
     let folder = Folder::of_archive("answers/proofs", "retention/near-miss");
     let directories = "audit @ --only absent-directory";
@@ -290,7 +293,8 @@ fn what_compares_a_directory_with_its_file_does_not_pass_without_that() {
 #[test]
 fn a_rule_that_had_nothing_to_read_does_not_pass() {
     let folder = Folder::new("guessed");
-    for code in ["static-config-drift", "unenforced-acls", "config-mismatch", "repeated-config"] {
+    let cases = ["static-config-drift", "unenforced-acls", "config-mismatch", "repeated-config"];
+    for code in sweep::one_in(4, cases) {
         let gate = format!("list @/before problems --where code={code} --fail-on-match");
         folder.expect(&gate, 2, "");
         folder.expect(&format!("{gate} {FILES}"), 0, "");
@@ -553,6 +557,7 @@ fn a_table_is_in_doubt_where_the_nodes_have_other_configs() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn the_tree_is_in_doubt_where_the_nodes_have_other_configs() {
     let folder = Folder::of_archive("operations/working", "leftover-configs");
     for line in [

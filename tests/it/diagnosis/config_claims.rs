@@ -3,6 +3,7 @@
 
 use super::quorum_routes::{BOOTSTRAP, NAMES, Saved, VOTERS};
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json};
+use crate::support::sweep;
 use serde_json::{Value, json};
 use std::fs;
 
@@ -23,6 +24,7 @@ fn assumes_files_in_use(args: &[&str]) -> bool {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn fallback_from_a_file_is_an_assumption() {
     let corrected = saved("file-corrected");
     let deleted = saved("default-deleted");
@@ -59,6 +61,7 @@ fn safe_names_what_no_file_can_show() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn two_files_with_one_id_do_not_pass() {
     let cluster = saved("copied-id");
     assert_eq!(codes(&only_cluster(&["audit", cluster.path()])), ["server-properties"]);
@@ -177,6 +180,7 @@ fn node_that_has_run_is_not_new() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn loopback_between_hosts_is_a_warning_and_a_high_risk() {
     let before = saved("six-hosts");
     for (node, lines) in [
@@ -317,11 +321,12 @@ fn broker_needs_the_controller_listener_in_upper_case() {
 #[test]
 fn new_host_names_are_only_a_warning() {
     // In the last one, a broker is down for another reason.
-    for (name, reason) in [
+    let cases = [
         ("aliases", "problems"),
         ("ip-addresses", "problems"),
         ("short-names", "absent-partition-data"),
-    ] {
+    ];
+    for (name, reason) in sweep::one_in(3, cases) {
         let cluster = saved(name);
         assert_eq!([cluster.severity(), cluster.reason()], ["warning", reason], "{name}");
         let answer = kraftlens(["audit", cluster.path(), "-v"]).out;

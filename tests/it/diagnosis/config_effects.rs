@@ -2,7 +2,7 @@
 
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json};
 use crate::support::builder::{LogBuilder, WRITE_TIME, broker, cluster, config};
-use crate::support::{has_facts, project, samples, unpack};
+use crate::support::{has_facts, project, samples, sweep, unpack};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::Path;
@@ -204,7 +204,7 @@ fn audit_after_edit(brokers: &[i32], from: &str, to: &str) -> Value {
 fn a_file_that_differs_from_the_report_is_a_pending_change() {
     const HOURS: &str = "log.retention.hours=72";
     let all = &[1, 2, 3][..];
-    for (brokers, to, expected) in [
+    let cases = [
         (&[][..], "", None),
         (all, "log.retention.hours = 072", None),
         (all, "log.retention.hours=${env:HOURS}", None),
@@ -215,7 +215,8 @@ fn a_file_that_differs_from_the_report_is_a_pending_change() {
         (&[1], "log.retention.hours=96", Some("warning")),
         // Without the line, the default of 7 days applies.
         (all, "", Some("info")),
-    ] {
+    ];
+    for (brokers, to, expected) in sweep::one_in(3, cases) {
         let cluster = audit_after_edit(brokers, HOURS, to);
         let problem = find(&cluster, "pending-config-change");
         assert_eq!(problem.map(|it| it["severity"].as_str().unwrap()), expected, "{to}");

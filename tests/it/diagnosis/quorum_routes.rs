@@ -1,7 +1,7 @@
 //! Whether each node finds the quorum. tests/data/answers/README.md says what Kafka did.
 
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json};
-use crate::support::{project, unpack};
+use crate::support::{project, sweep, unpack};
 use serde_json::{Value, json};
 use std::fs;
 use std::path::PathBuf;
@@ -118,6 +118,7 @@ fn broker_of_a_static_quorum_needs_every_voter_that_could_lead() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn brokers_get_the_voters_before_a_retired_controller_is_stopped() {
     let cluster = Saved::new("retired");
     for request in [&["4.3"][..], &["4.4", "--kafka=stock"], &["4.3", "--decommission=1"]] {
@@ -240,7 +241,7 @@ fn voter_may_list_itself_as_localhost() {
 fn broker_is_cut_off_from_a_voter_that_it_lists_on_the_wrong_machine() {
     let before = Saved::new("static");
     let after = Saved::new("static");
-    for address in ["localhost:9093", "127.0.0.1:9094", "t2.lab:9094"] {
+    for address in sweep::one_in(3, ["localhost:9093", "127.0.0.1:9094", "t2.lab:9094"]) {
         after.set(11, VOTERS, &format!("1@{address},2@t2.lab:9093,3@t3.lab:9093"));
         let expected = json!([format!("static-config:11/{VOTERS}")]);
         assert_eq!(after.cut_off_since(&before), expected, "{address}");
@@ -316,6 +317,7 @@ fn voters_that_never_ran_together_have_failed_to_elect_a_leader() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn quorum_behind_a_load_balancer_has_no_problem() {
     let cluster = Saved::from_archive("addresses", "load-balancer");
     assert_eq!(codes(&only_cluster(&["audit", cluster.path()])), [""; 0]);
@@ -358,6 +360,7 @@ fn broker_may_log_in_to_the_controllers_with_scram() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn only_its_own_callback_handler_may_let_a_controller_log_in_with_scram() {
     let login = "org.apache.kafka.common.security.scram.ScramLoginModule required \
                  username=\"a\" password=\"b\";";
@@ -381,6 +384,7 @@ fn only_its_own_callback_handler_may_let_a_controller_log_in_with_scram() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn host_name_that_contains_the_old_one_is_new() {
     let warnings = |host: fn(i32) -> String| {
         let drill = crate::recover::Drill::healthy();
@@ -406,6 +410,7 @@ fn rename_listener(cluster: &Saved, node: i32, old: &str, new: &str) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn name_of_the_controller_listener_matters_only_in_a_dynamic_quorum() {
     let renamed = Saved::from_archive("addresses", "listener-name");
     assert_eq!([renamed.severity(), renamed.verdict()], ["error", "cannot-start"]);

@@ -92,6 +92,7 @@ fn several_files_are_ordered_by_their_times() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_start_in_another_file_ends_nothing_if_the_files_show_that_it_came_first() {
     let story = Story::recorded("first-start");
     let status = |names: [&str; 2], failed: &str, started: &str| {
@@ -242,6 +243,7 @@ fn unknown_errors_that_ended_runs_are_all_kept() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn the_first_line_and_the_status_agree() {
     let story = Story::recorded("rolling-restart");
     let log = story.read("node-1.log");
@@ -300,6 +302,7 @@ fn retries_that_have_ceased_are_over() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_replica_that_has_caught_up_ends_only_its_own_damage() {
     let story = Story::unpack("runs.tar.zst", "damaged-tail");
     let log = story.read("server.log");

@@ -102,6 +102,7 @@ fn a_log_with_an_error_line_is_never_said_to_have_none() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_listener_that_moved_explains_the_errors_since_the_restart() {
     let story = story("moved-port");
     for files in ["changed", "stopped", "restarted"] {

@@ -4,7 +4,7 @@
 use super::server_log::read;
 use crate::assessed::{assess_path, finding};
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json};
-use crate::support::{project, samples};
+use crate::support::{project, samples, sweep};
 use kraftlens::internal::base::text::Rfc3339;
 use kraftlens::internal::kafka::configs::checks::{Check, MistakeCertainty, Settings};
 use kraftlens::internal::log::ServerProperties;
@@ -533,7 +533,7 @@ fn files_get_the_checks_of_reported_configs() {
     let [usual, alone] = codes_with_lines([""; 3]);
     assert_eq!(alone, BTreeSet::new());
 
-    for (lines, expected) in [
+    let cases = [
         (["", "", "num.io.threads=16"], Some("static-config-drift")),
         (["", "background.threads=5", ""], Some("static-config-drift")),
         (["", "num.io.threads=0", ""], Some("server-properties")),
@@ -543,7 +543,8 @@ fn files_get_the_checks_of_reported_configs() {
         (["", "background.threads= 10", ""], None),
         (["", "", "ssl.keystore.password=secret"], None),
         (["example.threads=1", "example.threads=2", ""], None),
-    ] {
+    ];
+    for (lines, expected) in sweep::one_in(4, cases) {
         let [with_log, mut alone] = codes_with_lines(lines);
         let mut new: BTreeSet<_> = with_log.difference(&usual).cloned().collect();
         if expected == Some("server-properties") {

@@ -317,6 +317,7 @@ fn a_node_that_is_killed_early_is_not_told_to_check_its_address() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_server_log_is_read_or_named_as_not_read() {
     let story = Story::reported("port-in-use");
     let paths = ["cluster", "logs", "logs/kafka-1.log", "logs/kafka-2.log", "logs/kafka-3.log"];
@@ -411,6 +412,7 @@ fn an_empty_log_is_skipped_wherever_it_stands() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_named_text_file_is_read_as_a_log_whatever_it_is_called() {
     let story = Story::reported("port-in-use");
     let [cluster, first] = ["cluster", "logs/kafka-1.log"].map(|path| story.dir.join(path));

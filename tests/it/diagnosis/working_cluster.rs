@@ -2,7 +2,7 @@
 
 use super::ordinary_day::{Unpacked, commands, fixes, problem};
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json};
-use crate::support::{project, unpack};
+use crate::support::{project, sweep, unpack};
 use serde_json::{Value, json};
 use std::fs;
 
@@ -52,7 +52,8 @@ fn subcommands(steps: &Value) -> Vec<&str> {
 #[test]
 fn configs_of_a_deleted_topic_are_a_warning_about_the_node_that_kept_them() {
     let files = case("leftover-configs");
-    for (name, node) in [("absent", 4), ("restarted", 6), ("recreated", 6), ("one-node", 1)] {
+    let cases = [("absent", 4), ("restarted", 6), ("recreated", 6), ("one-node", 1)];
+    for (name, node) in sweep::one_in(4, cases) {
         let cluster = files.audit(name);
         let found = problem(&cluster, "orphan-topic-config");
         assert_eq!(found["severity"], "warning", "{name}");

@@ -2,6 +2,7 @@
 
 use crate::cli::{RunOutput, arg, items, kraftlens};
 use crate::support::builder::*;
+use crate::support::sweep;
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::diff::RiskCode as R;
 use kraftlens::internal::record::{RecordBuilder, record};
@@ -165,7 +166,9 @@ pub(super) fn edits() -> Vec<Edit> {
 #[test]
 fn settings_show_each_risk_and_not_its_near_miss() {
     let options = ["--only", "settings", "-o", "json"];
-    for Edit { code, texts: [old, risky_text, other_text], records: [risky, other] } in edits() {
+    for Edit { code, texts: [old, risky_text, other_text], records: [risky, other] } in
+        sweep::one_in(5, edits())
+    {
         let output = diff(&risky, (old, risky_text), &options);
         assert!(has_code(&output, code), "{code}: {}", output.out);
         let output = diff(&other, (old, other_text), &options);

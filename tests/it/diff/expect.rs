@@ -115,7 +115,7 @@ fn each_change_that_is_left_out_is_noticed() {
     let all = ticket(0x50);
     let whole = Change::new(&all);
     // The first two make the topic.
-    for index in 2..all.len() {
+    for index in sweep::one_in(3, 2..all.len()) {
         let mut records = all.clone();
         records.remove(index);
         let partial = Change::new(&records);

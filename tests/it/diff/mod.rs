@@ -33,6 +33,7 @@ pub(crate) fn default_properties() -> String {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn sample_diffs_match_kafka_trees() {
     let goldens = sweep::quick_or_full(small_trees(), trees());
     let all: Vec<(String, State, TreeNodes)> = sweep::one_in(4, goldens)

@@ -106,6 +106,7 @@ fn descending(a: &Value, b: &Value) -> Ordering {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn random_queries_give_what_the_unfiltered_rows_say() {
     let temp = tempfile::tempdir().unwrap();
     let mut selective = 0;

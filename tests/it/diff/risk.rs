@@ -1,6 +1,7 @@
 //! Every risk code, each triggered by a change to a small cluster.
 
 use crate::support::builder::*;
+use crate::support::sweep;
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::diff::{
     AssessedDifference, Comparison, RiskCode as R, RiskLevel, Selection,
@@ -332,7 +333,7 @@ pub(super) fn changes() -> Vec<(Vec<RecordBuilder>, &'static [R])> {
 fn each_change_has_exactly_its_risks() {
     let before = state(&cluster());
     let mut wrong = Vec::new();
-    for (change, codes) in changes() {
+    for (change, codes) in sweep::one_in(3, changes()) {
         let mut records = cluster();
         records.extend(change.clone());
         let after = state(&records);
@@ -360,7 +361,7 @@ fn each_change_has_exactly_its_risks() {
 #[test]
 fn each_risk_declares_the_changes_that_have_it() {
     let before = state(&cluster());
-    for (records, _) in changes() {
+    for (records, _) in sweep::one_in(3, changes()) {
         let after = state(&[cluster(), records].concat());
         for change in compare(&before, &after, &Selection::default()) {
             for risk in &change.risks {

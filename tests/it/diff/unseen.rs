@@ -2,6 +2,7 @@
 
 use crate::cli::{arg, kraftlens};
 use crate::support::builder::*;
+use crate::support::sweep;
 use itertools::iproduct;
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::fs;
@@ -103,7 +104,7 @@ fn gate_is_undecided_exactly_where_the_files_decide() {
         write_files(&temp.path().join(index.to_string()), lines);
     }
 
-    for (records, expected) in changes() {
+    for (records, expected) in sweep::one_in(8, changes()) {
         write(&after, &[base(), records].concat());
         let gate = ["diff", arg(&before), arg(&after), "--fail-on", "high"];
         let ran = kraftlens(gate);

@@ -7,7 +7,7 @@ use crate::support::large::nodes::{
     CHANGE_INTERVAL, SharedLog, batch, config_record, version_record, write_snapshot,
 };
 use crate::support::random_history::random::Random;
-use crate::support::walk;
+use crate::support::{sweep, walk};
 use kraftlens::internal::base::ids::Offset;
 use kraftlens::internal::evidence::{collect, overlap};
 use kraftlens::internal::history::log_activity::LogActivity;
@@ -99,7 +99,7 @@ fn assert_same_as_alone(path: &Path, dirs: &[PathBuf], case: &str) {
 #[test]
 fn fault_on_any_node_stays_on_that_node() {
     let log = SharedLog::new(BATCH_COUNT);
-    for fault in FAULTS {
+    for fault in sweep::one_in(7, FAULTS) {
         // The first node is the one that is decoded.
         for odd in [0, 2] {
             let root = tempfile::tempdir().unwrap();
@@ -154,6 +154,7 @@ fn write_cluster_with_equal_snapshots(root: &Path, nth: usize, records: &[Vec<u8
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn each_snapshot_is_checked_although_the_others_are_equal() {
     let run = |command, nth, records: &[Vec<u8>]| {
         let root = tempfile::tempdir().unwrap();
@@ -181,6 +182,7 @@ fn each_snapshot_is_checked_although_the_others_are_equal() {
 
 /// A crash can leave zeros at the end of a segment. Few stay in the pool, and many move it out.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn archived_segment_keeps_the_zeros_at_its_end() {
     let log = SharedLog::new(BATCH_COUNT);
     for zero_count in [70_000, 5_000_000] {
@@ -207,7 +209,7 @@ fn archived_segment_keeps_the_zeros_at_its_end() {
 fn archives_give_each_node_its_own_bytes_in_any_order() {
     let log = SharedLog::new(BATCH_COUNT);
     let mut random = Random::new(7);
-    for fault in FAULTS {
+    for fault in sweep::one_in(7, FAULTS) {
         let temp = tempfile::tempdir().unwrap();
         let root = temp.path().join("nodes");
         let odd = random.below(NODE_COUNT);

@@ -88,11 +88,13 @@ fn assert_each_is_unpacked_once(step: usize, pack: fn(&Path, &Path)) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn nightly_tars() {
     assert_each_is_unpacked_once(1, pack_as_tar);
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn nightly_bundles() {
     assert_each_is_unpacked_once(1, pack_as_bundle);
 }
@@ -122,6 +124,7 @@ fn compressed_segment_beside_a_folder_of_snapshots() {
 
 /// The history needs a snapshot of each, once all records have been read.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn bundles_with_gaps_between_them() {
     assert_each_is_unpacked_once(4, pack_as_bundle);
 }

@@ -272,6 +272,7 @@ fn many_healthy_brokers_share_a_lane() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn tables_and_the_timeline_leave_the_zone_to_the_heading() {
     let page = report(&[DEMO]);
     assert_eq!(page.matches("All times are in UTC").count(), 1);
@@ -300,6 +301,7 @@ fn acls_are_given_once() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn nodes_and_configs_are_marked_by_their_problems() {
     let page = report(&[DEMO]);
     let nodes = section(&page, 3);
@@ -311,6 +313,7 @@ fn nodes_and_configs_are_marked_by_their_problems() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn card_has_the_fault_then_the_action_then_the_background() {
     let problems = section(&report(&[DEMO]), 1);
     let cards = captures(r#"(?s)<div class="card">(.*?)</details>"#, &problems);
@@ -328,6 +331,7 @@ fn card_has_the_fault_then_the_action_then_the_background() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn affected_topics_are_listed_with_the_worst_first() {
     let problems = section(&report(&[DEMO]), 1);
     let topics = captures(r#"<td class="what"><span class="name">([^<]*)"#, &problems);
@@ -338,6 +342,7 @@ fn affected_topics_are_listed_with_the_worst_first() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn what_damage_hides_is_unknown() {
     let offline = |page: &str| captures(r"Offline</dt><dd[^>]*>(\w+)", &section(page, 3));
     let damaged = report(&["sample-snapshots/broken"]);
@@ -467,6 +472,7 @@ fn long_name_is_one_piece_of_text() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn partly_known_past_is_named_in_the_report_and_the_export() {
     for (name, is_partial) in [("aged/kept", true), ("aged/whole", false)] {
         let path = samples().join(name);

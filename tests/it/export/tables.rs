@@ -440,6 +440,7 @@ fn interrupt_export(signal: Signal) -> Option<TempDir> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn killed_export_leaves_each_table_whole_or_absent() {
     let complete = tempdir().unwrap();
     assert_eq!(run(&demo(), complete.path(), &["-ocsv"]).status, 0);

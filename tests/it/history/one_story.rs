@@ -47,6 +47,7 @@ fn alarms(path: &str) -> Vec<String> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn the_return_of_a_crashed_leader_is_no_unclean_election() {
     let crash = Unpacked::story("crash");
     for (cluster, partition) in [("single", "quickstart-0"), ("three", "scratch-0")] {
@@ -204,6 +205,7 @@ fn a_new_topic_has_not_lost_messages() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn planned_disk_changes_are_only_notes() {
     let disks = Unpacked::story("disks");
     for (moment, code) in [("formatted", "unregistered-directory"), ("removed", "absent-directory")]

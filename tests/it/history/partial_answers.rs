@@ -110,6 +110,7 @@ fn a_rule_that_reads_credentials_or_quotas_says_so() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_listing_is_true_or_has_one_caveat() {
     let dirs =
         ["cluster/controllers", "topics", "topics/byName/ledger", "configs", "scram", "acls/byId"];

@@ -67,6 +67,7 @@ fn compare_headlines(at: &str) -> Vec<String> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn each_headline_is_true_or_says_less() {
     // The start, the first restart, and the crash.
     for at in ["678", "03:32:20", "03:33:15"] {

@@ -74,6 +74,7 @@ fn odd_files_give_the_values_that_were_written() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn no_break_space_has_the_weight_of_what_kafka_does() {
     let rows = [
         ("broker,controller", "broker,\u{a0}controller", "error"),
@@ -93,6 +94,7 @@ fn no_break_space_has_the_weight_of_what_kafka_does() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn what_kafka_reads_as_it_was_meant_is_no_problem() {
     let nodes = Nodes::with_replaced("broker,controller", " broker,\tcontroller \t");
     nodes.edit("server.properties", |text| {
@@ -106,6 +108,7 @@ fn what_kafka_reads_as_it_was_meant_is_no_problem() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn byte_order_mark_is_an_error_only_before_a_key_that_the_node_needs() {
     for (key, severity) in [("listeners", "error"), ("log.roll.hours", "warning")] {
         let nodes = Nodes::with_replaced(&format!("\n{key}="), &format!("\n\u{feff}{key}="));
@@ -115,6 +118,7 @@ fn byte_order_mark_is_an_error_only_before_a_key_that_the_node_needs() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn key_with_a_zero_width_space_is_not_read() {
     let nodes = Nodes::with_replaced("log.retention.hours", "\u{200b}log.retention.hours");
     for path in nodes.both_forms() {
@@ -124,6 +128,7 @@ fn key_with_a_zero_width_space_is_not_read() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn super_user_in_utf8_is_another_user() {
     let nodes = Nodes::new();
     let users = "User:ANONYMOUS;User:CN=admin,O=Müller GmbH;User:CN=ops,O=M\\u00fcller GmbH";
@@ -146,7 +151,8 @@ fn super_user_in_utf8_is_another_user() {
 
 #[test]
 fn no_character_of_a_secret_is_quoted_or_bundled() {
-    for line in ["ssl.key.password=pässword", "s3.sk=pässword", "broker.rack=a # pässword"] {
+    let cases = ["ssl.key.password=pässword", "s3.sk=pässword", "broker.rack=a # pässword"];
+    for line in sweep::one_in(3, cases) {
         let nodes = Nodes::with_added(line);
         let [root, bundle] = nodes.both_forms();
         for path in [&root, &bundle] {
@@ -163,6 +169,7 @@ fn no_character_of_a_secret_is_quoted_or_bundled() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn repeated_key_is_a_note_and_a_merge_conflict_a_warning() {
     let repeated = Nodes::with_added("num.io.threads=2");
     for path in repeated.both_forms() {
@@ -221,6 +228,7 @@ fn values_of_a_file_in_utf16_are_unknown_and_not_unset() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn meta_properties_are_judged_no_more_strictly_than_by_kafka() {
     let nodes = Nodes::new();
     nodes.edit("data/meta.properties", |text| {
@@ -249,11 +257,12 @@ fn encoding_of_a_refused_side_file_is_named() {
 
 #[test]
 fn stray_white_space_in_a_refused_side_file_is_named() {
-    for (file, end, cause) in [
+    let cases = [
         ("replication-offset-checkpoint", "\n", "is blank"),
         ("__cluster_metadata-0/leader-epoch-checkpoint", "\n", "is blank"),
         ("meta.properties", "node.id=1 \n", "node.id has white space"),
-    ] {
+    ];
+    for (file, end, cause) in sweep::one_in(3, cases) {
         let nodes = Nodes::new();
         nodes.edit(&format!("data/{file}"), |text| (text + end).into());
         assert!(find(&nodes.root(), "bad-side-file").1.contains(cause), "{file}");
@@ -295,6 +304,7 @@ fn file_in_utf16_is_not_compared_and_passes_no_gate() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn malformed_checkpoint_of_the_cleaner_matters_only_if_that_runs() {
     const CHECKPOINT: &str = "node-1/data/cleaner-offset-checkpoint";
     for (setting, content, status) in [
@@ -326,6 +336,7 @@ fn file_that_fits_no_node_because_of_its_quotes_is_named() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn offset_checkpoints_matter_only_on_a_broker() {
     let temp = tempfile::tempdir().unwrap();
     Cluster::saved("dynamic", "stopped").write(temp.path());
@@ -339,6 +350,7 @@ fn offset_checkpoints_matter_only_on_a_broker() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn chmod_and_format_commands_need_a_path_in_utf8() {
     use std::ffi::OsStr;
     use std::os::unix::ffi::OsStrExt as _;

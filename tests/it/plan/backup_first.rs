@@ -346,6 +346,7 @@ fn brokers_that_were_shut_down_are_not_taken_to_be_running() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn page_points_to_the_guide_once_if_it_asks_for_a_backup() {
     let guide = std::fs::read_to_string(project().join("docs/recovery.md")).unwrap();
     assert!(guide.contains("\n## Reading a backup\n"));
@@ -505,6 +506,7 @@ fn one_returning_broker_does_not_excuse_the_crash_of_the_others() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn offline_partitions_are_a_problem_at_every_moment_after_the_crash() {
     let (_temp, dir) = saved_cluster("killed-during-maintenance");
     let controller = dir.join("controller-1");
@@ -518,6 +520,7 @@ fn offline_partitions_are_a_problem_at_every_moment_after_the_crash() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn past_moment_has_no_steps() {
     let demo = samples().join("demo");
     let now = only_cluster(&["audit", arg(&demo)]);

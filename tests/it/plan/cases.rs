@@ -5,7 +5,7 @@ use crate::cli::inputs::stdin::run_with_stdin;
 use crate::cli::{arg, kraftlens, only_cluster};
 use crate::recover::Drill;
 use crate::support::faulty_quorum::{assess_dir, follow};
-use crate::support::{case, copy_dir};
+use crate::support::{case, copy_dir, sweep};
 use kraftlens::internal::base::ids::{NodeId, Offset, Timestamp};
 use kraftlens::internal::base::problem::{Code, Severity};
 use kraftlens::internal::diagnosis::DiagnoseOptions;
@@ -378,6 +378,7 @@ fn verify_fails_on_a_config_that_stops_every_start() {
 /// Kafka would accept the upgrade, and the other brokers would take over, but no broker could start
 /// again.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn predictions_warn_of_an_error_that_audit_finds() {
     let locked_out = Drill::new("config-lockout");
     let healthy = case("brokers/cluster-stopped/three-nodes-stopped");
@@ -400,7 +401,7 @@ fn predictions_warn_of_an_error_that_audit_finds() {
 fn predictions_need_a_state_and_whatif_also_a_controller() {
     const SEGMENT: &str =
         "brokers/healthy-restarts/kafka-3.5.2/k3/__cluster_metadata-0/00000000000000000200.log";
-    for (name, whatif_refuses, preflight_refuses) in [
+    let cases = [
         ("quorum/one-voter-left-of-three/controller-4", true, true),
         ("copies/all-lack-the-same-end/all-emptied", true, true),
         ("quorum/one-voter-left-of-three", true, false),
@@ -410,7 +411,8 @@ fn predictions_need_a_state_and_whatif_also_a_controller() {
         // One copy says nothing about the other voters.
         ("quorum/one-voter-left-of-three/controller-1", false, false),
         ("brokers/healthy-restarts/kafka-3.5.2/k3", false, false),
-    ] {
+    ];
+    for (name, whatif_refuses, preflight_refuses) in sweep::one_in(3, cases) {
         let path = case(name);
         let refuses = |args: &[&str]| {
             let ran = kraftlens(args);

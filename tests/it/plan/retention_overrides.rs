@@ -4,7 +4,7 @@
 use super::revert::calls;
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json};
 use crate::support::builder::{self, T, WRITE_TIME, broker, config, feature, partition, topic};
-use crate::support::{has_facts, project, unpack};
+use crate::support::{has_facts, project, sweep, unpack};
 use kraftlens::internal::base::ids::Timestamp;
 use kraftlens::internal::record::RecordBuilder;
 use serde_json::Value;
@@ -276,7 +276,7 @@ fn deleting_the_retention_of_a_topic_is_guarded_while_a_broker_has_dropped_its_o
     let set = config(4, "", "message.max.bytes", Some("2000000"));
     let deleted = vec![set.clone(), config(4, "", "message.max.bytes", None)];
     let restart = broker(1, 3, KAFKA_3_7, "a", &[]).set("BrokerEpoch", 15i64);
-    for (name, release, earlier, is_guarded) in [
+    let cases = [
         ("set", KAFKA_3_7, vec![set.clone()], true),
         ("deleted", KAFKA_3_7, deleted.clone(), true),
         ("set-without-any-fix", KAFKA_3_6, vec![set], true),
@@ -284,7 +284,8 @@ fn deleting_the_retention_of_a_topic_is_guarded_while_a_broker_has_dropped_its_o
         ("restarted", KAFKA_3_7, [deleted.clone(), vec![restart]].concat(), false),
         ("fixed-release", KAFKA_3_9, deleted, false),
         ("untouched", KAFKA_3_7, vec![], false),
-    ] {
+    ];
+    for (name, release, earlier, is_guarded) in sweep::one_in(7, cases) {
         let mut all = records(release, &earlier);
         let write = |moment: &str, records: &[RecordBuilder]| {
             write_node(&temp, &format!("{name}-{moment}"), records, "log.retention.hours=2160")

@@ -3,7 +3,7 @@
 
 use crate::cli::{arg, kraftlens};
 use crate::support::builder::*;
-use crate::support::has_facts;
+use crate::support::{has_facts, sweep};
 use kraftlens::internal::record::{RecordBuilder, record};
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
@@ -105,7 +105,7 @@ fn each_change_is_undone_by_right_tool() {
     };
     let acl_args = "--resource-pattern-type literal --allow-principal User:alice --allow-host * \
                 --operation Read --force";
-    for (change, expected) in [
+    let cases = [
         (
             vec![gone],
             vec![call(
@@ -196,7 +196,8 @@ fn each_change_is_undone_by_right_tool() {
                 "@ --alter --entity-type users --entity-name eve --delete-config SCRAM-SHA-512",
             )],
         ),
-    ] {
+    ];
+    for (change, expected) in sweep::one_in(3, cases) {
         let script = script(&cluster(), &after(change), &[]);
         let (actual_calls, report) = calls(&script, &[("DELETE", "yes")]);
         assert_eq!(actual_calls, expected, "{script}");
@@ -291,13 +292,14 @@ fn step_is_guarded_in_the_direction_in_which_it_is_a_risk() {
     let administrator =
         acl(U, ("kafka-cluster", 3), ("User:eve", "*"), 7, 3).set("ResourceType", 4i8);
     let unclean = "unclean.leader.election.enable";
-    for (safe, risky) in [
+    let cases = [
         (set("retention.ms", "86400000"), set("retention.ms", "80000000")),
         (set("min.insync.replicas", "2"), set("min.insync.replicas", "1")),
         (set(unclean, "false"), set(unclean, "true")),
         (rate(5e7), rate(80.0)),
         (vec![], vec![administrator]),
-    ] {
+    ];
+    for (safe, risky) in sweep::one_in(3, cases) {
         assert!(runs_plainly(&safe, &risky), "{safe:?}");
         assert!(!runs_plainly(&risky, &safe), "{risky:?}");
     }

@@ -97,6 +97,7 @@ static ASSESSED: LazyLock<Vec<(RecordedStart, Assessment)>> = LazyLock::new(|| {
 });
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn nodes_come_up_as_predicted() {
     use StartupEffect::{
         DropsLog, Hangs, LoadsPartialSnapshot, StartsEmpty, SwapsSegment, Truncates,

@@ -19,6 +19,7 @@ fn is_empty(value: &Value) -> bool {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn changes_lead_from_the_first_state_to_the_last() {
     let mut changed_kinds = BTreeSet::new();
     for seed in 0..27 {

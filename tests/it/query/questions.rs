@@ -6,7 +6,7 @@ use crate::support::builder::{
     LogBuilder, T, U, WRITE_TIME, broker, cluster, config, feature, partition, partition_change,
     producer_ids, topic, write,
 };
-use crate::support::has_facts;
+use crate::support::{has_facts, sweep};
 use kraftlens::internal::base::ids::Timestamp;
 use kraftlens::internal::record::{RecordBuilder, record};
 use serde_json::{Value, json};
@@ -173,7 +173,7 @@ fn a_real_history_answers_as_its_story_says() {
 /// `kept` has the same records as `whole` from offset 679 on, but no snapshot before them.
 #[test]
 fn what_is_unknown_never_passes_a_gate_or_fails_it() {
-    for (question, of_whole, of_kept) in [
+    let cases = [
         ("where event = topic-deleted and topic = invoices", 1, 2),
         ("where event = topic-deleted and topic = scratch", 1, 1),
         ("where event = topic-created and topic = invoices", 0, 0),
@@ -190,7 +190,8 @@ fn what_is_unknown_never_passes_a_gate_or_fails_it() {
         ("--changes where record = ClearElrRecord", 1, 2),
         ("--intervals where interval = reassignment and orders in topics", 0, 2),
         ("--intervals where interval = leader and epoch > 99", 0, 0),
-    ] {
+    ];
+    for (question, of_whole, of_kept) in sweep::one_in(4, cases) {
         assert_eq!(gate(WHOLE, &format!("--from 679 {question}")), of_whole, "{question}");
         assert_eq!(gate(KEPT, question), of_kept, "{question}");
         assert_eq!(kraftlens(command("history", KEPT, question)).status, 0, "{question}");
@@ -240,6 +241,7 @@ fn a_segment_without_its_snapshot_invents_no_old_value() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_run_of_gaps_is_one_line() {
     let dir = tempfile::tempdir().unwrap();
     for entry in Path::new(WHOLE).join("__cluster_metadata-0").read_dir().unwrap() {
@@ -362,6 +364,7 @@ fn only_suggests_the_nearest_kind() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn help_names_every_column() {
     let help = kraftlens(["history", "--help"]).out;
     for options in ["", "--intervals", "--changes"] {

@@ -35,6 +35,7 @@ fn queries_on_a_table() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn queries_on_events() {
     check(&Source {
         command: &["history", REAL],
@@ -46,6 +47,7 @@ fn queries_on_events() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn queries_on_intervals() {
     check(&Source {
         command: &["history", REAL, "--intervals"],
@@ -57,6 +59,7 @@ fn queries_on_intervals() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn queries_on_changes() {
     check(&Source {
         command: &["history", REAL, "--changes"],

@@ -56,6 +56,7 @@ fn surviving_user_locks_nobody_out() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn lost_transaction_state_names_the_command_for_hanging_transactions() {
     let drill = Drill::healthy();
     for broker in 4..=6 {

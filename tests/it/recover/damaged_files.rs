@@ -267,6 +267,7 @@ fn compaction_explains_no_gap_after_a_segment_that_was_never_closed() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn replicas_that_will_catch_up_after_a_repair_are_no_error() {
     let drill = Drill::healthy();
     drill.append("", &[config(2, "orders", "min.insync.replicas", Some("2"))]);

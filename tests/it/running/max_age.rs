@@ -105,6 +105,7 @@ fn voters_that_do_not_run_are_started_if_the_quorum_needs_them() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn limit_also_holds_in_the_shell() {
     let demo = crate::support::samples().join("demo");
     let is_stale = |args: &[&str]| {

@@ -8,7 +8,7 @@ use crate::recover::{Drill, append_batch, append_batch_after};
 use crate::support::builder::{
     self, T, broker, config, feature, partition, partition_change, topic,
 };
-use crate::support::{project, subdirs, unpack};
+use crate::support::{project, subdirs, sweep, unpack};
 use kraftlens::internal::base::ids::Uuid;
 use kraftlens::internal::base::problem::{Code, FixAction, When};
 use kraftlens::internal::diagnosis::DiagnoseOptions;
@@ -316,9 +316,8 @@ fn deleted_override_is_not_taken_for_an_edited_limit() {
 #[test]
 fn retention_that_was_edited_on_a_running_broker_is_found_before_its_restart() {
     let archive = project().join("tests/data/answers/proofs.tar.zst");
-    for (name, is_edited) in
-        [("time", true), ("size", true), ("policy", true), ("near-miss", false)]
-    {
+    let cases = [("time", true), ("size", true), ("policy", true), ("near-miss", false)];
+    for (name, is_edited) in sweep::one_in(4, cases) {
         let temp = tempfile::tempdir().unwrap();
         let dir = unpack(&archive, &format!("retention/{name}"), temp.path());
         let now = assess_path(&dir).cluster.best_node().last_record_time().unwrap();
@@ -440,6 +439,7 @@ fn broker_whose_directory_is_offline_is_not_about_to_be_elected() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn urgent_stops_of_two_problems_are_priced_together() {
     let temp = tempfile::tempdir().unwrap();
     let archive = project().join("tests/data/chaos/healthy-clusters.tar.zst");

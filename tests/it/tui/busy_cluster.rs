@@ -4,7 +4,7 @@ use crate::support::builder::{
     ALLOW, LogBuilder, T, U, WRITE_TIME, acl, cluster, config, feature, partition, quota,
     remove_acl, remove_scram, scram, topic, write,
 };
-use crate::support::{project, unpack};
+use crate::support::{project, sweep, unpack};
 use kraftlens::internal::base::ids::{Timestamp, Uuid};
 use kraftlens::internal::cli::run_in_process;
 use kraftlens::internal::record::{RecordBuilder, record};
@@ -80,13 +80,14 @@ fn words_narrow_the_timeline() {
 #[test]
 fn what_is_risky_is_not_folded_even_if_it_was_undone() {
     let retention = |value| config(2, "t", "retention.ms", value);
-    for (changes, text) in [
+    let cases = [
         (vec![acl(U, ("*", 3), ("User:eve", "*"), 2, 3), remove_acl(U)], "User:eve"),
         (vec![acl(U, ("t", 3), ("User:eve", "*"), 3, 2), remove_acl(U)], "User:eve"),
         (vec![retention(Some("1234")), retention(None)], "1234"),
         (vec![remove_acl(ALLOW)], "User:alice"),
         (vec![remove_topic(T)], "topic t deleted"),
-    ] {
+    ];
+    for (changes, text) in sweep::one_in(3, cases) {
         let (_dir, mut browser) = open_with_changes(&changes);
         for tab in ["1", "2"] {
             let screen = browser.press(tab).wait_for_screen();
@@ -140,6 +141,7 @@ fn history_folds_like_the_browser_but_only_on_a_terminal() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_danger_in_the_files_does_not_hide_an_outage() {
     let temp = tempfile::tempdir().unwrap();
     let archive = project().join("tests/data/chaos/incident-moments.tar.zst");

@@ -29,6 +29,7 @@ fn saved_rows(browser: &HeadlessApp) -> Vec<Value> {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_condition_in_the_timeline_finds_events_intervals_or_fields() {
     for (condition, option, totals) in [
         ("event = topic-deleted", "--where", "1 topic-deleted"),
@@ -43,6 +44,7 @@ fn a_condition_in_the_timeline_finds_events_intervals_or_fields() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn the_timeline_is_sorted_until_escape() {
     let (mut browser, screen) = open_demo(&["2", "s", "jj<Enter>"]);
     assert!(screen.contains("duration▼"), "{screen}");
@@ -54,6 +56,7 @@ fn the_timeline_is_sorted_until_escape() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_diff_takes_a_condition_and_a_sort() {
     let period = [":14:00..16:00", "<Enter>"];
     let (browser, screen) =
@@ -65,6 +68,7 @@ fn a_diff_takes_a_condition_and_a_sort() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_wrong_condition_gets_the_nearest_name_and_is_dropped() {
     let (_, screen) = open_demo(&["2", "/intervall = offline and evnt = 1"]);
     assert!(screen.contains("did you mean interval"), "{screen}");
@@ -73,6 +77,7 @@ fn a_wrong_condition_gets_the_nearest_name_and_is_dropped() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_relative_time_counts_from_the_last_record() {
     let (browser, _) = open_demo(&["2", "/event = broker-down and time > -1h", "<Enter>"]);
     assert_eq!(saved_rows(&browser).len(), 1);
@@ -87,6 +92,7 @@ fn a_condition_that_cannot_match_is_not_searched_for_as_text() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_filtered_table_shows_its_totals() {
     let (_, screen) = open_demo(&["3", "/name ~ orders*", "<Enter>"]);
     assert!(screen.contains("15 partitions · 45 replicas"), "{screen}");
@@ -106,6 +112,7 @@ fn command_keeps_the_bytes_of_a_folder_name_in_latin1() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_config_has_the_history_of_all_its_layers() {
     let (browser, screen) = open_demo(&["5", "/num.io.threads", "<Enter>", "H"]);
     assert!(screen.contains("num.io.threads 8 -> 2"), "{screen}");

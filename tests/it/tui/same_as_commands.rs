@@ -129,6 +129,7 @@ fn a_condition_on_any_column_gives_the_rows_of_list() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_list_for_people_gives_the_rows_of_list_for_a_condition() {
     let marked = "sample-snapshots/decommissioned-by-fork/marked";
     for (path, keys, condition, table, count) in [

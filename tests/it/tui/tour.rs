@@ -28,6 +28,7 @@ fn every_sample_opens() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn every_view_opens_by_key() {
     let mut session = Session::browse(SAMPLE);
     // The expected contents come from Kafka's shell on the same files.
@@ -52,6 +53,7 @@ fn every_view_opens_by_key() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn filter_prompt_and_drill_down_work() {
     let mut session = Session::browse(SAMPLE);
     session.press("3").wait_for("weird_name-1.2");

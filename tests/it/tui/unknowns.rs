@@ -69,6 +69,7 @@ fn an_event_without_outages_points_to_the_others() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_killed_voter_is_down_with_or_without_a_snapshot() {
     for path in [KEPT, WHOLE] {
         let list = screen(path, &[":03:33:30<Enter>", ":controllers<Enter>"]);
@@ -83,6 +84,7 @@ fn a_killed_voter_is_down_with_or_without_a_snapshot() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_broker_that_is_down_is_in_view_below_one_line_of_caveat() {
     let overview = screen(KEPT, &[":03:33:15<Enter>"]);
     assert_eq!(line_with(&overview, &["╭ Brokers"]), 3);
@@ -103,6 +105,7 @@ fn a_restart_opens_at_its_first_outage() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn rows_and_lanes_are_unknown_until_a_record_shows_their_state() {
     for path in [KEPT, WHOLE] {
         let topics = screen(path, &[":03:32:08<Enter>", "3"]);
@@ -143,6 +146,7 @@ fn rules_are_a_lower_bound_while_an_acl_is_unknown() {
 
 /// With broker 6 down, payments is below its minimum until that is lowered at 03:33:19.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn refused_writes_are_worse_than_under_replication() {
     line_with(&screen(WHOLE, &[":03:33:15<Enter>", "3"]), &["✗ payments"]);
     line_with(&screen(WHOLE, &[":03:33:30<Enter>", "3", "/payments<Enter>"]), &["! payments"]);

@@ -2,7 +2,7 @@
 
 use crate::cli::{arg, command, kraftlens};
 use crate::support::random_history::History;
-use crate::support::{copy_dir, samples};
+use crate::support::{copy_dir, samples, sweep};
 use std::collections::BTreeSet;
 use std::fs;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
@@ -86,6 +86,7 @@ fn compare_pages(path: &Path, limit: usize) -> usize {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn pages_of_samples_are_the_same_with_an_index_of_all_objects() {
     for sample in ["demo/controller-3001", "aged/kept"] {
         assert!(compare_pages(&samples().join(sample), 6) > 2, "{sample}");
@@ -105,6 +106,7 @@ fn pages_of_random_histories_are_the_same_with_an_index_of_all_objects() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn later_lines_answer_as_the_commands_do() {
     let path = samples().join("demo");
     let mut prompt = Prompt::open(&path);
@@ -133,6 +135,7 @@ fn append(path: &Path, bytes: &[u8]) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_change_is_named_and_the_answers_stay_those_of_one_reading() {
     let dir = tempfile::tempdir().unwrap();
     let (segment, config) = copy_of_node(dir.path());
@@ -160,6 +163,7 @@ fn a_change_is_named_and_the_answers_stay_those_of_one_reading() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn the_first_diagnosis_is_not_mixed_with_an_older_state() {
     let dir = tempfile::tempdir().unwrap();
     let (_, config) = copy_of_node(dir.path());
@@ -188,6 +192,7 @@ fn a_change_of_permissions_is_named() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn checks_see_the_files_as_they_are() {
     let dir = tempfile::tempdir().unwrap();
     let (segment, _) = copy_of_node(dir.path());
@@ -230,6 +235,7 @@ fn assert_sees_change(args: &[&str], lines: &[&str], change: impl FnOnce()) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn checks_see_the_given_configs_as_they_are() {
     const BROKEN: &str = "process.roles=nothing\nnode.id=3001\n";
     let node = samples().join("demo/controller-3001");
@@ -247,6 +253,7 @@ fn checks_see_the_given_configs_as_they_are() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn lines_that_read_the_files_find_a_new_node() {
     let dir = tempfile::tempdir().unwrap();
     let [behind, ahead] = ["behind", "ahead"].map(|name| dir.path().join(name));
@@ -262,6 +269,7 @@ fn lines_that_read_the_files_find_a_new_node() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn checks_group_loose_files_anew() {
     let dir = tempfile::tempdir().unwrap();
     let source = samples().join("demo/controller-3001/__cluster_metadata-0");
@@ -275,6 +283,7 @@ fn checks_group_loose_files_anew() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn checks_see_an_archive_that_keeps_its_size_and_time() {
     let node = tempfile::tempdir().unwrap();
     let (segment, _) = copy_of_node(node.path());
@@ -297,6 +306,7 @@ fn checks_see_an_archive_that_keeps_its_size_and_time() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_path_that_a_line_adds_is_read_each_time() {
     let other = tempfile::tempdir().unwrap();
     let (segment, _) = copy_of_node(other.path());
@@ -309,6 +319,7 @@ fn a_path_that_a_line_adds_is_read_each_time() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn another_reading_chooses_the_newest_copy_again() {
     const IDLE_BATCH_SIZE: usize = 72;
     let dir = tempfile::tempdir().unwrap();
@@ -347,13 +358,14 @@ fn copy_of_broker(dir: &Path) -> PathBuf {
 
 #[test]
 fn a_change_to_any_file_of_a_node_is_named() {
-    for name in [
+    let cases = [
         "refunds-0/00000000000000000000.log",
         "refunds-0/leader-epoch-checkpoint",
         "refunds-0/partition.metadata",
         "replication-offset-checkpoint",
         "meta.properties",
-    ] {
+    ];
+    for name in sweep::one_in(3, cases) {
         let dir = tempfile::tempdir().unwrap();
         let file = copy_of_broker(dir.path()).join(name);
         let mut prompt = Prompt::open(dir.path());
@@ -415,6 +427,7 @@ fn a_lock_that_is_taken_is_noticed() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn with_too_many_files_to_watch_a_kept_diagnosis_has_its_time() {
     let dir = tempfile::tempdir().unwrap();
     let partition = copy_of_broker(dir.path()).join("refunds-0");

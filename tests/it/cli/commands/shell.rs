@@ -491,6 +491,7 @@ fn redirection_gets_the_same_error_as_a_pipe() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn the_commands_in_hints_work_at_the_prompt() {
     let (_, err) = type_lines(&[], "ls -l\ncat zzzzzz\nlist nothing\nexplain zz\n");
     assert_eq!(err.matches("error:").count(), 4, "{err}");

@@ -3,7 +3,7 @@
 use super::archives::{write_tar, write_zip};
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json, write_raw_segment};
 use crate::support::builder::{WRITE_TIME, acl, broker, cluster, write};
-use crate::support::{case, copy_dir, project, samples, unpack, walk};
+use crate::support::{case, copy_dir, project, samples, sweep, unpack, walk};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use kraftlens::internal::log::writer::BatchWriter;
@@ -94,7 +94,7 @@ fn file_that_is_not_read_is_named_unless_it_is_not_ours() {
         ("server.properties.bak", text, false),
         ("data/backup/old.tar.xz", XZ, false),
     ];
-    for (name, content, is_named) in files {
+    for (name, content, is_named) in sweep::one_in(11, files) {
         let temp = tempfile::tempdir().unwrap();
         write_log_dir(&temp.path().join("data"));
         write_file(&temp.path().join(name), content);

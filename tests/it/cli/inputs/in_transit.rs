@@ -4,7 +4,7 @@
 use super::archives::{write_tar, write_zip};
 use super::attachments::{XZ, assert_unread, gzip, tar_gz, write_file, write_log_dir};
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, run_json, steps};
-use crate::support::{copy_dir, project, samples, unpack, walk};
+use crate::support::{copy_dir, project, samples, sweep, unpack, walk};
 use serde_json::Value;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -61,6 +61,7 @@ fn bundle(path: &Path) -> PathBuf {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn apple_doubles_in_an_archive_may_not_be_on_the_node() {
     let temp = tempfile::tempdir().unwrap();
     let node = healthy_node(temp.path());
@@ -82,6 +83,7 @@ fn apple_doubles_in_an_archive_may_not_be_on_the_node() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn apple_doubles_in_a_directory_are_deleted_in_one_step() {
     let temp = tempfile::tempdir().unwrap();
     let node = healthy_node(temp.path());
@@ -193,11 +195,12 @@ fn encoding_of_server_properties_is_named() {
     let little_endian = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
     let big_endian = text.encode_utf16().flat_map(u16::to_be_bytes).collect();
 
-    for (bytes, encoding, verdict) in [
+    let cases = [
         (little_endian, "UTF-16", "unknown"),
         (big_endian, "UTF-16", "unknown"),
         (marked.into_bytes(), "byte order mark", "cannot-start"),
-    ] {
+    ];
+    for (bytes, encoding, verdict) in sweep::one_in(3, cases) {
         write_file(&file, bytes);
         for path in [&file, &node, &bundle(&node)] {
             let output = kraftlens(["audit", arg(path), "--fail-on=error"]);
@@ -217,7 +220,7 @@ fn archive_is_searched_under_any_name_but_that_of_a_jar() {
     let flat = temp.path().join("flat");
     copy_dir(&ticket.join("data/__cluster_metadata-0"), &flat);
 
-    for archive in pack_all(&other) {
+    for archive in sweep::one_in(3, pack_all(&other)) {
         for (folder, name, is_read) in [
             (&ticket, "kafka2.example.com", true),
             (&ticket, "node2", true),
@@ -251,7 +254,7 @@ fn members_decide_whether_an_inner_archive_is_ours() {
     let snapshot = fs::read(samples().join("before.checkpoint")).unwrap();
     let logs = long_tar("controller.log", b"text");
     let zip_of = |name: &str| crate::zip::zip([(name.to_owned(), vec![b'x'; 70_000])], false);
-    for (name, content, is_ours) in [
+    let cases = [
         ("logs.tar", logs.clone(), false),
         ("logs.tar.gz", gzip(&logs), false),
         ("logs.zip", zip_of("server.log"), false),
@@ -263,7 +266,8 @@ fn members_decide_whether_an_inner_archive_is_ours() {
         ("kafka2.example.com", long_tar("renamed", &snapshot[..200]), true),
         ("node2.log.tgz", gzip(&long_tar("meta.properties", b"")), true),
         ("logs.tar", long_tar("deeper.tgz", &gzip(&logs)), true),
-    ] {
+    ];
+    for (name, content, is_ours) in sweep::one_in(6, cases) {
         let temp = tempfile::tempdir().unwrap();
         let ticket = temp.path().join("ticket");
         write_log_dir(&ticket.join("data"));
@@ -323,9 +327,8 @@ fn config_beside_an_archive_is_checked_as_among_the_arguments() {
     fs::remove_file(node.join("server.properties")).unwrap();
     write_file(&archive, tar_gz(&node));
 
-    for (line, is_wrong) in
-        [("node.id=5", false), ("node.id=4", true), ("node.id=55", true), ("", true)]
-    {
+    let cases = [("node.id=5", false), ("node.id=4", true), ("node.id=55", true), ("", true)];
+    for (line, is_wrong) in sweep::one_in(4, cases) {
         write_file(&file, text.replace("node.id=5", line));
         let expected = only_cluster(&["audit", arg(&archive), arg(&file)]);
         assert_eq!(codes(&expected).contains(&"server-properties"), is_wrong);
@@ -345,7 +348,7 @@ fn segment_of_a_topic_beside_a_packed_node_changes_nothing() {
     let file = node.join("server.properties");
     write_file(&file, "#\n".repeat(3000) + &fs::read_to_string(&file).unwrap());
 
-    for archive in pack_all(&node) {
+    for archive in sweep::one_in(3, pack_all(&node)) {
         assert_unread(&archive, None);
     }
 }

@@ -3,7 +3,7 @@
 
 use super::archives::{gzip, write_tar, write_zip};
 use crate::cli::{arg, codes, items, kraftlens, only_cluster, problems, run_json};
-use crate::support::{case, copy_dir, project, samples, unpack};
+use crate::support::{case, copy_dir, project, samples, sweep, unpack};
 use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -162,6 +162,7 @@ fn leftovers_and_text_stay_unused() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn metadata_in_a_log_directory_is_named_and_not_used() {
     let temp = tempfile::tempdir().unwrap();
     copy_dir(&samples().join("demo/controller-3001"), temp.path());
@@ -201,6 +202,7 @@ fn archive_that_was_cut_short_is_only_copied_again() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn segments_take_the_snapshots_of_a_folder_nearby() {
     let temp = tempfile::tempdir().unwrap();
     let ticket = temp.path().join("ticket");
@@ -264,7 +266,7 @@ fn lagging_node_does_not_get_the_later_files_of_another() {
 
     let later_segment = (first.clone(), (&*later, second));
     let later_snapshot = (demo_file(SEGMENT), (NEWEST_SNAPSHOT, demo_file(NEWEST_SNAPSHOT)));
-    for (longer, later_file) in [later_segment, later_snapshot] {
+    for (longer, later_file) in sweep::one_in(2, [later_segment, later_snapshot]) {
         for (short_name, long_name) in [(SEGMENT, &*again), (&again, SEGMENT)] {
             let folder = tempfile::tempdir().unwrap();
             let segments = [(short_name, lagging.clone()), (long_name, longer.clone())];
@@ -287,6 +289,7 @@ fn lagging_node_does_not_get_the_later_files_of_another() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn labels_keep_the_logs_of_nodes_apart() {
     let temp = tempfile::tempdir().unwrap();
     let [first, second] = two_segments();
@@ -334,6 +337,7 @@ fn labels_keep_the_logs_of_nodes_apart() {
 
 /// As after `kubectl cp` of two metadata directories, whose logs have no offset in common.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn clusters_without_meta_properties_are_told_apart() {
     let count_clusters = |other: &str| {
         let temp = tempfile::tempdir().unwrap();

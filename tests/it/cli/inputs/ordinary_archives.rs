@@ -101,6 +101,7 @@ fn write_broker(path: &Path, partition_count: usize) {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn broker_with_many_partitions_is_read_under_a_memory_limit() {
     let temp = tempfile::tempdir().unwrap();
     let path = temp.path().join("broker.tar.zst");
@@ -142,6 +143,7 @@ fn limit_on_the_file_size_gives_a_message_and_leaves_no_file() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn baseline_may_have_a_byte_order_mark_or_be_in_utf16() {
     let temp = tempfile::tempdir().unwrap();
     let baseline = temp.path().join("baseline.json");

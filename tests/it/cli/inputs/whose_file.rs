@@ -101,6 +101,7 @@ fn file_without_an_id_is_not_replaced_by_an_older_one() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn archive_in_a_log_directory_is_read_only_by_its_own_path() {
     let temp = tempfile::tempdir().unwrap();
     let ticket = real_node("calm/controller-2", temp.path()).join("data");
@@ -202,6 +203,7 @@ fn damaged_log_is_not_replaced_by_the_backup_inside_it() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn recover_goes_on_beside_an_archive_in_a_log_directory() {
     let drill = Drill::new("topic-deleted");
     let dir = drill.path("controller-1/data");
@@ -282,6 +284,7 @@ fn segment_that_may_have_been_cut_in_copying_is_named_with_its_size() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_meta_properties_beside_nodes_makes_no_log_directory() {
     let temp = tempfile::tempdir().unwrap();
     let archive = project().join("tests/data/chaos/incident-moments.tar.zst");

@@ -274,6 +274,7 @@ fn no_output_has_the_secrets_of_a_cluster() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn no_output_has_the_secrets_of_a_damaged_log() {
     let temp = tempdir().unwrap();
     let log = tempdir().unwrap();

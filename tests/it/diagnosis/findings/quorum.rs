@@ -81,6 +81,7 @@ fn one_step_asks_for_all_volumes_and_the_backup_still_precedes_recover() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn voter_with_another_cluster_id_is_the_odd_one() {
     let drill = Drill::startable();
     let original = assess_path(drill.root()).cluster.id().unwrap().to_owned();
@@ -121,6 +122,7 @@ fn directory_without_identity_is_matched_to_the_missing_voter() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn former_leader_without_quorum_state_has_forgotten_its_election() {
     let drill = Drill::startable();
     let before = assess_path(drill.root());

@@ -166,6 +166,7 @@ fn metadata_that_compresses_too_well_ends_the_command_unless_it_is_in_a_bundle()
 /// Users keep bundles for years. If reading one ever takes more memory than its padding pays for,
 /// change the reader and not this file.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn padded_bundle_of_the_first_release_can_still_be_read() {
     let temp = tempfile::tempdir().unwrap();
     let bundle = temp.path().join("bundle.tar.gz");

@@ -4,7 +4,7 @@
 use super::{ask, run, text};
 use crate::cli::{arg, codes, items, kraftlens, only_cluster};
 use crate::support::builder::{self, WRITE_TIME, batch_bytes, feature, producer_ids};
-use crate::support::{copy_dir, project};
+use crate::support::{copy_dir, project, sweep};
 use kraftlens::internal::base::ids::{Epoch, Offset, Timestamp};
 use kraftlens::internal::log::writer::{segment_name, snapshot_name};
 use kraftlens::internal::record::record;
@@ -135,6 +135,7 @@ fn a_topic_keeps_its_name_across_the_gap() {
 
 /// `invoices` is deleted between the offsets 700 and 800.
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn a_moment_after_the_gap_has_the_names_that_the_history_has() {
     let both = kept_with(BEFORE_THE_GAP);
     let topics = |path: &Path| {
@@ -313,7 +314,7 @@ fn every_command_that_asks_for_an_older_snapshot_takes_it() {
     let older = snapshot(AMONG_THE_RECORDS);
     let backup = tempfile::tempdir().unwrap();
     fs::copy(&older, backup.path().join(AMONG_THE_RECORDS)).unwrap();
-    for line in [
+    let cases = [
         "audit --at 720",
         "access User:bob topic:ledger --operation write --at 700",
         "whatif 5 --at 720",
@@ -322,7 +323,8 @@ fn every_command_that_asks_for_an_older_snapshot_takes_it() {
         "tree -o kafka --at 720",
         "list problems --at 720",
         "diff --from 720 --to 910 -o commands",
-    ] {
+    ];
+    for line in sweep::one_in(4, cases) {
         let mut args: Vec<&str> = line.split(' ').collect();
         args.insert(1, arg(&kept));
         assert_eq!(kraftlens(&args).status, 2, "{line}");

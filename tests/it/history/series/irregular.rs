@@ -258,6 +258,7 @@ fn a_reset_between_single_copies_of_each_node_is_in_doubt() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn the_first_night_after_a_restore_is_no_split_brain() {
     for last_node in [1, 2] {
         let temp = tempfile::tempdir().unwrap();
