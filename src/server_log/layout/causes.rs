@@ -55,10 +55,11 @@ fn is_of_class(byte: u8) -> bool {
 fn clean(cause: &str) -> Cow<'_, str> {
     static ANY_FRAME: LazyLock<Regex> = LazyLock::new(|| compile(&format!(" (?:{FRAME})")));
 
-    let cause = cause.trim_start_matches(CAUSED_BY).trim();
+    let cause = cause.strip_prefix(CAUSED_BY).unwrap_or(cause).trim();
     let cause = split_logger(cause).map_or(cause, |(message, _)| message.trim_end());
     // A trace that was pasted as one line still has its frames.
-    let may_have_frames = cause.contains(".java:") || cause.contains(".scala:");
+    let may_have_frames = memchr::memchr_iter(b':', cause.as_bytes())
+        .any(|at| cause[..at].ends_with(".java") || cause[..at].ends_with(".scala"));
     if may_have_frames || cause.contains("  ") || cause.contains('\t') {
         return ANY_FRAME.replace_all(cause, "").split_whitespace().join(" ").into();
     }

@@ -297,10 +297,29 @@ pub(crate) fn partition_dir(path: &str) -> Option<&str> {
 }
 
 /// The node whose component wrote a message, as in `[BrokerServer id=1]`.
-// Kafka: LogContext.
+// Kafka: LogContext. With a regex, this would take a seventh of the time for a whole log.
 pub(super) fn find_logging_node(message: &str) -> Option<NodeId> {
-    static CONTEXT: LazyLock<Regex> =
-        LazyLock::new(|| compile(r"\[[A-Z][\w =,.-]* (?:id|nodeId|broker|brokerId|replicaId)=\d+"));
-    let (_, id) = CONTEXT.find(message)?.as_str().rsplit_once('=')?;
-    id.parse().ok().map(NodeId)
+    const KEYS: [&str; 5] = [" id", " nodeId", " broker", " brokerId", " replicaId"];
+    // This bounds the search backward from each key, but leaves room for the name of a topic.
+    const MAX_CONTEXT_BYTES: usize = 400;
+    let is_of_context =
+        |c: char| c.is_ascii_alphanumeric() || matches!(c, '_' | ' ' | '=' | ',' | '.' | '-');
+
+    for at in memchr::memchr_iter(b'=', message.as_bytes()) {
+        let before =
+            &message[message.floor_char_boundary(at.saturating_sub(MAX_CONTEXT_BYTES))..at];
+        if !KEYS.iter().any(|key| before.ends_with(key)) {
+            continue;
+        }
+        let start = before.trim_end_matches(is_of_context);
+        let context = &before[start.len()..];
+        if start.ends_with('[') && context.starts_with(|c: char| c.is_ascii_uppercase()) {
+            let value = &message[at + 1..];
+            let digit_count = value.bytes().take_while(u8::is_ascii_digit).count();
+            if let Ok(id) = value[..digit_count].parse() {
+                return Some(NodeId(id));
+            }
+        }
+    }
+    None
 }

@@ -431,6 +431,17 @@ fn the_error_of_the_system_is_shown_and_any_other_cause_gets_the_hint() {
 }
 
 #[test]
+fn only_the_context_of_a_component_names_the_node_that_logs() {
+    let logger =
+        |context: &str| read(&format!("ERROR {context} Broken"))[0].logged_by.map(|id| id.0);
+    assert_eq!(logger("[SocketServer listenerType=BROKER, nodeId=12]"), Some(12));
+    assert_eq!(logger("é [ReplicaFetcher replicaId=3, leaderId=2, fetcherId=0]"), Some(3));
+    for other in ["[Voter] with id=1", "[topic id=1]", "[Topic id=x1]", "Key(a, id=1)"] {
+        assert_eq!(logger(other), None, "{other}");
+    }
+}
+
+#[test]
 fn unknown_errors_that_differ_only_in_their_values_are_one() {
     let texts = ["ERROR Lost orders-1 (a3F9)", "ERROR Lost clicks-20 (77bQ)", "ERROR Found it"];
     let failures = read(&entries("12:30", &texts).concat());
