@@ -77,13 +77,15 @@ enum Claim {
 
 impl Claim {
     fn new(failure: &LoggedFailure, reason: Option<&Reason>) -> Self {
-        use MessageKind::{Failure, General, Notice, Peer};
+        use MessageKind::{Failure, General, Notice, Peer, Refusal};
         let still_holds = reason.is_some_and(Reason::still_holds);
         let is_diagnosed = matches!(reason, Some(Reason::Diagnosed { .. }));
         match failure.strength {
             Strength::Known(_) | Strength::UnknownError if still_holds => Self::Explained,
             Strength::Known(Failure | General) if is_diagnosed => Self::ProbablyExplainedFault,
             Strength::Known(Failure | General | Peer | Notice) => Self::Fault,
+            // What held when a request was refused matters less than an outage that goes on.
+            Strength::Known(Refusal) if matches!(reason, Some(Reason::Witnessed(_))) => Self::Other,
             Strength::Known(_) if reason.is_some() => Self::PartlyExplained,
             Strength::Retry | Strength::Routine if still_holds => Self::ExplainedRetry,
             _ => Self::Other,
