@@ -428,7 +428,7 @@ fn the_files_change_no_definite_answer_about_a_saved_cluster() {
     let mut tally = Tally::default();
     for (index, (path, later)) in (0..).zip(&states_and_later_ones) {
         let operands = later.as_ref().map_or(Vec::new(), |later| vec![arg(path), arg(later)]);
-        for round in 0..sweep::quick_or_full(1, 40) {
+        for round in 0..sweep::quick_or_full(2, 40) {
             check_law(path, &operands, 100 * index + round, &mut tally);
         }
     }
