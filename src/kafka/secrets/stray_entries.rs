@@ -65,9 +65,12 @@ fn first_joined_entry(file: &ServerProperties, key: &str) -> Option<usize> {
     let mut is_inside_word = false;
     for (line, next) in file.written_lines(key).iter().tuple_windows() {
         index += line.matches(',').count();
+        if OPEN_ENDS.iter().any(|end| line.ends_with(end)) {
+            is_inside_word = false;
+            continue;
+        }
         if !line.is_empty() {
-            is_inside_word =
-                !line.ends_with(SEPARATORS) && !OPEN_ENDS.iter().any(|end| line.ends_with(end));
+            is_inside_word = !line.ends_with(SEPARATORS);
         }
 
         let word = next.split(SEPARATORS).next().unwrap_or_default();
