@@ -61,6 +61,9 @@ impl Joiner {
         payload: &Payload<'_>,
         emit: &mut impl FnMut(&Entry),
     ) {
+        if let Some(time) = &payload.syslog_time {
+            self.order.add_syslog_time(time);
+        }
         if self.partial_line.len() < MAX_LINE_BYTES {
             self.partial_line.push_str(&payload.text);
         }

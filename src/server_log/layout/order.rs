@@ -1,6 +1,6 @@
 //! Notices a log whose newest entry comes first, as from `journalctl -r` or a log viewer.
 
-use super::time::{LogTime, MINUTE_MS};
+use super::time::{LogTime, MINUTE_MS, SyslogTime};
 use crate::base::ids::Timestamp;
 
 /// Threads write their entries slightly out of order.
@@ -13,6 +13,8 @@ const MAX_UNDATED_STEP_MS: i64 = 10 * MINUTE_MS;
 pub(super) struct Order {
     dated: Steps,
     undated: Steps,
+    syslog: Steps,
+    syslog_day: String,
 }
 
 impl Order {
@@ -25,8 +27,17 @@ impl Order {
         self.undated.add(time, MAX_UNDATED_STEP_MS);
     }
 
+    /// Its day has no year and may be in any language, so only the steps within a day count.
+    pub(super) fn add_syslog_time(&mut self, time: &SyslogTime) {
+        if time.day != self.syslog_day {
+            self.syslog_day.clone_from(&time.day);
+            self.syslog.last = None;
+        }
+        self.syslog.add(time.time_of_day, i64::MAX);
+    }
+
     pub(super) fn is_reversed(&self) -> bool {
-        self.dated.go_backward() || self.undated.go_backward()
+        self.dated.go_backward() || self.undated.go_backward() || self.syslog.go_backward()
     }
 }
 

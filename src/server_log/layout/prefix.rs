@@ -2,7 +2,7 @@
 
 use super::entry::is_of_trace;
 use super::header::Header;
-use super::time::LogTime;
+use super::time::{LogTime, SyslogTime};
 use crate::server_log::compile;
 use regex::Regex;
 use std::borrow::Cow;
@@ -20,6 +20,7 @@ pub(crate) struct Payload<'a> {
     pub is_partial: bool,
     /// The time in the prefix.
     pub time: Option<LogTime>,
+    pub(super) syslog_time: Option<SyslogTime>,
 }
 
 /// The month is in the language of the user who ran `journalctl`.
@@ -94,6 +95,9 @@ pub(crate) fn unwrap_line(line: &str, is_known_source: impl Fn(&str) -> bool) ->
             payload.source = found[1].to_owned();
             // journald names a host and a program.
             payload.is_of_container = !payload.source.contains(' ');
+            if !payload.is_of_container {
+                payload.syslog_time = SyslogTime::parse(&found[0]);
+            }
             rest = &rest[found[0].len()..];
         }
     }

@@ -77,6 +77,20 @@ impl LogTime {
     }
 }
 
+/// A time such as `Jan 01 12:00:00`, which is only good enough to show the order of lines.
+pub(super) struct SyslogTime {
+    pub day: String,
+    pub time_of_day: Timestamp,
+}
+
+impl SyslogTime {
+    pub(super) fn parse(prefix: &str) -> Option<Self> {
+        let (up_to_hour, _) = prefix.split_once(':')?;
+        let (day, _) = up_to_hour.rsplit_once(' ')?;
+        Some(Self { day: day.to_owned(), time_of_day: find_time_of_day(prefix)? })
+    }
+}
+
 /// Finds a time such as `12:00:00.000`, and puts it on the first day of 1970.
 pub(super) fn find_time_of_day(text: &str) -> Option<Timestamp> {
     static TIME: LazyLock<Regex> = LazyLock::new(|| compile(r"\b\d\d:\d\d:\d\d[.,\d]*"));

@@ -316,6 +316,27 @@ fn a_reversed_log_is_refused_without_a_date_of_its_own() {
 }
 
 #[test]
+fn a_reversed_log_is_refused_by_its_syslog_times() {
+    let read_at = |times: &[&str]| {
+        let lines = times.iter().map(|time| format!("{time} host kafka[81]: INFO Rolled\n"));
+        ServerLog::read(String::from_iter(lines).as_bytes())
+    };
+    for mut times in [
+        ["Jan  1 02:00:00", "Jan  1 07:00:00", "Jan  1 12:00:00", "Jan  1 12:00:00"],
+        ["Jan 01 23:59:58", "Jan 01 23:59:59", "Jan 02 00:00:00", "Jan 02 00:00:01"],
+        ["déc. 31 23:59:58", "déc. 31 23:59:59", "janv. 01 00:00:00", "janv. 01 00:00:01"],
+    ] {
+        assert!(read_at(&times).is_ok(), "{times:?}");
+        times.reverse();
+        let error = read_at(&times).err().unwrap().to_string();
+        assert!(error.contains("newest entry comes first"), "{error}");
+    }
+    // The end of summer time, and an entry that comes a little earlier each day.
+    assert!(read_at(&["Oct 25 02:59:58", "Oct 25 02:00:01", "Oct 25 02:00:02"]).is_ok());
+    assert!(read_at(&["Jan 01 12:00:09", "Jan 02 12:00:05", "Jan 03 12:00:01"]).is_ok());
+}
+
+#[test]
 fn a_level_that_a_collector_has_guessed_does_not_split_a_trace() {
     let trace = "java.io.IOException: No space left on device\n\tat kafka.A.b(A.scala:1)";
     let log = entries("12:30", &["ERROR Exiting Kafka due to fatal exception"]).concat() + trace;
@@ -384,6 +405,21 @@ fn the_death_of_another_program_or_node_shows_no_second_process() {
     let shared = format!("{}{starting}{fatal}{started}", starting.replace("id=1", "id=2"));
     assert!(!overlaps(&shared));
     assert_eq!(read(&shared)[0].timing, Timing::Latest);
+}
+
+#[test]
+fn a_fatal_error_that_may_be_of_either_process_is_not_over() {
+    let fatal = "ERROR Encountered fatal fault: Stale file handle";
+    let [launch, starting, started] = GOOD_RUN;
+    let progress = "INFO [Partition a-0 broker=1] ISR updated to 1,2";
+    for (before, after) in [
+        (vec![launch, fatal], vec![starting, started]),
+        (vec![launch, starting, started, fatal], vec![progress]),
+    ] {
+        let log =
+            [entries("12:10", &GOOD_RUN), entries("12:30", &before), entries("12:31", &after)];
+        assert_eq!(read(&log.concat().concat())[0].timing, Timing::Latest, "{after:?}");
+    }
 }
 
 #[test]
