@@ -104,6 +104,7 @@ impl<'a> StartAdvisor<'a> {
             asked.precautions.extend(backup.map(|backup| backup.fix.clone()));
         }
         let mut start = asked.keep_new(self.back_up_removals(&brokers));
+        start.extend(asked.keep_new(self.back_up_contested(&brokers)));
 
         // A last resort, for when the other replicas are lost, has a warning instead of checks and
         // an order. That warning is not about the messages that these backups keep.
@@ -194,6 +195,24 @@ impl<'a> StartAdvisor<'a> {
             &self.only_stopped(nodes),
             &[],
         )
+    }
+
+    /// No order helps against a running broker, which the next controller may elect at any time.
+    fn back_up_contested(&self, nodes: &[NodeId]) -> Option<Fix> {
+        let mut partitions = BTreeSet::new();
+        let mut brokers = BTreeSet::<NodeId>::new();
+        for topic in self.prover.exposed_topics() {
+            for (partition, holders) in &topic.contested {
+                for &id in holders.iter().filter(|id| nodes.contains(id)) {
+                    partitions.insert((topic.name, *partition));
+                    brokers.insert(id);
+                }
+            }
+        }
+        if brokers.is_empty() {
+            return None;
+        }
+        Some(wording::back_up_contested(&partitions, Vec::from_iter(brokers)))
     }
 
     fn back_up_removals(&self, nodes: &[NodeId]) -> Vec<Fix> {

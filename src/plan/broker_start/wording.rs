@@ -159,6 +159,12 @@ pub(super) fn back_up_tails(tails: &[&ExposedTail]) -> Fix {
     backup_fix(&partitions, Vec::from_iter(holders), &reason)
 }
 
+pub(super) fn back_up_contested(partitions: &BTreeSet<(&str, i32)>, holders: Vec<NodeId>) -> Fix {
+    let reason = ". If another controller takes over and allows unclean elections, it elects a \
+        running replica that is behind. To rule that out, pass every controller's server.properties";
+    backup_fix(partitions, holders, reason)
+}
+
 /// The backup before brokers start that may remove segments.
 pub(super) fn back_up_removal(removal: &Removal) -> Fix {
     let partitions = removal.partitions.iter().map(|(topic, number)| (&**topic, *number)).collect();

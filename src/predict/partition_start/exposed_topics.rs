@@ -24,8 +24,11 @@ pub(crate) struct ExposedTopic<'a> {
     /// Set if this is about the partitions that this broker leads in the metadata. A power cut
     /// leaves no record, so it may be down.
     pub(crate) leader: Option<NodeId>,
-    /// The stopped brokers with such a replica. Never empty.
+    /// The stopped brokers with such a replica. Empty only if a partition is `contested`.
     pub(crate) behind: BTreeSet<NodeId>,
+    /// The offline partitions with such a replica on a running broker, each with the stopped brokers
+    /// that have more. The active controller has not elected it, but the next one may.
+    pub(crate) contested: Vec<(i32, Vec<NodeId>)>,
     /// For each partition that has to get a leader before those start, the brokers that may be it.
     pub(crate) complete_sets: BTreeSet<Vec<NodeId>>,
 }
@@ -53,7 +56,8 @@ pub(crate) fn find_exposed_topics<'a>(
     let exposed = topics.into_par_iter().flat_map_iter(|(topic, setting)| {
         search.check_topic(topic, setting == UncleanSetting::Enabled)
     });
-    let mut exposed: Vec<_> = exposed.filter(|topic| !topic.behind.is_empty()).collect();
+    let mut exposed: Vec<_> =
+        exposed.filter(|topic| !topic.behind.is_empty() || !topic.contested.is_empty()).collect();
     exposed.sort_unstable_by_key(|topic| (topic.name, topic.leader));
     exposed
 }
@@ -66,6 +70,7 @@ struct Search<'a> {
     is_elr_enabled: bool,
     /// Whether the metadata is that of a running node, and so has fenced any leader that is down.
     is_metadata_live: bool,
+    has_several_voters: bool,
 }
 
 impl<'a> Search<'a> {
@@ -75,7 +80,15 @@ impl<'a> Search<'a> {
         let shown = brokers.map(|broker| broker.id).collect();
         let is_elr_enabled = inventory.image.features().level(ELR_VERSION) > 0;
         let is_metadata_live = cluster.best_node().is_running();
-        Self { inventory, shown, before_shutdown, is_elr_enabled, is_metadata_live }
+        let has_several_voters = cluster.voters().ids.len() > 1;
+        Self {
+            inventory,
+            shown,
+            before_shutdown,
+            is_elr_enabled,
+            is_metadata_live,
+            has_several_voters,
+        }
     }
 
     fn check_topic<'t>(&self, topic: &'t Topic, is_setting_known: bool) -> Vec<ExposedTopic<'t>> {
@@ -97,11 +110,15 @@ impl<'a> Search<'a> {
                 is_setting_known,
                 leader,
                 behind: BTreeSet::new(),
+                contested: Vec::new(),
                 complete_sets: BTreeSet::new(),
             });
             let lacking = self.find_behind(topic, partition);
             let stopped = lacking.iter().filter(|&&id| leader.is_some() || self.is_stopped(id));
             exposed.behind.extend(stopped.copied().map(NodeId));
+            if !is_setting_known {
+                exposed.contested.extend(self.find_contested(partition, &lacking));
+            }
             if !lacking.is_empty() || is_setting_known {
                 let replicas = image.partition_view(partition).replicas.iter();
                 let complete = replicas.filter(|id| !lacking.contains(id));
@@ -109,6 +126,23 @@ impl<'a> Search<'a> {
             }
         }
         by_leader.into_values().collect()
+    }
+
+    /// Without the files of these brokers, their start gets a check in any case.
+    fn find_contested(
+        &self,
+        partition: &Partition,
+        lacking: &BTreeSet<i32>,
+    ) -> Option<(i32, Vec<NodeId>)> {
+        let is_candidate = |id: &i32| self.shown.contains(id) && !self.is_stopped(*id);
+        if !self.has_several_voters || !partition.is_offline() || !lacking.iter().any(is_candidate)
+        {
+            return None;
+        }
+
+        let replicas = self.inventory.image.partition_view(partition).replicas.iter();
+        let holders = replicas.filter(|id| !lacking.contains(id) && self.is_stopped(*id));
+        Some((partition.id(), holders.map(NodeId).collect()))
     }
 
     fn is_known_to_run(&self, id: i32) -> bool {
