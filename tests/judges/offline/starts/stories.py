@@ -66,7 +66,7 @@ WRITTEN = [
         *[10, 2, 30, 10, 10, 10, 10, 2, 10, 10, 30, 2, 10],
     ),
     # A replica that is behind runs, and only the next controller would elect it.
-    (Setup(2, 1, False, False, voters="file"), "stop 2, wait, snapshot, kill 1, start 2, wait"),
+    (Setup(2, 1, True, False, voters="file"), "stop 2, wait, kill 1, wait, snapshot, start 2"),
 ]
 ENDINGS = [[], ["wait"], ["wait", "shutdown"], ["wait", "power-cut"]]
 
