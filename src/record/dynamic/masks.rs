@@ -158,7 +158,8 @@ mod tests {
 
     /// A masked ConfigRecord for the key `k` of all brokers.
     fn config(mask_length: u8) -> Vec<u8> {
-        let mut record = vec![Frame::MASKED_FRAME_VERSION, 4, 0, 4, 1, 2, b'k', mask_length + 1];
+        let mut record = vec![Frame::MASKED_FRAME_VERSION, 4, 0, 4, 1, 2, b'k'];
+        record.push(mask_length.saturating_add(1));
         record.extend(vec![MASK_BYTE; usize::from(mask_length)]);
         record.push(0);
         record

@@ -56,6 +56,7 @@ fn best_match_names_its_kind_and_enter_opens_it() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn enter_does_what_the_first_row_says() {
     for (text, first_row, opened, offset) in [
         ("3000", "controller 3000", "overview › controller 3000", 484_208),

@@ -158,6 +158,7 @@ fn filter_follows_tab_and_an_empty_result_says_so() {
 }
 
 #[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn text_that_may_be_a_condition_gets_its_error_if_no_row_has_it() {
     for (typed, expected) in [
         ("5/num.io.threads=2", "name = num.io.threads"),
