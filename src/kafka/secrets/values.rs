@@ -59,17 +59,20 @@ pub(super) fn has_login(value: &str) -> bool {
     entries.filter_map(|entry| entry.rsplit_once('@')?.0.split_once(':')).any(is_login)
 }
 
-/// Replaces the default in `${env:NAME:-default}`, unless it is a number or a boolean. Whatever is
-/// kept out of a file by a variable may well be a secret.
+/// Replaces the default in `${env:NAME:-default}` or `${NAME-default}`, unless it is a number or a
+/// boolean. Whatever is kept out of a file by a variable may well be a secret.
 pub(super) fn redact_defaults(value: &str) -> Cow<'_, str> {
-    static DEFAULT: LazyLock<Regex> =
-        LazyLock::new(|| super::server_properties::regex(r"(\$\{[^}]*?:[-=])([^}]*)"));
+    static DEFAULT: LazyLock<Regex> = LazyLock::new(|| {
+        super::server_properties::regex(r"(\$\{(?:[^}]*?:|[A-Z0-9_]+)[-=])([^}]*)")
+    });
 
     if !value.contains("${") {
         return value.into();
     }
     DEFAULT.replace_all(value, |parts: &Captures<'_>| {
-        let default = if is_text(&parts[2]) { REDACTED } else { &parts[2] };
+        // As in `${AWS-SM:key}`, the dash is then a part of a provider's name.
+        let is_provider = !parts[1].contains(':') && parts[2].contains(':');
+        let default = if is_text(&parts[2]) && !is_provider { REDACTED } else { &parts[2] };
         format!("{}{default}", &parts[1])
     })
 }

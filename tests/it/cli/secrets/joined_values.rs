@@ -121,7 +121,9 @@ fn dynamic_config_with_a_login_or_a_default_is_hidden() {
         ("metric.reporters", "admin:Tr0ub4dor@host", false),
         ("metric.reporters", "a,admin:Tr0 ub4dor@host/path", false),
         ("ssl.keystore.type", "${env:TYPE:-Tr0ub4dor}", false),
+        ("ssl.keystore.type", "${TYPE-Tr0ub4dor}", false),
         ("ssl.keystore.type", "${env:TYPE}", true),
+        ("ssl.keystore.type", "${AWS-SM:type}", true),
         ("ssl.principal.mapping.rules", "RULE:^CN=(.*)@shop$/$1/,DEFAULT", true),
     ] {
         let temp = tempfile::tempdir().unwrap();
