@@ -125,6 +125,11 @@ fn random_queries_give_what_the_unfiltered_rows_say() {
         for _ in 0..5 {
             let (condition, is_met) = random_condition(&mut random, &all, 2);
             let context = format!("seed {seed}: {condition}");
+            // A part that contradicts itself is refused.
+            if diff(&["--where", &condition]).err.contains("no row can match both") {
+                continue;
+            }
+
             let mut rows: Vec<Value> = all.iter().filter(|row| is_met(row)).cloned().collect();
             selective += usize::from(!rows.is_empty() && rows.len() < all.len());
             let query = |options: &[&str]| {

@@ -171,9 +171,14 @@ fn keeps_nodes_down(answer: &Value) -> bool {
 #[test]
 fn harmless_start_is_allowed() {
     let generate = |seed| Some(Disaster::generate_harmless(seed));
-    check_law(30, generate, |_, site| {
+    check_law(30, generate, |disaster, site| {
         let answer = site.audit()?;
-        require!(answer.is_safe() && !answer.has_error(), "false alarm: {}", answer.headline());
+        // After a crash, a follower that lags looks like one that has lost its last messages.
+        let may_have_lost_tail =
+            disaster.was_killed && disaster.events.iter().any(|event| event.contains(" lags in "));
+        let is_unproven = answer.values("/start/reason").all(|it| it == "uncommitted-messages");
+        let is_allowed = answer.is_safe() || (may_have_lost_tail && is_unproven);
+        require!(is_allowed && !answer.has_error(), "false alarm: {}", answer.headline());
         require!(!answer.has_step("recover"), "a repair is offered");
 
         let loss = answer.list("/start/loss/messages").next();

@@ -41,11 +41,12 @@ fn facts(answers: &[Assessment]) -> Vec<String> {
                 std::sync::Arc::new(PartitionSummary::read(&dir.path.join(name), &options))
             };
             for own in &dir.partitions {
-                facts.push(format!(
-                    "{} {:?}",
-                    own.name,
-                    own.summary.clone().unwrap_or_else(|| read(&own.name))
-                ));
+                let mut summary = (*own.summary.clone().unwrap_or_else(|| read(&own.name))).clone();
+                // A bundle must not have a checksum of messages.
+                if let Ok(summary) = &mut summary {
+                    summary.last_batch = None;
+                }
+                facts.push(format!("{} {summary:?}", own.name));
             }
         }
     }
