@@ -85,8 +85,10 @@ fn random_condition(random: &mut Random, rows: &[Value], depth: u32) -> (String,
     }
 
     let key = *random.pick(&KEYS);
+    // Some histories have topics with longer names than Kafka allows, which a condition refuses.
     let is_plain = |text: &str| {
-        !text.is_empty() && text.chars().all(|c| c.is_ascii_alphanumeric() || ".:-_/".contains(c))
+        (1..=249).contains(&text.len())
+            && text.chars().all(|c| c.is_ascii_alphanumeric() || ".:-_/".contains(c))
     };
     match random.pick(rows)[key].clone() {
         Value::Number(number) => {
