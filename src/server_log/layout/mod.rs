@@ -73,9 +73,10 @@ impl Joiner {
         let mut text = std::mem::take(&mut self.partial_line);
         let mut collected = payload.time;
         while let Some(json) = JsonLine::parse(&text) {
-            // A collector may guess a level for each line of a stack trace too.
+            // A collector may guess a level for each line of a stack trace too, but no logger.
             let is_of_trace = json.text.starts_with('\t') || entry::is_of_trace(&json.text);
-            if json.level.is_some() && !(is_of_trace && self.has_wrapped_lines) {
+            let is_guessed = is_of_trace && self.has_wrapped_lines && json.logger.is_empty();
+            if json.level.is_some() && !is_guessed {
                 self.has_wrapped_lines = false;
                 self.close_object(None, emit);
                 return self.add_json(line, &json, collected, emit);

@@ -39,13 +39,15 @@ static LINE_NUMBER: LazyLock<Regex> = LazyLock::new(|| {
 });
 
 /// In the order in which they nest. The group of each is the source.
-static SOURCE_PREFIXES: LazyLock<[Regex; 4]> = LazyLock::new(|| {
+static SOURCE_PREFIXES: LazyLock<[Regex; 5]> = LazyLock::new(|| {
     let time = format!("{SYSLOG_TIME}|{OTHER_JOURNAL_TIME}|{TIME}");
     let journald = format!(r"^(?:{time}) ([\w.-]+ [\w.@/-]+)\[\d+\]: ?");
     let kernel = format!(r"^(?:{time}) ([\w.-]+ kernel): ");
+    // Without a process ID, only its lower case tells a host from a level.
+    let syslog = format!(r"^(?:{SYSLOG_TIME}) ([a-z][\w.-]* [\w.@/-]+): ");
     let docker_compose = r"^(?:\d{4}-\d\d-\d\d [\d:.]+ )?([\w.-]+) +\| ?";
     let kubectl = r"^\[(pod/[\w./-]+)\] ?";
-    [compile(&journald), compile(&kernel), compile(docker_compose), compile(kubectl)]
+    [&*journald, &kernel, &syslog, docker_compose, kubectl].map(compile)
 });
 
 /// `--timestamps`, the files of a container runtime, and Docker Desktop.

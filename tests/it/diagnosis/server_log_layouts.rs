@@ -119,7 +119,7 @@ const TIME: &str = "2026-01-01T00:00:00.123456789Z";
 type Collector = fn(&str) -> String;
 const PLAIN: Collector = str::to_owned;
 
-const COLLECTORS: [Collector; 21] = [
+const COLLECTORS: [Collector; 22] = [
     PLAIN,
     |line| format!("{line}\r"),
     |line| line.replace("ERROR", "\x1b[01;31m\x1b[KERROR\x1b[m\x1b[K"),
@@ -135,6 +135,7 @@ const COLLECTORS: [Collector; 21] = [
     |line| format!("Thu 2026-01-01 00:00:00 UTC host-7 java[812]: {line}"),
     |line| format!("[20411.123456] host-7 java[812]: {line}"),
     |line| format!("2026-01-01T00:00:00+0100 host kafka[1]: {}", line.replace('\t', "#011")),
+    |line| format!("Jan  1 00:00:00 host-7 kafka: {line}"),
     |line| format!("    17\t{line}"),
     |line| format!("logs/server.log:17:{line}"),
     |line| json!({"log": format!("{line}\n"), "stream": "stdout", "time": TIME}).to_string(),
@@ -213,10 +214,27 @@ fn check_same_answer(name: &str, log: &str, layout: usize, collector: usize) {
 #[test]
 fn laws_a_layout_changes_no_failure() {
     let recordings = recordings();
-    let mut random = Random::new(1);
-    for round in 0..sweep::quick_or_full(COLLECTORS.len(), 900) {
+    let last_seed = sweep::quick_or_full(COLLECTORS.len() as u64, 3_000);
+    for seed in sweep::requested_seeds().unwrap_or(1..=last_seed) {
+        let mut random = Random::new(seed);
         let (name, log) = random.pick(&recordings);
-        check_same_answer(name, log, random.below(LAYOUTS.len()), round % COLLECTORS.len());
+        let collector = seed as usize % COLLECTORS.len();
+        check_same_answer(
+            &format!("seed {seed}, {name}"),
+            log,
+            random.below(LAYOUTS.len()),
+            collector,
+        );
+    }
+}
+
+#[test]
+fn an_entry_that_begins_with_an_exception_is_no_line_of_a_trace() {
+    let recordings = recordings();
+    let (name, log) = recordings.iter().find(|(name, _)| name == "deletion-disabled").unwrap();
+    for layout in 0..LAYOUTS.len() {
+        // The one before the last wraps each line in JSON.
+        check_same_answer(name, log, layout, COLLECTORS.len() - 2);
     }
 }
 
