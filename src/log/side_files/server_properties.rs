@@ -21,7 +21,17 @@ pub(crate) const BUNDLED_UNMATCHED_PROPERTIES: &str = "unmatched-server.properti
 
 const ID_KEYS: [&str; 2] = ["node.id", "broker.id"];
 
-/// A `server.properties`. Its values can be secrets, so `Debug` shows only the path.
+/// Where a node's static configs were read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Origin {
+    File,
+    /// A section of `kafka-configs.sh --describe --all`. It shows what the node ran with at some
+    /// time, and nothing about its next start.
+    Described,
+}
+
+/// A `server.properties`, or the static configs that a node has described. Its values can be
+/// secrets, so `Debug` shows only the path.
 #[derive(Clone, PartialEq, Eq)]
 pub struct ServerProperties {
     /// Where the file is.
@@ -39,6 +49,9 @@ pub struct ServerProperties {
     pub(crate) is_attachment: bool,
     has_original_lines: bool,
     is_known_complete: bool,
+    origin: Origin,
+    /// For a file, what its node has described.
+    described: Option<Arc<Self>>,
 }
 
 impl std::fmt::Debug for ServerProperties {
@@ -155,6 +168,8 @@ impl ServerProperties {
             is_attachment: false,
             has_original_lines: !is_masked,
             is_known_complete: false,
+            origin: Origin::File,
+            described: None,
         };
         file.node_id = file.parse_node_id();
         Ok(file)
@@ -194,9 +209,32 @@ impl ServerProperties {
             is_attachment: false,
             has_original_lines: false,
             is_known_complete: false,
+            origin: Origin::File,
+            described: None,
         };
         file.edit("node.id", Some(&node.to_string()));
         file
+    }
+
+    /// Whether it is a real file, which a node could be started with.
+    pub(crate) fn is_file(&self) -> bool {
+        self.origin == Origin::File
+    }
+
+    /// Whether it is a node's section in the output of `kafka-configs.sh --describe --all`.
+    pub(crate) fn is_described(&self) -> bool {
+        self.origin == Origin::Described
+    }
+
+    /// For a file, the static configs that its node has described. They may differ from it.
+    pub(crate) fn described(&self) -> Option<&Self> {
+        self.described.as_deref()
+    }
+
+    /// What a start or a guard may rely on: the files, without anything that was described.
+    pub(crate) fn only_files(all: &[Self]) -> Vec<Self> {
+        let files = all.iter().filter(|it| it.is_file());
+        files.map(|file| Self { described: None, ..file.clone() }).collect()
     }
 
     /// Sets a key in memory, or with `None` removes it.
