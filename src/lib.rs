@@ -222,8 +222,9 @@ pub mod details {
     pub use crate::image::{Change, Quota, Tally, TypeTally};
     pub use crate::kafka::codes::ZkMigrationState;
     pub use crate::log::{
-        CopySeries, FileGroups, InternalOptions, LiveProbe, MomentRange, PartitionData, ReadDepth,
-        ReadProgress, RecoveredLog, RecoveryFailure, ScanCache, Truncation,
+        AssumedConfigs, CopySeries, FileGroups, InternalOptions, LiveProbe, MomentRange,
+        PartitionData, ReadDepth, ReadProgress, RecoveredLog, RecoveryFailure, ScanCache,
+        Truncation,
     };
     pub use crate::record::schema::{
         DefaultValue, Field, RecordSchema, Schemas, Struct, Type, Versions,

@@ -70,6 +70,7 @@ pub use kafka_recovery::truncation::Truncation;
 pub use moment::Moment;
 pub(crate) use plan_container::{DAMAGED_PLAN_MESSAGE, PlanContainer};
 pub use salvage::trust_mode::TrustMode;
+pub use side_files::assumed_configs::AssumedConfigs;
 pub(crate) use side_files::masked_properties::format_masked_properties;
 pub(crate) use side_files::server_properties::{
     BUNDLED_SERVER_PROPERTIES, BUNDLED_UNMATCHED_PROPERTIES, STATIC_VOTERS_KEY,
@@ -144,6 +145,8 @@ pub struct InternalOptions {
     /// How to find out whether a node runs; `None` takes all files as a copy. A process that holds
     /// the `.lock` of a log directory itself must not ask, since that would drop it.
     pub live_probe: Option<Arc<dyn LiveProbe>>,
+    /// What `--assume` says about the static configs.
+    pub assumed_configs: Arc<AssumedConfigs>,
 
     /// Copies from other times. They serve [`BaseSnapshot::EarliestWithDeleted`], and a moment
     /// before the log begins.

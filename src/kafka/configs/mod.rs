@@ -335,6 +335,15 @@ pub(crate) fn is_node_specific(name: &str) -> bool {
     )
 }
 
+/// Whether a node may well leave a broker config unset. Every node sets its ID, its roles, its
+/// listeners and directories, and where the quorum is.
+pub(crate) fn has_common_default(name: &str) -> bool {
+    let is_about_listeners = name.contains("listener")
+        || matches!(name, "security.inter.broker.protocol" | "sasl.mechanism.controller.protocol");
+    let is_about_voters = [crate::log::STATIC_VOTERS_KEY, BOOTSTRAP_SERVERS_KEY].contains(&name);
+    !is_node_specific(name) && !is_about_listeners && !is_about_voters
+}
+
 /// Whether a key is a known non-secret cluster mirror config: either the mirror's own, or a client
 /// config that brokers also define.
 // Kafka: a draft of 4.5 (KIP-1279).

@@ -4,6 +4,7 @@
 #![deny(clippy::indexing_slicing, clippy::arithmetic_side_effects)]
 
 pub(crate) mod address;
+pub(crate) mod assumed_configs;
 pub(crate) mod java_text;
 pub(crate) mod masked_properties;
 pub(crate) mod server_properties;

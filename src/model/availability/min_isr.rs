@@ -3,8 +3,9 @@
 use crate::image::{Image, Partition, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::levels::{CONTROLLER_REGISTRATION, METADATA_VERSION};
+use crate::model::effective_configs::keys::MIN_ISR;
 use crate::model::effective_configs::{
-    ConfigSource, EffectiveConfigs, NO_NODE, topic_config_override,
+    Config, ConfigSource, EffectiveConfigs, NO_NODE, PerBroker, topic_config_override,
 };
 use std::collections::HashMap;
 use std::sync::OnceLock;
@@ -16,6 +17,12 @@ pub(crate) const MIN_ISR_KEY: &str = "min.insync.replicas";
 /// rare, and allowing for them would put every restart in doubt.
 pub(crate) const HIGHEST_UNSEEN_MIN_ISR: i32 = 2;
 
+/// The highest value that a leader is taken to have if its config was not seen. With a higher one,
+/// every restart would stop writes, so allowing for that would put every restart in doubt.
+pub(crate) fn highest_unseen_min_isr(replica_count: usize) -> i32 {
+    i32::try_from(replica_count.saturating_sub(1)).unwrap_or(i32::MAX).max(2)
+}
+
 /// The effective min.insync.replicas of each partition, as far as the log shows.
 // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig, evaluated on the leader, as for its metric.
 #[derive(Debug)]
@@ -26,6 +33,7 @@ pub struct MinIsrResolver<'a> {
     cluster_fallback: (i32, ConfigSource),
     /// The leaders whose value is certain.
     known_leaders: OnceLock<foldhash::HashSet<i32>>,
+    defaults: OnceLock<PerBroker<Config<i32>>>,
 }
 
 impl<'a> MinIsrResolver<'a> {
@@ -63,7 +71,31 @@ impl<'a> MinIsrResolver<'a> {
             broker_overrides,
             cluster_fallback,
             known_leaders: OnceLock::new(),
+            defaults: OnceLock::new(),
         }
+    }
+
+    /// What follows from a partition's value on this leader. A value that was not seen is taken to
+    /// be at most [`highest_unseen_min_isr`].
+    #[inline]
+    pub(crate) fn test<R: PartialEq>(
+        &self,
+        topic_override: Option<i32>,
+        leader: i32,
+        replica_count: usize,
+        derive: impl Fn(i32) -> R,
+    ) -> Config<R> {
+        if let Some(value) = topic_override {
+            return derive(value).into();
+        }
+        let candidates = 1..=highest_unseen_min_isr(replica_count);
+        self.inherited(leader).map_among(candidates, |value| derive(*value))
+    }
+
+    /// The value on a leader for the topics that set none.
+    #[inline]
+    pub(crate) fn inherited(&self, leader: i32) -> &Config<i32> {
+        self.defaults.get_or_init(|| self.configs.get_per_broker(MIN_ISR)).of(leader)
     }
 
     /// Whether the value that topics inherit from this leader is only assumed.

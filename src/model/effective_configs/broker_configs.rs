@@ -161,6 +161,13 @@ impl<'a> BrokerConfigs<'a> {
         self
     }
 
+    /// See [`EffectiveConfigs::with_assumptions`].
+    #[must_use]
+    pub(crate) fn with_assumptions(mut self) -> Self {
+        self.effective = self.effective.with_assumptions();
+        self
+    }
+
     /// The releases that a node may run.
     pub(crate) fn releases(&self, node: i32) -> ReleaseRange {
         self.releases_by_node.get(&node).copied().unwrap_or(self.broker_releases)

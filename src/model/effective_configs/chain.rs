@@ -31,6 +31,8 @@ pub(crate) struct ConfigLink {
     /// Why the node does not apply it, as a clause.
     pub why_ignored: Option<String>,
     pub certainty: ValueCertainty,
+    /// The key of `--assume` without which it would not be known.
+    pub assumed_key: Option<&'static str>,
 }
 
 impl ConfigLink {
@@ -39,7 +41,7 @@ impl ConfigLink {
         let written_value = setting.value.take();
         let factor = unit_factor(&setting.key, name);
         setting.value = written_value.as_deref().map(|value| scale(value, factor));
-        Self { setting, written_value, why_ignored: None, certainty }
+        Self { setting, written_value, why_ignored: None, certainty, assumed_key: None }
     }
 
     pub(crate) fn as_written(&self) -> Setting {
@@ -96,6 +98,13 @@ impl ConfigChain {
     #[must_use]
     pub(crate) fn without(mut self, source: ConfigSource, key: &str) -> Self {
         self.links.retain(|link| link.setting.source != source || link.setting.key != key);
+        self
+    }
+
+    /// One broker's file says nothing about another's.
+    #[must_use]
+    pub(super) fn without_guessed_files(mut self) -> Self {
+        self.links.retain(|link| !link.is_guessed() || link.setting.source != ConfigSource::File);
         self
     }
 

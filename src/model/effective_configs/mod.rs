@@ -13,6 +13,7 @@ mod resolution;
 mod thread_counts;
 mod topic_columns;
 mod topic_values;
+mod typed;
 
 pub(crate) use broker_configs::{BrokerConfigs, ConfigValue, NO_NODE, NOT_READ, setting_keys};
 pub(crate) use chain::{ConfigChain, ConfigLink};
@@ -33,3 +34,4 @@ pub(crate) use resolution::{
 };
 pub(crate) use topic_columns::InheritedConfig;
 pub(crate) use topic_values::{MAIN_TOPIC_KEYS, TopicDefaults, TopicValues};
+pub(crate) use typed::{Config, PerBroker, UnseenConfigs, WhyUnseen, keys};

@@ -9,7 +9,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, Scope, Type};
 use crate::kafka::releases::ReleaseRange;
 use crate::kafka::secrets::{has_stray_entry, is_hidden_value, is_masked_value};
-use crate::log::ServerProperties;
+use crate::log::{AssumedConfigs, ServerProperties};
 use crate::model::nodes::{NodeHistory, possible_releases};
 use crate::source::RecordRef;
 use serde::Serialize;
@@ -142,6 +142,8 @@ pub struct EffectiveConfigs<'a> {
     edits: Option<&'a DynamicEdits>,
     pub(super) history: Option<&'a OnceLock<NodeHistory>>,
     doubts_corrected_files: bool,
+    pub(super) assumed: Option<&'a AssumedConfigs>,
+    is_compared_with_acls: bool,
 }
 
 /// Dynamic configs that replace those of an image, by resource and key. `None` deletes one.
@@ -167,33 +169,11 @@ pub(super) struct NodeStatics<'a> {
     pub guessed_file: Option<&'a ServerProperties>,
 }
 
-impl NodeStatics<'_> {
-    /// Adds the static links of `keys`, and returns whether all of them are known, set or not.
-    fn add_links(&self, name: &str, keys: &[&str], links: &mut Vec<ConfigLink>) -> bool {
-        let mut knows_all = true;
-        for key in keys {
-            let mut setting = static_setting(key, (self.reported)(key), self.file);
-            let mut certainty =
-                if knows_all { ValueCertainty::Known } else { ValueCertainty::Assumed };
-            // An excerpt of a file says nothing about the keys that it lacks.
-            if setting.is_none() && !self.file.is_some_and(ServerProperties::is_complete) {
-                knows_all = false;
-                setting = static_setting(key, None, self.guessed_file);
-                certainty = ValueCertainty::Guessed;
-            }
-            let Some(setting) = setting else { continue };
-
-            let mut link = ConfigLink::new(setting, name, certainty);
-            if link.setting.source == ConfigSource::File
-                && definition(key).is_some_and(|known| !known.exists_in_any(self.releases))
-            {
-                link.why_ignored =
-                    Some(format!("Kafka {} has no such config", self.releases.newest));
-            }
-            links.push(link);
-        }
-        knows_all
-    }
+/// What is known of a node's static values for a key and its synonyms, set or not.
+struct StaticKnowledge {
+    are_all_known: bool,
+    /// The key of `--assume` that has filled in any of them.
+    assumed_key: Option<&'static str>,
 }
 
 /// Kafka's default, for a node that is known not to set the key.
@@ -227,7 +207,41 @@ impl<'a> EffectiveConfigs<'a> {
     }
 
     fn with_files(image: &'a Image, files: NodeFiles<'a>) -> Self {
-        Self { image, files, edits: None, history: None, doubts_corrected_files: false }
+        Self {
+            image,
+            files,
+            edits: None,
+            history: None,
+            doubts_corrected_files: false,
+            assumed: None,
+            is_compared_with_acls: false,
+        }
+    }
+
+    /// Fills in what `--assume` says, for the answer to a question. Never use this to prove a start,
+    /// or to decide on the guard of a step.
+    #[must_use]
+    pub(crate) fn with_assumptions(self) -> Self {
+        let assumed: &AssumedConfigs = &self.image.log().options().internal.assumed_configs;
+        Self { assumed: (!assumed.is_empty()).then_some(assumed), ..self }
+    }
+
+    /// For a state that is compared with another. If either has ACLs, both are taken to have
+    /// StandardAuthorizer.
+    #[must_use]
+    pub(crate) fn compared_with_acls(self, is_compared_with_acls: bool) -> Self {
+        Self { is_compared_with_acls, ..self }
+    }
+
+    pub(super) fn has_acls(&self) -> bool {
+        self.is_compared_with_acls || !self.image.acls().is_empty()
+    }
+
+    pub(super) fn has_files(&self) -> bool {
+        match self.files {
+            NodeFiles::OfOneNode(file) => file.is_some(),
+            NodeFiles::OfCluster(files) => !files.is_empty(),
+        }
     }
 
     /// Resolves the configs as they would be after these edits.
@@ -285,10 +299,16 @@ impl<'a> EffectiveConfigs<'a> {
     }
 
     /// Whether a node's static value of a key is known, because it reported that key or its file
-    /// was supplied. An excerpt of a file says nothing about the keys that it lacks.
+    /// was supplied, or by an assumption. An excerpt of a file says nothing about the keys that it
+    /// lacks.
     pub(crate) fn knows_static_config(&self, node: i32, key: &str) -> bool {
-        self.file(node).is_some_and(|file| file.get(key).is_some() || file.is_complete())
+        if self.file(node).is_some_and(|file| file.get(key).is_some() || file.is_complete())
             || reported_setting(self.image, node, key).is_some()
+        {
+            return true;
+        }
+        let filling = self.find_filling(&[key]);
+        filling.inspect(|filling| self.note_use_of_key(node, filling.key)).is_some()
     }
 
     /// The places that give a node its value of a broker config. `key` may be any synonym.
@@ -411,6 +431,9 @@ impl<'a> EffectiveConfigs<'a> {
         {
             chain.doubt_file(ValueCertainty::UnlessAddedLater);
         }
+        if let Some(winner) = chain.winner() {
+            self.note_use(node.id, winner);
+        }
         chain
     }
 
@@ -435,7 +458,7 @@ impl<'a> EffectiveConfigs<'a> {
                 links.push(link);
             }
         }
-        let knows_statics = node.add_links(name, keys, &mut links);
+        let statics = self.add_static_links(node, name, keys, &mut links);
 
         let fallbacks = match fallback_of_listener_key(key) {
             Some(bare_key) => self.configured(node, bare_key).links,
@@ -444,12 +467,63 @@ impl<'a> EffectiveConfigs<'a> {
             })),
         };
         for mut link in fallbacks {
-            if !knows_statics {
+            if !statics.are_all_known {
                 link.certainty = ValueCertainty::Guessed;
+            } else if link.setting.source == ConfigSource::Default {
+                self.confirm_default(&mut link);
             }
+            link.assumed_key = link.assumed_key.or(statics.assumed_key);
             links.push(link);
         }
         ConfigChain { links }
+    }
+
+    /// Adds the static links of `keys`, which are synonyms.
+    fn add_static_links(
+        &self,
+        node: &NodeStatics<'_>,
+        name: &str,
+        keys: &[&str],
+        links: &mut Vec<ConfigLink>,
+    ) -> StaticKnowledge {
+        // An excerpt of a file says nothing about the keys that it lacks.
+        let is_complete = node.file.is_some_and(ServerProperties::is_complete);
+        let shown = |key: &str| static_setting(key, (node.reported)(key), node.file);
+        let mut filling = None;
+        if self.assumed.is_some() && !is_complete {
+            let unshown = Vec::from_iter(keys.iter().copied().filter(|key| shown(key).is_none()));
+            filling = self.find_filling(&unshown);
+        }
+
+        let mut knowledge = StaticKnowledge { are_all_known: true, assumed_key: None };
+        for key in keys {
+            let mut setting = shown(key);
+            let mut certainty = ValueCertainty::Known;
+            if setting.is_some() || is_complete {
+                if !knowledge.are_all_known {
+                    certainty = ValueCertainty::Assumed;
+                }
+            } else if let Some(filling) = &filling {
+                knowledge.assumed_key = Some(filling.key);
+                setting = filling.setting(key);
+            } else {
+                knowledge.are_all_known = false;
+                setting = static_setting(key, None, node.guessed_file);
+                certainty = ValueCertainty::Guessed;
+            }
+            let Some(setting) = setting else { continue };
+
+            let mut link = ConfigLink::new(setting, name, certainty);
+            link.assumed_key = knowledge.assumed_key;
+            if link.setting.source == ConfigSource::File
+                && definition(key).is_some_and(|known| !known.exists_in_any(node.releases))
+            {
+                link.why_ignored =
+                    Some(format!("Kafka {} has no such config", node.releases.newest));
+            }
+            links.push(link);
+        }
+        knowledge
     }
 
     pub(crate) fn dynamic_setting(

@@ -1,0 +1,150 @@
+//! A value that may be only a guess, and that cannot be read without recording so.
+
+use super::UnseenConfigs;
+use std::sync::Arc;
+
+/// The value of a config, or of anything that follows from it: known, one of some candidates, or
+/// unknown.
+///
+/// Ask the question with [`Self::map`] first, and open the result. That is known if all candidates
+/// give the same answer, so only a guess that matters is recorded.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[must_use]
+pub(crate) struct Config<T> {
+    /// The value, or else the likeliest one.
+    first: T,
+    guess: Option<Box<Guess<T>>>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+struct Guess<T> {
+    /// The other candidates. `None` if the value could be any.
+    others: Option<Vec<T>>,
+    unseen: Arc<UnseenConfigs>,
+}
+
+impl<T> From<T> for Config<T> {
+    fn from(known: T) -> Self {
+        Self { first: known, guess: None }
+    }
+}
+
+impl<T: PartialEq> Config<T> {
+    pub(super) fn unknown(likeliest: T, unseen: Arc<UnseenConfigs>) -> Self {
+        Self { first: likeliest, guess: Some(Box::new(Guess { others: None, unseen })) }
+    }
+
+    /// It is known if all candidates are equal.
+    pub(super) fn one_of(
+        first: T,
+        candidates: impl IntoIterator<Item = T>,
+        unseen: &Arc<UnseenConfigs>,
+    ) -> Self {
+        let mut others = Vec::new();
+        for candidate in candidates {
+            if candidate != first && !others.contains(&candidate) {
+                others.push(candidate);
+            }
+        }
+        if others.is_empty() {
+            return first.into();
+        }
+        let guess = Guess { others: Some(others), unseen: Arc::clone(unseen) };
+        Self { first, guess: Some(Box::new(guess)) }
+    }
+
+    /// `None` for a guess.
+    #[inline]
+    pub(crate) fn known(&self) -> Option<&T> {
+        self.guess.is_none().then_some(&self.first)
+    }
+
+    /// Why it is a guess.
+    pub(crate) fn unseen(&self) -> Option<&UnseenConfigs> {
+        self.guess.as_ref().map(|guess| &*guess.unseen)
+    }
+
+    /// Whether the inputs do not rule this value out.
+    pub(crate) fn may_be(&self, value: &T) -> bool {
+        let Some(guess) = &self.guess else { return self.first == *value };
+        self.first == *value || guess.others.as_ref().is_none_or(|all| all.contains(value))
+    }
+
+    /// The value, or else the likeliest one, which is then recorded as a guess.
+    #[inline]
+    pub(crate) fn open(self, unseen: &mut UnseenConfigs) -> T {
+        if let Some(guess) = &self.guess {
+            unseen.merge(&guess.unseen);
+        }
+        self.first
+    }
+
+    /// Like [`Self::open`], with the other candidates after the likeliest. An unknown value has no
+    /// others, so call [`Self::among`] first.
+    pub(crate) fn open_all(&self, unseen: &mut UnseenConfigs) -> Vec<&T> {
+        let mut all = vec![&self.first];
+        if let Some(guess) = &self.guess {
+            unseen.merge(&guess.unseen);
+            all.extend(guess.others.iter().flatten());
+        }
+        all
+    }
+
+    /// What follows from the value. It stays unknown if the value could be any.
+    #[inline]
+    pub(crate) fn map<R: PartialEq>(&self, derive: impl Fn(&T) -> R) -> Config<R> {
+        let first = derive(&self.first);
+        match self.guess.as_deref() {
+            None => first.into(),
+            Some(Guess { others: None, unseen }) => Config::unknown(first, Arc::clone(unseen)),
+            Some(Guess { others: Some(others), unseen }) => {
+                Config::one_of(first, others.iter().map(derive), unseen)
+            }
+        }
+    }
+
+    /// Like [`Self::map`], but an unknown value is taken to be the likeliest or one of `values`.
+    /// They must be enough to give every result that `derive` can have.
+    #[inline]
+    pub(crate) fn map_among<R: PartialEq>(
+        &self,
+        values: impl IntoIterator<Item = T>,
+        derive: impl Fn(&T) -> R,
+    ) -> Config<R> {
+        let Some(Guess { others: None, unseen }) = self.guess.as_deref() else {
+            return self.map(derive);
+        };
+        Config::one_of(derive(&self.first), values.into_iter().map(|it| derive(&it)), unseen)
+    }
+
+    /// Takes an unknown value to be the likeliest or one of `values`.
+    pub(crate) fn among(&self, values: impl IntoIterator<Item = T>) -> Self
+    where
+        T: Clone,
+    {
+        self.map_among(values, T::clone)
+    }
+}
+
+impl Config<bool> {
+    /// Whether any of these is true, as on any of several nodes. One that is known to be settles it.
+    pub(crate) fn any(all: impl IntoIterator<Item = Self>) -> Self {
+        let mut is_likely = false;
+        let mut unseen = UnseenConfigs::default();
+        for one in all {
+            if one.known() == Some(&true) {
+                return one;
+            }
+            is_likely |= one.open(&mut unseen);
+        }
+        if unseen.is_empty() {
+            return false.into();
+        }
+        Self::one_of(is_likely, [!is_likely], &Arc::new(unseen))
+    }
+
+    /// Whether all of these are true.
+    pub(crate) fn all(all: impl IntoIterator<Item = Self>) -> Self {
+        Self::any(all.into_iter().map(|one| one.map(|it| !it))).map(|it| !it)
+    }
+}

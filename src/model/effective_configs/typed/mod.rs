@@ -1,0 +1,214 @@
+//! The one way to ask for a config: [`EffectiveConfigs::get`] turns the winner of a chain into a
+//! typed value, and says how well it is known.
+
+mod assumptions;
+mod config;
+pub(crate) mod keys;
+mod unseen;
+
+pub(crate) use config::Config;
+pub(crate) use unseen::{UnseenConfigs, WhyUnseen};
+
+use super::chain::ValueCertainty;
+use super::resolution::{broker_synonyms, setting_name};
+use super::{ConfigChain, ConfigLink, ConfigSource, DEFAULT_DURATION_MS};
+use super::{EffectiveConfigs, NO_NODE, Setting};
+use crate::image::Topic;
+use crate::kafka::configs::{self, Scope, has_provider_variable};
+use crate::kafka::secrets::is_secret_static_config;
+use crate::log::ServerProperties;
+use itertools::Itertools as _;
+use keys::{AUTHORIZER, ConfigType, Key, STANDARD_AUTHORIZER};
+use std::sync::Arc;
+
+impl<'a> EffectiveConfigs<'a> {
+    /// The value that a node runs with. If no source shows it, the likeliest is the one that
+    /// `--assume defaults` gives. Use [`NO_NODE`] for a node whose ID is unknown.
+    pub(crate) fn get<T: ConfigType>(&self, key: Key<T>, node: i32) -> Config<T> {
+        self.get_from(key, node, |chain| chain)
+    }
+
+    /// The same once `adjust` has changed the chain, as [`ConfigChain::without_dynamic`] does.
+    pub(crate) fn get_from<T: ConfigType>(
+        &self,
+        key: Key<T>,
+        node: i32,
+        adjust: impl Fn(ConfigChain) -> ConfigChain,
+    ) -> Config<T> {
+        let chain = adjust(match key.scope {
+            Scope::Topic => self.inherited_chain(node, key.name),
+            _ => self.chain(node, key.name),
+        });
+        self.read_link(key, node, chain.without_guessed_files().winner())
+    }
+
+    /// The value of a topic config on one broker.
+    pub(crate) fn get_for_topic<T: ConfigType>(
+        &self,
+        key: Key<T>,
+        topic: &Topic,
+        broker: i32,
+    ) -> Config<T> {
+        self.get_override(key, topic).unwrap_or_else(|| self.get(key, broker))
+    }
+
+    /// What a topic itself sets.
+    pub(crate) fn get_override<T: ConfigType>(
+        &self,
+        key: Key<T>,
+        topic: &Topic,
+    ) -> Option<Config<T>> {
+        let setting = self.dynamic_setting(ConfigSource::Topic, topic.name(), key.name)?;
+        let link = ConfigLink::new(setting, key.name, ValueCertainty::Known);
+        Some(self.read_link(key, NO_NODE, Some(&link)))
+    }
+
+    /// A node's complete file, for a question that reads all of its keys.
+    pub(crate) fn open_file(
+        &self,
+        node: i32,
+        unseen: &mut UnseenConfigs,
+    ) -> Option<&'a ServerProperties> {
+        let file = self.file(node).filter(|file| file.is_complete());
+        if file.is_none() {
+            unseen.merge(&UnseenConfigs::of_file(node, self.why_no_source(node)));
+        }
+        file
+    }
+
+    fn read_link<T: ConfigType>(
+        &self,
+        key: Key<T>,
+        node: i32,
+        link: Option<&ConfigLink>,
+    ) -> Config<T> {
+        let name = broker_key(key);
+        let text = link.and_then(|link| link.setting.value.as_deref());
+        let value = text.map_or_else(T::from_null, |text| key.parse(text));
+
+        let why = match (self.find_doubt(name, node, link), value) {
+            (None, Some(value)) => return value.into(),
+            (None, None) => WhyUnseen::Invalid,
+            (Some(why), _) => why,
+        };
+
+        // The text of a hidden value is not the value.
+        let shows_value = why.is_fillable() || why == WhyUnseen::MayBeDropped;
+        let is_default = link.is_none_or(|link| link.setting.source == ConfigSource::Default);
+        let text = match text {
+            _ if key.name == AUTHORIZER.name && self.has_acls() && (is_default || !shows_value) => {
+                Some(STANDARD_AUTHORIZER)
+            }
+            text if shows_value => text,
+            _ => configs::exact_definition(key.scope, key.name).and_then(|it| it.default_value()),
+        };
+        let likeliest = text.and_then(|text| key.parse(text)).unwrap_or_default();
+
+        let suggestion = configs::has_common_default(name).then(|| text.unwrap_or_default());
+        let is_droppable = why == WhyUnseen::MayBeDropped;
+        let unseen = Arc::new(UnseenConfigs::of_key(name, node, why, suggestion));
+        if is_droppable {
+            return Config::one_of(likeliest, key.parse(&DEFAULT_DURATION_MS.to_string()), &unseen);
+        }
+        match T::all_values() {
+            all if all.is_empty() => Config::unknown(likeliest, unseen),
+            all => Config::one_of(likeliest, all, &unseen),
+        }
+    }
+
+    /// Why a node may not run with the winner of its chain. `key` is the broker config.
+    fn find_doubt(&self, key: &str, node: i32, link: Option<&ConfigLink>) -> Option<WhyUnseen> {
+        let Some(link) = link else {
+            return (!self.knows_static_config(node, key)).then(|| self.why_no_source(node));
+        };
+        self.note_use(node, link);
+
+        if let Some(why) = self.why_hidden(node, &link.setting) {
+            return Some(why);
+        }
+        if link.is_known() {
+            None
+        } else if link.may_be_dropped() {
+            Some(WhyUnseen::MayBeDropped)
+        } else if link.setting.source == ConfigSource::Default
+            && (!link.is_guessed() || self.file(node).is_some_and(ServerProperties::is_complete))
+        {
+            Some(WhyUnseen::UnknownRelease)
+        } else {
+            Some(self.why_no_source(node))
+        }
+    }
+
+    fn why_hidden(&self, node: i32, setting: &Setting) -> Option<WhyUnseen> {
+        let text = setting.value.as_deref()?;
+        if has_provider_variable(text) {
+            return Some(WhyUnseen::FromProvider);
+        }
+
+        let is_static = matches!(setting.source, ConfigSource::BrokerStatic | ConfigSource::File);
+        let is_hidden = setting.is_hidden()
+            || setting.has_stray_entry
+            || (is_static && is_secret_static_config(&setting.key, text))
+            || setting.record.is_some_and(|record| !self.image.records().has_valid_crc(record));
+        if !is_hidden {
+            return None;
+        }
+        let file = if setting.source == ConfigSource::File { self.file(node) } else { None };
+        Some(WhyUnseen::Masked(file.map(|file| Arc::clone(&file.path))))
+    }
+
+    fn why_no_source(&self, node: i32) -> WhyUnseen {
+        match self.file(node) {
+            Some(file) => WhyUnseen::Excerpt(Arc::clone(&file.path)),
+            None if self.has_files() => WhyUnseen::OnlyOtherNodes,
+            None => WhyUnseen::NoSource,
+        }
+    }
+
+    /// [`Self::get`] for every broker, for a loop over topics or partitions.
+    pub(crate) fn get_per_broker<T: ConfigType>(&self, key: Key<T>) -> PerBroker<Config<T>> {
+        PerBroker::new(self.configured_brokers(), |broker| self.get(key, broker))
+    }
+
+    /// The registered brokers, and those whose configs have outlived their registration.
+    pub(crate) fn configured_brokers(&self) -> impl Iterator<Item = i32> {
+        let with_configs = self.image.configs().for_brokers();
+        let with_configs = with_configs.filter_map(|(resource, _)| resource.name.parse().ok());
+        self.image.cluster().brokers().keys().copied().chain(with_configs)
+    }
+}
+
+/// The key that a user would set on the nodes.
+fn broker_key<T>(key: Key<T>) -> &'static str {
+    match key.scope {
+        Scope::Topic => broker_synonyms(key.name).first().copied().unwrap_or(key.name),
+        _ => setting_name(key.name),
+    }
+}
+
+/// Something that is resolved once for each broker, since there may be a million topics.
+#[derive(Clone, Debug)]
+pub(crate) struct PerBroker<V> {
+    by_broker: foldhash::HashMap<i32, V>,
+    of_others: V,
+}
+
+impl<V> PerBroker<V> {
+    pub(crate) fn new(
+        brokers: impl IntoIterator<Item = i32>,
+        mut resolve: impl FnMut(i32) -> V,
+    ) -> Self {
+        let by_broker = brokers.into_iter().unique().map(|id| (id, resolve(id))).collect();
+        Self { by_broker, of_others: resolve(NO_NODE) }
+    }
+
+    #[inline]
+    pub(crate) fn of(&self, broker: i32) -> &V {
+        self.by_broker.get(&broker).unwrap_or(&self.of_others)
+    }
+
+    /// Those of the brokers that it was made for, in any order.
+    pub(crate) fn values(&self) -> impl Iterator<Item = &V> {
+        self.by_broker.values()
+    }
+}

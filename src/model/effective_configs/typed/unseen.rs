@@ -1,0 +1,219 @@
+//! The guesses that an answer rests on, and the one message that says what settles them.
+
+use crate::base::caveat::{Caveat, CaveatCode};
+use crate::base::text::{join_and, join_with_noun, shell_quote};
+use crate::model::effective_configs::NO_NODE;
+use itertools::Itertools as _;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
+use std::sync::Arc;
+
+/// Stands for every key, in a question that reads all of a node's static configs.
+const ALL_KEYS: &str = "server.properties";
+
+/// Why the value of a config is not known for a node.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) enum WhyUnseen {
+    /// Nothing was passed for any node.
+    NoSource,
+    /// Only the configs of other nodes were passed.
+    OnlyOtherNodes,
+    /// This file does not set it, and is not complete.
+    Excerpt(Arc<Path>),
+    /// It is not set, and the default depends on a release that is not known exactly.
+    UnknownRelease,
+    /// The files are of a later time than the state.
+    PastState,
+    /// It is set, but masked. With the file, unless it is in the metadata.
+    Masked(Option<Arc<Path>>),
+    FromProvider,
+    Invalid,
+    /// The node runs with another value than its file has.
+    PendingEdit,
+    /// The broker may use seven days instead (KAFKA-17584).
+    MayBeDropped,
+}
+
+impl WhyUnseen {
+    /// Whether no source shows the value, so that `--assume` can fill it.
+    pub(crate) fn is_fillable(&self) -> bool {
+        self.lacks_source() || matches!(self, Self::UnknownRelease | Self::PastState)
+    }
+
+    fn lacks_source(&self) -> bool {
+        matches!(self, Self::NoSource | Self::OnlyOtherNodes | Self::Excerpt(_))
+    }
+
+    /// A sentence on why the inputs did not settle it.
+    fn describe(&self) -> Option<String> {
+        let sentence = match self {
+            Self::NoSource => return None,
+            Self::Excerpt(path) => {
+                let path = path.display();
+                return Some(format!("The file {path} is incomplete, and may lack settings"));
+            }
+            Self::Masked(Some(path)) => {
+                return Some(format!("The value is hidden in {}", path.display()));
+            }
+            Self::OnlyOtherNodes => "The configs that were passed are those of other nodes",
+            Self::UnknownRelease => "The default depends on the exact Kafka release",
+            Self::PastState => "The configs that were passed apply only to the latest state",
+            Self::Masked(None) => "The value is masked or damaged in the metadata",
+            Self::FromProvider => "The value comes from a config provider",
+            Self::Invalid => "The value that is set is invalid",
+            Self::PendingEdit => "The running value differs from that in server.properties",
+            Self::MayBeDropped => {
+                "Up to Kafka 3.8.0, it can be 7 days whatever the file says (KAFKA-17584). To be \
+                 sure, set it in milliseconds in the files, and restart the brokers"
+            }
+        };
+        Some(sentence.to_owned())
+    }
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+struct UnseenKey {
+    nodes: BTreeMap<i32, WhyUnseen>,
+    /// The likeliest value, if `--assume` takes it.
+    suggestion: Option<Arc<str>>,
+}
+
+/// The configs that were read without being known, by key and node.
+///
+/// Keep one for each finding, or for whatever else can change the status, and merge those that do.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct UnseenConfigs {
+    keys: BTreeMap<&'static str, UnseenKey>,
+}
+
+impl UnseenConfigs {
+    pub(super) fn of_key(
+        key: &'static str,
+        node: i32,
+        why: WhyUnseen,
+        suggestion: Option<&str>,
+    ) -> Self {
+        let nodes = BTreeMap::from([(node, why)]);
+        let unseen = UnseenKey { nodes, suggestion: suggestion.map(Arc::from) };
+        Self { keys: BTreeMap::from([(key, unseen)]) }
+    }
+
+    pub(super) fn of_file(node: i32, why: WhyUnseen) -> Self {
+        Self::of_key(ALL_KEYS, node, why, None)
+    }
+
+    pub(crate) fn merge(&mut self, other: &Self) {
+        for (key, unseen) in &other.keys {
+            let known = self.keys.entry(key).or_default();
+            if known.suggestion.is_none() {
+                known.suggestion.clone_from(&unseen.suggestion);
+            }
+            for (node, why) in &unseen.nodes {
+                known.nodes.entry(*node).or_insert_with(|| why.clone());
+            }
+        }
+    }
+
+    /// For a state in the past, to which the files that were passed do not apply.
+    #[must_use]
+    pub(crate) fn in_past(mut self) -> Self {
+        let reasons = self.keys.values_mut().flat_map(|unseen| unseen.nodes.values_mut());
+        for why in reasons.filter(|why| why.lacks_source()) {
+            *why = WhyUnseen::PastState;
+        }
+        self
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.keys.is_empty()
+    }
+
+    /// The broker configs, each by its first synonym. `server.properties` stands for all of them.
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &'static str> {
+        self.keys.keys().copied()
+    }
+
+    pub(crate) fn retain_keys(&mut self, keep: impl Fn(&str) -> bool) {
+        self.keys.retain(|key, _| keep(key));
+    }
+
+    /// Those whose IDs are known.
+    pub(crate) fn nodes(&self) -> BTreeSet<i32> {
+        let ids = self.keys.values().flat_map(|unseen| unseen.nodes.keys().copied());
+        ids.filter(|id| *id != NO_NODE).collect()
+    }
+
+    pub(crate) fn reasons(&self) -> impl Iterator<Item = &WhyUnseen> {
+        self.keys.values().flat_map(|unseen| unseen.nodes.values())
+    }
+
+    /// `min.insync.replicas is unknown for nodes 1 and 2`.
+    pub(crate) fn describe(&self) -> String {
+        let subject = match Vec::from_iter(self.keys())[..] {
+            _ if self.keys.contains_key(ALL_KEYS) => "the static configs are".to_owned(),
+            [key] => format!("{key} is"),
+            _ => format!("{} are", join_and(self.keys())),
+        };
+        let nodes = Vec::from_iter(self.nodes());
+        if nodes.is_empty() {
+            return format!("{subject} unknown");
+        }
+        format!("{subject} unknown for {}", join_with_noun("node", &nodes))
+    }
+
+    /// Sentences on why the inputs did not settle it, and what does. The last has no period.
+    pub(crate) fn help(&self) -> String {
+        // One example of each reason is enough.
+        let reasons = self.reasons().sorted().unique_by(|why| std::mem::discriminant(*why));
+        let mut sentences = Vec::from_iter(reasons.filter_map(WhyUnseen::describe));
+
+        let describe = "the output of `kafka-configs.sh --describe --all`";
+        let has = |is_it: fn(&WhyUnseen) -> bool| self.reasons().any(is_it);
+        let sources = if has(WhyUnseen::lacks_source) {
+            Some(format!("each node's server.properties, or {describe},"))
+        } else if has(|why| matches!(why, WhyUnseen::Masked(Some(_)))) {
+            Some("the original server.properties".to_owned())
+        } else {
+            None
+        };
+        match (self.suggest_assumptions(), sources) {
+            (Some(assume), Some(sources)) => {
+                sentences.push(assume);
+                sentences.push(format!("Or pass {sources} with --server-properties"));
+            }
+            (Some(assume), None) => sentences.push(assume),
+            (None, Some(sources)) => {
+                sentences.push(format!("Pass {sources} with --server-properties"));
+            }
+            (None, None) => {}
+        }
+        sentences.join(". ")
+    }
+
+    /// `None` unless assumptions would settle everything.
+    fn suggest_assumptions(&self) -> Option<String> {
+        if !self.reasons().all(WhyUnseen::is_fillable) {
+            return None;
+        }
+        let mut options = Vec::new();
+        for (key, unseen) in &self.keys {
+            let assumption = format!("{key}={}", unseen.suggestion.as_ref()?);
+            options.push(format!("--assume {}", shell_quote(&assumption)));
+        }
+        Some(format!("Add `{}` if that is true", options.join(" ")))
+    }
+
+    /// [`Self::describe`] and [`Self::help`], as an unknown that could change the answer.
+    pub(crate) fn to_doubt(&self) -> Option<Caveat> {
+        Some(Caveat::doubt(CaveatCode::UnknownConfigs, self.summary()?))
+    }
+
+    /// The same for one that leaves the exit status as it is.
+    pub(crate) fn to_remark(&self) -> Option<Caveat> {
+        Some(Caveat::remark(CaveatCode::UnknownConfigs, self.summary()?))
+    }
+
+    fn summary(&self) -> Option<String> {
+        (!self.is_empty()).then(|| format!("{}. {}", self.describe(), self.help()))
+    }
+}
