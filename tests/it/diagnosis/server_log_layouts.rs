@@ -150,12 +150,10 @@ const COLLECTORS: [Collector; 22] = [
 fn split_entries(log: &str) -> Vec<&str> {
     let mut starts = vec![0];
     starts.extend(log.match_indices("\n[20").map(|(at, _)| at + 1));
-    // A trace that follows another was written by no logger, so no layout changes it.
-    for (at, _) in log.match_indices("\njava.") {
-        if log[..at].lines().next_back().is_some_and(|line| line.starts_with('\t')) {
-            starts.push(at + 1);
-        }
-    }
+    // What follows the end of a trace was written by no logger, so no layout changes it.
+    static AFTER_TRACE: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"\n\t(?:at|\.\.\.) .*\n(java\.|Error )").unwrap());
+    starts.extend(AFTER_TRACE.captures_iter(log).map(|found| found.get(1).unwrap().start()));
     starts.sort_unstable();
     starts.push(log.len());
     starts.windows(2).map(|range| log[range[0]..range[1]].trim_end()).collect()
