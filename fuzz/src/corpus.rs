@@ -159,6 +159,7 @@ impl Seeds {
             "plan_file" => super::recovery::plans(),
             "glob" => texts(GLOBS),
             "filter" => filters(),
+            "described" => texts(DESCRIBED_CONFIGS),
             "expect" => texts(EXPECTED_CHANGES),
             "browser" => texts(SCRIPTS),
             _ => Vec::new(),
@@ -427,6 +428,22 @@ const GLOBS: &[&str] = &[
     "../../local/./files/*.log\n--\n\"",
     "/problems/*\n--\n.",
     "/image/clientQuotas/user(*),clientId(*)\n--\n..",
+];
+
+/// Outputs of `kafka-configs.sh`, and what a bundle keeps of one.
+const DESCRIBED_CONFIGS: &[&str] = &[
+    "All configs for broker 1 are:\n  \
+     log.retention.hours=168 sensitive=false synonyms={STATIC_BROKER_CONFIG:log.retention.hours=12, \
+     DEFAULT_CONFIG:log.retention.hours=168}\n  \
+     log.retention.ms=null sensitive=false synonyms={}\n  \
+     node.id=1 sensitive=false synonyms={STATIC_BROKER_CONFIG:node.id=1}\n  \
+     ssl.key.password=null sensitive=true synonyms={STATIC_BROKER_CONFIG:ssl.key.password=null}\n  \
+     ssl.provider=a\nb sensitive=false synonyms={STATIC_BROKER_CONFIG:ssl.provider=a\nb}\n\
+     All configs for broker 2 are:\n\
+     Default configs for brokers in the cluster are:\n  \
+     num.io.threads=9 sensitive=false synonyms={DYNAMIC_DEFAULT_BROKER_CONFIG:num.io.threads=9}\n",
+    "Dynamic configs for broker 1 are:\n",
+    r#"{"nodes":[{"nodeId":1,"isComplete":true,"configs":{"ssl.key.password":"a","b.c":"1"}}]}"#,
 ];
 
 const EXPECTED_CHANGES: &[&str] = &[

@@ -50,6 +50,7 @@ pub const ALL: &[Target] = &[
     ("plan_file", plan_file),
     ("glob", glob),
     ("filter", filter),
+    ("described", described),
     ("expect", expect),
     #[cfg(feature = "cli")]
     ("browser", browser),
@@ -666,6 +667,22 @@ pub fn properties(data: &[u8]) {
         return;
     };
     let _ = black_box(log::parse_voter_ids(text));
+}
+
+/// The output of `kafka-configs.sh`, and what a bundle keeps of it. It never passes for a
+/// server.properties too, and no value of a password is kept.
+pub fn described(data: &[u8]) {
+    use kraftlens::internal::evidence::parse_described_configs;
+
+    for name in ["describe.txt", "kraftlens-described-configs.json"] {
+        let Ok(sections) = parse_described_configs(Path::new(name), data) else { continue };
+        for (key, value) in sections.iter().flat_map(log::ServerProperties::entries) {
+            assert!(key != "ssl.key.password" || ["", "[redacted]"].contains(&value), "{value}");
+        }
+        if name == "describe.txt" && data.is_ascii() && !data.contains(&0) {
+            assert!(log::ServerProperties::parse(Path::new(name), data).is_err());
+        }
+    }
 }
 
 /// A server log: each run and failure has a line that exists, quotes are short, and the latest

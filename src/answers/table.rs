@@ -463,7 +463,8 @@ fn refused_thread_count(state: &State, files: &[ServerProperties]) -> Option<Cav
     let mut keys =
         state.image().configs().iter().flat_map(|(_, configs)| configs.iter()).map(|(key, _)| key);
     keys.find(|key| key.contains("threads") || key.ends_with("fetchers"))?;
-    let options = AuditOptions { node_configs: files.to_vec(), ..AuditOptions::default() };
+    let mut options = AuditOptions::default();
+    options.set_static_configs(files.to_vec());
     let problems = audit(&Arc::new(Log::clone(state.image().log())), &options).rule_problems;
     let refused =
         problems.into_iter().find(|problem| problem.code == Code::REFUSED_THREAD_COUNT)?;

@@ -62,6 +62,8 @@ pub(crate) struct Context {
     pub(crate) max_age_ms: Option<i64>,
     /// The files of `--server-properties`, one for each node.
     pub(crate) server_properties: Vec<ServerProperties>,
+    /// The sections of the outputs of `kafka-configs.sh` that were given, one for each node.
+    pub(crate) described_configs: Vec<ServerProperties>,
     /// The schemas loaded from `--schema`.
     pub(super) schemas: Option<Arc<Schemas>>,
     /// Which loose files are read together.
@@ -100,6 +102,7 @@ impl Context {
             at: None,
             max_age_ms: None,
             server_properties: Vec::new(),
+            described_configs: Vec::new(),
             schemas: None,
             file_groups: Arc::default(),
             several_inputs: Vec::new(),

@@ -147,7 +147,7 @@ impl Context {
             return read();
         }
 
-        let ignores_files = input.ignores_given_properties && !self.server_properties.is_empty();
+        let ignores_files = input.ignores_given_properties && !self.given_configs().is_empty();
         // The options cannot be compared, since they have room for states. Their text has them all.
         let key = format!("{:?}", (paths, options, input.at, input.needs, ignores_files));
         let mut is_new = false;

@@ -5,7 +5,8 @@ use super::comparison::DifferenceOutcome;
 use super::{Action, AssessedDifference, Difference};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::{
-    REDACTED, is_redacted_by_hand, is_secret_config, is_secret_in_file, is_setting, mask_in_file,
+    REDACTED, is_hidden_value, is_redacted_by_hand, is_secret_config, is_secret_in_file,
+    is_setting, mask_in_file,
 };
 use crate::log::ServerProperties;
 use crate::model::{FieldChange, Id, Value};
@@ -39,6 +40,10 @@ pub(crate) fn server_properties_differences(
             continue;
         }
 
+        if is_unknown_in_section(key, before, after) || is_unknown_in_section(key, after, before) {
+            continue;
+        }
+
         let to_value = |file: &ServerProperties| {
             let text = file.get(key)?.trim_ascii().to_owned();
             Some(if is_secret_in_file(file, key) { Value::Secret(text) } else { Value::Text(text) })
@@ -61,6 +66,19 @@ pub(crate) fn server_properties_differences(
         });
     }
     differences
+}
+
+/// Whether `section` is from `kafka-configs.sh`, and leaves open whether `other` differs in a key.
+fn is_unknown_in_section(key: &str, section: &ServerProperties, other: &ServerProperties) -> bool {
+    if !section.is_described() {
+        return false;
+    }
+    match (section.get(key), other.get(key)) {
+        // A section leaves out `broker.id`, which Kafka sets by itself.
+        (None, _) => !section.is_complete() || key == "broker.id",
+        (Some(_), None) => !other.is_complete(),
+        (Some(value), Some(other)) => is_hidden_value(value) || is_hidden_value(other),
+    }
 }
 
 /// Whether one file has an unknown value outside ASCII, which may be that of the other.

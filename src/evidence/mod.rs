@@ -24,6 +24,10 @@ pub use cluster_membership::{ClusterRelation, IdCollision};
 pub(crate) use collect::config_gaps::find_missing_keys;
 pub(crate) use collect::configs::{has_node_configs, has_registered_address, is_addressed_like};
 pub(crate) use collect::denied::find_denied_partitions;
+pub use collect::described::parse_described_configs;
+pub(crate) use collect::described::{
+    add_section, combine_configs, format_described_configs, load_described_configs, select_sections,
+};
 pub(crate) use collect::disks::is_packed_twice;
 pub(crate) use collect::is_archive_in_log_dir;
 pub(crate) use collect::places::{Fit, Place, path_names};

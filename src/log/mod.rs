@@ -40,7 +40,9 @@ pub(crate) use batch::torn_tail::Tail;
 pub(crate) use checks::file_names::mark_if_apple_double;
 pub(crate) use checks::fit::Fit;
 pub use checks::stretch::Break;
-pub(crate) use discovery::fate::{is_named_like_archive, is_unrelated_archive, may_be_server_log};
+pub(crate) use discovery::fate::{
+    has_described_configs, is_named_like_archive, is_unrelated_archive, may_be_server_log,
+};
 pub(crate) use discovery::file_type::{FileContent, may_be_log_file};
 pub use discovery::listing::IgnoredFile;
 pub(crate) use discovery::listing::{DirListing, has_kafka_name, is_log_file};
@@ -71,9 +73,13 @@ pub use moment::Moment;
 pub(crate) use plan_container::{DAMAGED_PLAN_MESSAGE, PlanContainer};
 pub use salvage::trust_mode::TrustMode;
 pub use side_files::assumed_configs::AssumedConfigs;
+pub(crate) use side_files::config_listing::{
+    BUNDLED_DESCRIBED_CONFIGS, ConfigListing, is_lone_logged_block,
+};
 pub(crate) use side_files::masked_properties::format_masked_properties;
 pub(crate) use side_files::server_properties::{
-    BUNDLED_SERVER_PROPERTIES, BUNDLED_UNMATCHED_PROPERTIES, STATIC_VOTERS_KEY,
+    BUNDLED_OTHER_NODE_PREFIX, BUNDLED_SERVER_PROPERTIES, BUNDLED_UNMATCHED_PROPERTIES,
+    STATIC_VOTERS_KEY,
 };
 pub use side_files::server_properties::{ServerProperties, parse_voter_ids};
 pub use side_files::{LeaderEpochs, MetaProperties, PartitionMetadata, QuorumState, SideFiles};

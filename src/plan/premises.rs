@@ -4,6 +4,7 @@ use super::Assessment;
 use crate::base::problem::{Code, Severity};
 use crate::base::text::to_sentence;
 use crate::diagnosis::{Diagnosis, NotChecked, Situation, Unchecked};
+use crate::evidence::combine_configs;
 use crate::evidence::log_dirs::registered_dirs;
 use crate::evidence::{RunState, describe_lost_records};
 use crate::history::PointInTime;
@@ -53,12 +54,7 @@ impl Premises {
         let Assessment { cluster, diagnosis, .. } = assessment;
         let outcome = &diagnosis.outcome;
 
-        let mut server_properties = given.to_vec();
-        for found in cluster.server_properties(&[]) {
-            if given.iter().all(|file| file.node_id() != found.node_id()) {
-                server_properties.push(found);
-            }
-        }
+        let server_properties = combine_configs(given, &cluster.static_configs(&[]));
         let mut not_checked = diagnosis.not_checked.clone();
         if !server_properties.is_empty() {
             not_checked.retain(|entry| entry.kind != Unchecked::AllConfigs);

@@ -229,7 +229,7 @@ impl LogWitness<'_> {
         let broker = self.failure.logged_by.map(|id| id.0).or(any_broker);
         let broker = broker.ok_or(Checked::Undecidable)?;
 
-        let files = cluster.server_properties(&[]);
+        let files = cluster.static_configs(&[]);
         let configs = EffectiveConfigs::from_files(image, &files);
         let mut limits = Vec::new();
         for side in ["before", "after", "difference"] {

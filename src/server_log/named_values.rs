@@ -127,7 +127,7 @@ pub(super) fn look_up_rejecting_config(
     let image = cluster.best_node().state().image();
     image.topics().by_name(name)?;
 
-    let files = cluster.server_properties(&[]);
+    let files = cluster.static_configs(&[]);
     let broker = failure.logged_by.map(|id| id.0);
     let broker = broker.or_else(|| image.cluster().brokers().keys().next().copied())?;
     let configs = EffectiveConfigs::from_files(image, &files);
@@ -167,7 +167,7 @@ pub(super) fn look_up_topic_config(
 
     let image = cluster.best_node().state().image();
     let topic = image.topics().by_name(name)?;
-    let defaults = TopicDefaults::new(image, &cluster.server_properties(&[]));
+    let defaults = TopicDefaults::new(image, &cluster.static_configs(&[]));
     let effective = defaults.of_topic(image, topic).get(key);
     let value = match effective.to_value() {
         Value::Text(text) => text,

@@ -92,7 +92,7 @@ pub(super) fn of_selected_rules(check: &Check<'_>, assessment: &Assessment) -> V
     }
     let image = assessment.diagnosis.audited_state.image();
     let is_past = super::is_past(assessment);
-    let files = if is_past { Vec::new() } else { assessment.cluster.server_properties(&[]) };
+    let files = if is_past { Vec::new() } else { assessment.cluster.static_configs(&[]) };
     let is_selected = |code: &str| check.filter.only_codes.contains(code);
     Vec::from_iter(doubt_about_rules(is_selected, image, &files, is_past))
 }
@@ -237,7 +237,7 @@ pub(super) fn assumption_about_min_isr(
         return None;
     }
     let image = assessment.diagnosis.audited_state.image();
-    let files = assessment.cluster.server_properties(&[]);
+    let files = assessment.cluster.static_configs(&[]);
     let resolver = MinIsrResolver::from_configs(EffectiveConfigs::from_files(image, &files));
     if !image.cluster().brokers().keys().any(|id| resolver.is_assumed(*id)) {
         return None;
@@ -257,7 +257,7 @@ fn find_leaders_with_guess(assessment: &Assessment, includes_two: bool) -> BTree
         return leaders;
     }
 
-    let files = assessment.cluster.server_properties(&[]);
+    let files = assessment.cluster.static_configs(&[]);
     let resolver = MinIsrResolver::from_configs(EffectiveConfigs::from_files(image, &files));
     let most_in_sync = if includes_two { 2 } else { 1 };
     for topic in image.topics().iter() {

@@ -26,7 +26,7 @@ pub(crate) struct GlobalArgs {
     /// A node's server.properties, or a directory of them (repeatable)
     ///
     /// It supplies the static configs, which are not in the log. A file beside the log directory
-    /// is found without this option.
+    /// is found without this option. The output of `kafka-configs.sh --describe --all` works too.
     #[arg(long = "server-properties", global = true, value_name = "PATH")]
     pub(crate) properties_paths: Vec<PathBuf>,
 

@@ -43,7 +43,7 @@ impl ListOperands {
         // `list PATH partitions orders`: the kind is right, and the word after it is too much.
         let before_last = self.rest.split_last().map_or(&[][..], |(_, others)| others);
         if before_last.iter().any(|it| has_kind(&it.to_string_lossy()) && !exists(it)) {
-            if !ctx.server_properties.is_empty() && self.rest.last().is_some_and(|it| exists(it)) {
+            if !ctx.given_configs().is_empty() && self.rest.last().is_some_and(|it| exists(it)) {
                 let message = "--server-properties takes one path".to_owned();
                 let hint =
                     "pass the folder that contains the files, or repeat the option".to_owned();
@@ -66,9 +66,7 @@ impl ListOperands {
         if paths.is_empty() {
             return Ok(None);
         }
-        let Some(mut files) = config_files::read_all(&paths, ctx)? else { return Ok(None) };
-        files.extend(ctx.server_properties.iter().cloned());
-        Ok(Some(files))
+        Ok(config_files::read_all(&paths, ctx)?)
     }
 
     /// All operands but the kind.

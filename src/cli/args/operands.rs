@@ -6,8 +6,8 @@ use crate::cli::context::Context;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::history::ObjectName;
 use crate::log::{
-    FileGroups, FileKind, LogOptions, discover, has_kafka_name, is_log_file, may_be_config,
-    may_be_log_file,
+    FileGroups, FileKind, LogOptions, discover, has_described_configs, has_kafka_name, is_log_file,
+    may_be_config, may_be_log_file,
 };
 use crate::source::{ArchiveCache, Storage, is_archive};
 use clap::Command;
@@ -174,6 +174,7 @@ pub(crate) fn is_path(operand: &Path) -> bool {
         && (!is_bare_word
             || may_be_log_file(operand)
             || may_be_config(operand)
+            || has_described_configs(&Storage::Disk, operand)
             || holds_metadata(operand))
 }
 

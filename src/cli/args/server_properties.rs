@@ -4,14 +4,18 @@ use crate::base::caveat::CaveatCode;
 use crate::base::error::{Error, Result};
 use crate::base::text::join_and;
 use crate::cli::context::{Context, InputRequest};
-use crate::evidence::{collect, has_node_configs};
-use crate::image::Needs;
+use crate::evidence::{
+    add_section, collect, combine_configs, has_node_configs, load_described_configs,
+    select_sections,
+};
+use crate::image::{Image, Needs};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::definition;
-use crate::log::java_text;
+use crate::log::{ConfigListing, java_text};
 use crate::log::{
     DiscoveredPaths, LogOptions, METADATA_DIR, ReadDepth, discover, discover_until, examine,
-    file_name, has_kafka_name, is_unrelated_archive, may_be_config,
+    file_name, has_described_configs, has_kafka_name, is_lone_logged_block, is_unrelated_archive,
+    may_be_config,
 };
 use crate::log::{ServerProperties, parse_voter_ids};
 use crate::server_log::ServerLog;
@@ -32,9 +36,12 @@ pub(crate) fn parse_voters(text: &str) -> std::result::Result<Voters, String> {
     }
 }
 
-/// Reads a `server.properties`. Nearly every text file parses as one, so it must contain a Kafka
-/// config.
-fn read_server_properties(path: &Path) -> Result<ServerProperties> {
+/// Reads a `server.properties`, or the output of `kafka-configs.sh`. Nearly every text file parses
+/// as properties, so it must contain a Kafka config.
+fn read_named_configs(path: &Path) -> Result<Vec<ServerProperties>> {
+    if is_described(path) {
+        return load_described_configs(&Storage::Disk, path);
+    }
     let properties = ServerProperties::read_from_disk(path)?;
     let message = if properties.is_utf16() && !properties.names_a_node() {
         "it is in UTF-16, which Kafka cannot read; save it as UTF-8 without a byte order mark"
@@ -43,26 +50,44 @@ fn read_server_properties(path: &Path) -> Result<ServerProperties> {
     } else if is_server_log(path) {
         "it is a server log; expected a server.properties"
     } else {
-        return Ok(properties);
+        return Ok(vec![properties]);
     };
     let error = std::io::Error::new(std::io::ErrorKind::InvalidData, message);
     Err(Error::io(error, path))
 }
 
-/// Reads a file if its content shows that it is the configuration of a node.
-pub(crate) fn read_if_config(path: &Path) -> Result<Option<ServerProperties>> {
+/// Whether a file is the output of `kafka-configs.sh`, even if it has lost its headings.
+fn is_described(path: &Path) -> bool {
+    has_described_configs(&Storage::Disk, path)
+        || read_text(path)
+            .is_some_and(|text| ConfigListing::detect(&text) == Some(ConfigListing::Described))
+}
+
+/// Reads a file if its content shows that it has the static configs of nodes. Empty for any other.
+pub(crate) fn read_if_config(path: &Path) -> Result<Vec<ServerProperties>> {
+    if is_described(path) {
+        return load_described_configs(&Storage::Disk, path);
+    }
+    Ok(Vec::from_iter(read_if_properties(path)?))
+}
+
+fn read_if_properties(path: &Path) -> Result<Option<ServerProperties>> {
     // A pipe can be read only once.
     if !Storage::Disk.is_file(path) {
         return Ok(None);
     }
-    let is_named = path.extension().is_some_and(|extension| extension == "properties");
-    if !is_named && !is_text(path) {
+    let has_extension = |wanted| path.extension().is_some_and(|extension| extension == wanted);
+    let is_named = has_extension("properties");
+    let text = read_text(path);
+    if !is_named && text.is_none() {
         return Ok(None);
     }
 
+    // Whoever has cut the configs out of a log means them to be used.
+    let is_block = || !has_extension("log") && text.as_deref().is_some_and(is_lone_logged_block);
     let file = match ServerProperties::read_from_disk(path) {
         Ok(file) => file,
-        Err(error) if is_named => return Err(error),
+        Err(error) if is_named || is_block() => return Err(error),
         Err(_) => return Ok(None),
     };
 
@@ -95,15 +120,22 @@ fn is_server_log(path: &Path) -> bool {
 }
 
 /// Segments, snapshots and archives have zero bytes. Parsing one as text would only waste time.
-fn is_text(path: &Path) -> bool {
-    let Ok(bytes) = ServerProperties::read_bytes(&Storage::Disk, path) else { return false };
-    !bytes.contains(&0) || java_text::is_utf16(&bytes)
+fn read_text(path: &Path) -> Option<Vec<u8>> {
+    const HEAD_BYTES: u64 = 512;
+    let is_text = |bytes: &[u8]| !bytes.contains(&0) || java_text::is_utf16(bytes);
+    if !Storage::Disk.is_file(path)
+        || !is_text(&Storage::Disk.head_and_size(path, HEAD_BYTES).ok()?.0)
+    {
+        return None;
+    }
+    ServerProperties::read_bytes(&Storage::Disk, path).ok().filter(|bytes| is_text(bytes))
 }
 
 /// Like [`read_if_config`] for a file among others.
-fn read_if_node_config(path: &Path) -> Result<Option<ServerProperties>> {
-    let file = read_if_config(path)?;
-    Ok(file.filter(ServerProperties::names_a_node))
+fn read_if_node_config(path: &Path) -> Result<Vec<ServerProperties>> {
+    let mut configs = read_if_config(path)?;
+    configs.retain(ServerProperties::names_a_node);
+    Ok(configs)
 }
 
 /// Whether a search of `dir` finds the file `config` anyway.
@@ -145,9 +177,15 @@ fn find_configs_of_host(host: &Path) -> Vec<PathBuf> {
         if level.iter().any(|path| path.ends_with("server.properties")) {
             configs.retain(|path| path.ends_with("server.properties"));
         } else {
-            configs.retain(|it| may_be_config(it) && !matches!(read_if_node_config(it), Ok(None)));
+            configs.retain(|path| {
+                let is_other = || read_if_node_config(path).is_ok_and(|it| it.is_empty());
+                may_be_config(path) && !is_other()
+            });
         }
+        configs
+            .extend(level.iter().filter(|it| has_described_configs(&Storage::Disk, it)).cloned());
         if !configs.is_empty() {
+            configs.dedup();
             return configs;
         }
     }
@@ -186,7 +224,7 @@ impl Context {
         if found.has_kafka_data()
             || !found.unread.is_empty()
             || !found.unreadable_dirs.is_empty()
-            || found.properties_files.is_empty()
+            || !found.has_static_configs()
             || !found.archives.iter().all(|path| is_unrelated_archive(path))
             || !collect(&[dir.to_owned()], &[], &options).clusters.is_empty()
         {
@@ -197,20 +235,20 @@ impl Context {
 
     /// Reads the configs of nodes in an archive that has nothing else of Kafka's. Empty for any
     /// other path.
-    pub(crate) fn read_config_archive(&self, path: &Path) -> Vec<ServerProperties> {
+    pub(crate) fn read_config_archive(&self, path: &Path) -> Result<Vec<ServerProperties>> {
         if !Storage::Disk.is_file(path) || has_kafka_name(path) {
-            return Vec::new();
+            return Ok(Vec::new());
         }
-        let Ok(storage) = self.open_storage(path) else { return Vec::new() };
+        let Ok(storage) = self.open_storage(path) else { return Ok(Vec::new()) };
         if !storage.is_dir(path) {
-            return Vec::new();
+            return Ok(Vec::new());
         }
-        let Ok(found) = examine(&storage, path) else { return Vec::new() };
+        let Ok(found) = examine(&storage, path) else { return Ok(Vec::new()) };
 
         // A damaged archive may have lost its metadata.
         let has_more = !found.unread.is_empty() || !found.manifests.is_empty();
         if found.has_kafka_data() || has_more || !storage.archive_defects(path).is_empty() {
-            return Vec::new();
+            return Ok(Vec::new());
         }
 
         let mut files = Vec::new();
@@ -219,12 +257,15 @@ impl Context {
             match ServerProperties::load(&storage, path) {
                 Ok(file) if file.has_roles() || is_named => files.push(file),
                 // The search for nodes reports it.
-                Err(_) if is_named => return Vec::new(),
+                Err(_) if is_named => return Ok(Vec::new()),
                 _ => {}
             }
         }
         self.note_unused_configs(&storage, &found.properties_files, &files);
-        files
+        for path in &found.described_configs {
+            files.extend(load_described_configs(&storage, path)?);
+        }
+        Ok(files)
     }
 
     /// Names those of `found` that a node may run with, although they are not among the `used`.
@@ -251,11 +292,14 @@ impl Context {
         let mut files = Vec::new();
         for path in list_config_candidates(dir)? {
             // A template that failed leaves an empty file, and no check may pass that.
-            if path.ends_with("server.properties") {
+            if path.ends_with("server.properties") && !is_described(&path) {
                 files.push(ServerProperties::read_from_disk(&path)?);
-            } else if let Some(file) = read_if_node_config(&path)? {
-                files.push(file);
-            } else if read_if_config(&path)?.is_some() {
+                continue;
+            }
+            let configs = read_if_config(&path)?;
+            if configs.iter().all(ServerProperties::names_a_node) {
+                files.extend(configs);
+            } else {
                 let path = path.display();
                 self.queue_remark(
                     CaveatCode::NotRead,
@@ -276,7 +320,9 @@ impl Context {
 
     /// Replaces what came from these paths by what they have now.
     pub(crate) fn reload_server_properties(&mut self, paths: &[PathBuf]) -> Result<()> {
-        self.server_properties.retain(|file| !paths.iter().any(|it| file.path.starts_with(it)));
+        for configs in [&mut self.server_properties, &mut self.described_configs] {
+            configs.retain(|file| !paths.iter().any(|it| file.path.starts_with(it)));
+        }
         self.load_server_properties_from(paths.to_vec())
     }
 
@@ -294,13 +340,15 @@ impl Context {
                 let message = "it is an archive; unpack it, and pass the folder";
                 return Err(Error::io(std::io::Error::other(message), &path));
             } else {
-                self.add_server_properties(read_server_properties(&path)?)?;
+                for configs in read_named_configs(&path)? {
+                    self.add_server_properties(configs)?;
+                }
             }
         }
 
         // A cluster may have no other nodes. An answer that needs their files says so by itself.
         for dir in empty_dirs {
-            if self.server_properties.is_empty() {
+            if self.given_configs().is_empty() {
                 let message = "there is no server.properties in this directory";
                 let error = std::io::Error::new(std::io::ErrorKind::InvalidData, message);
                 return Err(Error::io(error, &dir));
@@ -330,9 +378,11 @@ impl Context {
                 files.extend(in_folder.into_iter().map(|file| (path.as_path(), file)));
             } else if has_kafka_name(path) {
                 others.push(path);
-            } else if let Some(file) = read_if_node_config(path)? {
-                files.push((path.as_path(), file));
-            } else if read_if_config(path)?.is_none()
+            } else if let configs = read_if_node_config(path)?
+                && !configs.is_empty()
+            {
+                files.extend(configs.into_iter().map(|it| (path.as_path(), it)));
+            } else if read_if_config(path)?.is_empty()
                 && (!Storage::Disk.is_missing(path) || path.starts_with(STDIN))
             {
                 others.push(path);
@@ -343,10 +393,11 @@ impl Context {
         }
 
         // `NODE/*` must mean the same as `NODE`.
-        files.retain(|(config, _)| {
-            !paths
-                .iter()
-                .any(|dir| is_found_beside(config, dir) || is_config_dir_beside(config, dir))
+        files.retain(|(config, file)| {
+            file.is_described()
+                || !paths
+                    .iter()
+                    .any(|dir| is_found_beside(config, dir) || is_config_dir_beside(config, dir))
         });
         let mut taken = Vec::new();
         for (path, mut file) in files {
@@ -372,6 +423,9 @@ impl Context {
 
     /// Fails if the node has another file already.
     fn add_server_properties(&mut self, file: ServerProperties) -> Result<()> {
+        if file.is_described() {
+            return add_section(&mut self.described_configs, file);
+        }
         let mut known = self.server_properties.iter();
         let Some(other) = known.find(|it| it.node_id().is_some() && it.node_id() == file.node_id())
         else {
@@ -384,23 +438,56 @@ impl Context {
         Err(Error::io(std::io::Error::new(std::io::ErrorKind::InvalidData, message), &file.path))
     }
 
-    /// The files of `--server-properties`, and those beside the log directories of other nodes at
-    /// `path`.
+    /// All static configs that were given. The sections are not yet matched with any cluster.
+    pub(crate) fn given_configs(&self) -> Vec<ServerProperties> {
+        [self.server_properties.as_slice(), self.described_configs.as_slice()].concat()
+    }
+
+    /// Those that can be of the cluster with this image, with one entry for each node.
+    pub(crate) fn given_configs_for(&self, image: &Image) -> Vec<ServerProperties> {
+        let mut notes = Vec::new();
+        let sections = select_sections(&self.described_configs, image, &mut notes);
+        self.note_configs(&notes);
+        combine_configs(&self.server_properties, &sections)
+    }
+
+    /// Says why static configs are not used.
+    pub(crate) fn note_configs(&self, notes: &[String]) {
+        for note in notes {
+            self.queue_remark(CaveatCode::NotRead, note.clone());
+        }
+    }
+
+    /// For a command that prepares a start.
+    pub(crate) fn refuse_described_configs(&self) -> Result<()> {
+        let Some(section) = self.described_configs.first() else { return Ok(()) };
+        let reason = ConfigListing::Described.why_no_file();
+        Err(Error::io(std::io::Error::other(reason), &section.path))
+    }
+
+    /// The static configs of `--server-properties`, and those of other nodes at `path`.
     pub(crate) fn find_server_properties(
         &self,
         path: &Path,
         input: &InputRequest,
     ) -> Vec<ServerProperties> {
-        let search = || self.server_properties_at(path, input);
-        self.with_given_properties(self.kept_server_properties(path, input, search))
+        let search = || self.search_configs(path, input, &self.described_configs).configs;
+        let found = if self.described_configs.is_empty() {
+            self.kept_server_properties(path, input, search)
+        } else {
+            search()
+        };
+        combine_configs(&self.server_properties, &found)
     }
 
-    /// The files that were copied along with the nodes at `path`.
-    pub(crate) fn server_properties_at(
+    /// The static configs that were copied along with the nodes at `path`, and those of the given
+    /// `sections` that fit their cluster.
+    pub(crate) fn search_configs(
         &self,
         path: &Path,
         input: &InputRequest,
-    ) -> Vec<ServerProperties> {
+        sections: &[ServerProperties],
+    ) -> FoundConfigs {
         let past = self.server_properties_in_series(path, input);
         // Whose file it is does not depend on whether a node runs, which takes seconds to settle.
         let mut options = self.log_options(input).with_partition_depth(ReadDepth::Listing);
@@ -408,13 +495,26 @@ impl Context {
         options.internal.live_probe = None;
         let may_have_files = self.opener(input).stands_for_several(path)
             || may_have_server_properties(path, &options);
-        if !past.is_empty() || !may_have_files {
-            return past;
+        if sections.is_empty() && (!past.is_empty() || !may_have_files) {
+            return FoundConfigs { configs: past, rivals: Vec::new() };
         }
 
-        let evidence = self.catalog(&[path.to_owned()], input).collect_newest(&[], &options);
+        let evidence = self.catalog(&[path.to_owned()], input).collect_newest(sections, &options);
+        self.note_configs(&evidence.config_notes);
+        for error in &evidence.read_errors {
+            if error.location().file.as_deref().is_some_and(may_be_config) {
+                self.queue_remark(CaveatCode::NotRead, format!("not read: {error}"));
+            }
+        }
+
         let cluster = evidence.clusters.iter().find(|cluster| cluster.best_node().has_records());
-        cluster.map(|it| it.server_properties(&[])).unwrap_or_default()
+        let Some(cluster) = cluster else {
+            return FoundConfigs { configs: past, rivals: Vec::new() };
+        };
+        FoundConfigs {
+            configs: combine_configs(&past, &cluster.static_configs(&[])),
+            rivals: cluster.rival_configs.clone(),
+        }
     }
 
     /// If `path` has copies from different times, the files that they have for the time of `--at`.
@@ -428,31 +528,22 @@ impl Context {
         let series = catalog.main_series().filter(|series| series.has_backups());
         series.map(|series| series.server_properties_at(at)).unwrap_or_default()
     }
+}
 
-    /// The files of `--server-properties`, followed by those of `found` that are of other nodes.
-    pub(crate) fn with_given_properties(
-        &self,
-        found: Vec<ServerProperties>,
-    ) -> Vec<ServerProperties> {
-        let mut files = self.server_properties.clone();
-        for file in found {
-            if self.server_properties.iter().all(|known| known.node_id() != file.node_id()) {
-                files.push(file);
-            }
-        }
-        files
-    }
+/// The static configs that came with some metadata.
+pub(crate) struct FoundConfigs {
+    /// One entry for each node.
+    pub(crate) configs: Vec<ServerProperties>,
+    /// Those that are for the same node, and differ.
+    pub(crate) rivals: Vec<ServerProperties>,
 }
 
 /// A quick test, since finding out whose file it is opens every log again.
 fn may_have_server_properties(path: &Path, options: &LogOptions) -> bool {
     let Ok(storage) = options.open_storage(path) else { return false };
-    let has_file = |found: &DiscoveredPaths| !found.properties_files.is_empty();
-    let Ok(found) = discover_until(&storage, path, has_file) else { return false };
-    if !(found.properties_files.is_empty()
-        && found.manifests.is_empty()
-        && found.archives.is_empty())
-    {
+    let found = discover_until(&storage, path, DiscoveredPaths::has_static_configs);
+    let Ok(found) = found else { return false };
+    if found.has_static_configs() || !found.manifests.is_empty() || !found.archives.is_empty() {
         return true;
     }
 

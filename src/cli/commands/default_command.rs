@@ -33,7 +33,7 @@ pub(crate) fn run(args: BrowseArgs, ctx: &Context, console: &mut Console<'_>) ->
         handle_ending_signals();
         return check::info(&check::InfoArgs::new(args.path), ctx, console);
     }
-    let server_properties = ctx.server_properties.clone();
+    let server_properties = ctx.given_configs();
     let log = ctx.log_options(&ctx.request(Needs::Everything));
     log.archives.set_interactive();
     // It would draw over the screen.

@@ -8,8 +8,9 @@ use crate::base::text::join_and;
 use crate::diagnosis::rule_runner::{AuditOptions, check_file_without_node, run_state_rules};
 use crate::diagnosis::rules::framework::{Rule, Violations};
 use crate::diagnosis::rules::static_configs::{
-    client_push_policy, client_push_size, config_mismatch, repeated_config, server_properties,
-    static_config_drift, tiered_storage_mismatch, unread_config,
+    client_push_policy, client_push_size, config_mismatch, repeated_config,
+    running_config_mismatch, server_properties, static_config_drift, tiered_storage_mismatch,
+    unread_config,
 };
 use crate::diagnosis::rules::voters::static_voters;
 use crate::diagnosis::{NotChecked, Unchecked};
@@ -55,13 +56,14 @@ impl ConfigFilesAudit {
     pub(crate) fn new(files: &[ServerProperties], options: &AuditOptions) -> Result<Self> {
         let mut options = options.clone();
         let release = *options.overrides.active_controller_release.get_or_insert(NEWEST_RELEASE);
-        options.node_configs = files.to_vec();
+        options.set_static_configs(files.to_vec());
+        let files = &ServerProperties::only_files(files);
         let state = State::read(Arc::new(Log::empty()?));
 
         let mut problems = check_files_without_nodes(files, &state, &options);
         options.server_properties = None;
         problems.extend(run_state_rules(
-            &[&unread_config::RULE, &repeated_config::RULE],
+            &[&unread_config::RULE, &repeated_config::RULE, &running_config_mismatch::RULE],
             &state,
             &options,
         ));

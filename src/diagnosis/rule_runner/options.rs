@@ -22,6 +22,8 @@ pub struct AuditOptions {
     pub server_properties: Option<ServerProperties>,
     /// The configuration files of all nodes, for the rules that compare them.
     pub node_configs: Vec<ServerProperties>,
+    /// If any node has described its static configs, those together with the files.
+    pub static_configs: Option<Vec<ServerProperties>>,
     /// The `quorum-state` with the highest epoch among all nodes.
     pub newest_quorum_state: Option<QuorumState>,
     /// The nodes whose `quorum-state` has no leader, each with its epoch.
@@ -73,6 +75,7 @@ impl Default for AuditOptions {
             overrides: ClusterOverrides::default(),
             server_properties: None,
             node_configs: Vec::new(),
+            static_configs: None,
             newest_quorum_state: None,
             leaderless_nodes: Vec::new(),
             stopped_nodes: Vec::new(),
@@ -99,6 +102,13 @@ impl Default for AuditOptions {
 }
 
 impl AuditOptions {
+    /// Takes all that shows the static configs of the nodes, and keeps the files apart.
+    pub(crate) fn set_static_configs(&mut self, configs: Vec<ServerProperties>) {
+        self.node_configs = ServerProperties::only_files(&configs);
+        let has_section = configs.iter().any(|it| it.section().is_some());
+        self.static_configs = has_section.then_some(configs);
+    }
+
     /// Sets the node's own configuration, and takes the static voters from it unless they were
     /// given. A broker's list has no say in what the controllers do.
     pub(crate) fn set_server_properties(&mut self, config: Option<ServerProperties>) {
@@ -128,9 +138,10 @@ impl AuditOptions {
             state,
             &self.overrides,
             self.server_properties.as_ref(),
-            &self.node_configs,
+            self.static_configs.as_ref().unwrap_or(&self.node_configs),
             self.now.unwrap_or(state.image().provenance().time),
         );
+        context.node_configs = &self.node_configs;
         context.newest_quorum_state = self.newest_quorum_state.as_ref();
         context.leaderless_nodes = &self.leaderless_nodes;
         context.stopped_nodes = &self.stopped_nodes;

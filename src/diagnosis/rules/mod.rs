@@ -126,6 +126,7 @@ pub const RULES: &[&Rule] = &[
     &static_configs::tiered_storage_mismatch::RULE,
     &static_configs::config_mismatch::RULE,
     &static_configs::pending_config_change::RULE,
+    &static_configs::running_config_mismatch::RULE,
     &static_configs::unread_config::RULE,
     &static_configs::repeated_config::RULE,
     &static_configs::static_config_drift::RULE,

@@ -41,6 +41,8 @@ pub(crate) struct Sources {
     pub(crate) possible_files: [Vec<Vec<ServerProperties>>; 2],
     /// The topic configs on which the nodes disagree in the second state, but not in the first.
     pub(crate) disputed_configs: Vec<Id>,
+    /// The nodes for which either state has several files that differ.
+    pub(crate) nodes_with_rival_files: std::collections::BTreeSet<i32>,
 }
 
 /// A comparison and its gate.

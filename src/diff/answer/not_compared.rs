@@ -24,10 +24,25 @@ impl DiffQuestion<'_, '_> {
                 None => caveats.extend([0, 1].into_iter().filter_map(|it| self.unpaired_files(it))),
             }
             caveats.extend(self.unknown_values());
+            caveats.extend(self.rival_files());
         }
         caveats.extend(self.masked_secrets());
         caveats.extend(self.disputed_config());
         caveats
+    }
+
+    fn rival_files(&self) -> Option<Caveat> {
+        let mut nodes = Vec::from_iter(self.sources.nodes_with_rival_files.iter().copied());
+        nodes
+            .retain(|&id| [ANY_NAME, "log.retention.ms"].iter().any(|it| self.selects_key(id, it)));
+        if nodes.is_empty() {
+            return None;
+        }
+        let summary = format!(
+            "not compared: the static configs of {}, for which there are different files",
+            join_with_noun("node", &nodes)
+        );
+        Some(not_compared(summary, self.could_trip_the_gate(RiskSource::StaticConfig)))
     }
 
     /// Only one node was compared, so a config that another one has kept would pass unseen.

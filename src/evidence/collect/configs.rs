@@ -1,6 +1,7 @@
 //! Which `server.properties` belongs to a node, and which disks it says that the node has.
 
-use super::Collector;
+use super::absent_nodes::{adopt_configs, is_bundled, is_example};
+use super::{Collector, Evidence};
 use crate::base::error::Error;
 use crate::base::ids::NodeId;
 use crate::base::text::join_and;
@@ -189,7 +190,7 @@ impl Collector<'_> {
 
     /// The `given` files, and those of `found` that belong to loose files or to an archive beside
     /// them, as they would among the arguments. Beside a log directory, a file that it does not
-    /// claim could be an example or an old version, and only gets a note.
+    /// claim could be an example or an old version, or that of another node.
     pub(super) fn add_unclaimed_configs(
         &mut self,
         given: &[ServerProperties],
@@ -216,7 +217,7 @@ impl Collector<'_> {
             let is_for_archive = self.given_configs.is_empty()
                 && (file.path.ends_with(BUNDLED_UNMATCHED_PROPERTIES)
                     || nodes.iter().any(|node| is_beside_archive(&file, node)));
-            if is_for_free_node && (are_all_loose || is_for_archive) {
+            if is_for_free_node && (are_all_loose || is_for_archive) && !is_bundled(&file) {
                 usable.push(file);
             } else {
                 unused.push(file);
@@ -234,7 +235,6 @@ impl Collector<'_> {
                 unused.append(&mut rivals);
             }
         }
-        self.note_unused_configs(&unused);
         self.unused_configs = unused;
         configs
     }
@@ -270,37 +270,64 @@ impl Collector<'_> {
         files
     }
 
-    fn note_unused_configs(&mut self, files: &[ServerProperties]) {
-        if let Some((first, others)) = files.split_first() {
-            let is_packed = self.storage_for(&first.path).archive().is_some();
-            let advice = if is_packed { "unpack it and pass it" } else { "pass it" };
-            let cause = if first.has_invalid_node_id() {
-                "its node ID is not a number"
-            } else {
-                "no log directory here is known to use it"
-            };
-            let mut reason = format!("{cause}; {advice} with --server-properties");
-            if !others.is_empty() {
-                let paths = others.iter().map(|file| file.path.display());
-                reason += &format!(" (likewise {})", join_and(paths));
-            }
-            let error = Error::io(io::Error::other(reason), &first.path);
-            self.evidence.non_kafka_path_errors.push(error);
+    /// Uses those of the `unclaimed` files that are for absent nodes, and says why not the others.
+    pub(super) fn adopt_or_note_configs(
+        &self,
+        evidence: &mut Evidence,
+        unclaimed: Vec<ServerProperties>,
+    ) {
+        if unclaimed.is_empty() {
+            return;
         }
+        let files = adopt_configs(&mut evidence.clusters, unclaimed);
+        let rivals = evidence.clusters.iter().flat_map(|cluster| cluster.rival_configs.clone());
+        for (id, rivals) in group_by_id(rivals.collect()) {
+            evidence.config_notes.push(format!(
+                "ignored {}: they differ, but have the same node.id ({}); keep only the one that \
+                 the node uses",
+                join_and(rivals.iter().map(|file| file.path.display())),
+                id.unwrap_or_default()
+            ));
+        }
+
+        let Some((first, others)) = files.split_first() else { return };
+        let is_packed = self.storage_for(&first.path).archive().is_some();
+        let advice = if is_packed { "unpack it and pass it" } else { "pass it" };
+        let cause = if first.has_invalid_node_id() {
+            "its node ID is not a number"
+        } else {
+            "no log directory here is known to use it"
+        };
+        let mut reason = format!("{cause}; {advice} with --server-properties");
+        if !others.is_empty() {
+            let paths = others.iter().map(|file| file.path.display());
+            reason += &format!(" (likewise {})", join_and(paths));
+        }
+        let error = Error::io(io::Error::other(reason), &first.path);
+
+        // Every installation has Kafka's examples, so only the commands that check files name them.
+        if !files.iter().all(|file| evidence.clusters.iter().all(|it| is_example(file, it))) {
+            evidence.config_notes.push(format!("ignored {error}"));
+        }
+        evidence.non_kafka_path_errors.push(error);
     }
 
     /// Reports each `server.properties` among `found` that gave nothing. If a node has claimed the
     /// file, that is a problem of the node instead.
     pub(super) fn report_unread_configs(&mut self, found: &[PathBuf], nodes: &[Node]) {
-        let mut paths = found.to_vec();
-        paths.retain(|path| path.ends_with("server.properties"));
-        for path in self.deduplicate(paths) {
+        for path in self.deduplicate(found.to_vec()) {
             let storage = self.storage_for(&path);
+            let has_usual_name = path.ends_with("server.properties");
             let error = match ServerProperties::load(&storage, &path) {
-                Ok(file) if has_node_configs(&file) => continue,
+                Ok(file) if has_node_configs(&file) || !has_usual_name => continue,
                 Ok(_) => Error::io(io::Error::other("it has no Kafka node configs"), &path),
                 Err(error) => error,
             };
+            if !has_usual_name {
+                // It may be a client's, so it fails no check.
+                self.evidence.config_notes.push(format!("ignored {error}"));
+                continue;
+            }
 
             let place = storage.canonical(&path);
             let is_accounted_for = nodes.iter().any(|node| {

@@ -1,8 +1,10 @@
 //! Finds the nodes in a set of paths, and decides which directories and files belong to which node.
 
+mod absent_nodes;
 pub(super) mod config_gaps;
 pub(super) mod configs;
 pub(super) mod denied;
+pub(super) mod described;
 pub(super) mod disks;
 pub(super) mod parallel_open;
 pub(super) mod places;
@@ -21,7 +23,7 @@ use crate::base::text::parse_time;
 use crate::evidence::log_dirs::LogDir;
 use crate::log::{
     DiscoveredPaths, Log, LogOptions, ReadDepth, STRAY_FILE_REASON, ServerProperties, UnreadFile,
-    examine, is_named_like_archive,
+    examine, has_described_configs, is_named_like_archive,
 };
 use crate::source::Storage;
 use itertools::Itertools as _;
@@ -50,20 +52,24 @@ pub struct Evidence {
     pub non_kafka_path_errors: Vec<Error>,
     /// Kafka's application logs among the files. They were not read.
     pub server_logs: Vec<PathBuf>,
+    /// Why static configs that were given or found are not used, or only in part.
+    pub config_notes: Vec<String>,
 }
 
 impl Evidence {
     /// The evidence of one log by itself. This is how an earlier state is judged: today's disks say
     /// nothing about it.
     pub fn from_log(log: Arc<Log>, configs: impl IntoIterator<Item = ServerProperties>) -> Self {
-        let configs = Vec::from_iter(configs);
+        let (configs, sections) = split_files_from_sections(configs);
         let mut nodes = [Node::from_log(log)];
         configs::assign_configs(&mut nodes, &configs);
         nodes[0].reduce_if_archive_is_damaged();
 
         let mut clusters = vec![Cluster::new(nodes.map(Arc::new).into())];
         configs::assign_other_configs(&mut clusters, &configs);
-        Self { clusters, ..Self::default() }
+        let mut evidence = Self { clusters, ..Self::default() };
+        evidence.assign_described_configs(&sections, &[]);
+        evidence
     }
 
     /// Removes and returns the read errors for archives in log directories. Kafka ignores those
@@ -92,10 +98,19 @@ pub(crate) fn is_archive_in_log_dir(error: &Error) -> bool {
     reason == Some(&UnreadFile::ArchiveInLogDir)
 }
 
+/// Only a file may become the config of a node.
+fn split_files_from_sections(
+    configs: impl IntoIterator<Item = ServerProperties>,
+) -> (Vec<ServerProperties>, Vec<ServerProperties>) {
+    configs.into_iter().partition(ServerProperties::is_file)
+}
+
 /// Finds all nodes in directories, files and archives, and groups them by cluster. `configs` are
-/// `server.properties` files that were given; they take the place of those that are found. Nothing
-/// is replayed for a single node.
+/// the static configs that were given; they take the place of those that are found. Nothing is
+/// replayed for a single node, unless the configs of other nodes have to be matched.
 pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOptions) -> Evidence {
+    let (files, given_sections) = split_files_from_sections(configs.iter().cloned());
+    let configs = files.as_slice();
     let options = &options.covering(paths);
     let paths = &options.internal.file_groups.distinct_inputs(paths);
     let discovery = DiscoveredPaths::default();
@@ -119,9 +134,11 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
     let mut manifests = std::mem::take(&mut collector.discovery.manifests);
     let properties_files = collector.discovery.properties_files.clone();
     let loose_meta_properties = collector.discovery.loose_meta_properties.clone();
+    let found_sections = collector.load_sections();
     let mut nodes = collector.load_nodes();
     let named_configs = collector.prefer_named_configs(&mut nodes);
     let configs = &collector.add_unclaimed_configs(&named_configs, &properties_files, &nodes);
+    let unclaimed = collector.unused_configs.clone();
     for config in configs {
         nodes.extend(collector.load_given_blank_node(config, paths, &nodes));
     }
@@ -167,6 +184,8 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
         .collect();
     configs::assign_other_configs(&mut evidence.clusters, configs);
     collector.assign_unclaimed_configs(&mut evidence.clusters, &replacements);
+    collector.adopt_or_note_configs(&mut evidence, unclaimed);
+    evidence.assign_described_configs(&given_sections, &found_sections);
     for cluster in &mut evidence.clusters {
         cluster.has_unreadable_input = !evidence.read_errors.iter().all(is_archive_in_log_dir);
         cluster.has_unread_archive = evidence.read_errors.iter().any(is_archive_in_log_dir);
@@ -218,7 +237,10 @@ impl Collector<'_> {
             Err(error) => return self.evidence.read_errors.push(error),
         };
         self.discovery.manifests.extend(Manifest::find_above(&files, path));
-        if !files.is_dir(path) && path.ends_with("server.properties") {
+        if !files.is_dir(path)
+            && path.ends_with("server.properties")
+            && !has_described_configs(&files, path)
+        {
             return self.discovery.properties_files.push(path.to_owned());
         }
         let mut found = match examine(&files, path) {
@@ -259,6 +281,9 @@ impl Collector<'_> {
         if files.is_dir(path) {
             self.discovery.properties_files.append(&mut found.properties_files);
         }
+        if !found.described_configs.is_empty() {
+            return self.discovery.described_configs.append(&mut found.described_configs);
+        }
         // A single file, or an error that says what it is instead.
         match Log::open(path, self.options) {
             Ok(_) if files.is_file(path) => {
@@ -277,6 +302,18 @@ impl Collector<'_> {
             }
             Err(error) => self.evidence.read_errors.push(error),
         }
+    }
+
+    /// Reads the outputs of `kafka-configs.sh` that the search has found.
+    fn load_sections(&mut self) -> Vec<ServerProperties> {
+        let mut sections = Vec::new();
+        for path in self.deduplicate(self.discovery.described_configs.clone()) {
+            match described::load_described_configs(&self.storage_for(&path), &path) {
+                Ok(loaded) => sections.extend(loaded),
+                Err(error) => self.evidence.config_notes.push(format!("ignored {error}")),
+            }
+        }
+        sections
     }
 
     fn load_nodes(&mut self) -> Vec<Node> {

@@ -103,7 +103,7 @@ impl Collector<'_> {
 
 /// Whether a file still has the ID and the addresses of one of Kafka's examples. One that has only
 /// kept their `log.dirs` was written for a node.
-fn has_example_identity(file: &ServerProperties) -> bool {
+pub(super) fn has_example_identity(file: &ServerProperties) -> bool {
     let keys = ["listeners", "advertised.listeners", STATIC_VOTERS_KEY, BOOTSTRAP_SERVERS_KEY];
     let mut addresses = keys.into_iter().flat_map(|key| file.addresses(key));
     file.node_id().is_some_and(|id| (0..=2).contains(&id))

@@ -55,8 +55,12 @@ pub struct Cluster {
     pub(crate) preferred_copies: Vec<NodeIndex>,
     /// How many older copies of a series were given too, and are not among the nodes.
     pub superseded_copy_count: usize,
-    /// The `server.properties` that were given for nodes whose directories are not here.
+    /// The `server.properties` that were given or found for nodes whose directories are not here.
     pub other_configs: Vec<ServerProperties>,
+    /// What its nodes have described of their static configs. No node starts with these.
+    pub(in crate::evidence) described_configs: Vec<ServerProperties>,
+    /// Files or sections that were found for the same node, and differ. None of them is used.
+    pub(crate) rival_configs: Vec<ServerProperties>,
     /// Those that were found and not used, although one of its nodes may run with them.
     pub(crate) ignored_configs: Vec<ServerProperties>,
     /// Each `meta.properties` that was ignored because it lies beside the folders of nodes.
@@ -169,6 +173,8 @@ impl Cluster {
             preferred_copies: Vec::new(),
             superseded_copy_count: 0,
             other_configs: Vec::new(),
+            described_configs: Vec::new(),
+            rival_configs: Vec::new(),
             ignored_configs: Vec::new(),
             loose_meta_properties: Vec::new(),
             superseded_copies: Vec::new(),
@@ -235,8 +241,8 @@ impl Cluster {
             .map(|(_, id)| id)
     }
 
-    /// The `server.properties` of its nodes, followed by the `given` ones of other nodes.
-    pub(crate) fn server_properties(&self, given: &[ServerProperties]) -> Vec<ServerProperties> {
+    /// The files of its nodes as they were read, followed by the `given` ones of other nodes.
+    pub(in crate::evidence) fn files(&self, given: &[ServerProperties]) -> Vec<ServerProperties> {
         let mut files: Vec<_> = self
             .one_copy_per_node()
             .into_iter()
@@ -244,6 +250,7 @@ impl Cluster {
             .collect();
 
         // A single file is no node that could start, but its configuration counts all the same.
+        let given = given.iter().filter(|it| it.is_file());
         for file in self.best_node().config.iter().chain(&self.other_configs).chain(given) {
             if files.iter().all(|known| known.node_id() != file.node_id()) {
                 files.push(file.clone());

@@ -562,7 +562,7 @@ impl Series {
         let Some(home) = dir.parent() else { return false };
         let found = ServerProperties::USUAL_PATHS
             .map(|name| ServerProperties::read_from_disk(&home.join(name)).ok());
-        let mut files = configs.iter().chain(found.iter().flatten());
+        let mut files = configs.iter().filter(|it| it.is_file()).chain(found.iter().flatten());
         let Some(config) = files.find(|file| file.node_id() == copy.period.node_id) else {
             return false;
         };

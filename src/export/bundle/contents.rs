@@ -10,9 +10,10 @@ use crate::evidence::{
 };
 use crate::kafka::secrets::{REDACTED, is_secret_property, redact_free_path};
 use crate::log::{
-    BUNDLE_TOP_FILES, BUNDLED_SERVER_PROPERTIES, BUNDLED_UNMATCHED_PROPERTIES, Log, LogOptions,
-    METADATA_DIR_SIDE_FILES, ReadDepth, SINGLE_FILES_SUFFIX, ServerProperties, discover,
-    enclosing_metadata_dir, file_name, may_be_log_file,
+    BUNDLE_TOP_FILES, BUNDLED_OTHER_NODE_PREFIX, BUNDLED_SERVER_PROPERTIES,
+    BUNDLED_UNMATCHED_PROPERTIES, Log, LogOptions, METADATA_DIR_SIDE_FILES, ReadDepth,
+    SINGLE_FILES_SUFFIX, ServerProperties, discover, enclosing_metadata_dir, file_name,
+    may_be_log_file,
 };
 use crate::source::{Volume, default_to_current_dir};
 use std::collections::{BTreeMap, BTreeSet};
@@ -53,6 +54,10 @@ pub struct BundleContents {
     pub(super) entries: BTreeMap<PathBuf, Place>,
     /// What the files of each node leave in doubt, by the place of its first log directory.
     pub(super) doubts: BTreeMap<PathBuf, Vec<PackedDoubt>>,
+    /// The files of nodes whose directories are not packed, by their names at the top.
+    pub(super) other_config_paths: BTreeMap<String, PathBuf>,
+    /// The nodes' static configs. Only those that they have described are packed from here.
+    pub(super) static_configs: Vec<ServerProperties>,
     /// The `server.properties` files that the operator has named.
     pub(super) given_config_paths: BTreeSet<PathBuf>,
     /// Whether the segments that crashed brokers would check are small enough to be read.
@@ -67,6 +72,8 @@ pub struct BundleContents {
     pub defects: Defects,
     /// Given paths that hold nothing of Kafka's, and configs that cannot be read.
     pub ignored_input_errors: Vec<Error>,
+    /// Why static configs that were given or found are not used, or only in part.
+    pub config_notes: Vec<String>,
 }
 
 impl BundleContents {
@@ -85,7 +92,8 @@ impl BundleContents {
         let mut evidence = collect(paths, configs, &listing);
         let mut ignored_input_errors = evidence.take_archives_in_log_dirs();
         ignored_input_errors.append(&mut evidence.non_kafka_path_errors);
-        let mut contents = Self { ignored_input_errors, ..Self::default() };
+        let config_notes = std::mem::take(&mut evidence.config_notes);
+        let mut contents = Self { ignored_input_errors, config_notes, ..Self::default() };
         contents.given_config_paths.extend(configs.iter().map(|file| file.path.to_path_buf()));
         let nodes = evidence.clusters.iter().flat_map(|cluster| &cluster.nodes).map(|node| &**node);
         contents.checks_unflushed_segments = can_check_unflushed_segments(nodes.clone(), options);
@@ -94,6 +102,7 @@ impl BundleContents {
         }
         for cluster in &evidence.clusters {
             contents.add_facts_for_proofs(cluster);
+            contents.add_other_configs(cluster);
         }
         for path in &options.internal.file_groups.distinct_inputs(paths) {
             let files = options.open_storage(path)?;
@@ -142,6 +151,29 @@ impl BundleContents {
             .iter()
             .filter(|((part, _), _)| *part != PartKind::TopLevelFiles)
             .map(|(_, path)| &**path)
+            .chain(self.other_config_paths.values().map(PathBuf::as_path))
+            .chain(self.static_configs.iter().filter_map(|it| Some(&*it.section()?.path)))
+    }
+
+    /// Adds the configs that none of the packed nodes has claimed. Those that contradict each other
+    /// are among them, so that a bundle leaves the same doubts as its folder.
+    fn add_other_configs(&mut self, cluster: &Cluster) {
+        self.static_configs.extend(cluster.static_configs(&[]));
+        self.static_configs.extend(cluster.rival_configs.iter().cloned());
+
+        for file in cluster.other_configs.iter().chain(&cluster.rival_configs) {
+            let mut packed =
+                self.source_path_by_part.values().chain(self.other_config_paths.values());
+            if !file.is_file() || packed.any(|path| **path == *file.path) {
+                continue;
+            }
+            let stem = format!("{BUNDLED_OTHER_NODE_PREFIX}{}", file.node_id().unwrap_or_default());
+            let mut name = format!("{stem}.properties");
+            if self.other_config_paths.contains_key(&name) {
+                name = format!("{stem}.{}.properties", self.other_config_paths.len());
+            }
+            self.other_config_paths.insert(name, file.path.to_path_buf());
+        }
     }
 
     fn add(&mut self, part: PartKind, path: &Path) {

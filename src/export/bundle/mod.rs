@@ -22,13 +22,15 @@ use crate::evidence::log_dirs::{
     LogDir, PartitionDir, PartitionSummary, TopicIdFile, UNFINISHED_APPLY_MARKER,
 };
 use crate::evidence::series::BUNDLE_PERIODS;
-use crate::evidence::{Manifest, Sighting, find_denied_partitions, reread_mismatches};
+use crate::evidence::{
+    Manifest, Sighting, find_denied_partitions, format_described_configs, reread_mismatches,
+};
 use crate::image::Progress;
 use crate::log::{
-    BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BaseSnapshot, BatchEntry, FileContent,
-    FileKind, LOG_DIR_ONLY_FILES, LeaderEpochs, LiveProbe, Log, LogOptions, MASKED_MARKER_FILE,
-    METADATA_DIR, METADATA_DIR_SIDE_FILES, ScannedFile, ServerProperties, file_name,
-    may_be_log_file, parse_log_file_offset, scan_and_salvage_file,
+    BUNDLED_DESCRIBED_CONFIGS, BUNDLED_PARTITIONS_DIR, BUNDLED_PARTITIONS_FILE, BaseSnapshot,
+    BatchEntry, FileContent, FileKind, LOG_DIR_ONLY_FILES, LeaderEpochs, LiveProbe, Log,
+    LogOptions, MASKED_MARKER_FILE, METADATA_DIR, METADATA_DIR_SIDE_FILES, ScannedFile,
+    ServerProperties, file_name, may_be_log_file, parse_log_file_offset, scan_and_salvage_file,
 };
 use crate::record::masks::MASK_BYTE;
 use crate::record::schema::Schemas;
@@ -139,6 +141,7 @@ pub fn write_bundle(
             }
         }
     }
+    packer.pack_other_configs(contents)?;
     for places in &contents.unformatted_and_first_dirs {
         let [disk, owner] = places
             .each_ref()
@@ -465,6 +468,19 @@ impl Packer<'_> {
             bytes = mask_server_properties(&config);
         }
         Ok(self.archive.add_file(name, self.storage.permissions(path), &bytes)?)
+    }
+
+    /// The output of `kafka-configs.sh` is never copied, not even to reveal secrets: a backup has
+    /// no use for it.
+    fn pack_other_configs(&mut self, contents: &BundleContents) -> PackResult {
+        for (name, path) in &contents.other_config_paths {
+            self.storage = self.options.log_options.open_storage(path)?;
+            self.pack_config(path, Path::new(name), contents.given_config_paths.contains(path))?;
+        }
+        if let Some(bytes) = format_described_configs(&contents.static_configs) {
+            self.archive.add_file(Path::new(BUNDLED_DESCRIBED_CONFIGS), None, &bytes)?;
+        }
+        Ok(())
     }
 
     /// Packs the files that Kafka keeps directly in a log directory.

@@ -14,6 +14,9 @@ use crate::base::text::without_errno;
 use crate::log::batch::header::BatchHeader;
 use crate::log::file::{FileKind, describe_leftover, file_name, has_metadata_dir_name};
 use crate::log::side_files::MetaProperties;
+use crate::log::side_files::config_listing::{
+    BUNDLED_DESCRIBED_CONFIGS, LISTING_HEAD_BYTES, has_described_broker,
+};
 use crate::source::{
     Storage, Survey, UnreadReason, decompress_head, decompressed_name, is_apple_double, is_archive,
     is_compressed_stream, is_packed, is_tar,
@@ -42,6 +45,8 @@ pub(super) enum Fate {
     Archive,
     /// Only the nodes show whether it is used.
     Config,
+    /// The output of `kafka-configs.sh --describe`, or what a bundle has kept of it.
+    DescribedConfigs,
     BundleManifest,
     /// A `meta.properties` that says whose the files beside it are.
     Identity,
@@ -57,7 +62,7 @@ impl Fate {
         if BUNDLE_TOP_FILES.contains(&&*file_name(path)) {
             Self::BundleManifest
         } else if may_be_config(path) && storage.survey(path, is_kafka_member) != Survey::Relevant {
-            Self::Config
+            if has_described_configs(storage, path) { Self::DescribedConfigs } else { Self::Config }
         } else if path.ends_with("meta.properties") {
             Self::of_meta_properties(storage, path)
         } else if must_not_open(storage, path) {
@@ -66,6 +71,8 @@ impl Fate {
             fate
         } else if is_named_like_log_file(path) {
             Self::of_unused_log_file(storage, path)
+        } else if has_described_configs(storage, path) {
+            Self::DescribedConfigs
         } else if is_server_log(storage, path) {
             Self::ServerLog
         } else {
@@ -244,6 +251,7 @@ pub(in crate::log) fn is_kafka_member(path: &Path, head: &[u8]) -> bool {
         || BUNDLE_TOP_FILES.contains(&&*name)
         || is_named_like_log_file(path)
         || name.ends_with("server.properties")
+        || has_described_broker(head)
     {
         return true;
     }
@@ -353,6 +361,16 @@ pub(crate) fn may_be_server_log(path: &Path) -> bool {
     (is_other_text(&head) || is_empty_log)
         && !may_be_config(&path)
         && !is_kafka_member(&path, &head)
+}
+
+/// Whether a file begins like the output of `kafka-configs.sh --describe` for brokers, or is what a
+/// bundle has kept of that.
+pub(crate) fn has_described_configs(storage: &Storage, path: &Path) -> bool {
+    if must_not_open(storage, path) {
+        return false;
+    }
+    let read_head = || storage.head_and_size(path, LISTING_HEAD_BYTES).unwrap_or_default().0;
+    path.ends_with(BUNDLED_DESCRIBED_CONFIGS) || has_described_broker(&read_head())
 }
 
 /// Whether a file is Kafka's `server.log`, or has the same lines, like the log of a pod.

@@ -13,6 +13,7 @@ use crate::log::batch::header::{BatchHeader, HEADER_SIZE};
 use crate::log::batch::records::Record;
 use crate::log::batch::scan::ScannedFile;
 use crate::log::file::{FileKind, file_name, has_metadata_dir_name};
+use crate::log::side_files::config_listing::{BUNDLED_DESCRIBED_CONFIGS, has_described_broker};
 use crate::log::side_files::is_data_partition;
 use crate::record::Frame;
 use crate::source::{
@@ -177,6 +178,7 @@ pub(crate) fn decide_member_retention(path: &Path, head: &[u8]) -> RetainDecisio
     if path.parent().is_some_and(has_metadata_dir_name)
         || describe_extension(&name).is_some()
         || name.ends_with("server.properties")
+        || name == BUNDLED_DESCRIBED_CONFIGS
         || [BUNDLE_MANIFEST, BUNDLE_START_MARKER, BUNDLED_PARTITIONS_FILE].contains(&&*name)
         || LOG_DIR_ONLY_FILES.contains(&&*name)
     {
@@ -190,6 +192,7 @@ pub(crate) fn decide_member_retention(path: &Path, head: &[u8]) -> RetainDecisio
     match has_metadata_records(&file) {
         Some(true) => RetainDecision::Retain,
         Some(false) => RetainDecision::TopicData,
+        None if has_described_broker(head) => RetainDecision::Retain,
         // A server log must not use up the budget.
         None if FileKind::find_in_name(&name).is_none()
             && !head.is_empty()

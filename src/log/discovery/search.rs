@@ -169,6 +169,8 @@ pub(crate) struct DiscoveredPaths {
     pub partial_outputs: Vec<PathBuf>,
     /// Files named `*.properties`, other than `meta.properties`.
     pub properties_files: Vec<PathBuf>,
+    /// Outputs of `kafka-configs.sh --describe`, and what bundles have kept of those.
+    pub described_configs: Vec<PathBuf>,
     /// The manifests of bundles.
     pub manifests: Vec<PathBuf>,
     /// Directories that the current user cannot list, which may contain more.
@@ -176,7 +178,7 @@ pub(crate) struct DiscoveredPaths {
 }
 
 impl DiscoveredPaths {
-    fn lists_mut(&mut self) -> [&mut Vec<PathBuf>; 13] {
+    fn lists_mut(&mut self) -> [&mut Vec<PathBuf>; 14] {
         [
             &mut self.metadata_dirs,
             &mut self.empty_metadata_dirs,
@@ -189,6 +191,7 @@ impl DiscoveredPaths {
             &mut self.server_logs,
             &mut self.partial_outputs,
             &mut self.properties_files,
+            &mut self.described_configs,
             &mut self.manifests,
             &mut self.unreadable_dirs,
         ]
@@ -245,11 +248,17 @@ impl DiscoveredPaths {
         match fate {
             Fate::Archive => self.archives.push(path),
             Fate::Config => self.properties_files.push(path),
+            Fate::DescribedConfigs => self.described_configs.push(path),
             Fate::BundleManifest => self.manifests.push(path.with_file_name(BUNDLE_MANIFEST)),
             Fate::ServerLog => self.server_logs.push(path),
             Fate::NotRead(reason) => _ = self.unread.insert(path, UnreadFile::Unusable(reason)),
             Fate::Identity | Fate::NotOurs => {}
         }
+    }
+
+    /// Whether it has any file that may show the static configs of a node.
+    pub(crate) fn has_static_configs(&self) -> bool {
+        !self.properties_files.is_empty() || !self.described_configs.is_empty()
     }
 
     /// Whether it has metadata or a log directory.

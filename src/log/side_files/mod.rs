@@ -5,6 +5,7 @@
 
 pub(crate) mod address;
 pub(crate) mod assumed_configs;
+pub(crate) mod config_listing;
 pub(crate) mod java_text;
 pub(crate) mod masked_properties;
 pub(crate) mod server_properties;

@@ -1,5 +1,6 @@
 //! A node's `server.properties`, for settings that are not in the log.
 
+use super::config_listing::ConfigListing;
 use super::java_text::{self, BYTE_ORDER_MARK, Flaw, FlawKind, Property};
 use super::{MAX_FILE_SIZE, masked_properties};
 use crate::base::error::{Error, ErrorKind, Location, Result};
@@ -18,6 +19,8 @@ pub(crate) const STATIC_VOTERS_KEY: &str = "controller.quorum.voters";
 pub(crate) const BUNDLED_SERVER_PROPERTIES: &str = "given-server.properties";
 /// The same for a file that names another node, and may belong to either.
 pub(crate) const BUNDLED_UNMATCHED_PROPERTIES: &str = "unmatched-server.properties";
+/// How the name begins for the file of a node whose directories are not in the bundle.
+pub(crate) const BUNDLED_OTHER_NODE_PREFIX: &str = "other-node-";
 
 const ID_KEYS: [&str; 2] = ["node.id", "broker.id"];
 
@@ -93,7 +96,8 @@ impl ServerProperties {
     /// Follows a link, such as that of a Kubernetes ConfigMap, except in place of a bundle's copy.
     pub(crate) fn read_bytes(files: &Storage, path: &Path) -> Result<Vec<u8>> {
         let is_bundled = path.ends_with(BUNDLED_SERVER_PROPERTIES)
-            || path.ends_with(BUNDLED_UNMATCHED_PROPERTIES);
+            || path.ends_with(BUNDLED_UNMATCHED_PROPERTIES)
+            || crate::log::file_name(path).starts_with(BUNDLED_OTHER_NODE_PREFIX);
         let links = if is_bundled { Links::Refuse } else { Links::FollowIfPermitted };
         let read = files.read(path, MAX_FILE_SIZE, links);
         read.map_err(|error| Error::new(ErrorKind::Io(error), Location::file(path)))
@@ -128,8 +132,12 @@ impl ServerProperties {
     /// Parses the content of the file at `path`.
     ///
     /// # Errors
-    /// When an escape is invalid.
+    /// When an escape is invalid, or it is one of Kafka's own listings of configs.
     pub fn parse(path: &Path, bytes: &[u8]) -> Result<Self> {
+        if let Some(listing) = ConfigListing::detect(bytes) {
+            let error = std::io::Error::new(std::io::ErrorKind::InvalidData, listing.why_no_file());
+            return Err(Error::io(error, path));
+        }
         let parsed = if java_text::is_utf16(bytes) {
             Ok(parse_id_of_utf16(bytes))
         } else {
@@ -231,10 +239,34 @@ impl ServerProperties {
         self.described.as_deref()
     }
 
-    /// What a start or a guard may rely on: the files, without anything that was described.
-    pub(crate) fn only_files(all: &[Self]) -> Vec<Self> {
-        let files = all.iter().filter(|it| it.is_file());
-        files.map(|file| Self { described: None, ..file.clone() }).collect()
+    /// What its node has described, whether or not it has a file too.
+    pub(crate) fn section(&self) -> Option<&Self> {
+        if self.is_described() { Some(self) } else { self.described() }
+    }
+
+    /// The static configs that a node has described. Unless they are complete, a key that they
+    /// lack may be set.
+    pub(crate) fn from_described(
+        path: &Path,
+        node: i32,
+        configs: BTreeMap<String, String>,
+        is_complete: bool,
+    ) -> Self {
+        let mut section = Self {
+            path: path.into(),
+            is_known_complete: is_complete,
+            origin: Origin::Described,
+            ..Self::excerpt(node)
+        };
+        for (key, value) in configs {
+            section.properties.entry(key).or_insert((0, java_text::trim(&value).to_owned()));
+        }
+        section
+    }
+
+    /// This file, with what its node has described.
+    pub(crate) fn with_described(&self, section: Option<Self>) -> Self {
+        Self { described: section.map(Arc::new), ..self.clone() }
     }
 
     /// Sets a key in memory, or with `None` removes it.
@@ -252,7 +284,7 @@ impl ServerProperties {
     /// Declares that this is no excerpt, however few settings it has.
     #[must_use]
     pub fn into_complete(self) -> Self {
-        Self { is_known_complete: true, ..self }
+        Self { is_known_complete: self.is_known_complete || self.is_file(), ..self }
     }
 
     /// The entries of `log.dirs` or `log.dir`. A repeated path counts once, as in Kafka 4.4.0; a
@@ -311,6 +343,9 @@ impl ServerProperties {
             &["log.dirs", "log.dir"],
         ];
         const ALL_BUT_ONE: usize = NEEDED.len() - 1;
+        if self.is_described() {
+            return self.is_known_complete;
+        }
         let has_any = |keys: &[&str]| keys.iter().any(|key| self.get(key).is_some());
         let count = NEEDED.into_iter().filter(|keys| has_any(keys)).count();
 

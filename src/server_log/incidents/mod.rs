@@ -365,7 +365,7 @@ fn read_past(log: &ServerLog, cluster: &Cluster) -> Option<Past> {
     }
 
     let state = cluster.best_node().state();
-    let files = cluster.server_properties(&[]);
+    let files = cluster.static_configs(&[]);
     let metadata_log = WatchedHistory::longest_known_log(state);
     let history = WatchedHistory::read(&metadata_log, state, &watched);
 

@@ -229,7 +229,7 @@ fn find_controller_removal(past: &Past, cluster: &Cluster, id: NodeId) -> Option
 
 /// A node that is also a broker registers its controller even if its startup then fails.
 fn find_controller_start(cluster: &Cluster, id: NodeId) -> Option<Sequel> {
-    let files = cluster.server_properties(&[]);
+    let files = cluster.static_configs(&[]);
     let file = files.iter().find(|file| file.node_id() == Some(id.0))?;
     if !file.is_controller() || file.is_broker() {
         return None;

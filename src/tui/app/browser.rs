@@ -24,6 +24,7 @@ use crate::tui::views::{
     find_results, outages, overview, problems, set_typed_filter, subject,
 };
 use crate::tui::widgets::layout::{DetailPlacement, Layout, LayoutRequest, content_area};
+use itertools::Itertools as _;
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
 use ratatui::text::Line;
@@ -864,7 +865,8 @@ impl Browser {
             arguments.extend(["--at".into(), ctx.log_position.offset.to_string().into()]);
         }
         if command != "records" {
-            for file in &ctx.input.options.server_properties {
+            for file in ctx.input.options.server_properties.iter().dedup_by(|a, b| a.path == b.path)
+            {
                 arguments.push("--server-properties".into());
                 arguments.push(file.path.as_os_str().to_owned());
             }

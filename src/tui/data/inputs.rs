@@ -3,6 +3,7 @@
 use crate::base::error::Error;
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sorted_by_key;
+use crate::evidence::combine_configs;
 use crate::evidence::series::{Catalog, Findings};
 use crate::evidence::{
     Cluster, Evidence, Node, PartitionsInPaths, ambiguous_copies_error,
@@ -172,16 +173,9 @@ impl Inputs {
         }
         let cluster = find_cluster(evidence, &point.state);
         // A given file also counts if its broker's directories are not here.
-        let mut server_properties = options.server_properties.clone();
-        let found = cluster
-            .iter()
-            .flat_map(|cluster| &cluster.nodes)
-            .filter_map(|node| node.config.clone());
-        server_properties.extend(
-            found.filter(|file| {
-                options.server_properties.iter().all(|given| given.path != file.path)
-            }),
-        );
+        let given = ServerProperties::only_files(&options.server_properties);
+        let found = cluster.as_ref().map(|cluster| cluster.static_configs(&[]));
+        let server_properties = combine_configs(&given, &found.unwrap_or_default());
         let timeline = Some(Arc::new(Mutex::new(timeline)));
         let complete =
             cluster.filter(|cluster| cluster.log_dirs().all(|dir| dir.partitions.is_empty()));

@@ -225,7 +225,7 @@ impl AuditArgs {
         for (path, position) in paths.iter().zip(positions) {
             let is_log = position > option_position
                 && may_be_server_log(path)
-                && matches!(read_if_config(path), Ok(None));
+                && read_if_config(path).is_ok_and(|configs| configs.is_empty());
             if !is_log {
                 self.check_args.paths.push(path.clone());
             } else if !self.server_log.contains(path) {

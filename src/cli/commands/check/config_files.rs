@@ -6,13 +6,16 @@ use crate::base::text::{counted, join_and};
 use crate::cli::args::server_properties::read_if_config;
 use crate::cli::context::Context;
 use crate::diagnosis::config_files::ConfigFilesAudit;
-use crate::log::{ServerProperties, discover, is_unrelated_archive, may_be_config};
+use crate::evidence::{add_section, combine_configs};
+use crate::log::{
+    ServerProperties, discover, has_described_configs, is_unrelated_archive, may_be_config,
+};
 use crate::render::{Page, Tone, describe_not_checked};
 use crate::source::Storage;
 use std::path::{Path, PathBuf};
 
 /// Reads the paths if all of them are the configuration of a node, or a folder or an archive of
-/// such files.
+/// such files. Those of `--server-properties` are added.
 ///
 /// # Errors
 /// When a `.properties` file cannot be read, or a path beside such files does not exist.
@@ -27,7 +30,9 @@ pub(crate) fn read_all(paths: &[PathBuf], ctx: &Context) -> Result<Option<Vec<Se
     for path in present {
         let mut found = ctx.read_config_folder(path)?;
         // A template that failed leaves an empty file, and no check may pass that.
-        if path.ends_with("server.properties") && Storage::Disk.is_file(path) {
+        if has_described_configs(&Storage::Disk, path) {
+            found.extend(read_if_config(path)?);
+        } else if path.ends_with("server.properties") && Storage::Disk.is_file(path) {
             found.push(ServerProperties::read_from_disk(path)?);
         } else if let Some(file) = read_if_empty(path) {
             found.push(file);
@@ -35,7 +40,7 @@ pub(crate) fn read_all(paths: &[PathBuf], ctx: &Context) -> Result<Option<Vec<Se
             found.extend(read_if_config(path)?);
         }
         if found.is_empty() {
-            found = ctx.read_config_archive(path);
+            found = ctx.read_config_archive(path)?;
         }
         if found.is_empty() && (paths.len() == 1 || !is_unrelated_archive(path)) {
             return Ok(None);
@@ -50,7 +55,13 @@ pub(crate) fn read_all(paths: &[PathBuf], ctx: &Context) -> Result<Option<Vec<Se
     for path in missing {
         files.push(ServerProperties::read_from_disk(path)?);
     }
-    Ok(Some(files))
+
+    files.extend(ctx.given_configs());
+    let mut sections = Vec::new();
+    for section in files.extract_if(.., |it| it.is_described()) {
+        add_section(&mut sections, section)?;
+    }
+    Ok(Some(combine_configs(&files, &sections)))
 }
 
 /// Reads a `.properties` file on disk if it sets nothing.

@@ -177,9 +177,7 @@ impl<'a> CheckRequest<'a> {
         ctx: &Context,
     ) -> Result<Option<Vec<ServerProperties>>, Failure> {
         let paths = ctx.file_groups.distinct_inputs(&self.check_args.paths);
-        let Some(mut files) = config_files::read_all(&paths, ctx)? else { return Ok(None) };
-        files.extend(ctx.server_properties.iter().cloned());
-        Ok(Some(files))
+        Ok(config_files::read_all(&paths, ctx)?)
     }
 
     fn assess_config_files(
@@ -202,7 +200,7 @@ impl<'a> CheckRequest<'a> {
             receipts: Vec::new(),
             server_log: None,
             config_files: Some(audit),
-            lone_files: files,
+            lone_files: ServerProperties::only_files(&files),
             judged: CheckAnswer::default(),
             doubt: None,
         })
@@ -316,12 +314,14 @@ fn assess_paths_once(
         mut read_errors,
         non_kafka_path_errors,
         server_logs,
+        config_notes,
     } = collect_evidence(paths, options, input, ctx)?;
     if clusters.is_empty() && read_errors.len() == 1 {
         return Err(read_errors.remove(0).into());
     }
     check_for_running_data_disk(&clusters)?;
     non_kafka_path_errors.iter().for_each(|error| ctx.queue_note(format!("ignored {error}")));
+    ctx.note_configs(&config_notes);
     for node in clusters.iter().flat_map(|cluster| &cluster.nodes) {
         ctx.opener(input).note_unused_files(&node.log);
     }
@@ -403,8 +403,7 @@ fn collect_evidence(
     input: &InputRequest,
     ctx: &Context,
 ) -> Result<Evidence, Failure> {
-    let configs =
-        if input.ignores_given_properties { &[] } else { ctx.server_properties.as_slice() };
+    let configs = if input.ignores_given_properties { Vec::new() } else { ctx.given_configs() };
     let mut log_options = ctx.log_options(input);
     if !options.always_reads_every_record && !ctx.flags.deep {
         log_options.internal.partition_depth = ReadDepth::NewestSegment;
@@ -416,10 +415,10 @@ fn collect_evidence(
         {
             ctx.queue_note(error.to_string());
         }
-        return Ok(catalog.collect_newest(configs, &log_options));
+        return Ok(catalog.collect_newest(&configs, &log_options));
     }
 
-    Ok(Evidence::from_log(open_past_log(paths, input, ctx)?, configs.to_vec()))
+    Ok(Evidence::from_log(open_past_log(paths, input, ctx)?, configs))
 }
 
 /// The log that answers for `--at`.

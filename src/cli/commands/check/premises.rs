@@ -51,7 +51,10 @@ impl CheckedCluster {
         ctx.warnings.warn_if_incomplete(assessment.cluster.best_node().state());
 
         let audit = ctx.suggested_command_for(&["audit"], &[path.to_owned()], &[], input);
-        let premises = Premises::new(&assessment, &ctx.server_properties);
+        let premises = Premises::new(
+            &assessment,
+            &ctx.given_configs_for(assessment.cluster.best_node().state().image()),
+        );
         match Obstacle::find(&assessment, &premises, prevents_answer(&assessment.diagnosis)) {
             None => {}
             Some(Obstacle::TooOld(reason)) => {

@@ -7,9 +7,11 @@ use crate::base::text::{Escaped, HumanTime};
 use crate::cli::args::at_flag::{MomentSpec, is_in_past, resolve_period, settle, settle_before};
 use crate::cli::args::contradictions::InputDoubts;
 use crate::cli::args::operands::holds_only_snapshots;
+use crate::cli::args::server_properties::FoundConfigs;
 use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::diff::{Selection, Sources, are_different_clusters, is_reversed};
+use crate::evidence::combine_configs;
 use crate::history::{Coverage, Gap, HistoryBounds};
 use crate::image::{Needs, State, available_ranges};
 use crate::log::{FileGroups, Moment, ServerProperties};
@@ -25,6 +27,8 @@ pub(super) struct DiffInput<'a> {
     request: InputRequest,
     /// The files that were given, and the ones that were copied with this state.
     pub(super) server_properties: Vec<ServerProperties>,
+    /// Copied files that are for the same node, and differ.
+    rivals: Vec<ServerProperties>,
     /// Whether those that were given replace the ones that were copied. A given file is from today,
     /// and in place of an earlier one it would hide what has changed.
     prefers_given_files: bool,
@@ -39,31 +43,37 @@ impl<'a> DiffInput<'a> {
         request: InputRequest,
         ctx: &'a Context,
     ) -> Self {
-        let mut copied = ctx.server_properties_at(path, &request);
+        let FoundConfigs { configs: mut copied, rivals } = ctx.search_configs(path, &request, &[]);
         // The file beside a node counts even if its log.dirs names another place.
-        if let Some(file) = ServerProperties::find_beside(state.image().log())
-            && copied.iter().all(|known| known.node_id() != file.node_id())
-        {
-            copied.push(file);
+        if let Some(file) = ServerProperties::find_beside(state.image().log()) {
+            copied = combine_configs(&copied, &[file]);
         }
 
         let server_properties = Vec::new();
-        let mut input = Self { path, state, request, server_properties, prefers_given_files, ctx };
+        let mut input =
+            Self { path, state, request, server_properties, rivals, prefers_given_files, ctx };
         input.server_properties = input.with_given_files(copied);
         input
     }
 
-    fn with_given_files(&self, mut copied: Vec<ServerProperties>) -> Vec<ServerProperties> {
+    fn with_given_files(&self, copied: Vec<ServerProperties>) -> Vec<ServerProperties> {
+        let given = self.ctx.given_configs_for(self.state.image());
         if self.prefers_given_files {
-            self.note_replaced_files(&copied);
-            return self.ctx.with_given_properties(copied);
+            self.note_replaced_files(&ServerProperties::only_files(&copied));
+            return combine_configs(&given, &copied);
         }
-        for file in &self.ctx.server_properties {
-            if copied.iter().all(|known| known.node_id() != file.node_id()) {
-                copied.push(file.clone());
-            }
-        }
-        copied
+        combine_configs(&copied, &given)
+    }
+
+    /// The nodes whose copied files contradict each other, unless a given one settles that.
+    fn nodes_with_rival_files(&self) -> impl Iterator<Item = i32> {
+        let given = self.ctx.given_configs();
+        let rivals = self.rivals.iter().filter(move |rival| {
+            !given
+                .iter()
+                .any(|it| it.node_id() == rival.node_id() && it.is_file() == rival.is_file())
+        });
+        rivals.filter_map(ServerProperties::node_id)
     }
 
     fn note_replaced_files(&self, copied: &[ServerProperties]) {
@@ -409,6 +419,10 @@ impl<'a> DiffInputs<'a> {
         Sources {
             dead_node,
             disputed_configs,
+            nodes_with_rival_files: sides
+                .into_iter()
+                .flat_map(DiffInput::nodes_with_rival_files)
+                .collect(),
             names: sides.map(|input| input.path.display().to_string()),
             are_whole_copies: args.from.is_none() && args.to.is_none(),
             are_unrelated: self.are_unrelated,

@@ -95,14 +95,14 @@ fn find_former_files(inputs: &DiffInputs<'_>) -> Option<Vec<ServerProperties>> {
         return None;
     }
 
-    let mut files = inputs.after.server_properties.to_vec();
+    let mut files = ServerProperties::only_files(&inputs.after.server_properties);
     let mut has_changed = false;
     for file in &mut files {
-        let mut of_first_state = inputs.before.server_properties.iter();
+        let mut of_first_state = inputs.before.server_properties.iter().filter(|it| it.is_file());
         if let Some(former) = of_first_state.find(|former| former.node_id() == file.node_id())
             && !former.entries().eq(file.entries())
         {
-            file.clone_from(former);
+            *file = former.with_described(None);
             has_changed = true;
         }
     }
@@ -117,13 +117,9 @@ pub(super) fn write_script(run: &Run<'_>, out: &mut dyn Write) -> io::Result<Tot
     let options =
         RevertOptions { reveals_secrets: flags.reveal, is_cross_cluster: inputs.compares_by_name };
     let former_files = find_former_files(inputs);
-    let mut planner = RevertPlanner::new(
-        &before.state,
-        &after.state,
-        &after.server_properties,
-        former_files.as_deref(),
-        options,
-    );
+    let files = ServerProperties::only_files(&after.server_properties);
+    let mut planner =
+        RevertPlanner::new(&before.state, &after.state, &files, former_files.as_deref(), options);
     // What a damaged first state lacks, or has with another value, may be right as it is in the
     // cluster.
     let only_creates = before.is_damaged();

@@ -400,8 +400,8 @@ fn list_kinds(args: &ListArgs, ctx: &Context, console: &mut Console<'_>) -> Comm
     }
 
     let path = &args.operands.path(ctx)?;
-    let files = &ctx.server_properties;
     let input = &ctx.request(Needs::Everything);
+    let files = &ctx.find_server_properties(path, input);
     let (state, caveats) = ctx.read_state(path, input)?;
     let state = ctx.leak_if_exiting(state);
     let (diagnosed, ..) = super::check::read_diagnosed_state(path, None, input, ctx)?;

@@ -53,6 +53,7 @@ pub(crate) struct ApplyArgs {
 }
 
 pub(crate) fn run(args: &ApplyArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
+    ctx.refuse_described_configs()?;
     let plan = read_plan(&args.plan)?;
     if ctx.server_properties.len() > 1 {
         return Err(usage_error("apply changes one node, so it takes one --server-properties"));

@@ -130,6 +130,7 @@ pub(crate) fn run(args: &RecoverArgs, ctx: &Context, console: &mut Console<'_>) 
         ));
     }
 
+    ctx.refuse_described_configs()?;
     let progress = start_spinner("planning");
     let input = &InputRequest::default();
     // A leader must not be chosen by the end of a log that Kafka would truncate at a hole.
@@ -147,6 +148,13 @@ pub(crate) fn run(args: &RecoverArgs, ctx: &Context, console: &mut Console<'_>) 
     backups.read_errors.append(&mut backups.non_kafka_path_errors);
     for error in &evidence.non_kafka_path_errors {
         ctx.queue_note(format!("ignored {error}"));
+    }
+    ctx.note_configs(&evidence.config_notes);
+    for configs in evidence.clusters.iter().flat_map(|cluster| cluster.static_configs(&[])) {
+        if let Some(section) = configs.section() {
+            let path = section.path.display();
+            ctx.queue_note(format!("ignored {path}: a recovery needs the real server.properties"));
+        }
     }
     warn_of_running_nodes(&evidence, ctx);
 

@@ -67,7 +67,8 @@ pub(crate) fn run(args: &BundleArgs, ctx: &Context, console: &mut Console<'_>) -
 
     let log_options =
         ctx.log_options(&InputRequest { needs_no_state: true, ..InputRequest::default() });
-    let contents = BundleContents::find(&args.paths, &ctx.server_properties, &log_options)?;
+    let contents = BundleContents::find(&args.paths, &ctx.given_configs(), &log_options)?;
+    ctx.note_configs(&contents.config_notes);
     contents
         .ignored_input_errors
         .iter()

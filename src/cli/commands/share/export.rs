@@ -83,7 +83,7 @@ pub(crate) fn run(args: &ExportArgs, ctx: &Context, console: &mut Console<'_>) -
     let assessed = ctx.leak_if_exiting(assess_with_history(&args.paths, ctx)?);
     admit_output(&args.out, &args.paths, &assessed, ctx)?;
     if assessed.clusters.len() > 1
-        && (args.cluster_name.is_some() || !ctx.server_properties.is_empty())
+        && (args.cluster_name.is_some() || !ctx.given_configs().is_empty())
     {
         return Err(usage_error(
             "these are several clusters, but --cluster-name and --server-properties apply to one",
@@ -178,7 +178,7 @@ fn export_cluster(
 
     let problems = assessment.diagnosis.causes.iter().map(|cause| cause.problem.clone()).collect();
     let state = node.state().with_defects_from(problems);
-    let configs = assessment.cluster.server_properties(&ctx.server_properties);
+    let configs = assessment.cluster.static_configs(&ctx.server_properties);
     let replicas = assessment.cluster.list_replicas();
     let options = HistoryOptions {
         reveals_secrets: ctx.flags.reveal,

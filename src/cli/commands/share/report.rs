@@ -64,7 +64,7 @@ pub(crate) fn run(args: &ReportArgs, ctx: &Context, console: &mut Console<'_>) -
         let cluster = &assessment.cluster;
         let log = &assessment.cluster.best_node().log;
         let history_bounds = args.bounds.resolve(log.dir().unwrap_or(log.path()), input, ctx)?;
-        let server_properties = cluster.server_properties(&ctx.server_properties);
+        let server_properties = cluster.static_configs(&ctx.server_properties);
         let options = HistoryOptions {
             server_properties: server_properties.clone(),
             bounds: history_bounds,

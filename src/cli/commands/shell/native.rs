@@ -14,6 +14,7 @@ use crate::cli::exit_status::{Failure, print_clap_error, usage_error};
 use crate::cli::output::console::Console;
 use crate::cli::output::json_escapes::JsonEscaper;
 use crate::cli::{self, Cli};
+use crate::evidence::combine_configs;
 use crate::image::rewind::require_known;
 use crate::image::{Needs, State};
 use crate::query::tree::Tree;
@@ -355,7 +356,10 @@ impl NativeShell {
         caveats.others.extend_from_slice(of_nodes.caveats());
         self.input_doubt = self.input_doubt.or(of_nodes.doubts().max());
         self.input_doubt = self.input_doubt.or(caveats.doubts.doubt());
-        let files = ctx.with_given_properties(self.reading.server_properties().to_vec());
+        let files = combine_configs(
+            &ctx.given_configs_for(state.image()),
+            self.reading.server_properties(),
+        );
         let tree = Tree::new(state, ctx.flags.secrets_mode()).with_server_properties(&files);
         let cwd = WorkingDir { tree, path: &self.cwd, caveats: caveats.as_caveats() };
 

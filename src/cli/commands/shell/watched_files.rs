@@ -54,7 +54,7 @@ impl WatchedFiles {
     /// Call this before the files are read, so that no change in between is missed.
     pub(super) fn new(path: &Path, input: &InputRequest, ctx: &Context) -> Self {
         let mut files = Self::default();
-        for file in &ctx.server_properties {
+        for file in ctx.server_properties.iter().chain(&ctx.described_configs) {
             files.watch(&file.path);
         }
         let mut roots = Vec::new();

@@ -109,6 +109,9 @@ fn lifetime_focus(subjects: &[Subject], image: &Image) -> LifetimeFocus {
 
 fn find_problems(path: &Path, ctx: &Context) -> Option<Findings> {
     let assessment = assess_cluster(path, ctx).ok()?;
-    let premises = Premises::new(&assessment, &ctx.server_properties);
+    let premises = Premises::new(
+        &assessment,
+        &ctx.given_configs_for(assessment.cluster.best_node().state().image()),
+    );
     Some((StopPredictions::new(premises), ProblemMarks::new(&assessment)))
 }

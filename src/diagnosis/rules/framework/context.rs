@@ -54,6 +54,8 @@ pub struct Context<'a> {
     node_log: &'a Log,
     /// The `server.properties` of all nodes, as far as they were found or given.
     pub node_configs: &'a [ServerProperties],
+    /// Those files, and what nodes have described. Empty for a past state. No guard may rest on it.
+    pub(crate) static_configs: &'a [ServerProperties],
     /// The `quorum-state` with the highest epoch among all nodes, if they were compared.
     pub newest_quorum_state: Option<&'a QuorumState>,
     /// The nodes whose `quorum-state` has no leader, each with its epoch.
@@ -156,6 +158,7 @@ impl<'a> Context<'a> {
             has_log_of_node: true,
             node_log: state.image().log(),
             node_configs,
+            static_configs: current_files,
             newest_quorum_state: None,
             leaderless_nodes: &[],
             stopped_nodes: &[],

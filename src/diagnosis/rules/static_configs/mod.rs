@@ -8,6 +8,7 @@ pub(crate) mod no_static_configs;
 pub(crate) mod pending_config_change;
 pub(crate) mod repeated_config;
 pub(crate) mod reported_secret;
+pub(crate) mod running_config_mismatch;
 pub(crate) mod server_properties;
 pub(crate) mod shadowed_static_config;
 pub(crate) mod static_config_by_release;

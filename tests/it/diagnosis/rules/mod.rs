@@ -192,6 +192,7 @@ const TESTED_ELSEWHERE: &[&str] = &[
     "unread-config",
     "repeated-config",
     "pending-config-change",
+    "running-config-mismatch",
     "decommissioned-voter",
     "tiered-storage-mismatch",
     "failed-elections",

@@ -1,0 +1,73 @@
+//! The `server.properties` that a search finds for nodes whose directories are not here, such as
+//! those of the brokers beside a copy of one controller.
+
+use super::configs::{has_registered_address, is_registered, is_unused_example};
+use super::unclaimed::has_example_identity;
+use crate::base::ids::NodeId;
+use crate::evidence::Cluster;
+use crate::log::{BUNDLED_OTHER_NODE_PREFIX, ServerProperties, file_name};
+use itertools::Itertools as _;
+use std::collections::BTreeMap;
+
+/// Gives each cluster those of the `found` files that are for its other nodes, and returns the rest.
+/// Different files for one node are not used, since any of them may be a leftover.
+pub(super) fn adopt_configs(
+    clusters: &mut [Cluster],
+    mut found: Vec<ServerProperties>,
+) -> Vec<ServerProperties> {
+    let is_only = clusters.len() == 1;
+    for cluster in clusters {
+        let known = cluster.files(&[]);
+        // The bundles of several nodes may each have the files of all.
+        found
+            .retain(|file| !is_bundled(file) || !known.iter().any(|it| has_same_configs(it, file)));
+
+        let mut files_by_id: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        let is_wanted = |file: &mut ServerProperties| {
+            known.iter().all(|it| it.node_id() != file.node_id())
+                && is_for_absent_node(file, cluster, is_only)
+        };
+        for file in found.extract_if(.., is_wanted) {
+            files_by_id.entry(file.node_id()).or_default().push(file);
+        }
+
+        for mut files in files_by_id.into_values() {
+            if files.iter().tuple_windows().all(|(one, other)| has_same_configs(one, other)) {
+                cluster.other_configs.push(files.swap_remove(0));
+            } else {
+                cluster.rival_configs.append(&mut files);
+            }
+        }
+    }
+    found
+}
+
+fn is_for_absent_node(file: &ServerProperties, cluster: &Cluster, is_only_cluster: bool) -> bool {
+    let Some(id) = file.node_id() else { return false };
+    let is_here = cluster.nodes.iter().any(|node| node.id() == Some(NodeId(id)));
+    if !is_bundled(file) && (is_here || is_example(file, cluster)) {
+        return false;
+    }
+
+    // A file does not name its cluster.
+    let image = cluster.best_node().state().image();
+    if !is_only_cluster {
+        return has_registered_address(file, image, id);
+    }
+    let is_excerpt_of_broker = !file.has_roles() && image.cluster().brokers().contains_key(&id);
+    is_bundled(file) || is_registered(file, image) || is_excerpt_of_broker
+}
+
+/// Whether it is one of the files that come with Kafka, and that no node here uses.
+pub(super) fn is_example(file: &ServerProperties, cluster: &Cluster) -> bool {
+    is_unused_example(file, cluster.nodes.iter().map(|node| &**node)) && has_example_identity(file)
+}
+
+/// Whether `bundle` has already taken it for the file of another node.
+pub(super) fn is_bundled(file: &ServerProperties) -> bool {
+    file_name(&file.path).starts_with(BUNDLED_OTHER_NODE_PREFIX)
+}
+
+fn has_same_configs(one: &ServerProperties, other: &ServerProperties) -> bool {
+    one.entries().eq(other.entries())
+}
