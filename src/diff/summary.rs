@@ -2,7 +2,8 @@
 
 use super::describe::message::{Message, Wording};
 use super::describe::{
-    Describer, TOPIC_ROW_RISKS, format_ids, format_subject, kind_nouns, object_name,
+    Describer, TOPIC_ROW_RISKS, describe_both_ratings, format_ids, format_subject, kind_nouns,
+    object_name,
 };
 use super::{Action, AssessedDifference, Difference, RiskCode, RiskLevel};
 use crate::base::sort::{sort_by, sort_by_key};
@@ -240,7 +241,9 @@ impl<'a> SummaryBuilder<'a> {
             self.describer.describe_partition_presence(action)
         );
         if let Some(keyed) = risk.filter(|risk| risk.code == RiskCode::KeyedPartitionsAdded) {
-            message += &format!("; {}", keyed.reason);
+            message += &format!("; {}", keyed.describe());
+        } else if first_change.is_unrated() {
+            message += &format!("; {}", describe_both_ratings(&first_change));
         }
         let class = GroupClass::new(Kind::Topic, action, risk.map(|risk| risk.code));
         self.add_to_group(class, Message::text(message), &first_change);

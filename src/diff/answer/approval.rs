@@ -27,8 +27,14 @@ impl DiffQuestion<'_, '_> {
             || self.first_doubtful_change(totals).is_some()
             || answer.verdict.has_doubt(Doubt::Undecided)
             || self.sources.doubt.is_some();
-        let outcomes = totals.unseen.by_outcomes.keys().flatten();
-        let all_risks = outcomes.fold(totals.unseen.certain_risks, |all, risks| all.union(*risks));
+        // An assumption ends that doubt for good, and an approval only for one run.
+        if !answer.is_tripped()
+            && self.gate.undecided_changes(totals).all(|changes| changes.configs.has_defaults())
+        {
+            return None;
+        }
+
+        let all_risks = totals.unseen.all_risks();
         let codes = BTreeSet::from_iter(all_risks.iter().filter(|code| self.gate.is_about(*code)));
         if is_past_approval || codes.is_empty() {
             return None;

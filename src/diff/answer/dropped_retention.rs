@@ -8,11 +8,12 @@ use crate::base::text::{join_with_noun, shell_quote};
 use crate::diff::{Action, RiskCode};
 use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
+use crate::model::effective_configs::keys::{Limit, RETENTION_MS};
 use crate::model::effective_configs::{DEFAULT_DURATION_MS, DurationSource, EffectiveConfigs};
 use crate::model::known::KnownImage;
 use std::sync::OnceLock;
 
-const KEY: &str = "retention.ms";
+const KEY: &str = RETENTION_MS.name;
 
 impl DiffQuestion<'_, '_> {
     /// Set if a topic that kept more than seven days now inherits from such a broker.
@@ -20,8 +21,7 @@ impl DiffQuestion<'_, '_> {
         let [(before, _), (after, files)] = self.comparison.sides();
         let is_gated = self.gate.is_about(RiskCode::RetentionCut)
             && self.comparison.risk_filter().keeps(RiskCode::RetentionCut);
-        // Without files, the change is unrated.
-        if !is_gated || files.is_empty() || self.comparison.selection().is_cross_cluster {
+        if !is_gated || self.comparison.selection().is_cross_cluster {
             return None;
         }
 
@@ -32,7 +32,9 @@ impl DiffQuestion<'_, '_> {
 
         let history = OnceLock::new();
         let configs = EffectiveConfigs::from_files(after.image(), files).with_history(&history);
-        let brokers = Vec::from_iter(after.image().cluster().brokers().keys().copied());
+        let configs = configs.with_assumptions();
+        let mut brokers = Vec::from_iter(after.image().cluster().brokers().keys().copied());
+        brokers.retain(|id| may_have_lost_its_value(&configs, *id));
         let condition = describe_condition(&configs, brokers)?;
 
         let summary = format!(
@@ -42,6 +44,17 @@ impl DiffQuestion<'_, '_> {
         );
         Some(Caveat::doubt(CaveatCode::UnknownConfigs, summary))
     }
+}
+
+/// Without a static value, the change is unrated. An assumed one is what the broker runs with,
+/// unless it is in hours or minutes.
+fn may_have_lost_its_value(configs: &EffectiveConfigs<'_>, broker: i32) -> bool {
+    let chain = configs.inherited_chain(broker, KEY);
+    let Some(link) = chain.winner() else { return false };
+    if link.assumed_key.is_some() {
+        return !matches!(configs.duration_source(broker, KEY), DurationSource::Other);
+    }
+    !link.is_guessed()
 }
 
 /// When some of these brokers keep seven days, and when they do not. `None` if none can.
@@ -70,7 +83,6 @@ fn describe_condition(configs: &EffectiveConfigs<'_>, mut brokers: Vec<i32>) -> 
 
 fn keeps_more_than_default(image: KnownImage<'_>, resource: &ConfigResource) -> bool {
     let Ok(Some(value)) = image.config(resource, KEY) else { return false };
-    let millis = value.trim_ascii().parse::<i64>();
     resource.kind == ConfigResourceType::TOPIC.0
-        && millis.is_ok_and(|millis| !(0..=DEFAULT_DURATION_MS).contains(&millis))
+        && RETENTION_MS.parse(&value).is_some_and(|limit| limit > Limit::new(DEFAULT_DURATION_MS))
 }

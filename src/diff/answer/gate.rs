@@ -17,22 +17,36 @@ impl Gate {
         Self(vec![FailOn::Any])
     }
 
-    /// Whether a change trips it, whatever the configs are that no input shows.
+    /// Whether a change trips it, with Kafka's defaults for the configs that no input shows.
     pub(super) fn is_tripped(&self, totals: &Totals) -> bool {
-        let mut dependent = totals.unseen.by_outcomes.keys();
-        (self.fails_on_any() && totals.has_changes())
-            || self.stops(totals.unseen.certain_risks)
-            || dependent.any(|outcomes| outcomes.iter().all(|risks| self.stops(*risks)))
+        self.is_tripped_without_configs(totals)
+            || totals.unseen.by_outcomes.keys().any(|outcomes| self.stops(outcomes.by_default))
     }
 
-    /// The changes that trip it for some values of those configs, but not for all.
+    fn is_tripped_without_configs(&self, totals: &Totals) -> bool {
+        (self.fails_on_any() && totals.has_changes()) || self.stops(totals.unseen.certain_risks)
+    }
+
+    /// The changes that trip it, if other values of those configs could let each of them pass.
+    pub(super) fn conditional_changes(&self, totals: &Totals) -> Option<DependentChanges> {
+        let all = &totals.unseen.by_outcomes;
+        if self.is_tripped_without_configs(totals)
+            || all.keys().any(|outcomes| outcomes.iter().all(|risks| self.stops(risks)))
+        {
+            return None;
+        }
+        let stopped = all.iter().filter(|(outcomes, _)| self.stops(outcomes.by_default));
+        DependentChanges::join(stopped.map(|(_, changes)| changes))
+    }
+
+    /// The changes that pass with Kafka's defaults, but not with all values.
     pub(super) fn undecided_changes<'t>(
         &self,
         totals: &'t Totals,
     ) -> impl Iterator<Item = &'t DependentChanges> {
         totals.unseen.by_outcomes.iter().filter_map(|(outcomes, changes)| {
-            let stopped = outcomes.iter().filter(|risks| self.stops(**risks)).count();
-            (1..outcomes.len()).contains(&stopped).then_some(changes)
+            let is_undecided = !self.stops(outcomes.by_default) && self.stops(outcomes.all_risks());
+            is_undecided.then_some(changes)
         })
     }
 

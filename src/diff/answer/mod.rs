@@ -9,9 +9,11 @@ mod dropped_retention;
 mod gate;
 mod not_compared;
 mod unknown_risks;
+mod unseen_configs;
 
 pub(crate) use gate::{FailOn, Gate};
 
+use super::comparison::UnseenTotals;
 use super::expect::PlanReport;
 use super::{Comparison, Totals, is_reversed};
 use crate::base::answer::{Answer, Conclusion, Doubt};
@@ -64,6 +66,8 @@ pub(crate) struct DiffAnswer {
     /// Its conclusion is that of the gate.
     pub(crate) verdict: Answer,
     has_unknown_past: bool,
+    /// Whether a note states the conditions of its ratings.
+    is_about_risks: bool,
 }
 
 impl<'q, 'a> DiffQuestion<'q, 'a> {
@@ -107,9 +111,8 @@ impl<'q, 'a> DiffQuestion<'q, 'a> {
             .with_doubts(self.sources.doubt)
             .with_caveats(self.sources.dead_node.clone())
             .with_caveats(self.not_compared.iter().cloned())
-            .with_caveats(self.nodes_with_unknown_defaults())
             .with_caveats(self.check_order(&totals))
-            .with_caveats(self.find_unknown_risks(&totals));
+            .with_caveats(self.find_unknown_risks(&totals, is_tripped));
         if !is_tripped {
             verdict = verdict
                 .with_caveats(self.find_undated_file_change())
@@ -129,7 +132,8 @@ impl<'q, 'a> DiffQuestion<'q, 'a> {
             !self.may_lack_changes() && !self.sources.are_unrelated && totals.unrated.is_empty();
         let differs = (totals.has_changes() || proves_equality).then_some(totals.has_changes());
         let has_unknown_past = self.comparison.has_unknown_past();
-        DiffAnswer { totals, differs, verdict, has_unknown_past }
+        let is_about_risks = self.gate.is_about_risks();
+        DiffAnswer { totals, differs, verdict, has_unknown_past, is_about_risks }
     }
 
     /// Answers whether the changes match a plan. No risk matters for that.
@@ -209,35 +213,53 @@ impl DiffAnswer {
         }
     }
 
-    /// Which changes have no rating, and what would give them one. Each item is a line.
+    /// Which ratings are missing or conditional, and what would settle them. Each item is a line.
     pub(crate) fn describe_unrated(&self) -> Vec<String> {
-        let totals = &self.totals;
+        let UnseenTotals { unrated, conditional, .. } = &self.totals.unseen;
         let mut lines = Vec::new();
-        if totals.unseen.unrated_count > 0 {
-            let changes = counted(Thousands(totals.unseen.unrated_count), "change", "changes");
-            let keys = join_all(&totals.unseen.keys_of_unrated);
-            let cure = if unknown_risks::depends_only_on_providers(&totals.unseen.keys_of_unrated) {
-                "Check the value that the provider supplies"
-            } else {
-                "Pass their files with --server-properties"
-            };
-            lines.push(format!(
-                "Unrated: {changes} whose risk depends on the brokers' {keys}. {cure}."
-            ));
+        if conditional.count > 0 && !self.is_about_risks {
+            let ratings = counted(Thousands(conditional.count), "rating depends", "ratings depend");
+            let keys = join_all(conditional.configs.to_merged().keys());
+            lines.push(format!("{ratings} on the nodes' {keys}, which no input shows."));
         }
-        if !totals.unrated.is_empty() {
-            let objects = counted(Thousands(totals.unrated_object_count()), "object", "objects");
-            let cause = if totals.are_unrated_only_by_masks() {
-                "masked values. Compare unmasked files instead"
-            } else if self.has_unknown_past {
-                "unknown values before the oldest snapshot. Compare with a bundle or snapshot from \
-                 that time instead"
-            } else {
-                "the brokers' static configs. Include a broker's server.properties for both states"
-            };
-            lines.push(format!("Unrated: {objects} whose risk depends on {cause}."));
+        if unrated.count > 0 {
+            let changes = counted(Thousands(unrated.count), "change", "changes");
+            let unseen = unrated.configs.to_merged();
+            let keys = join_all(unseen.keys());
+            let mut line = format!("Unrated: {changes} whose risk depends on the nodes' {keys}.");
+            if !self.has_note_on_configs() {
+                line += &format!(" {}.", unseen.help());
+            }
+            lines.push(line);
         }
+        lines.extend(self.describe_uncounted());
         lines
+    }
+
+    fn describe_uncounted(&self) -> Option<String> {
+        let totals = &self.totals;
+        if totals.unrated.is_empty() {
+            return None;
+        }
+
+        let objects = counted(Thousands(totals.unrated_object_count()), "object", "objects");
+        let cause = if totals.are_unrated_only_by_masks() {
+            "masked values. Compare unmasked files instead"
+        } else if self.has_unknown_past {
+            "unknown values before the oldest snapshot. Compare with a bundle or snapshot from \
+             that time instead"
+        } else if self.has_note_on_configs() {
+            "the brokers' static configs"
+        } else {
+            "the brokers' static configs. Include a broker's server.properties for both states"
+        };
+        Some(format!("Unrated: {objects} whose risk depends on {cause}."))
+    }
+
+    /// Whether a note says what would settle the unknown configs, so that no line has to.
+    fn has_note_on_configs(&self) -> bool {
+        let mut doubts = self.verdict.doubtful_caveats();
+        self.verdict.is_unknown() && doubts.any(|it| it.code == CaveatCode::UnknownConfigs)
     }
 }
 

@@ -26,6 +26,7 @@ impl DiffQuestion<'_, '_> {
             caveats.extend(self.unknown_values());
             caveats.extend(self.rival_files());
         }
+        caveats.extend(self.unknown_defaults());
         caveats.extend(self.masked_secrets());
         caveats.extend(self.disputed_config());
         caveats
@@ -220,24 +221,32 @@ impl DiffQuestion<'_, '_> {
         Some(not_compared(summary, true))
     }
 
-    /// These set no status. If only one cluster has its brokers' configs, the unrated changes do.
-    pub(super) fn nodes_with_unknown_defaults(&self) -> Vec<Caveat> {
-        let mut caveats = Vec::new();
-        if !self.depends_on_files() {
-            return caveats;
-        }
-        for (name, nodes) in
-            self.sources.names.iter().zip(self.comparison.nodes_with_unknown_defaults())
-        {
+    /// Two clusters have no reason to share their static configs.
+    fn unknown_defaults(&self) -> Option<Caveat> {
+        let mut places = Vec::new();
+        let sides = self.comparison.nodes_with_unknown_defaults();
+        for (name, nodes) in self.sources.names.iter().zip(sides) {
             if !nodes.is_empty() {
-                let summary = format!(
-                    "without server.properties, it is unknown what topics inherit from {} in {name}",
-                    join_with_noun("node", &Vec::from_iter(nodes)),
-                );
-                caveats.push(Caveat::remark(CaveatCode::UnknownConfigs, summary));
+                let nodes = join_with_noun("node", &Vec::from_iter(nodes));
+                places.push(format!("from {nodes} in {name}"));
             }
         }
-        caveats
+        if places.is_empty() {
+            return None;
+        }
+
+        let summary = format!(
+            "it is unknown what topics inherit {}. Copy each node's server.properties with its \
+             cluster's metadata, or add `--assume defaults` if that is true. To compare only the \
+             metadata, add `--ignore static-configs`",
+            places.join(", and ")
+        );
+        let is_doubt = self.could_trip_the_gate(RiskSource::StaticConfig);
+        Some(Caveat { code: CaveatCode::UnknownConfigs, summary, is_doubt })
+    }
+
+    pub(super) fn has_unknown_defaults(&self) -> bool {
+        self.not_compared.iter().any(|it| it.code == CaveatCode::UnknownConfigs && it.is_doubt)
     }
 
     /// Set if a value from a file takes the place of a dynamic config that only one state has. That

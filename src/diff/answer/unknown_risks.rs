@@ -2,24 +2,24 @@
 
 use super::DiffQuestion;
 use crate::base::caveat::{Caveat, CaveatCode};
-use crate::base::text::{Thousands, counted, join_all};
+use crate::base::text::{Thousands, counted};
 use crate::diff::{Difference, RiskCode, Totals};
-use crate::kafka::configs::PROVIDERS_KEY;
-use std::collections::BTreeSet;
+use crate::model::effective_configs::SharedUnseen;
 
 impl DiffQuestion<'_, '_> {
-    pub(super) fn find_unknown_risks(&self, totals: &Totals) -> Vec<Caveat> {
-        let mut caveats = Vec::from_iter(self.partly_known_states(totals));
-        caveats.extend(self.unseen_configs(totals));
-
-        let assumptions = totals.unseen.assumptions.iter().map(|it| it.describe());
-        if self.gate.is_about_risks() && assumptions.len() > 0 {
-            let summary = format!(
-                "where no server.properties settles it, the ratings assume that {}",
-                join_all(assumptions)
-            );
-            caveats.push(Caveat::remark(CaveatCode::AssumedConfigs, summary));
+    pub(super) fn find_unknown_risks(&self, totals: &Totals, is_tripped: bool) -> Vec<Caveat> {
+        let mut caveats = Vec::new();
+        let undecided = self.find_undecided_changes(totals);
+        if undecided.is_none() || !are_unrated_only_by_configs(totals) {
+            caveats.extend(self.partly_known_states(totals));
         }
+
+        if is_tripped {
+            caveats.extend(self.state_conditions_of_failure(totals));
+        } else if undecided.is_none() {
+            caveats.extend(self.state_conditions_of_pass(totals));
+        }
+        caveats.extend(undecided.or_else(|| self.remark_on_unrated_changes(totals)));
         caveats
     }
 
@@ -85,49 +85,38 @@ impl DiffQuestion<'_, '_> {
         }
 
         let (code, cure) = if is_masked {
-            (CaveatCode::NotCompared, "compare unmasked files")
+            (CaveatCode::NotCompared, "compare unmasked files".to_owned())
         } else if has_unknown_past {
-            (CaveatCode::UnknownPast, "compare with a bundle or snapshot from that time instead")
+            let cure = "compare with a bundle or snapshot from that time instead";
+            (CaveatCode::UnknownPast, cure.to_owned())
+        } else if are_unrated_only_by_configs(totals) {
+            let unseen = configs_of_unrated(totals).to_merged();
+            (CaveatCode::UnknownConfigs, format!("{}. {}", unseen.describe(), unseen.help()))
+        } else if self.has_unknown_defaults() {
+            // That doubt says what settles both.
+            return None;
         } else {
-            (CaveatCode::UnknownConfigs, "include a broker's server.properties for both states")
+            let cure = "include a broker's server.properties for both states";
+            (CaveatCode::UnknownConfigs, cure.to_owned())
         };
         Some(Caveat { code, summary: format!("{}; {cure}", clauses.join("; ")), is_doubt })
     }
-
-    /// For the changes that trip the gate only with some values of the configs that no input shows.
-    fn unseen_configs(&self, totals: &Totals) -> Option<Caveat> {
-        let undecided = Vec::from_iter(self.gate.undecided_changes(totals));
-        let Some(first) = undecided.first() else {
-            let keys = &totals.unseen.keys_of_unrated;
-            let summary =
-                format!("some risks depend on the brokers' {}; {}", join_all(keys), cure(keys));
-            return (!keys.is_empty()).then(|| Caveat::remark(CaveatCode::UnknownConfigs, summary));
-        };
-
-        let keys = BTreeSet::from_iter(undecided.iter().flat_map(|changes| &changes.keys));
-        let others = match undecided.iter().map(|changes| changes.count).sum::<u64>() - 1 {
-            0 => String::new(),
-            count => format!(" and {}", counted(Thousands(count), "more change", "more changes")),
-        };
-        let summary = format!(
-            "{}{others} could have a risk in --fail-on, depending on the brokers' {}; {}",
-            first.first_object,
-            join_all(&keys),
-            cure(keys)
-        );
-        Some(Caveat::doubt(CaveatCode::UnknownConfigs, summary))
-    }
 }
 
-/// No file shows what a config provider supplies.
-pub(super) fn depends_only_on_providers<'k>(keys: impl IntoIterator<Item = &'k String>) -> bool {
-    keys.into_iter().all(|key| key == PROVIDERS_KEY)
+/// Whether only static configs decide if the changes that were not counted are selected.
+pub(super) fn are_unrated_only_by_configs(totals: &Totals) -> bool {
+    !totals.unrated.is_empty()
+        && totals.partly_rated.is_empty()
+        && totals
+            .unrated
+            .iter()
+            .all(|it| !it.change.dependence.configs.is_empty() && !it.is_certain)
 }
 
-fn cure<'k>(keys: impl IntoIterator<Item = &'k String>) -> &'static str {
-    if depends_only_on_providers(keys) {
-        "check the value that the provider supplies"
-    } else {
-        "pass the brokers' files with --server-properties"
+fn configs_of_unrated(totals: &Totals) -> SharedUnseen {
+    let mut configs = SharedUnseen::default();
+    for unrated in &totals.unrated {
+        configs.merge(&unrated.change.dependence.configs);
     }
+    configs
 }

@@ -7,8 +7,7 @@ mod unrated;
 mod unseen;
 
 pub use unrated::UnratedChange;
-pub(super) use unseen::DependentChanges;
-use unseen::UnseenTotals;
+pub(super) use unseen::{DependentChanges, UnseenTotals};
 
 use super::cross_cluster::{find_counterpart, is_local_config, topic_default_id};
 use super::describe::{Describer, format_subject, object_name};
@@ -21,15 +20,15 @@ use super::server_properties::ReportedKeys;
 use super::summary::{SummaryBuilder, SummaryRow};
 use super::whole_topics::{TopicPart, WholeTopics, add_topic_contents};
 use super::{
-    Action, AssessedDifference, Difference, RiskCode, RiskLevel, Selection, compare_pair,
-    for_each_difference, server_properties_differences,
+    Action, AssessedDifference, Difference, RiskCode, RiskLevel, Selection, SelectionTerm,
+    compare_pair, for_each_difference, server_properties_differences,
 };
 use crate::image::{ConfigResource, Image, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::secrets::{is_masked_value, is_redacted_by_hand, is_secret_config};
 use crate::log::{SecretChange, ServerProperties};
 use crate::model::known::{Known, KnownImage, KnownState, NotKnown};
-use crate::model::{Id, Kind, Object, RecordSubject, compare_secrets};
+use crate::model::{Id, Kind, Object, RecordSubject, Selector, compare_secrets};
 use crate::source::RecordRef;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::convert::Infallible;
@@ -96,9 +95,12 @@ impl Totals {
                     .entry((change.difference.kind(), change.difference.action))
                     .or_default() += 1;
                 if change.is_unrated() {
-                    self.unseen.count_as_unrated(change);
+                    self.unseen.unrated.add(change);
                 } else if let Some(level) = change.worst_risk_level() {
                     *self.by_risk_level.entry(level).or_default() += 1;
+                    if change.conditional_risk().is_some() {
+                        self.unseen.conditional.add(change);
+                    }
                 }
                 self.count_risks(change);
             }
@@ -278,6 +280,9 @@ impl<'a> Comparison<'a> {
         let mut outcomes = Vec::new();
         for difference in self.assessor.topic_default_differences() {
             let is_certain = difference.action != Action::Set;
+            if !is_certain && self.ignores_static_configs() {
+                continue;
+            }
             if is_certain && self.losses.is_some_and(|losses| losses.may_explain(&difference)) {
                 outcomes.push(DifferenceOutcome::HiddenByDamage);
                 continue;
@@ -293,9 +298,15 @@ impl<'a> Comparison<'a> {
         outcomes
     }
 
-    /// For each of two clusters, the nodes whose defaults for topics could not be compared.
+    fn ignores_static_configs(&self) -> bool {
+        self.selection.ignore.contains(&SelectionTerm::Objects(Selector::Kind(Kind::StaticConfig)))
+    }
+
+    /// For each of two clusters, the nodes whose selected defaults for topics are not known.
     pub(crate) fn nodes_with_unknown_defaults(&self) -> [BTreeSet<i32>; 2] {
-        if !self.compares_topic_defaults {
+        let is_selected = self.selection.can_select(Kind::StaticConfig)
+            || self.selects(topic_default_id("log.retention.ms"));
+        if !self.compares_topic_defaults || !is_selected || self.ignores_static_configs() {
             return Default::default();
         }
         self.assessor.nodes_with_unknown_defaults()
@@ -510,16 +521,17 @@ impl<'a> Comparison<'a> {
 
         // With `--only` and `--ignore` by code, an unseen config can decide whether it is selected.
         let of_topic = || self.assessor.risk_of_owning_topic(&change.difference);
-        let (selected, unselected): (Vec<_>, Vec<_>) =
-            change.outcomes().into_iter().partition(|risks| filter.selects(*risks, of_topic));
-        if !selected.is_empty() && !unselected.is_empty() {
-            change.unseen.outcomes = selected.iter().copied().chain([RiskSet::default()]).collect();
-        }
+        let is_selected = |risks| filter.selects(risks, of_topic);
+        let outcomes = change.outcomes();
+        let is_selected_by_default = is_selected(outcomes.by_default);
+        let may_be_selected = outcomes.iter().any(is_selected);
+        change.dependence.outcomes =
+            outcomes.map(|risks| if is_selected(risks) { risks } else { RiskSet::default() });
         change.remove_risks(filter.ignore.iter().copied().collect());
 
-        if unselected.is_empty() {
+        if is_selected_by_default {
             DifferenceOutcome::Change(change)
-        } else if !selected.is_empty() {
+        } else if may_be_selected {
             DifferenceOutcome::Unrated(UnratedChange { change, is_certain: false })
         } else if change.is_fully_rated {
             DifferenceOutcome::Unselected
@@ -698,7 +710,7 @@ impl<'a> Comparison<'a> {
         };
         let high = has_level(Some(RiskLevel::High));
         let totals = self.run_part(&high, &mut |change| emit(change, false))?;
-        if totals.unseen.unrated_count > 0 {
+        if totals.unseen.unrated.count > 0 {
             self.run_part(&AssessedDifference::is_unrated, &mut |change| emit(change, true))?;
         }
         for unrated in &totals.unrated {
@@ -709,7 +721,7 @@ impl<'a> Comparison<'a> {
                 self.run_part(&has_level(Some(level)), &mut |change| emit(change, false))?;
             }
         }
-        if totals.changes > totals.by_risk_level.values().sum::<u64>() + totals.unseen.unrated_count
+        if totals.changes > totals.by_risk_level.values().sum::<u64>() + totals.unseen.unrated.count
         {
             self.run_part(&has_level(None), &mut |change| emit(change, false))?;
         }
@@ -798,6 +810,7 @@ fn new_assessor<'a>(
     let after = KnownState::new(after, new_files);
     let may_select_nameless_topic = selection.may_select_nameless_topic(states.map(State::image));
     let assessor = RiskAssessor::new(before, after, selection.is_cross_cluster)
+        .with_assumptions()
         .with_selection(selection, may_select_nameless_topic);
     if compares_topic_defaults { assessor.without_one_sided_guesses() } else { assessor }
 }

@@ -72,6 +72,8 @@ pub(crate) struct ChangeRows<'a> {
     is_certain: bool,
     /// Whether it adds a topic whose name an earlier topic may have had.
     may_be_recreated: bool,
+    /// Whether its risk is the one with Kafka's defaults, even if other values would change it.
+    trusts_defaults: bool,
     reveal: bool,
 }
 
@@ -95,7 +97,16 @@ impl<'a> ChangeRows<'a> {
         };
         let key = ObjectKey::new(&difference.id, difference.topic_name.as_deref());
         let is_unrated = change.is_unrated();
-        Self { change, key, fields, is_unrated, is_certain: true, may_be_recreated: false, reveal }
+        Self {
+            change,
+            key,
+            fields,
+            is_unrated,
+            is_certain: true,
+            may_be_recreated: false,
+            trusts_defaults: true,
+            reveal,
+        }
     }
 
     /// For totals. Before the oldest snapshot, the names of deleted topics are unknown.
@@ -132,6 +143,17 @@ impl<'a> ChangeRows<'a> {
         let Id::StaticConfig(node, key) = &self.change.difference.id else { return None };
         let name = &*field?.name;
         (**key == *SEVERAL_KEYS).then(|| Id::StaticConfig(*node, name.into()))
+    }
+
+    fn doubts_defaults(&self) -> bool {
+        !self.trusts_defaults && !self.change.outcomes().is_certain()
+    }
+
+    /// The name of its worst risk as it is shown, and for each value of the unknown configs.
+    fn worst_risks(&self, name: fn(RiskCode) -> &'static str) -> Vec<Value> {
+        let worst = self.change.outcomes().iter().map(|risks| risks.iter().next());
+        let all = worst.chain([self.change.worst_risk()]);
+        all.map(|code| Value::from(code.map(name))).collect()
     }
 
     fn risk(&self) -> Option<&'static str> {
@@ -236,17 +258,18 @@ impl Row for ChangeRow<'_> {
             self.has_unknown_parts() && change.difference.action == Action::Set;
         let is_open = match column.name {
             "action" => change.difference.action == Action::Set,
-            "risk" if self.of.is_unrated && change.is_fully_rated => {
-                let mildest = change.worst_risk_level().map(RiskLevel::name);
-                let others = change.possible_risks.iter().map(|it| Some(it.code.level().name()));
-                let levels = others.chain([mildest, Some(UNRATED)]);
-                return Some(PossibleValues::OneOf(levels.map(Value::from).collect()));
+            "risk"
+                if change.is_fully_rated && (self.of.is_unrated || self.of.doubts_defaults()) =>
+            {
+                let mut levels = self.of.worst_risks(|code| code.level().name());
+                levels.push(self.of.risk().into());
+                return Some(PossibleValues::OneOf(levels));
             }
             "risk" => self.of.is_unrated,
-            "riskCode" if change.is_fully_rated && !change.possible_risks.is_empty() => {
-                let others = change.possible_risks.iter().map(|risk| Some(risk.code));
-                let codes = others.chain([change.worst_risk()]).map(|it| it.map(RiskCode::name));
-                return Some(PossibleValues::OneOf(codes.map(Value::from).collect()));
+            "riskCode"
+                if change.is_fully_rated && (self.of.is_unrated || self.of.doubts_defaults()) =>
+            {
+                return Some(PossibleValues::OneOf(self.of.worst_risks(RiskCode::name)));
             }
             "riskCode" => !change.is_fully_rated,
             "topic" => self.lacks_topic_name(),
@@ -319,6 +342,22 @@ impl<'q> Conditions<'q> {
         Self { whole_topics: Some(topics), ..self }
     }
 
+    /// A change that does not match with Kafka's defaults may with other values.
+    fn may_match_with_other_configs(&self, change: &AssessedDifference) -> bool {
+        if change.outcomes().is_certain() {
+            return false;
+        }
+        let rows = ChangeRows { trusts_defaults: false, ..ChangeRows::new(change, self.reveal) };
+        rows.iter().any(|row| Filter::test_all(self.filters, &row) != Match::No)
+    }
+
+    /// Whether an unrated change matches with the risks that it has with Kafka's defaults.
+    fn matches_by_default(&self, change: &AssessedDifference) -> bool {
+        let rows = ChangeRows { is_unrated: false, ..ChangeRows::new(change, self.reveal) };
+        change.is_fully_rated
+            && rows.iter().any(|row| Filter::test_all(self.filters, &row) == Match::Certain)
+    }
+
     /// A topic that was deleted by its ID may have had the name of a new one.
     fn may_match_as_recreated(&self, change: &AssessedDifference) -> bool {
         let difference = &change.difference;
@@ -365,11 +404,18 @@ impl OutcomeFilter for Conditions<'_> {
                 dropped.extend(row.field.map(|field| field.name.clone()));
             }
         }
+        if !has_match && self.may_match_with_other_configs(rows.change) {
+            return undecided(rows.change);
+        }
         if !has_match && self.may_match_as_recreated(rows.change) {
             return unrated(rows.change.difference.clone(), false);
         }
         if !has_match {
             return DifferenceOutcome::Unselected;
+        }
+
+        if !is_certain && rows.is_certain {
+            is_certain = self.matches_by_default(rows.change);
         }
 
         let (DifferenceOutcome::Change(change)
@@ -380,8 +426,15 @@ impl OutcomeFilter for Conditions<'_> {
         if !dropped.is_empty() {
             drop_fields(change, &dropped);
         }
-        if is_certain { outcome } else { unrated(change.difference.clone(), false) }
+        if is_certain { outcome } else { undecided(change) }
     }
+}
+
+/// A change that may not be selected. It keeps the configs that decide, and none of its risks.
+fn undecided(change: &AssessedDifference) -> DifferenceOutcome {
+    let mut open = AssessedDifference::unrated(change.difference.clone());
+    open.dependence.configs.merge(&change.dependence.configs);
+    DifferenceOutcome::Unrated(UnratedChange { change: open, is_certain: false })
 }
 
 fn drop_fields(change: &mut AssessedDifference, names: &[Cow<'static, str>]) {

@@ -56,8 +56,15 @@ impl<'a> Describer<'a> {
     /// What happened to the object, and why that is a risk if it is not evident.
     pub(super) fn describe(self, change: &AssessedDifference) -> String {
         let message = self.describe_change(change);
-        if change.is_unrated() && change.difference.kind() != Kind::Partition {
-            return format!("{message}; {}", describe_possible_risks(change));
+        let has_own_clauses = change.difference.kind() == Kind::Partition
+            && change.difference.action == Action::Changed;
+        if change.is_unrated() && !has_own_clauses {
+            return format!("{message}; {}", describe_both_ratings(change));
+        }
+        if let Some(risk) = change.conditional_risk()
+            && !has_own_clauses
+        {
+            return format!("{message}; {}", risk.describe());
         }
         let Some(risk) = change.risks.first() else { return message };
         let is_evident = match change.difference.kind() {
@@ -236,9 +243,10 @@ impl<'a> Describer<'a> {
     /// as for a partition of a new topic, only the high risks.
     pub(super) fn describe_partition(
         self,
-        AssessedDifference { difference, risks, .. }: &AssessedDifference,
+        change: &AssessedDifference,
         is_in_both_states: bool,
     ) -> Vec<(Option<RiskCode>, Message)> {
+        let AssessedDifference { difference, risks, .. } = change;
         let events =
             if is_in_both_states { self.describe_partition_events(difference) } else { Vec::new() };
         let worst = |codes: &[RiskCode]| {
@@ -246,18 +254,21 @@ impl<'a> Describer<'a> {
         };
         let mut all: Vec<_> =
             events.into_iter().map(|(codes, message)| (worst(codes), message)).collect();
-        for code in
-            risks.iter().map(|risk| risk.code).filter(|code| code.level() == RiskLevel::High)
-        {
+        for risk in risks.iter().filter(|risk| risk.code.is_high()) {
+            let code = risk.code;
             if !TOPIC_ROW_RISKS.contains(&code) && all.iter().all(|(other, _)| *other != Some(code))
             {
-                let message = match code {
+                let words = match code {
                     RiskCode::PartitionOffline => "offline",
                     RiskCode::UnderMinIsr => "under min ISR",
                     code => code.reason(),
                 };
-                all.push((Some(code), Message::text(message)));
+                let clauses = [Some(words), risk.condition.as_deref()];
+                all.push((Some(code), Message::text(clauses.into_iter().flatten().join(", "))));
             }
+        }
+        if is_in_both_states && change.is_unrated() {
+            all.push((None, Message::text(describe_both_ratings(change))));
         }
         if all.is_empty() && is_in_both_states {
             let names: Vec<&str> = difference.fields.iter().map(|field| &*field.name).collect();
@@ -572,13 +583,15 @@ fn is_notable(config: &AssessedDifference) -> bool {
     config.worst_risk().is_some_and(|code| code != RiskCode::ConfigChanged)
 }
 
-/// `could be a high risk (retention-cut)`.
-fn describe_possible_risks(change: &AssessedDifference) -> String {
+/// `low with Kafka's defaults, but high (retention-cut) if the brokers keep at least 300 days`.
+pub(super) fn describe_both_ratings(change: &AssessedDifference) -> String {
     let Some(worst) = change.possible_risks.first() else { return String::new() };
-    let level = worst.code.level();
-    let codes = change.possible_risks.iter().map(|risk| risk.code);
-    let codes = codes.take_while(|code| code.level() == level).join(", ");
-    format!("could be a {level} risk ({codes})")
+    let mut text = change.worst_risk_level().map_or("harmless", RiskLevel::name).to_owned();
+    if change.dependence.configs.has_defaults() {
+        text += " with Kafka's defaults";
+    }
+    let condition = worst.condition.as_deref().unwrap_or_default();
+    format!("{text}, but {} ({}) {condition}", worst.code.level(), worst.code)
 }
 
 /// `broker 2`, `brokers 3 and 1` or `brokers 1-50`.

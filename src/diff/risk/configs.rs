@@ -1,8 +1,7 @@
 //! Follows a changed config to the effective values that it changes, wherever it was set.
 
-use super::config_view::{Resolved, Standing};
-use super::topic_configs::unseen::Maybe;
-use super::topic_configs::{TopicChange, TopicRisks};
+use super::config_view::{Reading, Resolved};
+use super::topic_configs::{TopicChange, TopicRisks, highest_min_isr_of};
 use super::values::ValueChange;
 use super::{Action, Difference, Reach, RiskAssessor, RiskCode as R, RiskList, Value};
 use crate::image::ConfigResource;
@@ -65,11 +64,8 @@ impl<'a> ConfigPlace<'a> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Transition {
     pub(super) config: &'static str,
-    pub(super) old: Option<String>,
-    pub(super) new: Option<String>,
-    /// At most one of the two is [`Standing::Unseen`].
-    pub(super) old_standing: Standing,
-    pub(super) new_standing: Standing,
+    pub(super) old: Arc<Reading>,
+    pub(super) new: Arc<Reading>,
     pub(super) nodes: Vec<i32>,
     /// Whether these are the values of some topics in two clusters.
     pub(super) is_by_name: bool,
@@ -77,38 +73,32 @@ pub(super) struct Transition {
 
 impl Transition {
     pub(super) fn between(config: &ConfigKey, old: &Resolved, new: &Resolved) -> Self {
-        // Without a file in either state, nothing suggests that the file has changed.
-        let [old_standing, new_standing] = match [old.standing, new.standing] {
-            [Standing::Unseen, Standing::Unseen] => [Standing::Known; 2],
-            standings => standings,
-        };
-        Self {
-            config: config.name,
-            old: old.value.clone(),
-            new: new.value.clone(),
-            old_standing,
-            new_standing,
-            nodes: Vec::new(),
-            is_by_name: false,
+        let mut old = Arc::clone(&old.reading);
+        let mut new = Arc::clone(&new.reading);
+        // Nothing suggests that a static config has changed, if the same is known in both states.
+        let is_same_guess = old.value.known().is_none() && old == new;
+        if is_same_guess || (old.is_unseen() && new.is_unseen()) {
+            old = Arc::new(Reading::known(old.text.clone()));
+            new = Arc::new(Reading::known(new.text.clone()));
         }
+        Self { config: config.name, old, new, nodes: Vec::new(), is_by_name: false }
     }
 
+    /// With Kafka's default for what is not known.
     pub(super) fn values(&self) -> ValueChange<'static> {
-        let [old, new] = [&self.old, &self.new].map(Option::as_deref);
+        let [old, new] = [&self.old, &self.new].map(|side| side.text.as_deref());
         ValueChange::new(ConfigResourceType::TOPIC, self.config, old, new)
     }
 
     pub(super) fn may_differ(&self) -> bool {
-        self.old_standing != self.new_standing || self.values().rate().is_some()
+        self.old.is_unseen() != self.new.is_unseen()
+            || self.old.is_dropped != self.new.is_dropped
+            || self.values().rate().is_some()
     }
 
     /// Adds a node to the transition with the same values, or else starts one.
     pub(super) fn add_to(mut self, all: &mut Vec<Self>, node: i32) {
-        let is_same = |other: &&mut Self| {
-            (&other.old, other.old_standing) == (&self.old, self.old_standing)
-                && (&other.new, other.new_standing) == (&self.new, self.new_standing)
-        };
-        match all.iter_mut().find(is_same) {
+        match all.iter_mut().find(|other| other.old == self.old && other.new == self.new) {
             Some(same) => same.nodes.push(node),
             None => {
                 self.nodes.push(node);
@@ -162,7 +152,7 @@ impl RiskAssessor<'_> {
                 found.add(R::SecretChanged);
             }
             // A malformed or damaged value is hidden too, and must not show in a risk.
-            found.forget_effects();
+            found.forget_values();
         }
         rated
     }
@@ -228,7 +218,7 @@ impl RiskAssessor<'_> {
             }
             is_any_true(nodes.iter().map(|&node| {
                 Ok(topic.has_replica_on(&[node])?
-                    && self.has_policy(topic, node, "compact")? != Maybe::No)
+                    && self.compacts(topic, node)?.holds.may_be(&true))
             }))
         };
         is_any_true(self.topics_within(Reach::SelectedTopics).map(|topic| is_endangered(topic?)))
@@ -267,10 +257,10 @@ impl RiskAssessor<'_> {
             || (self.configs_before.dynamic_value(resource, key)?.is_some()
                 && self.configs_after.dynamic_value(resource, key)?.is_some());
         for transition in self.topic_transitions(topic, key)? {
-            transition.rate_each_case(found, &mut |case, found| {
-                let values = case.values();
+            let highest_min_isr = || highest_min_isr_of([topic]);
+            transition.rate_each_case(&highest_min_isr, found, &mut |values, found| {
                 let Some(code) = values.rate() else { return Ok(()) };
-                let change = TopicChange { topic, values: &values, nodes: &case.nodes };
+                let change = TopicChange { topic, values, nodes: &transition.nodes };
                 let mut risks = TopicRisks::default();
                 let rated = self.rate_for_topic(&change, code, &mut risks);
 
@@ -334,10 +324,10 @@ impl RiskAssessor<'_> {
             return self.transitions_by_name(config, Some(topic));
         }
 
+        let resource = topic.config_resource();
         let old_override =
-            if is_new { None } else { self.configs_before.topic_override(topic, key)? };
-        let old_override = old_override.map(Resolved::of_topic);
-        let new_override = self.configs_after.topic_override(topic, key)?.map(Resolved::of_topic);
+            if is_new { None } else { self.configs_before.own_value(&resource, key)? };
+        let new_override = self.configs_after.own_value(&resource, key)?;
 
         // There may be millions of topics, and their own values are the same on every broker.
         if let (Some(old), Some(new)) = (&old_override, &new_override) {
@@ -375,10 +365,10 @@ impl RiskAssessor<'_> {
     /// back what it had dropped in the first, unless it has restarted.
     fn default_in_effect(&self, config: &'static ConfigKey, broker: i32) -> Known<Arc<Resolved>> {
         let new = self.configs_after.inherited(config, broker)?;
-        if new.standing == Standing::Known
+        if new.reading.is_certain()
             && !new.is_dynamic()
             && let Ok(old) = self.configs_before.inherited(config, broker)
-            && old.standing == Standing::Dropped
+            && old.reading.is_dropped
             && let Some(since) = self.configs_after.exposed_to_bug_since(broker)
             && since.offset <= self.before.offset()
         {

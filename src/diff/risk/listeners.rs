@@ -11,6 +11,7 @@ use crate::kafka::configs::{PROTOCOL_MAP_KEY, parse_protocol_map};
 use crate::kafka::hosts::is_loopback;
 use crate::kafka::secrets::is_masked_or_from_provider;
 use crate::model::Id;
+use crate::model::effective_configs::keys::ConfigType as _;
 use crate::model::known::{Known, KnownImage};
 use std::collections::{BTreeSet, HashMap};
 
@@ -66,12 +67,8 @@ impl Listener {
         if !matches!(self.protocol, SecurityProtocol::SASL_PLAINTEXT | SecurityProtocol::SASL_SSL) {
             return Ok(BTreeSet::new());
         }
-        let list = configs.of_node(node, &self.mechanisms_key())?.value.unwrap_or_default();
-        Ok(list
-            .split(',')
-            .map(|name| name.trim_ascii().to_owned())
-            .filter(|it| !it.is_empty())
-            .collect())
+        let list = configs.text_of_node(node, &self.mechanisms_key())?;
+        Ok(parse_list(&list).into_iter().collect())
     }
 
     fn mechanisms_key(&self) -> String {
@@ -90,7 +87,7 @@ impl Listeners {
     // Kafka: KafkaConfig.effectiveAdvertisedBrokerListeners and
     // effectiveAdvertisedControllerListeners.
     fn configured(configs: &ConfigView<'_>, node: i32) -> Known<Self> {
-        let value = |key| configs.of_node(node, key).map(|it| it.value.unwrap_or_default());
+        let value = |key| configs.text_of_node(node, key);
         let [bound, advertised, map, inter_broker_name, inter_broker_protocol] =
             LISTENER_KEYS.map(value);
         let advertised = advertised?;
@@ -109,9 +106,9 @@ impl Listeners {
         if !configs.knows(node, "listeners")? {
             return Ok(Self { all, between_brokers });
         }
-        let controller_names = value("controller.listener.names")?;
+        let controller_names = parse_list(&value("controller.listener.names")?);
         let is_for_controllers =
-            |name| controller_names.split(',').any(|it| it.trim_ascii().eq_ignore_ascii_case(name));
+            |name| controller_names.iter().any(|it| it.eq_ignore_ascii_case(name));
 
         for entry @ (name, bound_host, bound_port) in parse_addresses(&bound?) {
             let Some(protocol) = protocol_of(name) else { continue };
@@ -357,6 +354,10 @@ impl RiskAssessor<'_> {
         }
         Ok(brokers)
     }
+}
+
+pub(super) fn parse_list(text: &str) -> Vec<String> {
+    Vec::from_text(text).unwrap_or_default()
 }
 
 /// An empty `advertised.listeners` means all listeners, and a config provider may supply any.

@@ -7,6 +7,7 @@
 //! joined with `Result::and`, so that all of them run.
 
 mod access;
+mod candidates;
 mod cluster;
 mod code;
 mod config_view;
@@ -22,8 +23,8 @@ mod topic_defaults;
 mod values;
 
 pub(crate) use access::rate_lone_acl;
-pub(crate) use code::list::{Assumption, UnseenConfigs};
-pub(crate) use code::{Aspect, RiskSet, RiskSource, sources_of};
+pub(crate) use code::list::{Assumption, Dependence};
+pub(crate) use code::{Aspect, Outcomes, RiskSet, RiskSource, sources_of};
 pub use code::{RiskCode, RiskLevel};
 pub(crate) use configs::decides_what_is_kept;
 pub(super) use partitions::PAST_ELECTION_FIELD;
@@ -39,9 +40,9 @@ use crate::model::access::Acl;
 use crate::model::availability::{DirectoryHistory, PastElections};
 use crate::model::known::{Known, KnownImage, KnownState, KnownTopic, NotKnown, is_any_true};
 use crate::model::{Id, Value};
-use access::{AccessFacts, CheckedPasswords};
-use code::list::RiskList;
-use config_view::ConfigView;
+use access::{AccessFacts, AuthorizerCases, CheckedPasswords};
+use code::list::{Premise, RiskList};
+use config_view::{ConfigView, Filling};
 use configs::Transition;
 use listeners::BrokersByAddress;
 use node_configs::CutOffNode;
@@ -63,6 +64,9 @@ pub struct Risk {
     /// What the change does, if the difference does not show it: `retention falls from 7 days to
     /// 10 minutes on 41 topics`. It is also a part of `reason`.
     pub effect: Option<String>,
+    /// Set if it depends on a static config that is not known: `unless the brokers already keep
+    /// less than 10 minutes`.
+    pub condition: Option<String>,
 }
 
 /// A difference and its risks.
@@ -71,11 +75,11 @@ pub struct AssessedDifference {
     /// The object, and its selected fields that differ.
     pub difference: Difference,
     /// Worst first, each code at most once. If they depend on static configs that no input shows,
-    /// these are the risks in the mildest case.
+    /// these are the risks with Kafka's defaults.
     pub risks: Vec<Risk>,
     /// The further risks that it has for other values of those configs, worst first.
     pub possible_risks: Vec<Risk>,
-    pub(crate) unseen: UnseenConfigs,
+    pub(crate) dependence: Dependence,
     /// The changes to the configs of a topic that was created or deleted. The topic's fields and
     /// risks include theirs.
     pub configs: Vec<AssessedDifference>,
@@ -92,9 +96,9 @@ impl AssessedDifference {
         !self.is_fully_rated || self.all_risks().any(RiskCode::is_high)
     }
 
-    /// The codes of its risks, and then those of its possible ones.
+    /// The codes of its risks, for any values of the configs that are not known.
     pub(crate) fn all_risks(&self) -> impl Iterator<Item = RiskCode> {
-        self.risks.iter().chain(&self.possible_risks).map(|risk| risk.code)
+        self.dependence.outcomes.all_risks().iter()
     }
 
     /// The level of its worst risk.
@@ -150,10 +154,9 @@ pub(super) struct RiskAssessor<'a> {
     registered_addresses: OnceLock<Known<BrokersByAddress>>,
     /// The same after a restart with their files.
     configured_addresses: OnceLock<Known<BrokersByAddress>>,
-    /// Its twin with `allow.everyone.if.no.acl.found=true`, if no input shows that config.
-    with_open_default: OnceLock<Option<Box<RiskAssessor<'a>>>>,
-    /// Its twin with only the access that all nodes allow, if their files differ in that.
-    with_strictest_node: OnceLock<Option<Box<RiskAssessor<'a>>>>,
+    authorizer_cases: AuthorizerCases<'a>,
+    /// The highest min ISR that is allowed for, where it is not known.
+    highest_min_isr: OnceLock<i32>,
 
     /// Up to the second state. Unlike the values above, its replay does run in parallel.
     directory_history: OnceLock<DirectoryHistory>,
@@ -169,12 +172,14 @@ impl<'a> RiskAssessor<'a> {
         after: KnownState<'a>,
         is_cross_cluster: bool,
     ) -> Self {
+        let has_acls = before.image().has_acls() || after.image().has_acls();
+        let filling = Filling { has_acls, ..Filling::NONE };
         Self {
             before: before.image(),
             after: after.image(),
             is_cross_cluster,
-            configs_before: ConfigView::new(before.image(), before.server_properties()),
-            configs_after: ConfigView::new(after.image(), after.server_properties()),
+            configs_before: ConfigView::new(before.image(), before.server_properties(), filling),
+            configs_after: ConfigView::new(after.image(), after.server_properties(), filling),
             derived_before: before,
             derived_after: after,
             selection: None,
@@ -189,11 +194,18 @@ impl<'a> RiskAssessor<'a> {
             remaining_topics: OnceLock::new(),
             registered_addresses: OnceLock::new(),
             configured_addresses: OnceLock::new(),
-            with_open_default: OnceLock::new(),
-            with_strictest_node: OnceLock::new(),
+            authorizer_cases: AuthorizerCases::default(),
+            highest_min_isr: OnceLock::new(),
             directory_history: OnceLock::new(),
             past_elections: OnceLock::new(),
         }
+    }
+
+    /// Fills in what `--assume` says. No guard may rest on that.
+    pub(super) fn with_assumptions(mut self) -> Self {
+        self.configs_before.filling.uses_assumptions = true;
+        self.configs_after.filling.uses_assumptions = true;
+        self
     }
 
     pub(super) fn with_selection(

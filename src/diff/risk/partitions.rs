@@ -1,6 +1,7 @@
 //! Risks to the records of a partition.
 
-use super::topic_configs::unseen::{Maybe, broker_key};
+use super::config_view::ConfigView;
+use super::topic_configs::compaction_premise;
 use super::{
     Action, Assumption, Difference, MIN_SAFE_COPIES, RiskAssessor, RiskCode as R, RiskList, Value,
 };
@@ -8,7 +9,11 @@ use crate::base::ids::Uuid;
 use crate::base::lazy::get_or_init_parallel;
 use crate::image::BrokerList;
 use crate::model::availability::coordinators::CoordinatorTopic;
-use crate::model::availability::{DirectoryChange, ElectionLoss, MIN_ISR_KEY, PastElection};
+use crate::model::availability::{
+    DirectoryChange, ElectionLoss, MIN_ISR_KEY, PastElection, highest_unseen_min_isr,
+};
+use crate::model::effective_configs::keys::MIN_ISR;
+use crate::model::effective_configs::{Config, ConfigSource, NO_NODE};
 use crate::model::known::{Known, KnownPartition, KnownState, NotKnown};
 use crate::model::{FieldChange, Id};
 use itertools::Itertools as _;
@@ -126,22 +131,21 @@ impl RiskAssessor<'_> {
                 return Ok(());
             }
 
-            let mut is_keyed = Ok(Maybe::No);
-            for broker in new.list(BrokerList::Replicas)?.iter() {
-                is_keyed = match (is_keyed, self.has_policy(topic, broker, "compact")) {
-                    (Ok(Maybe::Yes), _) | (_, Ok(Maybe::Yes)) => Ok(Maybe::Yes),
-                    (so_far, on_broker) => so_far.and_then(|it| Ok(it.or(on_broker?))),
-                };
+            let brokers = new.list(BrokerList::Replicas)?.iter();
+            let on_replicas =
+                Vec::from_iter(brokers.map(|id| self.compacts(topic, id).map(|it| it.holds)));
+            if on_replicas.contains(&Ok(true.into())) {
+                found.add(R::KeyedPartitionsAdded);
+                return Ok(());
             }
 
-            match is_keyed? {
-                Maybe::Yes => found.add(R::KeyedPartitionsAdded),
-                Maybe::No => found.add(R::PartitionsAdded),
-                Maybe::DependsOn(key) => {
-                    found.add(R::PartitionsAdded);
-                    found.add_possible(R::KeyedPartitionsAdded, broker_key(key));
-                }
-            }
+            let on_replicas = on_replicas.into_iter().dedup().collect::<Known<Vec<_>>>()?;
+            let is_keyed = match on_replicas.into_iter().exactly_one() {
+                Ok(on_all) => on_all,
+                Err(differing) => Config::any(differing),
+            };
+            found.add(R::PartitionsAdded);
+            found.add_where(&compaction_premise(is_keyed), R::KeyedPartitionsAdded);
         }
         Ok(())
     }
@@ -154,20 +158,8 @@ impl RiskAssessor<'_> {
         found: &mut RiskList,
         rate: impl Fn(i32, &mut RiskList) -> Known<()>,
     ) -> Known<()> {
-        let (min_isr, _) = self.derived_after.min_isr(partition)?;
-        if !self.derived_after.has_unseen_min_isr(partition)? {
-            return rate(min_isr, found);
-        }
-
-        let mut alternatives = Vec::new();
-        for candidate in [min_isr, 1, 2].into_iter().unique() {
-            let mut risks = RiskList::default();
-            rate(candidate, &mut risks)?;
-            alternatives.push(risks);
-        }
-        found.add_either(MIN_ISR_KEY, alternatives);
-        found.assume(Assumption::MinIsrAtMostTwo);
-        Ok(())
+        let min_isr = min_isr_of(partition, &self.derived_after, &self.configs_after)?;
+        rate_each_min_isr(&min_isr, partition, found, rate)
     }
 
     fn assess_directories(
@@ -241,10 +233,8 @@ impl RiskAssessor<'_> {
         if old.refuses_writes(i32::MAX) == Ok(false) {
             return Ok(false);
         }
-        if self.derived_before.has_unseen_min_isr(old)? {
-            return old.refuses_writes(current);
-        }
-        old.refuses_writes(self.derived_before.min_isr(old)?.0)
+        let former = min_isr_of(old, &self.derived_before, &self.configs_before)?;
+        old.refuses_writes(former.known().copied().unwrap_or(current))
     }
 
     fn assess_replicas(
@@ -339,25 +329,28 @@ impl RiskAssessor<'_> {
             return Ok(());
         }
 
-        let mut is_unseen = false;
+        let resource = partition.topic().config_resource();
+        let mut values = Vec::new();
         for broker in replicas {
-            let min_isr = self.configs_after.of_topic(partition.topic(), broker, MIN_ISR_KEY)?;
-            is_unseen |= min_isr.is_unseen();
-            let required = min_isr.value.as_ref().and_then(|value| value.trim_ascii().parse().ok());
-            if required >= Some(count) {
-                let reason = format!(
-                    "its {MIN_ISR_KEY} needs all {count} replicas, so one restart stops writes with \
-                     acks=all"
-                );
-                found.add_with_reason(R::MinIsrAboveReplicas, reason);
-                return Ok(());
+            let resolved = self.configs_after.of_topic(&resource, broker, MIN_ISR_KEY)?;
+            let min_isr = resolved.reading.value.map(|text| MIN_ISR.parse(text.as_deref()?));
+            let min_isr = min_isr.map(|value| value.unwrap_or(1));
+            if !values.contains(&min_isr) {
+                values.push(min_isr);
             }
         }
 
-        if is_unseen && count == 2 {
-            found.add_possible(R::MinIsrAboveReplicas, MIN_ISR_KEY);
-        } else if is_unseen {
-            found.assume(Assumption::MinIsrAtMostTwo);
+        for min_isr in &values {
+            rate_each_min_isr(min_isr, partition, found, |required, found| {
+                if usize::try_from(required).is_ok_and(|required| required >= count) {
+                    let reason = format!(
+                        "its {MIN_ISR_KEY} needs all {count} replicas, so one restart stops writes \
+                         with acks=all"
+                    );
+                    found.add_with_reason(R::MinIsrAboveReplicas, reason);
+                }
+                Ok(())
+            })?;
         }
         Ok(())
     }
@@ -370,6 +363,37 @@ impl RiskAssessor<'_> {
         brokers.retain(|id| self.after.has_broker(*id) == Ok(true));
         if brokers.len() < MIN_SAFE_COPIES { Err(NotKnown) } else { Ok(true) }
     }
+}
+
+/// The min ISR of a partition on its leader.
+fn min_isr_of(
+    partition: KnownPartition<'_>,
+    state: &KnownState<'_>,
+    configs: &ConfigView<'_>,
+) -> Known<Config<i32>> {
+    let (value, source) = state.min_isr(partition)?;
+    if source < ConfigSource::BrokerStatic {
+        return Ok(value.into());
+    }
+    Ok(configs.inherited_min_isr(partition.leader().unwrap_or(NO_NODE)).clone())
+}
+
+fn rate_each_min_isr(
+    min_isr: &Config<i32>,
+    partition: KnownPartition<'_>,
+    found: &mut RiskList,
+    rate: impl Fn(i32, &mut RiskList) -> Known<()>,
+) -> Known<()> {
+    if let Some(known) = min_isr.known() {
+        return rate(*known, found);
+    }
+
+    found.assume(Assumption::MinIsrBound);
+    let candidates = min_isr.among(1..=highest_unseen_min_isr(partition.replication_factor()?));
+    let describe = |meant: &[&i32], _: &[&i32]| {
+        format!("the brokers' {MIN_ISR_KEY} is {}", meant.iter().sorted().join(" or "))
+    };
+    found.rate_each(&candidates, describe, |value, found| rate(*value, found))
 }
 
 fn assess_leader(

@@ -23,7 +23,7 @@ pub(super) struct DefaultGroup {
 
 impl DefaultGroup {
     fn is_among(&self, others: &[Self]) -> bool {
-        others.iter().any(|other| other.default.value == self.default.value)
+        others.iter().any(|other| other.default.text() == self.default.text())
     }
 }
 
@@ -37,10 +37,9 @@ impl ConfigView<'_> {
     fn group_nodes(&self, config: &'static ConfigKey) -> Known<Arc<[DefaultGroup]>> {
         let mut groups: Vec<DefaultGroup> = Vec::new();
         for node in self.deciding_nodes(config)? {
-            let mut default = Resolved::clone(&*self.inherited(config, node)?);
-            default.value = default.value.map(|value| config.canonical(&value));
+            let default = self.inherited(config, node)?.to_canonical(config);
             let same = groups.iter_mut().find(|it| {
-                it.default.value == default.value && it.default.is_guessed == default.is_guessed
+                it.default.text() == default.text() && it.default.is_guessed == default.is_guessed
             });
             match same {
                 Some(group) => group.nodes.push(node),
@@ -71,7 +70,7 @@ impl ConfigView<'_> {
     fn known_defaults(&self, config: &'static ConfigKey) -> BTreeSet<String> {
         let Ok(groups) = self.groups(config) else { return BTreeSet::new() };
         let known = groups.iter().filter(|group| !group.default.is_guessed);
-        known.filter_map(|group| group.default.value.clone()).collect()
+        known.filter_map(|group| group.default.text().map(str::to_owned)).collect()
     }
 
     /// Whether a file or a registration shows the static configs of any broker.
@@ -89,9 +88,9 @@ impl ConfigView<'_> {
         is_default_unknown: bool,
     ) -> Known<Vec<DefaultGroup>> {
         if let Some(topic) = topic
-            && let Some(value) = self.topic_override(topic, config.name)?
+            && let Some(value) = self.own_value(&topic.config_resource(), config.name)?
         {
-            let default = Arc::unwrap_or_clone(Resolved::of_topic(config.canonical(&value)));
+            let default = value.to_canonical(config);
             return Ok(vec![DefaultGroup { default, nodes: self.image.possible_broker_ids() }]);
         }
         if is_default_unknown {
@@ -102,7 +101,7 @@ impl ConfigView<'_> {
         let mut groups = Vec::new();
         if let Some(topic) = topic
             && config.name != UNCLEAN_ELECTION_KEY
-            && !all.iter().map(|group| &group.default.value).all_equal()
+            && !all.iter().map(|group| group.default.text()).all_equal()
         {
             for group in all.iter() {
                 if topic.has_replica_on(&group.nodes)? {
@@ -156,7 +155,7 @@ fn inheritable_configs() -> impl Iterator<Item = &'static ConfigKey> {
 
 impl RiskAssessor<'_> {
     /// If only one of two clusters shows its brokers' static configs, what the topics of the other
-    /// inherit is unknown. If neither does, both are still assumed to have Kafka's defaults.
+    /// inherit is unknown. If neither does, a topic's own value is rated as within one cluster.
     pub(in crate::diff) fn without_one_sided_guesses(self) -> Self {
         let sides = [&self.configs_before, &self.configs_after];
         let side_without_statics = match sides.map(ConfigView::has_broker_statics) {
@@ -305,7 +304,7 @@ impl RiskAssessor<'_> {
             // Two values that both sides have did not replace each other.
             if old.is_among(&after)
                 && new.is_among(&before)
-                && old.default.value != new.default.value
+                && old.default.text() != new.default.text()
             {
                 continue;
             }

@@ -9,13 +9,14 @@ use crate::kafka::configs::{
     self, ConfigKey, DangerousConfig, SUPER_USERS_KEY, Type, parse_java_double,
 };
 use crate::kafka::secrets::is_hidden_value;
+use crate::model::effective_configs::keys::{CLEANUP_POLICY, ConfigType as _};
 use crate::model::effective_configs::{MAIN_TOPIC_KEYS, unit_factor};
 use crate::model::{Id, Value};
 use itertools::iproduct;
 use std::collections::BTreeSet;
 
 /// A retention that falls by this factor loses nearly all that it kept.
-const DRASTIC_FACTOR: f64 = 10.0;
+pub(super) const DRASTIC_FACTOR: i64 = 10;
 /// The metadata does not show how large a partition is. A first limit of this size or more is
 /// taken for a safety net.
 const GENEROUS_RETENTION_BYTES: f64 = (10u64 << 30) as f64;
@@ -222,7 +223,7 @@ impl<'a> ValueChange<'a> {
             // These have a floor instead.
             "delete.retention.ms" | "max.compaction.lag.ms" => false,
             "retention.bytes" if old < 0.0 => new < GENEROUS_RETENTION_BYTES,
-            _ => old < 0.0 || new * DRASTIC_FACTOR <= old,
+            _ => old < 0.0 || new * DRASTIC_FACTOR as f64 <= old,
         };
         Some(if is_drastic { R::RetentionCut } else { R::RetentionShortened })
     }
@@ -327,7 +328,7 @@ impl<'a> ValueChange<'a> {
         let old = self.describe_value(&self.old)?;
         let new = self.describe_value(&self.new)?;
         let verb = match self.numbers() {
-            _ if self.follows_total_retention(&self.old) => "goes",
+            _ if follows_total_retention(self.name, &self.old) => "goes",
             [Some(old), Some(new @ 0.0..)] if old < 0.0 || new < old => "falls",
             _ => "goes",
         };
@@ -338,40 +339,16 @@ impl<'a> ValueChange<'a> {
         Some(format!("{subject} {verb} from {old} to {new}"))
     }
 
-    // Kafka: LogConfig.DEFAULT_LOCAL_RETENTION_MS and DEFAULT_LOCAL_RETENTION_BYTES.
-    fn follows_total_retention(&self, value: &str) -> bool {
-        self.name.starts_with("local.retention.") && value == "-2"
-    }
-
     fn describe_value(&self, value: &str) -> Option<String> {
         if self.definition.is_some_and(|known| known.kind == Type::Password) {
             return None;
         }
-        if configs::has_provider_variable(value) {
-            return Some("an unknown value".to_owned());
-        }
-        let Ok(number) = value.parse::<i64>() else {
-            let is_word = |word| matches!(word, "true" | "false" | "compact" | "delete");
-            return value.split(',').all(is_word).then(|| value.to_owned());
-        };
-        if self.follows_total_retention(value) {
-            return Some("the total retention".to_owned());
-        }
-        if number < 0 || number == i64::MAX || number == i64::from(i32::MAX) {
-            return Some("unlimited".to_owned());
-        }
+        describe_value(self.name, value)
+    }
 
-        let factor = unit_factor(self.name, "retention.ms");
-        if factor > 1 || self.name.ends_with(".ms") {
-            let milliseconds = number.saturating_mul(factor).to_string();
-            let readable = humanize_config_value("retention.ms", &milliseconds);
-            return Some(readable.unwrap_or_else(|| format!("{milliseconds} ms")));
-        }
-        if self.name.ends_with("bytes") {
-            let readable = humanize_config_value(self.name, value);
-            return Some(readable.unwrap_or_else(|| counted(number, "byte", "bytes")));
-        }
-        Some(value.to_owned())
+    /// For a change of `cleanup.policy`.
+    pub(super) fn was_compacting(&self) -> bool {
+        CLEANUP_POLICY.parse(&self.old).is_some_and(|policy| policy.compacts)
     }
 
     /// The old and the new value, if they are numbers.
@@ -415,7 +392,41 @@ impl<'a> ValueChange<'a> {
 }
 
 fn is_true(value: &str) -> bool {
-    value.eq_ignore_ascii_case("true")
+    bool::from_text(value) == Some(true)
+}
+
+// Kafka: LogConfig.DEFAULT_LOCAL_RETENTION_MS and DEFAULT_LOCAL_RETENTION_BYTES.
+fn follows_total_retention(name: &str, value: &str) -> bool {
+    name.starts_with("local.retention.") && value == "-2"
+}
+
+/// `10 minutes`. `None` for free text, which may be secret.
+pub(super) fn describe_value(name: &str, value: &str) -> Option<String> {
+    if configs::has_provider_variable(value) {
+        return Some("an unknown value".to_owned());
+    }
+    let Some(number) = i64::from_text(value) else {
+        let is_word = |word| matches!(word, "true" | "false" | "compact" | "delete");
+        return value.split(',').all(is_word).then(|| value.to_owned());
+    };
+    if follows_total_retention(name, value) {
+        return Some("the total retention".to_owned());
+    }
+    if number < 0 || number == i64::MAX || number == i64::from(i32::MAX) {
+        return Some("unlimited".to_owned());
+    }
+
+    let factor = unit_factor(name, "retention.ms");
+    if factor > 1 || name.ends_with(".ms") {
+        let milliseconds = number.saturating_mul(factor).to_string();
+        let readable = humanize_config_value("retention.ms", &milliseconds);
+        return Some(readable.unwrap_or_else(|| format!("{milliseconds} ms")));
+    }
+    if name.ends_with("bytes") {
+        let readable = humanize_config_value(name, value);
+        return Some(readable.unwrap_or_else(|| counted(number, "byte", "bytes")));
+    }
+    Some(value.to_owned())
 }
 
 #[cfg(test)]

@@ -288,7 +288,7 @@ impl RoleSettings {
     }
 
     /// Whether both decide alike, however well they are known.
-    fn decides_like(&self, other: &Self) -> bool {
+    pub(crate) fn decides_like(&self, other: &Self) -> bool {
         self.authorizer == other.authorizer
             && self.super_users == other.super_users
             && self.hidden_super_users == other.hidden_super_users

@@ -34,4 +34,4 @@ pub(crate) use resolution::{
 };
 pub(crate) use topic_columns::InheritedConfig;
 pub(crate) use topic_values::{MAIN_TOPIC_KEYS, TopicDefaults, TopicValues};
-pub(crate) use typed::{Config, PerBroker, UnseenConfigs, WhyUnseen, keys};
+pub(crate) use typed::{Config, PerBroker, SharedUnseen, UnseenConfigs, WhyUnseen, keys};

@@ -11,8 +11,8 @@ use crate::log::{Batch, ServerProperties};
 use crate::model::Kind;
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::effective_configs::{
-    ConfigLink, ConfigSource, DurationSource, DynamicEdits, EffectiveConfigs,
-    fallback_of_listener_key, synonyms_of,
+    ConfigLink, ConfigSource, DurationSource, EffectiveConfigs, fallback_of_listener_key,
+    synonyms_of,
 };
 use crate::model::nodes::possible_releases;
 use crate::source::RecordRef;
@@ -43,6 +43,11 @@ impl<'a> KnownImage<'a> {
         self.image.log().count_undoable_secret_changes(after, record)
     }
 
+    /// False only if it is known to have none.
+    pub(crate) fn has_acls(self) -> bool {
+        !self.image.acls().is_empty() || self.require_all(Kind::Acl).is_err()
+    }
+
     pub(crate) fn has_elr(self) -> Known<bool> {
         self.require_object(|| Key::Feature(ELR_VERSION.into()))?;
         Ok(self.image.features().level(ELR_VERSION) > 0)
@@ -64,13 +69,11 @@ impl<'a> KnownImage<'a> {
     /// The link of [`EffectiveConfigs::chain`] that gives a node its value. `None` for null.
     pub(crate) fn effective_link(
         self,
-        files: &[ServerProperties],
-        edits: &DynamicEdits,
+        effective: EffectiveConfigs<'_>,
         node: i32,
         key: &str,
     ) -> Known<Option<ConfigLink>> {
-        let chain =
-            EffectiveConfigs::from_files(self.image, files).with_edits(edits).chain(node, key);
+        let chain = effective.chain(node, key);
         let link = chain.usable().next();
 
         let config = configs::definition(ConfigResourceType::BROKER, key);
@@ -108,12 +111,10 @@ impl<'a> KnownImage<'a> {
     /// Another one could only have made it drop a static duration even earlier.
     pub(crate) fn duration_source(
         self,
-        files: &[ServerProperties],
-        edits: &DynamicEdits,
+        effective: EffectiveConfigs<'_>,
         broker: i32,
         key: &str,
     ) -> DurationSource {
-        let effective = EffectiveConfigs::from_files(self.image, files).with_edits(edits);
         let config = configs::exact_definition(Scope::Topic, key);
         let synonyms = config.map_or(&[][..], |config| &config.broker_synonyms);
         match self.first_unknown_source(broker, synonyms, None) {
@@ -121,16 +122,6 @@ impl<'a> KnownImage<'a> {
             Some(ConfigSource::Broker | ConfigSource::ClusterDefault) => DurationSource::Dynamic,
             _ => effective.duration_source(broker, key),
         }
-    }
-
-    /// Whether a known registration, or one of the files, shows a node's static value of a key.
-    pub(crate) fn knows_static_config(
-        self,
-        files: &[ServerProperties],
-        node: i32,
-        key: &str,
-    ) -> bool {
-        EffectiveConfigs::from_files(self.image, files).knows_static_config(node, key)
     }
 
     /// Fails if a registration is unknown that may have had static configs.

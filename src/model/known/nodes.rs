@@ -138,6 +138,14 @@ impl<'a> KnownImage<'a> {
         Ok(self.image.quorum().voters().map_or(0, |set| set.voters.len()))
     }
 
+    /// Empty unless the voters are named.
+    pub(crate) fn voter_ids(self) -> Vec<i32> {
+        if self.voter_count().is_err() {
+            return Vec::new();
+        }
+        self.image.quorum().voter_ids().iter().map(|id| id.0).collect()
+    }
+
     /// Whether the voters are named, and this node is among them.
     pub(crate) fn is_voter(self, node: i32) -> Known<bool> {
         self.require_object(|| Key::Voters)?;

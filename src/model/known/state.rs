@@ -3,9 +3,8 @@
 use super::{Known, KnownImage, KnownPartition, NotKnown};
 use crate::image::rewind::Key;
 use crate::image::{BrokerList, FieldSet, METADATA_VERSION, State};
-use crate::kafka::configs::ALLOW_EVERYONE_KEY;
 use crate::log::ServerProperties;
-use crate::model::access::{Acl, Authorizer};
+use crate::model::access::{Acl, Authorizer, RoleSettings};
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::effective_configs::{ConfigSource, NO_NODE};
 use crate::model::{DerivedState, Kind};
@@ -32,45 +31,31 @@ impl<'a> KnownState<'a> {
         Self::of(DerivedState::with_server_properties(state, files))
     }
 
-    /// Whether no input shows this one of the authorizer's settings for any broker.
-    pub(crate) fn lacks_authorizer_setting(&self, key: &'static str) -> bool {
-        let files = self.server_properties();
-        let reports = |broker| self.image.reports_static_configs(broker) == Ok(true);
-        let has_only_controllers = !files.is_empty()
-            && !files.iter().any(ServerProperties::may_be_of_broker)
-            && !self.image.possible_broker_ids().into_iter().any(reports);
-        has_only_controllers || self.derived.authorizer().settings.assumed.contains(&key)
-    }
-
-    /// The same state with `allow.everyone.if.no.acl.found=true`, unless an input shows that config.
-    pub(crate) fn supposing_open_default(&self) -> Self {
-        let supposed = self.supposed_authorizer.as_deref();
-        let mut authorizer = supposed.unwrap_or(self.derived.authorizer()).clone();
-        if self.lacks_authorizer_setting(ALLOW_EVERYONE_KEY) {
-            authorizer.settings.brokers.allow_everyone_if_no_acl_found = true;
-            authorizer.settings.controllers.allow_everyone_if_no_acl_found = true;
+    /// The same state with other settings of the brokers and the controllers. `None` if they are
+    /// its own.
+    pub(crate) fn supposing(
+        &self,
+        brokers: RoleSettings,
+        controllers: RoleSettings,
+    ) -> Option<Self> {
+        let own = self.derived.authorizer();
+        if own.settings.brokers.decides_like(&brokers)
+            && own.settings.controllers.decides_like(&controllers)
+        {
+            return None;
         }
-        self.with_authorizer(authorizer)
+
+        let mut authorizer = own.clone();
+        authorizer.settings.brokers = brokers;
+        authorizer.settings.controllers = controllers;
+        Some(Self { supposed_authorizer: Some(Box::new(authorizer)), ..self.duplicate() })
     }
 
-    /// Whether a node allows less than another one with the same role.
-    pub(crate) fn has_stricter_node(&self) -> bool {
-        let settings = &self.derived.authorizer().settings;
-        settings.strictest() != *settings
-    }
-
-    /// The same state with only the access that all nodes allow.
-    pub(crate) fn supposing_strictest_node(&self) -> Self {
-        let mut authorizer = self.derived.authorizer().clone();
-        authorizer.settings = authorizer.settings.strictest();
-        self.with_authorizer(authorizer)
-    }
-
-    fn with_authorizer(&self, authorizer: Authorizer) -> Self {
+    /// It shares the ACLs, and nothing else that was computed.
+    pub(crate) fn duplicate(&self) -> Self {
         let derived =
             DerivedState::with_server_properties(self.derived.state(), self.server_properties());
-        let state = Self::of(derived.with_authorizer_of(&self.derived));
-        Self { supposed_authorizer: Some(Box::new(authorizer)), ..state }
+        Self::of(derived.with_authorizer_of(&self.derived))
     }
 }
 
@@ -124,13 +109,6 @@ impl<'a, D: Borrow<DerivedState<'a>>> KnownState<'a, D> {
         // It rarely matters which replica leads, if any.
         let leaders = partition.list(BrokerList::Replicas)?.iter().chain([NO_NODE]);
         leaders.map(inherited_from).all_equal_value().unwrap_or(Err(NotKnown))
-    }
-
-    /// Whether [`Self::min_isr`] is only a guess, since no input shows the leader's static config.
-    pub(crate) fn has_unseen_min_isr(&self, partition: KnownPartition<'_>) -> Known<bool> {
-        let (_, source) = self.min_isr(partition)?;
-        let leader = partition.leader().unwrap_or(NO_NODE);
-        Ok(source >= ConfigSource::BrokerStatic && self.derived().min_isr().is_assumed(leader))
     }
 
     /// The min.insync.replicas of a partition whose leader refuses writes because of it.

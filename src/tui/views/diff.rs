@@ -346,12 +346,15 @@ impl ComparedStates {
         });
         let totals = &answer.totals;
         let notes = [
-            (lines.len() >= MAX_LISTED_CHANGES, ", not all listed,"),
-            (!is_complete, ", incomplete because of damage,"),
-            (!totals.unrated.is_empty(), ", and unrated ones,"),
+            (lines.len() >= MAX_LISTED_CHANGES, ", not all listed"),
+            (!is_complete, ", incomplete because of damage"),
+            (!totals.unrated.is_empty(), ", and unrated ones"),
         ];
-        let notes: String =
+        let mut notes: String =
             notes.iter().filter(|(applies, _)| *applies).map(|(_, note)| *note).collect();
+        if !notes.is_empty() {
+            notes.push(',');
+        }
         let rows = list_rows(lines, reveal);
         let empty = answer.describe_equality();
         let summary = format!("{}{notes} {}", Thousands(totals.changes), self.description);
@@ -392,7 +395,7 @@ fn with_details(row: ListRow, line: &SummaryRow, reveal: bool) -> ListRow {
                 .with_link(difference.path()),
         ];
         rows.extend(change.risks.iter().map(|risk| {
-            render::Row::new(format!("{} risk", risk.code.level().name()), &risk.reason)
+            render::Row::new(format!("{} risk", risk.code.level().name()), risk.describe())
         }));
         rows.extend(field_rows(Some(&difference.id), &difference.fields, reveal));
         details.blank_line();

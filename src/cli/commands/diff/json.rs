@@ -52,7 +52,8 @@ pub(super) struct Change<'a> {
     /// A topic that was created or deleted also has `partitions`, `replicationFactor` and
     /// `configs.KEY`.
     fields: Vec<ChangedField<'a>>,
-    /// Worst first, and empty if none is known.
+    /// Worst first, and empty if none is known. A static config that no input shows has Kafka's
+    /// default.
     risks: Vec<ChangeRisk<'a>>,
     /// The further risks that it has for some values of a static config that no input shows.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -77,6 +78,9 @@ struct ChangeRisk<'a> {
     /// Listed in docs/diff.md.
     code: &'static str,
     reason: &'a str,
+    /// Set if it depends on a static config that is not known. For people; the wording may change.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    condition: Option<&'a str>,
 }
 
 impl<'a> Change<'a> {
@@ -97,10 +101,11 @@ impl<'a> Change<'a> {
         let difference = &change.difference;
         let before = inputs.before.state.image();
         let after = inputs.after.state.image();
-        let risk = |Risk { code, reason, .. }: &'a Risk| ChangeRisk {
+        let risk = |Risk { code, reason, condition, .. }: &'a Risk| ChangeRisk {
             level: code.level().name(),
             code: code.name(),
             reason,
+            condition: condition.as_deref(),
         };
 
         // An ACL has the same keys here as in `list` and `history`.
@@ -185,7 +190,7 @@ impl Totals {
 
             unselected: totals.unselected,
             withheld: totals.hidden_by_damage,
-            unrated: NonZeroU64::new(totals.unrated.len() as u64 + totals.unseen.unrated_count),
+            unrated: NonZeroU64::new(totals.unrated.len() as u64 + totals.unseen.unrated.count),
             counts: counts
                 .map(|((kind, action), &count)| Count {
                     kind: kind.name(),

@@ -381,7 +381,7 @@ impl Run<'_> {
         // The last lines of a table say what is unrated, and the first which state is newer.
         let has_table = matches!(args.format, DiffFormat::Text | DiffFormat::Markdown)
             && !query::prints_table(args, self.query);
-        let has_unrated = !totals.unrated.is_empty() || totals.unseen.unrated_count > 0;
+        let has_unrated = !totals.unrated.is_empty() || totals.unseen.unrated.count > 0;
         for caveat in answer.verdict.caveats().iter().chain(&self.on_files) {
             let is_in_output = match caveat.code {
                 CaveatCode::ReversedStates => true,

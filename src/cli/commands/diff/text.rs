@@ -5,7 +5,7 @@ use crate::base::text::{
     HumanTime, PadRight, Thousands, counted, display_width, escape, escape_keeping_shell_quotes,
 };
 use crate::cli::output::console::Console;
-use crate::diff::{AssessedDifference, DiffAnswer, Risk, RiskLevel, SummaryRow};
+use crate::diff::{AssessedDifference, DiffAnswer, RiskLevel, SummaryRow};
 use crate::image::State;
 use crate::render::{Page, Row, Tone, action_mark, field_rows, wrap_text};
 use crate::source::RecordRef;
@@ -92,8 +92,8 @@ impl<'a> ChangeTable<'a> {
         let change = &row.sample_changes[0];
         let known = change.risks.iter().map(|risk| ("", risk));
         let possible = change.possible_risks.iter().map(|risk| ("possibly ", risk));
-        for (qualifier, Risk { code, reason, .. }) in known.chain(possible) {
-            let text = format!("{qualifier}{code}: {reason}");
+        for (qualifier, risk) in known.chain(possible) {
+            let text = format!("{qualifier}{}: {}", risk.code, risk.describe());
             for line in wrap_text(&escape_keeping_shell_quotes(&text), room) {
                 writeln!(console.out, "{:indent$}{}", "", paint.colorize(Tone::Dim, line))?;
             }

@@ -1,10 +1,9 @@
 //! The risk of an ACL follows from the access that it opens or closes.
 
 use super::lockout::CLIENT_OPERATIONS;
-use crate::diff::risk::{Assumption, RiskAssessor, RiskCode as R, RiskList};
+use crate::diff::risk::{RiskAssessor, RiskCode as R, RiskList};
 use crate::diff::{Action, Difference};
 use crate::kafka::codes::{AclOperation, AclResourceType};
-use crate::kafka::configs::SUPER_USERS_KEY;
 use crate::model::access::{
     Acl, Authorization, Authorizer, Deciders, Hosts, Principal, Scope, is_harmless_operation,
 };
@@ -22,10 +21,7 @@ impl RiskAssessor<'_> {
         if difference.action == Action::IdChanged {
             return Ok(());
         }
-        if self.derived_after.lacks_authorizer_setting(SUPER_USERS_KEY) {
-            found.assume(Assumption::StandardAuthorizer);
-            found.assume(Assumption::NoSuperUser);
-        }
+        self.assume_authorizer(found);
         self.for_each_authorizer(found, |it, found| it.assess_acl_effects(difference, found))
     }
 
@@ -121,10 +117,8 @@ impl RiskAssessor<'_> {
         if access.operations.contains(&AclOperation::CLUSTER_ACTION) {
             self.assess_node_rights(principal, found)?;
             self.assess_unseen_logins(found);
-            if self.derived_after.lacks_authorizer_setting(SUPER_USERS_KEY)
-                && *principal == Principal::Everyone
-            {
-                found.add_possible(R::NodesCutOff, SUPER_USERS_KEY);
+            if *principal == Principal::Everyone {
+                found.add_where(&self.has_other_super_users(), R::NodesCutOff);
             }
         }
         self.assess_lost_permission(&access.scope, &access.operations, found)?;

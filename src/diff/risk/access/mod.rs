@@ -3,20 +3,24 @@
 mod acls;
 mod lockout;
 mod passwords;
+mod setups;
 
 pub(crate) use acls::rate_lone_acl;
 pub(super) use lockout::sorted_topic_names;
 pub(super) use passwords::CheckedPasswords;
+pub(super) use setups::{AuthorizerCases, NodeAccess};
 
 use super::values::ValueChange;
-use super::{Action, Assumption, Difference, RiskAssessor, RiskCode as R, RiskList};
+use super::{Action, Difference, Premise, RiskAssessor, RiskCode as R, RiskList};
 use crate::kafka::codes::{AclOperation, ScramMechanism, SecurityProtocol};
-use crate::kafka::configs::{ALLOW_EVERYONE_KEY, SUPER_USERS_KEY};
 use crate::model::Id;
 use crate::model::access::{
     Authorizer, Credential, Login, Principal, Resources, Scope, find_logins,
 };
-use crate::model::known::{Known, KnownImage, KnownState, NotKnown, is_any_true};
+use crate::model::effective_configs::keys::Key;
+use crate::model::effective_configs::{Config, NO_NODE};
+use crate::model::known::{Known, KnownImage, NotKnown, is_any_true};
+use itertools::iproduct;
 use lockout::{CLIENT_OPERATIONS, every_topic};
 use std::collections::{BTreeSet, HashMap};
 use std::sync::{Arc, OnceLock};
@@ -24,6 +28,8 @@ use std::sync::{Arc, OnceLock};
 const MECHANISMS: [ScramMechanism; 2] = [ScramMechanism::SHA_256, ScramMechanism::SHA_512];
 
 const JAAS_KEY: &str = "sasl.jaas.config";
+const INTER_BROKER_MECHANISM: Key<String> = Key::of_node("sasl.mechanism.inter.broker.protocol");
+const CONTROLLER_MECHANISM: Key<String> = Key::of_node("sasl.mechanism.controller.protocol");
 
 /// Facts about access that many differences ask for.
 #[derive(Debug, Default)]
@@ -35,8 +41,8 @@ pub(super) struct AccessFacts {
     /// The SCRAM mechanisms that a listener accepts in the second state.
     usable_mechanisms: OnceLock<Known<Vec<ScramMechanism>>>,
     user_counts: OnceLock<Known<UserCounts>>,
-    has_sasl_listener: OnceLock<bool>,
-    has_only_some_broker_files: OnceLock<bool>,
+    /// Whether a broker of the second state logs in as a SCRAM user that no input names.
+    has_unseen_login: OnceLock<Config<bool>>,
 }
 
 /// The SCRAM users of the first state.
@@ -48,106 +54,52 @@ struct UserCounts {
 }
 
 impl RiskAssessor<'_> {
-    /// Runs a rule with each setup of the authorizer that a node has or may have.
-    fn for_each_authorizer(
-        &self,
-        found: &mut RiskList,
-        rule: impl Fn(&Self, &mut RiskList) -> Known<()>,
-    ) -> Known<()> {
-        self.assume_alike_brokers(found);
-        self.for_laxest_and_strictest_node(found, |it, found| it.for_each_acl_default(found, &rule))
-    }
-
-    /// A client that one broker refuses loses its partitions, whatever the others allow.
-    fn for_laxest_and_strictest_node(
-        &self,
-        found: &mut RiskList,
-        rule: impl Fn(&Self, &mut RiskList) -> Known<()>,
-    ) -> Known<()> {
-        let rated = rule(self, found);
-        let twin = self.with_strictest_node.get_or_init(|| {
-            let states = [&self.derived_before, &self.derived_after];
-            if !states.iter().any(|state| state.has_stricter_node()) {
-                return None;
-            }
-            let [before, after] = states.map(KnownState::supposing_strictest_node);
-            let mut twin = Self::new(before, after, self.is_cross_cluster);
-            twin.remaining_topics = self.remaining_topics.clone();
-            Some(Box::new(twin))
-        });
-        let Some(twin) = twin else { return rated };
-
-        let mut on_strictest = RiskList::default();
-        let rated = rated.and(rule(twin, &mut on_strictest));
-        on_strictest.certain.retain(|risk| found.certain.iter().all(|it| it.code != risk.code));
-        found.append(on_strictest);
-        rated
-    }
-
-    /// Notes that the files of some brokers stand for those of the others, if they do.
-    fn assume_alike_brokers(&self, found: &mut RiskList) {
-        let is_unseen = |broker| {
-            self.configs_after.file_of(broker).is_none()
-                && self.after.reports_static_configs(broker) != Ok(true)
-        };
-        let has_only_some = self.access_facts.has_only_some_broker_files.get_or_init(|| {
-            self.configs_after.has_broker_file()
-                && self.after.possible_broker_ids().into_iter().any(is_unseen)
-        });
-        if *has_only_some {
-            found.assume(Assumption::AlikeBrokers);
-        }
-    }
-
-    /// Runs a rule with `allow.everyone.if.no.acl.found` as it is, or with both of its values.
-    fn for_each_acl_default(
-        &self,
-        found: &mut RiskList,
-        rule: impl Fn(&Self, &mut RiskList) -> Known<()>,
-    ) -> Known<()> {
-        let twin = self.with_open_default.get_or_init(|| {
-            let states = [&self.derived_before, &self.derived_after];
-            if !states.iter().any(|state| state.lacks_authorizer_setting(ALLOW_EVERYONE_KEY)) {
-                return None;
-            }
-            let [before, after] = states.map(KnownState::supposing_open_default);
-            let mut twin = Self::new(before, after, self.is_cross_cluster);
-            twin.remaining_topics = self.remaining_topics.clone();
-            Some(Box::new(twin))
-        });
-        let Some(twin) = twin else { return rule(self, found) };
-
-        let mut if_closed = RiskList::default();
-        let mut if_open = RiskList::default();
-        let rated = rule(self, &mut if_closed).and(rule(twin, &mut if_open));
-        found.add_either(ALLOW_EVERYONE_KEY, vec![if_closed, if_open]);
-        rated
-    }
-
     /// For a credential or a right that the nodes may use. Only their files show whom they log in
     /// as.
     pub(super) fn assess_unseen_logins(&self, found: &mut RiskList) {
-        if self.is_cross_cluster || !self.may_use_sasl() {
+        if self.is_cross_cluster {
             return;
         }
-        if self.configs_after.has_broker_file() {
-            self.assume_alike_brokers(found);
-        } else {
-            found.add_possible(R::NodesCutOff, JAAS_KEY);
-        }
+        let has_login = self.access_facts.has_unseen_login.get_or_init(|| self.find_unseen_login());
+        let premise =
+            Premise::unlikely(has_login.clone(), "the nodes use this for their own login");
+        found.add_where(&premise, R::NodesCutOff);
     }
 
-    /// False if no broker has registered a listener with SASL in the second state.
-    fn may_use_sasl(&self) -> bool {
+    fn find_unseen_login(&self) -> Config<bool> {
+        let brokers = self.after.possible_broker_ids();
+        let mut keys = Vec::new();
+        if brokers.iter().any(|id| self.may_use_sasl(&Id::Broker(*id))) {
+            keys.push(INTER_BROKER_MECHANISM);
+        }
+        let mut controllers = self.after.controller_ids().into_iter().flatten();
+        if controllers.any(|id| self.may_use_sasl(&Id::Controller(id))) {
+            keys.push(CONTROLLER_MECHANISM);
+        }
+
+        let configs = self.configs_after.effective();
+        let is_scram = |name: &String| MECHANISMS.iter().any(|it| it.name() == Some(name.as_str()));
+        Config::any(iproduct!(brokers, keys).map(|(broker, key)| {
+            let mechanism = configs.get(key, broker);
+            if mechanism.is_fillable() {
+                mechanism.differs_from_likeliest()
+            } else if mechanism.known().is_none_or(is_scram) {
+                configs.may_hide_in_secret(JAAS_KEY, broker)
+            } else {
+                false.into()
+            }
+        }))
+    }
+
+    /// False if a node has registered no listener with SASL in the second state.
+    fn may_use_sasl(&self, node: &Id) -> bool {
         let is_sasl = |protocol| {
             matches!(protocol, SecurityProtocol::SASL_PLAINTEXT | SecurityProtocol::SASL_SSL)
         };
-        let may_have_sasl = |broker| match self.after.endpoints(&Id::Broker(broker)) {
+        match self.after.endpoints(node) {
             Ok(endpoints) => endpoints.iter().any(|(.., code)| is_sasl(SecurityProtocol(*code))),
             Err(NotKnown) => true,
-        };
-        let brokers = || self.after.possible_broker_ids().into_iter();
-        *self.access_facts.has_sasl_listener.get_or_init(|| brokers().any(may_have_sasl))
+        }
     }
 
     pub(super) fn assess_credential(
@@ -193,9 +145,8 @@ impl RiskAssessor<'_> {
     /// For a deleted credential. Its user may be a super user, who needs no ACL, and a credential
     /// that remains may be of a mechanism that no listener accepts.
     fn assess_unseen_rights(&self, found: &mut RiskList) {
-        let has_topics = self.after.topics().next().is_some();
-        if has_topics && self.derived_before.lacks_authorizer_setting(SUPER_USERS_KEY) {
-            found.add_possible(R::LockedOut, SUPER_USERS_KEY);
+        if self.after.topics().next().is_some() {
+            found.add_where(&self.had_unseen_super_user(), R::LockedOut);
         }
     }
 
@@ -251,7 +202,7 @@ impl RiskAssessor<'_> {
 
     /// For a setting that decides about the resources without ACLs.
     pub(super) fn assess_closed_default(&self, found: &mut RiskList) -> Known<()> {
-        self.for_laxest_and_strictest_node(found, |it, found| {
+        self.for_each_authorizer(found, |it, found| {
             let rated = it.assess_lost_permission(&every_topic(), &CLIENT_OPERATIONS, found);
             rated.and(it.assess_node_rights(&Principal::Everyone, found))
         })
@@ -267,7 +218,7 @@ impl RiskAssessor<'_> {
         {
             let reason =
                 "the nodes lose CLUSTER_ACTION, unless their user has all rights on the cluster";
-            found.add_with_reason(R::NodesCutOff, reason);
+            found.add_reason_where(&self.has_no_super_user(), R::NodesCutOff, reason);
         }
 
         for node in nodes {
@@ -325,7 +276,8 @@ impl RiskAssessor<'_> {
             return logins;
         }
         for file in self.derived_after.server_properties() {
-            let Some(node) = file.node_id() else { continue };
+            // A file without an ID stands for all brokers.
+            let node = file.node_id().unwrap_or(NO_NODE);
             for login in find_logins(file) {
                 logins.entry(login.credential()).or_default().push((node, login));
             }
@@ -386,7 +338,6 @@ fn closes_cluster_to_nodes([before, after]: [&Authorizer; 2]) -> bool {
     let mut acls = after.acls.for_resources(&everyone.resources);
     is_open(before)
         && !is_open(after)
-        && after.settings.knows_super_users()
         && after.settings.super_users().next().is_none()
         && !acls.any(|acl| acl.is_allow() && acl.binding.operation == AclOperation::CLUSTER_ACTION)
 }

@@ -91,8 +91,8 @@ impl RiskAssessor<'_> {
     }
 
     fn is_login_unchanged(&self, node: i32, login: &Login) -> Known<bool> {
-        Ok(self.configs_before.of_node(node, &login.key)?
-            == self.configs_after.of_node(node, &login.key)?)
+        Ok(self.configs_before.of_node(node, &login.key)?.text()
+            == self.configs_after.of_node(node, &login.key)?.text())
     }
 
     /// Whether a node's password matches the credential of the same state, if that can be checked.
@@ -105,7 +105,7 @@ impl RiskAssessor<'_> {
             return Ok(None);
         }
 
-        let Some(jaas) = configs.of_node(node, &login.key)?.value else { return Ok(None) };
+        let jaas = configs.text_of_node(node, &login.key)?;
         let Some(password) = login.password_in(&jaas) else { return Ok(None) };
         let credential = login.credential();
         let Some(record) = image.credential(&credential)? else { return Ok(None) };

@@ -1,9 +1,11 @@
 //! Risk codes, worst first.
 
 pub(super) mod list;
+mod outcomes;
 mod set;
 mod sources;
 
+pub(crate) use outcomes::Outcomes;
 pub(crate) use set::RiskSet;
 pub(crate) use sources::{Aspect, RiskSource, sources_of};
 

@@ -16,6 +16,11 @@ impl RiskSet {
         self.0 & (1 << code as u32) != 0
     }
 
+    /// Whether it has this risk, or a worse form of it.
+    pub(crate) fn implies(self, code: RiskCode) -> bool {
+        self.iter().any(|risk| code.includes(risk))
+    }
+
     pub(crate) fn is_empty(self) -> bool {
         self.0 == 0
     }

@@ -4,12 +4,12 @@ mod quorum;
 
 pub(super) use quorum::CutOffNode;
 
+use super::candidates::{BrokersValue, Text};
 use super::config_view::{ConfigView, Resolved};
 use super::configs::ConfigPlace;
-use super::listeners::{LISTENER_KEYS, MECHANISMS_KEY};
-use super::topic_configs::unseen::candidate_values;
+use super::listeners::{LISTENER_KEYS, MECHANISMS_KEY, parse_list};
 use super::values::ValueChange;
-use super::{RiskAssessor, RiskCode as R, RiskList, Side};
+use super::{Premise, RiskAssessor, RiskCode as R, RiskList, Side};
 use crate::diff::cross_cluster::find_counterpart;
 use crate::image::BrokerList;
 use crate::kafka::codes::ConfigResourceType;
@@ -18,6 +18,8 @@ use crate::kafka::configs::{self, ALLOW_EVERYONE_KEY, DangerousConfig, SUPER_USE
 use crate::kafka::releases::Release;
 use crate::kafka::secrets::is_masked_or_from_provider;
 use crate::log::ServerProperties;
+use crate::model::effective_configs::Config;
+use crate::model::effective_configs::keys::ConfigType as _;
 use crate::model::known::{Known, NotKnown};
 use std::path::PathBuf;
 use std::sync::PoisonError;
@@ -31,32 +33,41 @@ impl RiskAssessor<'_> {
         found: &mut RiskList,
     ) -> Known<()> {
         let key = place.key();
-        let mut values = [old, new].map(|resolved| resolved.value.clone());
+        let mut hidden = vec![&old.reading, &new.reading];
+        hidden.retain(|reading| reading.is_hidden());
+        let is_harmful = Config::any(hidden.iter().map(|it| it.value.differs_from_likeliest()));
+        let provided = Premise::unlikely(is_harmful, "a config provider supplies a harmful value");
+        let rate = |old: &Text, new: &Text, found: &mut RiskList| {
+            self.assess_node_values(node, key, [old.as_deref(), new.as_deref()], &provided, found)
+        };
+
         let config = configs::definition(ConfigResourceType::BROKER, key);
         let (Some(config), ConfigPlace::Dynamic(..)) = (config, place) else {
-            return self.assess_node_values(node, key, &values, found);
+            return rate(&old.reading.text, &new.reading.text, found);
         };
         self.assess_unseen_companions(node, config.name, found)?;
 
-        let sides = [
-            old.is_unseen() || !self.configs_before.knows(self.former_node(node), key)?,
-            new.is_unseen() || !self.configs_after.knows(node, key)?,
-        ];
-        let Some(unseen) = sides.iter().position(|is_unseen| *is_unseen) else {
-            return self.assess_node_values(node, key, &values, found);
-        };
-
-        let mut alternatives = Vec::new();
-        let known = values[1 - unseen].clone();
-        for candidate in candidate_values(config, values[unseen].as_deref(), known.as_deref()) {
-            values[unseen] = candidate;
-            let mut risks = RiskList::default();
-            self.assess_node_values(node, key, &values, &mut risks)?;
-            risks.forget_effects();
-            alternatives.push(risks);
+        // One side is the dynamic config.
+        let is_former = new.is_dynamic();
+        let [inherited, dynamic] =
+            if is_former { [&old.reading, &new.reading] } else { [&new.reading, &old.reading] };
+        if inherited.value.known().is_some() || inherited.is_hidden() {
+            return rate(&old.reading.text, &new.reading.text, found);
         }
-        found.add_either(config.name, alternatives);
-        Ok(())
+
+        let side = BrokersValue { config, is_former };
+        let candidates = inherited.value.among(side.candidates(dynamic.text.as_deref()));
+        found.rate_each(
+            &candidates,
+            |meant, others| side.describe(meant, others),
+            |value, found| {
+                if is_former {
+                    rate(value, &dynamic.text, found)
+                } else {
+                    rate(&dynamic.text, value, found)
+                }
+            },
+        )
     }
 
     /// For a dynamic config whose effect depends on static configs with other keys.
@@ -69,10 +80,13 @@ impl RiskAssessor<'_> {
         }
 
         for key in LISTENER_KEYS {
-            if !self.configs_after.knows(node, key)? {
-                found.add_possible(R::ClientsCutOff, key);
+            let reading = self.configs_after.of_node(node, key)?.reading;
+            if reading.is_unseen() {
+                let differs = reading.value.differs_from_likeliest();
+                let premise = Premise::unlikely(differs, "it does not fit the static listeners");
+                found.add_where(&premise, R::ClientsCutOff);
                 if name != MECHANISMS_KEY {
-                    found.add_possible(R::ListenerWeakened, key);
+                    found.add_where(&premise, R::ListenerWeakened);
                 }
                 break;
             }
@@ -84,10 +98,10 @@ impl RiskAssessor<'_> {
         &self,
         node: i32,
         key: &str,
-        values: &[Option<String>; 2],
+        [old, new]: [Option<&str>; 2],
+        provided: &Premise,
         found: &mut RiskList,
     ) -> Known<()> {
-        let [old, new] = values.each_ref().map(Option::as_deref);
         let values = ValueChange::new(ConfigResourceType::BROKER, key, old, new);
         let Some(mut code) = values.rate() else { return Ok(()) };
         if self.configs_after.is_for_other_role(node, key) {
@@ -102,7 +116,7 @@ impl RiskAssessor<'_> {
         }
 
         for possible in values.risks_of_provided_values() {
-            found.add_possible(possible, configs::PROVIDERS_KEY);
+            found.add_where(provided, possible);
         }
         if values.danger == Some(DangerousConfig::LogDirs) {
             code = if self.drops_directory(node)? {
@@ -135,11 +149,10 @@ impl RiskAssessor<'_> {
 
     // Kafka: StripedReplicaPlacer.throwInvalidReplicationFactorIfTooFewBrokers.
     fn assess_default_replication(&self, value: Option<&str>, found: &mut RiskList) {
-        let Some(factor) = value.and_then(|text| text.trim_ascii().parse::<usize>().ok()) else {
-            return;
-        };
+        let Some(factor) = value.and_then(|text| i64::from_text(text.trim_ascii())) else { return };
         let brokers = self.after.possible_broker_ids();
-        if !brokers.is_empty() && factor > brokers.len() {
+        if !brokers.is_empty() && usize::try_from(factor).is_ok_and(|factor| factor > brokers.len())
+        {
             let reason = "there are too few brokers to create a topic with this default";
             found.add_with_reason(R::ExtremeValue, reason);
         }
@@ -241,7 +254,7 @@ impl Directories {
     /// `None` if a path is unknown.
     // Kafka: AbstractKafkaConfig.logDirs, KafkaConfig.metadataLogDir.
     fn of(configs: &ConfigView<'_>, node: i32) -> Known<Option<Self>> {
-        let value = |key| configs.of_node(node, key).map(|resolved| resolved.value);
+        let value = |key| configs.of_node(node, key).map(|resolved| resolved.reading.text.clone());
         let Some(list) = value("log.dirs")?.or(value("log.dir")?) else { return Ok(None) };
         let metadata_dir = value("metadata.log.dir")?;
         if is_masked_or_from_provider(Some(&list))
@@ -250,8 +263,7 @@ impl Directories {
             return Ok(None);
         }
 
-        let for_replicas =
-            Vec::from_iter(list.split(',').map(|dir| PathBuf::from(dir.trim_ascii())));
+        let for_replicas = Vec::from_iter(parse_list(&list).into_iter().map(PathBuf::from));
         let metadata_dir = metadata_dir.map(|dir| PathBuf::from(dir.trim_ascii()));
         let for_metadata = metadata_dir.or_else(|| for_replicas.first().cloned());
         Ok(Some(Self { for_replicas, for_metadata }))

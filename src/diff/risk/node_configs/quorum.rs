@@ -3,9 +3,11 @@
 
 use crate::base::text::join_with_noun;
 use crate::diff::risk::config_view::ConfigView;
-use crate::diff::risk::{Assumption, RiskAssessor, RiskCode as R, RiskList};
+use crate::diff::risk::{Premise, RiskAssessor, RiskCode as R, RiskList};
 use crate::kafka::configs::{BOOTSTRAP_SERVERS_KEY, CONTROLLER_NAMES_KEY, PROTOCOL_MAP_KEY};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
+use crate::model::effective_configs::Config;
+use crate::model::effective_configs::keys::Key;
 use crate::model::known::Known;
 use crate::model::nodes::quorum_routes::{Loopback, Obstacle, ObstacleKind};
 use std::borrow::Cow;
@@ -85,16 +87,14 @@ impl RiskAssessor<'_> {
 
     /// For a voter that has left or moved. Only their configs show which voters the brokers know.
     pub(in crate::diff::risk) fn assess_unseen_quorum_addresses(&self, found: &mut RiskList) {
-        let brokers = self.after.possible_broker_ids();
-        let is_unseen = |id: &i32| matches!(quorum_settings(&self.configs_after, *id), Ok(None));
-        if self.is_cross_cluster || !brokers.iter().any(is_unseen) {
+        if self.is_cross_cluster {
             return;
         }
-        if brokers.iter().all(is_unseen) {
-            found.add_possible(R::NodesCutOff, BOOTSTRAP_SERVERS_KEY);
-        } else {
-            found.assume(Assumption::AlikeBrokers);
-        }
+        let brokers = self.after.possible_broker_ids().into_iter();
+        let is_stranded =
+            Config::any(brokers.map(|id| may_list_any_voter(&self.configs_after, id)));
+        let premise = Premise::unlikely(is_stranded, "a broker knows no other way to the quorum");
+        found.add_where(&premise, R::NodesCutOff);
     }
 
     fn find_cut_off_nodes(&self) -> Known<Vec<CutOffNode>> {
@@ -130,24 +130,46 @@ fn is_member(configs: &ConfigView<'_>, node: i32) -> Known<bool> {
     Ok(configs.image.has_broker(node)? || configs.quorum_routes()?.voters().contains(&node))
 }
 
-/// A node's file, or else the addresses that it reports. `None` if there is neither.
+/// False if an input shows where a broker looks for the controllers.
+fn may_list_any_voter(configs: &ConfigView<'_>, broker: i32) -> Config<bool> {
+    // The change to an unknown registration is unrated by itself.
+    if configs.image.reports_static_configs(broker) == Ok(true) {
+        return false.into();
+    }
+    let effective = configs.effective();
+    let [voters, servers] =
+        ADDRESS_KEYS.map(|key| effective.get(Key::<Vec<String>>::of_node(key), broker));
+    let is_set = |list: &Config<Vec<String>>| list.known().is_some_and(|it| !it.is_empty());
+    if is_set(&voters) || is_set(&servers) {
+        return false.into();
+    }
+
+    // The brokers of a static quorum list its voters.
+    let mut lists = [servers, voters];
+    if configs.image.voter_count() == Ok(0) {
+        lists.reverse();
+    }
+    let unseen = lists.into_iter().find(Config::is_fillable);
+    unseen.map_or_else(|| false.into(), |list| list.differs_from_likeliest())
+}
+
+/// A node's file, with the addresses that are known in another way. `None` if nothing is.
 fn quorum_settings<'a>(
     configs: &ConfigView<'a>,
     node: i32,
 ) -> Known<Option<Cow<'a, ServerProperties>>> {
-    if let Some(file) = configs.file_of(node) {
-        return Ok(Some(Cow::Borrowed(file)));
-    }
-    // The change to an unknown registration is unrated by itself.
-    if configs.image.reports_static_configs(node) != Ok(true) {
-        return Ok(None);
+    let own_file = configs.file_of(node);
+    let mut settings = own_file.map(Cow::Borrowed);
+    if own_file.is_some_and(ServerProperties::is_complete) {
+        return Ok(settings);
     }
 
-    let mut excerpt = ServerProperties::excerpt(node);
     for key in ADDRESS_KEYS {
-        if configs.knows(node, key)? {
-            excerpt.edit(key, configs.of_node(node, key)?.value.as_deref());
+        if configs.effective().knows_static_config(node, key) {
+            let value = configs.of_node(node, key)?;
+            let file = settings.get_or_insert_with(|| Cow::Owned(ServerProperties::excerpt(node)));
+            file.to_mut().edit(key, value.text());
         }
     }
-    Ok(Some(Cow::Owned(excerpt)))
+    Ok(settings)
 }

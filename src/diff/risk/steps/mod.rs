@@ -6,7 +6,6 @@ mod order;
 pub(crate) use order::StepOrder;
 
 use super::access::sorted_topic_names;
-use super::config_view::Standing;
 use super::configs::{ConfigPlace, Transition, decides_what_is_kept};
 use super::{Action, Difference, Reach, RiskAssessor, RiskCode as R, RiskLevel, RiskList, RiskSet};
 use crate::image::{ConfigResource, State};
@@ -59,7 +58,7 @@ impl<'a> StepRater<'a> {
     /// Whether a difference is itself known to be a high risk.
     pub(crate) fn is_high_risk(&self, difference: &Difference) -> bool {
         let change = self.forward.assess(difference.clone(), Reach::AllTopics);
-        change.worst_risk_level() == Some(RiskLevel::High)
+        change.outcomes().iter().all(|risks| risks.worst_level() == Some(RiskLevel::High))
     }
 
     /// Whether undoing a difference may be a high risk. Not for the configs of what exists now.
@@ -125,9 +124,9 @@ impl RiskAssessor<'_> {
             let deletes_sooner =
                 transition.values().rate().is_some_and(|it| it != R::ConfigChanged);
             // A limit that is unknown may be shorter or longer than any other.
-            let replaces_unknown = transition.old_standing != Standing::Known
-                && transition.new.as_deref() != Some("-1");
-            if deletes_sooner || replaces_unknown || transition.new_standing != Standing::Known {
+            let replaces_unknown =
+                !transition.old.is_certain() && transition.new.text.as_deref() != Some("-1");
+            if deletes_sooner || replaces_unknown || !transition.new.is_certain() {
                 return Ok(false);
             }
             if value.is_none() && self.may_fall_to_seven_days(&transition)? {

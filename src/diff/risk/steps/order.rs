@@ -3,27 +3,31 @@
 //! A limit deletes nothing without its cleanup policy. So a topic can be safe in both states, and
 //! lose its messages while it has the policy of one and the limit of the other.
 
-use crate::diff::risk::config_view::{ConfigView, Resolved};
+use crate::diff::risk::config_view::{ConfigView, Filling, Resolved};
 use crate::diff::risk::steps::ConfigStep;
-use crate::diff::risk::topic_configs::{lists_policy, parse_limit};
 use crate::image::{ConfigResource, State};
 use crate::kafka::codes::ConfigResourceType;
 use crate::log::ServerProperties;
 use crate::model::effective_configs::NO_NODE;
+use crate::model::effective_configs::keys::{
+    CLEANUP_POLICY, CleanupPolicy, Key, Limit, RETENTION_BYTES, RETENTION_MS,
+};
 use crate::model::known::{Known, KnownImage};
 use itertools::iproduct;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-/// Each limit on what a topic keeps, with the policy under which it applies.
-const LIMITS: [(&str, &str); 5] = [
-    ("retention.ms", "delete"),
-    ("retention.bytes", "delete"),
-    ("min.compaction.lag.ms", "compact"),
-    ("max.compaction.lag.ms", "compact"),
-    ("delete.retention.ms", "compact"),
+/// Whether a limit applies under a policy.
+type Applies = fn(CleanupPolicy) -> bool;
+
+/// Each limit on what a topic keeps.
+const LIMITS: [(Key<Limit>, Applies); 5] = [
+    (RETENTION_MS, |policy| policy.deletes),
+    (RETENTION_BYTES, |policy| policy.deletes),
+    (Key::of_topic("min.compaction.lag.ms"), |policy| policy.compacts),
+    (Key::of_topic("max.compaction.lag.ms"), |policy| policy.compacts),
+    (Key::of_topic("delete.retention.ms"), |policy| policy.compacts),
 ];
-const POLICY_KEY: &str = "cleanup.policy";
 
 /// A cluster before a revert, after it, and after the steps that were taken so far.
 #[derive(Debug)]
@@ -42,7 +46,7 @@ impl<'a> StepOrder<'a> {
         files: &'a [ServerProperties],
         steps: impl IntoIterator<Item = (&'s ConfigResource, ConfigStep<'s>)>,
     ) -> Self {
-        let view = || ConfigView::new(KnownImage::new(state.image()), files);
+        let view = || ConfigView::new(KnownImage::new(state.image()), files, Filling::NONE);
         let mut order = Self { start: view(), end: view(), current: view(), brokers: Vec::new() };
         for (resource, (key, value)) in steps {
             order.end.edit(resource, key, value);
@@ -96,10 +100,10 @@ impl<'a> StepOrder<'a> {
 
         let mut seen = BTreeSet::new();
         brokers.retain(|&broker| {
-            let keys = LIMITS.map(|(key, _)| key).into_iter().chain([POLICY_KEY]);
+            let keys = LIMITS.map(|(key, _)| key.name).into_iter().chain([CLEANUP_POLICY.name]);
             let defaults = iproduct!(keys, self.views()).map(|(key, view)| {
                 let default = view.default_of_topics(broker, key).ok()?;
-                Some((default.value.clone(), default.is_unseen()))
+                Some((default.reading.text.clone(), default.reading.is_unseen()))
             });
             seen.insert(Vec::from_iter(defaults))
         });
@@ -111,20 +115,18 @@ impl<'a> StepOrder<'a> {
         if matches!(self.start.image.topic_named(&topic.name), Ok(None)) {
             return true;
         }
-        iproduct!(&self.brokers, LIMITS).all(|(&broker, (key, policy))| {
-            let Ok(policies) = self.values(topic, broker, POLICY_KEY) else { return false };
-            let Ok(limits) = self.values(topic, broker, key) else { return false };
-            is_never_below_both_ends(&policies, policy, &limits)
+        iproduct!(&self.brokers, LIMITS).all(|(&broker, (key, applies))| {
+            let Ok(policies) = self.values(topic, broker, CLEANUP_POLICY.name) else {
+                return false;
+            };
+            let Ok(limits) = self.values(topic, broker, key.name) else { return false };
+            is_never_below_both_ends(&policies, applies, key, &limits)
         })
     }
 
     /// At the start, now and at the end.
     fn values(&self, topic: &ConfigResource, broker: i32, key: &str) -> Known<[Arc<Resolved>; 3]> {
-        let [start, current, end] =
-            self.views().map(|view| match view.dynamic_value(topic, key)? {
-                Some(value) => Ok(Resolved::of_topic(value)),
-                None => view.default_of_topics(broker, key),
-            });
+        let [start, current, end] = self.views().map(|view| view.of_topic(topic, broker, key));
         Ok([start?, current?, end?])
     }
 }
@@ -132,20 +134,22 @@ impl<'a> StepOrder<'a> {
 /// An unseen value is the same at all three times, and is tried at both of its extremes.
 fn is_never_below_both_ends(
     policies: &[Arc<Resolved>; 3],
-    policy: &str,
+    applies: Applies,
+    key: Key<Limit>,
     limits: &[Arc<Resolved>; 3],
 ) -> bool {
-    iproduct!([true, false], [0.0, f64::MAX]).all(|(has_unseen_policy, unseen_limit)| {
+    let extremes = [Limit::new(0), Limit::new(i64::MAX)];
+    iproduct!([true, false], extremes).all(|(has_unseen_policy, unseen_limit)| {
         let kept = |time: usize| {
-            let applies = if policies[time].is_unseen() {
+            let is_limited = if policies[time].reading.is_unseen() {
                 has_unseen_policy
             } else {
-                lists_policy(&policies[time], policy)
+                policies[time].text().and_then(|it| CLEANUP_POLICY.parse(it)).is_some_and(applies)
             };
             match &limits[time] {
-                _ if !applies => f64::INFINITY,
-                limit if limit.is_unseen() => unseen_limit,
-                limit => parse_limit(limit).unwrap_or(f64::INFINITY),
+                _ if !is_limited => Limit::NONE,
+                limit if limit.reading.is_unseen() => unseen_limit,
+                limit => limit.text().and_then(|text| key.parse(text)).unwrap_or(Limit::NONE),
             }
         };
         let [start, current, end] = [0, 1, 2].map(kept);

@@ -1,11 +1,15 @@
 //! Rates the durations in hours or minutes that older brokers drop when any default of topics is
 //! set or deleted (KAFKA-17584).
 
-use crate::diff::risk::config_view::Standing;
+use crate::diff::risk::config_view::Reading;
 use crate::diff::risk::configs::{ConfigPlace, Transition};
-use crate::diff::risk::{Reach, RiskAssessor, RiskCode as R, RiskList};
-use crate::model::effective_configs::{DEFAULT_DURATION_MS, FORGETTABLE_KEYS, may_drop_durations};
+use crate::diff::risk::{Premise, Reach, RiskAssessor, RiskCode as R, RiskList};
+use crate::model::effective_configs::{
+    Config, DEFAULT_DURATION_MS, FORGETTABLE_KEYS, may_drop_durations,
+};
 use crate::model::known::{Known, is_any_true};
+use itertools::Itertools as _;
+use std::sync::Arc;
 
 impl RiskAssessor<'_> {
     pub(in crate::diff::risk) fn assess_dropped_durations(
@@ -53,20 +57,18 @@ impl RiskAssessor<'_> {
     /// From the static value of each affected broker to Kafka's default.
     fn dropped_durations(&self, brokers: &[i32], key: &'static str) -> Vec<Transition> {
         // With the same files on both sides, an edit of a file is not blamed on the dynamic config.
-        let files = self.configs_after.files;
+        let later = self.configs_after.effective();
+        let earlier = self.configs_before.effective_with_files(self.configs_after.files);
         let mut transitions = Vec::new();
         for &broker in brokers {
-            let before =
-                self.before.duration_source(files, &self.configs_before.edits, broker, key);
-            let after = self.after.duration_source(files, &self.configs_after.edits, broker, key);
+            let before = self.before.duration_source(earlier, broker, key);
+            let after = self.after.duration_source(later, broker, key);
             let Some(setting) = after.forgotten_since(&before) else { continue };
 
             let transition = Transition {
                 config: key,
-                old: setting.value,
-                new: Some(DEFAULT_DURATION_MS.to_string()),
-                old_standing: Standing::Known,
-                new_standing: Standing::Known,
+                old: Arc::new(Reading::known(setting.value)),
+                new: Arc::new(Reading::known(Some(DEFAULT_DURATION_MS.to_string()))),
                 nodes: Vec::new(),
                 is_by_name: false,
             };
@@ -84,11 +86,15 @@ impl RiskAssessor<'_> {
         found: &mut RiskList,
     ) -> Known<()> {
         let mut exposed = Vec::new();
+        let mut has_hours = Vec::new();
         for &broker in brokers {
-            if self.after.releases(broker).is_ok_and(may_drop_durations)
-                && self.configs_after.default_of_topics(broker, key)?.is_unseen()
-            {
+            if !self.after.releases(broker).is_ok_and(may_drop_durations) {
+                continue;
+            }
+            let default = self.configs_after.default_of_topics(broker, key)?;
+            if default.reading.is_unseen() {
                 exposed.push(broker);
+                has_hours.push(default.reading.value.differs_from_likeliest());
             }
         }
         if exposed.is_empty() {
@@ -99,11 +105,15 @@ impl RiskAssessor<'_> {
         if !is_any_true(self.topics_within(reach).map(|topic| is_affected(topic?)))? {
             return Ok(());
         }
+        let has_hours = Config::any(has_hours.into_iter().dedup());
         if key == "retention.ms" {
-            found.add_possible(R::RetentionCut, "log.retention.hours");
-            found.add_possible(R::RetentionIgnored, "log.retention.hours");
+            let clause = "the brokers set log.retention.hours, and have KAFKA-17584";
+            let premise = Premise::unlikely(has_hours, clause);
+            found.add_where(&premise, R::RetentionCut);
+            found.add_where(&premise, R::RetentionIgnored);
         } else {
-            found.add_possible(R::RetentionIgnored, "log.roll.hours");
+            let premise = Premise::unlikely(has_hours, "the brokers set log.roll.hours");
+            found.add_where(&premise, R::RetentionIgnored);
         }
         Ok(())
     }

@@ -1,23 +1,27 @@
 //! What a new value of a topic config means for the topics that get it.
 
 mod dropped_durations;
-pub(super) mod unseen;
+mod unseen;
 
-use super::config_view::{Resolved, Standing};
+use super::config_view::Resolved;
 use super::configs::Transition;
 use super::values::ValueChange;
-use super::{Assumption, Reach, RiskAssessor, RiskCode, RiskCode as R, RiskList, RiskSet};
+use super::{Assumption, Premise, Reach, RiskAssessor, RiskCode, RiskCode as R, RiskList, RiskSet};
 use crate::base::text::{Thousands, counted};
 use crate::kafka::configs::{DangerousConfig, Scope, exact_definition};
-use crate::model::availability::MIN_ISR_KEY;
-use crate::model::effective_configs::NO_NODE;
+use crate::model::availability::{MIN_ISR_KEY, highest_unseen_min_isr};
+use crate::model::effective_configs::keys::{
+    CLEANUP_POLICY, CleanupPolicy, ConfigType as _, Key, Limit, RETENTION_BYTES, RETENTION_MS,
+};
+use crate::model::effective_configs::{Config, NO_NODE};
 use crate::model::known::{Known, KnownPartition, KnownTopic, NotKnown, is_any_true};
 use itertools::Itertools as _;
-use std::collections::BTreeMap;
-use std::sync::PoisonError;
-use unseen::{Maybe, broker_key};
+use std::collections::{BTreeMap, HashMap};
+use std::sync::{Arc, PoisonError};
 
-const POLICY_KEY: &str = "cleanup.policy";
+const IS_TIERED: Key<bool> = Key::of_topic("remote.storage.enable");
+/// One of each kind.
+const LIMITS: [Limit; 2] = [Limit::new(0), Limit::NONE];
 
 /// A topic whose effective value of a config changes.
 pub(super) struct TopicChange<'a> {
@@ -37,32 +41,29 @@ pub(super) struct InheritedEffect {
 }
 
 /// The risks of two known values for some topics, given their other configs.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct TopicRisks {
     certain: RiskSet,
-    /// The risks that depend on the unseen default of another topic config, and that config.
-    possible: Option<(RiskSet, &'static str)>,
+    /// The risks that depend on the default of another topic config, which is not known.
+    dependent: Vec<(RiskCode, Premise)>,
     assumes_delete_policy: bool,
 }
 
 impl TopicRisks {
-    fn add(&mut self, code: RiskCode, applies: Maybe) {
-        match applies {
-            Maybe::Yes => self.certain.insert(code),
-            Maybe::No => {}
-            Maybe::DependsOn(key) => {
-                self.possible.get_or_insert((RiskSet::default(), key)).0.insert(code);
-            }
+    fn add(&mut self, code: RiskCode, premise: Premise) {
+        match premise.holds.known() {
+            Some(true) => self.certain.insert(code),
+            Some(false) => {}
+            None if self.dependent.iter().any(|it| it.0 == code && it.1 == premise) => {}
+            None => self.dependent.push((code, premise)),
         }
     }
 
     fn merge(&mut self, other: Self) {
         self.certain = self.certain.union(other.certain);
         self.assumes_delete_policy |= other.assumes_delete_policy;
-        if let Some((codes, key)) = other.possible {
-            for code in codes.iter() {
-                self.add(code, Maybe::DependsOn(key));
-            }
+        for (code, premise) in other.dependent {
+            self.add(code, premise);
         }
     }
 
@@ -70,10 +71,8 @@ impl TopicRisks {
         for code in self.certain.iter() {
             found.add_with_effect(code, effect(code));
         }
-        if let Some((codes, key)) = self.possible {
-            for code in codes.iter() {
-                found.add_possible(code, broker_key(key));
-            }
+        for (code, premise) in &self.dependent {
+            found.add_where(premise, *code);
         }
         if self.assumes_delete_policy {
             found.assume(Assumption::DeletePolicy);
@@ -96,9 +95,13 @@ impl RiskAssessor<'_> {
         }
 
         let mut has_heir = false;
-        let rated = transition.rate_each_case(&mut risks, &mut |case, found| {
-            self.visit_heirs(transition, &case.values(), reach, found, &mut has_heir)
-        });
+        let highest_min_isr = || {
+            *self.highest_min_isr.get_or_init(|| highest_min_isr_of(self.after.topics().flatten()))
+        };
+        let rated =
+            transition.rate_each_case(&highest_min_isr, &mut risks, &mut |values, found| {
+                self.visit_heirs(transition, values, reach, found, &mut has_heir)
+            });
         let reaches_a_topic = if has_heir { Ok(true) } else { rated.and(Ok(false)) };
         InheritedEffect { risks, reaches_a_topic, rated }
     }
@@ -174,7 +177,7 @@ impl RiskAssessor<'_> {
     // Kafka: ConfigurationControlManager.maybeGenerateElrSafetyRecords.
     fn repeats_min_isr_for_elr(&self, transition: &Transition) -> bool {
         transition.config == MIN_ISR_KEY
-            && transition.old_standing == Standing::Unseen
+            && transition.old.is_unseen()
             && transition.values().rate().is_none()
             && self.before.has_elr() == Ok(false)
             && self.after.may_have_set_min_isr_with_elr()
@@ -231,18 +234,18 @@ impl RiskAssessor<'_> {
     /// The brokers, grouped by the defaults that [`Self::rate_on_node`] reads.
     fn cleanup_groups(&self) -> &[Vec<i32>] {
         self.cleanup_groups.get_or_init(|| {
-            let mut groups = BTreeMap::<_, Vec<i32>>::new();
+            let mut groups = HashMap::<_, Vec<i32>>::new();
             for broker in self.broker_ids() {
                 let mut defaults = Vec::new();
-                for key in [POLICY_KEY, "retention.ms", "retention.bytes"] {
+                for key in [CLEANUP_POLICY.name, RETENTION_MS.name, RETENTION_BYTES.name] {
                     for configs in [&self.configs_before, &self.configs_after] {
                         let default = configs.default_of_topics(broker, key).ok();
-                        defaults.push(default.map(|it| (it.value.clone(), it.is_unseen())));
+                        defaults.push(default.map(|it| Arc::clone(&it.reading)));
                     }
                 }
                 groups.entry(defaults).or_default().push(broker);
             }
-            groups.into_values().collect()
+            groups.into_values().sorted().collect()
         })
     }
 
@@ -277,60 +280,56 @@ impl RiskAssessor<'_> {
         let mut risks = TopicRisks::default();
         let mut takes_effect = self.takes_effect(change, node)?;
 
-        // Hardly any broker compacts by default, and doubting that would leave every cut unrated.
-        if takes_effect == Maybe::DependsOn(POLICY_KEY)
-            && change.values.danger == Some(DangerousConfig::Retention)
-            && lists_policy(
-                &*self.configs_after.of_topic(change.topic, node, POLICY_KEY)?,
-                "delete",
-            )
+        // Hardly any broker compacts by default, so this is said once, and not in every row.
+        if change.values.danger == Some(DangerousConfig::Retention)
+            && !change.values.name.starts_with("local.")
+            && takes_effect.holds.is_fillable()
         {
-            takes_effect = Maybe::Yes;
+            takes_effect = Premise::known(true);
             risks.assumes_delete_policy = true;
         }
-        if takes_effect != Maybe::Yes {
+        if takes_effect.holds.known() != Some(&true) {
             risks.certain.insert(R::ConfigChanged);
             risks.add(code, takes_effect);
             return Ok(risks);
         }
 
-        let is_first_size_limit = change.values.name == "retention.bytes"
+        let is_first_size_limit = change.values.name == RETENTION_BYTES.name
             && change.values.numbers()[0].is_some_and(|old| old < 0.0);
-        let mut kept_everything = Maybe::No;
         if is_first_size_limit {
-            kept_everything = match self.has_limit(change.topic, node, "retention.ms")? {
-                Maybe::Yes => Maybe::No,
-                Maybe::No => Maybe::Yes,
-                unseen => unseen,
-            };
+            let kept_everything = self.has_limit(change.topic, node, RETENTION_MS)?.map(|it| !it);
+            risks.add(
+                R::RetentionCut,
+                Premise::new(
+                    kept_everything,
+                    "the brokers' log.retention.ms is unlimited",
+                    "the brokers limit the retention time",
+                ),
+            );
         }
-        risks.add(R::RetentionCut, kept_everything);
-        if kept_everything != Maybe::Yes {
+        if !risks.certain.contains(R::RetentionCut) {
             risks.certain.insert(code);
         }
         Ok(risks)
     }
 
-    /// No if the topic's other configs make the change harmless.
+    /// It does not hold if the topic's other configs make the change harmless.
     // Kafka: UnifiedLog.deleteOldSegments, LogCleanerManager.grabFilthiestCompactedLog.
-    fn takes_effect(&self, change: &TopicChange<'_>, node: i32) -> Known<Maybe> {
+    fn takes_effect(&self, change: &TopicChange<'_>, node: i32) -> Known<Premise> {
         let TopicChange { topic, values, .. } = *change;
         match (values.name, values.danger) {
-            ("local.retention.ms", _) => self.lowers_local_limit(change, node, "retention.ms"),
-            ("local.retention.bytes", _) => {
-                self.lowers_local_limit(change, node, "retention.bytes")
+            ("local.retention.ms", _) => self.lowers_local_limit(change, node, RETENTION_MS),
+            ("local.retention.bytes", _) => self.lowers_local_limit(change, node, RETENTION_BYTES),
+            (_, Some(DangerousConfig::Retention)) => Ok(Premise::new(
+                self.test_policy(topic, node, |policy| policy.deletes)?,
+                "the brokers' log.cleanup.policy includes delete",
+                "the brokers' log.cleanup.policy is compact",
+            )),
+            (_, Some(DangerousConfig::Compaction)) => self.compacts(topic, node),
+            (_, Some(DangerousConfig::CleanupPolicy)) if values.was_compacting() => {
+                self.has_any_limit(topic, node)
             }
-            (_, Some(DangerousConfig::Retention)) => self.has_policy(topic, node, "delete"),
-            (_, Some(DangerousConfig::Compaction)) => self.has_policy(topic, node, "compact"),
-            (_, Some(DangerousConfig::CleanupPolicy)) if values.old_items().contains("compact") => {
-                let by_time = self.has_limit(topic, node, "retention.ms");
-                let by_size = self.has_limit(topic, node, "retention.bytes");
-                if [by_time, by_size].contains(&Ok(Maybe::Yes)) {
-                    return Ok(Maybe::Yes);
-                }
-                Ok(by_time?.or(by_size?))
-            }
-            _ => Ok(Maybe::Yes),
+            _ => Ok(Premise::known(true)),
         }
     }
 
@@ -339,41 +338,60 @@ impl RiskAssessor<'_> {
         &self,
         change: &TopicChange<'_>,
         node: i32,
-        total_key: &'static str,
-    ) -> Known<Maybe> {
-        let tiering = self.configs_after.topic_override(change.topic, "remote.storage.enable")?;
-        let total = self.configs_before.of_topic(change.topic, node, total_key)?;
-        if !tiering.is_some_and(|value| value.trim_ascii().eq_ignore_ascii_case("true")) {
-            return Ok(Maybe::No);
+        total_key: Key<Limit>,
+    ) -> Known<Premise> {
+        let tiering = self.configs_after.topic_override(change.topic, IS_TIERED.name)?;
+        let resource = change.topic.config_resource();
+        let total = self.configs_before.of_topic(&resource, node, total_key.name)?;
+        if tiering.and_then(|text| IS_TIERED.parse(&text)) != Some(true) {
+            return Ok(Premise::known(false));
         }
-        if total.is_unknown() {
-            return Ok(Maybe::DependsOn(total_key));
-        }
+
         let local = change.values.numbers()[1];
-        Ok(Maybe::from_bool(parse_limit(&total).is_none_or(|total| local < Some(total))))
+        let is_longer = |total: &Limit| total.get().is_none_or(|total| local < Some(total as f64));
+        Ok(Premise::new(
+            total.reading.test(total_key, LIMITS, is_longer),
+            "the brokers' total retention is longer",
+            "the brokers' total retention is no longer than that",
+        ))
     }
 
-    /// Whether a topic's cleanup.policy in the second state has `delete` or `compact`.
-    pub(super) fn has_policy(
+    /// Whether a topic is compacted on a node in the second state.
+    pub(super) fn compacts(&self, topic: KnownTopic<'_>, node: i32) -> Known<Premise> {
+        Ok(compaction_premise(self.test_policy(topic, node, |policy| policy.compacts)?))
+    }
+
+    fn test_policy(
         &self,
         topic: KnownTopic<'_>,
         node: i32,
-        policy: &str,
-    ) -> Known<Maybe> {
-        let policies = self.configs_after.of_topic(topic, node, POLICY_KEY)?;
-        if policies.is_unknown() {
-            return Ok(Maybe::DependsOn(POLICY_KEY));
+        test: fn(&CleanupPolicy) -> bool,
+    ) -> Known<Config<bool>> {
+        let policy = self.value_after(topic, node, CLEANUP_POLICY.name)?;
+        Ok(policy.reading.test(CLEANUP_POLICY, CleanupPolicy::all_values(), test))
+    }
+
+    fn has_any_limit(&self, topic: KnownTopic<'_>, node: i32) -> Known<Premise> {
+        let limits = [RETENTION_MS, RETENTION_BYTES].map(|key| self.has_limit(topic, node, key));
+        if limits.contains(&Ok(true.into())) {
+            return Ok(Premise::known(true));
         }
-        Ok(Maybe::from_bool(lists_policy(&policies, policy)))
+        let [by_time, by_size] = limits;
+        Ok(Premise::new(
+            Config::any([by_time?, by_size?]),
+            "the brokers limit the retention",
+            "the brokers' retention is unlimited",
+        ))
     }
 
     /// Whether a retention of the topic is limited in the second state.
-    fn has_limit(&self, topic: KnownTopic<'_>, node: i32, key: &'static str) -> Known<Maybe> {
-        let limit = self.configs_after.of_topic(topic, node, key)?;
-        if limit.is_unknown() {
-            return Ok(Maybe::DependsOn(key));
-        }
-        Ok(Maybe::from_bool(parse_limit(&limit).is_some()))
+    fn has_limit(&self, topic: KnownTopic<'_>, node: i32, key: Key<Limit>) -> Known<Config<bool>> {
+        let limit = self.value_after(topic, node, key.name)?;
+        Ok(limit.reading.test(key, LIMITS, |limit| *limit != Limit::NONE))
+    }
+
+    fn value_after(&self, topic: KnownTopic<'_>, node: i32, key: &str) -> Known<Arc<Resolved>> {
+        self.configs_after.of_topic(&topic.config_resource(), node, key)
     }
 
     fn rate_min_isr(
@@ -413,15 +431,17 @@ impl RiskAssessor<'_> {
     }
 }
 
-pub(super) fn lists_policy(policies: &Resolved, policy: &str) -> bool {
-    policies
-        .value
-        .as_ref()
-        .is_some_and(|all| all.split(',').any(|item| item.trim_ascii() == policy))
+pub(super) fn compaction_premise(compacts: Config<bool>) -> Premise {
+    Premise::new(
+        compacts,
+        "the brokers' log.cleanup.policy includes compact",
+        "the brokers' log.cleanup.policy is delete",
+    )
 }
 
-/// `None` for a retention that is unlimited or unknown.
-pub(super) fn parse_limit(limit: &Resolved) -> Option<f64> {
-    let limit: f64 = limit.value.as_ref()?.trim_ascii().parse().ok()?;
-    (limit >= 0.0).then_some(limit)
+/// The highest min ISR that the brokers of these topics are taken to have, if it was not seen.
+pub(super) fn highest_min_isr_of<'t>(topics: impl IntoIterator<Item = KnownTopic<'t>>) -> i32 {
+    let partitions = topics.into_iter().flat_map(KnownTopic::partitions);
+    let most_replicas = partitions.filter_map(|it| it.replication_factor().ok()).max();
+    highest_unseen_min_isr(most_replicas.unwrap_or(0))
 }

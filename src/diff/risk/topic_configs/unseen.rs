@@ -1,188 +1,97 @@
 //! Rates a change of which one side is a static config that no input shows, that an old broker
 //! may have dropped, or whose value comes from a config provider.
 
-use crate::diff::risk::config_view::Standing;
+use crate::diff::risk::candidates::{BrokersValue, Text};
+use crate::diff::risk::config_view::Reading;
 use crate::diff::risk::configs::Transition;
+use crate::diff::risk::values::ValueChange;
 use crate::diff::risk::{Assumption, Risk, RiskCode as R, RiskList};
 use crate::kafka::codes::ConfigResourceType;
-use crate::kafka::configs::{
-    ConfigKey, DangerousConfig, PROVIDERS_KEY, Scope, Type, exact_definition, has_provider_variable,
-};
-use crate::kafka::secrets::is_hidden_value;
-use crate::model::availability::MIN_ISR_KEY;
-use crate::model::effective_configs::DEFAULT_DURATION_MS;
+use crate::kafka::configs::{DangerousConfig, Scope, exact_definition};
+use crate::model::effective_configs::keys::{MIN_ISR, RETENTION_MS};
+use crate::model::effective_configs::{Config, DEFAULT_DURATION_MS};
 use crate::model::known::Known;
-use itertools::{Itertools as _, iproduct};
 
-/// The answer to a question about the configs of a topic.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::diff::risk) enum Maybe {
-    Yes,
-    No,
-    /// The brokers' default for this topic config decides, and no input shows it.
-    DependsOn(&'static str),
-}
-
-impl Maybe {
-    pub(in crate::diff::risk) fn from_bool(is_true: bool) -> Self {
-        if is_true { Self::Yes } else { Self::No }
-    }
-
-    #[must_use]
-    pub(in crate::diff::risk) fn or(self, other: Self) -> Self {
-        match (self, other) {
-            (Self::Yes, _) | (_, Self::Yes) => Self::Yes,
-            (Self::No, answer) | (answer, _) => answer,
-        }
-    }
-}
-
-/// The broker config that gives a topic config its default.
-pub(in crate::diff::risk) fn broker_key(topic_key: &str) -> &str {
-    let config = exact_definition(Scope::Topic, topic_key);
-    config.and_then(|it| it.broker_synonyms.first().copied()).unwrap_or(topic_key)
-}
-
-/// Enough values of an unseen config to reach every risk of a change from or to `other`. The first
-/// is the `guess`.
-pub(in crate::diff::risk) fn candidate_values(
-    config: &ConfigKey,
-    guess: Option<&str>,
-    other: Option<&str>,
-) -> Vec<Option<String>> {
-    let mut values = vec![guess.map(str::to_owned)];
-    let mut add = |texts: &[&str]| values.extend(texts.iter().map(|it| Some((*it).to_owned())));
-    if config.name == MIN_ISR_KEY {
-        add(&["1", "2"]);
-        return values.into_iter().unique().collect();
-    }
-
-    match config.kind {
-        Type::Boolean => add(&["true", "false"]),
-        Type::Double => add(&["0", "1"]),
-        Type::Int | Type::Short | Type::Long => {
-            add(&["1", "9223372036854775807"]);
-            if let Some(number @ 1..) = other.and_then(|it| it.trim_ascii().parse::<i64>().ok()) {
-                add(&[&(number - 1).to_string(), &number.saturating_add(1).to_string()]);
-            }
-            let danger = DangerousConfig::of(ConfigResourceType::TOPIC, config.name);
-            if danger == Some(DangerousConfig::Retention) {
-                add(&["-1"]);
-            }
-        }
-        _ if config.name == "cleanup.policy" => add(&["delete", "compact", "compact,delete"]),
-        _ if config.name == "ssl.client.auth" => add(&["none", "required"]),
-        Type::String | Type::List | Type::Class | Type::Password => add(&["", "another value"]),
-    }
-    values.push(other.map(str::to_owned));
-    values.into_iter().unique().collect()
-}
+/// A rule for two values of a topic config.
+type Rule<'r> = dyn FnMut(&ValueChange<'_>, &mut RiskList) -> Known<()> + 'r;
 
 impl Transition {
     /// Calls `rate` with each pair of values that the nodes may have gone between.
     pub(in crate::diff::risk) fn rate_each_case(
         &self,
+        highest_min_isr: &dyn Fn() -> i32,
         found: &mut RiskList,
-        rate: &mut dyn FnMut(&Self, &mut RiskList) -> Known<()>,
+        rate: &mut Rule<'_>,
     ) -> Known<()> {
-        if let Some(config) = exact_definition(Scope::Topic, self.config)
-            && self.changes_hidden_value()
-        {
-            return self.rate_with_hidden_value(config, found, rate);
+        let Some(config) = exact_definition(Scope::Topic, self.config) else {
+            return rate(&self.values(), found);
+        };
+        let mut rated = self.rate_dropped_value(found, rate);
+        if self.changes_hidden_value() {
+            // The text has changed for certain, and the value behind it may be any.
+            rated = rated.and(rate(&self.values(), found));
+        }
+        if self.config == MIN_ISR.name && (self.old.is_unseen() || self.new.is_unseen()) {
+            found.assume(Assumption::MinIsrBound);
         }
 
-        let dropped = Some(DEFAULT_DURATION_MS.to_string());
-        let mut rated = Ok(());
-        match (self.old_standing, self.new_standing) {
-            (Standing::Unseen, _) | (_, Standing::Unseen) => {
-                return self.rate_with_unseen_side(found, rate);
-            }
-            // The log does not show the patch release, so the worse of the two values counts.
-            (Standing::Known, Standing::Dropped) if self.config == "retention.ms" => {
-                let mut after_drop = RiskList::default();
-                rated = rate(&Self { new: dropped, ..self.clone() }, &mut after_drop);
-                found.add_dropped_retention(after_drop);
-            }
-            (Standing::Dropped, Standing::Known) => {
-                rated = rate(&Self { old: dropped, ..self.clone() }, found);
-            }
-            _ => {}
+        let former = BrokersValue { config, is_former: true };
+        let later = BrokersValue { config, is_former: false };
+        let old_values = self.candidates(former, highest_min_isr);
+        let new_values = self.candidates(later, highest_min_isr);
+        rated.and(found.rate_each(
+            &old_values,
+            |meant, others| former.describe(meant, others),
+            |old, found| {
+                found.rate_each(
+                    &new_values,
+                    |meant, others| later.describe(meant, others),
+                    |new, found| rate(&self.change_between(old, new), found),
+                )
+            },
+        ))
+    }
+
+    fn change_between(&self, old: &Text, new: &Text) -> ValueChange<'static> {
+        ValueChange::new(ConfigResourceType::TOPIC, self.config, old.as_deref(), new.as_deref())
+    }
+
+    /// The values to rate on one side.
+    fn candidates(&self, side: BrokersValue, highest_min_isr: &dyn Fn() -> i32) -> Config<Text> {
+        let [reading, other]: [&Reading; 2] =
+            if side.is_former { [&self.old, &self.new] } else { [&self.new, &self.old] };
+        if reading.value.known().is_some() || (reading.is_hidden() && !self.changes_hidden_value())
+        {
+            return reading.text.clone().into();
         }
-        rated.and(rate(self, found))
+        if self.config == MIN_ISR.name {
+            return reading.value.among((1..=highest_min_isr()).map(|it| Some(it.to_string())));
+        }
+        reading.value.among(side.candidates(other.text.as_deref()))
     }
 
     /// Whether it sets or removes a dangerous value that is masked or from a config provider.
     fn changes_hidden_value(&self) -> bool {
-        let mut values = self.old.iter().chain(&self.new);
-        self.old != self.new
-            && values.any(|value| is_hidden_value(value))
+        let are_alike =
+            self.old.text == self.new.text && self.old.is_hidden() == self.new.is_hidden();
+        !are_alike
+            && (self.old.is_hidden() || self.new.is_hidden())
             && DangerousConfig::of(ConfigResourceType::TOPIC, self.config).is_some()
     }
 
-    /// The text has changed for certain, and the value behind it may be any.
-    fn rate_with_hidden_value(
-        &self,
-        config: &ConfigKey,
-        found: &mut RiskList,
-        rate: &mut dyn FnMut(&Self, &mut RiskList) -> Known<()>,
-    ) -> Known<()> {
-        let mut rated = rate(self, found);
-
-        let sides =
-            [(&self.old, self.old_standing, &self.new), (&self.new, self.new_standing, &self.old)];
-        let [old_values, new_values] = sides.map(|(value, standing, other)| {
-            if standing == Standing::Unseen || value.as_deref().is_some_and(is_hidden_value) {
-                candidate_values(config, value.as_deref(), other.as_deref())
-            } else {
-                vec![value.clone()]
-            }
-        });
-        let mut alternatives = Vec::new();
-        for (old, new) in iproduct!(old_values, new_values) {
-            let mut risks = RiskList::default();
-            rated = rated.and(rate(&Self { old, new, ..self.clone() }, &mut risks));
-            risks.forget_effects();
-            alternatives.push(risks);
+    /// The log does not show the patch release, so the worse of the two values counts.
+    fn rate_dropped_value(&self, found: &mut RiskList, rate: &mut Rule<'_>) -> Known<()> {
+        let dropped = || Some(DEFAULT_DURATION_MS.to_string());
+        if self.old.is_dropped && self.new.is_certain() {
+            return rate(&self.change_between(&dropped(), &self.new.text), found);
+        }
+        if !(self.old.is_certain() && self.new.is_dropped && self.config == RETENTION_MS.name) {
+            return Ok(());
         }
 
-        let is_from_provider = self.old.iter().chain(&self.new).any(|it| has_provider_variable(it));
-        let key = if is_from_provider { PROVIDERS_KEY } else { broker_key(self.config) };
-        found.add_either(key, alternatives);
-        rated
-    }
-
-    fn rate_with_unseen_side(
-        &self,
-        found: &mut RiskList,
-        rate: &mut dyn FnMut(&Self, &mut RiskList) -> Known<()>,
-    ) -> Known<()> {
-        let Some(config) = exact_definition(Scope::Topic, self.config) else {
-            return rate(self, found);
-        };
-        let is_old_unseen = self.old_standing == Standing::Unseen;
-        let [guess, other] =
-            if is_old_unseen { [&self.old, &self.new] } else { [&self.new, &self.old] };
-
-        let mut rated = Ok(());
-        let mut alternatives = Vec::new();
-        for value in candidate_values(config, guess.as_deref(), other.as_deref()) {
-            let mut case = self.clone();
-            if is_old_unseen {
-                case.old = value;
-            } else {
-                case.new = value;
-            }
-
-            let mut risks = RiskList::default();
-            rated = rated.and(rate(&case, &mut risks));
-            risks.forget_effects();
-            alternatives.push(risks);
-        }
-
-        found.add_either(broker_key(self.config), alternatives);
-        if self.config == MIN_ISR_KEY {
-            found.assume(Assumption::MinIsrAtMostTwo);
-        }
+        let mut after_drop = RiskList::default();
+        let rated = rate(&self.change_between(&self.old.text, &dropped()), &mut after_drop);
+        found.add_dropped_retention(after_drop);
         rated
     }
 }
@@ -212,6 +121,6 @@ impl RiskList {
         if let Some(effect) = &effect {
             reason += &format!(" ({effect})");
         }
-        self.certain.push(Risk { code, reason, effect });
+        self.certain.push(Risk { effect, ..Risk::new(code, reason) });
     }
 }

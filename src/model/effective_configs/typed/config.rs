@@ -12,15 +12,15 @@ use std::sync::Arc;
 #[must_use]
 pub(crate) struct Config<T> {
     /// The value, or else the likeliest one.
-    first: T,
-    guess: Option<Box<Guess<T>>>,
+    pub(super) first: T,
+    pub(super) guess: Option<Box<Guess<T>>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-struct Guess<T> {
+pub(super) struct Guess<T> {
     /// The other candidates. `None` if the value could be any.
-    others: Option<Vec<T>>,
-    unseen: Arc<UnseenConfigs>,
+    pub(super) others: Option<Vec<T>>,
+    pub(super) unseen: Arc<UnseenConfigs>,
 }
 
 impl<T> From<T> for Config<T> {

@@ -4,9 +4,11 @@
 mod assumptions;
 mod config;
 pub(crate) mod keys;
+mod shared;
 mod unseen;
 
 pub(crate) use config::Config;
+pub(crate) use shared::SharedUnseen;
 pub(crate) use unseen::{UnseenConfigs, WhyUnseen};
 
 use super::chain::ValueCertainty;
