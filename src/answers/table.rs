@@ -9,7 +9,7 @@ use crate::history::Gap;
 use crate::image::State;
 use crate::log::{Log, ServerProperties};
 use crate::model::access::Principal;
-use crate::model::effective_configs::{EffectiveConfigs, MAIN_TOPIC_KEYS};
+use crate::model::effective_configs::{EffectiveConfigs, MAIN_TOPIC_KEYS, UnseenConfigs};
 use crate::model::{DerivedState, Field, Id, Kind, Object, Replica, Selector, UnknownPast};
 use crate::query::table::{Filter, RowIndex, Table, select};
 use std::collections::BTreeSet;
@@ -51,6 +51,7 @@ impl TableQuestion<'_> {
             true if has_certain_match(table, rows, self) => Conclusion::Failed,
             true => Conclusion::Passed,
         };
+        resolve_assumptions(table, rows, self);
         let mut answer = table.state().answer(conclusion);
         answer = answer.with_caveats(find_doubts(table, rows, self));
         answer = answer.with_caveats(find_remarks(table, rows.len(), self));
@@ -143,20 +144,27 @@ fn doubts_about_problems(table: &Table<'_>, question: &TableQuestion<'_>) -> Vec
     let mut doubts =
         Vec::from_iter(question.about_codes.into_iter().flat_map(Answer::caveats).cloned());
     let depends_on_min_isr = question.is_gate || is_tested(table, question, &["severity"]);
-    if doubts.is_empty() && depends_on_min_isr && may_refuse_writes(table.derived()) {
-        let summary = "partitions with one in-sync replica reject writes if min.insync.replicas \
-            is 2; pass the brokers' files with --server-properties";
-        doubts.push(Caveat::doubt(CaveatCode::UnknownConfigs, summary));
+    if doubts.is_empty() && depends_on_min_isr {
+        doubts.extend(find_possible_refusals(table.derived()).to_doubt());
     }
     doubts
 }
 
-fn may_refuse_writes(derived: &DerivedState<'_>) -> bool {
+/// The unseen values on which it depends whether some partition refuses writes.
+fn find_possible_refusals(derived: &DerivedState<'_>) -> UnseenConfigs {
+    let topics = derived.state().image().topics();
     let min_isr = derived.min_isr();
-    derived.state().image().topics().iter().any(|topic| {
+    let mut unseen = UnseenConfigs::default();
+    if topics.partition_counts().under_replicated == 0 {
+        return unseen;
+    }
+    for topic in topics.iter() {
         let topic_override = min_isr.topic_override(topic);
-        topic.partitions().iter().any(|it| min_isr.may_refuse_writes(topic_override, it))
-    })
+        for partition in topic.partitions().iter().filter(|it| it.is_under_replicated()) {
+            min_isr.refuses_writes(topic_override, partition).open(&mut unseen);
+        }
+    }
+    unseen
 }
 
 fn may_lack_row(table: &Table<'_>, selector: &Selector, filters: &[Filter]) -> bool {
@@ -240,9 +248,9 @@ fn find_remarks(table: &Table<'_>, row_count: usize, question: &TableQuestion<'_
     match table.kind {
         Kind::Topic | Kind::Partition | Kind::Broker => {
             let shows_table = row_count > 0 && question.is_text;
-            remarks.extend(unknown_topic_defaults(table, question));
-            remarks.extend(inexact_topic_configs(table, question));
-            remarks.extend(assumed_min_isr(table, question, shows_table));
+            let unknown = unknown_configs(table, question, shows_table);
+            remarks.extend(unknown.or_else(|| bound_of_min_isr(table, question)));
+            remarks.extend(differing_topic_configs(table, question));
         }
         Kind::EffectiveConfig | Kind::ConfigDifference => {
             remarks.extend(refused_thread_count(table.state(), derived.server_properties()));
@@ -351,93 +359,108 @@ fn is_possibly_later_user(id: &Id, derived: &DerivedState<'_>) -> bool {
         && derived.authorizer().acls.with_principal(&Principal::new(principal)).next().is_none()
 }
 
-/// Names the brokers whose unknown static configs a column depends on.
-fn unknown_topic_defaults(table: &Table<'_>, question: &TableQuestion<'_>) -> Option<Caveat> {
+/// Says what would settle the cells that depend on unknown static configs.
+fn unknown_configs(
+    table: &Table<'_>,
+    question: &TableQuestion<'_>,
+    shows_table: bool,
+) -> Option<Caveat> {
+    let derived = table.derived();
     let image = table.state().image();
-    let mut keys = Vec::new();
-    let mut brokers = BTreeSet::new();
-    for key in MAIN_TOPIC_KEYS {
-        if !question.named_columns.iter().any(|name| [key, "configsDiffer"].contains(name)) {
-            continue;
-        }
-        let defaults = table.derived().topic_defaults();
-        let unknown = Vec::from_iter(defaults.unknown_brokers(key));
+    let mut unseen = UnseenConfigs::default();
+    for key in named_topic_configs(table, question) {
+        let Some(column) = derived.topic_column(key) else { continue };
         // A topic that a filter has left out may be the very one that it was meant to find.
-        let mut values =
-            image.topics().iter().map(|topic| defaults.of_topic(image, topic).get(key));
-        if !unknown.is_empty()
-            && !defaults.keys_with_unknown_past.contains(key)
-            && values.any(|value| value.has_unknown_broker)
-        {
-            keys.push(key);
-            brokers.extend(unknown);
+        let mut cells = image.topics().iter().map(|topic| column.of_topic(image, topic));
+        if !column.unseen.is_empty() && cells.any(|cell| cell.has_unknown_broker) {
+            unseen.merge(&column.unseen);
         }
     }
-    if keys.is_empty() {
-        return None;
-    }
-    let cause = if brokers.is_subset(&table.derived().topic_defaults().may_have_dropped_retention) {
-        "up to Kafka 3.8.0, it can be 7 days whatever the file says (KAFKA-17584); to be sure, set \
-         log.retention.ms in the files, and restart the brokers"
-    } else {
-        "use --server-properties to pass the complete files"
+
+    let is_asked = |name: &str| {
+        let is_used = question.used_columns.iter().any(|field| field.name == name);
+        question.named_columns.contains(&name) || (shows_table && is_used)
     };
-    let summary = format!(
-        "it is unknown which {} topics inherit from {}; {cause}",
-        join_and(keys),
-        join_with_noun("broker", &Vec::from_iter(brokers))
-    );
-    Some(Caveat::remark(CaveatCode::UnknownConfigs, summary))
+    if is_asked("minIsr") || is_asked("atMinIsr") {
+        unseen.merge(&unseen_min_isr(derived));
+    } else if is_asked("underMinIsr") {
+        unseen.merge(&find_possible_refusals(derived));
+    }
+    unseen.to_remark()
 }
 
-/// Names the other configs of topics whose column does not hold for every replica.
-fn inexact_topic_configs(table: &Table<'_>, question: &TableQuestion<'_>) -> Option<Caveat> {
-    let mut keys = Vec::new();
-    let mut cursor = table.cursor();
-    for field in table.kind.extra_fields().iter().filter(|it| it.is_named_after_config()) {
-        let mut is_inexact = |row| {
-            cursor.seek(row).is_some_and(|it| field.possible_values(it, table.derived()).is_some())
-        };
-        if question.named_columns.contains(&field.name) && table.rows().any(&mut is_inexact) {
-            keys.push(field.name);
+/// The topic configs that the named columns show or compare.
+fn named_topic_configs(table: &Table<'_>, question: &TableQuestion<'_>) -> BTreeSet<&'static str> {
+    let mut keys = BTreeSet::new();
+    for field in table.kind.queried_fields().filter(|it| question.named_columns.contains(&it.name))
+    {
+        if field.is_named_after_config() {
+            keys.insert(field.name);
+        } else if field.name == "configsDiffer" {
+            keys.extend(MAIN_TOPIC_KEYS);
         }
     }
+    keys
+}
+
+/// The brokers whose min.insync.replicas is unknown, unless every topic has its own.
+fn unseen_min_isr(derived: &DerivedState<'_>) -> UnseenConfigs {
+    let image = derived.state().image();
+    let min_isr = derived.min_isr();
+    let mut unseen = UnseenConfigs::default();
+    if image.topics().iter().any(|it| min_isr.topic_override(it).is_none()) {
+        for id in image.cluster().brokers().keys() {
+            min_isr.inherited(*id).open_all(&mut unseen);
+        }
+    }
+    unseen
+}
+
+/// What a condition on `underMinIsr` takes for granted, if no cell is unknown.
+fn bound_of_min_isr(table: &Table<'_>, question: &TableQuestion<'_>) -> Option<Caveat> {
+    let is_relevant =
+        is_tested(table, question, &["underMinIsr"]) && !unseen_min_isr(table.derived()).is_empty();
+    let summary = "this assumes that the brokers' min.insync.replicas is at most 2, or below a \
+        partition's replication factor";
+    is_relevant.then(|| Caveat::remark(CaveatCode::AssumedConfigs, summary))
+}
+
+/// Names the configs of topics that have no least safe value, and on which the brokers disagree.
+fn differing_topic_configs(table: &Table<'_>, question: &TableQuestion<'_>) -> Option<Caveat> {
+    let image = table.state().image();
+    let mut keys = named_topic_configs(table, question);
+    keys.retain(|key| {
+        let column = table.derived().topic_column(key);
+        !MAIN_TOPIC_KEYS.contains(key)
+            && column.is_some_and(|column| {
+                column.depends_on_replicas()
+                    && image.topics().iter().any(|topic| column.of_topic(image, topic).differs)
+            })
+    });
     if keys.is_empty() {
         return None;
     }
     let summary = format!(
-        "some topics inherit {} from brokers that disagree, or whose value is unknown; `kraftlens \
-         list PATH effective-configs` shows them, and --server-properties adds their files",
+        "some topics inherit {} from brokers that disagree; `kraftlens list PATH \
+         effective-configs` shows them",
         join_and(keys)
     );
     Some(Caveat::remark(CaveatCode::UnknownConfigs, summary))
 }
 
-/// Names the leaders whose min.insync.replicas is unknown, unless every topic has its own.
-fn assumed_min_isr(
-    table: &Table<'_>,
-    question: &TableQuestion<'_>,
-    shows_table: bool,
-) -> Option<Caveat> {
-    let has_column = |name: &str| question.used_columns.iter().any(|field| field.name == name);
-    let is_shown = shows_table && has_column("minIsr") && !has_column("minIsrFrom");
-    if !is_shown && !is_tested(table, question, &["minIsr", "underMinIsr", "atMinIsr"]) {
-        return None;
+/// Resolves the configs behind the cells now, since the head of a JSON document names the
+/// assumptions that they need.
+fn resolve_assumptions(table: &Table<'_>, rows: &[RowIndex], question: &TableQuestion<'_>) {
+    if table.state().image().log().assumed_configs().is_empty() {
+        return;
     }
-
-    let image = table.state().image();
-    let min_isr = table.derived().min_isr();
-    let mut brokers = Vec::from_iter(image.cluster().brokers().keys().copied());
-    brokers.retain(|id| min_isr.is_assumed(*id));
-    if brokers.is_empty() || image.topics().iter().all(|it| min_isr.topic_override(it).is_some()) {
-        return None;
+    let mut cursor = table.cursor();
+    for row in rows {
+        let Some(object) = cursor.seek(*row) else { continue };
+        for field in question.used_columns.iter().filter(|field| field.is_derived()) {
+            field.value(object, Some(table.derived()));
+        }
     }
-    let summary = format!(
-        "minIsr is unknown on {}, and assumed to be at most 2 unless a topic sets it; to confirm, \
-         use --server-properties",
-        join_with_noun("broker", &brokers)
-    );
-    Some(Caveat::remark(CaveatCode::AssumedConfigs, summary))
 }
 
 /// Set if `withoutIt` is shown or tested, and takes a value from a file.

@@ -1,7 +1,7 @@
 //! What one run of the program shares, and what a command asks of its input.
 
 use super::args::global::GlobalArgs;
-use super::exit_status::CommandKind;
+use super::exit_status::{CommandKind, Failure, usage_error};
 use super::kept_reading::KeptReading;
 use super::output::console::Console;
 use crate::base::caveat::{Caveat, CaveatCode};
@@ -12,8 +12,10 @@ use crate::base::problem::Command;
 use crate::base::text::{HumanTime, join_and, shell_quote_path};
 use crate::evidence::CopyCache;
 use crate::image::Needs;
+use crate::kafka::configs::parse_assumptions;
 use crate::log::{
-    CopySeries, FileGroups, Moment, MomentRange, ScanCache, ServerProperties, file_name,
+    AssumedConfigs, CopySeries, FileGroups, Moment, MomentRange, ScanCache, ServerProperties,
+    file_name,
 };
 use crate::record::schema::{Schemas, SuppliedSchemas};
 use crate::source::ArchiveCache;
@@ -22,6 +24,9 @@ use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
+
+/// The commands that are suggested with `--assume`, so that they give the same answer.
+const QUESTIONS: [&str; 7] = ["access", "audit", "cat", "history", "list", "preflight", "whatif"];
 
 /// What a command asks of its input. The default is the latest state, known in full.
 #[derive(Clone, Debug, Default)]
@@ -64,6 +69,8 @@ pub(crate) struct Context {
     pub(crate) server_properties: Vec<ServerProperties>,
     /// The sections of the outputs of `kafka-configs.sh` that were given, one for each node.
     pub(crate) described_configs: Vec<ServerProperties>,
+    /// The values of `--assume`.
+    pub(super) assumed_configs: Arc<AssumedConfigs>,
     /// The schemas loaded from `--schema`.
     pub(super) schemas: Option<Arc<Schemas>>,
     /// Which loose files are read together.
@@ -103,6 +110,7 @@ impl Context {
             max_age_ms: None,
             server_properties: Vec::new(),
             described_configs: Vec::new(),
+            assumed_configs: Arc::default(),
             schemas: None,
             file_groups: Arc::default(),
             several_inputs: Vec::new(),
@@ -150,6 +158,20 @@ impl Context {
             self.queue_note(format!("--schema: skipped {}", join_and(skipped)));
         }
         Ok(())
+    }
+
+    /// Reads `--assume`. Must be called before any log is opened.
+    pub(crate) fn load_assumptions(&mut self) -> std::result::Result<(), Failure> {
+        let assumed = parse_assumptions(&self.flags.assumptions).map_err(usage_error)?;
+        self.assumed_configs = Arc::new(assumed);
+        Ok(())
+    }
+
+    /// Queues a note on the assumptions that the answer has needed.
+    pub(crate) fn note_used_assumptions(&self) {
+        if let Some(note) = self.assumed_configs.describe_used() {
+            self.queue_note(note);
+        }
     }
 
     pub(crate) fn schemas(&self) -> &Schemas {
@@ -236,7 +258,12 @@ impl Context {
         rest: &[&str],
         input: &InputRequest,
     ) -> String {
-        let words = self.command_words(name, paths, rest, input);
+        let mut rest = Vec::from_iter(rest.iter().map(|word| (*word).to_owned()));
+        if name.first().is_some_and(|name| QUESTIONS.contains(name)) {
+            rest.extend(self.flags.assumption_flags());
+        }
+        let rest = Vec::from_iter(rest.iter().map(String::as_str));
+        let words = self.command_words(name, paths, &rest, input);
         Vec::from_iter(words.iter().map(|word| shell_quote_path(word.as_ref()))).join(" ")
     }
 
@@ -277,6 +304,7 @@ impl Context {
         self.at == other.at
             && self.flags.trust() == other.flags.trust()
             && self.flags.assume_compatible == other.flags.assume_compatible
+            && self.flags.assumptions == other.flags.assumptions
     }
 
     /// Never frees a value if the process is about to end: freeing millions of partitions is slow.

@@ -196,9 +196,10 @@ fn run(
 
     let is_at_misplaced = cli.command.is_some() && cli.at.at.is_some();
     // Of an option on both sides of the command, clap would silently keep only the later values.
-    let is_properties_flag = |token: &String| token.starts_with("--server-properties");
-    let sides = tokens.splitn(2, |token| token == name);
-    let are_properties_split = sides.filter(|side| side.iter().any(is_properties_flag)).count() > 1;
+    let split_option = ["--server-properties", "--assume"].into_iter().find(|option| {
+        let is_it = |token: &String| token.split('=').next() == Some(option);
+        tokens.splitn(2, |token| token == name).filter(|side| side.iter().any(is_it)).count() > 1
+    });
 
     let resolved = cli.resolve_options(&matches, taken_paths, &mut ctx);
     let has_finite_output = cli.command.as_ref().is_some_and(Command::has_finite_output);
@@ -217,8 +218,8 @@ fn run(
     let mut paged = Console { out: &mut out, err: &mut *console.err, ..*console };
     let answer = match resolved {
         Ok(()) if is_at_misplaced => Err(exit_status::usage_error("--at goes after the command")),
-        Ok(()) if are_properties_split => {
-            Err(exit_status::usage_error("put all --server-properties options after the command"))
+        Ok(()) if let Some(option) = split_option => {
+            Err(exit_status::usage_error(format!("put all {option} options after the command")))
         }
         Ok(()) => {
             // In a pipe, a warning would be taken for one more name. It goes to stderr instead.
@@ -238,6 +239,9 @@ fn run(
     let is_usage_error =
         |error: &Error| error.is_not_found() || matches!(error.kind(), ErrorKind::Usage(_));
     let is_misplaced = matches!(&answer, Err(Failure::Error(error)) if is_usage_error(error));
+    if answer.is_ok() {
+        ctx.note_used_assumptions();
+    }
     if answer.as_ref().is_ok_and(|answer| !answer.is_unknown()) {
         ctx.print_queued_messages(console);
     } else {
@@ -265,6 +269,7 @@ impl Cli {
         taken_paths: Vec<PathBuf>,
         ctx: &mut Context,
     ) -> Result<(), Failure> {
+        ctx.load_assumptions()?;
         ctx.load_schemas()?;
         ctx.load_server_properties()?;
 

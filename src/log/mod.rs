@@ -612,6 +612,11 @@ impl Log {
         &self.options
     }
 
+    /// What `--assume` says about the static configs.
+    pub(crate) fn assumed_configs(&self) -> &AssumedConfigs {
+        &self.options.internal.assumed_configs
+    }
+
     pub(crate) fn trust_mode(&self) -> TrustMode {
         self.options.trust
     }

@@ -11,8 +11,8 @@ use crate::log::{Log, ServerProperties};
 use crate::model::access::{AccessHistory, Authorizer, User, find_users};
 use crate::model::availability::MinIsrResolver;
 use crate::model::effective_configs::{
-    BrokerConfigs, ConfigAgreement, ConfigSource, EffectiveConfigs, InheritedConfig,
-    InheritedValues, KeyComparison, NO_NODE, TopicDefaults, setting_name,
+    BrokerConfigs, ConfigAgreement, ConfigSource, EffectiveConfigs, InheritedValues, KeyComparison,
+    NO_NODE, TopicColumn, setting_name,
 };
 use crate::model::nodes::{ControllerLifecycle, NodeHistory};
 use itertools::Itertools as _;
@@ -30,6 +30,7 @@ pub struct DerivedState<'a> {
     server_properties: &'a [ServerProperties],
     replicas: &'a [Replica],
     reveals_secrets: bool,
+    uses_assumptions: bool,
     broker_configs: OnceLock<BrokerConfigs<'a>>,
     node_history: OnceLock<NodeHistory>,
     /// Sorted by ID.
@@ -45,8 +46,7 @@ pub struct DerivedState<'a> {
     differing_broker_configs: OnceLock<Vec<KeyComparison>>,
     /// For each topic config, what applies to a topic that does not set it.
     topic_fallbacks: OnceLock<HashMap<&'static str, OnceLock<String>>>,
-    topic_defaults: OnceLock<TopicDefaults>,
-    inherited_configs: OnceLock<HashMap<&'static str, OnceLock<InheritedConfig>>>,
+    topic_columns: OnceLock<foldhash::HashMap<&'static str, OnceLock<TopicColumn>>>,
     /// Of the registered brokers.
     racks: OnceLock<foldhash::HashMap<i32, Option<String>>>,
     users: OnceLock<BTreeMap<Arc<str>, User>>,
@@ -79,6 +79,7 @@ impl<'a> DerivedState<'a> {
             server_properties,
             replicas: &[],
             reveals_secrets: false,
+            uses_assumptions: true,
             broker_configs: OnceLock::new(),
             node_history: OnceLock::new(),
             controller_lifecycles: OnceLock::new(),
@@ -89,11 +90,16 @@ impl<'a> DerivedState<'a> {
             access_history: OnceLock::new(),
             differing_broker_configs: OnceLock::new(),
             topic_fallbacks: OnceLock::new(),
-            topic_defaults: OnceLock::new(),
-            inherited_configs: OnceLock::new(),
+            topic_columns: OnceLock::new(),
             racks: OnceLock::new(),
             users: OnceLock::new(),
         }
+    }
+
+    /// Ignores `--assume`, as the guard of a step must. Call it before anything is derived.
+    #[must_use]
+    pub(crate) fn without_assumptions(self) -> Self {
+        Self { uses_assumptions: false, ..self }
     }
 
     /// Supplies what is on the brokers' disks.
@@ -320,17 +326,13 @@ impl<'a> DerivedState<'a> {
     }
 
     pub(crate) fn effective_configs(&self) -> EffectiveConfigs<'a> {
-        EffectiveConfigs::from_files(self.state.image(), self.server_properties)
-    }
-
-    pub(crate) fn topic_defaults(&self) -> &TopicDefaults {
-        self.topic_defaults
-            .get_or_init(|| TopicDefaults::new(self.state.image(), self.server_properties))
+        let configs = EffectiveConfigs::from_files(self.state.image(), self.server_properties);
+        if self.uses_assumptions { configs.with_assumptions() } else { configs }
     }
 
     /// `None` if the key is not that of a topic config.
-    pub(crate) fn inherited_config(&self, key: &str) -> Option<&InheritedConfig> {
-        let all = self.inherited_configs.get_or_init(|| {
+    pub(crate) fn topic_column(&self, key: &str) -> Option<&TopicColumn> {
+        let all = self.topic_columns.get_or_init(|| {
             let keys = kafka_configs::all().iter().filter(|it| it.scope == Scope::Topic);
             keys.map(|key| (key.name, OnceLock::new())).collect()
         });
@@ -339,8 +341,7 @@ impl<'a> DerivedState<'a> {
             return Some(inherited);
         }
         let config = kafka_configs::exact_definition(Scope::Topic, key)?;
-        let files = self.server_properties;
-        Some(cell.get_or_init(|| InheritedConfig::new(config, self.broker_configs(), files)))
+        Some(cell.get_or_init(|| TopicColumn::new(config, self.broker_configs())))
     }
 
     /// `None` if the broker is not registered, and `Some(None)` if it has no rack.
@@ -405,7 +406,7 @@ impl<'a> DerivedState<'a> {
             let mut configs = BrokerConfigs::new(self.state.image(), self.server_properties)
                 .doubting_corrected_files();
             configs.reveals_secrets = self.reveals_secrets;
-            configs
+            if self.uses_assumptions { configs.with_assumptions() } else { configs }
         })
     }
 

@@ -8,10 +8,14 @@ use crate::base::problem::{Code, Fix, Problem, Severity};
 use crate::diagnosis::rules::features::unsupported_feature;
 use crate::evidence::{Cluster, Node};
 use crate::image::{Image, METADATA_VERSION, record_location};
+use crate::kafka::configs::{Scope, exact_definition};
 use crate::kafka::levels::{self, MetadataVersionText};
 use crate::kafka::releases::NEWEST_RELEASE;
 use crate::model::Value;
-use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, TopicDefaults};
+use crate::model::effective_configs::keys::{CLEANUP_POLICY, Key};
+use crate::model::effective_configs::{
+    BrokerConfigs, EffectiveConfigs, MAIN_TOPIC_KEYS, TopicColumn, UnseenConfigs,
+};
 use crate::model::nodes::{EventTime, registered_max_level};
 use crate::source::RecordRef;
 
@@ -125,23 +129,25 @@ pub(super) fn look_up_rejecting_config(
     let (key, word) = failure.message?.topic_config?;
     let name = failure.subjects.topic.as_ref()?;
     let image = cluster.best_node().state().image();
-    image.topics().by_name(name)?;
+    let topic = image.topics().by_name(name)?;
 
     let files = cluster.static_configs(&[]);
     let broker = failure.logged_by.map(|id| id.0);
     let broker = broker.or_else(|| image.cluster().brokers().keys().next().copied())?;
     let configs = EffectiveConfigs::from_files(image, &files);
-    let setting = configs.topic_settings(name, broker, key).into_iter().next()?;
-    let value = setting.value.as_deref()?.trim();
+    let text = Key::<String>::of_topic(exact_definition(Scope::Topic, key)?.name);
+    let on_topic = configs.get_override(text, topic);
+    let is_of_topic = on_topic.is_some();
+    let config = on_topic.unwrap_or_else(|| configs.get(text, broker));
+    // The log confirms a guess, since it names the same value.
+    let value = config.open(&mut UnseenConfigs::default());
 
     // Only numbers and Kafka's own words are shown.
     let number = value.parse::<i64>().ok();
-    let is_policy = value.split(',').all(|it| matches!(it.trim(), "compact" | "delete"));
-    if number.is_none() && !is_policy {
+    if number.is_none() && CLEANUP_POLICY.parse(&value).is_none() {
         return None;
     }
 
-    let is_of_topic = setting.source == ConfigSource::Topic;
     let holds = match (word, failure.subjects.limit) {
         (Some(word), _) => value.contains(word),
         (None, Some(limit)) => number? == limit,
@@ -167,9 +173,12 @@ pub(super) fn look_up_topic_config(
 
     let image = cluster.best_node().state().image();
     let topic = image.topics().by_name(name)?;
-    let defaults = TopicDefaults::new(image, &cluster.static_configs(&[]));
-    let effective = defaults.of_topic(image, topic).get(key);
-    let value = match effective.to_value() {
+    let config =
+        exact_definition(Scope::Topic, key).filter(|it| MAIN_TOPIC_KEYS.contains(&it.name))?;
+    let files = cluster.static_configs(&[]);
+    let configs = BrokerConfigs::new(image, &files).doubting_corrected_files();
+    let effective = TopicColumn::new(config, &configs).of_topic(image, topic);
+    let value = match effective.value {
         Value::Text(text) => text,
         Value::Int(number) => number.to_string(),
         _ => return None,

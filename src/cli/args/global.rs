@@ -30,6 +30,12 @@ pub(crate) struct GlobalArgs {
     #[arg(long = "server-properties", global = true, value_name = "PATH")]
     pub(crate) properties_paths: Vec<PathBuf>,
 
+    /// State a static config of all nodes: KEY=VALUE, or `defaults` for Kafka's (repeatable)
+    ///
+    /// It fills in only what no file shows, and never proves that a start is safe.
+    #[arg(long = "assume", global = true, value_name = "KEY=VALUE")]
+    pub(crate) assumptions: Vec<String>,
+
     /// Exit with status 2 when any data is damaged or unknown
     #[arg(long, global = true)]
     pub(crate) strict: bool,
@@ -110,6 +116,7 @@ impl GlobalArgs {
         merged.strict |= command_args.strict;
         merged.assume_compatible |= command_args.assume_compatible;
         merged.deep |= command_args.deep;
+        merged.assumptions.extend_from_slice(&command_args.assumptions);
         if command_args.include_damaged || command_args.as_kafka {
             merged.include_damaged = command_args.include_damaged;
             merged.as_kafka = command_args.as_kafka;
@@ -131,6 +138,11 @@ impl GlobalArgs {
             flags.extend(["--time-zone".to_owned(), zone.name().to_owned()]);
         }
         flags
+    }
+
+    /// For another question about the same cluster. The steps of a plan never get these.
+    pub(crate) fn assumption_flags(&self) -> impl Iterator<Item = String> {
+        self.assumptions.iter().flat_map(|it| ["--assume".to_owned(), it.clone()])
     }
 
     /// The flags that another command needs to see the same state, unless `tokens` has them

@@ -121,6 +121,7 @@ impl Context {
             scans: self.scans.clone(),
             file_groups: Arc::clone(input.own_file_groups.as_ref().unwrap_or(&self.file_groups)),
             live_probe: Some(Arc::new(SystemProbe)),
+            assumed_configs: Arc::clone(&self.assumed_configs),
             series: input.series.clone(),
             period: input.period,
             copy_progress: Some(Arc::new(ReadingBar::new("copies"))),

@@ -38,11 +38,13 @@ pub(crate) fn run(args: BrowseArgs, ctx: &Context, console: &mut Console<'_>) ->
     log.archives.set_interactive();
     // It would draw over the screen.
     crate::cli::output::progress::stop();
+    let mut read_option_args = ctx.flags.file_reading_flags();
+    read_option_args.extend(ctx.flags.assumption_flags());
     let options = tui::Options {
         allowed_secrets_mode: ctx.flags.secrets_mode(),
         theme: if console.paint.is_enabled() { tui::Theme::Color } else { tui::Theme::Monochrome },
         read_options: tui::ReadOptions { log, server_properties },
-        read_option_args: ctx.flags.file_reading_flags(),
+        read_option_args,
         output_guard: output_guard(&args.path, &ctx.flags),
     };
     let result = tui::run(args.path, options);

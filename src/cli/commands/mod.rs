@@ -18,7 +18,7 @@ pub(crate) mod whatif;
 
 use super::args::at_flag::MomentSpec;
 use super::context::Context;
-use super::exit_status::{CommandKind, CommandResult};
+use super::exit_status::{CommandKind, CommandResult, usage_error};
 use super::output::console::Console;
 use help::{completions, explain};
 use records::growth;
@@ -95,6 +95,11 @@ impl Command {
         }
     }
 
+    /// Whether it writes files that nothing assumed may get into.
+    fn refuses_assumptions(&self) -> bool {
+        matches!(self, Self::Bundle(_) | Self::Recover(_) | Self::Apply(_))
+    }
+
     /// Whether it may print one name per line.
     pub(super) fn lists_names(&self) -> bool {
         matches!(self, Self::Tree(TreeCommand::Ls(_) | TreeCommand::Find(_)) | Self::Shell(_))
@@ -138,6 +143,12 @@ impl Command {
     }
 
     pub(super) fn run(&self, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
+        if self.refuses_assumptions() && !ctx.flags.assumptions.is_empty() {
+            return Err(usage_error(
+                "bundle, recover and apply do not take --assume; pass the nodes' files with \
+                 --server-properties",
+            ));
+        }
         match self {
             Self::Info(args) => check::info(args, ctx, console),
             Self::List(args) => list::run(args, ctx, console),

@@ -344,6 +344,10 @@ impl ColumnBuffer {
 }
 
 impl ValueSink for ColumnBuffer {
+    fn guess(&mut self, _: &Value) {
+        self.null();
+    }
+
     fn scalar(&mut self, value: &Value) {
         match (value, self.leaves.as_mut_slice()) {
             (Value::Null | Value::TimeAtOrBefore(..) | Value::SetAt(_) | Value::Unknown, _) => {

@@ -4,6 +4,7 @@
 //! Kafka: the `ConfigDef` of `AbstractKafkaConfig` (broker), `LogConfig` (topic), `GroupConfig` and
 //! `ClientMetricsConfigs`.
 
+mod assumptions;
 pub mod checks;
 mod dangerous;
 mod dynamic;
@@ -13,6 +14,7 @@ mod units;
 mod unread_keys;
 mod valid_values;
 
+pub(crate) use assumptions::{assumable_key, parse_assumptions};
 pub(crate) use dangerous::{DangerousConfig, risk_rank};
 pub(crate) use dynamic::{
     THREAD_COUNT_KEYS, UPDATE_MODES, can_resize_thread_pool, is_cluster_wide, update_mode,

@@ -1,5 +1,6 @@
 //! The static configs that the user states with `--assume`.
 
+use crate::base::text::{join_all, join_and};
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
@@ -11,8 +12,8 @@ pub struct AssumedConfigs {
     pub(crate) values: BTreeMap<&'static str, String>,
     /// Whether the other keys have Kafka's defaults.
     pub(crate) has_defaults: bool,
-    /// The keys that gave some node its value, each with that value unless it is the default.
-    used: Mutex<BTreeMap<&'static str, Option<String>>>,
+    /// The keys that have given some node its value, each with that value.
+    used: Mutex<BTreeMap<&'static str, String>>,
 }
 
 impl AssumedConfigs {
@@ -24,11 +25,22 @@ impl AssumedConfigs {
         self.values.is_empty() && !self.has_defaults
     }
 
-    pub(crate) fn mark_used(&self, key: &'static str, value: Option<String>) {
-        self.used.lock().unwrap_or_else(PoisonError::into_inner).insert(key, value);
+    pub(crate) fn mark_used(&self, key: &'static str, value: &str) {
+        let mut used = self.used.lock().unwrap_or_else(PoisonError::into_inner);
+        used.entry(key).or_insert_with(|| value.to_owned());
     }
 
-    pub(crate) fn used(&self) -> BTreeMap<&'static str, Option<String>> {
-        self.used.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    /// Those that were needed so far, as `KEY=VALUE`.
+    pub(crate) fn used(&self) -> Vec<String> {
+        let used = self.used.lock().unwrap_or_else(PoisonError::into_inner);
+        used.iter().map(|(key, value)| format!("{key}={value}")).collect()
+    }
+
+    /// A clause that names them. `None` if none was needed.
+    pub(crate) fn describe_used(&self) -> Option<String> {
+        let used = self.used();
+        // The defaults may have filled in dozens of keys.
+        let list = if self.has_defaults { join_and(&used) } else { join_all(&used) };
+        (!used.is_empty()).then(|| format!("this answer assumes {list} (--assume)"))
     }
 }

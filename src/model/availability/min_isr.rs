@@ -8,6 +8,7 @@ use crate::model::effective_configs::{
     Config, ConfigSource, EffectiveConfigs, NO_NODE, PerBroker, topic_config_override,
 };
 use std::collections::HashMap;
+use std::ops::RangeInclusive;
 use std::sync::OnceLock;
 
 /// The config key, which is the same for topics and brokers.
@@ -34,6 +35,7 @@ pub struct MinIsrResolver<'a> {
     /// The leaders whose value is certain.
     known_leaders: OnceLock<foldhash::HashSet<i32>>,
     defaults: OnceLock<PerBroker<Config<i32>>>,
+    sources: OnceLock<PerBroker<(ConfigSource, bool)>>,
 }
 
 impl<'a> MinIsrResolver<'a> {
@@ -72,6 +74,7 @@ impl<'a> MinIsrResolver<'a> {
             cluster_fallback,
             known_leaders: OnceLock::new(),
             defaults: OnceLock::new(),
+            sources: OnceLock::new(),
         }
     }
 
@@ -90,6 +93,85 @@ impl<'a> MinIsrResolver<'a> {
         }
         let candidates = 1..=highest_unseen_min_isr(replica_count);
         self.inherited(leader).map_among(candidates, |value| derive(*value))
+    }
+
+    /// Whether a partition has a leader that rejects producers with acks=all.
+    #[inline]
+    pub(crate) fn refuses_writes(
+        &self,
+        topic_override: Option<i32>,
+        partition: &Partition,
+    ) -> Config<bool> {
+        let refuses = |min: &i32| refuses_writes(partition, *min, self.configs.image);
+        match topic_override {
+            Some(min) => refuses(&min).into(),
+            None => {
+                let inherited = self.inherited(partition.leader().0);
+                inherited.map_among(self.workable_values(partition), refuses)
+            }
+        }
+    }
+
+    /// Whether a partition is offline or refuses writes. `None` if that takes an unseen value.
+    #[inline]
+    pub(crate) fn is_under(
+        &self,
+        topic_override: Option<i32>,
+        partition: &Partition,
+    ) -> Option<bool> {
+        let is_under = |min: &i32| is_under_min_isr(partition, *min, self.configs.image);
+        match topic_override {
+            Some(min) => Some(is_under(&min)),
+            None => {
+                let inherited = self.inherited(partition.leader().0);
+                inherited.known_among(self.workable_values(partition), is_under)
+            }
+        }
+    }
+
+    /// Like [`Self::is_under`], for having exactly the minimum in sync.
+    #[inline]
+    pub(crate) fn is_at(&self, topic_override: Option<i32>, partition: &Partition) -> Option<bool> {
+        let is_at = |min: &i32| is_at_min_isr(partition, *min);
+        match topic_override {
+            Some(min) => Some(is_at(&min)),
+            None => {
+                let highest = highest_unseen_min_isr(self.replication_factor(partition));
+                self.inherited(partition.leader().0).known_among(1..=highest, is_at)
+            }
+        }
+    }
+
+    /// The unseen values with which a partition could ever have taken writes.
+    #[inline]
+    fn workable_values(&self, partition: &Partition) -> RangeInclusive<i32> {
+        match self.replication_factor(partition) {
+            ..=1 => 1..=1,
+            factor => 1..=highest_unseen_min_isr(factor),
+        }
+    }
+
+    #[inline]
+    fn replication_factor(&self, partition: &Partition) -> usize {
+        if partition.is_reassigning() {
+            self.configs.image.records().replication_factor(partition)
+        } else {
+            partition.replica_count()
+        }
+    }
+
+    /// Where a leader gets the value for topics from, and whether an input shows that.
+    pub(crate) fn source(&self, leader: i32) -> (ConfigSource, bool) {
+        let find = |broker| {
+            let chain = self.configs.inherited_chain(broker, MIN_ISR_KEY).without_guessed_files();
+            let Some(link) = chain.winner() else { return (ConfigSource::Default, false) };
+            let is_shown = self.inherited(broker).known().is_some() && link.assumed_key.is_none();
+            (link.setting.source, is_shown)
+        };
+        *self
+            .sources
+            .get_or_init(|| PerBroker::new(self.configs.configured_brokers(), find))
+            .of(leader)
     }
 
     /// The value on a leader for the topics that set none.
@@ -217,16 +299,11 @@ pub(crate) fn inherited_min_isr(
 ) -> (i32, ConfigSource) {
     // A value from a config provider is unknown, and the one that it overrides says nothing of it.
     let first = configs.inherited_topic_settings(leader, MIN_ISR_KEY).into_iter().next();
-    let number = first.and_then(|setting| Some((parse_int(&setting.value?)?, setting.source)));
+    let number = first.and_then(|setting| Some((MIN_ISR.parse(&setting.value?)?, setting.source)));
     number.unwrap_or((1, ConfigSource::Default))
 }
 
 /// The value that a topic itself sets.
 pub(crate) fn topic_min_isr(image: &Image, topic: &Topic) -> Option<i32> {
-    parse_int(&topic_config_override(image, topic, MIN_ISR_KEY)?)
-}
-
-/// Parses the value as Kafka parses an INT config.
-fn parse_int(text: &str) -> Option<i32> {
-    text.trim_ascii().parse().ok()
+    MIN_ISR.parse(&topic_config_override(image, topic, MIN_ISR_KEY)?)
 }

@@ -52,6 +52,11 @@ impl ConfigLink {
         self.certainty == ValueCertainty::Known
     }
 
+    /// Whether it is known from the inputs alone, without `--assume`.
+    pub(crate) fn is_shown(&self) -> bool {
+        self.is_known() && self.assumed_key.is_none()
+    }
+
     /// Whether the node may use seven days instead, because of KAFKA-17584.
     pub(crate) fn may_be_dropped(&self) -> bool {
         matches!(
@@ -103,7 +108,7 @@ impl ConfigChain {
 
     /// One broker's file says nothing about another's.
     #[must_use]
-    pub(super) fn without_guessed_files(mut self) -> Self {
+    pub(crate) fn without_guessed_files(mut self) -> Self {
         self.links.retain(|link| !link.is_guessed() || link.setting.source != ConfigSource::File);
         self
     }

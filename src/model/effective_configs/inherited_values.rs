@@ -2,10 +2,10 @@
 
 use super::chain::ValueCertainty;
 use super::comparison::canonical;
-use super::{BrokerConfigs, ConfigChain, ConfigSource, ConfigValue, NO_NODE};
+use super::keys::UNCLEAN_ELECTION;
+use super::{BrokerConfigs, ConfigChain, ConfigLink, ConfigSource, ConfigValue, NO_NODE};
 use crate::base::text::{join_and, join_with_noun};
 use crate::kafka::configs::{self, ConfigKey};
-use crate::model::availability::UNCLEAN_ELECTION_KEY;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -64,7 +64,7 @@ impl BrokerConfigs<'_> {
         key: &str,
         brokers: impl IntoIterator<Item = i32>,
     ) -> Vec<i32> {
-        if key != UNCLEAN_ELECTION_KEY {
+        if key != UNCLEAN_ELECTION.name {
             return brokers.into_iter().collect();
         }
 
@@ -72,17 +72,12 @@ impl BrokerConfigs<'_> {
         let voters = self.image.quorum().voter_ids().into_iter().map(|id| id.0);
         let voters = Vec::from_iter(leader.into_iter().chain(voters));
 
-        // Any voter can become active, so the one that allows such elections counts.
-        let allowing = voters.iter().find(|id| self.may_elect_uncleanly(**id));
-        let with_file = voters.iter().find(|id| self.file(**id).is_some());
-        vec![allowing.or(with_file).copied().or(leader).unwrap_or(NO_NODE)]
-    }
-
-    fn may_elect_uncleanly(&self, voter: i32) -> bool {
-        let chain = self.effective().inherited_chain(voter, UNCLEAN_ELECTION_KEY);
-        let seen = chain.winner().filter(|link| !link.is_guessed());
-        let value = seen.and_then(|link| link.setting.value.as_deref());
-        value.is_some_and(|value| !value.trim_ascii().eq_ignore_ascii_case("false"))
+        // Any voter can become active, so the one that allows such elections counts, or else one
+        // that may.
+        let allows = |id: &i32| self.effective().get(UNCLEAN_ELECTION, *id).known().copied();
+        let allowing = voters.iter().find(|id| allows(id) == Some(true));
+        let unknown = || voters.iter().find(|id| allows(id).is_none());
+        vec![allowing.or_else(unknown).copied().or(voters.first().copied()).unwrap_or(NO_NODE)]
     }
 
     fn has_configured_default(&self, broker: i32, topic_config: &ConfigKey) -> bool {
@@ -142,6 +137,8 @@ impl BrokerConfigs<'_> {
                 inherited.is_unknown_by_bug |= link.may_be_dropped();
                 continue;
             }
+            self.effective().note_use(broker, link);
+            let is_assumed = is_assumed || link.assumed_key.is_some();
             inherited.sources.insert(match link.setting.source {
                 ConfigSource::Topic | ConfigSource::Broker => "per broker",
                 ConfigSource::ClusterDefault => "cluster default",
@@ -171,10 +168,10 @@ impl InheritedValues {
         !self.unknown.is_empty()
     }
 
-    /// Whether the value of every broker is known.
-    pub(crate) fn are_all_known(&self) -> bool {
+    /// Whether an input shows the value of every broker.
+    pub(crate) fn are_all_shown(&self) -> bool {
         let mut winners = self.groups().filter_map(|group| group.chain.winner());
-        self.unknown.is_empty() && winners.all(|link| link.is_known())
+        self.unknown.is_empty() && winners.all(ConfigLink::is_shown)
     }
 
     /// The value, if the brokers agree on it.

@@ -12,7 +12,6 @@ mod pending;
 mod resolution;
 mod thread_counts;
 mod topic_columns;
-mod topic_values;
 mod typed;
 
 pub(crate) use broker_configs::{BrokerConfigs, ConfigValue, NO_NODE, NOT_READ, setting_keys};
@@ -32,6 +31,5 @@ pub(crate) use resolution::{
     DynamicEdits, fallback_of_listener_key, reported_setting, scale, setting_name, synonyms_of,
     topic_config_override, unit_factor,
 };
-pub(crate) use topic_columns::InheritedConfig;
-pub(crate) use topic_values::{MAIN_TOPIC_KEYS, TopicDefaults, TopicValues};
+pub(crate) use topic_columns::{MAIN_TOPIC_KEYS, TopicCell, TopicColumn};
 pub(crate) use typed::{Config, PerBroker, SharedUnseen, UnseenConfigs, WhyUnseen, keys};

@@ -144,6 +144,8 @@ pub struct EffectiveConfigs<'a> {
     doubts_corrected_files: bool,
     pub(super) assumed: Option<&'a AssumedConfigs>,
     is_compared_with_acls: bool,
+    /// Whether what a node has described takes the place of its file.
+    prefers_described: bool,
 }
 
 /// Dynamic configs that replace those of an image, by resource and key. `None` deletes one.
@@ -215,6 +217,7 @@ impl<'a> EffectiveConfigs<'a> {
             doubts_corrected_files: false,
             assumed: None,
             is_compared_with_acls: false,
+            prefers_described: false,
         }
     }
 
@@ -222,8 +225,13 @@ impl<'a> EffectiveConfigs<'a> {
     /// or to decide on the guard of a step.
     #[must_use]
     pub(crate) fn with_assumptions(self) -> Self {
-        let assumed: &AssumedConfigs = &self.image.log().options().internal.assumed_configs;
+        let assumed = self.image.log().assumed_configs();
         Self { assumed: (!assumed.is_empty()).then_some(assumed), ..self }
+    }
+
+    /// One resolver for a node's file and one for what it has described, without assumptions.
+    pub(super) fn split_sources(self) -> [Self; 2] {
+        [false, true].map(|prefers_described| Self { assumed: None, prefers_described, ..self })
     }
 
     /// For a state that is compared with another. If either has ACLs, both are taken to have
@@ -270,6 +278,11 @@ impl<'a> EffectiveConfigs<'a> {
     }
 
     pub(super) fn file(&self, node: i32) -> Option<&'a ServerProperties> {
+        let file = self.find_file(node)?;
+        if self.prefers_described { file.described() } else { Some(file) }
+    }
+
+    fn find_file(&self, node: i32) -> Option<&'a ServerProperties> {
         match self.files {
             NodeFiles::OfOneNode(file) => file,
             NodeFiles::OfCluster(files) => {
@@ -308,7 +321,7 @@ impl<'a> EffectiveConfigs<'a> {
             return true;
         }
         let filling = self.find_filling(&[key]);
-        filling.inspect(|filling| self.note_use_of_key(node, filling.key)).is_some()
+        filling.inspect(|filling| self.note_use_of_key(node, filling.key, None)).is_some()
     }
 
     /// The places that give a node its value of a broker config. `key` may be any synonym.

@@ -165,11 +165,15 @@ pub(super) static STATIC_CONFIG: &[Field] = &[
 pub(super) static EFFECTIVE_CONFIG: &[Field] = &[
     BROKER,
     NAME,
-    Field::text("value", "the effective value")
+    Field::text("value", "the effective value; null if it is not set or unknown")
         .estimated_by(estimate_effective_value)
         .default_column()
         .in_unit_of_key()
-        .derive_from_state(|o, d, to| write_setting(effective_value(o, d).0, d, to)),
+        .derive_from_state(|o, d, to| match effective_value(o, d) {
+            (_, Some(UNREAD_SOURCE | OVERRIDDEN_SOURCE)) => to.null(),
+            _ if is_effective_value_unknown(o, d) => to.guess(&Value::Unknown),
+            (setting, _) => write_setting(setting, d, to),
+        }),
     Field::text(
         "source",
         "where that is set: broker, cluster-default, broker-static, file or default; assumed-default or assumed-static if it is not certain; not-read if Kafka ignores the key; overridden if the same setting in another unit takes precedence",
@@ -360,7 +364,7 @@ fn effective_value(
     };
 
     let source = link.setting.source;
-    let source = if link.is_known() { source.name() } else { source.assumed_name() };
+    let source = if link.is_shown() { source.name() } else { source.assumed_name() };
     if setting_name(key) == &**key {
         return (Some(link.setting), Some(source));
     }
@@ -379,13 +383,16 @@ fn estimate_effective_value(
     object: &Object<'_>,
     derived: &DerivedState<'_>,
 ) -> Option<PossibleValues> {
-    let Id::EffectiveConfig(broker, key) = object.id() else { return None };
+    is_effective_value_unknown(object, derived).then_some(PossibleValues::Any)
+}
+
+fn is_effective_value_unknown(object: &Object<'_>, derived: &DerivedState<'_>) -> bool {
+    let Id::EffectiveConfig(broker, key) = object.id() else { return false };
     let configs = derived.broker_configs();
-    let is_known = match configs.effective_link(*broker, key) {
-        Some(link) => link.is_known(),
-        None => !configs.is_read(*broker, key) || configs.knows_static_value(*broker, key),
-    };
-    (!is_known).then_some(PossibleValues::Any)
+    match configs.effective_link(*broker, key) {
+        Some(link) => !link.is_known(),
+        None => configs.is_read(*broker, key) && !configs.knows_static_value(*broker, key),
+    }
 }
 
 /// A file that is missing may set the key or not, but cannot make it a dynamic config.

@@ -24,7 +24,6 @@ mod security;
 mod topics;
 mod users;
 
-use super::effective_configs::MAIN_TOPIC_KEYS;
 use super::object::possible::Estimator;
 use super::value::DirectoryId;
 use super::{DerivedState, Fields, Kind, Object, ObjectData, Value, ValueSink};
@@ -290,6 +289,10 @@ impl Field {
         Self { getter: Getter::FromObject(get), is_derived_from_own_fields: true, ..self }
     }
 
+    const fn topic_config(self) -> Self {
+        Self { getter: Getter::TopicConfig, ..self.estimated_by(topics::estimate_config) }
+    }
+
     const fn derive_from_state(
         self,
         get: for<'a> fn(&Object<'a>, &DerivedState<'a>, &mut dyn ValueSink),
@@ -318,7 +321,7 @@ impl Field {
 
     /// Whether it is a column such as `retention.ms`.
     pub(crate) fn is_named_after_config(&self) -> bool {
-        MAIN_TOPIC_KEYS.contains(&self.name) || matches!(self.getter, Getter::TopicConfig)
+        matches!(self.getter, Getter::TopicConfig)
     }
 
     /// Whether it is how long something lasted, as opposed to a config.

@@ -1,12 +1,14 @@
 //! Fields of topics and partitions.
 
-use super::{Field, FieldType as T, Getter};
+use super::{Field, FieldType as T};
 use crate::image::{BrokerList, Partition};
 use crate::kafka::codes::MirrorState;
 use crate::kafka::configs::{self, ConfigKey, Scope, Type};
-use crate::model::availability::{MIN_ISR_KEY, OfflineCause, is_at_min_isr, is_under_min_isr};
-use crate::model::effective_configs::{ConfigSource, MAIN_TOPIC_KEYS, TopicValues};
-use crate::model::{DerivedState, Object, ObjectData, PossibleValues, Value, ValueSink};
+use crate::model::availability::{MIN_ISR_KEY, OfflineCause};
+use crate::model::effective_configs::{ConfigSource, MAIN_TOPIC_KEYS, TopicCell};
+use crate::model::{
+    DerivedState, Object, ObjectData, PossibleValues, Value, ValueSink, WriteValue,
+};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
@@ -52,16 +54,15 @@ pub(super) static TOPIC: &[Field] = &[
     Field::number(
         "underMinIsr",
         "partitions",
-        "partitions that are offline or below min.insync.replicas",
+        "partitions that are offline or below min.insync.replicas; null if unknown",
     )
     .estimated_by(estimate_count_under_min_isr)
     .default_column()
-    .derive_from_state(|o, d, to| {
-        let topic_override = o.topic().and_then(|t| d.min_isr().topic_override(t));
-        write_partition_count(o, to, |p| {
-            let (min, _) = d.min_isr().resolve(topic_override, p.leader().0);
-            is_under_min_isr(p, min, d.state().image())
-        });
+    .derive_from_state(|o, d, to| match count_under_min_isr(o, d) {
+        Some((known, 0)) => to.put(known),
+        Some((0, _)) => to.guess(&Value::Unknown),
+        Some((known, _)) => to.guess(&Value::AtLeast(known as u64)),
+        None => to.null(),
     }),
     Field::number("reassigning", "partitions", "partitions that are being reassigned")
         .default_column()
@@ -75,22 +76,16 @@ pub(super) static TOPIC: &[Field] = &[
     ),
     Field::number("retention.ms", "ms", "the effective value; -1 for no limit, null if unknown")
         .in_unit_of_key()
-        .estimated_by(estimate_config)
-        .derive_from_state(|o, d, to| to.put(&topic_values(o, d).get("retention.ms").to_value())),
+        .topic_config(),
     Field::number(
         "retention.bytes",
         "bytes",
         "the effective value; -1 for no limit, null if unknown",
     )
     .in_unit_of_key()
-    .estimated_by(estimate_config)
-    .derive_from_state(|o, d, to| to.put(&topic_values(o, d).get("retention.bytes").to_value())),
-    Field::text("cleanup.policy", "the effective policies, sorted; null if unknown")
-        .estimated_by(estimate_config)
-        .derive_from_state(|o, d, to| to.put(&topic_values(o, d).get("cleanup.policy").to_value())),
-    Field::number(MIN_ISR_KEY, "replicas", "the effective value; null if unknown")
-        .estimated_by(estimate_config)
-        .derive_from_state(|o, d, to| to.put(&topic_values(o, d).get(MIN_ISR_KEY).to_value())),
+    .topic_config(),
+    Field::text("cleanup.policy", "the effective policies, sorted; null if unknown").topic_config(),
+    Field::number(MIN_ISR_KEY, "replicas", "the effective value; null if unknown").topic_config(),
     Field::new(
         "configsDiffer",
         T::Texts,
@@ -99,8 +94,7 @@ pub(super) static TOPIC: &[Field] = &[
     )
     .estimated_by(estimate_differing_configs)
     .derive_from_state(|o, d, to| {
-        let values = topic_values(o, d);
-        to.put_all(MAIN_TOPIC_KEYS.into_iter().filter(|key| values.get(key).differs));
+        to.put_all(MAIN_TOPIC_KEYS.into_iter().filter(|key| config_cell(key, o, d).differs));
     }),
     Field::flag("nameTaken", "another topic has its name, and this one is only found by id")
         .derive_from_state(|o, d, to| {
@@ -172,10 +166,10 @@ pub(super) static PARTITION: &[Field] = &[
         .count_from_partition(Partition::replica_count),
     Field::number("isrCount", "replicas", "how many replicas are in sync")
         .count_from_partition(Partition::isr_count),
-    Field::number("minIsr", "replicas", "the effective min.insync.replicas")
-        .estimated_by(estimate_min_isr)
+    Field::number("minIsr", "replicas", "the effective min.insync.replicas; null if unknown")
+        .estimated_by(|_, o, d| any_if_unknown(min_isr(o, d)))
         .default_column()
-        .derive_from_state(|o, d, to| to.put(min_isr(o, d).map(|(min, _, _)| min))),
+        .derive_from_state(|o, d, to| put_if_known(min_isr(o, d), to)),
     Field::text(
         "minIsrFrom",
         "where that is set: topic, broker (that leads), cluster-default, broker-static, file or \
@@ -201,16 +195,15 @@ pub(super) static PARTITION: &[Field] = &[
         "fewer in-sync replicas than replicas, not counting those being added",
     )
     .derive(|o, to| to.put(o.partition().map(Partition::is_under_replicated))),
-    Field::flag("underMinIsr", "offline, or too few in-sync replicas for a write with acks=all")
-        .estimated_by(estimate_under_min_isr)
-        .derive_from_state(|o, d, to| {
-            to.put(min_isr(o, d).map(|(min, _, p)| is_under_min_isr(p, min, d.state().image())))
-        }),
-    Field::flag("atMinIsr", "exactly minIsr in-sync replicas")
-        .estimated_by(estimate_at_min_isr)
-        .derive_from_state(|o, d, to| {
-            to.put(min_isr(o, d).map(|(min, _, p)| is_at_min_isr(p, min)))
-        }),
+    Field::flag(
+        "underMinIsr",
+        "offline, or too few in-sync replicas for acks=all; null if unknown",
+    )
+    .estimated_by(|_, o, d| any_if_unknown(under_min_isr(o, d)))
+    .derive_from_state(|o, d, to| put_if_known(under_min_isr(o, d), to)),
+    Field::flag("atMinIsr", "exactly minIsr in-sync replicas; null if unknown")
+        .estimated_by(|_, o, d| any_if_unknown(at_min_isr(o, d)))
+        .derive_from_state(|o, d, to| put_if_known(at_min_isr(o, d), to)),
     Field::number("preferredLeader", "broker ID", "its first replica")
         .derive(|o, to| to.put(o.partition_view().and_then(|v| v.replicas.first()))),
     Field::flag("notPreferredLeader", "its first replica does not lead it")
@@ -246,43 +239,35 @@ fn config_field(config: &'static ConfigKey) -> Field {
     let unit = ["ms", "bytes"].into_iter().find(|unit| config.name.ends_with(unit));
     let description = "the effective value; null if unknown";
     let field = Field::new(config.name, value_type, unit.unwrap_or_default(), description);
-    let field = Field { getter: Getter::TopicConfig, has_unit_of_key: unit.is_some(), ..field };
-    field.estimated_by(|field, object, derived| {
-        let values = config_values(field.name, object, derived);
-        match values.into_iter().collect::<Option<Vec<Value>>>() {
-            None => Some(PossibleValues::Any),
-            Some(values) => (values.len() > 1).then_some(PossibleValues::OneOf(values)),
-        }
-    })
+    Field { has_unit_of_key: unit.is_some(), ..field }.topic_config()
 }
 
-/// The distinct values that a topic's replicas use for a config. `None` stands for an unknown one.
-fn config_values(key: &str, object: &Object<'_>, derived: &DerivedState<'_>) -> Vec<Option<Value>> {
-    let Some((topic, config)) = object.topic().zip(derived.inherited_config(key)) else {
-        return Vec::new();
+fn config_cell(key: &str, object: &Object<'_>, derived: &DerivedState<'_>) -> TopicCell {
+    let Some((topic, column)) = object.topic().zip(derived.topic_column(key)) else {
+        return TopicCell::exact(Value::Null);
     };
-    let mut values = Vec::new();
-    for value in config.of_topic(derived.state().image(), topic) {
-        match key.strip_prefix("local.") {
-            // Kafka: LogConfig.localRetentionMs and localRetentionBytes.
-            Some(total) if value == Some(Value::Int(-2)) => {
-                values.extend(config_values(total, object, derived));
-            }
-            _ => values.push(value),
+    let cell = column.of_topic(derived.state().image(), topic);
+    match key.strip_prefix("local.") {
+        // Kafka: LogConfig.localRetentionMs and localRetentionBytes.
+        Some(total) if cell.value == Value::Int(-2) => {
+            let of_total = config_cell(total, object, derived);
+            let possible = cell.possible.map(|_| PossibleValues::Any).or(of_total.possible);
+            TopicCell { possible, ..of_total }
         }
+        _ => cell,
     }
-    values
 }
 
-/// Where the brokers disagree, it is the first value that is known.
 pub(super) fn write_config(
     key: &str,
     object: &Object<'_>,
     derived: Option<&DerivedState<'_>>,
     sink: &mut dyn ValueSink,
 ) {
-    let values = derived.map(|derived| config_values(key, object, derived));
-    sink.put(values.iter().flatten().flatten().next());
+    match derived.map(|derived| config_cell(key, object, derived).value) {
+        Some(Value::Unknown) => sink.guess(&Value::Unknown),
+        value => sink.put(value.as_ref()),
+    }
 }
 
 fn mirror_name_and_state<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, MirrorState)> {
@@ -294,19 +279,12 @@ fn mirror_name_and_state<'a>(object: &Object<'a>) -> Option<(Cow<'a, str>, Mirro
     object.records().mirror_name_and_state(record?)
 }
 
-fn topic_values<'o>(object: &'o Object<'_>, derived: &DerivedState<'_>) -> &'o TopicValues {
-    object.topic_values.get_or_init(|| {
-        let Some(topic) = object.topic() else { return Box::default() };
-        Box::new(derived.topic_defaults().of_topic(derived.state().image(), topic))
-    })
-}
-
-fn estimate_config(
+pub(super) fn estimate_config(
     field: &Field,
     object: &Object<'_>,
     derived: &DerivedState<'_>,
 ) -> Option<PossibleValues> {
-    topic_values(object, derived).get(field.name).possible_values(field.name)
+    config_cell(field.name, object, derived).possible
 }
 
 fn estimate_differing_configs(
@@ -314,17 +292,26 @@ fn estimate_differing_configs(
     object: &Object<'_>,
     derived: &DerivedState<'_>,
 ) -> Option<PossibleValues> {
-    let values = MAIN_TOPIC_KEYS.map(|key| topic_values(object, derived).get(key));
-    values.iter().any(|it| it.has_unknown_broker && !it.differs).then_some(PossibleValues::Any)
+    let mut cells = MAIN_TOPIC_KEYS.into_iter().map(|key| config_cell(key, object, derived));
+    cells.any(|it| it.has_unknown_broker && !it.differs).then_some(PossibleValues::Any)
 }
 
-fn estimate_min_isr<'a>(
-    _: &Field,
+/// How many of a topic's partitions are under min ISR, and how many more may be.
+fn count_under_min_isr<'a>(
     object: &Object<'a>,
     derived: &DerivedState<'a>,
-) -> Option<PossibleValues> {
-    let (_, source, partition) = min_isr(object, derived)?;
-    is_min_isr_assumed(source, partition, derived).then_some(PossibleValues::Any)
+) -> Option<(usize, usize)> {
+    let topic = object.topic()?;
+    let topic_override = min_isr_override(object, derived);
+    let mut known = 0;
+    let mut possible = 0;
+    for partition in topic.partitions() {
+        match derived.min_isr().is_under(topic_override, partition) {
+            Some(is_under) => known += usize::from(is_under),
+            None => possible += 1,
+        }
+    }
+    Some((known, possible))
 }
 
 fn estimate_count_under_min_isr<'a>(
@@ -332,53 +319,9 @@ fn estimate_count_under_min_isr<'a>(
     object: &Object<'a>,
     derived: &DerivedState<'a>,
 ) -> Option<PossibleValues> {
-    let topic = object.topic()?;
-    let resolver = derived.min_isr();
-    let topic_override = resolver.topic_override(topic);
-    let mut known = 0;
-    let mut possible = 0;
-    for partition in topic.partitions() {
-        let (min, _) = resolver.resolve(topic_override, partition.leader().0);
-        known += i64::from(is_under_min_isr(partition, min, derived.state().image()));
-        possible += i64::from(resolver.may_refuse_writes(topic_override, partition));
-    }
-    (possible > 0).then(|| PossibleValues::Between(Value::Int(known), Value::Int(known + possible)))
-}
-
-fn estimate_under_min_isr<'a>(
-    _: &Field,
-    object: &Object<'a>,
-    derived: &DerivedState<'a>,
-) -> Option<PossibleValues> {
-    let topic_override = min_isr_override(object, derived);
-    let is_open = derived.min_isr().may_refuse_writes(topic_override, object.partition()?);
-    is_open.then_some(PossibleValues::Any)
-}
-
-fn estimate_at_min_isr<'a>(
-    _: &Field,
-    object: &Object<'a>,
-    derived: &DerivedState<'a>,
-) -> Option<PossibleValues> {
-    let (guess, _, partition) = min_isr(object, derived)?;
-    let topic_override = min_isr_override(object, derived);
-    let other = derived.min_isr().stricter_alternative(topic_override, partition.leader().0)?;
-    let is_open = is_at_min_isr(partition, guess) != is_at_min_isr(partition, other);
-    is_open.then_some(PossibleValues::Any)
-}
-
-#[inline(always)]
-fn min_isr_override<'a>(object: &Object<'a>, derived: &DerivedState<'a>) -> Option<i32> {
-    let topic = object.topic()?;
-    *object.topic_min_isr_override.get_or_init(|| derived.min_isr().topic_override(topic))
-}
-
-fn is_min_isr_assumed(
-    source: ConfigSource,
-    partition: &Partition,
-    derived: &DerivedState<'_>,
-) -> bool {
-    source >= ConfigSource::BrokerStatic && derived.min_isr().is_assumed(partition.leader().0)
+    let (known, possible) = count_under_min_isr(object, derived)?;
+    let [low, high] = [known, known + possible].map(|count| Value::Int(count as i64));
+    (possible > 0).then_some(PossibleValues::Between(low, high))
 }
 
 fn write_partition_count(
@@ -390,20 +333,46 @@ fn write_partition_count(
 }
 
 #[inline(always)]
-fn min_isr<'a>(
-    object: &Object<'a>,
-    derived: &DerivedState<'a>,
-) -> Option<(i32, ConfigSource, &'a Partition)> {
-    let partition = object.partition()?;
-    let topic_override = min_isr_override(object, derived);
-    let (min, source) = derived.min_isr().resolve(topic_override, partition.leader().0);
-    Some((min, source, partition))
+fn min_isr_override<'a>(object: &Object<'a>, derived: &DerivedState<'a>) -> Option<i32> {
+    let topic = object.topic()?;
+    *object.topic_min_isr_override.get_or_init(|| derived.min_isr().topic_override(topic))
+}
+
+/// This and the next two are `None` if the leader's static config decides, and was not seen.
+#[inline(always)]
+fn min_isr<'a>(object: &Object<'a>, derived: &DerivedState<'a>) -> Option<i32> {
+    let leader = object.partition()?.leader().0;
+    let inherited = || derived.min_isr().inherited(leader).known().copied();
+    min_isr_override(object, derived).or_else(inherited)
+}
+
+#[inline(always)]
+fn under_min_isr<'a>(object: &Object<'a>, derived: &DerivedState<'a>) -> Option<bool> {
+    derived.min_isr().is_under(min_isr_override(object, derived), object.partition()?)
+}
+
+#[inline(always)]
+fn at_min_isr<'a>(object: &Object<'a>, derived: &DerivedState<'a>) -> Option<bool> {
+    derived.min_isr().is_at(min_isr_override(object, derived), object.partition()?)
+}
+
+#[inline(always)]
+fn put_if_known(value: Option<impl WriteValue>, to: &mut dyn ValueSink) {
+    match value {
+        Some(value) => to.put(value),
+        None => to.guess(&Value::Unknown),
+    }
+}
+
+fn any_if_unknown<V>(value: Option<V>) -> Option<PossibleValues> {
+    value.is_none().then_some(PossibleValues::Any)
 }
 
 fn min_isr_source<'a>(object: &Object<'a>, derived: &DerivedState<'a>) -> Option<&'static str> {
-    let (_, source, partition) = min_isr(object, derived)?;
-    if is_min_isr_assumed(source, partition, derived) {
-        return Some(source.assumed_name());
+    let leader = object.partition()?.leader().0;
+    if min_isr_override(object, derived).is_some() {
+        return Some(ConfigSource::Topic.name());
     }
-    Some(source.name())
+    let (source, is_certain) = derived.min_isr().source(leader);
+    Some(if is_certain { source.name() } else { source.assumed_name() })
 }

@@ -2,7 +2,7 @@
 
 use super::{Field, FieldType as T};
 use crate::model::access::{Deciders, Principal, User};
-use crate::model::{DerivedState, Id, Object, PossibleValues};
+use crate::model::{DerivedState, Id, Object, PossibleValues, Value};
 
 pub(super) static USER: &[Field] = &[
     Field::text("principal", "TYPE:NAME; User:* has the ACLs for everyone and the default quotas")
@@ -22,12 +22,9 @@ pub(super) static USER: &[Field] = &[
     Field::flag("superUser", "it is in super.users on any node; null if that config is unknown")
         .estimated_by(unknown_without_files)
         .default_column()
-        .derive_from_state(|o, d, to| {
-            if d.authorizer().settings.knows_super_users() {
-                to.put(d.authorizer().is_super_user(&Principal::new(name(o)), Deciders::Both));
-            } else {
-                to.null();
-            }
+        .derive_from_state(|o, d, to| match is_super_user(o, d) {
+            Some(is_super_user) => to.put(is_super_user),
+            None => to.guess(&Value::Unknown),
         }),
     Field::new("quotas", T::Texts, "", "the quotas that are set for it, as KEY=VALUE")
         .default_column()
@@ -55,10 +52,13 @@ fn unknown_without_files(
     object: &Object<'_>,
     derived: &DerivedState<'_>,
 ) -> Option<PossibleValues> {
+    is_super_user(object, derived).is_none().then_some(PossibleValues::Any)
+}
+
+fn is_super_user(object: &Object<'_>, derived: &DerivedState<'_>) -> Option<bool> {
     let authorizer = derived.authorizer();
-    let is_known = authorizer.settings.knows_all_super_users()
-        || authorizer.is_super_user(&Principal::new(name(object)), Deciders::Both);
-    if is_known { None } else { Some(PossibleValues::Any) }
+    let is_listed = authorizer.is_super_user(&Principal::new(name(object)), Deciders::Both);
+    (is_listed || authorizer.settings.knows_all_super_users()).then_some(is_listed)
 }
 
 fn name<'o>(object: &'o Object<'_>) -> &'o str {

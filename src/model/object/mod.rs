@@ -17,7 +17,6 @@ use crate::image::{
 };
 use crate::kafka::codes::ZkMigrationState;
 use crate::log::{IgnoredFile, Log, LogFile, Origin, ServerProperties};
-use crate::model::effective_configs::TopicValues;
 use crate::record::{MetadataRecord, Text};
 use crate::source::RecordRef;
 use std::cell::OnceCell;
@@ -120,8 +119,6 @@ pub struct Object<'a> {
     origin: OnceCell<Option<Origin>>,
     /// The min.insync.replicas that its topic sets.
     pub(super) topic_min_isr_override: OnceCell<Option<i32>>,
-    /// The main configs of a topic.
-    pub(super) topic_values: OnceCell<Box<TopicValues>>,
 }
 
 // The decoded records can include secrets.
@@ -146,7 +143,6 @@ impl<'a> Object<'a> {
             record: OnceCell::new(),
             origin: OnceCell::new(),
             topic_min_isr_override: OnceCell::new(),
-            topic_values: OnceCell::new(),
         }
     }
 

@@ -312,7 +312,7 @@ impl Partial<'_> {
             return true;
         }
 
-        let Some(inherited) = derived.and_then(|it| it.inherited_config(key)) else { return false };
+        let Some(inherited) = derived.and_then(|it| it.topic_column(key)) else { return false };
         let mut partitions = topic.partitions().iter();
         self.unknowns.topic_config_keys(topic).all(|unknown| unknown != key)
             && !inherited.has_unknown_past

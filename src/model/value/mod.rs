@@ -80,6 +80,11 @@ pub struct NamedValue {
 pub(crate) trait ValueSink {
     /// Writes a value that is neither text nor a collection.
     fn scalar(&mut self, value: &Value);
+    /// Writes [`Value::Unknown`] or [`Value::AtLeast`] for what only a static config could tell.
+    /// That is common, so formats for programs have null, and keep the column's type.
+    fn guess(&mut self, shown: &Value) {
+        self.scalar(shown);
+    }
     // The next four are fast paths, which build no `Value` in a sink that prints.
     fn null(&mut self) {
         self.scalar(&Value::Null);

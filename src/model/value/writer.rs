@@ -117,6 +117,14 @@ impl Value {
 }
 
 impl ValueSink for ValueWriter<'_> {
+    fn guess(&mut self, shown: &Value) {
+        if matches!(self.format, ValueFormat::MachineReadable | ValueFormat::Json) {
+            self.null();
+        } else {
+            self.scalar(shown);
+        }
+    }
+
     #[inline]
     fn scalar(&mut self, value: &Value) {
         self.write_separator();

@@ -22,6 +22,9 @@ pub(crate) struct Envelope<'a> {
     source: CopyIdentity,
     #[serde(flatten)]
     caveats: Caveats<'a>,
+    /// The values of `--assume` that the answer has needed, as `KEY=VALUE`.
+    #[serde(rename = "assumedConfigs", skip_serializing_if = "Vec::is_empty")]
+    assumed_configs: Vec<String>,
     /// Only before the oldest snapshot: how many objects of each kind have unknown values.
     #[serde(skip_serializing_if = "Option::is_none")]
     unknown: Option<BTreeMap<&'static str, u64>>,
@@ -33,9 +36,19 @@ pub(crate) fn count_unknown_objects(state: &State) -> Option<BTreeMap<&'static s
     Some(counts.into_iter().map(|(kind, count)| (kind.name(), count)).collect())
 }
 
+/// A sentence on the values of `--assume` that the answer has needed so far.
+pub(crate) fn describe_assumptions(state: &State) -> Option<String> {
+    state.image().log().assumed_configs().describe_used().map(|clause| to_sentence(&clause))
+}
+
 impl<'a> Envelope<'a> {
     pub(crate) fn new(state: &State, caveats: Caveats<'a>) -> Self {
-        Self { source: CopyIdentity::new(state), caveats, unknown: count_unknown_objects(state) }
+        Self {
+            source: CopyIdentity::new(state),
+            caveats,
+            assumed_configs: state.image().log().assumed_configs().used(),
+            unknown: count_unknown_objects(state),
+        }
     }
 }
 

@@ -13,6 +13,7 @@ mod problems;
 mod ratings;
 mod timeline;
 
+use super::formats::caveats::describe_assumptions;
 use super::pages::info::cluster_summary_rows;
 use super::pages::verify::log_end_rows;
 use super::subject::ProblemMarks;
@@ -261,7 +262,8 @@ impl ClusterReport<'_> {
             },
             html! { ul {
                 @let unknowns = self.describe_unknowns();
-                @for gap in caveats.iter().chain(&unknown_configs).chain(&unknowns) {
+                @let assumptions = describe_assumptions(state);
+                @for gap in caveats.iter().chain(&unknown_configs).chain(&unknowns).chain(&assumptions) {
                     li { (prose_to_html(gap)) }
                 }
             } },

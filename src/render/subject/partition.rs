@@ -209,11 +209,15 @@ impl<'a> PageBuilder<'_, 'a> {
             return self.unknown_row("Min ISR");
         };
 
-        let mut text = format!("{min_isr}, from {}", source.label());
         let leader = partition.leader().unwrap_or(NO_NODE);
-        if source != ConfigSource::Topic && self.derived.min_isr().is_assumed(leader) {
-            text.push_str(" (assumed)");
-        }
+        let resolver = self.derived.min_isr();
+        let text = if source == ConfigSource::Topic || resolver.source(leader).1 {
+            format!("{min_isr}, from {}", source.label())
+        } else if let Some(assumed) = resolver.inherited(leader).known() {
+            format!("{assumed}, from --assume")
+        } else {
+            "?, depends on the leading broker's server.properties".to_owned()
+        };
         Row::new("Min ISR", text)
     }
 

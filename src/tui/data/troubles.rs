@@ -3,7 +3,6 @@
 use crate::base::text::{Thousands, counted};
 use crate::image::{Needs, Partition, Topic};
 use crate::model::DerivedState;
-use crate::model::availability::refuses_writes;
 use crate::model::known::KnownState;
 use crate::tui::theme::Status;
 
@@ -42,9 +41,10 @@ impl Troubles {
         let topic_override = topic.and_then(|topic| min_isr.topic_override(topic));
         let mut troubles = Self::none(partitions);
         for partition in partitions {
-            let (required, _) = min_isr.resolve(topic_override, partition.leader().0);
+            let refuses = !partition.is_offline()
+                && min_isr.is_under(topic_override, partition) == Some(true);
             troubles.offline += usize::from(partition.is_offline());
-            troubles.under_min_isr += usize::from(refuses_writes(partition, required, image));
+            troubles.under_min_isr += usize::from(refuses);
             troubles.under_replicated += usize::from(partition.is_under_replicated());
         }
         troubles

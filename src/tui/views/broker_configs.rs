@@ -264,7 +264,8 @@ impl<'w> ConfigLayerRenderer<'w> {
     /// None if canceled.
     pub(super) fn new(ctx: &'w Context, progress: &TaskProgress) -> Option<Self> {
         let configs = BrokerConfigs::new(ctx.state.image(), &ctx.input.server_properties)
-            .doubting_corrected_files();
+            .doubting_corrected_files()
+            .with_assumptions();
         let history = ctx.kafka_node_history(progress)?;
         Some(Self { configs, history, ctx, progress: progress.clone() })
     }
@@ -379,7 +380,7 @@ impl<'w> ConfigLayerRenderer<'w> {
 
         if let Some(why) = &link.why_ignored {
             text += &format!("; ignored: {why}");
-        } else if is_effective && !link.is_known() {
+        } else if is_effective && !link.is_shown() {
             text += "; assumed";
         } else if setting.source == ConfigSource::File && !self.configs.is_read(broker, key) {
             text += &format!("; {NOT_READ}");

@@ -122,7 +122,7 @@ fn broker_row(
                 &layer_renderer.display_value(setting),
                 setting,
                 is_default(ConfigResourceType::BROKER, &setting.key, &link.as_written(), release),
-                !link.is_known(),
+                !link.is_shown(),
             )
         }
         None if !layer_renderer.configs.is_read(broker, key) => {
@@ -206,7 +206,7 @@ fn topic_row(topic: &str, key: &str, configs: &BrokerConfigs<'_>, ctx: &Context)
     let plain_value = if is_masked(setting) { None } else { setting.value.as_deref() };
     let release = configs.releases(broker).newest;
     let is_default = is_default(ConfigResourceType::TOPIC, key, setting, release);
-    let is_assumed = on_topic.is_none() && !inherited.are_all_known();
+    let is_assumed = on_topic.is_none() && !inherited.are_all_shown();
     setting_row(key, &show(setting), setting, is_default, is_assumed)
         .with_copy_items(config_items(key, plain_value))
         .with_details(key, details, node.as_ref().map(|node| (node, ctx)))
@@ -227,7 +227,8 @@ fn topic_rows(topic: &Arc<str>, ctx: &Context, progress: &TaskProgress) -> Optio
     let mut keys: BTreeSet<&str> =
         overrides.iter().flat_map(|overrides| overrides.keys()).map(|key| &**key).collect();
     let brokers = BrokerConfigs::new(ctx.state.image(), &ctx.input.server_properties)
-        .doubting_corrected_files();
+        .doubting_corrected_files()
+        .with_assumptions();
     let releases = brokers.broker_releases;
     let known = configs::all()
         .iter()

@@ -25,13 +25,24 @@ pub(super) struct DocumentHeader<'a> {
     /// With a gap in `--from` or `--to`, the exit status is not 0.
     #[serde(flatten)]
     caveats: Caveats<'a>,
+    /// The values of `--assume` that the answer has needed, as `KEY=VALUE`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    assumed_configs: Vec<String>,
 }
 
 impl<'a> DocumentHeader<'a> {
     pub(super) fn new(inputs: &DiffInputs<'_>, caveats: Caveats<'a>) -> Self {
         let DiffInputs { before, after, compares_by_name, .. } = inputs;
+        let assumed_configs = after.state.image().log().assumed_configs().used();
         let [before, after] = [before, after].map(|input| CopyIdentity::new(&input.state));
-        Self { before, after, by_name: *compares_by_name, masked: inputs.is_masked(), caveats }
+        Self {
+            before,
+            after,
+            by_name: *compares_by_name,
+            masked: inputs.is_masked(),
+            caveats,
+            assumed_configs,
+        }
     }
 }
 

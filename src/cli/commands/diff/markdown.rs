@@ -2,7 +2,7 @@
 
 use super::{DiffArgs, DiffInputs, text};
 use crate::diff::{Comparison, DiffAnswer, RiskCode, SummaryRow};
-use crate::render::formats::caveats::Caveats;
+use crate::render::formats::caveats::{Caveats, describe_assumptions};
 use crate::render::formats::markdown::{write_header, write_page, write_row};
 use crate::render::{Page, Row};
 use std::io::{self, Write};
@@ -49,7 +49,8 @@ pub(super) fn introduction(inputs: &DiffInputs<'_>, caveats: Caveats<'_>) -> Pag
     if let Some(caveat) = inputs.comparison_caveat() {
         page.line(caveat, None);
     }
-    for sentence in caveats.sentences() {
+    let assumptions = describe_assumptions(&inputs.after.state);
+    for sentence in caveats.sentences().into_iter().chain(assumptions) {
         page.line(sentence, None);
     }
     if inputs.is_damaged() {

@@ -6,7 +6,7 @@ use crate::base::text::{HumanTime, counted, to_sentence};
 use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, Interval, describe_gaps};
 use crate::image::State;
 use crate::log::Moment;
-use crate::render::formats::caveats::Caveats;
+use crate::render::formats::caveats::{Caveats, describe_assumptions};
 use crate::render::formats::markdown::{write_header, write_page, write_row};
 use crate::render::{Page, Row};
 use std::io::{self, Write};
@@ -20,6 +20,7 @@ pub(super) fn describe_caveats(
     let mut sentences = Vec::from_iter(caveats.contradictions.iter().map(ToString::to_string));
     sentences.extend(describe_gaps(caveats.gaps, args.verbose));
     sentences.extend(Caveats { others: caveats.others, ..Caveats::default() }.sentences());
+    sentences.extend(describe_assumptions(state));
     for defect in state.lost_records().iter() {
         sentences.push(to_sentence(&format!("events may be missing: {}", defect.summary)));
     }

@@ -246,7 +246,12 @@ impl NativeShell {
         }
         let mut ctx = self.ctx.for_prompt_line(&line.global);
         let changes = self.reading.find_changes();
-        if changes.is_some() {
+        // The assumptions travel with the logs, so those that were opened cannot serve.
+        let has_own_assumptions = !line.global.assumptions.is_empty();
+        if has_own_assumptions {
+            ctx.load_assumptions()?;
+        }
+        if changes.is_some() || has_own_assumptions {
             ctx.forget_found_inputs();
         }
         let when = line.command.as_ref().and_then(Command::at);
@@ -268,6 +273,7 @@ impl NativeShell {
             Some(command) => self.run_on_reading(&command, changes, &mut ctx, console)?,
             None => LineStatus::Done,
         };
+        ctx.note_used_assumptions();
         ctx.print_queued_messages(console);
         Ok(status)
     }

@@ -1,7 +1,8 @@
 //! What `--assume` fills in where no source shows a static config.
 
 use super::keys::{AUTHORIZER, STANDARD_AUTHORIZER, UNCLEAN_ELECTION};
-use crate::kafka::configs::{self, ALLOW_EVERYONE_KEY, SUPER_USERS_KEY, Scope};
+use crate::kafka::configs::{self, assumable_key};
+use crate::model::effective_configs::broker_configs::definition;
 use crate::model::effective_configs::chain::ValueCertainty;
 use crate::model::effective_configs::{
     ConfigLink, ConfigSource, EffectiveConfigs, NO_NODE, Setting, setting_name, synonyms_of,
@@ -38,7 +39,13 @@ impl<'a> EffectiveConfigs<'a> {
             return Some(Filling { key, value: Some(value) });
         }
 
-        let key = assumable_key(setting_name(unshown.first()?))?;
+        // A listener's key is taken not to be set, so that the bare one applies.
+        let name = setting_name(unshown.first()?);
+        if let Some(bare_key) = definition(name).map(|it| it.name).filter(|bare| *bare != name) {
+            return self.find_filling(&[bare_key]).map(|it| Filling { value: None, ..it });
+        }
+
+        let key = assumable_key(name)?;
         if !assumed.has_defaults || !configs::has_common_default(key) {
             return None;
         }
@@ -66,7 +73,7 @@ impl<'a> EffectiveConfigs<'a> {
     /// Has the answer name the assumption behind the link that a node runs with.
     pub(in crate::model::effective_configs) fn note_use(&self, node: i32, link: &ConfigLink) {
         if let Some(key) = link.assumed_key {
-            self.note_use_of_key(node, key);
+            self.note_use_of_key(node, key, link.setting.value.as_deref());
         }
     }
 
@@ -74,6 +81,7 @@ impl<'a> EffectiveConfigs<'a> {
         &self,
         node: i32,
         key: &'static str,
+        default: Option<&str>,
     ) {
         // The defaults of topics are also resolved for a broker that may never be asked about.
         let is_precaution = node == NO_NODE
@@ -82,13 +90,7 @@ impl<'a> EffectiveConfigs<'a> {
             && !self.image.cluster().brokers().is_empty();
         if !is_precaution && let Some(assumed) = self.assumed {
             let value = self.find_filling(&[key]).and_then(|filling| filling.value);
-            assumed.mark_used(key, value.map(str::to_owned));
+            assumed.mark_used(key, value.or(default).unwrap_or_default());
         }
     }
-}
-
-/// The key, if Kafka or its authorizer defines it for nodes.
-fn assumable_key(key: &str) -> Option<&'static str> {
-    let defined = configs::exact_definition(Scope::Broker, key).map(|known| known.name);
-    defined.or_else(|| [SUPER_USERS_KEY, ALLOW_EVERYONE_KEY].into_iter().find(|it| *it == key))
 }

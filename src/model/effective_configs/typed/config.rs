@@ -117,6 +117,22 @@ impl<T: PartialEq> Config<T> {
         Config::one_of(derive(&self.first), values.into_iter().map(|it| derive(&it)), unseen)
     }
 
+    /// The result of [`Self::map_among`] if it is known. This never allocates.
+    #[inline]
+    pub(crate) fn known_among<R: PartialEq>(
+        &self,
+        values: impl IntoIterator<Item = T>,
+        derive: impl Fn(&T) -> R,
+    ) -> Option<R> {
+        let first = derive(&self.first);
+        let is_unanimous = match self.guess.as_ref().map(|guess| &guess.others) {
+            None => true,
+            Some(Some(others)) => others.iter().all(|it| derive(it) == first),
+            Some(None) => values.into_iter().all(|it| derive(&it) == first),
+        };
+        is_unanimous.then_some(first)
+    }
+
     /// Takes an unknown value to be the likeliest or one of `values`.
     pub(crate) fn among(&self, values: impl IntoIterator<Item = T>) -> Self
     where

@@ -37,11 +37,49 @@ impl<'a> EffectiveConfigs<'a> {
         node: i32,
         adjust: impl Fn(ConfigChain) -> ConfigChain,
     ) -> Config<T> {
-        let chain = adjust(match key.scope {
-            Scope::Topic => self.inherited_chain(node, key.name),
-            _ => self.chain(node, key.name),
-        });
-        self.read_link(key, node, chain.without_guessed_files().winner())
+        let read = |configs: &Self| {
+            let chain = adjust(match key.scope {
+                Scope::Topic => configs.inherited_chain(node, key.name),
+                _ => configs.chain(node, key.name),
+            });
+            configs.read_link(key, node, chain.without_guessed_files().winner())
+        };
+        if self.file(node).is_none_or(|file| file.described().is_none()) {
+            return read(self);
+        }
+        let [in_file, described] = self.split_sources().map(|configs| read(&configs));
+        self.reconcile(key, node, in_file, described).unwrap_or_else(|| read(self))
+    }
+
+    /// The value of a node that has both a file and a describe output. `None` if neither shows it.
+    fn reconcile<T: ConfigType>(
+        &self,
+        key: Key<T>,
+        node: i32,
+        in_file: Config<T>,
+        described: Config<T>,
+    ) -> Option<Config<T>> {
+        let name = broker_key(key);
+        let is_set = |config: &Config<T>| {
+            config.unseen().is_some_and(|it| !it.reasons().all(WhyUnseen::is_fillable))
+        };
+        let text_in_file = self.file(node).and_then(|file| file.get(name));
+        match (in_file.known(), described.known()) {
+            (Some(next), Some(running)) => {
+                let unseen = UnseenConfigs::of_key(name, node, WhyUnseen::PendingEdit, None);
+                Some(Config::one_of(running.clone(), [next.clone()], &Arc::new(unseen)))
+            }
+            // It is set with --override.
+            (Some(_), None) if is_set(&described) && text_in_file.is_none() => Some(described),
+            (Some(_), None) => Some(in_file),
+            // What a provider has supplied may be a secret, unless it cannot be a text.
+            (None, Some(_)) if text_in_file.is_some_and(has_provider_variable) => {
+                let is_text = key.parse("any text").is_some();
+                Some(if is_text { in_file } else { described })
+            }
+            (None, Some(_)) => Some(described),
+            (None, None) => [in_file, described].into_iter().find(is_set),
+        }
     }
 
     /// The value of a topic config on one broker.

@@ -579,6 +579,10 @@ fn equal(left: &Value, right: &Value) -> bool {
     if let (Value::List(list), Value::Null) | (Value::Null, Value::List(list)) = (left, right) {
         return list.is_empty();
     }
+    // JSON has null for a guess, and a test for null is how one finds them.
+    if let (other, Value::Null) | (Value::Null, other) = (left, right) {
+        return *other == Value::Null || other.is_unknown();
+    }
     value_order(left, right) == Ordering::Equal
 }
 
