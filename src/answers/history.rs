@@ -87,6 +87,11 @@ impl<'a> HistoryQuestion<'a> {
         self.blind_spots.intervals_in_silence(self.query, history)
     }
 
+    /// The caveat of a list of intervals that an unseen min.insync.replicas could add to.
+    pub(crate) fn find_possible_refusals(&self) -> Option<Caveat> {
+        self.blind_spots.refused_writes(self.query)
+    }
+
     /// A row for each of the events and their parts, and what the query finds among them.
     pub(crate) fn events<'e>(
         &self,
@@ -97,6 +102,7 @@ impl<'a> HistoryQuestion<'a> {
         self.blind_spots.mark(&mut rows);
         let missing = self.blind_spots.missing_events(self.query, &rows);
         let mut findings = Findings::new(self.count_matches(&rows), missing);
+        findings.caveats.extend(self.blind_spots.events_that_may_refuse(self.query, &rows));
         findings.caveats.extend(EventRow::find_double_counting(self.query, &rows));
         (rows, findings)
     }
@@ -111,6 +117,10 @@ impl<'a> HistoryQuestion<'a> {
         let rows = Vec::from_iter(history.intervals.iter().map(row));
         let missing = self.blind_spots.missing_intervals(self.query, history);
         let mut findings = Findings::new(self.count_matches(&rows), missing);
+        if let Some(doubt) = self.find_possible_refusals() {
+            findings.may_lack_rows = true;
+            findings.caveats.push(doubt);
+        }
         findings.caveats.extend(IntervalRow::find_shared_time(self.query, &rows));
         (rows, findings)
     }

@@ -1,15 +1,17 @@
 //! Which periods the files have records of, and the gaps that this leaves in an answer.
 
 use super::log_events::missing_offset_ranges;
-use super::{HistoryBounds, PointInTime};
+use super::{AffectedPartitions, HistoryBounds, PointInTime};
 use crate::base::ids::{Offset, Timestamp};
 use crate::base::sort::sort_by_key;
-use crate::base::text::{HumanDuration, HumanTime, Thousands};
+use crate::base::text::{HumanDuration, HumanTime, Thousands, counted, join_with_noun};
 use crate::image::rewind::initial_unknowns;
 use crate::kafka::timing::MAX_LAG_MS;
 use crate::log::{Log, Moment, Reset};
 use crate::model::Kind;
+use crate::model::effective_configs::UnseenConfigs;
 use serde::Serialize;
+use std::collections::BTreeSet;
 use std::fmt;
 
 /// The parts of a cluster's life that are on record.
@@ -26,10 +28,58 @@ pub struct Coverage {
     /// The periods in which it is unknown of some partition whether it is online and in sync. Only
     /// a replay sets this.
     pub(crate) unknown_health: Vec<(PointInTime, PointInTime)>,
+    /// Only a replay sets this too.
+    pub(crate) possible_refusals: PossibleRefusals,
     /// The brokers that may be up or down where it begins or resumes, each with that point.
     pub(super) brokers_of_unknown_phase: Vec<(i32, PointInTime)>,
     /// What is on record from before a reset.
     former: Option<Box<(Reset, Self)>>,
+}
+
+/// When partitions refused writes with acks=all only if the brokers' min.insync.replicas, which no
+/// input shows, is high enough.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct PossibleRefusals {
+    /// Oldest first.
+    pub periods: Vec<PossibleRefusal>,
+    pub unseen: UnseenConfigs,
+}
+
+/// A period at each moment of which some of these partitions may have refused writes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct PossibleRefusal {
+    pub start: PointInTime,
+    pub end: PointInTime,
+    pub partitions: AffectedPartitions,
+    /// Whether it may have begun earlier or lasted longer, where there are no records.
+    pub is_cut_off: bool,
+}
+
+impl PossibleRefusals {
+    pub(super) fn prepend(&mut self, earlier: Self) {
+        self.periods.splice(0..0, earlier.periods);
+        self.unseen.merge(&earlier.unseen);
+    }
+
+    /// Says which topics may have refused writes in these periods, and what settles that.
+    pub(crate) fn describe<'a>(
+        &self,
+        periods: impl IntoIterator<Item = &'a PossibleRefusal>,
+    ) -> Option<String> {
+        let periods = Vec::from_iter(periods);
+        let first = HumanTime(periods.first()?.start.time);
+        let topics = BTreeSet::from_iter(periods.iter().flat_map(|it| &it.partitions.topics));
+        let when = match periods.len() {
+            1 => format!("from {first}"),
+            count => format!("in {}, first at {first}", counted(count, "period", "periods")),
+        };
+        Some(format!(
+            "{} may have refused writes with acks=all {when}: {}. {}",
+            join_with_noun("topic", &Vec::from_iter(topics)),
+            self.unseen.describe(),
+            self.unseen.help()
+        ))
+    }
 }
 
 /// Every record after `start`, up to and including `end`. For a bare snapshot the two are equal.

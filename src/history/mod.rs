@@ -30,8 +30,8 @@ pub(crate) use cluster::importance::{
 pub use cluster::{AffectedPartitions, ClusterHistory, HistoryOptions, IntervalKind, Reassignment};
 pub(crate) use cluster::{Interval, total_duration, unwritable_periods, watched};
 pub(crate) use contradiction::{Contradiction, ContradictionKind, Version};
-pub(crate) use coverage::describe_gaps;
 pub use coverage::{Coverage, Gap, Stretch};
+pub(crate) use coverage::{PossibleRefusal, PossibleRefusals, describe_gaps};
 pub(crate) use durations::Elapsed;
 pub(crate) use event_subject::EventSubject;
 pub(crate) use events::HistoryRecorder;

@@ -38,6 +38,7 @@ use crate::log::{Batch, BridgedGap, Log};
 use crate::model::availability::DirectoryHistory;
 use crate::model::{Id, Kind, ObjectKey, Value};
 use crate::source::RecordRef;
+use effects::possible_refusals::PossibleRefusalTracker;
 use gaps::silences::{SilenceTracker, is_no_op_batch};
 use index::IndexEntries;
 use index::focus::Focus;
@@ -120,6 +121,7 @@ pub(crate) struct HistoryRecorder {
     partitions: PartitionTracker,
     reassignments: ReassignmentTracker,
     refusals: RefusalTracker,
+    possible_refusals: PossibleRefusalTracker,
     isr_absences: IsrAbsences,
     directories: DirectoryHistory,
     /// Whether records may be about objects that the image does not have.
@@ -154,7 +156,7 @@ impl HistoryRecorder {
         let first = log.folded_batches().find(|batch| !batch.in_snapshot() && batch.is_applied());
         let first = first.filter(|it| !it.is_inferred()).map(|batch| batch.header.max_timestamp);
         let time = first.or_else(|| log.snapshot()?.last_contained_time).unwrap_or(Timestamp(-1));
-        let refusals = RefusalTracker::new(&options.server_properties);
+        let refusals = RefusalTracker::new(&options.server_properties, log.assumed_configs());
         let history_start = PointInTime { offset: log.first_applied_offset(), time };
         Self {
             empty_image: Image::empty(Arc::clone(log)),
@@ -177,6 +179,7 @@ impl HistoryRecorder {
             partitions: PartitionTracker::default(),
             reassignments: ReassignmentTracker::default(),
             refusals,
+            possible_refusals: PossibleRefusalTracker::default(),
             isr_absences: IsrAbsences::default(),
             directories: DirectoryHistory::default(),
             lacks_earlier_records: unseen::lacks_earlier_records(log),
@@ -250,6 +253,7 @@ impl HistoryRecorder {
         mut coverage: Coverage,
     ) -> ClusterHistory {
         coverage.unknown_health = self.periods_of_unknown_health();
+        coverage.possible_refusals = self.take_possible_refusals();
         self.mark_late_starts();
         let mut events = std::mem::take(&mut self.events);
         events.retain(|event| !event.is_placeholder());

@@ -11,9 +11,12 @@ use crate::history::cluster::event_finder::EventFinder;
 use crate::history::{AffectedPartitions, Elapsed, IntervalKind, PointInTime};
 use crate::image::{Broker, Change, FieldSet, Image, Partition, RecordResolver, Topic};
 use crate::kafka::codes::ConfigResourceType;
-use crate::log::ServerProperties;
-use crate::model::availability::{MIN_ISR_KEY, inherited_min_isr, topic_min_isr};
-use crate::model::effective_configs::{EffectiveConfigs, NO_NODE};
+use crate::log::{AssumedConfigs, ServerProperties};
+use crate::model::availability::{
+    MIN_ISR_KEY, highest_unseen_min_isr, topic_min_isr, workable_min_isrs,
+};
+use crate::model::effective_configs::keys::MIN_ISR;
+use crate::model::effective_configs::{Config, EffectiveConfigs, NO_NODE};
 use crate::model::known::{Known, KnownImage, NotKnown};
 use crate::source::RecordRef;
 use foldhash::HashMap;
@@ -25,9 +28,9 @@ const MAX_SPREAD_MS: i64 = 2_000;
 #[derive(Debug, Default)]
 pub(super) struct RefusalTracker {
     server_properties: Vec<ServerProperties>,
-    /// The highest min.insync.replicas so far. Most partitions never fall below it.
+    /// The highest min.insync.replicas seen so far. Most partitions never fall below it.
     highest_min_isr: usize,
-    min_isr_by_leader: HashMap<i32, i32>,
+    min_isr_by_leader: HashMap<i32, Config<i32>>,
     /// What to check after this batch, each with the record that changed it.
     changed_partitions: Vec<(Uuid, i32, RecordRef)>,
     changed_topics: Vec<(Arc<str>, RecordRef)>,
@@ -59,11 +62,12 @@ struct Refusal {
 }
 
 impl RefusalTracker {
-    pub(super) fn new(files: &[ServerProperties]) -> Self {
+    pub(super) fn new(files: &[ServerProperties], assumed: &AssumedConfigs) -> Self {
         let mut tracker = Self { server_properties: files.to_vec(), ..Self::default() };
-        for file in files {
+        for file in files.iter().chain(files.iter().filter_map(ServerProperties::described)) {
             tracker.note_value(file.get(MIN_ISR_KEY));
         }
+        tracker.note_value(assumed.values.get(MIN_ISR_KEY).map(String::as_str));
         tracker
     }
 
@@ -105,33 +109,45 @@ impl RefusalTracker {
     }
 
     fn note_value(&mut self, min_isr: Option<&str>) {
-        let number = min_isr.and_then(|text| text.trim_ascii().parse().ok());
+        let number = min_isr.and_then(|text| usize::try_from(MIN_ISR.parse(text)?).ok());
         self.highest_min_isr = self.highest_min_isr.max(number.unwrap_or(0));
     }
 
     /// A quick test, which needs nothing but the ISR.
     fn may_refuse(&self, partition: &Partition) -> bool {
-        partition.isr_count() < self.highest_min_isr
+        let in_sync = partition.isr_count();
+        let replicas = partition.replica_count();
+        let is_below_unseen =
+            || i32::try_from(in_sync).is_ok_and(|it| it < highest_unseen_min_isr(replicas));
+        in_sync < self.highest_min_isr || (in_sync < replicas && is_below_unseen())
     }
 
-    fn refuses(&mut self, topic: &Topic, partition: &Partition, image: &Image) -> Known<bool> {
+    fn refuses(
+        &mut self,
+        topic: &Topic,
+        partition: &Partition,
+        image: &Image,
+    ) -> Config<Known<bool>> {
         if !self.may_refuse(partition) {
-            return Ok(false);
+            return Ok(false).into();
         }
         if image.unknowns().is_some_and(|it| !it.knows_min_isr_configs(image, topic)) {
-            return Err(NotKnown);
+            return Err(NotKnown).into();
         }
-        let Some(partition) = KnownImage::new(image).partition(topic.id(), partition.id())? else {
-            return Ok(false);
+        let known = match KnownImage::new(image).partition(topic.id(), partition.id()) {
+            Ok(Some(known)) => known,
+            other => return other.map(|_| false).into(),
         };
+        if let Some(min_isr) = topic_min_isr(image, topic) {
+            return known.refuses_writes(min_isr).into();
+        }
 
-        let leader = partition.leader().unwrap_or(NO_NODE);
+        let leader = known.leader().unwrap_or(NO_NODE);
         let inherited = self.min_isr_by_leader.entry(leader).or_insert_with(|| {
             let configs = EffectiveConfigs::from_files(image, &self.server_properties);
-            inherited_min_isr(&configs, leader).0
+            configs.with_assumptions().get(MIN_ISR, leader)
         });
-        let min_isr = topic_min_isr(image, topic).unwrap_or(*inherited);
-        partition.refuses_writes(min_isr)
+        inherited.map_among(workable_min_isrs(partition, image), |min| known.refuses_writes(*min))
     }
 
     /// Turns the changed configs into the partitions that they apply to.
@@ -180,10 +196,16 @@ impl HistoryRecorder {
     fn track_partition(&mut self, id: Uuid, number: i32, record: RecordRef, image: &Image) {
         let topic = image.topics().by_id(id);
         let Some((topic, partition)) = topic.zip(topic.and_then(|it| it.partition(number))) else {
+            self.set_possible_refusal(id, number, record, false);
             return self.end_refusal(id, number, record);
         };
 
         let refuses = self.refusals.refuses(topic, partition, image);
+        self.set_possible_refusal(id, number, record, refuses.known().is_none());
+        let Some(&refuses) = refuses.known() else {
+            refuses.open_all(&mut self.possible_refusals.unseen);
+            return self.end_refusal(id, number, record);
+        };
         if refuses.is_err() && self.selected_fields(id, number).isr {
             self.refusals.undecided.push(self.log_point_of(record));
             self.note_unattributed_outage(Effect::RefusedWrites);
@@ -280,6 +302,7 @@ impl HistoryRecorder {
         for (topic, number) in open {
             self.end_refusal(topic, number, record);
         }
+        self.end_all_possible_refusals(record);
         self.refusals.min_isr_by_leader.clear();
     }
 

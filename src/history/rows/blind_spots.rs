@@ -7,7 +7,8 @@ use crate::base::ids::{Offset, Timestamp};
 use crate::diff::Action;
 use crate::history::{
     BrokerChange, BrokerPhase, ClusterEvent, ClusterEventKind, ClusterHistory, ControllerChange,
-    Coverage, Gap, HistoryBounds, IntervalKind, MAX_SHORT_LIFE_MS, changed_object,
+    Coverage, Gap, HistoryBounds, IntervalKind, MAX_SHORT_LIFE_MS, PossibleRefusal,
+    PossibleRefusals, changed_object,
 };
 use crate::image::State;
 use crate::log::Log;
@@ -27,6 +28,7 @@ pub(crate) struct BlindSpots {
     with_unknown_past: Vec<Gap>,
     /// The records before a snapshot, if one of the log's records clears ELRs.
     with_unknown_elrs: Vec<Gap>,
+    possible_refusals: PossibleRefusals,
     has_unknown_brokers: bool,
     is_damaged: bool,
 }
@@ -54,6 +56,7 @@ impl BlindSpots {
             rewound,
             with_unknown_past,
             with_unknown_elrs,
+            possible_refusals: coverage.possible_refusals.clone(),
             has_unknown_brokers: !coverage.brokers_of_unknown_phase.is_empty(),
             is_damaged: state.has_unaccepted_damage(),
         }
@@ -73,11 +76,45 @@ impl BlindSpots {
             let has_row = |part: &&Gap| (part.first_offset..=part.last_offset).contains(&offset);
             row.may_miss_effects =
                 can_affect_partitions(event) && self.rewound.iter().any(|part| has_row(&part));
+            row.may_refuse_writes = self.may_cause_refusal(event);
 
             let Some(part) = self.with_unknown_past.iter().find(has_row) else { continue };
             row.may_be_unimportant = may_be_unimportant(event, part);
             row.other_events = events_of_known_node(event, &mut unregistered);
         }
+    }
+
+    /// Whether partitions may have begun to refuse writes because of an event.
+    fn may_cause_refusal(&self, event: &ClusterEvent) -> bool {
+        let periods = &self.possible_refusals.periods;
+        let later = periods.partition_point(|period| period.end.offset <= event.start.offset);
+        periods.get(later).is_some_and(|period| period.start.offset <= event.end.offset)
+            && may_shrink_isr(event)
+    }
+
+    /// Set if the query could match writes that were refused only with an unseen min ISR.
+    pub(crate) fn refused_writes(&self, query: &Query) -> Option<Caveat> {
+        let periods = self.possible_refusals.periods.iter();
+        let matching = periods.filter(|period| PossibleRefusalRow::may_match(query, period));
+        Some(Caveat::doubt(CaveatCode::UnknownConfigs, self.possible_refusals.describe(matching)?))
+    }
+
+    /// Says what settles it if an event matches only if it has made partitions refuse writes.
+    pub(crate) fn events_that_may_refuse(
+        &self,
+        query: &Query,
+        rows: &[EventRow<'_>],
+    ) -> Option<Caveat> {
+        let asks = |name: &str| {
+            EventRow::SCHEMA.fields().any(|column| column.name == name && query.names(column))
+        };
+        if !asks("severity") {
+            return None;
+        }
+        let mut rows = rows.iter().filter(|row| row.may_refuse_writes);
+        rows.find(|row| matches!(query.decide(*row), Match::Possible { .. }))?;
+        let summary = self.possible_refusals.describe(&self.possible_refusals.periods)?;
+        Some(Caveat::doubt(CaveatCode::UnknownConfigs, summary))
     }
 
     /// Why the files may lack a row of any kind that the query would match.
@@ -237,6 +274,14 @@ fn can_affect_partitions(event: &ClusterEvent) -> bool {
     )
 }
 
+fn may_shrink_isr(event: &ClusterEvent) -> bool {
+    use BrokerChange as B;
+    match event.kind {
+        ClusterEventKind::Broker(_, B::FirstRegistered | B::FirstUp | B::UpAgain) => false,
+        _ => can_affect_partitions(event),
+    }
+}
+
 /// The records within the bounds that were undone from a later snapshot.
 fn rewound_parts(log: &Log, bounds: HistoryBounds) -> Vec<Gap> {
     let before_period = bounds.last_offset_before(log);
@@ -298,6 +343,60 @@ impl Row for MissingRow<'_> {
                 Some(PossibleValues::OneOf(self.intervals?.iter().map(|it| (*it).into()).collect()))
             }
             _ => None,
+        }
+    }
+}
+
+/// Stands for every interval of refused writes that may lie within a period.
+struct PossibleRefusalRow<'a> {
+    place: MissingRow<'a>,
+    period: &'a PossibleRefusal,
+    topics: Value,
+}
+
+impl PossibleRefusalRow<'_> {
+    fn may_match(query: &Query, period: &PossibleRefusal) -> bool {
+        let place = Gap {
+            first_offset: Some(period.start.offset),
+            ..Gap::between(Some(period.start), Some(period.end))
+        };
+        let names = Vec::from_iter(period.partitions.topics.iter().map(|it| Value::from(&**it)));
+
+        // The interval may have any of the topics, so try all of them and each one alone.
+        let alone = names.iter().map(|name| vec![name.clone()]);
+        std::iter::once(names.clone()).chain(alone).any(|topics| {
+            let place = MissingRow { period: &place, intervals: None };
+            let row = PossibleRefusalRow { place, period, topics: Value::List(topics) };
+            query.decide(&row) != Match::No
+        })
+    }
+}
+
+impl Row for PossibleRefusalRow<'_> {
+    fn value(&self, column: &Field) -> Value {
+        match column.name {
+            "interval" => "writes-refused".into(),
+            "node" | "epoch" => Value::Null,
+            "durationMs" => Value::Int(0),
+            "partitions" => Value::Int(1),
+            "topics" if !self.period.partitions.has_nameless_topic => self.topics.clone(),
+            _ => self.place.value(column),
+        }
+    }
+
+    fn possible_values(&self, column: &Field) -> Option<PossibleValues> {
+        match column.name {
+            "durationMs" => {
+                let PossibleRefusal { start, end, .. } = *self.period;
+                // One that the records do not show in full has no upper bound.
+                let longest =
+                    if self.period.is_cut_off { i64::MAX } else { end.millis_since(start) };
+                Some(PossibleValues::Between(Value::Int(0), Value::Int(longest)))
+            }
+            "partitions" => {
+                Some(PossibleValues::Between(Value::Int(1), self.period.partitions.count.into()))
+            }
+            _ => self.place.possible_values(column),
         }
     }
 }

@@ -177,6 +177,9 @@ pub(crate) struct EventRow<'a> {
     /// Whether it is from a time in which unknown values may hide some of its effects.
     #[serde(skip)]
     pub(super) may_miss_effects: bool,
+    /// Whether it makes partitions refuse writes if an unseen min.insync.replicas is high enough.
+    #[serde(skip)]
+    pub(super) may_refuse_writes: bool,
     /// The events that it would be instead if its node had registered before the files begin.
     #[serde(skip)]
     pub(super) other_events: &'static [&'static str],
@@ -410,7 +413,7 @@ impl Row for EventRow<'_> {
             }
             "online" if self.may_miss_effects => Some(at_least(self.value(column))),
             "severity"
-                if (self.may_miss_effects || may_hide_outage())
+                if (self.may_miss_effects || self.may_refuse_writes || may_hide_outage())
                     && self.severity != Some(Severity::Error) =>
             {
                 Some(PossibleValues::OneOf(vec![self.value(column), "error".into()]))

@@ -24,6 +24,25 @@ pub(crate) fn highest_unseen_min_isr(replica_count: usize) -> i32 {
     i32::try_from(replica_count.saturating_sub(1)).unwrap_or(i32::MAX).max(2)
 }
 
+/// The unseen values with which a partition could take writes while one of its brokers restarts,
+/// and 2 if it has a second replica.
+#[inline]
+pub(crate) fn workable_min_isrs(partition: &Partition, image: &Image) -> RangeInclusive<i32> {
+    match replication_factor(partition, image) {
+        ..=1 => 1..=1,
+        factor => 1..=highest_unseen_min_isr(factor),
+    }
+}
+
+#[inline]
+fn replication_factor(partition: &Partition, image: &Image) -> usize {
+    if partition.is_reassigning() {
+        image.records().replication_factor(partition)
+    } else {
+        partition.replica_count()
+    }
+}
+
 /// The effective min.insync.replicas of each partition, as far as the log shows.
 // Kafka: KafkaConfigSchema.resolveEffectiveTopicConfig, evaluated on the leader, as for its metric.
 #[derive(Debug)]
@@ -107,7 +126,7 @@ impl<'a> MinIsrResolver<'a> {
             Some(min) => refuses(&min).into(),
             None => {
                 let inherited = self.inherited(partition.leader().0);
-                inherited.map_among(self.workable_values(partition), refuses)
+                inherited.map_among(workable_min_isrs(partition, self.configs.image), refuses)
             }
         }
     }
@@ -124,7 +143,7 @@ impl<'a> MinIsrResolver<'a> {
             Some(min) => Some(is_under(&min)),
             None => {
                 let inherited = self.inherited(partition.leader().0);
-                inherited.known_among(self.workable_values(partition), is_under)
+                inherited.known_among(workable_min_isrs(partition, self.configs.image), is_under)
             }
         }
     }
@@ -136,27 +155,10 @@ impl<'a> MinIsrResolver<'a> {
         match topic_override {
             Some(min) => Some(is_at(&min)),
             None => {
-                let highest = highest_unseen_min_isr(self.replication_factor(partition));
+                let highest =
+                    highest_unseen_min_isr(replication_factor(partition, self.configs.image));
                 self.inherited(partition.leader().0).known_among(1..=highest, is_at)
             }
-        }
-    }
-
-    /// The unseen values with which a partition could ever have taken writes.
-    #[inline]
-    fn workable_values(&self, partition: &Partition) -> RangeInclusive<i32> {
-        match self.replication_factor(partition) {
-            ..=1 => 1..=1,
-            factor => 1..=highest_unseen_min_isr(factor),
-        }
-    }
-
-    #[inline]
-    fn replication_factor(&self, partition: &Partition) -> usize {
-        if partition.is_reassigning() {
-            self.configs.image.records().replication_factor(partition)
-        } else {
-            partition.replica_count()
         }
     }
 

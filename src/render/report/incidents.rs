@@ -1,6 +1,6 @@
 //! The outages of a report, grouped by incident, the worst first.
 
-use super::markup::{HeadingZone, MAX_ROWS, table, text_to_html, truncation_note};
+use super::markup::{HeadingZone, MAX_ROWS, prose_to_html, table, text_to_html, truncation_note};
 use super::timeline::{BarSeverity, LaneInterval};
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, capitalize, counted, to_sentence};
@@ -100,6 +100,10 @@ pub(super) fn to_html(
         h3 { "Outages " span.intro { "by incident, worst first" } }
         @if incidents.is_empty() { p.empty { "The log shows none in this period." } }
         @if coverage.may_miss_outages { p.intro { (to_sentence(Coverage::MAY_MISS_OUTAGES)) } }
+        @let refusals = &coverage.possible_refusals;
+        @if let Some(summary) = refusals.describe(&refusals.periods) {
+            p.intro { (prose_to_html(&to_sentence(&summary))) }
+        }
         @for (index, incident) in worst.iter().enumerate() { (incident.to_html(index == 0, coverage, zone)) }
         @if !others.is_empty() {
             details.more {

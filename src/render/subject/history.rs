@@ -262,6 +262,10 @@ impl<'a> PageBuilder<'_, 'a> {
         object: &Object<'a>,
         history: &ClusterHistory,
     ) {
+        for period in &history.coverage.possible_refusals.periods {
+            lane.add(LaneState::Unproven, period.start, period.end);
+        }
+
         let Some((index, topic)) = self.options.history.zip(object.topic()) else { return };
         let unknown = index.offsets_of_unknown_min_isr(topic.name());
         for interval in &history.intervals {

@@ -31,6 +31,8 @@ pub(crate) struct EventHistory {
     pub(crate) has_ordinal_offsets: bool,
     /// Whether an unknown value before the oldest snapshot may hide an outage.
     pub(crate) may_miss_outages: bool,
+    /// Whether partitions may have refused writes, by a min.insync.replicas that was not seen.
+    pub(crate) may_miss_refusals: bool,
     /// When more partitions may have been offline or out of sync than the intervals show.
     pub(crate) unknown_health: Vec<(PointInTime, PointInTime)>,
     /// When it is unknown whether a broker was up, each period with its ID.
@@ -143,6 +145,7 @@ impl EventHistory {
             log_range: history.replayed_range,
             has_ordinal_offsets: history.coverage.has_ordinal_offsets,
             may_miss_outages: history.coverage.may_miss_outages,
+            may_miss_refusals: !history.coverage.possible_refusals.periods.is_empty(),
             unknown_health: history.coverage.unknown_health.clone(),
             unknown_phases: history.unknown_phases(),
             cluster,

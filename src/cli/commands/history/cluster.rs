@@ -110,6 +110,14 @@ pub(super) fn run(
         if args.intervals && !args.kinds.includes("unknown") {
             others.extend(question.find_silence(&history));
         }
+        if args.intervals {
+            others.extend(question.find_possible_refusals());
+        } else if args.format == HistoryFormat::Json {
+            // The document has the intervals too.
+            let refusals = &history.coverage.possible_refusals;
+            let summary = refusals.describe(&refusals.periods);
+            others.extend(summary.map(|it| Caveat::doubt(CaveatCode::UnknownConfigs, it)));
+        }
     }
 
     let caveats = Caveats {
@@ -135,7 +143,8 @@ pub(super) fn run(
         _ => report.print_text(state_at_start, console)?,
     }
 
-    if has_records && caveats.damage.is_empty() {
+    let may_lack_refusals = others.iter().any(|it| it.code == CaveatCode::UnknownConfigs);
+    if has_records && caveats.damage.is_empty() && !(args.intervals && may_lack_refusals) {
         if !args.query.is_used() {
             if let Some(note) = explain_empty_answer(args, &history, bounds) {
                 ctx.queue_note(note.to_owned());

@@ -1,5 +1,6 @@
 //! What an event did to partitions: how many, and which.
 
+pub(super) mod possible_refusals;
 pub(super) mod shared_outages;
 
 use super::HistoryRecorder;

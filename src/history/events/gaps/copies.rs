@@ -45,7 +45,9 @@ impl HistoryRecorder {
     pub(in crate::history::events) fn prepend_former_log(&self, history: &mut ClusterHistory) {
         let Some(FormerLog { reset, log }) = self.log().former() else { return };
         let start = PointInTime { offset: reset.first_offset, time: reset.to };
+        let possible_refusals = std::mem::take(&mut history.coverage.possible_refusals);
         history.coverage = Coverage::with_former_logs(self.log());
+        history.coverage.possible_refusals = possible_refusals;
         history.events.retain(|event| event.end.offset >= start.offset);
         history.offline_counts.retain(|(point, _)| point.offset >= start.offset);
         history.intervals.retain(|it| it.is_ongoing || it.end.offset > start.offset);
@@ -67,6 +69,7 @@ impl HistoryRecorder {
         } else {
             history.intervals.clear();
         }
+        history.coverage.possible_refusals.prepend(former.coverage.possible_refusals);
         history.events.splice(0..0, former.events);
         history.intervals.splice(0..0, former.intervals);
         history.offline_counts.splice(0..0, former.offline_counts);

@@ -70,6 +70,8 @@ pub(super) enum StepKind {
     },
     UnderReplicated(bool),
     RefusesWrites(bool),
+    /// That depends on a min.insync.replicas that was not seen.
+    MayRefuseWrites(bool),
     /// Where the history begins, it may or may not be online and in sync.
     HealthUnknown,
     HealthRevealed,
@@ -114,6 +116,7 @@ impl Step {
             StepKind::DeletedOffline
             | StepKind::UnderReplicated(_)
             | StepKind::RefusesWrites(_)
+            | StepKind::MayRefuseWrites(_)
             | StepKind::HealthUnknown
             | StepKind::HealthRevealed
             | StepKind::RejoinedIsr { .. }
@@ -437,6 +440,9 @@ impl HistoryRecorder {
                 }
                 (StepKind::ReassignmentEnded { is_canceled }, _) => {
                     self.end_reassignment(topic, partition, record, is_canceled)
+                }
+                (StepKind::MayRefuseWrites(is_possible), _) => {
+                    self.set_possible_refusal(topic, partition, record, is_possible);
                 }
                 (StepKind::RefusesWrites(true), _) => self.begin_refusal(topic, partition, record),
                 (StepKind::RefusesWrites(false), _) => {

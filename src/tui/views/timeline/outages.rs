@@ -101,18 +101,19 @@ fn load(
     let hits = hits.ok()?;
 
     let mut summary = counted(Thousands(topic_count), "topic was hit", "topics were hit");
-    if history.may_miss_outages {
+    let may_miss_any = history.may_miss_outages || history.may_miss_refusals;
+    if may_miss_any {
         summary.insert_str(0, "at least ");
     }
     if hits.row_count() == MAX_ROWS {
         summary.push_str(", not all rows are listed");
     }
-    if hits.row_count() == 0 && (history.may_miss_outages || history.log_range.is_none()) {
+    if hits.row_count() == 0 && (may_miss_any || history.log_range.is_none()) {
         summary.clear();
     }
     let empty = match offsets {
         _ if history.log_range.is_none() => "A snapshot without a log does not show outages.",
-        Some(_) if history.may_miss_outages => {
+        Some(_) if may_miss_any => {
             "No outage is known to have begun in this event. :outages lists all."
         }
         Some(_) => {
@@ -120,6 +121,9 @@ fn load(
         }
         None if history.may_miss_outages => {
             "No outage is known, but some may be missing before the oldest snapshot."
+        }
+        None if history.may_miss_refusals => {
+            "No partition was offline. Some may have refused writes: min.insync.replicas is unknown."
         }
         None => "No partition was offline or refused writes in the time that these files cover.",
     };
