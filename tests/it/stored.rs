@@ -108,6 +108,14 @@ fn padded_bundle_has_the_state_of_its_node() {
 }
 
 #[test]
+fn bundle_has_the_configs_of_other_nodes() {
+    let bundle = stored("with-other-nodes.tar.gz");
+    let output = kraftlens(["audit", arg(&bundle)]);
+    let mismatch = "log.retention.hours is 24 on running node 3, but 72 in server.properties";
+    assert!(output.out.contains(mismatch), "{}{}", output.out, output.err);
+}
+
+#[test]
 fn manifest_tells_of_the_running_node_and_the_full_disk() {
     let cluster = only_cluster(&["audit", arg(&stored("running.tar.gz"))]);
     let found = all_codes(&cluster["problems"]);

@@ -6,7 +6,7 @@ use crate::base::text::join_and;
 use crate::cli::context::{Context, InputRequest};
 use crate::evidence::{
     add_section, collect, combine_configs, has_node_configs, load_described_configs,
-    select_sections,
+    parse_described_configs, select_sections,
 };
 use crate::image::{Image, Needs};
 use crate::kafka::codes::ConfigResourceType;
@@ -39,10 +39,15 @@ pub(crate) fn parse_voters(text: &str) -> std::result::Result<Voters, String> {
 /// Reads a `server.properties`, or the output of `kafka-configs.sh`. Nearly every text file parses
 /// as properties, so it must contain a Kafka config.
 fn read_named_configs(path: &Path) -> Result<Vec<ServerProperties>> {
-    if is_described(path) {
+    if has_described_configs(&Storage::Disk, path) {
         return load_described_configs(&Storage::Disk, path);
     }
-    let properties = ServerProperties::read_from_disk(path)?;
+    let bytes = ServerProperties::read_bytes(&Storage::Disk, path)?;
+    if ConfigListing::detect(&bytes) == Some(ConfigListing::Described) {
+        return parse_described_configs(path, &bytes);
+    }
+
+    let properties = ServerProperties::parse(path, &bytes)?;
     let message = if properties.is_utf16() && !properties.names_a_node() {
         "it is in UTF-16, which Kafka cannot read; save it as UTF-8 without a byte order mark"
     } else if !has_node_configs(&properties) {

@@ -109,6 +109,9 @@ impl DiffQuestion<'_, '_> {
         let mut in_doubt = Vec::new();
         for file in files {
             let Some(id) = file.node_id() else { continue };
+            if self.sources.nodes_with_rival_files.contains(&id) {
+                continue;
+            }
             if other_files.iter().any(|it| it.node_id() == Some(id)) || !self.selects_file(id, file)
             {
                 continue;

@@ -5,12 +5,14 @@ use super::period::StatePoint;
 use super::{Catalog, LogCopy, Series, lock};
 use crate::base::error::{Error, ErrorKind, Location, Result};
 use crate::base::ids::Offset;
+use crate::evidence::{Cluster, collect, combine_configs};
 use crate::history::Gap;
 use crate::log::{
-    BaseSnapshot, BridgedGap, CopySeries, Log, LogOptions, Moment, MomentRange, OffsetRange, Reset,
-    ServerProperties,
+    BaseSnapshot, BridgedGap, CopySeries, Log, LogOptions, Moment, MomentRange, OffsetRange,
+    ReadDepth, Reset, ServerProperties, discover, file_name,
 };
-use std::path::Path;
+use std::collections::HashSet;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 impl CopySeries for Catalog {
@@ -154,6 +156,7 @@ impl Series {
     ) -> Vec<ServerProperties> {
         let mut files = Vec::<ServerProperties>::new();
         let mut first: Option<&LogCopy> = None;
+        let mut searched = HashSet::new();
         for copy in copies {
             if let Some(LogCopy { period, .. }) = first
                 && (period.ends_long_after(&copy.period) || copy.period.ends_long_after(period))
@@ -162,14 +165,54 @@ impl Series {
             }
 
             let Ok(log) = self.reader.open(&copy.path) else { continue };
-            if let Some(file) = ServerProperties::find_beside(&log)
-                && files.iter().all(|known| known.node_id() != file.node_id())
+            let mut found = Vec::from_iter(ServerProperties::find_beside(&log));
+            if let Some(folder) = self.folder_of_night(copy)
+                && searched.insert(folder)
             {
+                found.extend(self.configs_of_other_nodes(folder, &log));
+            }
+            if !found.is_empty() {
                 first = first.or(Some(copy));
-                files.push(file);
+                files = combine_configs(&files, &found);
             }
         }
         files
+    }
+
+    /// The largest folder or archive in the inputs that has this copy, and none from another time.
+    fn folder_of_night<'a>(&self, copy: &'a LogCopy) -> Option<&'a Path> {
+        let is_of_other_time = |other: &&LogCopy| {
+            other.period.ends_long_after(&copy.period)
+                || copy.period.ends_long_after(&other.period)
+                || (other.period.node_id == copy.period.node_id && other.path != copy.path)
+        };
+        let others = Vec::from_iter(self.copies.iter().filter(is_of_other_time));
+        let folders = copy.path.ancestors().skip(1).take_while(|folder| {
+            self.reader.inputs.iter().any(|input| folder.starts_with(input))
+                && others.iter().all(|other| !other.path.starts_with(folder))
+        });
+        folders.last()
+    }
+
+    /// What the folder of `log` shows of the nodes that have no copy in it.
+    fn configs_of_other_nodes(&self, folder: &Path, log: &Log) -> Vec<ServerProperties> {
+        // Finding out whose a file is opens every log again.
+        let found = discover(log.storage(), folder).unwrap_or_default();
+        let is_usual = |path: &PathBuf| file_name(path).ends_with("server.properties");
+        if found.described_configs.is_empty()
+            && found.properties_files.len() <= found.metadata_dirs.len()
+            && found.properties_files.iter().all(is_usual)
+        {
+            return Vec::new();
+        }
+
+        let mut options = self.reader.options.clone().with_partition_depth(ReadDepth::Listing);
+        options.internal.live_probe = None;
+        let evidence = collect(&[folder.to_owned()], &[], &options);
+        let has_log =
+            |cluster: &&Cluster| cluster.nodes.iter().any(|it| it.log.path() == log.path());
+        let Some(cluster) = evidence.clusters.iter().find(has_log) else { return Vec::new() };
+        [cluster.other_configs.as_slice(), cluster.described_configs.as_slice()].concat()
     }
 
     fn cut(&self, history: &JoinedHistory, at: Option<Moment>) -> Result<Log> {

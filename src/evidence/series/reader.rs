@@ -27,7 +27,9 @@ const MAX_RECENT_ARCHIVES: usize = 3;
 
 #[derive(Debug)]
 pub(super) struct CopyReader {
-    options: LogOptions,
+    pub(super) options: LogOptions,
+    /// The paths that were searched.
+    pub(super) inputs: Vec<PathBuf>,
     has_many_backups: bool,
     recent_archives: Mutex<VecDeque<(PathBuf, ArchiveCache)>>,
     /// The segments of the first copy of each node, which is likely to be opened again. Mapping
@@ -62,6 +64,7 @@ impl CopyReader {
         of_one_copy.internal.period = MomentRange::default();
         let mut reader = Self {
             options: of_one_copy,
+            inputs: paths.to_vec(),
             has_many_backups: false,
             recent_archives: Mutex::default(),
             mappings: HashMap::new(),

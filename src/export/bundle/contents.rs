@@ -145,6 +145,11 @@ impl BundleContents {
         }
     }
 
+    /// Whether it has the `server.properties` of any node, even of one that is not packed.
+    pub(crate) fn has_any_server_properties(&self) -> bool {
+        self.nodes_with_config_count > 0 || !self.other_config_paths.is_empty()
+    }
+
     /// The directories and files that are read.
     pub(crate) fn inputs(&self) -> impl Iterator<Item = &Path> {
         self.source_path_by_part

@@ -26,9 +26,11 @@ impl ConfigListing {
         /// A real file has no reason to set even one key to `null`.
         const MIN_NULL_COUNT: usize = 3;
         let text = to_text(bytes);
-        let lines = || text.lines().filter(|line| !is_blank_or_comment(line));
+        let lines = || java_text::lines(&text).filter(|line| !is_blank_or_comment(line));
         let is_described = |line: &str| line.contains(" sensitive=") && line.contains("synonyms={");
-        if lines().any(|line| is_described(line) || is_heading_of_broker(line)) {
+        // A value in a real file may look like such a line.
+        let described_count = lines().filter(|line| is_described(line)).count();
+        if lines().any(is_heading_of_broker) || described_count > lines().count() / 2 {
             return Some(Self::Described);
         }
 
@@ -59,7 +61,7 @@ impl ConfigListing {
 pub(crate) fn has_described_broker(head: &[u8]) -> bool {
     let has = |part: &[u8]| memmem::find(head, part).is_some();
     (java_text::is_utf16(head) || has(b" configs for broker "))
-        && to_text(head).lines().any(is_heading_of_broker)
+        && java_text::lines(&to_text(head)).any(is_heading_of_broker)
 }
 
 /// Whether a text has little more than one block of configs from a server log.

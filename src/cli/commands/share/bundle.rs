@@ -195,7 +195,7 @@ fn summary_lines(
         ));
     }
     if contents.nodes_with_config_count < contents.node_ids.len() {
-        let which = if contents.nodes_with_config_count == 0 { "" } else { " for some nodes" };
+        let which = if contents.has_any_server_properties() { " for some nodes" } else { "" };
         lines.push(format!(
             "It has no server.properties{which}. For more checks, add --server-properties FILE."
         ));

@@ -65,6 +65,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
     }
 
+    let mut reported = Vec::new();
     for ((key, running, written), mut ids) in nodes_by_mismatch {
         ids.sort_unstable();
         let [running, written] = [running, written].map(Shown::describe);
@@ -73,13 +74,19 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         let subject = Subject::new(SubjectId::Setting(key.to_owned()))
             .with_value(format!("{written} on {}", ids.iter().join(",")));
         if violations.add_subject(subject, None, format!("it is {values}")) {
-            violations.set_full_summary_if_one(format!("{key} is {values}"));
+            reported.push((key, values));
         }
     }
-    violations.set_explanation(
-        "Either the file was edited after the node started, or the node is started with --override."
-            .to_owned(),
-    );
+
+    const CAUSE: &str = "Either the file was edited after the node started, or the node is started with --override.";
+    if let [(key, values)] = reported.as_slice() {
+        violations.set_full_summary_if_one(format!("{key} is {values}"));
+        return violations.set_explanation(CAUSE.to_owned());
+    }
+    for (key, values) in reported {
+        violations.add_list_item(format!("{key}: {values}"));
+    }
+    violations.add_note(CAUSE);
 }
 
 fn differs(key: &str, running: Shown<'_>, written: Shown<'_>) -> bool {

@@ -13,6 +13,7 @@
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::releases::{NEWEST_RELEASE, Release};
 use crate::kafka::secrets::REDACTED;
+use crate::log::java_text;
 use regex::Regex;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -58,7 +59,7 @@ pub(super) fn parse_sections(text: &str) -> Result<Vec<Section>, String> {
     let mut sections = Vec::new();
     let mut current: Option<SectionReader<'_>> = None;
     let mut has_dynamic_heading = false;
-    for (number, line) in (1usize..).zip(text.lines()) {
+    for (number, line) in (1usize..).zip(java_text::lines(text)) {
         let bare = line.trim_start_matches('\u{feff}').trim();
         if !(bare.contains(" configs for ") && bare.ends_with(" are:")) {
             if let Some(reader) = &mut current {

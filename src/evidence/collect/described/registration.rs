@@ -12,6 +12,7 @@ use crate::log::ServerProperties;
 use crate::model::effective_configs::RACK_KEY;
 
 const LISTENER_KEYS: [&str; 2] = ["advertised.listeners", "listeners"];
+const OTHER_LISTENERS: &str = "the metadata has other listeners";
 
 /// Why a section cannot be that of the node with its ID, as a clause.
 pub(super) fn why_not_of_cluster(
@@ -40,8 +41,6 @@ pub(super) fn why_not_of_cluster(
     let rack = image.broker_view(broker)?.registration.rack.map(|rack| rack.to_str());
     has_other_rack(section, rack.as_deref()).then_some("the metadata has another rack")
 }
-
-const OTHER_LISTENERS: &str = "the metadata has other listeners";
 
 fn has_dynamic_listeners(image: &Image, id: i32) -> bool {
     let resource =

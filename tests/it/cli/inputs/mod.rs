@@ -4,6 +4,8 @@ pub(crate) mod archives;
 mod attachments;
 pub(crate) mod blind_gates;
 mod copies;
+mod described_configs;
+mod files_of_other_nodes;
 mod in_transit;
 mod joins;
 mod loose_files;
