@@ -6,9 +6,8 @@ use crate::base::problem::Code;
 use crate::image::Image;
 use crate::plan::upgrade::{Preflight, preflight};
 use crate::plan::{Assessment, Premises};
-use crate::predict::outage::{Component, FailedComponents, Outage};
+use crate::predict::outage::{Component, FailedComponents, Outage, PossibleHarm};
 use crate::predict::upgrade::{ClusterOverrides, KafkaVariant, Request, RetirementKind};
-use itertools::Itertools as _;
 
 /// Why no step can be judged on these files.
 pub(crate) enum Obstacle {
@@ -91,8 +90,7 @@ impl<'a> OutageReview<'a> {
             || premises.unsafe_because.is_some();
 
         let mut answer = answer_about_step(has_failed, assessment);
-        let caveats = judged.iter().flat_map(Outage::open_questions).map(|it| it.to_caveat());
-        answer = answer.with_caveats(caveats.unique_by(|caveat| caveat.summary.clone()));
+        answer = answer.with_caveats(PossibleHarm::of_all(judged).to_doubts());
         if let Some(assumed) = &self.quorum_assumptions {
             let summary = format!("if a controller stops, it is assumed that {assumed}");
             answer.add_caveat(Caveat::remark(CaveatCode::AssumedUnchanged, summary));
@@ -129,6 +127,7 @@ pub(crate) fn review_request(
         answer.add_doubt(Doubt::Undecided);
     }
     if let Some(summary) = preflight.describe_unseen_voters() {
+        preflight.keeps_nodes_running = false;
         answer.add_caveat(Caveat::doubt(CaveatCode::UnknownConfigs, summary));
     }
     if !has_failed && let Some(summary) = preflight.describe_unseen_min_isr() {

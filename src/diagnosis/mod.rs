@@ -43,6 +43,7 @@ use crate::image::rewind::rewind;
 use crate::image::{Progress, State};
 use crate::log::{Break, Log};
 use crate::model::availability::{AvailabilityCounts, ReplacedReplica, ReplicaKey};
+use crate::model::effective_configs::UnseenConfigs;
 use crate::predict::{NoLoss, Outcome, QuorumElection, Removal, Scenario, Verdict, find_removals};
 pub(crate) use causes::start_verdict::needs_absent_votes;
 use causes::{cause, disproved, severity_ranking, start_verdict, subjects};
@@ -66,7 +67,7 @@ pub use proof::Proof;
 pub(crate) use proof::{MissingProof, Proofs, is_config_whole};
 use rayon::prelude::*;
 use rule_runner::operations::{Operation, Operations};
-use rule_runner::{Audit, AuditOptions, UnknownPriorState};
+use rule_runner::{Audit, AuditOptions, Candidate, UnknownPriorState};
 use std::borrow::Cow;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -118,6 +119,8 @@ pub struct Diagnosis {
     pub disproved: Vec<Disproved>,
     /// What the files could not show, each as a phrase.
     pub not_checked: Vec<NotChecked>,
+    /// The static configs that each rule has asked for in vain, by its ID.
+    pub(crate) unseen_by_rule: BTreeMap<&'static str, UnseenConfigs>,
     /// Two sentences about [`Cluster::unchecked_data`], which belong in the first lines.
     pub(crate) unchecked_data_lines: Option<[String; 2]>,
     /// Set if loose files are only assumed to be of one cluster. It belongs in the first lines.
@@ -171,6 +174,29 @@ pub fn diagnose(
     options: &DiagnoseOptions,
     progress: &dyn Progress,
 ) -> Option<Diagnosis> {
+    let proven = run_checks(cluster, options, progress)?;
+    if options.is_only_for_plan || !has_unproven_configs(cluster) {
+        return Some(proven);
+    }
+
+    // Assumptions and described configs can add or settle a problem, but have no say in a start.
+    let mut with_unproven = options.clone();
+    with_unproven.audit_options.unproven_configs = Some(cluster.static_configs(&[]));
+    let informed = run_checks(cluster, &with_unproven, progress)?;
+    let Diagnosis { simulated, verdict, doubt, proofs, options, .. } = proven;
+    Some(Diagnosis { simulated, verdict, doubt, proofs, options, ..informed })
+}
+
+fn has_unproven_configs(cluster: &Cluster) -> bool {
+    !cluster.best_node().log.options().internal.assumed_configs.is_empty()
+        || cluster.has_described_configs()
+}
+
+fn run_checks(
+    cluster: &Cluster,
+    options: &DiagnoseOptions,
+    progress: &dyn Progress,
+) -> Option<Diagnosis> {
     // The rules come first, because a refused configuration is a condition of a start.
     let (audit, replayed) = audit_best_node(cluster, options, progress)?;
     let of_rules = rule_causes::check_rules(cluster, &audit, options);
@@ -186,7 +212,8 @@ pub fn diagnose(
         history: Some(&audit.history),
         replaced_replicas: Some(&audit.replaced_replicas),
         checks: Some(&checks),
-        assumes_unclean_elections: options.audit_options.assumes_unclean_elections,
+        tries_unclean_elections: options.audit_options.candidate
+            == Some(Candidate::UncleanElections),
         ..Scenario::default()
     };
     let outcome = Outcome::new(&election, &scenario);
@@ -246,6 +273,7 @@ pub fn diagnose(
         causes,
         disproved: Vec::new(),
         not_checked,
+        unseen_by_rule: audit.unseen_by_rule.clone(),
         unchecked_data_lines: not_checked::describe_unchecked_data(cluster),
         assumed_join: cluster.describe_assumed_join(),
         outcome,

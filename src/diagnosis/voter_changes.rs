@@ -13,6 +13,7 @@ use crate::kafka::levels;
 use crate::kafka::releases::Release;
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::model::effective_configs::EffectiveConfigs;
+use crate::model::effective_configs::keys::Key;
 use crate::model::nodes::ids::{broker_and_voter_ids, to_node_ids};
 use crate::model::nodes::quorum_routes::{Contact, QuorumRoutes};
 use crate::model::nodes::{admin_endpoints, admin_endpoints_without};
@@ -100,11 +101,12 @@ impl VoterChanges<'_> {
         let chain = EffectiveConfigs::new(self.image, file).chain(id, AUTO_JOIN_KEY);
         // Without any link, its release does not have the key.
         let Some(link) = chain.winner() else { return AutoJoin::Disabled };
-        match link.setting.value.as_deref().map(str::trim_ascii) {
+        let text = link.setting.value.as_deref();
+        match text.and_then(|text| Key::<bool>::of_node(AUTO_JOIN_KEY).parse(text)) {
             _ if link.is_guessed() => AutoJoin::Unknown,
-            Some(value) if value.eq_ignore_ascii_case("true") => AutoJoin::Enabled,
-            Some(value) if value.eq_ignore_ascii_case("false") => AutoJoin::Disabled,
-            _ => AutoJoin::Unknown,
+            Some(true) => AutoJoin::Enabled,
+            Some(false) => AutoJoin::Disabled,
+            None => AutoJoin::Unknown,
         }
     }
 

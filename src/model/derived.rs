@@ -201,7 +201,7 @@ impl<'a> DerivedState<'a> {
     }
 
     pub(crate) fn authorizer(&self) -> &Authorizer {
-        self.authorizer.get_or_init(|| Authorizer::new(self.state.image(), self.server_properties))
+        self.authorizer.get_or_init(|| Authorizer::from_configs(self.effective_configs()))
     }
 
     /// Whether it was made [`Self::with_full_replay`].

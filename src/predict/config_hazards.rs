@@ -12,6 +12,7 @@ use crate::kafka::configs::{THREAD_COUNT_KEYS, can_resize_thread_pool};
 use crate::kafka::features::ELR_VERSION;
 use crate::log::{Log, ServerProperties};
 use crate::model::availability::{MIN_ISR_KEY, MinIsrResolver, refuses_writes};
+use crate::model::effective_configs::keys::RETENTION_MS;
 use crate::model::effective_configs::{EffectiveConfigs, FORGETTABLE_KEYS, setting_name};
 use crate::model::nodes::possible_releases;
 use crate::record::record;
@@ -266,7 +267,7 @@ impl Change<'_> {
         Some(Hazard::ForgottenDuration {
             brokers: forgotten.into_iter().map(|(broker, _)| broker).collect(),
             key,
-            millis: value.and_then(|value| value.trim_ascii().parse().ok()),
+            millis: value.and_then(|value| Some(RETENTION_MS.parse(&value)?.to_number())),
         })
     }
 

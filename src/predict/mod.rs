@@ -26,7 +26,7 @@ pub use node_start::{ConditionStatus, NodeStart, Obstacle, StartChecks, StartCon
 pub use outcome::{AbsentVoters, Outcome, QuorumOutcome, Scenario, outcome};
 pub(crate) use outcome::{metadata_for_node, take_inventory};
 pub(crate) use partition_start::exposed_topics::{ExposedTopic, find_exposed_topics};
-pub(crate) use partition_start::unclean_setting::has_unseen_unclean_setting;
+pub(crate) use partition_start::unclean_setting::unclean_policy_on_start;
 pub use partition_start::{
     ExposedTail, IncompleteReplica, PartitionOutcome, ReplicaFault, ReplicaRecovery,
     offsets_after_start,

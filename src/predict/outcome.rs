@@ -42,7 +42,7 @@ pub struct Scenario<'a> {
     /// What is known about configurations and releases.
     pub checks: Option<&'a StartChecks>,
     /// Whether an unclean.leader.election.enable that was not seen is taken to be true.
-    pub assumes_unclean_elections: bool,
+    pub tries_unclean_elections: bool,
 }
 
 /// The part that voters play in a start if their files are not here.

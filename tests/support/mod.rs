@@ -21,7 +21,7 @@ pub(crate) mod sweep;
 pub(crate) mod tree_diff;
 
 #[allow(unused_imports, reason = "each test binary uses only a part")]
-pub(crate) use saved::unpack;
+pub(crate) use saved::{member_paths, unpack};
 use std::fs;
 use std::path::{Path, PathBuf};
 

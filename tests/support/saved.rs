@@ -77,10 +77,19 @@ fn read_members(archive: &Path) -> Members {
     members
 }
 
+fn cache_entry(archive: &Path) -> Arc<OnceLock<Members>> {
+    static ARCHIVES: Mutex<BTreeMap<PathBuf, Arc<OnceLock<Members>>>> = Mutex::new(BTreeMap::new());
+    Arc::clone(ARCHIVES.lock().unwrap().entry(archive.to_owned()).or_default())
+}
+
+/// The paths in a .tar.zst, sorted.
+pub(crate) fn member_paths(archive: &Path) -> Vec<String> {
+    cache_entry(archive).get_or_init(|| read_members(archive)).keys().cloned().collect()
+}
+
 /// Unpacks one directory of a .tar.zst, and returns its new path.
 pub(crate) fn unpack(archive: &Path, name: &str, into: &Path) -> PathBuf {
-    static ARCHIVES: Mutex<BTreeMap<PathBuf, Arc<OnceLock<Members>>>> = Mutex::new(BTreeMap::new());
-    let cell = Arc::clone(ARCHIVES.lock().unwrap().entry(archive.to_owned()).or_default());
+    let cell = cache_entry(archive);
     let members = cell.get_or_init(|| read_members(archive));
 
     let prefix = name.trim_end_matches('/');

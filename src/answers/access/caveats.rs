@@ -1,53 +1,35 @@
 //! What a reader must know beside the rights.
 
 use crate::base::caveat::{Caveat, CaveatCode};
-use crate::base::text::{HumanTime, Thousands, join_and, join_with_noun, to_sentence};
+use crate::base::text::{HumanTime, Thousands, to_sentence};
 use crate::history::{ObjectName, Presence};
 use crate::image::Image;
 use crate::kafka::codes::AclResourceType;
 use crate::model::access::{
     AUTHORIZER_KEY, AccessFilter, AccessHistory, Authorizer, Hosts, Principal, Resources, Scope,
-    UnseenSettings, find_users,
+    find_users,
 };
+use crate::model::effective_configs::{UnseenConfigs, WhyUnseen};
 use crate::model::known::KnownImage;
 use crate::model::{Kind, Selector, suggest_names};
 
 const INCOMPLETE_ACLS_NOTE: &str = "Some records could not be read, so ACLs may be missing.";
 
-/// Names the settings that could allow more, and the option that settles them.
-pub(super) fn doubts_about(unseen: &UnseenSettings) -> Vec<Caveat> {
-    let mut doubts = Vec::new();
-    if !unseen.hidden_keys.is_empty() {
-        let keys = join_and(&unseen.hidden_keys);
-        let summary = format!(
-            "The files do not show {keys}, so some rights may not be listed. Pass whole files with \
-             the actual values."
-        );
-        doubts.push(Caveat::doubt(CaveatCode::UnknownConfigs, summary));
+/// Names the settings that could allow more, and what settles them.
+pub(super) fn doubt_about(unseen: &UnseenConfigs) -> Option<Caveat> {
+    if unseen.is_empty() {
+        return None;
     }
-
-    if !unseen.missing_keys.is_empty() {
-        let named = join_with_noun("node", &Vec::from_iter(&unseen.nodes));
-        let nodes = match (unseen.nodes.is_empty(), unseen.has_unknown_controllers) {
-            (true, false) => "the nodes".to_owned(),
-            (true, true) => "the controllers".to_owned(),
-            (false, false) => named,
-            (false, true) => format!("the controllers and on {named}"),
-        };
-        let keys = join_and(unseen.keys().filter(|key| unseen.missing_keys.contains(key)));
-        let (values, are) =
-            if unseen.missing_keys.len() == 1 { ("value", "is") } else { ("values", "are") };
-        let summary = format!(
-            "The {values} of {keys} on {nodes} {are} unknown, and could allow more. Pass the nodes' \
-             files with --server-properties."
-        );
-        doubts.push(Caveat::doubt(CaveatCode::AssumedConfigs, summary));
-    }
-    doubts
+    let mut reasons = unseen.reasons();
+    let lacks_file =
+        reasons.any(|it| matches!(it, WhyUnseen::NoSource | WhyUnseen::OnlyOtherNodes));
+    let code = if lacks_file { CaveatCode::AssumedConfigs } else { CaveatCode::UnknownConfigs };
+    let summary = format!("More may be allowed, because {}. {}.", unseen.describe(), unseen.help());
+    Some(Caveat::doubt(code, summary))
 }
 
 /// What a right that is proven still takes for granted.
-pub(super) fn assumption_about(unseen: &UnseenSettings) -> Option<Caveat> {
+pub(super) fn assumption_about(unseen: &UnseenConfigs) -> Option<Caveat> {
     let summary = "Assumed: the nodes use no other authorizer than Kafka's StandardAuthorizer.";
     let is_class_unseen = unseen.keys().any(|key| key == AUTHORIZER_KEY);
     is_class_unseen.then(|| Caveat::remark(CaveatCode::AssumedConfigs, summary))

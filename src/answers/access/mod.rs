@@ -14,8 +14,8 @@ use crate::log::Moment;
 use crate::model::OLDER_SNAPSHOT_HELP;
 use crate::model::access::{
     AccessFilter, AccessHistory, AuthorizerDoubt, Period, Permission, Principal, Reason, Right,
-    UnseenSettings,
 };
+use crate::model::effective_configs::UnseenConfigs;
 use wording::{describe_answer, describe_doubtful_answer, describe_open_answer, summarize_rights};
 
 /// The rights that a filter selects, and what could add to them or take them away.
@@ -92,8 +92,7 @@ impl<'a> AccessReview<'a> {
         let mut unseen = authorizer.unseen_settings(&filter.scope, filter.deciders());
         // Today's nodes need not be those of the period, so name them only to tell them from others.
         if !authorizer.settings.knows_authorizer() && !authorizer.settings.knows_super_users() {
-            unseen.nodes.clear();
-            unseen.has_unknown_controllers = false;
+            unseen = unseen.without_nodes();
         }
         let mut review;
         if coverage.covers_any(bounds) {
@@ -197,7 +196,7 @@ impl<'a> AccessReview<'a> {
 
     /// Whether unseen settings could change the answer. They can only allow more, so a principal's
     /// proven right stands.
-    fn depends_on(&self, unseen: &UnseenSettings, history: &AccessHistory) -> bool {
+    fn depends_on(&self, unseen: &UnseenConfigs, history: &AccessHistory) -> bool {
         let principal = &self.filter.scope.principal;
         let is_granted =
             self.permission == Some(Permission::Yes) && *principal != Principal::Everyone;
@@ -221,7 +220,7 @@ impl<'a> AccessReview<'a> {
         &mut self,
         history: &AccessHistory,
         image: &Image,
-        unseen: &UnseenSettings,
+        unseen: &UnseenConfigs,
     ) {
         let is_doubt = self.depends_on(unseen, history);
         let is_denied = self.permission == Some(Permission::No);
@@ -238,7 +237,7 @@ impl<'a> AccessReview<'a> {
 
         self.caveats.extend(caveats::find(history, image, self.filter));
         if is_doubt {
-            self.caveats.extend(caveats::doubts_about(unseen));
+            self.caveats.extend(caveats::doubt_about(unseen));
         } else {
             self.caveats.extend(caveats::assumption_about(unseen));
         }

@@ -3,11 +3,13 @@
 use crate::base::text::{HumanTime, Thousands, counted, join_with_noun};
 use crate::history::HistoryBounds;
 use crate::kafka::codes::AclOperation;
+use crate::kafka::configs::{ALLOW_EVERYONE_KEY, SUPER_USERS_KEY};
 use crate::log::Moment;
 use crate::model::access::{
     AUTHORIZER_KEY, AccessFilter, Authorization, Authorizer, AuthorizerDoubt, Deciders, Hosts,
-    Permission, Principal, Reason, Resources, Right, Scope, UnseenSettings,
+    Permission, Principal, Reason, Resources, Right, Scope,
 };
+use crate::model::effective_configs::UnseenConfigs;
 use itertools::Itertools as _;
 use std::collections::BTreeSet;
 
@@ -114,7 +116,7 @@ pub(super) fn describe_open_answer(
     authorizer: &Authorizer,
     scope: &Scope,
     operation: AclOperation,
-    unseen: &UnseenSettings,
+    unseen: &UnseenConfigs,
 ) -> String {
     let question = describe_open_question(scope, operation);
     let decision = authorizer.decide(scope, operation);
@@ -126,7 +128,8 @@ pub(super) fn describe_open_answer(
     }
 
     let name = |key| if key == AUTHORIZER_KEY { "a disabled authorizer" } else { key };
-    let names = Vec::from_iter(unseen.keys().map(name));
+    let keys = [AUTHORIZER_KEY, SUPER_USERS_KEY, ALLOW_EVERYONE_KEY].into_iter();
+    let names = Vec::from_iter(keys.filter(|key| unseen.keys().contains(key)).map(name));
     let others = match names.split_last() {
         Some((last, first @ [_, ..])) => format!("{} or {last}", first.join(", ")),
         _ => names.concat(),

@@ -1,11 +1,11 @@
 //! The answer of `info`, `audit` and `verify`: whether what they select fails the check.
 
 mod blind_spot;
+mod candidates;
 mod named_rules;
 mod safe_start;
 mod unseen_configs;
 mod unseen_directories;
-mod unseen_elections;
 
 pub(crate) use blind_spot::BlindSpot;
 
@@ -13,9 +13,8 @@ use super::dead_node;
 use crate::base::answer::{Answer, Conclusion, Doubt};
 use crate::base::caveat::Caveat;
 use crate::base::problem::{Code, Problem, Severity};
-use crate::diagnosis::rule_runner::AuditOptions;
 use crate::diagnosis::rules::RULES;
-use crate::diagnosis::{Cause, CauseFilter, Diagnosis, diagnose};
+use crate::diagnosis::{Cause, CauseFilter, Diagnosis};
 use crate::evidence::series::{CopyReceipt, Receipt};
 use crate::history::Gap;
 use crate::image::Progress;
@@ -93,34 +92,19 @@ pub(crate) fn doubt_codes(
     let rows = |diagnosis: &Diagnosis| {
         BTreeSet::from_iter(check.select(diagnosis).map(|it| (it.code.as_str(), it.severity)))
     };
-    let mut doubt = unseen_elections::find_doubt(assessment, rows, progress)?;
+    let mut doubt = None;
+    if let Some(guess) = candidates::of_unclean_elections(assessment) {
+        doubt = guess.find_doubt(assessment, rows, progress)?;
+    }
     if doubt.is_none() && !check.filter.only_codes.is_empty() {
         let is_found = check.worst_selected(&assessment.diagnosis).is_some();
-        doubt = unseen_configs::of_min_isr(&check, assessment, is_found, progress)?;
+        doubt = candidates::check_min_isr(&check, assessment, is_found, progress)?;
     }
-    if let Some(caveat) = doubt {
+    if let Some(caveat) = doubt.filter(|caveat| caveat.is_doubt) {
         answer.add_doubt(Doubt::Undecided);
         answer.add_caveat(caveat);
     }
     Some(answer)
-}
-
-/// Whether `result` would be another if an unseen config had the value that `assume` gives it.
-/// Returns `None` if `progress` cancels.
-fn depends_on<T: PartialEq>(
-    Assessment { cluster, diagnosis, .. }: &Assessment,
-    assume: impl FnOnce(&mut AuditOptions),
-    result: impl Fn(&Diagnosis) -> T,
-    progress: &dyn Progress,
-) -> Option<bool> {
-    let mut options = diagnosis.options.clone();
-    options.lists_disproved = false;
-    let mut assumed = options.clone();
-    assume(&mut assumed.audit_options);
-
-    let other = result(&diagnose(cluster, &assumed, progress)?);
-    // The plan and the older copies have added to `diagnosis`, which may be the whole difference.
-    Some(other != result(diagnosis) && other != result(&diagnose(cluster, &options, progress)?))
 }
 
 /// A past state is read from one log. Today's other files say nothing about that time.
@@ -157,20 +141,15 @@ impl Check<'_> {
 
             let mut unseen = Vec::new();
             if !has_failed {
-                unseen = unseen_configs::of_selected_rules(self, assessment);
+                unseen.extend(unseen_configs::of_selected_rules(self, assessment));
                 unseen.extend(unseen_directories::of_selected_codes(self, assessment));
                 unseen.extend(self.find_hidden_dead_node(assessment));
             }
-            let mut doubt = unseen_configs::of_min_isr(self, assessment, has_failed, progress)?;
-            if doubt.is_none() && self.names_rules() {
-                let fails = |diagnosis: &Diagnosis| self.is_failed_by_problems(diagnosis);
-                doubt = unseen_elections::find_doubt(assessment, fails, progress)?;
-            }
-            if let Some(caveat) = doubt {
-                answer.add_doubt(Doubt::Undecided);
+            if let Some(caveat) = self.try_candidates(assessment, has_failed, progress)? {
+                if caveat.is_doubt {
+                    answer.add_doubt(Doubt::Undecided);
+                }
                 unseen.push(caveat);
-            } else if !has_failed {
-                unseen.extend(unseen_configs::assumption_about_min_isr(self, assessment));
             }
             answer = answer.with_caveats(unseen.iter().cloned());
             unseen_by_cluster.push(unseen);
@@ -196,6 +175,26 @@ impl Check<'_> {
             nodes.for_each(|node| judged.answer.add_defects(node.defects()));
         }
         Some(judged)
+    }
+
+    /// A doubt if another value of an unseen config would change the status, or else what a pass
+    /// assumes. The outer `None` is for a cancellation.
+    fn try_candidates(
+        &self,
+        assessment: &Assessment,
+        has_failed: bool,
+        progress: &dyn Progress,
+    ) -> Option<Option<Caveat>> {
+        let of_min_isr = candidates::check_min_isr(self, assessment, has_failed, progress)?;
+        if !self.names_rules() || of_min_isr.as_ref().is_some_and(|caveat| caveat.is_doubt) {
+            return Some(of_min_isr);
+        }
+
+        let Some(guess) = candidates::of_unclean_elections(assessment) else {
+            return Some(of_min_isr);
+        };
+        let fails = |diagnosis: &Diagnosis| self.is_failed_by_problems(diagnosis);
+        Some(guess.find_doubt(assessment, fails, progress)?.or(of_min_isr))
     }
 
     /// `--only` hides killed-node, although the rules that it names judge that node's last state.

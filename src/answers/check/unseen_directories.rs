@@ -5,6 +5,7 @@ use super::{Check, is_past};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::problem::Code;
 use crate::base::text::{join_and, join_with_noun};
+use crate::diagnosis::findings::DuplicateNodeId;
 use crate::diagnosis::rules::metadata_log::missing_snapshot;
 use crate::evidence::Node;
 use crate::evidence::log_dirs::LogDir;
@@ -93,10 +94,16 @@ pub(super) fn of_selected_codes(check: &Check<'_>, assessment: &Assessment) -> V
     let without_file = cluster.nodes_without_config();
     let mut new_nodes = without_file.clone();
     new_nodes.retain(|&index| may_be_or_hide_new_node(&cluster.nodes[index]));
-    for (codes, nodes) in [(CODES_OF_NODE_CONFIG, without_file), (CODES_OF_NEW_NODES, new_nodes)] {
+    let mut namesakes = DuplicateNodeId::find_undecided(cluster);
+    namesakes.retain(|index| !new_nodes.contains(index));
+    for (codes, nodes) in [
+        (CODES_OF_NODE_CONFIG, without_file),
+        (CODES_OF_NEW_NODES, new_nodes),
+        (&[Code::DuplicateNodeId][..], namesakes),
+    ] {
         if !nodes.is_empty() {
             let what = format!("the server.properties of {}", cluster.node_names(&nodes));
-            needs.push((codes, what, "Pass the files with --server-properties"));
+            needs.push((codes, what, ask_for_files(assessment)));
         }
     }
 
@@ -113,6 +120,14 @@ pub(super) fn of_selected_codes(check: &Check<'_>, assessment: &Assessment) -> V
         }
     }
     doubts
+}
+
+fn ask_for_files(assessment: &Assessment) -> &'static str {
+    if !assessment.cluster.has_described_configs() {
+        return "Pass the files with --server-properties";
+    }
+    "The output of kafka-configs.sh cannot replace a file here. Pass the files with \
+     --server-properties"
 }
 
 /// Without the files, a new node that has taken the ID of another looks like an empty disk of that.

@@ -26,7 +26,8 @@ use std::path::PathBuf;
 ///
 /// A PART is a node ID, broker:ID, controller:ID, rack:NAME, directory:ID, or the path of a log
 /// directory (ID:PATH if several nodes use that path). A combined node stops with both of its
-/// roles. The metadata has racks only for brokers, so list a rack's controllers too.
+/// roles. The metadata has racks only for brokers, so list a rack's controllers too, or pass files
+/// that show their broker.rack.
 ///
 /// Exits with 1 if partitions would go offline, fall under min ISR or lose messages written with
 /// acks=all, if the quorum would lose its majority, or if a node could be cut off from it; without

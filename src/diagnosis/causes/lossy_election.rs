@@ -88,7 +88,7 @@ pub(in crate::diagnosis) fn stop_without_unclean_election(
     // With a single other replica, there is no shorter one to elect.
     let is_in_doubt = |topic: &Topic| {
         let has_choice = topic.partitions().iter().any(|it| it.replica_count() > 2);
-        has_choice && !policy.is_enabled(topic) && !policy.is_setting_known(topic)
+        has_choice && policy.of_topic(topic).is_none()
     };
     // They are off by default, and a delay costs more, so a doubt gets no step before the stop.
     if topics.iter().filter_map(|name| image.topics().by_name(name)).any(|it| is_in_doubt(it)) {

@@ -6,6 +6,7 @@ use crate::kafka::hosts::{is_loopback, is_wildcard};
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_in_file};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
 use crate::model::effective_configs::configured_listeners;
+use crate::model::effective_configs::keys::Key;
 use crate::model::nodes::quorum_routes::{Destination, QuorumRoutes, Route};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
@@ -82,9 +83,9 @@ fn check_heartbeat(
     (controller, controller_file): NodeFile<'_>,
 ) -> Option<Conflict> {
     const KEY: &str = "broker.heartbeat.interval.ms";
-    let interval: u32 = broker_file.get(KEY).unwrap_or("2000").trim_ascii().parse().ok()?;
-    let timeout = controller_file.get("broker.session.timeout.ms").unwrap_or("9000");
-    let timeout: u32 = timeout.trim_ascii().parse().ok()?;
+    const TIMEOUT: Key<i32> = Key::of_node("broker.session.timeout.ms");
+    let interval = Key::<i32>::of_node(KEY).parse(broker_file.get(KEY).unwrap_or("2000"))?;
+    let timeout = TIMEOUT.parse(controller_file.get(TIMEOUT.name).unwrap_or("9000"))?;
     if interval < timeout || !broker_file.is_broker() || !controller_file.is_controller() {
         return None;
     }

@@ -98,7 +98,7 @@ pub(in crate::diagnosis) fn options_for_cluster(
     options: &DiagnoseOptions,
 ) -> AuditOptions {
     let mut audit_options = options_for_node(cluster, cluster.best_node(), options);
-    audit_options.set_static_configs(cluster.static_configs(&[]));
+    audit_options.node_configs = cluster.server_properties(&[]);
     if audit_options.overrides.is_past_state {
         return audit_options;
     }

@@ -16,7 +16,7 @@ pub use super::rules::RULES;
 pub(crate) use super::rules::find_rule;
 pub(crate) use baseline::AcceptedSubjects;
 pub use baseline::Baseline;
-pub use options::AuditOptions;
+pub use options::{AuditOptions, Candidate};
 
 use super::causes::links::demote_rule_symptoms;
 use super::rules::framework::{
@@ -40,6 +40,7 @@ use crate::model::availability::{
     AvailabilityCounts, DirectoryHistory, PartitionKey, PendingTruncation, ReplacedReplica,
     ReplicaKey, find_pending_truncations, is_unclean_election,
 };
+use crate::model::effective_configs::UnseenConfigs;
 use crate::source::RecordRef;
 use operations::{EarlierRegistrations, Operation, Operations, find_crashed_leaders};
 use std::collections::{BTreeMap, BTreeSet};
@@ -68,6 +69,8 @@ pub struct Audit {
     pub(crate) pending_truncations: BTreeMap<ReplicaKey, PendingTruncation>,
     /// Problems found by rules, at most one per rule.
     pub rule_problems: Vec<Problem>,
+    /// The static configs that each rule has asked for in vain, by its ID.
+    pub(crate) unseen_by_rule: BTreeMap<&'static str, UnseenConfigs>,
     /// The changes that have begun and not ended.
     pub operations: Operations,
     /// How many rule violations the baseline accepted.
@@ -404,6 +407,7 @@ fn replay_and_run_rules(
         replaced_replicas: watchers.replaced_replicas,
         pending_truncations: watchers.pending_truncations,
         rule_problems: results.problems,
+        unseen_by_rule: results.unseen_by_rule,
         operations: results.operations,
         baselined_count: results.baselined_count,
     })
@@ -412,6 +416,7 @@ fn replay_and_run_rules(
 #[derive(Default)]
 struct RuleResults {
     problems: Vec<Problem>,
+    unseen_by_rule: BTreeMap<&'static str, UnseenConfigs>,
     partition_counts: Option<AvailabilityCounts>,
     operations: Operations,
     /// How many objects the baseline accepted.
@@ -432,7 +437,8 @@ fn judge(
     let context = options.new_context_for_node_rules(state);
     let mut results = RuleResults::default();
     for rule in RULES.iter().filter(|rule| is_node_rule(rule.code())) {
-        let Some(violations) = run_state_rule(rule, &context, options) else { continue };
+        let Some(mut violations) = run_state_rule(rule, &context, options) else { continue };
+        results.unseen_by_rule.extend(take_unseen(&mut violations));
         results.baselined_count += violations.baselined_count();
         results.problems.extend(violations.into_problem());
     }
@@ -504,6 +510,7 @@ fn run_rules_once(
     if state.image().features().distribution().is_some() {
         all.retain(|it| !it.rule.has(Property::ApacheKafkaOnly));
     }
+    let unseen_by_rule = all.iter_mut().filter_map(take_unseen).collect();
     let accepted = all.iter().map(Violations::baselined_count).sum();
     let mut rule_problems: Vec<Problem> =
         all.into_iter().filter_map(Violations::into_problem).collect();
@@ -517,10 +524,16 @@ fn run_rules_once(
     sort_by_key(&mut rule_problems, |problem| rank(problem.code));
     RuleResults {
         problems: demote_rule_symptoms(rule_problems, state.defects()),
+        unseen_by_rule,
         partition_counts: Some(scan.counts),
         operations: context.operations,
         baselined_count: accepted,
     }
+}
+
+fn take_unseen(violations: &mut Violations<'_>) -> Option<(&'static str, UnseenConfigs)> {
+    let unseen = std::mem::take(&mut violations.unseen);
+    (!unseen.is_empty()).then_some((violations.rule.code.id, unseen))
 }
 
 struct LogRuleObserver {

@@ -22,8 +22,6 @@ pub struct AuditOptions {
     pub server_properties: Option<ServerProperties>,
     /// The configuration files of all nodes, for the rules that compare them.
     pub node_configs: Vec<ServerProperties>,
-    /// If any node has described its static configs, those together with the files.
-    pub static_configs: Option<Vec<ServerProperties>>,
     /// The `quorum-state` with the highest epoch among all nodes.
     pub newest_quorum_state: Option<QuorumState>,
     /// The nodes whose `quorum-state` has no leader, each with its epoch.
@@ -63,10 +61,20 @@ pub struct AuditOptions {
     pub lists_every_place: bool,
     /// Whether to leave out the pass over the partitions, so that the rules see none.
     pub skips_partitions: bool,
-    /// Whether a min.insync.replicas that was not seen is taken to be as high as it plausibly is.
-    pub assumes_stricter_min_isr: bool,
-    /// Whether an unclean.leader.election.enable that was not seen is taken to be true.
-    pub assumes_unclean_elections: bool,
+    /// Set if the rules also go by `--assume` and by the output of `kafka-configs.sh`, which prove
+    /// no start. It has the static configs of all nodes, from any source.
+    pub unproven_configs: Option<Vec<ServerProperties>>,
+    /// The value that a config which was not seen is taken to have, in place of the likeliest.
+    pub candidate: Option<Candidate>,
+}
+
+/// Another value that an unseen config could have.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Candidate {
+    /// The brokers' min.insync.replicas, as far as it fits the replicas of each partition.
+    MinIsr(i32),
+    /// The controllers allow unclean elections.
+    UncleanElections,
 }
 
 impl Default for AuditOptions {
@@ -75,7 +83,6 @@ impl Default for AuditOptions {
             overrides: ClusterOverrides::default(),
             server_properties: None,
             node_configs: Vec::new(),
-            static_configs: None,
             newest_quorum_state: None,
             leaderless_nodes: Vec::new(),
             stopped_nodes: Vec::new(),
@@ -95,8 +102,8 @@ impl Default for AuditOptions {
             lists_counted_partitions: false,
             lists_every_place: false,
             skips_partitions: false,
-            assumes_stricter_min_isr: false,
-            assumes_unclean_elections: false,
+            unproven_configs: None,
+            candidate: None,
         }
     }
 }
@@ -106,7 +113,7 @@ impl AuditOptions {
     pub(crate) fn set_static_configs(&mut self, configs: Vec<ServerProperties>) {
         self.node_configs = ServerProperties::only_files(&configs);
         let has_section = configs.iter().any(|it| it.section().is_some());
-        self.static_configs = has_section.then_some(configs);
+        self.unproven_configs = has_section.then_some(configs);
     }
 
     /// Sets the node's own configuration, and takes the static voters from it unless they were
@@ -138,10 +145,10 @@ impl AuditOptions {
             state,
             &self.overrides,
             self.server_properties.as_ref(),
-            self.static_configs.as_ref().unwrap_or(&self.node_configs),
+            &self.node_configs,
+            self.unproven_configs.as_deref(),
             self.now.unwrap_or(state.image().provenance().time),
         );
-        context.node_configs = &self.node_configs;
         context.newest_quorum_state = self.newest_quorum_state.as_ref();
         context.leaderless_nodes = &self.leaderless_nodes;
         context.stopped_nodes = &self.stopped_nodes;
@@ -153,9 +160,10 @@ impl AuditOptions {
         context.formatted_credentials = &self.formatted_credentials;
         context.lists_counted_partitions = self.lists_counted_partitions;
         context.lists_every_place = self.lists_every_place;
-        context.assumes_stricter_min_isr = self.assumes_stricter_min_isr;
-        if self.assumes_unclean_elections {
-            context.unclean_elections.assume_enabled();
+        match self.candidate {
+            Some(Candidate::MinIsr(value)) => context.candidate_min_isr = Some(value),
+            Some(Candidate::UncleanElections) => context.unclean_elections.settle_default(true),
+            None => {}
         }
         context.node_presence = Some(&self.node_presence);
         if let Some(latest) = &self.latest_state {

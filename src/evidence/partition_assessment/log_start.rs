@@ -49,23 +49,20 @@ fn explain_start(
     configs: &TopicConfigs<'_>,
     copies: &[ReplicaCopy<'_>],
 ) -> Option<Assumption> {
-    if configs.contains("remote.storage.enable", "true") {
+    if configs.is_tiered() {
         return Some(Assumption::TieredStorage);
     }
-    if !configs.contains("cleanup.policy", "delete") {
+    if !configs.deletes() {
         return None;
     }
-    if configs.number("retention.bytes").is_none_or(|bytes| bytes >= 0) {
+    if configs.has_size_limit() {
         return Some(Assumption::UnconfirmedRetention);
     }
 
-    let retention_ms = match configs.number("retention.ms") {
-        Some(ms) if configs.is_known("retention.ms") => ms,
-        _ => return Some(Assumption::UnconfirmedRetention),
+    let Some(limit) = configs.retention_ms().known().copied() else {
+        return Some(Assumption::UnconfirmedRetention);
     };
-    if retention_ms < 0 {
-        return None;
-    }
+    let retention_ms = limit.get()?;
 
     // Kafka: UnifiedLog.deleteRetentionMsBreachedSegments begins with the oldest segment, and goes
     // by its latest timestamp.
@@ -92,7 +89,7 @@ impl ReplicaCopy<'_> {
     fn add_former_start(&mut self, configs: &TopicConfigs<'_>) {
         if let Some(lost) = self.summary.lost_prefix() {
             // With tiered storage, the list of epochs also covers the remote segments.
-            if configs.contains("remote.storage.enable", "true") {
+            if configs.is_tiered() {
                 self.assume(Assumption::TieredStorage, OffsetSet::from(lost));
             } else if self.may_be_applying_retention(lost.start, configs) {
                 self.assume(Assumption::RetentionInProgress, OffsetSet::from(lost));
@@ -121,7 +118,7 @@ impl ReplicaCopy<'_> {
             return false;
         }
         // Without retention, only the cleaner can have renamed them.
-        if !configs.contains("cleanup.policy", "delete") {
+        if !configs.deletes() {
             return false;
         }
         if self.summary.deleted_from.is_some_and(|deleted| deleted <= start) {

@@ -11,6 +11,7 @@ use crate::evidence::log_dirs::{
 };
 use crate::evidence::{Assumed, Assumption, NodeIndex, RunState};
 use crate::log::ReadDepth;
+use crate::model::effective_configs::keys::Limit;
 use itertools::Itertools as _;
 use std::path::PathBuf;
 
@@ -103,7 +104,7 @@ pub(super) fn find_copies<'a>(
         // Kafka: FileRecords.trim runs when a segment is rolled or closed.
         copy.is_preallocated = !copy.summary.damage.is_empty()
             && broker.run_state != RunState::Stopped
-            && configs.contains("preallocate", "true");
+            && configs.preallocates();
         if copy.is_preallocated {
             copy.assume(Assumption::Preallocation, OffsetSet::default());
         }
@@ -299,8 +300,8 @@ impl<'a> ReplicaCopy<'a> {
             end = end.min(newest).min(self.checkpointed.recovery_point?);
         }
         let expires = end > self.summary.start_offset
-            && configs.contains("cleanup.policy", "delete")
-            && !configs.contains("retention.ms", "-1");
+            && configs.deletes()
+            && configs.retention_ms().known() != Some(&Limit::NONE);
         expires.then_some(end)
     }
 

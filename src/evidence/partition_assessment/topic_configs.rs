@@ -3,7 +3,13 @@
 use super::PartitionKey;
 use crate::evidence::inventory::{BrokerInventory, Inventory};
 use crate::image::Image;
-use crate::model::effective_configs::{ConfigSource, EffectiveConfigs, Setting};
+use crate::model::effective_configs::keys::{
+    CLEANUP_POLICY, ConfigType, Key, Limit, RETENTION_BYTES, RETENTION_MS,
+};
+use crate::model::effective_configs::{Config, EffectiveConfigs};
+
+const PREALLOCATE: Key<bool> = Key::of_topic("preallocate");
+const IS_TIERED: Key<bool> = Key::of_topic("remote.storage.enable");
 
 /// The configs of a topic on one broker, with the defaults of its `server.properties`.
 pub(super) struct TopicConfigs<'a> {
@@ -17,36 +23,40 @@ impl<'a> TopicConfigs<'a> {
         Self { image: inventory.image, broker: &inventory.brokers[&broker], key }
     }
 
-    pub(super) fn contains(&self, key: &str, text: &str) -> bool {
-        let value = self.effective_setting(key).and_then(|setting| setting.value);
-        value.is_some_and(|value| value.to_lowercase().contains(text))
+    pub(super) fn is_tiered(&self) -> bool {
+        self.get(IS_TIERED).known() == Some(&true)
+    }
+
+    pub(super) fn preallocates(&self) -> bool {
+        self.get(PREALLOCATE).known() == Some(&true)
+    }
+
+    /// Whether its policy probably has `delete`.
+    pub(super) fn deletes(&self) -> bool {
+        self.get(CLEANUP_POLICY).unless_hidden().is_some_and(|policy| policy.deletes)
     }
 
     /// The oldest messages of such a topic are always about to be deleted.
     pub(super) fn expires_within_an_hour(&self) -> bool {
-        let millis = self.number("retention.ms");
-        self.contains("cleanup.policy", "delete")
-            && millis.is_some_and(|ms| (0..=3_600_000).contains(&ms))
+        let limit = self.retention_ms().unless_hidden();
+        self.deletes() && limit.is_some_and(|limit| limit <= Limit::new(3_600_000))
     }
 
     pub(super) fn may_be_compacted(&self) -> bool {
         self.key.is_compacted || is_compacted(&self.configs(), self.key.topic, self.broker.id)
     }
 
-    /// `None` if the value is masked, or comes from a config provider.
-    pub(super) fn number(&self, key: &str) -> Option<i64> {
-        self.effective_setting(key)?.value?.trim_ascii().parse().ok()
+    /// Whether it has a limit on its size, or may have a hidden one.
+    pub(super) fn has_size_limit(&self) -> bool {
+        self.get(RETENTION_BYTES).unless_hidden() != Some(Limit::NONE)
     }
 
-    /// Whether the value is certain. A `server.properties` that is not here may replace a default.
-    pub(super) fn is_known(&self, key: &str) -> bool {
-        let is_set_on_topic =
-            self.effective_setting(key).is_some_and(|it| it.source == ConfigSource::Topic);
-        is_set_on_topic || !self.configs().is_inherited_setting_assumed(self.broker.id, key)
+    pub(super) fn retention_ms(&self) -> Config<Limit> {
+        self.get(RETENTION_MS)
     }
 
-    fn effective_setting(&self, key: &str) -> Option<Setting> {
-        self.configs().topic_settings(self.key.topic, self.broker.id, key).into_iter().next()
+    fn get<T: ConfigType>(&self, key: Key<T>) -> Config<T> {
+        self.configs().get_for_topic(key, self.key.topic, self.broker.id)
     }
 
     fn configs(&self) -> EffectiveConfigs<'_> {
@@ -60,6 +70,6 @@ pub(crate) fn is_compacted(configs: &EffectiveConfigs<'_>, topic: &str, broker: 
     if ["__consumer_offsets", "__transaction_state"].contains(&topic) {
         return true;
     }
-    let setting = configs.topic_settings(topic, broker, "cleanup.policy").into_iter().next();
-    setting.and_then(|it| it.value).is_some_and(|value| value.to_lowercase().contains("compact"))
+    let policy = configs.get_for_topic(CLEANUP_POLICY, topic, broker);
+    policy.known().is_some_and(|policy| policy.compacts)
 }

@@ -2,12 +2,12 @@
 
 use super::{
     Acl, AclSet, Authorization, AuthorizerSettings, Deciders, Principal, Resources, Scope,
-    UnseenSettings,
 };
 use crate::image::Image;
 use crate::kafka::codes::AclOperation;
 use crate::kafka::configs::ALLOW_EVERYONE_KEY;
 use crate::log::ServerProperties;
+use crate::model::effective_configs::{EffectiveConfigs, UnseenConfigs};
 
 /// Kafka's StandardAuthorizer with the ACLs and the settings of one state.
 #[derive(Clone, Debug)]
@@ -64,7 +64,12 @@ pub(crate) enum AuthorizerDoubt<'a> {
 impl Authorizer {
     /// `files` are the `server.properties` of any nodes, or empty.
     pub fn new(image: &Image, files: &[ServerProperties]) -> Self {
-        Self::with_parts(image, AuthorizerSettings::new(image, files), AclSet::from_image(image))
+        Self::from_configs(EffectiveConfigs::from_files(image, files))
+    }
+
+    pub(crate) fn from_configs(configs: EffectiveConfigs<'_>) -> Self {
+        let settings = AuthorizerSettings::from_configs(configs, &[]);
+        Self::with_parts(configs.image, settings, AclSet::from_image(configs.image))
     }
 
     /// `settings` and `acls` are those of `image`.
@@ -137,7 +142,7 @@ impl Authorizer {
     }
 
     /// The unseen settings that could allow more of a scope's requests than are known to be.
-    pub(crate) fn unseen_settings(&self, scope: &Scope, deciders: Deciders) -> UnseenSettings {
+    pub(crate) fn unseen_settings(&self, scope: &Scope, deciders: Deciders) -> UnseenConfigs {
         let is_seen = |reason, deciders| self.settings.is_seen(reason, &scope.principal, deciders);
         let allows_all =
             |role| is_seen(Reason::NoAuthorizer, role) || is_seen(Reason::SuperUser, role);
@@ -146,12 +151,12 @@ impl Authorizer {
             role => allows_all(role),
         };
         if is_all_allowed {
-            return UnseenSettings::default();
+            return UnseenConfigs::default();
         }
 
         let mut unseen = self.settings.unseen(deciders);
         if scope.resources.is_single && self.acls.for_resources(&scope.resources).next().is_some() {
-            unseen.forget(ALLOW_EVERYONE_KEY);
+            unseen.retain_keys(|key| key != ALLOW_EVERYONE_KEY);
         }
         unseen
     }

@@ -11,6 +11,7 @@ use crate::image::{
 };
 use crate::kafka::codes::AclOperation;
 use crate::log::{FormerLog, Log, Reset, ServerProperties};
+use crate::model::effective_configs::EffectiveConfigs;
 use crate::model::nodes::EventTime;
 use crate::record::{AccessControlEntryRecord, MetadataRecord, RegisterBrokerRecord};
 use crate::source::RecordRef;
@@ -76,8 +77,8 @@ impl AccessHistory {
         let (paused, (recorder, _)) = pass.pause();
 
         let current_files = if files.is_empty() { &last_known } else { files };
-        let settings =
-            AuthorizerSettings::with_earlier_voters(image, current_files, &recorder.voters);
+        let configs = EffectiveConfigs::from_files(image, current_files).with_assumptions();
+        let settings = AuthorizerSettings::from_configs(configs, &recorder.voters);
         let mut authorizer = Authorizer::with_parts(image, settings, acls);
         if authorizer.is_probably_disabled() {
             authorizer.has_later_acl = gets_acl_before_restart(image);

@@ -32,6 +32,6 @@ pub(crate) use quotas::{QuotaLevel, find_quotas};
 pub(crate) use requests::{Authorization, Deciders};
 pub use rights::{AccessFilter, Permission, Right};
 pub use scope::{Principal, Resources, Scope};
-pub(crate) use settings::{AUTHORIZER_KEY, UnseenSettings};
+pub(crate) use settings::AUTHORIZER_KEY;
 pub use settings::{AuthorizerSettings, RoleSettings};
 pub(crate) use users::{User, find_users};

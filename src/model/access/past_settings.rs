@@ -4,6 +4,7 @@ use super::{AuthorizerSettings, Deciders, Period, RoleSettings};
 use crate::base::ids::NodeId;
 use crate::image::Image;
 use crate::log::{Log, ServerProperties};
+use crate::model::effective_configs::EffectiveConfigs;
 use crate::model::nodes::EventTime;
 use std::collections::BTreeMap;
 
@@ -43,7 +44,8 @@ impl PastSettings {
                 latest_by_node.values().map(|it| it.file.clone()).collect();
             let after = Some(previous.unwrap_or(past[0]).time);
             let since = EventTime { offset: copy.offset, time: copy.time, is_exact: false, after };
-            settings.push(since, AuthorizerSettings::with_earlier_voters(image, &files, voters));
+            let configs = EffectiveConfigs::from_files(image, &files).with_assumptions();
+            settings.push(since, AuthorizerSettings::from_configs(configs, voters));
         }
 
         let next = copies.get(past.len());

@@ -5,20 +5,19 @@ use crate::base::ids::NodeId;
 use crate::base::text::join_and;
 use crate::image::Image;
 use crate::kafka::configs::{ALLOW_EVERYONE_KEY, SUPER_USERS_KEY, split_joined_principals};
-use crate::kafka::secrets::{
-    has_stray_entry, is_masked_or_from_provider, is_secret_in_file, is_secret_property,
-    is_secret_static_config,
-};
+use crate::kafka::secrets::is_secret_property;
 use crate::log::ServerProperties;
+use crate::model::effective_configs::keys::{
+    ALLOW_EVERYONE, AUTHORIZER, STANDARD_AUTHORIZER, SUPER_USERS, SuperUsers,
+};
+use crate::model::effective_configs::{
+    Config, ConfigChain, EffectiveConfigs, NO_NODE, UnseenConfigs,
+};
 use itertools::Itertools as _;
 use serde::Serialize;
-use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-pub(crate) const AUTHORIZER_KEY: &str = "authorizer.class.name";
-/// In the order of [`NodeSettings::known_keys`].
-const KEYS: [&str; 3] = [AUTHORIZER_KEY, SUPER_USERS_KEY, ALLOW_EVERYONE_KEY];
-const STANDARD_AUTHORIZER: &str = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
+pub(crate) const AUTHORIZER_KEY: &str = AUTHORIZER.name;
 
 /// How the authorizer is set up on the brokers and on the controllers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
@@ -39,6 +38,9 @@ pub struct AuthorizerSettings {
     /// What each node shows.
     #[serde(skip)]
     nodes: Vec<NodeSettings>,
+    /// What is unknown about a node that neither the metadata nor a file names.
+    #[serde(skip)]
+    unseen_on_others: UnseenConfigs,
 }
 
 /// The settings of the nodes with one role. Where they differ, this is the most that any allows.
@@ -61,70 +63,57 @@ pub struct RoleSettings {
     pub assumed_on: Vec<i32>,
 }
 
-/// What the nodes that decide on a request do not show. Any of it could allow more.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct UnseenSettings {
-    /// The keys whose values are redacted or variables, or that an excerpt lacks.
-    pub hidden_keys: BTreeSet<&'static str>,
-    /// The keys of the nodes whose files were not passed.
-    pub missing_keys: BTreeSet<&'static str>,
-    /// Those nodes, as far as their IDs are known.
-    pub nodes: BTreeSet<i32>,
-    /// Whether the controllers are among them, and no file has their IDs.
-    pub has_unknown_controllers: bool,
-}
-
-impl UnseenSettings {
-    pub(crate) fn is_empty(&self) -> bool {
-        self.hidden_keys.is_empty() && self.missing_keys.is_empty()
-    }
-
-    /// In the order in which the authorizer tries them.
-    pub(crate) fn keys(&self) -> impl Iterator<Item = &'static str> {
-        let all = KEYS.into_iter();
-        all.filter(|key| self.hidden_keys.contains(key) || self.missing_keys.contains(key))
-    }
-
-    pub(super) fn forget(&mut self, key: &str) {
-        self.hidden_keys.remove(key);
-        self.missing_keys.remove(key);
-    }
-}
-
-/// The settings of one node, each `None` if it is unknown.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+/// The settings of one node.
+#[derive(Clone, Debug, PartialEq, Eq)]
 struct NodeSettings {
-    /// `None` for a file without `node.id`.
+    /// `None` for a file without `node.id`, and for nodes whose IDs are unknown.
     id: Option<i32>,
     is_broker: bool,
     is_controller: bool,
     /// Whether a file of it was read, which may hide a value or be only an excerpt.
     has_file: bool,
-    authorizer: Option<String>,
-    super_users: Option<BTreeSet<String>>,
-    allow_everyone_if_no_acl_found: Option<bool>,
+    authorizer: Config<String>,
+    super_users: Config<SuperUsers>,
+    allow_everyone_if_no_acl_found: Config<bool>,
 }
 
 impl NodeSettings {
-    /// Takes the keys that are still unknown from `get`.
-    fn fill_in<'a>(&mut self, get: impl Fn(&str) -> Option<Cow<'a, str>>) {
-        let read = |key: &str| {
-            let value = get(key)?;
-            let is_hidden =
-                is_masked_or_from_provider(Some(&value)) || is_secret_static_config(key, &value);
-            (!is_hidden).then(|| value.trim_ascii().to_owned())
-        };
+    /// It has no role yet.
+    // Kafka: StandardAuthorizer.configure. None of the three can be changed dynamically.
+    fn read<'a>(
+        configs: EffectiveConfigs<'a>,
+        id: Option<i32>,
+        file: Option<&'a ServerProperties>,
+    ) -> Self {
+        let configs = configs.with_file(file);
+        let node = id.unwrap_or(NO_NODE);
+        let only_static = ConfigChain::without_dynamic;
+        Self {
+            id,
+            is_broker: false,
+            is_controller: false,
+            has_file: file.is_some(),
+            authorizer: configs.get_from(AUTHORIZER, node, only_static),
+            super_users: configs.get_from(SUPER_USERS, node, only_static),
+            allow_everyone_if_no_acl_found: configs.get_from(ALLOW_EVERYONE, node, only_static),
+        }
+    }
 
-        if self.authorizer.is_none() {
-            self.authorizer = read(AUTHORIZER_KEY);
-        }
-        if self.super_users.is_none() {
-            self.super_users = read(SUPER_USERS_KEY).as_deref().map(parse_super_users);
-        }
-        if self.allow_everyone_if_no_acl_found.is_none() {
-            self.allow_everyone_if_no_acl_found =
-                read(ALLOW_EVERYONE_KEY).map(|value| value.eq_ignore_ascii_case("true"));
-        }
+    fn known_super_users(&self) -> Option<&BTreeSet<String>> {
+        self.super_users.known().map(|users| &users.0)
+    }
+
+    fn unseen(&self) -> impl Iterator<Item = &UnseenConfigs> {
+        let open_default = self.allow_everyone_if_no_acl_found.unseen();
+        [self.authorizer.unseen(), self.super_users.unseen(), open_default].into_iter().flatten()
+    }
+
+    /// Whether this is a file without an ID, which is passed in place of those of all nodes with
+    /// its role.
+    fn stands_for(&self, is_broker: bool, is_controller: bool) -> bool {
+        self.has_file
+            && self.id.is_none()
+            && ((self.is_broker && is_broker) || (self.is_controller && is_controller))
     }
 
     fn decides(&self, deciders: Deciders) -> bool {
@@ -138,84 +127,65 @@ impl NodeSettings {
     /// Whether it has the setting that gives this reason. `None` if that is unknown.
     fn gives(&self, reason: Reason<'_>, principal: &Principal) -> Option<bool> {
         match (reason, principal) {
-            (Reason::NoAuthorizer, _) => self.authorizer.as_ref().map(String::is_empty),
+            (Reason::NoAuthorizer, _) => self.authorizer.known().map(String::is_empty),
             (Reason::SuperUser, Principal::Named(name)) => {
-                self.super_users.as_ref().map(|users| users.contains(&**name))
+                self.known_super_users().map(|users| users.contains(&**name))
             }
-            (Reason::NoAclFound, _) => self.allow_everyone_if_no_acl_found,
+            (Reason::NoAclFound, _) => self.allow_everyone_if_no_acl_found.known().copied(),
             _ => None,
         }
     }
 
     fn known_keys(&self) -> [bool; 3] {
         [
-            self.authorizer.is_some(),
-            self.super_users.is_some(),
-            self.allow_everyone_if_no_acl_found.is_some(),
+            self.authorizer.known().is_some(),
+            self.super_users.known().is_some(),
+            self.allow_everyone_if_no_acl_found.known().is_some(),
         ]
     }
 }
 
-/// What each registered broker reported (KIP-1326), and what each file says.
-fn read_nodes(
-    image: &Image,
-    files: &[ServerProperties],
-    earlier_voters: &[NodeId],
-) -> Vec<NodeSettings> {
+/// The settings of each file, and of each broker and voter that has none.
+fn read_nodes(configs: EffectiveConfigs<'_>, earlier_voters: &[NodeId]) -> Vec<NodeSettings> {
+    let image = configs.image;
+    let brokers = image.cluster().brokers();
+
     // A snapshot does not have the voters of a static quorum.
     let mut voters = image.quorum().voter_ids();
     if voters.is_empty() {
         voters = earlier_voters.to_vec();
     }
     if voters.is_empty() {
-        let listed = files.iter().filter_map(|file| file.static_voters().ok());
+        let listed = configs.files().iter().filter_map(|file| file.static_voters().ok());
         voters = listed.flatten().map(NodeId).collect();
     }
-
-    let mut reports = BTreeMap::new();
-    for broker in image.cluster().brokers().values() {
-        let mut node = NodeSettings {
-            id: Some(broker.id),
-            is_broker: true,
-            is_controller: voters.contains(&NodeId(broker.id)),
-            ..NodeSettings::default()
-        };
-        if let Some(configs) = image.records().static_configs(broker)
-            && image.records().has_valid_crc(broker.registration)
-        {
-            node.fill_in(|key| Some(configs.get(key)?.unwrap_or_default()));
-        }
-        reports.insert(broker.id, node);
-    }
+    let is_voter = |id: i32| voters.contains(&NodeId(id));
 
     // A file in UTF-16 shows no value, so a key that it seems to lack may well be set.
-    let files = Vec::from_iter(files.iter().filter(|file| !file.is_utf16()));
     let mut nodes = Vec::new();
-    for file in &files {
-        // A report comes first, since the file may have been edited after the broker started.
-        let report = file.node_id().and_then(|id| reports.get(&id));
-        let mut node = report.cloned().unwrap_or_default();
-        node.id = file.node_id();
-        node.has_file = true;
-        node.is_broker = file.may_be_of_broker();
-        node.is_controller = file.is_controller() || (!file.has_roles() && node.is_controller);
-        // An excerpt says nothing about the keys that it lacks.
-        let if_absent = file.is_complete().then_some("");
-        node.fill_in(|key| {
-            // Super users are hidden one by one, where their own text gives a secret away.
-            let is_hidden = match key {
-                AUTHORIZER_KEY => is_secret_in_file(file, key),
-                _ => has_stray_entry(file, key),
-            };
-            if is_hidden { None } else { file.get(key).or(if_absent).map(Cow::from) }
+    for file in configs.files().iter().filter(|file| !file.is_utf16()) {
+        let id = file.node_id();
+        let is_combined = id.is_some_and(|id| brokers.contains_key(&id) && is_voter(id));
+        nodes.push(NodeSettings {
+            is_broker: file.may_be_of_broker(),
+            is_controller: file.is_controller() || (!file.has_roles() && is_combined),
+            ..NodeSettings::read(configs, id, Some(file))
         });
-        nodes.push(node);
     }
 
-    let mut with_file: BTreeSet<i32> = files.iter().filter_map(|it| it.node_id()).collect();
-    nodes.extend(reports.into_values().filter(|it| it.id.is_some_and(|id| with_file.insert(id))));
-    for NodeId(id) in voters.into_iter().filter(|id| with_file.insert(id.0)) {
-        nodes.push(NodeSettings { id: Some(id), is_controller: true, ..NodeSettings::default() });
+    let file_count = nodes.len();
+    let mut done: BTreeSet<i32> = nodes.iter().filter_map(|node| node.id).collect();
+    let ids = brokers.keys().copied().chain(voters.iter().map(|id| id.0));
+    for id in ids.filter(|id| done.insert(*id)) {
+        let is_broker = brokers.contains_key(&id);
+        let is_controller = is_voter(id);
+        // An assumption fills only what no file shows.
+        let mut configs = configs;
+        if nodes[..file_count].iter().any(|file| file.stands_for(is_broker, is_controller)) {
+            configs = EffectiveConfigs::new(image, None);
+        }
+        let settings = NodeSettings::read(configs, Some(id), None);
+        nodes.push(NodeSettings { is_broker, is_controller, ..settings });
     }
     nodes
 }
@@ -235,11 +205,11 @@ impl RoleSettings {
         let mut settings = Self::default();
 
         // The empty name sorts first.
-        let classes = values_of_role(nodes, has_role, |node| node.authorizer.as_ref());
+        let classes = values_of_role(nodes, has_role, |node| node.authorizer.known());
         let unusual = classes.into_iter().filter(|class| *class != STANDARD_AUTHORIZER).min();
         unusual.map_or(STANDARD_AUTHORIZER, String::as_str).clone_into(&mut settings.authorizer);
 
-        let lists = values_of_role(nodes, has_role, |node| node.super_users.as_ref());
+        let lists = values_of_role(nodes, has_role, NodeSettings::known_super_users);
         for user in lists.into_iter().flatten().unique() {
             if is_secret_property(SUPER_USERS_KEY, user) {
                 settings.hidden_super_users.insert(user.clone());
@@ -248,33 +218,13 @@ impl RoleSettings {
             }
         }
 
-        let flags =
-            values_of_role(nodes, has_role, |it| it.allow_everyone_if_no_acl_found.as_ref());
+        let flags = values_of_role(nodes, has_role, |it| it.allow_everyone_if_no_acl_found.known());
         settings.allow_everyone_if_no_acl_found = flags.contains(&&true);
 
         let known_anywhere = [0, 1, 2].map(|key| nodes.iter().any(|node| node.known_keys()[key]));
         let unseen = nodes.iter().filter(|it| has_role(it) && it.known_keys() != known_anywhere);
         settings.assumed_on = unseen.filter_map(|node| node.id).sorted().dedup().collect();
         settings
-    }
-
-    /// Leaves only what all nodes with the role allow.
-    fn restrict(&mut self, nodes: &[NodeSettings], has_role: fn(&NodeSettings) -> bool) {
-        let classes = values_of_role(nodes, has_role, |node| node.authorizer.as_ref());
-        if !self.has_authorizer()
-            && let Some(class) = classes.into_iter().max()
-        {
-            self.authorizer.clone_from(class);
-        }
-
-        for list in values_of_role(nodes, has_role, |node| node.super_users.as_ref()) {
-            self.super_users.retain(|user| list.contains(user));
-            self.hidden_super_users.retain(|user| list.contains(user));
-        }
-
-        let flags =
-            values_of_role(nodes, has_role, |it| it.allow_everyone_if_no_acl_found.as_ref());
-        self.allow_everyone_if_no_acl_found &= !flags.contains(&&false);
     }
 
     /// Whether ACLs are enforced on all of these nodes.
@@ -298,42 +248,43 @@ impl RoleSettings {
 
 impl AuthorizerSettings {
     /// Reads what brokers reported (KIP-1326), and the `server.properties` of any nodes.
-    // Kafka: StandardAuthorizer.configure. None of the three can be changed dynamically.
     pub(crate) fn new(image: &Image, files: &[ServerProperties]) -> Self {
-        Self::with_earlier_voters(image, files, &[])
+        Self::from_configs(EffectiveConfigs::from_files(image, files), &[])
     }
 
-    /// The same for a state whose last election may be only in older copies.
-    pub(super) fn with_earlier_voters(
-        image: &Image,
-        files: &[ServerProperties],
-        voters: &[NodeId],
-    ) -> Self {
-        let nodes = read_nodes(image, files, voters);
+    /// `earlier_voters` are for a state whose last election may be only in older copies.
+    pub(super) fn from_configs(configs: EffectiveConfigs<'_>, earlier_voters: &[NodeId]) -> Self {
+        let mut nodes = read_nodes(configs, earlier_voters);
+
+        // An assumption also holds for the nodes whose IDs are unknown.
+        let is_broker = !nodes.iter().any(|node| node.is_broker);
+        let is_controller = !nodes.iter().any(|node| node.is_controller);
+        let mut unseen_on_others = UnseenConfigs::default();
+        if is_broker || is_controller {
+            let others = NodeSettings::read(configs, None, None);
+            others.unseen().for_each(|unseen| unseen_on_others.merge(unseen));
+            if others.known_keys().contains(&true) {
+                nodes.push(NodeSettings { is_broker, is_controller, ..others });
+            }
+        }
+
+        let mut files = configs.files().iter();
         let mut settings = Self {
             brokers: RoleSettings::new(&nodes, |node| node.is_broker),
             controllers: RoleSettings::new(&nodes, |node| node.is_controller),
             is_every_client_super_user: files
-                .iter()
                 .any(ServerProperties::makes_every_client_a_super_user),
+            unseen_on_others,
             ..Self::default()
         };
 
-        settings.compare(AUTHORIZER_KEY, nodes.iter().filter_map(|it| it.authorizer.as_ref()));
-        settings.compare(SUPER_USERS_KEY, nodes.iter().filter_map(|it| it.super_users.as_ref()));
+        settings.compare(AUTHORIZER_KEY, nodes.iter().filter_map(|it| it.authorizer.known()));
+        settings.compare(SUPER_USERS_KEY, nodes.iter().filter_map(|it| it.super_users.known()));
         settings.compare(
             ALLOW_EVERYONE_KEY,
-            nodes.iter().filter_map(|it| it.allow_everyone_if_no_acl_found),
+            nodes.iter().filter_map(|it| it.allow_everyone_if_no_acl_found.known()),
         );
         Self { nodes, ..settings }
-    }
-
-    /// With the least that any node of a role allows, in place of the most.
-    pub(crate) fn strictest(&self) -> Self {
-        let mut strictest = self.clone();
-        strictest.brokers.restrict(&self.nodes, |node| node.is_broker);
-        strictest.controllers.restrict(&self.nodes, |node| node.is_controller);
-        strictest
     }
 
     /// Notes whether a key is unknown, or differs.
@@ -418,7 +369,7 @@ impl AuthorizerSettings {
 
     /// Whether every node shows its `super.users`.
     pub(crate) fn knows_all_super_users(&self) -> bool {
-        self.knows_super_users() && self.nodes.iter().all(|node| node.super_users.is_some())
+        self.knows_super_users() && self.nodes.iter().all(|node| node.super_users.known().is_some())
     }
 
     /// Whether a node that decides has the setting behind a reason, and not just the others.
@@ -433,32 +384,21 @@ impl AuthorizerSettings {
     }
 
     /// What these nodes do not show. One node's file says nothing about another's.
-    pub(super) fn unseen(&self, deciders: Deciders) -> UnseenSettings {
-        let mut unseen = UnseenSettings::default();
-        if !self.nodes.iter().any(|node| node.decides(deciders)) {
-            unseen.missing_keys.extend(KEYS);
-        } else if matches!(deciders, Deciders::Both)
-            && !self.nodes.iter().any(|node| node.is_controller)
+    pub(crate) fn unseen(&self, deciders: Deciders) -> UnseenConfigs {
+        let mut unseen = UnseenConfigs::default();
+        let lacks_controllers = !self.nodes.iter().any(|node| node.is_controller);
+        if !self.nodes.iter().any(|node| node.decides(deciders))
+            || (matches!(deciders, Deciders::Both) && lacks_controllers)
         {
-            unseen.missing_keys.extend(KEYS);
-            unseen.has_unknown_controllers = true;
+            unseen.merge(&self.unseen_on_others);
         }
 
-        // A file without an ID is passed in place of those of all nodes with its role.
         let templates = Vec::from_iter(self.nodes.iter().filter(|node| node.id.is_none()));
         for node in self.nodes.iter().filter(|node| node.decides(deciders)) {
-            let has_template = templates.iter().any(|template| {
-                (template.is_broker && node.is_broker)
-                    || (template.is_controller && node.is_controller)
-            });
-            let unknown = KEYS.into_iter().zip(node.known_keys()).filter(|(_, is_known)| !is_known);
-            for (key, _) in unknown {
-                if node.has_file {
-                    unseen.hidden_keys.insert(key);
-                } else if !has_template {
-                    unseen.missing_keys.insert(key);
-                    unseen.nodes.extend(node.id);
-                }
+            let has_template =
+                templates.iter().any(|it| it.stands_for(node.is_broker, node.is_controller));
+            if node.has_file || !has_template {
+                node.unseen().for_each(|of_key| unseen.merge(of_key));
             }
         }
         unseen
@@ -489,10 +429,4 @@ impl AuthorizerSettings {
         }
         sentences
     }
-}
-
-fn parse_super_users(list: &str) -> BTreeSet<String> {
-    // Kafka compares these as texts, so User:* is no wildcard here.
-    let users = list.split(';').map(str::trim_ascii);
-    users.filter(|user| user.contains(':') && *user != "User:*").map(str::to_owned).collect()
 }

@@ -14,10 +14,6 @@ use std::sync::OnceLock;
 /// The config key, which is the same for topics and brokers.
 pub(crate) const MIN_ISR_KEY: &str = "min.insync.replicas";
 
-/// The highest value that a broker is taken to have if its config was not seen. Higher ones are
-/// rare, and allowing for them would put every restart in doubt.
-pub(crate) const HIGHEST_UNSEEN_MIN_ISR: i32 = 2;
-
 /// The highest value that a leader is taken to have if its config was not seen. With a higher one,
 /// every restart would stop writes, so allowing for that would put every restart in doubt.
 pub(crate) fn highest_unseen_min_isr(replica_count: usize) -> i32 {
@@ -51,8 +47,6 @@ pub struct MinIsrResolver<'a> {
     has_topic_overrides: bool,
     broker_overrides: HashMap<i32, (i32, ConfigSource), foldhash::fast::RandomState>,
     cluster_fallback: (i32, ConfigSource),
-    /// The leaders whose value is certain.
-    known_leaders: OnceLock<foldhash::HashSet<i32>>,
     defaults: OnceLock<PerBroker<Config<i32>>>,
     sources: OnceLock<PerBroker<(ConfigSource, bool)>>,
 }
@@ -91,27 +85,9 @@ impl<'a> MinIsrResolver<'a> {
             has_topic_overrides,
             broker_overrides,
             cluster_fallback,
-            known_leaders: OnceLock::new(),
             defaults: OnceLock::new(),
             sources: OnceLock::new(),
         }
-    }
-
-    /// What follows from a partition's value on this leader. A value that was not seen is taken to
-    /// be at most [`highest_unseen_min_isr`].
-    #[inline]
-    pub(crate) fn test<R: PartialEq>(
-        &self,
-        topic_override: Option<i32>,
-        leader: i32,
-        replica_count: usize,
-        derive: impl Fn(i32) -> R,
-    ) -> Config<R> {
-        if let Some(value) = topic_override {
-            return derive(value).into();
-        }
-        let candidates = 1..=highest_unseen_min_isr(replica_count);
-        self.inherited(leader).map_among(candidates, |value| derive(*value))
     }
 
     /// Whether a partition has a leader that rejects producers with acks=all.
@@ -180,44 +156,6 @@ impl<'a> MinIsrResolver<'a> {
     #[inline]
     pub(crate) fn inherited(&self, leader: i32) -> &Config<i32> {
         self.defaults.get_or_init(|| self.configs.get_per_broker(MIN_ISR)).of(leader)
-    }
-
-    /// Whether the value that topics inherit from this leader is only assumed.
-    pub(crate) fn is_assumed(&self, leader: i32) -> bool {
-        let known = self.known_leaders.get_or_init(|| {
-            let registered = self.configs.image.cluster().brokers().keys().copied();
-            let leaders = registered.chain([NO_NODE]);
-            leaders
-                .filter(|id| !self.configs.is_inherited_setting_assumed(*id, MIN_ISR_KEY))
-                .collect()
-        });
-        !known.contains(&leader)
-    }
-
-    /// The higher value that a partition could have in place of the one that [`Self::resolve`]
-    /// guesses. `None` if that one is known, or high enough.
-    pub(crate) fn stricter_alternative(
-        &self,
-        topic_override: Option<i32>,
-        leader: i32,
-    ) -> Option<i32> {
-        let (value, source) = self.resolve(topic_override, leader);
-        let is_guessed = source >= ConfigSource::BrokerStatic && self.is_assumed(leader);
-        (is_guessed && value < HIGHEST_UNSEEN_MIN_ISR).then_some(HIGHEST_UNSEEN_MIN_ISR)
-    }
-
-    /// Whether a partition accepts writes with acks=all only by the guessed value. Without a second
-    /// replica, no setting that requires one could ever have worked.
-    #[inline]
-    pub(crate) fn may_refuse_writes(
-        &self,
-        topic_override: Option<i32>,
-        partition: &Partition,
-    ) -> bool {
-        partition.isr_count() == 1
-            && partition.replica_count() > 1
-            && !partition.is_offline()
-            && self.stricter_alternative(topic_override, partition.leader().0).is_some()
     }
 
     /// The topic's own override, if any.

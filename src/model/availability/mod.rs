@@ -22,8 +22,8 @@ pub(crate) use handover::{Handover, HandoverSearch};
 pub(crate) use leader_continuity::find_continuously_led;
 pub use min_isr::MinIsrResolver;
 pub(crate) use min_isr::{
-    HIGHEST_UNSEEN_MIN_ISR, MIN_ISR_KEY, highest_unseen_min_isr, inherited_min_isr, is_at_min_isr,
-    is_under_min_isr, refuses_writes, required_isr_count, topic_min_isr, workable_min_isrs,
+    MIN_ISR_KEY, highest_unseen_min_isr, inherited_min_isr, is_at_min_isr, is_under_min_isr,
+    refuses_writes, required_isr_count, topic_min_isr, workable_min_isrs,
 };
 pub(crate) use offline_cause::{OfflineCause, describe_absence, has_lost_directory};
 pub(crate) use pending_truncation::{

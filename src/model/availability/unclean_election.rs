@@ -2,12 +2,13 @@
 
 use crate::image::{Image, Topic};
 use crate::log::ServerProperties;
-use crate::model::effective_configs::{EffectiveConfigs, NO_NODE, topic_config_override};
+use crate::model::effective_configs::keys::UNCLEAN_ELECTION;
+use crate::model::effective_configs::{Config, EffectiveConfigs, NO_NODE, topic_config_override};
 use crate::model::nodes::max_metadata_version;
 use std::collections::BTreeSet;
 
 /// The config key, which is the same for topics and brokers.
-pub(crate) const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
+pub(crate) const UNCLEAN_ELECTION_KEY: &str = UNCLEAN_ELECTION.name;
 
 /// The newest level that 3.9 knows. Earlier releases leave this config to the brokers, which do not
 /// elect leaders.
@@ -21,44 +22,21 @@ pub struct UncleanElectionPolicy<'a> {
     image: &'a Image,
     /// False if every voter runs a release that ignores the config.
     controller_honors_config: bool,
-    enabled_by_default: bool,
-    is_default_known: bool,
-    has_hidden_default: bool,
+    /// For the topics that do not set the config.
+    default: Config<bool>,
     disabled_topics: BTreeSet<&'a str>,
-}
-
-/// What one controller does for the topics that do not set the config.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum ControllerDefault {
-    Enabled,
-    Disabled,
-    /// Its file was not passed, or does not show the key.
-    Unseen,
-    /// The value is masked, or comes from a config provider.
-    Hidden,
-}
-
-impl ControllerDefault {
-    fn new(image: &Image, controller: i32, file: Option<&ServerProperties>) -> Self {
-        let chain =
-            EffectiveConfigs::new(image, file).inherited_chain(controller, UNCLEAN_ELECTION_KEY);
-        match chain.winner() {
-            Some(link) if link.setting.value.as_deref().is_some_and(is_true) => Self::Enabled,
-            Some(link) if link.setting.is_hidden() => Self::Hidden,
-            Some(link) if !link.is_known() => Self::Unseen,
-            _ => Self::Disabled,
-        }
-    }
 }
 
 impl<'a> UncleanElectionPolicy<'a> {
     /// `files` are those of any nodes.
-    pub(crate) fn from_files<'f>(
-        image: &'a Image,
-        files: impl IntoIterator<Item = &'f ServerProperties>,
-    ) -> Self {
+    pub(crate) fn from_files(image: &'a Image, files: &[ServerProperties]) -> Self {
+        Self::new(image, EffectiveConfigs::from_files(image, files))
+    }
+
+    /// `configs` are those of `image`.
+    pub(crate) fn new(image: &'a Image, configs: EffectiveConfigs<'_>) -> Self {
         // A broker's file says nothing about the controllers.
-        let mut files = Vec::from_iter(files);
+        let mut files = Vec::from_iter(configs.files());
         files.retain(|file| file.is_controller() || !file.has_roles());
         let voters = possible_controllers(image, &files);
         let is_of_voter =
@@ -71,28 +49,24 @@ impl<'a> UncleanElectionPolicy<'a> {
             let mut of_voter = stand_ins.to_vec();
             of_voter.extend(files.iter().filter(|file| file.node_id() == Some(voter)));
             if of_voter.is_empty() {
-                defaults.push(ControllerDefault::new(image, voter, None));
+                defaults.push(configs.with_file(None).get(UNCLEAN_ELECTION, voter));
             }
             for file in of_voter {
-                defaults.push(ControllerDefault::new(image, voter, Some(file)));
+                defaults.push(configs.with_file(Some(file)).get(UNCLEAN_ELECTION, voter));
             }
         }
 
-        let enabled_by_default = defaults.contains(&ControllerDefault::Enabled);
         Self {
             image,
             controller_honors_config: !defaults.is_empty(),
-            enabled_by_default,
-            is_default_known: enabled_by_default
-                || defaults.iter().all(|default| *default == ControllerDefault::Disabled),
-            has_hidden_default: defaults.contains(&ControllerDefault::Hidden),
+            default: Config::any(defaults),
             disabled_topics: BTreeSet::new(),
         }
     }
 
-    /// Whether a voter's default is masked or comes from a config provider.
-    pub(crate) fn has_hidden_default(&self) -> bool {
-        self.has_hidden_default
+    /// Whether they are enabled for the topics that do not set the config.
+    pub(crate) fn by_default(&self) -> &Config<bool> {
+        &self.default
     }
 
     /// Takes the configs of these topics to have been changed to disable them.
@@ -100,30 +74,27 @@ impl<'a> UncleanElectionPolicy<'a> {
         self.disabled_topics.clone_from(topics);
     }
 
-    /// Takes a default that was not seen to enable them.
-    pub(crate) fn assume_enabled(&mut self) {
-        self.enabled_by_default |= !self.is_default_known;
+    /// Takes a default that was not seen to have this value.
+    pub(crate) fn settle_default(&mut self, is_enabled: bool) {
+        if self.default.known().is_none() {
+            self.default = is_enabled.into();
+        }
     }
 
-    /// Whether unclean elections are enabled for a topic.
-    pub(crate) fn is_enabled(&self, topic: &Topic) -> bool {
-        self.controller_honors_config
-            && self.topic_override(topic).unwrap_or(self.enabled_by_default)
-    }
-
-    /// Whether the setting is known for a topic. It is unknown if it depends on the configuration
-    /// file of any voter, which is not in the log.
-    pub(crate) fn is_setting_known(&self, topic: &Topic) -> bool {
-        !self.controller_honors_config
-            || self.is_default_known
-            || self.topic_override(topic).is_some()
-    }
-
-    fn topic_override(&self, topic: &Topic) -> Option<bool> {
-        if self.disabled_topics.contains(&**topic.name()) {
+    /// Whether they are enabled for a topic. `None` if that depends on the unseen file of a voter.
+    pub(crate) fn of_topic(&self, topic: &Topic) -> Option<bool> {
+        if !self.controller_honors_config || self.disabled_topics.contains(&**topic.name()) {
             return Some(false);
         }
-        topic_config_override(self.image, topic, UNCLEAN_ELECTION_KEY).map(|value| is_true(&value))
+        match topic_config_override(self.image, topic, UNCLEAN_ELECTION_KEY) {
+            Some(text) => Some(UNCLEAN_ELECTION.parse(&text).unwrap_or(false)),
+            None => self.default.known().copied(),
+        }
+    }
+
+    /// Whether they are known to be enabled for a topic.
+    pub(crate) fn is_enabled(&self, topic: &Topic) -> bool {
+        self.of_topic(topic) == Some(true)
     }
 }
 
@@ -156,8 +127,4 @@ fn honors_config(image: &Image, controller: i32) -> bool {
     let record = registration.and_then(|it| image.records().controller_record(it.registration));
     let level = record.and_then(|record| max_metadata_version(&record));
     level.is_none_or(|level| level >= KAFKA_3_9_MAX_METADATA_VERSION)
-}
-
-fn is_true(text: &str) -> bool {
-    text.trim_ascii().eq_ignore_ascii_case("true")
 }

@@ -156,6 +156,8 @@ pub(crate) type DynamicEdits = BTreeMap<ConfigResource, BTreeMap<String, Option<
 enum NodeFiles<'a> {
     /// That of whichever node is asked about.
     OfOneNode(Option<&'a ServerProperties>),
+    /// Some were passed, but none is that of the node which is asked about.
+    OfOtherNodes,
     /// Each is that of the node which it names. One that names none stands for all other brokers.
     OfCluster(&'a [ServerProperties]),
 }
@@ -248,8 +250,33 @@ impl<'a> EffectiveConfigs<'a> {
     pub(super) fn has_files(&self) -> bool {
         match self.files {
             NodeFiles::OfOneNode(file) => file.is_some(),
+            NodeFiles::OfOtherNodes => true,
             NodeFiles::OfCluster(files) => !files.is_empty(),
         }
+    }
+
+    /// The files of all nodes.
+    pub(crate) fn files(&self) -> &'a [ServerProperties] {
+        match self.files {
+            NodeFiles::OfOneNode(Some(file)) => std::slice::from_ref(file),
+            NodeFiles::OfOneNode(None) | NodeFiles::OfOtherNodes => &[],
+            NodeFiles::OfCluster(files) => files,
+        }
+    }
+
+    /// For questions about one node, whose file the caller has picked from [`Self::files`].
+    #[must_use]
+    pub(crate) fn with_file(self, file: Option<&'a ServerProperties>) -> Self {
+        if file.is_none() && self.has_files() {
+            return Self { files: NodeFiles::OfOtherNodes, ..self };
+        }
+        Self { files: NodeFiles::OfOneNode(file), ..self }
+    }
+
+    /// For questions about a node for which no file without a `node.id` may stand.
+    #[must_use]
+    pub(crate) fn with_own_file(self, node: i32) -> Self {
+        self.with_file(self.files().iter().find(|file| file.node_id() == Some(node)))
     }
 
     /// Resolves the configs as they would be after these edits.
@@ -285,6 +312,7 @@ impl<'a> EffectiveConfigs<'a> {
     fn find_file(&self, node: i32) -> Option<&'a ServerProperties> {
         match self.files {
             NodeFiles::OfOneNode(file) => file,
+            NodeFiles::OfOtherNodes => None,
             NodeFiles::OfCluster(files) => {
                 let is_shared =
                     |file: &&ServerProperties| file.node_id().is_none() && file.may_be_of_broker();
@@ -384,12 +412,6 @@ impl<'a> EffectiveConfigs<'a> {
             }
         }
         false
-    }
-
-    /// Whether the value that topics inherit from a broker is not known for sure.
-    pub(crate) fn is_inherited_setting_assumed(&self, broker: i32, key: &str) -> bool {
-        let chain = self.inherited_chain(broker, key);
-        chain.winner().is_some_and(|link| !link.is_known() || link.setting.is_hidden())
     }
 
     /// Returns the settings of exactly this broker config as they were written, without its

@@ -482,7 +482,7 @@ impl Adviser<'_> {
         let is_voter = self.cluster.is_live_voter(id);
         if is_voter {
             // Patched Kafka refuses to decommission a controller that its own list still has.
-            let is_list_needed_but_unknown = static_voters.source == VoterSource::Unknown
+            let is_list_needed_but_unknown = !self.has_proof_of_static_voters()
                 && kind == RetirementKind::Decommission
                 && outcome != RetirementOutcome::NeedsPatch;
             steps.extend(changes.remove_voter(id, is_listed || is_list_needed_but_unknown));
@@ -516,6 +516,15 @@ impl Adviser<'_> {
             steps.push(changes.retire(kind, id, is_voter));
         }
         steps
+    }
+
+    /// The output of `kafka-configs.sh` may be outdated, so it spares no step.
+    fn has_proof_of_static_voters(&self) -> bool {
+        match &self.cluster.static_voters.source {
+            VoterSource::Unknown => false,
+            VoterSource::Config(path) => self.files.iter().any(|file| file.path == *path),
+            _ => true,
+        }
     }
 
     /// What stock Kafka can do about a controller that has left the quorum.

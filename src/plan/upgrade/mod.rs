@@ -26,6 +26,7 @@ use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::releases::{NEWEST_RELEASE, Release};
 use crate::log::ServerProperties;
 use crate::model::availability::MIN_ISR_KEY;
+use crate::model::effective_configs::EffectiveConfigs;
 use crate::model::nodes::admin_endpoints_without;
 use crate::model::nodes::ids::broker_and_voter_ids;
 use crate::plan::{Assessment, EarlierSteps, StartAdvisor};
@@ -33,9 +34,9 @@ use crate::predict::config_hazards::ConfiguredCluster;
 use crate::predict::upgrade::{
     Aftermath, Blocker, BlockingNode, ClusterFeatures, ClusterOverrides, DowngradeLoss,
     FeatureChange, FeatureVerdict, KRAFT_VERSION_UPGRADE_SINCE, KafkaVariant, MinIsrRewrite, Note,
-    Request, Retirement, StaticConfigCheck, UpgradeType, collect_notes, decide_updates,
-    find_blockers, find_downgrade_losses, format_nodes, note_on_broker_voters, note_on_log_dirs,
-    note_on_oauth,
+    Request, Retirement, RetirementKind, StaticConfigCheck, UpgradeType, collect_notes,
+    decide_updates, find_blockers, find_downgrade_losses, format_nodes, note_on_broker_voters,
+    note_on_log_dirs, note_on_oauth,
 };
 use advice::Adviser;
 use remedy::{Remedy, find_remedy, simulate_actions};
@@ -62,8 +63,8 @@ pub(crate) struct Preflight {
     #[serde(skip)]
     pub unconfirmed_controller_release: Option<Release>,
     /// False if a voter would be retired, a node would not start on the target release, the request
-    /// breaks something or may change an unseen min.insync.replicas, or the cluster must not be
-    /// started at all.
+    /// breaks something, may retire an unseen static voter or may change an unseen
+    /// min.insync.replicas, or the cluster must not be started at all.
     #[serde(rename = "safe")]
     pub keeps_nodes_running: bool,
     #[serde(skip)]
@@ -245,10 +246,19 @@ impl Preflight {
             self.accepted = Some(false);
         } else if state.newer_kafka_records().count > 0 {
             self.is_incomplete = true;
-        } else if self.retirements.iter().all(|it| it.is_accepted() && !it.depends_on_unseen_voters)
+        } else if self.retirements.iter().all(Retirement::is_accepted)
+            && !self.may_be_refused_for_unseen_voters()
         {
             self.accepted = Some(true);
         }
+    }
+
+    /// The patch refuses to decommission a listed controller. Stock Kafka unregisters it, and
+    /// refuses only the feature updates after that.
+    // Checked with Kafka 4.4.0: it accepted the request for a live voter.
+    fn may_be_refused_for_unseen_voters(&self) -> bool {
+        let mut open = self.retirements.iter().filter(|it| it.depends_on_unseen_voters);
+        open.any(|it| it.kind == RetirementKind::Decommission || !self.request.changes.is_empty())
     }
 
     /// Set if a retirement depends on a `controller.quorum.voters` that was not seen.
@@ -264,18 +274,24 @@ impl Preflight {
             None => "the active controller".to_owned(),
         };
         Some(format!(
-            "controller.quorum.voters may still list {}. Pass the file of {leader} with \
-             --server-properties, or give that list with --voters (`none` if it is not set)",
+            "controller.quorum.voters may still list {}. Pass the server.properties of {leader}, or \
+             its output of `kafka-configs.sh --describe --all`, with --server-properties. Or give \
+             that list with --voters (`none` if it is not set)",
             join_with_noun("controller", &ids)
         ))
     }
 
     /// Set if the request may change a min.insync.replicas that was not seen.
     pub(crate) fn describe_unseen_min_isr(&self) -> Option<String> {
-        let nodes = self.afterwards.min_isr.as_ref()?.describe_unseen_nodes()?;
+        let unseen = &self.afterwards.min_isr.as_ref()?.unseen;
+        if unseen.is_empty() {
+            return None;
+        }
         Some(format!(
-            "eligible leader replicas could change the brokers' {MIN_ISR_KEY}. Pass the files of \
-             {nodes} with --server-properties, or first set a cluster-wide default"
+            "eligible leader replicas could change the brokers' value, and {}. {}. Setting a \
+             cluster-wide default first also settles this",
+            unseen.describe(),
+            unseen.help()
         ))
     }
 
@@ -372,9 +388,7 @@ impl Preflight {
 
         // This comes after the new software, because a dynamic default makes brokers up to 3.8.0
         // forget their retention. Eligible leader replicas need Kafka 4 on every broker.
-        if let Some(rewrite) = &self.afterwards.min_isr
-            && let Some(fix) = adviser.keep_min_isr(rewrite)
-        {
+        if let Some(fix) = self.keep_min_isr(adviser) {
             configured.is_upgraded_first = true;
             steps.push(configured.check_fix(fix).into());
         }
@@ -390,6 +404,15 @@ impl Preflight {
         let cleanup = adviser.cleanup_steps();
         steps.extend(cleanup.into_iter().map(UpgradeStep::from));
         steps
+    }
+
+    /// An assumption can call for this step, but never makes it unnecessary.
+    fn keep_min_isr(&self, adviser: &Adviser<'_>) -> Option<Fix> {
+        let rewrite = self.afterwards.min_isr.as_ref()?;
+        adviser.keep_min_isr(rewrite).or_else(|| {
+            let configs = EffectiveConfigs::from_files(adviser.image, adviser.files);
+            adviser.keep_min_isr(&MinIsrRewrite::new(configs, adviser.cluster))
+        })
     }
 
     /// Whether the steps before the feature changes restart a voter.
@@ -498,7 +521,7 @@ impl Preflight {
 
 /// Checks whether a request would be accepted in this state.
 ///
-/// Each of `variants` must accept it. `files` are the nodes' `server.properties`, which
+/// Each of `variants` must accept it. `sources` are the nodes' static configs, which
 /// are checked against the target release in place of the static configs that brokers reported.
 /// `copies` are the states that the nodes replay on startup, each from its own snapshot.
 pub(crate) fn preflight(
@@ -507,9 +530,11 @@ pub(crate) fn preflight(
     request: &Request,
     overrides: &ClusterOverrides,
     variants: &[KafkaVariant],
-    files: &[ServerProperties],
+    sources: &[ServerProperties],
 ) -> Preflight {
     let image = state.image();
+    // The steps and their guards go only by files.
+    let files = &ServerProperties::only_files(sources)[..];
     let needs_draft = state.defects().stored().iter().any(|it| it.code == Code::DraftVersion);
     let retired_ids: Vec<i32> = request.retirements.iter().map(|(_, id)| *id).collect();
     let endpoints = &admin_endpoints_without(image, &retired_ids);
@@ -535,7 +560,7 @@ pub(crate) fn preflight(
         variants.iter().map(|&variant| decide_for_variant(&cluster, &adviser, variant)).collect();
     let is_possible = !retirements.iter().any(Retirement::is_impossible);
     let (sent_changes, afterwards) = match deciding_verdict(&variant_verdicts) {
-        Some(verdict) if is_possible => simulate_commands(&adviser, verdict),
+        Some(verdict) if is_possible => simulate_commands(&adviser, verdict, sources),
         _ => Default::default(),
     };
     let changes = if sent_changes.is_empty() { &request.changes } else { &sent_changes };
@@ -547,7 +572,7 @@ pub(crate) fn preflight(
         unconfirmed_controller_release: None,
         keeps_nodes_running: false,
         request: request.clone(),
-        configs: StaticConfigCheck::new(image, &cluster, request, files),
+        configs: StaticConfigCheck::new(image, &cluster, request, sources),
         breaks: Vec::new(),
         afterwards,
         losses,
@@ -559,8 +584,8 @@ pub(crate) fn preflight(
         steps,
     };
 
-    preflight.notes.extend(note_on_log_dirs(&preflight.cluster, files));
-    preflight.notes.extend(note_on_broker_voters(image, files));
+    preflight.notes.extend(note_on_log_dirs(&preflight.cluster, sources));
+    preflight.notes.extend(note_on_broker_voters(image, sources));
     preflight.notes.extend(note_on_oauth(&preflight.configs));
     preflight.decide(state);
 
@@ -620,13 +645,15 @@ fn decide_for_variant(
 fn simulate_commands(
     adviser: &Adviser<'_>,
     verdict: &VariantVerdict,
+    sources: &[ServerProperties],
 ) -> (Vec<FeatureChange>, Aftermath) {
     if verdict.commands.is_empty() {
         return Default::default();
     }
     let actions = verdict.remedy_actions();
     let (cluster, changes) = simulate_actions(actions, adviser.cluster, &adviser.request.changes);
-    let aftermath = Aftermath::new(adviser.image, &cluster, &changes, adviser.files);
+    let configs = EffectiveConfigs::from_files(adviser.image, sources).with_assumptions();
+    let aftermath = Aftermath::new(configs, &cluster, &changes);
     (changes, aftermath)
 }
 

@@ -9,6 +9,7 @@ use crate::evidence::log_dirs::{
 use crate::evidence::{Node, NodeProfile};
 use crate::image::Image;
 use crate::log::{file_name, mark_if_apple_double};
+use crate::model::effective_configs::keys::Key;
 use crate::predict::partition_dirs::{
     DirClass, DirClassification, DirClassifications, DirStartupAction,
 };
@@ -48,8 +49,8 @@ pub(super) fn check_entries(
 pub(super) fn opens_checkpoint(node: &Node, name: &str) -> bool {
     let Some(config) = &node.config else { return true };
     let is_only_controller = config.is_controller() && !config.is_broker();
-    let is_cleaner_off =
-        config.get("log.cleaner.enable").is_some_and(|value| value.eq_ignore_ascii_case("false"));
+    let key = Key::<bool>::of_node("log.cleaner.enable");
+    let is_cleaner_off = config.get(key.name).and_then(|text| key.parse(text)) == Some(false);
     !(is_only_controller || (name == CLEANER && is_cleaner_off))
 }
 

@@ -1,8 +1,7 @@
 //! What a simulated outage takes for granted, because the files do not show it.
 
 use crate::base::caveat::{Caveat, CaveatCode};
-use crate::base::text::{Thousands, counted, join_with_noun};
-use crate::model::availability::HIGHEST_UNSEEN_MIN_ISR;
+use crate::model::effective_configs::UnseenConfigs;
 use serde::Serialize;
 use std::collections::BTreeSet;
 
@@ -44,101 +43,39 @@ impl OutageAssumptions {
     }
 }
 
-/// Something unseen on which it depends whether an outage does any harm.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum OpenQuestion {
-    /// These partitions are left with one in-sync replica.
-    MinIsr { partitions: u64 },
-    /// These offline partitions lose the replica that an unclean election would choose.
-    UncleanElection { partitions: u64 },
-    /// The majority needs these voters, which may be only brokers.
-    VoterRole(Vec<i32>),
-    /// These brokers may know no other voter than those that stop.
-    BootstrapServers(Vec<i32>),
-    /// These brokers halt if their metadata log is in a failed directory.
-    MetadataDirectory(Vec<i32>),
-    /// The metadata cannot tell which replica of an offline partition still has its messages.
-    OfflineReplica,
+/// The harm that outages would do if something that was not seen is otherwise than guessed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct PossibleHarm {
+    /// Each harm with its condition, as a clause.
+    pub clauses: Vec<String>,
+    /// The configs that they depend on.
+    pub(super) unseen: UnseenConfigs,
+    /// What else they depend on, and what settles that.
+    others: Vec<Caveat>,
 }
 
-impl OpenQuestion {
-    /// The harm and its condition, as a clause.
-    pub(crate) fn describe_harm(&self) -> String {
-        match self {
-            Self::MinIsr { partitions } => format!(
-                "{} would reject writes with acks=all if the brokers' min.insync.replicas is \
-                 {HIGHEST_UNSEEN_MIN_ISR}",
-                counted(Thousands(*partitions), "partition", "partitions")
-            ),
-            Self::UncleanElection { partitions } => format!(
-                "{} would lose the next leader if the controllers allow unclean elections",
-                counted(Thousands(*partitions), "offline partition", "offline partitions")
-            ),
-            Self::VoterRole(ids) => format!(
-                "the controllers would lose their majority if {} {}",
-                join_with_noun("voter", ids),
-                if ids.len() == 1 { "is only a broker" } else { "are only brokers" }
-            ),
-            Self::BootstrapServers(ids) => format!(
-                "{} could be cut off from the quorum if controller.quorum.bootstrap.servers lists \
-                 no other voter",
-                join_with_noun("broker", ids)
-            ),
-            Self::MetadataDirectory(ids) => format!(
-                "{} would stop if that directory has the metadata log, and partitions or the \
-                 quorum could then be harmed",
-                join_with_noun("broker", ids)
-            ),
-            Self::OfflineReplica => {
-                "an offline partition would lose a replica that it may need".to_owned()
-            }
+impl PossibleHarm {
+    pub(crate) fn is_empty(&self) -> bool {
+        self.clauses.is_empty()
+    }
+
+    pub(super) fn add_doubt(&mut self, code: CaveatCode, summary: impl Into<String>) {
+        let doubt = Caveat::doubt(code, summary);
+        if !self.others.contains(&doubt) {
+            self.others.push(doubt);
+        }
+    }
+
+    pub(super) fn merge(&mut self, other: Self) {
+        self.clauses.extend(other.clauses);
+        self.unseen.merge(&other.unseen);
+        for doubt in other.others {
+            self.add_doubt(doubt.code, doubt.summary);
         }
     }
 
     /// What is unknown, and what settles it.
-    pub(crate) fn to_caveat(&self) -> Caveat {
-        let (code, summary) = match self {
-            Self::MinIsr { .. } => (
-                CaveatCode::UnknownConfigs,
-                "the brokers' min.insync.replicas is unknown. Pass each broker's file with \
-                 --server-properties"
-                    .to_owned(),
-            ),
-            Self::UncleanElection { .. } => (
-                CaveatCode::UnknownConfigs,
-                "the controllers' unclean.leader.election.enable is unknown. Pass each \
-                 controller's file with --server-properties"
-                    .to_owned(),
-            ),
-            Self::VoterRole(ids) => (
-                CaveatCode::UnknownConfigs,
-                format!(
-                    "no controller has registered for {}. To see process.roles, pass each such \
-                     node's file with --server-properties",
-                    join_with_noun("voter", ids)
-                ),
-            ),
-            Self::BootstrapServers(_) => (
-                CaveatCode::UnknownConfigs,
-                "the brokers' controller.quorum.bootstrap.servers is unknown. Pass each broker's \
-                 file with --server-properties"
-                    .to_owned(),
-            ),
-            Self::MetadataDirectory(ids) => (
-                CaveatCode::NotRead,
-                format!(
-                    "the metadata does not say which directory has a broker's metadata log. Ask \
-                     again with the log directories of {}",
-                    join_with_noun("broker", ids)
-                ),
-            ),
-            Self::OfflineReplica => (
-                CaveatCode::NotRead,
-                "the metadata does not show which replica of an offline partition has its \
-                 messages. Keep this one until the partition has a leader again"
-                    .to_owned(),
-            ),
-        };
-        Caveat::doubt(code, summary)
+    pub(crate) fn to_doubts(&self) -> Vec<Caveat> {
+        self.unseen.to_doubt().into_iter().chain(self.others.iter().cloned()).collect()
     }
 }

@@ -5,6 +5,8 @@ use crate::evidence::log_dirs::{LogDir, registered_dirs};
 use crate::evidence::{Node, NodeProfile};
 use crate::image::Image;
 use crate::log::ReadDepth;
+use crate::model::effective_configs::EffectiveConfigs;
+use crate::model::effective_configs::keys::BROKER_RACK;
 use itertools::Itertools as _;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -116,7 +118,14 @@ pub struct FailedComponents {
     /// Members of the quorum.
     #[cfg_attr(test, schemars(with = "Vec<i32>"))]
     pub controllers: BTreeSet<i32>,
-    /// Voters that may or may not be in a failed rack: the metadata has racks only for brokers.
+    /// The racks among the parts.
+    #[serde(skip)]
+    pub(super) racks: BTreeSet<String>,
+    /// Whether it is a row in the overview of each broker and each rack.
+    #[serde(skip)]
+    pub(super) is_one_of_each: bool,
+    /// Voters that may or may not be in a failed rack: the metadata has racks only for brokers, and
+    /// their configs show no `broker.rack`.
     #[cfg_attr(test, schemars(with = "Vec<i32>"))]
     #[serde(rename = "unknownRack")]
     pub voters_with_unknown_rack: BTreeSet<i32>,
@@ -180,7 +189,27 @@ impl FailedComponents {
         if racks.len() > 1 {
             parts.extend(racks.into_iter().map(Component::Rack));
         }
-        parts.into_iter().filter_map(|part| Self::resolve(image, &[], &[part]).ok()).collect()
+        let all = parts.into_iter().filter_map(|part| Self::resolve(image, &[], &[part]).ok());
+        all.map(|failed| Self { is_one_of_each: true, ..failed }).collect()
+    }
+
+    /// The same with the dedicated controllers whose `broker.rack` is one of the failed racks.
+    pub(super) fn with_controllers_in_racks(&self, configs: EffectiveConfigs<'_>) -> Self {
+        let mut failed = self.clone();
+        if self.racks.is_empty() {
+            return failed;
+        }
+
+        let image = configs.image;
+        for id in voter_ids(image).into_iter().filter(|id| !is_broker(*id, image)) {
+            let rack = configs.with_own_file(id).get(BROKER_RACK, id);
+            let Some(Some(rack)) = rack.known() else { continue };
+            failed.voters_with_unknown_rack.remove(&id);
+            if self.racks.contains(rack) {
+                failed.controllers.insert(id);
+            }
+        }
+        failed
     }
 
     /// The same if the metadata logs are in the failed directories. `None` if that is ruled out.
@@ -222,6 +251,7 @@ impl FailedComponents {
             }
             Component::Rack(name) => {
                 // A combined node is in the rack of its broker.
+                self.racks.insert(name.clone());
                 let mut exists = false;
                 for (id, _) in broker_racks(image).filter(|(_, rack)| rack.as_ref() == Some(name)) {
                     exists |= self.add_node(id, image);

@@ -6,12 +6,13 @@
 
 mod assumptions;
 mod component;
+mod possible_harm;
 mod quorum;
 mod readiness;
 mod service;
 
-pub(crate) use assumptions::OpenQuestion;
 pub use assumptions::OutageAssumptions;
+pub(crate) use assumptions::PossibleHarm;
 pub use component::{Component, FailedComponents};
 pub use quorum::RemainingVoters;
 pub use readiness::Readiness;
@@ -21,13 +22,13 @@ use crate::base::broker_map::BrokerMap;
 use crate::base::caveat::FILES_ARE_IN_USE;
 use crate::base::text::{join_and, join_with_noun};
 use crate::image::{Partition, Topic};
-use crate::model::availability::LeaderCandidates;
-use crate::model::effective_configs::ConfigSource;
+use crate::model::availability::{LeaderCandidates, workable_min_isrs};
+use crate::model::effective_configs::{Config, ConfigSource};
 use crate::model::nodes::quorum_routes::Contact;
 use foldhash::HashMap;
 use rayon::prelude::*;
 use serde::Serialize;
-use service::{Placement, Service};
+use service::{LedIsr, Placement, Service};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -53,8 +54,8 @@ pub enum Impact {
     /// It has a leader, but fewer in-sync replicas than min.insync.replicas: producers with
     /// acks=all are rejected.
     UnderMinIsr,
-    /// It is left with one in-sync replica, and its min.insync.replicas was not seen. Listed only if
-    /// the outage does no other harm, and not counted among the impacts.
+    /// Its min.insync.replicas was not seen, and may be more than the in-sync replicas that it is
+    /// left with. Listed only if the outage does no other harm, and not counted among the impacts.
     PossiblyUnderMinIsr,
 }
 
@@ -130,9 +131,12 @@ pub struct Outage<'a> {
     /// What the files do not show, and what could make the outage worse.
     #[serde(rename = "assumes")]
     pub assumptions: OutageAssumptions,
-    /// The partitions that keep accepting writes only if an unseen min.insync.replicas is 1.
+    /// The partitions for which an unseen min.insync.replicas decides whether writes go on.
     #[serde(skip)]
-    partitions_needing_min_isr_of_one: Vec<AffectedPartition<'a>>,
+    possibly_under_min_isr: Vec<AffectedPartition<'a>>,
+    /// Whether each small ISR that it leaves rejects writes. Millions of partitions share a few.
+    #[serde(skip)]
+    refusals: HashMap<LedIsr, Config<bool>>,
     /// How many partitions without a leader are harmed if unclean elections are enabled after all.
     #[serde(skip)]
     harmed_if_unclean: u64,
@@ -148,8 +152,7 @@ impl<'a> Outage<'a> {
         let mut outage = Self::simulate_each(cluster, &[failed]).remove(0);
         if let Some(failed) = if_halted {
             let halted = Self::simulate(cluster, failed);
-            outage.is_harmful_if_halted =
-                halted.is_harmful() || !halted.open_questions().is_empty();
+            outage.is_harmful_if_halted = halted.is_harmful() || !halted.possible_harm().is_empty();
         }
         outage
     }
@@ -179,6 +182,7 @@ impl<'a> Outage<'a> {
 
     /// The initial value, before any partition is checked.
     fn new(cluster: &Arc<ServingCluster<'a>>, failed: &FailedComponents) -> Self {
+        let failed = &failed.with_controllers_in_racks(cluster.configs);
         let nodes = failed.brokers.union(&failed.controllers).copied();
         let quorum = RemainingVoters::predict(cluster, failed);
         let assumptions = OutageAssumptions {
@@ -202,7 +206,8 @@ impl<'a> Outage<'a> {
             affected_partitions: Vec::new(),
             quorum,
             assumptions,
-            partitions_needing_min_isr_of_one: Vec::new(),
+            possibly_under_min_isr: Vec::new(),
+            refusals: HashMap::default(),
             harmed_if_unclean: 0,
             is_harmful_if_halted: false,
         };
@@ -307,7 +312,8 @@ impl<'a> Outage<'a> {
         }
         self.affected_partitions.extend(other.affected_partitions);
         self.assumptions.merge(&other.assumptions);
-        self.partitions_needing_min_isr_of_one.extend(other.partitions_needing_min_isr_of_one);
+        self.possibly_under_min_isr.extend(other.possibly_under_min_isr);
+        self.refusals.extend(other.refusals);
     }
 
     /// Counts a partition that loses a replica. Returns the broker that takes it over, if any.
@@ -339,15 +345,32 @@ impl<'a> Outage<'a> {
         if let Some(impact) = after.impact_since(before, partition) {
             *self.counts_by_impact.entry(impact).or_default() += 1;
             self.affected_partitions.push(with_impact(impact));
-        } else if let Some(highest) = after.min_isr_assumed_since(before) {
-            self.assumptions.limit_min_isr(highest);
-            if highest == 1 {
-                self.partitions_needing_min_isr_of_one
-                    .push(with_impact(Impact::PossiblyUnderMinIsr));
+        } else if let Some(size) = after.min_isr_assumed_since(before) {
+            self.assumptions.limit_min_isr(size);
+            if self.may_refuse_writes(partition, after.leader, size) {
+                self.possibly_under_min_isr.push(with_impact(Impact::PossiblyUnderMinIsr));
             }
         }
 
         if partition.is_offline() || after.leader == before.leader { None } else { after.leader }
+    }
+
+    /// Whether an unseen min.insync.replicas may be more than an ISR of this size.
+    fn may_refuse_writes(
+        &mut self,
+        partition: &Partition,
+        leader: Option<i32>,
+        size: usize,
+    ) -> bool {
+        let Some(leader) = leader else { return false };
+        let highest_min_isr = *workable_min_isrs(partition, self.cluster.image).end();
+        if size >= highest_min_isr as usize {
+            return false;
+        }
+
+        let isr = LedIsr { leader, size, highest_min_isr };
+        let refuses = self.refusals.entry(isr).or_insert_with(|| self.cluster.refuses_writes(isr));
+        refuses.known().is_none()
     }
 
     /// Whether the controllers are known to be left without a majority.
@@ -393,7 +416,7 @@ impl<'a> Outage<'a> {
     pub(crate) fn may_elect_uncleanly(&self, affected: &AffectedPartition<'a>) -> bool {
         let AffectedPartition { topic, partition, impact, .. } = *affected;
         impact == Impact::NoLeader
-            && !self.cluster.unclean_policy.is_setting_known(topic)
+            && self.cluster.unclean_policy.of_topic(topic).is_none()
             && !self.predict_election(topic, partition).candidates.out_of_sync_active.is_empty()
     }
 
@@ -422,62 +445,13 @@ impl<'a> Outage<'a> {
 
     /// The partitions that the answer is about: those that are harmed, or else those that may be.
     pub(crate) fn partitions_to_list(&self) -> &[AffectedPartition<'a>] {
-        if self.is_harmful() {
-            &self.affected_partitions
-        } else {
-            &self.partitions_needing_min_isr_of_one
-        }
-    }
-
-    /// What could make it harmful after all. Empty if it is known to be.
-    pub(crate) fn open_questions(&self) -> Vec<OpenQuestion> {
-        let mut questions = Vec::new();
-        if self.is_harmful() {
-            return questions;
-        }
-
-        if let count @ 1.. = self.partitions_needing_min_isr_of_one.len() {
-            questions.push(OpenQuestion::MinIsr { partitions: count as u64 });
-        }
-        if let partitions @ 1.. = self.harmed_if_unclean {
-            questions.push(OpenQuestion::UncleanElection { partitions });
-        }
-        if self.quorum.needs_possible_brokers() {
-            questions.push(OpenQuestion::VoterRole(self.quorum.possible_brokers.clone()));
-        }
-        let mut unseen = Vec::from_iter(self.assumptions.reach_other_voters.iter().copied());
-        unseen.retain(|broker| self.cluster.routes.may_bootstrap_from_any(*broker));
-        if !unseen.is_empty() {
-            questions.push(OpenQuestion::BootstrapServers(unseen));
-        }
-        if self.is_harmful_if_halted {
-            let brokers = Vec::from_iter(self.failed.brokers_that_may_halt.iter().copied());
-            questions.push(OpenQuestion::MetadataDirectory(brokers));
-        }
-        if self.includes_fenced_replica_of_offline_partition() {
-            questions.push(OpenQuestion::OfflineReplica);
-        }
-        questions
+        if self.is_harmful() { &self.affected_partitions } else { &self.possibly_under_min_isr }
     }
 
     /// Whether a failed broker is fenced already.
     pub(crate) fn includes_fenced_broker(&self) -> bool {
         self.failed.brokers.iter().any(|id| {
             self.cluster.image.cluster().brokers().get(id).is_some_and(|broker| broker.fenced)
-        })
-    }
-
-    /// Whether such a broker has a replica of a partition that is offline already.
-    fn includes_fenced_replica_of_offline_partition(&self) -> bool {
-        let image = self.cluster.image;
-        if !self.includes_fenced_broker() || image.topics().partition_counts().offline == 0 {
-            return false;
-        }
-
-        let partitions = image.topics().iter().flat_map(|topic| topic.partitions());
-        partitions.filter(|partition| partition.is_offline()).any(|partition| {
-            let mut replicas = image.partition_view(partition).replicas.iter();
-            replicas.any(|id| self.failed.brokers.contains(&id))
         })
     }
 

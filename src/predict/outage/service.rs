@@ -13,7 +13,9 @@ use crate::model::availability::{
     MinIsrResolver, Standing, Standings, UncleanElectionPolicy, elect, is_directory_online,
     required_isr_count,
 };
-use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
+use crate::model::effective_configs::{
+    Config, ConfigSource, EffectiveConfigs, PerBroker, UnseenConfigs, WhyUnseen,
+};
 use crate::model::nodes::quorum_routes::QuorumRoutes;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -22,12 +24,41 @@ use std::sync::Arc;
 #[derive(Debug)]
 pub struct ServingCluster<'a> {
     pub(crate) image: &'a Image,
+    pub(super) configs: EffectiveConfigs<'a>,
     pub(super) readiness: Readiness,
     pub(crate) unclean_policy: UncleanElectionPolicy<'a>,
     pub(super) is_elr_enabled: bool,
     pub(super) routes: QuorumRoutes<'a>,
     min_isr: MinIsrResolver<'a>,
+    inherited_min_isr: PerBroker<InheritedMinIsr>,
     brokers: BrokerMap<RegisteredBroker>,
+}
+
+/// A leader's min.insync.replicas for the topics that set none.
+#[derive(Clone, Copy, Debug)]
+struct InheritedMinIsr {
+    value: (i32, ConfigSource),
+    is_guessed: bool,
+}
+
+impl InheritedMinIsr {
+    /// A guess can only make a step look more harmful, so another broker's file may supply it.
+    fn for_plan(resolver: &MinIsrResolver<'_>, leader: i32) -> Self {
+        let is_guessed = resolver.inherited(leader).known().is_none();
+        Self { value: resolver.resolve(None, leader), is_guessed }
+    }
+
+    /// An answer states no harm on a guess. If the broker runs with another value than its file
+    /// has, the higher one counts.
+    fn for_question(resolver: &MinIsrResolver<'_>, leader: i32) -> Self {
+        let mut unseen = UnseenConfigs::default();
+        let highest = resolver.inherited(leader).open_all(&mut unseen).into_iter().max().copied();
+        if !unseen.reasons().all(|why| *why == WhyUnseen::PendingEdit) {
+            return Self { value: (1, ConfigSource::Default), is_guessed: true };
+        }
+        let (value, source) = resolver.resolve(None, leader);
+        Self { value: (highest.unwrap_or(value), source), is_guessed: false }
+    }
 }
 
 /// What matters about a broker for each of its replicas.
@@ -40,29 +71,52 @@ struct RegisteredBroker {
 }
 
 impl<'a> ServingCluster<'a> {
-    /// `files` are those of any nodes. A broker without one is assumed to be like the others.
+    /// For a question about an outage, which `--assume` can settle. `files` are those of any nodes.
     pub fn new(image: &'a Image, files: &'a [ServerProperties], readiness: Readiness) -> Arc<Self> {
-        Self::with_protected_topics(image, files, readiness, &BTreeSet::new())
+        let configs = EffectiveConfigs::from_files(image, files).with_assumptions();
+        Arc::new(Self::from_configs(configs, readiness, InheritedMinIsr::for_question))
     }
 
-    /// The same, once unclean elections have been disabled for these topics.
+    /// For the steps of a plan, once unclean elections have been disabled for these topics.
     pub(crate) fn with_protected_topics(
         image: &'a Image,
         files: &'a [ServerProperties],
         readiness: Readiness,
         topics: &BTreeSet<&'a str>,
     ) -> Arc<Self> {
-        let mut unclean_policy = UncleanElectionPolicy::from_files(image, files);
-        unclean_policy.disable_for(topics);
-        Arc::new(Self {
+        let configs = EffectiveConfigs::from_files(image, files);
+        let mut cluster = Self::from_configs(configs, readiness, InheritedMinIsr::for_plan);
+        cluster.unclean_policy.disable_for(topics);
+        Arc::new(cluster)
+    }
+
+    fn from_configs(
+        configs: EffectiveConfigs<'a>,
+        readiness: Readiness,
+        inherit: fn(&MinIsrResolver<'_>, i32) -> InheritedMinIsr,
+    ) -> Self {
+        let image = configs.image;
+        let min_isr = MinIsrResolver::from_configs(configs);
+        let inherited_min_isr =
+            PerBroker::new(configs.configured_brokers(), |leader| inherit(&min_isr, leader));
+        Self {
             image,
+            configs,
             readiness,
-            unclean_policy,
+            unclean_policy: UncleanElectionPolicy::new(image, configs),
             is_elr_enabled: image.features().level(ELR_VERSION) > 0,
-            min_isr: MinIsrResolver::from_configs(EffectiveConfigs::from_files(image, files)),
-            routes: QuorumRoutes::new(image, files),
+            min_isr,
+            inherited_min_isr,
+            routes: QuorumRoutes::from_configs(configs),
             brokers: read_brokers(image),
-        })
+        }
+    }
+
+    /// Whether a topic without its own min.insync.replicas rejects writes with this ISR.
+    pub(super) fn refuses_writes(&self, isr: LedIsr) -> Config<bool> {
+        let size = i32::try_from(isr.size).unwrap_or(i32::MAX);
+        let inherited = self.min_isr.inherited(isr.leader);
+        inherited.map_among(1..=isr.highest_min_isr, |min_isr| size < *min_isr)
     }
 
     /// Whether a majority of the voters works as things are. `None` if that is unknown.
@@ -80,6 +134,15 @@ fn read_brokers(image: &Image) -> BrokerMap<RegisteredBroker> {
         };
     }
     brokers
+}
+
+/// All that decides whether a partition accepts writes under its leader's min.insync.replicas.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) struct LedIsr {
+    pub(super) leader: i32,
+    pub(super) size: usize,
+    /// The most that an unseen value is taken to be.
+    pub(super) highest_min_isr: i32,
 }
 
 pub(super) struct Replica {
@@ -160,9 +223,8 @@ impl Service {
 pub(super) struct Placement<'c> {
     cluster: &'c ServingCluster<'c>,
     topic_min_isr: Option<i32>,
-    allows_unclean_election: bool,
-    /// Whether that rests on a controller's file that was not seen.
-    is_unclean_setting_assumed: bool,
+    /// `None` if that depends on a controller's file that was not seen.
+    allows_unclean_election: Option<bool>,
     /// Its topic id and number.
     id: (Uuid, i32),
     leader: i32,
@@ -174,8 +236,7 @@ impl<'c> Placement<'c> {
         Self {
             cluster,
             topic_min_isr: cluster.min_isr.topic_override(topic),
-            allows_unclean_election: cluster.unclean_policy.is_enabled(topic),
-            is_unclean_setting_assumed: !cluster.unclean_policy.is_setting_known(topic),
+            allows_unclean_election: cluster.unclean_policy.of_topic(topic),
             id: (topic.id(), -1),
             leader: -1,
             replicas: Vec::new(),
@@ -256,18 +317,23 @@ impl<'c> Placement<'c> {
 
     /// What clients get once the controller has noticed what is away.
     pub(super) fn service(&self) -> Service {
-        self.service_under(self.leader(self.allows_unclean_election))
+        self.service_under(self.leader(self.allows_unclean_election == Some(true)))
     }
 
     /// The same if unclean elections are enabled after all. `None` if the setting is known.
     pub(super) fn service_if_unclean(&self) -> Option<Service> {
-        self.is_unclean_setting_assumed.then(|| self.service_under(self.leader(true)))
+        self.allows_unclean_election.is_none().then(|| self.service_under(self.leader(true)))
     }
 
     fn service_under(&self, leader: Option<&Replica>) -> Service {
         let leader_id = leader.map(|leader| leader.broker);
         let deciding_broker = leader_id.unwrap_or(self.leader);
-        let min_isr = self.cluster.min_isr.resolve(self.topic_min_isr, deciding_broker);
+        let InheritedMinIsr { value: min_isr, is_guessed } = match self.topic_min_isr {
+            Some(value) => {
+                InheritedMinIsr { value: (value, ConfigSource::Topic), is_guessed: false }
+            }
+            None => *self.cluster.inherited_min_isr.of(deciding_broker),
+        };
 
         // A leader from outside the ISR becomes its only member.
         let needed =
@@ -275,7 +341,7 @@ impl<'c> Placement<'c> {
         let takes_writes = leader.is_some() && (needed < 2 || self.in_sync().count() >= needed);
 
         let mut isr_size_for_assumed_min = None;
-        if takes_writes && self.is_min_isr_assumed(deciding_broker) {
+        if takes_writes && is_guessed {
             isr_size_for_assumed_min = Some(self.in_sync().count().max(1));
         }
 
@@ -295,10 +361,6 @@ impl<'c> Placement<'c> {
             min_isr,
             isr_size_for_assumed_min,
         }
-    }
-
-    fn is_min_isr_assumed(&self, leader: i32) -> bool {
-        self.topic_min_isr.is_none() && self.cluster.min_isr.is_assumed(leader)
     }
 
     fn leader(&self, allows_unclean_election: bool) -> Option<&Replica> {

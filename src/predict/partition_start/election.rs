@@ -2,14 +2,14 @@
 //! controller would elect if its broker were the first to return.
 // Kafka: ReplicationControlManager.handleBrokerShutdown.
 
-use super::unclean_setting::{UncleanSetting, UncleanSettings};
+use super::unclean_setting::unclean_policy_on_start;
 use crate::base::ids::Timestamp;
 use crate::evidence::inventory::Inventory;
 use crate::evidence::{Cluster, NodeIndex, RunState};
 use crate::image::{Image, Partition, State, Topic};
 use crate::kafka::features::ELR_VERSION;
 use crate::kafka::timing::DEFAULT_SESSION_TIMEOUT_MS;
-use crate::model::availability::{Standing, Standings, has_lost_directory};
+use crate::model::availability::{Standing, Standings, UncleanElectionPolicy, has_lost_directory};
 use crate::predict::Scenario;
 
 pub(super) struct LeaderElection<'a> {
@@ -18,7 +18,7 @@ pub(super) struct LeaderElection<'a> {
     rival_states: &'a [State],
     /// See [`Scenario::late_brokers`].
     late_brokers: &'a [NodeIndex],
-    unclean_settings: UncleanSettings<'a>,
+    unclean_policy: UncleanElectionPolicy<'a>,
     /// Whether so many voters are known to be down that there is no active controller.
     is_quorum_down: bool,
 }
@@ -30,15 +30,15 @@ impl<'a> LeaderElection<'a> {
         rival_states: &'a [State],
         scenario: &Scenario<'a>,
     ) -> Self {
-        let mut unclean_settings = UncleanSettings::new(cluster, inventory.image);
-        if scenario.assumes_unclean_elections {
-            unclean_settings.if_unseen = UncleanSetting::Enabled;
+        let mut unclean_policy = unclean_policy_on_start(cluster, inventory.image);
+        if scenario.tries_unclean_elections {
+            unclean_policy.settle_default(true);
         }
         Self {
             inventory,
             rival_states,
             late_brokers: scenario.late_brokers,
-            unclean_settings,
+            unclean_policy,
             is_quorum_down: is_quorum_down(cluster),
         }
     }
@@ -79,7 +79,7 @@ impl<'a> LeaderElection<'a> {
         partition: &Partition,
     ) -> Vec<i32> {
         let view = self.inventory.image.partition_view(partition);
-        if self.unclean_settings.of(topic) == UncleanSetting::Unknown
+        if self.unclean_policy.of_topic(topic).is_none()
             && !view.isr.iter().any(|id| self.is_running(id))
         {
             return view.replicas.iter().collect();
@@ -163,7 +163,7 @@ impl<'a> LeaderElection<'a> {
         }
 
         // Without any of those, the partition is offline until an operator has any replica elected.
-        if !clean.is_empty() && self.unclean_settings.of(topic) != UncleanSetting::Enabled {
+        if !clean.is_empty() && !self.unclean_policy.is_enabled(topic) {
             return clean;
         }
 

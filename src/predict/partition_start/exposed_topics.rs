@@ -3,7 +3,7 @@
 
 use super::election::was_stopped_cleanly;
 use super::offsets_after_start;
-use super::unclean_setting::{UncleanSetting, UncleanSettings};
+use super::unclean_setting::unclean_policy_on_start;
 use crate::base::ids::NodeId;
 use crate::evidence::inventory::Inventory;
 use crate::evidence::{Cluster, RunState};
@@ -45,17 +45,17 @@ pub(crate) fn find_exposed_topics<'a>(
         return Vec::new();
     }
 
-    let settings = UncleanSettings::new(cluster, image);
-    let mut topics = Vec::from_iter(image.topics().iter().map(|it| (it, settings.of(it))));
-    topics.retain(|(_, setting)| *setting != UncleanSetting::Disabled);
+    let policy = unclean_policy_on_start(cluster, image);
+    let mut topics = Vec::from_iter(image.topics().iter().map(|it| (it, policy.of_topic(it))));
+    topics.retain(|(_, setting)| *setting != Some(false));
     if topics.is_empty() {
         return Vec::new();
     }
 
     let search = Search::new(cluster, before_shutdown);
-    let exposed = topics.into_par_iter().flat_map_iter(|(topic, setting)| {
-        search.check_topic(topic, setting == UncleanSetting::Enabled)
-    });
+    let exposed = topics
+        .into_par_iter()
+        .flat_map_iter(|(topic, setting)| search.check_topic(topic, setting.is_some()));
     let mut exposed: Vec<_> =
         exposed.filter(|topic| !topic.behind.is_empty() || !topic.contested.is_empty()).collect();
     exposed.sort_unstable_by_key(|topic| (topic.name, topic.leader));

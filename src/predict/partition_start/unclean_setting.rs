@@ -1,70 +1,51 @@
-//! Whether the files rule out an unclean election. An unknown setting is not taken for the default.
+//! Whether the files rule out an unclean election on startup. That takes more than a question about
+//! the running cluster does: no excerpt and no other node's file counts.
 
 use crate::base::ids::NodeId;
 use crate::evidence::{Cluster, find_missing_keys};
-use crate::image::{Image, Topic};
-use crate::kafka::secrets::is_masked_or_from_provider;
+use crate::image::Image;
 use crate::log::ServerProperties;
 use crate::model::availability::{UNCLEAN_ELECTION_KEY, UncleanElectionPolicy};
+use crate::model::effective_configs::WhyUnseen;
+use crate::model::effective_configs::keys::UNCLEAN_ELECTION;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum UncleanSetting {
-    Disabled,
-    Enabled,
-    /// It depends on a controller's file that was not passed, or does not show it.
-    Unknown,
-}
-
-pub(super) struct UncleanSettings<'a> {
-    policy: UncleanElectionPolicy<'a>,
-    /// `None` if the file of every voter shows the setting.
-    without_files: Option<UncleanElectionPolicy<'a>>,
-    /// The result for a topic whose setting was not seen.
-    pub(super) if_unseen: UncleanSetting,
-}
-
-impl<'a> UncleanSettings<'a> {
-    pub(super) fn new(cluster: &Cluster, image: &'a Image) -> Self {
-        let files = cluster.server_properties(&[]);
-
-        // Any voter can become the active controller, so the file of each one counts.
-        let voters = cluster.voters().ids;
-        let of_controllers = files.iter().filter(|file| {
-            file.is_controller() || file.node_id().is_some_and(|id| voters.contains(&NodeId(id)))
-        });
-        let of_controllers = Vec::from_iter(of_controllers);
-        let has_all_files = !of_controllers.is_empty()
-            && cluster.voters_without_config().is_empty()
-            && of_controllers.into_iter().all(shows_setting);
-
-        let policy = UncleanElectionPolicy::from_files(image, &files);
-        let mut without_files = None;
-        if !has_all_files || policy.has_hidden_default() {
-            without_files = Some(UncleanElectionPolicy::from_files(image, []));
-        }
-        Self { policy, without_files, if_unseen: UncleanSetting::Unknown }
+pub(crate) fn unclean_policy_on_start<'a>(
+    cluster: &Cluster,
+    image: &'a Image,
+) -> UncleanElectionPolicy<'a> {
+    let files = cluster.server_properties(&[]);
+    let mut policy = UncleanElectionPolicy::from_files(image, &files);
+    if policy.by_default().known() == Some(&true) {
+        return policy;
     }
 
-    pub(super) fn of(&self, topic: &Topic) -> UncleanSetting {
-        if self.policy.is_enabled(topic) {
-            UncleanSetting::Enabled
-        } else if self.without_files.as_ref().is_some_and(|it| !it.is_setting_known(topic)) {
-            self.if_unseen
-        } else {
-            UncleanSetting::Disabled
-        }
+    let unseen = policy.by_default().unseen();
+    if unseen.is_some_and(|unseen| !unseen.reasons().all(WhyUnseen::is_fillable)) {
+        return policy;
     }
+    if !has_files_of_all_voters(cluster, &files) {
+        return UncleanElectionPolicy::from_files(image, &[]);
+    }
+    // What is still unseen is the file of a leader that is no longer a voter.
+    policy.settle_default(false);
+    policy
 }
 
-/// Whether some topic may allow unclean elections through a file that was not passed.
-pub(crate) fn has_unseen_unclean_setting(cluster: &Cluster, image: &Image) -> bool {
-    let settings = UncleanSettings::new(cluster, image);
-    image.topics().iter().any(|topic| settings.of(topic) == UncleanSetting::Unknown)
+/// Any voter can become the active controller, so the file of each one counts.
+fn has_files_of_all_voters(cluster: &Cluster, files: &[ServerProperties]) -> bool {
+    let voters = cluster.voters().ids;
+    let mut of_controllers = Vec::from_iter(files);
+    of_controllers.retain(|file| {
+        file.is_controller() || file.node_id().is_some_and(|id| voters.contains(&NodeId(id)))
+    });
+    !of_controllers.is_empty()
+        && cluster.voters_without_config().is_empty()
+        && of_controllers.into_iter().all(shows_setting)
 }
 
 fn shows_setting(file: &ServerProperties) -> bool {
     match file.get(UNCLEAN_ELECTION_KEY) {
-        Some(value) => !is_masked_or_from_provider(Some(value)),
+        Some(text) => UNCLEAN_ELECTION.parse(text).is_some(),
         None => find_missing_keys(file).is_empty(),
     }
 }

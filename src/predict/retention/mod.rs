@@ -9,7 +9,8 @@ use crate::base::ids::Timestamp;
 use crate::evidence::Cluster;
 use crate::evidence::log_dirs::PartitionDir;
 use crate::image::Image;
-use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
+use crate::model::effective_configs::EffectiveConfigs;
+use crate::model::effective_configs::keys::{CLEANUP_POLICY, RETENTION_MS};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
@@ -56,9 +57,10 @@ struct PartitionAge {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-struct Retention {
-    millis: i64,
-    is_assumed: bool,
+pub(crate) struct Retention {
+    pub(crate) millis: i64,
+    /// Whether a `server.properties` that is not here may have another value.
+    pub(crate) is_assumed: bool,
 }
 
 impl PartitionAge {
@@ -79,16 +81,12 @@ fn find_partitions<'a>(
         let node = &cluster.nodes[index];
         let configs = EffectiveConfigs::new(image, node.config.as_ref());
         let broker = node.id().map_or(-1, |id| id.0);
-        let is_default_assumed = configs.is_inherited_setting_assumed(broker, "retention.ms");
 
         let mut by_topic = BTreeMap::new();
         for (_, dir) in node.partition_dirs() {
             let Some(time) = newest_timestamp(dir, image) else { continue };
-            let retention = *by_topic.entry(dir.topic()).or_insert_with(|| {
-                let (millis, source) = time_retention(&configs, broker, dir.topic())?;
-                let is_assumed = is_default_assumed && source != ConfigSource::Topic;
-                Some(Retention { millis, is_assumed })
-            });
+            let find = || time_retention(&configs, broker, dir.topic());
+            let retention = *by_topic.entry(dir.topic()).or_insert_with(find);
 
             let partition = partitions.entry((dir.topic(), dir.partition)).or_default();
             partition.newest = partition.newest.max(time);
@@ -106,18 +104,16 @@ fn newest_timestamp(dir: &PartitionDir, image: &Image) -> Option<i64> {
     dir.loaded_summary()?.retention_timestamp().filter(|time| *time >= 0)
 }
 
-/// The effective `retention.ms` of a topic on a broker, and where it is set. `None` if its segments
-/// never expire.
+/// The effective `retention.ms` of a topic on a broker. `None` if its segments never expire.
 pub(crate) fn time_retention(
     configs: &EffectiveConfigs<'_>,
     broker: i32,
     topic: &str,
-) -> Option<(i64, ConfigSource)> {
-    let setting = |key| configs.topic_settings(topic, broker, key).into_iter().next();
-    if !setting("cleanup.policy")?.value?.contains("delete") {
+) -> Option<Retention> {
+    if !configs.get_for_topic(CLEANUP_POLICY, topic, broker).unless_hidden()?.deletes {
         return None;
     }
-    let retention = setting("retention.ms")?;
-    let millis: i64 = retention.value?.trim_ascii().parse().ok()?;
-    (millis >= 0).then_some((millis, retention.source))
+    let limit = configs.get_for_topic(RETENTION_MS, topic, broker);
+    let is_assumed = limit.known().is_none();
+    Some(Retention { millis: limit.unless_hidden()?.get()?, is_assumed })
 }

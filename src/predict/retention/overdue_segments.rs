@@ -9,6 +9,7 @@ use crate::evidence::log_dirs::{LogDir, PartitionDir, PartitionSummary};
 use crate::evidence::{Cluster, Node};
 use crate::image::{Image, State, Topic};
 use crate::log::{BaseSnapshot, Log, LogOptions, Moment};
+use crate::model::effective_configs::keys::{CLEANUP_POLICY, Key, Limit};
 use crate::model::effective_configs::{
     ConfigSource, EffectiveConfigs, Setting, topic_config_override,
 };
@@ -127,8 +128,7 @@ impl Inherited {
     /// The same for a limit. `None` if there is none.
     fn limit_for(&self, image: &Image, topic: &Topic) -> Option<Applied<'_, i64>> {
         let Applied { value, in_file } = self.for_topic(image, topic);
-        let value: i64 = value.trim().parse().ok()?;
-        (value >= 0).then_some(Applied { value, in_file })
+        Some(Applied { value: Key::<Limit>::of_topic(self.key).parse(&value)?.get()?, in_file })
     }
 }
 
@@ -149,6 +149,8 @@ struct TopicRetention<'a> {
     /// Zero if it is unknown.
     compaction_lag_ms: i64,
 }
+
+const CHECK_INTERVAL: Key<i64> = Key::of_node("log.retention.check.interval.ms");
 
 /// What decides which segments a broker removes at its next start.
 struct BrokerRetention<'i> {
@@ -173,7 +175,6 @@ impl<'i> BrokerRetention<'i> {
         let configs = EffectiveConfigs::new(image, Some(file));
         let empty = Image::empty(Arc::clone(image.log()));
         let file_only = EffectiveConfigs::new(&empty, Some(file));
-        let intervals = file_only.broker_settings(id.0, "log.retention.check.interval.ms");
 
         // A broker that has lost its metadata log stopped no later than the others.
         let last_record = node.last_record_time().unwrap_or(image.provenance().time);
@@ -181,8 +182,8 @@ impl<'i> BrokerRetention<'i> {
             image,
             id,
             last_record: last_record.0,
-            check_interval_ms: intervals.first()?.value.as_ref()?.trim().parse().ok()?,
-            policy: Inherited::new(&configs, &file_only, node, "cleanup.policy")?,
+            check_interval_ms: file_only.get(CHECK_INTERVAL, id.0).unless_hidden()?,
+            policy: Inherited::new(&configs, &file_only, node, CLEANUP_POLICY.name)?,
             millis: Inherited::new(&configs, &file_only, node, "retention.ms")?,
             bytes: Inherited::new(&configs, &file_only, node, "retention.bytes")?,
             compaction_lag: Inherited::new(&configs, &file_only, node, "min.compaction.lag.ms")?,
@@ -191,11 +192,11 @@ impl<'i> BrokerRetention<'i> {
 
     fn for_topic(&self, topic: &Topic) -> TopicRetention<'_> {
         let Applied { value, in_file } = self.policy.for_topic(self.image, topic);
-        let policy = value.to_lowercase();
+        let policy = CLEANUP_POLICY.parse(&value).unwrap_or_default();
         let lag = self.compaction_lag.limit_for(self.image, topic);
         TopicRetention {
-            compacts: policy.contains("compact"),
-            deletes: policy.contains("delete"),
+            compacts: policy.compacts,
+            deletes: policy.deletes,
             policy_in_file: in_file,
             millis: self.millis.limit_for(self.image, topic),
             bytes: self.bytes.limit_for(self.image, topic),

@@ -2,13 +2,13 @@
 
 use super::cluster_features::ClusterFeatures;
 use super::request::FeatureChange;
-use crate::base::text::join_with_noun;
-use crate::image::Image;
 use crate::kafka::features::{ELR_VERSION, KRAFT_VERSION};
 use crate::kafka::levels::{METADATA_VERSION, downgrade_blocker};
-use crate::log::ServerProperties;
 use crate::model::availability::{MIN_ISR_KEY, inherited_min_isr, topic_min_isr};
-use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
+use crate::model::effective_configs::keys::MIN_ISR;
+use crate::model::effective_configs::{
+    Config, ConfigChain, ConfigSource, EffectiveConfigs, NO_NODE, UnseenConfigs,
+};
 use serde::Serialize;
 use std::collections::BTreeMap;
 
@@ -44,18 +44,17 @@ pub(crate) struct MinIsrRewrite {
     /// The present values that topics inherit, each with its brokers, as far as they are known.
     #[serde(skip)]
     pub brokers_by_present_value: BTreeMap<i32, Vec<i32>>,
-    /// The other brokers, if any topic inherits their value.
+    /// The values that decide whether any topic gets another one, and that were not seen.
     #[serde(skip)]
-    pub brokers_with_unseen_value: Vec<i32>,
+    pub unseen: UnseenConfigs,
 }
 
 impl Aftermath {
-    /// `cluster` must accept `changes`. `files` are the nodes' `server.properties`.
+    /// `cluster` must accept `changes`.
     pub(crate) fn new(
-        image: &Image,
+        configs: EffectiveConfigs<'_>,
         cluster: &ClusterFeatures,
         changes: &[FeatureChange],
-        files: &[ServerProperties],
     ) -> Self {
         let mut aftermath = Self::default();
         for change in changes {
@@ -71,7 +70,7 @@ impl Aftermath {
                 KRAFT_VERSION => {
                     aftermath.makes_quorum_dynamic = !cluster.ignores_kraft_version_raise();
                 }
-                ELR_VERSION => aftermath.min_isr = Some(MinIsrRewrite::new(image, cluster, files)),
+                ELR_VERSION => aftermath.min_isr = Some(MinIsrRewrite::new(configs, cluster)),
                 _ => {}
             }
         }
@@ -80,30 +79,37 @@ impl Aftermath {
 }
 
 impl MinIsrRewrite {
-    fn new(image: &Image, cluster: &ClusterFeatures, files: &[ServerProperties]) -> Self {
-        let (default, source) = inherited_min_isr(&EffectiveConfigs::new(image, None), -1);
+    pub(crate) fn new(configs: EffectiveConfigs<'_>, cluster: &ClusterFeatures) -> Self {
+        let image = configs.image;
+        let (default, source) = inherited_min_isr(&EffectiveConfigs::new(image, None), NO_NODE);
         let mut rewrite = Self {
             default,
             writes_default: source != ConfigSource::ClusterDefault,
             is_assumed: false,
             deleted_from: Vec::new(),
             brokers_by_present_value: BTreeMap::new(),
-            brokers_with_unseen_value: Vec::new(),
+            unseen: UnseenConfigs::default(),
         };
         if image.topics().iter().any(|topic| topic_min_isr(image, topic).is_none()) {
-            rewrite.read_present_values(image, files);
+            rewrite.read_present_values(configs);
         }
 
         if rewrite.writes_default {
-            match static_min_isr_of_leader(image, cluster, files) {
-                Some(value) => rewrite.default = value,
-                None => rewrite.is_assumed = true,
+            let of_leader = static_min_isr_of_leader(configs, cluster);
+            let is_inherited =
+                !rewrite.unseen.is_empty() || !rewrite.brokers_by_present_value.is_empty();
+            rewrite.is_assumed = of_leader.known().is_none();
+            if is_inherited || !rewrite.is_assumed {
+                rewrite.default = of_leader.open(&mut rewrite.unseen);
             }
         }
         // The only broker keeps its value if Kafka takes the default from that same node.
         let brokers = image.cluster().brokers().keys().copied();
-        if rewrite.is_assumed && brokers.eq(cluster.active_controller.id()) {
-            rewrite.brokers_with_unseen_value.clear();
+        if rewrite.is_assumed
+            && rewrite.brokers_by_present_value.is_empty()
+            && brokers.eq(cluster.active_controller.id())
+        {
+            rewrite.unseen = UnseenConfigs::default();
         }
         for (resource, configs) in image.configs().for_brokers() {
             if configs.contains_key(MIN_ISR_KEY)
@@ -115,29 +121,15 @@ impl MinIsrRewrite {
         rewrite
     }
 
-    fn read_present_values(&mut self, image: &Image, files: &[ServerProperties]) {
-        let configs = EffectiveConfigs::from_files(image, files);
-        for &broker in image.cluster().brokers().keys() {
-            if configs.is_inherited_setting_assumed(broker, MIN_ISR_KEY) {
-                self.brokers_with_unseen_value.push(broker);
-            } else {
-                let (value, _) = inherited_min_isr(&configs, broker);
+    fn read_present_values(&mut self, configs: EffectiveConfigs<'_>) {
+        for &broker in configs.image.cluster().brokers().keys() {
+            let config = configs.get(MIN_ISR, broker);
+            let is_known = config.known().is_some();
+            let value = config.open(&mut self.unseen);
+            if is_known {
                 self.brokers_by_present_value.entry(value).or_default().push(broker);
             }
         }
-    }
-
-    /// The nodes whose files decide whether any topic gets another value, as a phrase.
-    pub(crate) fn describe_unseen_nodes(&self) -> Option<String> {
-        let mut nodes = Vec::new();
-        if !self.brokers_with_unseen_value.is_empty() {
-            nodes.push(join_with_noun("broker", &self.brokers_with_unseen_value));
-        }
-        let is_inherited = !nodes.is_empty() || !self.brokers_by_present_value.is_empty();
-        if self.is_assumed && is_inherited {
-            nodes.insert(0, "the active controller".to_owned());
-        }
-        (!nodes.is_empty()).then(|| nodes.join(" and of "))
     }
 
     /// The present values that would be replaced, each with its brokers.
@@ -146,24 +138,14 @@ impl MinIsrRewrite {
     }
 }
 
-fn file_of(files: &[ServerProperties], node: i32) -> Option<&ServerProperties> {
-    files.iter().find(|file| file.node_id() == Some(node))
-}
-
 /// Another controller's file stands in for the leader's.
 fn static_min_isr_of_leader(
-    image: &Image,
+    configs: EffectiveConfigs<'_>,
     cluster: &ClusterFeatures,
-    files: &[ServerProperties],
-) -> Option<i32> {
-    let leader = cluster.active_controller.id().unwrap_or(-1);
-    let file = file_of(files, leader).or_else(|| files.iter().find(|file| file.is_controller()));
-    let configs = EffectiveConfigs::new(image, file);
-    if !configs.knows_static_config(leader, MIN_ISR_KEY) {
-        return None;
-    }
-
-    let mut settings = configs.broker_settings(leader, MIN_ISR_KEY).into_iter();
-    let setting = settings.find(|setting| setting.source >= ConfigSource::BrokerStatic)?;
-    setting.value?.trim_ascii().parse().ok()
+) -> Config<i32> {
+    let leader = cluster.active_controller.id().unwrap_or(NO_NODE);
+    let files = configs.files();
+    let own = files.iter().find(|file| file.node_id() == Some(leader));
+    let file = own.or_else(|| files.iter().find(|file| file.is_controller()));
+    configs.with_file(file).get_from(MIN_ISR, leader, ConfigChain::without_dynamic)
 }

@@ -329,6 +329,14 @@ impl PreflightPageBuilder<'_> {
         }
         let open = retirements.iter().filter(|retirement| retirement.depends_on_unseen_voters);
         let unconfirmed = Vec::from_iter(open.map(|it| BlockingNode::Controller(it.id)));
+        if !unconfirmed.is_empty() && self.preflight.accepted == Some(true) {
+            let them = if unconfirmed.len() == 1 { "it" } else { "them" };
+            return format!(
+                "Accepted, but maybe unsafe: Kafka would unregister {}, even if \
+                 controller.quorum.voters still lists {them}",
+                format_nodes(retirements.iter().map(|it| BlockingNode::Controller(it.id)))
+            );
+        }
         if !unconfirmed.is_empty() {
             return format!(
                 "Unknown: unless controller.quorum.voters lists {}, {}",

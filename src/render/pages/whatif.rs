@@ -7,7 +7,7 @@ use crate::base::text::{
 };
 use crate::plan::Premises;
 use crate::predict::outage::{
-    AffectedPartition, Impact, OpenQuestion, Outage, OutageAssumptions, RemainingVoters,
+    AffectedPartition, Impact, Outage, OutageAssumptions, PossibleHarm, RemainingVoters,
 };
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
@@ -81,7 +81,7 @@ fn describe_safe_brokers(all: &[Outage<'_>]) -> (String, Tone) {
     let mut open = Vec::new();
     let mut assumptions = OutageAssumptions::default();
     for outage in all.iter().filter(|it| it.may_be_safe_to_stop()) {
-        if outage.open_questions().is_empty() {
+        if outage.possible_harm().is_empty() {
             safe.push(part_name(outage));
             assumptions.merge(&outage.assumptions);
         } else {
@@ -112,9 +112,10 @@ fn describe_safe_brokers(all: &[Outage<'_>]) -> (String, Tone) {
 
 /// What would settle the open questions of these outages, and what must come before them.
 fn help_rows(outages: &[Outage<'_>]) -> Vec<Row> {
-    let questions = outages.iter().flat_map(Outage::open_questions);
-    let summaries = questions.map(|question| question.to_caveat().summary).unique();
-    let mut rows = Vec::from_iter(summaries.map(|it| Row::prose("help:", to_sentence(&it))));
+    let mut rows = Vec::new();
+    for doubt in PossibleHarm::of_all(outages).to_doubts() {
+        rows.push(Row::prose("help:", to_sentence(&doubt.summary)));
+    }
 
     if outages.iter().any(|outage| !outage.would_move_coordinators.is_empty()) {
         let text = "Partitions were added to an internal topic, and a broker reads their count on \
@@ -221,7 +222,7 @@ fn harm_rank(outage: &Outage<'_>) -> HarmRank {
         endangers_quorum: outage.loses_quorum() || outage.quorum.is_at_risk(),
         partition_counts: impacts.map(|it| outage.counts_by_impact.get(&it).copied().unwrap_or(0)),
         is_harmful: outage.is_harmful(),
-        is_open: !outage.open_questions().is_empty(),
+        is_open: !outage.possible_harm().is_empty(),
         is_already_down: outage.includes_fenced_broker(),
     }
 }
@@ -320,9 +321,9 @@ pub(crate) fn describe_impact(outage: &Outage<'_>) -> String {
         return join_and(harms);
     }
 
-    let questions = outage.open_questions();
-    if !questions.is_empty() {
-        return questions.iter().map(OpenQuestion::describe_harm).join(", and ");
+    let possible = outage.possible_harm();
+    if !possible.is_empty() {
+        return possible.clauses.join(", and ");
     }
 
     let mut conditions = list_conditions(&outage.assumptions);
@@ -356,7 +357,7 @@ pub(crate) fn outage_page(outage: &Outage<'_>) -> Page {
         let text =
             format!("{brokers} {is} already down. If the data of {parts} is lost, {impact}.");
         page.line(text, tone);
-    } else if !outage.open_questions().is_empty() {
+    } else if !outage.possible_harm().is_empty() {
         page.line(format!("Unknown: without {parts}, {impact}."), Tone::Warning);
     } else {
         page.line(format!("Without {parts}, {impact}."), tone);
@@ -554,12 +555,8 @@ fn quorum_row(voters: &RemainingVoters) -> Row {
             Row::new("Quorum", text).with_tone(Tone::Warning)
         }
         None => {
-            let unplaced = join_and(&voters.voters_with_unknown_rack);
-            let first = voters.voters_with_unknown_rack.first().copied().unwrap_or_default();
-            let text = format!(
-                "unknown: the metadata has no racks for controllers. If {unplaced} run in that \
-                 rack, add them: rack:NAME,controller:{first}"
-            );
+            let unplaced = join_with_noun("controller", &voters.voters_with_unknown_rack);
+            let text = format!("{counts}, but {unplaced} may be in that rack");
             Row::new("Quorum", text).with_tone(Tone::Warning)
         }
         Some(true) if voters.leader_gone == Some(true) => {

@@ -17,6 +17,7 @@ mod missing_evidence;
 mod sample_directories;
 mod samples;
 pub(crate) mod secrets;
+mod unseen_configs;
 mod unseen_values;
 
 use crate::support::project;

@@ -15,17 +15,17 @@ use std::path::PathBuf;
 use tempfile::TempDir;
 
 /// A folder of an archive. In a command line, `@` stands for it.
-struct Folder {
+pub(super) struct Folder {
     _dir: TempDir,
-    path: PathBuf,
+    pub(super) path: PathBuf,
 }
 
 impl Folder {
-    fn new(name: &str) -> Self {
+    pub(super) fn new(name: &str) -> Self {
         Self::of_archive("answers/unseen", name)
     }
 
-    fn of_archive(archive: &str, name: &str) -> Self {
+    pub(super) fn of_archive(archive: &str, name: &str) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let path =
             unpack(&project().join(format!("tests/data/{archive}.tar.zst")), name, dir.path());
@@ -40,13 +40,13 @@ impl Folder {
         Self { _dir: dir, path }
     }
 
-    fn run(&self, line: &str) -> RunOutput {
+    pub(super) fn run(&self, line: &str) -> RunOutput {
         kraftlens(line.split(' ').map(|word| word.replace('@', arg(&self.path))))
     }
 
     /// Checks the status and how the text begins, and that JSON has the same status.
     #[track_caller]
-    fn expect(&self, line: &str, status: i32, beginning: &str) -> (RunOutput, Value) {
+    pub(super) fn expect(&self, line: &str, status: i32, beginning: &str) -> (RunOutput, Value) {
         let text = self.run(line);
         assert_eq!(text.status, status, "{line}: {}{}", text.out, text.err);
         assert!(text.out.starts_with(beginning), "{line}: {}", text.out);
@@ -57,7 +57,7 @@ impl Folder {
     }
 }
 
-const FILES: &str = "--server-properties @/files";
+pub(super) const FILES: &str = "--server-properties @/files";
 
 fn has_doubt(answer: &Value) -> bool {
     items(&answer["caveats"]).iter().any(|caveat| caveat["isDoubt"] == true)
@@ -156,7 +156,7 @@ fn the_report_says_what_access_says_about_hidden_super_users() {
 
     let (_, json) = folder.expect(&format!("access @/before {FILES}"), 1, "");
     let report = folder.run(&format!("report @/before {FILES} --out -")).out;
-    assert!(has_doubt(&json) && report.contains("The files do not show super.users"), "{json}");
+    assert!(has_doubt(&json) && report.contains("comes from a config provider"), "{json}");
     assert!(!report.contains("super.users is empty") && !report.contains("pass the nodes"));
 }
 
@@ -499,7 +499,12 @@ fn an_unregistering_needs_that_list_too() {
         registered(2),
     ]);
     let line = "preflight @/log --unregister 1";
-    folder.expect(line, 2, "Unknown: unless controller.quorum.voters lists controller 1");
+    let (text, json) = folder.expect(line, 2, "Accepted, but maybe unsafe: Kafka would unregister");
+    assert!(json["accepted"] == true && json["safe"] == false && has_doubt(&json), "{json}");
+    assert!(text.out.contains("--voters"), "{}", text.out);
+    // A listed controller without a registration blocks the update.
+    let (_, json) = folder.expect(&format!("{line} metadata.version=33"), 2, "Unknown: unless");
+    assert!(json["accepted"].is_null(), "{json}");
     folder.expect(&format!("{line} --voters none"), 0, "Yes");
     folder.expect(&format!("{line} --voters 1,2"), 1, "Accepted, but unsafe");
 }

@@ -38,10 +38,11 @@ impl StuckRetention {
                 && late.max_timestamp > now.0
                 && dir.suffix.is_none()
                 && image.topics().by_name(dir.topic()).is_some()
-                && let Some((retention, _)) = time_retention(&configs, broker, dir.topic())
+                && let Some(retention) = time_retention(&configs, broker, dir.topic())
             {
                 let times = late.following_timestamps.iter();
-                let expired = times.filter(|time| now.0.saturating_sub(**time) > retention).count();
+                let expired =
+                    times.filter(|time| now.0.saturating_sub(**time) > retention.millis).count();
                 if expired > 0 {
                     all.push(Self {
                         node: facts.index,

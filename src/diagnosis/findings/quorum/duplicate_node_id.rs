@@ -50,6 +50,24 @@ impl QuorumCheck for DuplicateNodeId {
     }
 }
 
+impl DuplicateNodeId {
+    /// The nodes without a file that share their ID with another log directory. Only their
+    /// listeners tell a second broker from an old disk of the first.
+    pub(crate) fn find_undecided(cluster: &Cluster) -> Vec<NodeIndex> {
+        let mut nodes = Vec::new();
+        for (_, copies) in pairs_with_one_id(cluster) {
+            let [older, newer] = copies.map(|node| &cluster.nodes[node]);
+            if older.has_records() && older.directory_id() != newer.directory_id() {
+                nodes.extend(copies);
+            }
+        }
+        nodes.retain(|&index| cluster.nodes[index].config.is_none());
+        nodes.sort_unstable();
+        nodes.dedup();
+        nodes
+    }
+}
+
 /// The nodes that have no records yet, and the ID of a node with the other role.
 fn find_new_nodes_with_taken_ids(cluster: &Cluster) -> Vec<DuplicateNodeId> {
     let mut all = Vec::new();

@@ -74,8 +74,8 @@ fn find_join_or_leave(
 /// What a node's files show about its controller. A node that gave up that role keeps its ID, so a
 /// broker's files count only if its `server.properties` still has the role.
 fn controller_presence(context: &Context<'_>, id: i32) -> Option<Presence> {
-    let is_controller = match context.configs_by_node().find(|(node, _)| *node == id) {
-        Some((_, file)) => file.is_controller(),
+    let is_controller = match context.file_with_roles(id) {
+        Some(file) => file.is_controller(),
         None => !context.node(id).is_broker,
     };
     if is_controller { context.presence(id) } else { None }

@@ -66,6 +66,12 @@ fn find_advertised_controller_port(file: &ServerProperties) -> Option<(&str, u16
 }
 
 fn check_advertised_controller_ports(context: &Context<'_>, violations: &mut Violations<'_>) {
+    let brokers = context.image().cluster().brokers();
+    if context.image().quorum().voter_ids().iter().any(|id| brokers.contains_key(&id.0)) {
+        context.open_configs(NodeSet::Voters, violations);
+    }
+
+    // A node whose broker is advertised there may never have registered.
     for (id, file) in context.configs_by_node() {
         let Some((listener, port)) = find_advertised_controller_port(file) else { continue };
         violations.set_severity(Severity::Error);

@@ -17,6 +17,8 @@ pub(crate) const RULE: Rule = rule!("connection-limit", Severity::Error, Check::
     properties: [FatalConfig],
 });
 
+const MAX_CONNECTIONS: Key<i32> = Key::of_node("max.connections");
+
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let image = context.image();
     let voters = image.quorum().voter_ids().into_iter().map(|id| id.0);
@@ -53,9 +55,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
                 }
                 _ => continue,
             };
-            let limit = image
-                .config_value(record)
-                .and_then(|value| value.trim_ascii().parse::<usize>().ok());
+            let limit = image.config_value(record).and_then(|text| MAX_CONNECTIONS.parse(&text));
+            let limit = limit.and_then(|limit| usize::try_from(limit).ok());
             if let Some(limit) = limit.filter(|limit| *limit < needed) {
                 violations.set_summary_if_one(format!(
                     "{key}={limit} would lock all brokers out after a restart"

@@ -93,13 +93,13 @@ fn find_throttled_topics<'a>(context: &Context<'a>) -> BTreeMap<&'a str, Throttl
 }
 
 /// `None` if no registered broker has a limit.
-fn lowest_rate(context: &Context<'_>, key: &str) -> Option<u64> {
+fn lowest_rate(context: &Context<'_>, key: &'static str) -> Option<u64> {
     let configs = context.configs;
     let rates = context.registered_brokers().filter_map(|broker| {
         let setting = configs
             .dynamic_setting(ConfigSource::Broker, &broker.id.to_string(), key)
             .or_else(|| configs.dynamic_setting(ConfigSource::ClusterDefault, "", key))?;
-        setting.value?.trim_ascii().parse::<u64>().ok()
+        u64::try_from(Key::<i64>::of_node(key).parse(&setting.value?)?).ok()
     });
     // Kafka: the default is Long.MAX_VALUE.
     rates.min().filter(|rate| *rate < i64::MAX as u64)

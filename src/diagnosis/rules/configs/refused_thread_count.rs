@@ -41,7 +41,8 @@ fn check(context: &Context<'_>, kept: &CollectedChanges, violations: &mut Violat
             context.node(broker).release.max_level >= levels::HIGHEST_LEVEL_IN_4_1;
         let saved =
             if runs_4_1_or_later { value_in_snapshot(context, kept, &resource, key) } else { None };
-        let is_known = saved.is_some() || context.configs.knows_static_config(broker, key);
+        let is_known = saved.is_some()
+            || context.open_static_config(Key::<i32>::of_node(key), broker, violations).is_some();
         let refused = context.configs.refused_resize_on_startup(broker, key, saved.as_deref());
         let Some((start, requested)) = refused else { continue };
 

@@ -17,6 +17,12 @@ pub(crate) const RULE: Rule = rule!("decommissioned-static-voter",
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    // The log has the list of a static quorum.
+    let is_dynamic = context.image().quorum().voters().is_some();
+    if is_dynamic && context.decommissions.current().next().is_some() {
+        context.open_files(NodeSet::Voters, violations);
+    }
+
     let voters = &context.cluster_features().static_voters;
     let mut ids = Vec::new();
     for (id, decommission) in
@@ -31,7 +37,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         ids.push(NodeId(id));
     }
 
-    if context.image().quorum().voters().is_some() {
+    if is_dynamic {
         let remove = |id| vec![context.voter_changes().remove_from_unused_list(id)];
         return violations.add_steps_per_controller(None, remove);
     }

@@ -1,7 +1,7 @@
 use crate::diagnosis::rules::framework::*;
-use crate::image::Image;
 
-pub(crate) const CORDON_KEY: &str = "cordoned.log.dirs";
+const CORDONED: Key<Vec<String>> = Key::of_node("cordoned.log.dirs");
+pub(crate) const CORDON_KEY: &str = CORDONED.name;
 
 pub(crate) const RULE: Rule = rule!("ineffective-cordon", Severity::Warning, Check::State(check), {
     title: "Cordoned log directories that still receive new replicas",
@@ -19,16 +19,13 @@ pub(crate) const RULE: Rule = rule!("ineffective-cordon", Severity::Warning, Che
         "BrokerLifecycleManager, MetadataVersion.isCordonedLogDirsSupported, KIP-1066",
 });
 
-pub(crate) fn is_level_too_low(image: &Image) -> bool {
-    let level = image.features().metadata_version();
-    level.is_some_and(|(level, _)| level < levels::CORDONED_DIRECTORIES)
-}
-
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    if !is_level_too_low(context.image()) {
+    let Some((level, _)) = context.image().features().metadata_version() else { return };
+    if level >= levels::CORDONED_DIRECTORIES {
         return;
     }
-    let level = context.metadata_version();
+
+    context.open_broker_configs(violations);
     for broker in context.registered_brokers() {
         if let Some(setting) = context.configs.broker_settings(broker.id, CORDON_KEY).first()
             && let Some(value) = context.redacted_value(setting)
@@ -47,6 +44,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 fn covers_all_log_dirs(context: &Context<'_>, broker: &Broker, cordoned: &str) -> bool {
     let view = context.image().broker_view(broker);
     let log_dir_count = view.map_or(0, |view| view.log_dirs.len()).max(1);
-    let entries = cordoned.split(',').map(str::trim_ascii).filter(|entry| !entry.is_empty());
-    cordoned == "*" || entries.unique().count() >= log_dir_count
+    let entries = CORDONED.parse(cordoned).unwrap_or_default();
+    cordoned == "*" || entries.iter().unique().count() >= log_dir_count
 }

@@ -49,7 +49,7 @@ fn check_log_dirs(
     violations: &mut Violations<'_>,
 ) {
     let mut ids = Vec::new();
-    for (id, file) in context.configs_by_node() {
+    for (id, file) in context.open_configs(NodeSet::Brokers, violations) {
         if file.is_broker_with_several_log_dirs() {
             ids.push(id);
         }

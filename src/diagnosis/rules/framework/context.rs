@@ -54,7 +54,7 @@ pub struct Context<'a> {
     node_log: &'a Log,
     /// The `server.properties` of all nodes, as far as they were found or given.
     pub node_configs: &'a [ServerProperties],
-    /// Those files, and what nodes have described. Empty for a past state. No guard may rest on it.
+    /// The same with what the nodes have described. Never base the guard of a step on these.
     pub(crate) static_configs: &'a [ServerProperties],
     /// The `quorum-state` with the highest epoch among all nodes, if they were compared.
     pub newest_quorum_state: Option<&'a QuorumState>,
@@ -82,8 +82,8 @@ pub struct Context<'a> {
     pub configs: EffectiveConfigs<'a>,
     /// The min.insync.replicas in force.
     pub min_isr: MinIsrResolver<'a>,
-    /// Whether replicated partitions get the stricter alternative to a value that is guessed.
-    pub(crate) assumes_stricter_min_isr: bool,
+    /// What replicated partitions get in place of a value that was not seen.
+    pub(crate) candidate_min_isr: Option<i32>,
     /// Which topics allow unclean leader election.
     pub unclean_elections: UncleanElectionPolicy<'a>,
     /// The node id and directory id from meta.properties.
@@ -136,6 +136,7 @@ impl<'a> Context<'a> {
         overrides: &'a ClusterOverrides,
         server_properties: Option<&'a ServerProperties>,
         node_configs: &'a [ServerProperties],
+        unproven_configs: Option<&'a [ServerProperties]>,
         now: Timestamp,
     ) -> Self {
         // The files of all nodes include that of this one.
@@ -145,10 +146,14 @@ impl<'a> Context<'a> {
         {
             all_files = std::slice::from_ref(file);
         }
-        let configs = EffectiveConfigs::from_files(state.image(), all_files);
+        let configs = match unproven_configs {
+            Some(all) => EffectiveConfigs::from_files(state.image(), all).with_assumptions(),
+            None => EffectiveConfigs::from_files(state.image(), all_files),
+        };
+        let static_configs = unproven_configs.unwrap_or(node_configs);
 
         // Today's files do not show what a broker ran with at an earlier time.
-        let current_files = if overrides.is_past_state { &[] } else { node_configs };
+        let current_files = if overrides.is_past_state { &[] } else { static_configs };
 
         Self {
             state,
@@ -158,7 +163,7 @@ impl<'a> Context<'a> {
             has_log_of_node: true,
             node_log: state.image().log(),
             node_configs,
-            static_configs: current_files,
+            static_configs,
             newest_quorum_state: None,
             leaderless_nodes: &[],
             stopped_nodes: &[],
@@ -171,7 +176,7 @@ impl<'a> Context<'a> {
             now,
             configs,
             min_isr: MinIsrResolver::from_configs(configs),
-            assumes_stricter_min_isr: false,
+            candidate_min_isr: None,
             unclean_elections: UncleanElectionPolicy::from_files(state.image(), all_files),
             node_and_directory_id: find_identity(state.image().log()),
             brokers: BrokerIndex::from_image(state.image()),
@@ -327,8 +332,8 @@ impl<'a> Context<'a> {
     /// Whether a node that was once a broker no longer has that role, according to its
     /// `server.properties` or else to its log directory.
     pub(crate) fn is_only_controller_now(&self, id: i32) -> bool {
-        match self.configs_by_node().find(|(node, _)| *node == id) {
-            Some((_, file)) => !file.is_broker(),
+        match self.file_with_roles(id) {
+            Some(file) => !file.is_broker(),
             None => self.node(id).is_controller && self.nodes_without_broker.contains(&NodeId(id)),
         }
     }
@@ -356,11 +361,10 @@ impl<'a> Context<'a> {
         up.filter(|id| !self.partition_counts_by_broker.contains_key(id)).collect()
     }
 
-    /// The files that name a node and its roles, each with the node id.
-    pub(crate) fn configs_by_node(&self) -> impl Iterator<Item = (i32, &'a ServerProperties)> {
-        let files =
-            self.node_configs.iter().filter(|file| file.is_broker() || file.is_controller());
-        files.filter_map(|file| Some((file.node_id()?, file)))
+    /// A node's `server.properties`, if that names its roles.
+    pub(crate) fn file_with_roles(&self, id: i32) -> Option<&'a ServerProperties> {
+        let mut files = self.node_configs.iter().filter(|it| it.is_broker() || it.is_controller());
+        files.find(|file| file.node_id() == Some(id))
     }
 
     pub(crate) fn broker_registration(&self, broker: i32) -> Option<RecordRef> {

@@ -2,6 +2,7 @@
 //! module with `*`, so it also re-exports what several rules need from elsewhere.
 
 mod broker_index;
+mod configs;
 mod context;
 mod decommissions;
 pub(crate) mod fixes;
@@ -13,6 +14,7 @@ mod truncations;
 mod violations;
 
 pub(crate) use broker_index::{DirectoryStatus, has_reported_failure};
+pub(crate) use configs::NodeSet;
 pub(crate) use context::Context;
 pub(crate) use decommissions::DecommissionHistory;
 pub(crate) use fixes::{
@@ -52,6 +54,7 @@ pub(crate) use crate::kafka::levels::{self, METADATA_VERSION, MetadataVersionTex
 pub(crate) use crate::model::Id;
 pub(crate) use crate::model::availability::{AvailabilityCounts, ReplicaSet};
 pub(crate) use crate::model::effective_configs::ConfigSource;
+pub(crate) use crate::model::effective_configs::keys::Key;
 pub(crate) use crate::model::nodes::NodeRole;
 pub(crate) use crate::model::nodes::ids::{broker_and_voter_ids, broker_ids, to_node_ids};
 pub(crate) use crate::record::MetadataRecord;

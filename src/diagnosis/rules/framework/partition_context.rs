@@ -2,7 +2,7 @@
 
 use super::{Context, DirectoryStatus, PartitionName};
 use crate::image::{BrokerState, Partition, PartitionView, Topic};
-use crate::model::availability::{LeaderCandidates, ReplicaSet, refuses_writes};
+use crate::model::availability::{LeaderCandidates, ReplicaSet, refuses_writes, workable_min_isrs};
 use crate::model::effective_configs::ConfigSource;
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
@@ -54,12 +54,11 @@ impl<'a> PartitionContext<'a> {
         let dir_status_bits =
             context.brokers.dir_statuses(&view).fold(0, |all, (_, status)| all | 1 << status as u8);
         let mut min_isr = context.min_isr.resolve(topic_min_isr, state.leader().0);
-        if context.assumes_stricter_min_isr
-            && state.replica_count() > 1
-            && let Some(higher) =
-                context.min_isr.stricter_alternative(topic_min_isr, state.leader().0)
+        if let Some(candidate) = context.candidate_min_isr
+            && topic_min_isr.is_none()
+            && context.min_isr.inherited(state.leader().0).known().is_none()
         {
-            min_isr.0 = higher;
+            min_isr.0 = candidate.min(*workable_min_isrs(state, context.image()).end());
         }
         Self {
             context,

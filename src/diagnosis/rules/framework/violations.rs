@@ -13,6 +13,7 @@ use crate::image::{Image, record_location};
 use crate::kafka::admin_commands::AdminCommand;
 use crate::log::file_name;
 use crate::model::availability::AvailabilityCounts;
+use crate::model::effective_configs::UnseenConfigs;
 use crate::model::nodes::admin_endpoints;
 use crate::model::{Id, Kind};
 use crate::predict::config_hazards::ConfiguredCluster;
@@ -53,6 +54,8 @@ impl SummaryTemplate {
 #[derive(Debug)]
 pub struct Violations<'a> {
     pub(crate) rule: &'static Rule,
+    /// The static configs that the rule has asked for in vain.
+    pub(crate) unseen: UnseenConfigs,
     image: &'a Image,
     max_listed: usize,
     baseline: Option<&'a AcceptedSubjects>,
@@ -89,6 +92,7 @@ impl<'a> Violations<'a> {
     ) -> Self {
         Self {
             rule,
+            unseen: UnseenConfigs::default(),
             image,
             max_listed,
             baseline,

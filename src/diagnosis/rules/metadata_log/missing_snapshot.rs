@@ -46,8 +46,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
 
     let configs = EffectiveConfigs::new(context.image(), context.server_properties);
     let limit = |key| {
-        let setting = configs.broker_settings(NO_NODE, key).into_iter().next()?;
-        context.redacted_value(&setting)?.parse::<u64>().ok()
+        let value = configs.get(Key::<i64>::of_node(key), NO_NODE).unless_hidden()?;
+        u64::try_from(value).ok()
     };
     let since = snapshots(log).iter().map(|s| s.end).max().unwrap_or(Offset(0));
     let after = || {

@@ -1,6 +1,5 @@
 use super::migration_pending::MAX_LEVEL_WITH_ZK_MIGRATION;
 use crate::diagnosis::rules::framework::*;
-use crate::image::Image;
 
 pub(crate) const RULE: Rule = rule!("migration-not-enabled", Severity::Error, Check::State(check), {
     title: "A ZooKeeper migration that cannot start",
@@ -23,7 +22,8 @@ pub(crate) const RULE: Rule = rule!("migration-not-enabled", Severity::Error, Ch
     kafka_references: "ActivationRecordsGenerator, ZkMigrationState, KIP-866",
 });
 
-const ENABLE_KEY: &str = "zookeeper.metadata.migration.enable";
+const IS_ENABLED: Key<bool> = Key::of_node("zookeeper.metadata.migration.enable");
+const ENABLE_KEY: &str = IS_ENABLED.name;
 
 /// The steps that set the controllers up for a migration again.
 fn start_over(context: &Context<'_>) -> [Fix; 2] {
@@ -80,13 +80,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 }
 
-/// Whether a controller's file could still ask for a migration that has not begun.
-pub(crate) fn may_be_enabled_in_files(image: &Image) -> bool {
-    let level = image.features().metadata_version().map(|(level, _)| level);
-    image.zk_migration().is_some_and(|(state, _)| state == ZkMigrationState::NONE)
-        && level.is_some_and(|level| level <= MAX_LEVEL_WITH_ZK_MIGRATION)
-}
-
 /// A controller with the setting exits as soon as it becomes active, before any broker can
 /// register.
 // Kafka: ActivationRecordsGenerator.recordsForNonEmptyLog. Kafka 4.0 has no such setting.
@@ -97,10 +90,8 @@ fn check_controllers(context: &Context<'_>, detail: &str, violations: &mut Viola
         return;
     }
 
-    for (id, file) in context.configs_by_node() {
-        let is_enabled = file
-            .get(ENABLE_KEY)
-            .is_some_and(|value| value.trim_ascii().eq_ignore_ascii_case("true"));
+    for (id, file) in context.open_configs(NodeSet::Voters, violations) {
+        let is_enabled = file.get(ENABLE_KEY).and_then(|it| IS_ENABLED.parse(it)) == Some(true);
         let can_migrate = context.node(id).release.max_level <= MAX_LEVEL_WITH_ZK_MIGRATION;
         if file.is_controller() && is_enabled && can_migrate {
             violations.add(

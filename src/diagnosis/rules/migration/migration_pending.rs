@@ -54,7 +54,7 @@ pub(crate) fn report_migration_state(
         ));
     }
     if wanted == ZkMigrationState::PRE_MIGRATION
-        && let Some(id) = find_combined_node(context)
+        && let Some(id) = find_combined_node(context, violations)
     {
         violations.add(Id::ZkMigration, record_ref, detail);
         return report_combined_node(id, violations);
@@ -111,8 +111,8 @@ pub(crate) fn report_migration_state(
     violations.add(Id::ZkMigration, record_ref, detail);
 }
 
-fn find_combined_node(context: &Context<'_>) -> Option<i32> {
-    let mut files = context.configs_by_node();
+fn find_combined_node(context: &Context<'_>, violations: &mut Violations<'_>) -> Option<i32> {
+    let mut files = context.open_configs(NodeSet::Voters, violations).into_iter();
     files.find(|(_, file)| file.is_broker() && file.is_controller()).map(|(id, _)| id)
 }
 

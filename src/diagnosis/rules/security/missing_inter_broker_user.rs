@@ -27,7 +27,12 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
 
     let mut missing: BTreeMap<Credential, Vec<i32>> = BTreeMap::new();
-    for (id, file) in context.configs_by_node().filter(|(_, file)| file.is_broker()) {
+    for file in context.open_files(NodeSet::Brokers, violations) {
+        let Some(id) = file.node_id() else { continue };
+        if !file.is_broker() {
+            continue;
+        }
+
         // A dynamic config replaces the login.
         let mut logins = find_logins(file);
         logins.retain(|login| {

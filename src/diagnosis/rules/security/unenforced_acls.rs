@@ -1,4 +1,5 @@
 use crate::diagnosis::rules::framework::*;
+use crate::model::effective_configs::keys::AUTHORIZER;
 
 pub(crate) const RULE: Rule = rule!("unenforced-acls", Severity::Info, Check::State(check), {
     title: "Brokers that do not enforce the ACLs",
@@ -22,8 +23,8 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     }
     let mut lacks_authorizer = false;
     let mut open_brokers = Vec::new();
-    for (id, file) in context.configs_by_node() {
-        let authorizer = file.get("authorizer.class.name").unwrap_or_default();
+    for (id, file) in context.open_configs(NodeSet::Brokers, violations) {
+        let authorizer = file.get(AUTHORIZER.name).unwrap_or_default();
         if file.is_broker() && file.is_complete() && authorizer.trim_ascii().is_empty() {
             violations.add(Id::Broker(id), None, "authorizer.class.name is not set");
             lacks_authorizer = true;

@@ -18,8 +18,11 @@ pub(super) const CLIENT_CONFIGS_POLICY_KEY: &str = "client.configs.policy.class.
 pub(super) const CLIENT_CONFIGS_MAX_BYTES_KEY: &str = "client.configs.max.bytes";
 
 /// The policy of each broker whose config is known; `None` if the feature is off.
-pub(super) fn client_config_policies(context: &Context<'_>) -> Vec<(i32, Option<String>)> {
-    let configs = &context.broker_configs;
+pub(super) fn client_config_policies(
+    context: &Context<'_>,
+    violations: &mut Violations<'_>,
+) -> Vec<(i32, Option<String>)> {
+    let configs = context.open_broker_configs(violations);
     let mut policies = Vec::new();
     for id in configs.broker_ids() {
         let policy = effective_value(context, id, CLIENT_CONFIGS_POLICY_KEY);
@@ -71,5 +74,6 @@ fn other_brokers(count: usize) -> String {
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    report_outliers(context, violations, &client_config_policies(context));
+    let policies = client_config_policies(context, violations);
+    report_outliers(context, violations, &policies);
 }

@@ -18,7 +18,7 @@ pub(crate) const RULE: Rule = rule!("client-push-size", Severity::Warning, Check
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut sizes = Vec::new();
-    for (broker, policy) in client_config_policies(context) {
+    for (broker, policy) in client_config_policies(context, violations) {
         if policy.is_some()
             && let Some(size) = effective_value(context, broker, CLIENT_CONFIGS_MAX_BYTES_KEY)
         {

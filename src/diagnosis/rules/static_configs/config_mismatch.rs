@@ -5,6 +5,7 @@ use crate::kafka::configs::{ALLOW_EVERYONE_KEY, ConfigReader, SUPER_USERS_KEY, r
 use crate::kafka::releases::Release;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_in_file};
 use crate::model::availability::MIN_ISR_KEY;
+use crate::model::effective_configs::keys::{AUTHORIZER, MIN_ISR};
 use crate::model::effective_configs::{ConfigValue, MisplacedConfig, setting_name};
 use crate::model::nodes::quorum_routes::QuorumRoutes;
 
@@ -26,17 +27,17 @@ pub(crate) const RULE: Rule = rule!("config-mismatch", Severity::Warning, Check:
     properties: [NeedsStaticConfigs],
 });
 
-pub(super) const AUTHORIZER_KEY: &str = "authorizer.class.name";
+pub(super) const AUTHORIZER_KEY: &str = AUTHORIZER.name;
 const TOKEN_SECRET_KEY: &str = "delegation.token.secret.key";
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     check_inter_broker_listener(context, violations);
-    if context.node_configs.is_empty() {
+    if context.static_configs.is_empty() {
         return;
     }
 
     let files: Vec<_> = context.configs_by_node().filter(|(_, file)| file.is_complete()).collect();
-    let routes = QuorumRoutes::new(context.image(), context.node_configs);
+    let routes = QuorumRoutes::new(context.image(), context.static_configs);
     let conflicts = find_conflicts(context.image(), &routes, &files);
     let mut fixes = Vec::new();
     for Conflict { node, key, summary, effect, fix } in conflicts {
@@ -52,7 +53,7 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         violations.add_fix(fix);
     }
 
-    if context.node_configs.len() > 1 {
+    if context.static_configs.len() > 1 {
         check_min_isr_of_new_cluster(context, violations);
         report_misplaced(context, violations);
     }
@@ -70,7 +71,7 @@ fn check_min_isr_of_new_cluster(context: &Context<'_>, violations: &mut Violatio
     let mut of_brokers = Vec::new();
     let mut of_controllers = Vec::new();
     for (id, file) in context.configs_by_node().filter(|(_, file)| file.is_complete()) {
-        let Ok(value) = file.get(MIN_ISR_KEY).unwrap_or("1").trim_ascii().parse::<i32>() else {
+        let Some(value) = file.get(MIN_ISR_KEY).map_or(Some(1), |it| MIN_ISR.parse(it)) else {
             return;
         };
         if file.is_broker() {
@@ -197,13 +198,14 @@ fn describe_effect_of_default(
 // listener.
 fn check_inter_broker_listener(context: &Context<'_>, violations: &mut Violations<'_>) {
     const KEY: &str = "inter.broker.listener.name";
+    let configs = context.open_broker_configs(violations);
     for (id, file) in context.configs_by_node().filter(|(_, file)| file.is_broker()) {
         let Some(listener) = file.get(KEY).map(str::trim_ascii) else { continue };
         if is_masked_or_from_provider(Some(listener)) || is_secret_in_file(file, KEY) {
             continue;
         }
 
-        let mut lacking = Vec::from_iter(context.broker_configs.present_and_future_broker_ids());
+        let mut lacking = Vec::from_iter(configs.present_and_future_broker_ids());
         lacking.retain(|other| *other != id && lacks_listener(context, *other, listener));
         if !lacking.is_empty() {
             let others = join_with_noun("broker", &lacking);

@@ -43,6 +43,7 @@ impl Rating {
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    context.open_files(NodeSet::Brokers, violations);
     let mut has_listener_subject = false;
     for listener in context.broker_configs.pending_listeners() {
         has_listener_subject |= report_listener(context, &listener, violations);

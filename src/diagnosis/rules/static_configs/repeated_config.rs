@@ -16,7 +16,7 @@ pub(crate) const RULE: Rule = rule!("repeated-config", Severity::Info, Check::St
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut places_by_key: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    for file in context.node_configs {
+    for file in context.open_files(NodeSet::All, violations) {
         for flaw in reportable_flaws(file) {
             if flaw.kind == FlawKind::Overridden {
                 let place = format!("{} (line {})", file.path.display(), flaw.line);

@@ -52,7 +52,7 @@ impl<'a> Shown<'a> {
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut nodes_by_mismatch: BTreeMap<_, Vec<i32>> = BTreeMap::new();
-    for file in context.static_configs {
+    for file in context.open_files_with_sections(violations) {
         let Some((id, section)) = file.node_id().zip(file.described()) else { continue };
         let keys: BTreeSet<&str> = file.entries().chain(section.entries()).map(|it| it.0).collect();
         for key in keys {

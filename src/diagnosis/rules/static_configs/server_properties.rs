@@ -32,6 +32,8 @@ pub(crate) const RULE: Rule = rule!("server-properties", Severity::Error, Check:
 });
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    // The rule runs again for each of the other files.
+    context.open_files(NodeSet::All, violations);
     if let Some(file) = context.server_properties {
         let dirs = find_assigned_dirs(context.image(), std::slice::from_ref(file));
         report(context, file, find_misconfigurations(context, file, &dirs), violations);

@@ -1,7 +1,8 @@
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::configs::definition;
 use crate::kafka::secrets::is_masked_or_from_provider;
-use crate::model::availability::MIN_ISR_KEY;
+use crate::model::availability::{MIN_ISR_KEY, UNCLEAN_ELECTION_KEY};
+use crate::model::effective_configs::keys::{MIN_ISR, RETENTION_MS, UNCLEAN_ELECTION};
 use crate::model::effective_configs::{
     DEFAULT_DURATION_MS, FORGETTABLE_KEYS, Setting, describe_value, setting_name,
 };
@@ -22,8 +23,6 @@ pub(crate) const RULE: Rule = rule!("shadowed-static-config", Severity::Info, Ch
     kafka_references: "DynamicBrokerConfig, RegisterBrokerRecord, KAFKA-17584",
     properties: [AdviceOnlyInspects],
 });
-
-const UNCLEAN_ELECTION_KEY: &str = "unclean.leader.election.enable";
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let has_forgotten = check_forgotten(context, violations);
@@ -50,7 +49,7 @@ fn check_weakened(
     key: &str,
     violations: &mut Violations<'_>,
 ) -> Option<String> {
-    let configs = &context.broker_configs;
+    let configs = context.open_broker_configs(violations);
     let mut first = None;
     for broker in configs.broker_ids() {
         if let Some(configured) = configs.static_setting(broker, key)
@@ -97,11 +96,11 @@ fn is_weaker(context: &Context<'_>, effective: &Setting, configured: &Setting) -
     if configured.key == UNCLEAN_ELECTION_KEY {
         // A broker reports `false` even if nobody has set it.
         return configured.source == ConfigSource::File
-            && wanted.eq_ignore_ascii_case("false")
-            && actual.eq_ignore_ascii_case("true");
+            && UNCLEAN_ELECTION.parse(&wanted) == Some(false)
+            && UNCLEAN_ELECTION.parse(&actual) == Some(true);
     }
-    let Ok(actual) = actual.parse::<i32>() else { return false };
-    wanted.parse().is_ok_and(|wanted: i32| actual < wanted)
+    let values = MIN_ISR.parse(&actual).zip(MIN_ISR.parse(&wanted));
+    values.is_some_and(|(actual, wanted)| actual < wanted)
 }
 
 /// Explains a min.insync.replicas that nobody may have set.
@@ -157,7 +156,7 @@ fn check_forgotten(context: &Context<'_>, violations: &mut Violations<'_>) -> bo
         };
         let key = forgotten.setting.key.as_str();
         let value = forgotten.setting.value.as_deref();
-        let Some(millis) = value.and_then(|it| it.trim_ascii().parse::<i64>().ok()) else {
+        let Some(millis) = value.and_then(|it| Some(RETENTION_MS.parse(it)?.to_number())) else {
             continue;
         };
         if !context.configs.knows_static_config(broker, key) {

@@ -66,7 +66,7 @@ impl Drift<'_> {
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
-    let configs = &context.broker_configs;
+    let configs = context.open_broker_configs(violations);
     let comparisons = differing_settings(context);
     let mut drifts = Vec::new();
     for drift in comparisons.iter().flat_map(|comparison| find_drift(context, comparison)) {

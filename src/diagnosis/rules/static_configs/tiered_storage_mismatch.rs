@@ -21,13 +21,15 @@ pub(crate) const RULE: Rule = rule!("tiered-storage-mismatch",
     properties: [NeedsStaticConfigs],
 });
 
-const KEY: &str = "remote.log.storage.system.enable";
+const IS_ENABLED: Key<bool> = Key::of_node("remote.log.storage.system.enable");
+const KEY: &str = IS_ENABLED.name;
 /// Brokers create it when they first start with tiered storage.
 const METADATA_TOPIC: &str = "__remote_log_metadata";
 
 // Checked with Kafka 4.4.0: a controller without the setting refuses the topic, and accepts it with
 // the setting, whatever the broker has.
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    context.open_broker_configs(violations);
     let off: Vec<_> = context.configs_by_node().filter(|(_, file)| is_off(file)).collect();
     if off.is_empty() {
         return;
@@ -82,7 +84,7 @@ pub(super) fn is_reported(context: &Context<'_>, key: &str) -> bool {
 }
 
 fn is_true(value: &str) -> bool {
-    value.trim_ascii().eq_ignore_ascii_case("true")
+    IS_ENABLED.parse(value) == Some(true)
 }
 
 fn is_off(file: &ServerProperties) -> bool {

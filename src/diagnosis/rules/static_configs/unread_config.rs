@@ -29,7 +29,7 @@ const MAX_REMEDIES: usize = 100;
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let mut files_by_key: BTreeMap<&str, Vec<&ServerProperties>> = BTreeMap::new();
-    for file in context.node_configs {
+    for file in context.open_files(NodeSet::Brokers, violations) {
         for (key, value) in file.entries() {
             // A byte order mark is for server-properties to report. A line that lacks its `=` may
             // have a password in its key.

@@ -17,7 +17,9 @@ pub(crate) const RULE: Rule = rule!("no-offsets-topic", Severity::Warning, Check
     properties: [NeedsStaticConfigs],
 });
 
-/// A topic that Kafka creates when it is first needed, with three replicas by default.
+const DEFAULT_FACTOR: usize = 3;
+
+/// A topic that Kafka creates when it is first needed.
 struct InternalTopic {
     name: &'static str,
     factor_key: &'static str,
@@ -64,10 +66,18 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
     let broker_count = context.registered_brokers().count();
     let brokers = counted(broker_count, "broker", "brokers");
 
+    // Only the configs show which of these topics the cluster would create.
+    if broker_count < DEFAULT_FACTOR {
+        context.open_broker_configs(violations);
+    }
+
     let mut blocked = Vec::new();
     for topic in enabled_topics(context) {
-        let Some(needed) = lowest_factor(context, topic.factor_key) else { continue };
-        if needed <= broker_count || topics.by_name(topic.name).is_some() {
+        if topics.by_name(topic.name).is_some() {
+            continue;
+        }
+        let Some(needed) = lowest_factor(context, &topic, violations) else { continue };
+        if needed <= broker_count {
             continue;
         }
         let detail =
@@ -103,7 +113,7 @@ fn enabled_topics(context: &Context<'_>) -> Vec<InternalTopic> {
     if context.image().features().level(SHARE_VERSION) > 0 {
         topics.push(SHARE_GROUPS);
     }
-    if context.node_configs.iter().any(has_default_remote_log_metadata_manager) {
+    if context.static_configs.iter().any(has_default_remote_log_metadata_manager) {
         topics.push(REMOTE_LOG);
     }
     topics
@@ -117,21 +127,22 @@ fn has_default_remote_log_metadata_manager(file: &ServerProperties) -> bool {
 
 /// Any broker may be asked to create the topic, and uses its own value. `None` if there is no
 /// broker, or the value of one is unknown.
-fn lowest_factor(context: &Context<'_>, key: &str) -> Option<usize> {
-    let factors = context.registered_brokers().map(|broker| factor(context, broker.id, key));
-    factors.min().flatten()
-}
-
-fn factor(context: &Context<'_>, broker: i32, key: &str) -> Option<usize> {
-    let mut files = context.server_properties.into_iter().chain(context.node_configs);
-    let file = files.find(|file| file.node_id() == Some(broker) && file.is_broker());
-    let value = match (file, file.and_then(|file| file.get(key))) {
-        (_, Some(value)) => value,
-        (Some(file), None) if file.is_complete() => "3",
-        _ => {
-            let reported = context.broker_configs.reported_static_configs(broker)?;
-            reported.get(key)?.value.as_deref()?
-        }
-    };
-    value.trim_ascii().parse().ok()
+fn lowest_factor(
+    context: &Context<'_>,
+    topic: &InternalTopic,
+    violations: &mut Violations<'_>,
+) -> Option<usize> {
+    // The key of tiered storage is a plugin's, and so has no default of Kafka's.
+    let key = Key::<Option<i32>>::of_node(topic.factor_key);
+    let mut factors = Vec::new();
+    for broker in context.registered_brokers() {
+        // Many clusters never use the others, so their absence is no sign of trouble.
+        let value = if topic.name == OFFSETS.name {
+            context.open_static_config(key, broker.id, violations)
+        } else {
+            context.configs.get(key, broker.id).known().copied()
+        };
+        factors.push(value.map(|it| it.map_or(DEFAULT_FACTOR, |factor| factor.max(0) as usize)));
+    }
+    factors.into_iter().min().flatten()
 }

@@ -31,6 +31,8 @@ struct VoterList {
 }
 
 fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
+    // The rule runs again for each of the other files.
+    context.open_files(NodeSet::Voters, violations);
     let quorum = context.image().quorum();
     let last_election = quorum.leader_history().last().map(|last| last.record);
     let Some(record) = quorum.voters().map(|set| set.record).or(last_election) else { return };

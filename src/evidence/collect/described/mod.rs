@@ -197,6 +197,11 @@ impl Cluster {
         ServerProperties::only_files(&self.static_configs(given))
     }
 
+    /// Whether any output of `kafka-configs.sh` was passed for its nodes.
+    pub(crate) fn has_described_configs(&self) -> bool {
+        !self.described_configs.is_empty()
+    }
+
     /// All that shows the static configs of its nodes, with the `given` files of other nodes. This
     /// is for questions; a start or a guard takes [`Cluster::server_properties`].
     pub(crate) fn static_configs(&self, given: &[ServerProperties]) -> Vec<ServerProperties> {

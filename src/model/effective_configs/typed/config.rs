@@ -1,6 +1,6 @@
 //! A value that may be only a guess, and that cannot be read without recording so.
 
-use super::UnseenConfigs;
+use super::{UnseenConfigs, WhyUnseen};
 use std::sync::Arc;
 
 /// The value of a config, or of anything that follows from it: known, one of some candidates, or
@@ -77,6 +77,18 @@ impl<T: PartialEq> Config<T> {
             unseen.merge(&guess.unseen);
         }
         self.first
+    }
+
+    /// The value, or else the likeliest one. `None` if another is set, which does not show. This
+    /// records nothing, so it is only for the simulation of a start, whose proof needs every file.
+    pub(crate) fn unless_hidden(self) -> Option<T> {
+        let is_hidden = |why: &WhyUnseen| {
+            matches!(why, WhyUnseen::Masked(_) | WhyUnseen::FromProvider | WhyUnseen::Invalid)
+        };
+        if self.unseen().is_some_and(|unseen| unseen.reasons().any(is_hidden)) {
+            return None;
+        }
+        Some(self.first)
     }
 
     /// Like [`Self::open`], with the other candidates after the likeliest. An unknown value has no

@@ -86,10 +86,10 @@ impl<'a> EffectiveConfigs<'a> {
     pub(crate) fn get_for_topic<T: ConfigType>(
         &self,
         key: Key<T>,
-        topic: &Topic,
+        topic: &str,
         broker: i32,
     ) -> Config<T> {
-        self.get_override(key, topic).unwrap_or_else(|| self.get(key, broker))
+        self.read_override(key, topic).unwrap_or_else(|| self.get(key, broker))
     }
 
     /// What a topic itself sets.
@@ -98,7 +98,11 @@ impl<'a> EffectiveConfigs<'a> {
         key: Key<T>,
         topic: &Topic,
     ) -> Option<Config<T>> {
-        let setting = self.dynamic_setting(ConfigSource::Topic, topic.name(), key.name)?;
+        self.read_override(key, topic.name())
+    }
+
+    fn read_override<T: ConfigType>(&self, key: Key<T>, topic: &str) -> Option<Config<T>> {
+        let setting = self.dynamic_setting(ConfigSource::Topic, topic, key.name)?;
         let link = ConfigLink::new(setting, key.name, ValueCertainty::Known);
         Some(self.read_link(key, NO_NODE, Some(&link)))
     }
@@ -114,6 +118,34 @@ impl<'a> EffectiveConfigs<'a> {
             unseen.merge(&UnseenConfigs::of_file(node, self.why_no_source(node)));
         }
         file
+    }
+
+    /// The same for a question about how the file is written, which no other source answers.
+    pub(crate) fn open_file_text(
+        &self,
+        node: i32,
+        unseen: &mut UnseenConfigs,
+    ) -> Option<&'a ServerProperties> {
+        let why = match self.file(node) {
+            Some(file) if !file.is_file() => WhyUnseen::OnlyDescribed,
+            Some(file) if file.is_complete() => return Some(file),
+            _ => self.why_no_source(node),
+        };
+        unseen.merge(&UnseenConfigs::of_file_text(node, why));
+        None
+    }
+
+    /// What a node has described, for a question about how that differs from its file.
+    pub(crate) fn open_section(
+        &self,
+        node: i32,
+        unseen: &mut UnseenConfigs,
+    ) -> Option<&'a ServerProperties> {
+        let section = self.file(node).and_then(ServerProperties::section);
+        if section.is_none() {
+            unseen.merge(&UnseenConfigs::of_key(unseen::SECTION, node, WhyUnseen::NoSource, None));
+        }
+        section
     }
 
     fn read_link<T: ConfigType>(
@@ -188,6 +220,7 @@ impl<'a> EffectiveConfigs<'a> {
         let is_static = matches!(setting.source, ConfigSource::BrokerStatic | ConfigSource::File);
         let is_hidden = setting.is_hidden()
             || setting.has_stray_entry
+            || (setting.key == AUTHORIZER.name && setting.is_secret_on_broker())
             || (is_static && is_secret_static_config(&setting.key, text))
             || setting.record.is_some_and(|record| !self.image.records().has_valid_crc(record));
         if !is_hidden {

@@ -10,6 +10,10 @@ use std::sync::Arc;
 
 /// Stands for every key, in a question that reads all of a node's static configs.
 const ALL_KEYS: &str = "server.properties";
+/// Stands for the file itself, in a question about its lines or about the next start.
+const FILE_TEXT: &str = "the server.properties";
+/// Stands for what a node has described, in a question that compares that with its file.
+pub(super) const SECTION: &str = "the running config";
 
 /// Why the value of a config is not known for a node.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -18,6 +22,8 @@ pub(crate) enum WhyUnseen {
     NoSource,
     /// Only the configs of other nodes were passed.
     OnlyOtherNodes,
+    /// The node's file is needed, and only the output of `kafka-configs.sh` was passed.
+    OnlyDescribed,
     /// This file does not set it, and is not complete.
     Excerpt(Arc<Path>),
     /// It is not set, and the default depends on a release that is not known exactly.
@@ -41,7 +47,10 @@ impl WhyUnseen {
     }
 
     fn lacks_source(&self) -> bool {
-        matches!(self, Self::NoSource | Self::OnlyOtherNodes | Self::Excerpt(_))
+        matches!(
+            self,
+            Self::NoSource | Self::OnlyOtherNodes | Self::OnlyDescribed | Self::Excerpt(_)
+        )
     }
 
     /// A sentence on why the inputs did not settle it.
@@ -56,6 +65,7 @@ impl WhyUnseen {
                 return Some(format!("The value is hidden in {}", path.display()));
             }
             Self::OnlyOtherNodes => "The configs that were passed are those of other nodes",
+            Self::OnlyDescribed => "The output of kafka-configs.sh cannot replace the file here",
             Self::UnknownRelease => "The default depends on the exact Kafka release",
             Self::PastState => "The configs that were passed apply only to the latest state",
             Self::Masked(None) => "The value is masked or damaged in the metadata",
@@ -100,6 +110,20 @@ impl UnseenConfigs {
 
     pub(super) fn of_file(node: i32, why: WhyUnseen) -> Self {
         Self::of_key(ALL_KEYS, node, why, None)
+    }
+
+    pub(super) fn of_file_text(node: i32, why: WhyUnseen) -> Self {
+        Self::of_key(FILE_TEXT, node, why, None)
+    }
+
+    /// For a period whose nodes need not be today's.
+    #[must_use]
+    pub(crate) fn without_nodes(mut self) -> Self {
+        for unseen in self.keys.values_mut() {
+            let first = std::mem::take(&mut unseen.nodes).into_values().next();
+            unseen.nodes.extend(first.map(|why| (NO_NODE, why)));
+        }
+        self
     }
 
     pub(crate) fn merge(&mut self, other: &Self) {
@@ -150,6 +174,7 @@ impl UnseenConfigs {
     /// `min.insync.replicas is unknown for nodes 1 and 2`.
     pub(crate) fn describe(&self) -> String {
         let subject = match Vec::from_iter(self.keys())[..] {
+            _ if self.keys.contains_key(FILE_TEXT) => format!("{FILE_TEXT} is"),
             _ if self.keys.contains_key(ALL_KEYS) => "the static configs are".to_owned(),
             [key] => format!("{key} is"),
             _ => format!("{} are", join_and(self.keys())),
@@ -169,7 +194,11 @@ impl UnseenConfigs {
 
         let describe = "the output of `kafka-configs.sh --describe --all`";
         let has = |is_it: fn(&WhyUnseen) -> bool| self.reasons().any(is_it);
-        let sources = if has(WhyUnseen::lacks_source) {
+        let sources = if self.keys.contains_key(SECTION) {
+            Some(format!("{describe} and each node's server.properties"))
+        } else if has(WhyUnseen::lacks_source) && self.keys.contains_key(FILE_TEXT) {
+            Some("each node's server.properties".to_owned())
+        } else if has(WhyUnseen::lacks_source) {
             Some(format!("each node's server.properties, or {describe},"))
         } else if has(|why| matches!(why, WhyUnseen::Masked(Some(_)))) {
             Some("the original server.properties".to_owned())

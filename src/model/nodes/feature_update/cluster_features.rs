@@ -50,7 +50,13 @@ impl ClusterOverrides {
 
         // The leader runs with the list that it was elected with. A voter that has been removed
         // from the file still counts until a restart, which shows as a new election.
-        let listed = file.static_voters()?;
+        let mut listed = file.static_voters()?;
+        let running = file.described().and_then(|it| it.static_voters().ok()).unwrap_or_default();
+        for id in running {
+            if !listed.contains(&id) {
+                listed.push(id);
+            }
+        }
         let quorum = image.quorum();
         let lacks_voter = quorum.voter_ids().iter().any(|id| !listed.contains(&id.0));
         if quorum.voters().is_none() && lacks_voter {

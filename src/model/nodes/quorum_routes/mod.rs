@@ -20,6 +20,8 @@ use crate::kafka::configs::{BOOTSTRAP_SERVERS_KEY, CONTROLLER_NAMES_KEY, PROTOCO
 use crate::kafka::hosts::is_loopback;
 use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_in_file};
 use crate::log::{STATIC_VOTERS_KEY, ServerProperties};
+use crate::model::effective_configs::EffectiveConfigs;
+use crate::model::effective_configs::keys::Key;
 use address_book::AddressBook;
 use itertools::Itertools as _;
 use protocols::ControllerProtocols;
@@ -44,6 +46,7 @@ pub(crate) enum Contact {
 #[derive(Debug)]
 pub(crate) struct QuorumRoutes<'a> {
     image: &'a Image,
+    configs: EffectiveConfigs<'a>,
     files: FilesByNode<'a>,
     /// Empty if they are unknown.
     voters: BTreeSet<i32>,
@@ -55,6 +58,12 @@ pub(crate) struct QuorumRoutes<'a> {
 impl<'a> QuorumRoutes<'a> {
     /// `files` are those of any nodes. `image` is empty if there is no log.
     pub(crate) fn new(image: &'a Image, files: &'a [ServerProperties]) -> Self {
+        Self::from_configs(EffectiveConfigs::from_files(image, files))
+    }
+
+    pub(crate) fn from_configs(configs: EffectiveConfigs<'a>) -> Self {
+        let image = configs.image;
+        let files = configs.files();
         let mut by_node = FilesByNode::new();
         for file in files {
             if let Some(id) = file.node_id() {
@@ -75,6 +84,7 @@ impl<'a> QuorumRoutes<'a> {
 
         Self {
             image,
+            configs,
             addresses: AddressBook::new(image, &by_node),
             protocols: ControllerProtocols::new(image, &by_node, &voters),
             has_several_hosts: OnceLock::new(),
@@ -212,7 +222,9 @@ impl<'a> QuorumRoutes<'a> {
     // servers, although its log has the addresses of all voters.
     pub(crate) fn contact_without(&self, node: i32, stopped: &BTreeSet<i32>) -> Contact {
         let reported = self.reported_bootstrap_servers(node);
-        let Some(file) = self.files.get(&node).copied().or(reported.as_ref()) else {
+        let own = self.files.get(&node).copied();
+        let with_list = own.filter(|file| is_set(file, bootstrap_key(file)));
+        let Some(file) = with_list.or(reported.as_ref()).or(own) else {
             return Contact::Unknown;
         };
         let remaining = &self.voters - stopped;
@@ -259,18 +271,17 @@ impl<'a> QuorumRoutes<'a> {
             && self.reported_bootstrap_servers(node).is_none()
     }
 
-    /// The list that a broker of a dynamic quorum has registered (KIP-1326), as an excerpt.
+    /// The list that a broker of a dynamic quorum has registered (KIP-1326) or is assumed to have,
+    /// as an excerpt.
     fn reported_bootstrap_servers(&self, node: i32) -> Option<ServerProperties> {
+        const LIST: Key<String> = Key::of_node(BOOTSTRAP_SERVERS_KEY);
         self.image.quorum().voters()?;
-        let broker = self.image.cluster().brokers().get(&node)?;
-        let records = self.image.records();
-        let list = records.static_configs(broker)?.get(BOOTSTRAP_SERVERS_KEY)??;
+        self.image.cluster().brokers().get(&node)?;
+        let list = self.configs.with_file(None).get(LIST, node);
 
         let mut excerpt = ServerProperties::excerpt(node);
-        excerpt.edit(BOOTSTRAP_SERVERS_KEY, Some(&*list));
-        let is_usable =
-            is_set(&excerpt, BOOTSTRAP_SERVERS_KEY) && records.has_valid_crc(broker.registration);
-        is_usable.then_some(excerpt)
+        excerpt.edit(BOOTSTRAP_SERVERS_KEY, Some(list.known()?));
+        is_set(&excerpt, BOOTSTRAP_SERVERS_KEY).then_some(excerpt)
     }
 
     /// Whether a node lists one of these controllers, and that may still tell it who the leader is.

@@ -1,14 +1,17 @@
 //! The configs that a repair changes, so that Kafka deletes nothing on a guess.
 
 use super::{
-    CLEANUP_POLICY, CONSUMER_OFFSETS_TOPIC, Candidate, TRANSACTION_STATE_TOPIC, TopicDefinition,
-    TopicOrigin, TopicPlanner,
+    CONSUMER_OFFSETS_TOPIC, Candidate, TRANSACTION_STATE_TOPIC, TopicDefinition, TopicOrigin,
+    TopicPlanner,
 };
 use crate::base::text::counted;
+use crate::model::effective_configs::keys::{
+    CLEANUP_POLICY, ConfigType as _, Key, UNCLEAN_ELECTION,
+};
 use crate::plan::repair::{NoteCode, Reason, Refusal};
 
 const COMPACTED_TOPICS: [&str; 2] = [CONSUMER_OFFSETS_TOPIC, TRANSACTION_STATE_TOPIC];
-const UNCLEAN_ELECTION: &str = "unclean.leader.election.enable";
+const IS_TIERED: Key<bool> = Key::of_topic("remote.storage.enable");
 const RETENTION_KEYS: [&str; 2] = ["retention.ms", "retention.bytes"];
 const UNLIMITED: &str = "-1";
 
@@ -24,7 +27,7 @@ impl TopicPlanner<'_, '_> {
         // apply.
         let mut dropped = self.options.drop_configs.iter();
         let drops_retention =
-            dropped.any(|key| key.contains("retention") || key.contains(CLEANUP_POLICY));
+            dropped.any(|key| key.contains("retention") || key.contains(CLEANUP_POLICY.name));
         ConfigPolicy {
             turns_retention_off: !self.options.keep_retention
                 && (may_be_outdated || drops_retention),
@@ -36,13 +39,15 @@ impl TopicPlanner<'_, '_> {
         if self.members.controllers.iter().any(|&id| self.disks.server_properties(id).is_none()) {
             return true;
         }
-        if self.disks.static_config_values(UNCLEAN_ELECTION).any(may_be_true) {
+        if self.disks.static_config_values(UNCLEAN_ELECTION.name).any(may_be_true) {
             return true;
         }
 
         let Some(image) = self.copies.source_image() else { return false };
-        let records =
-            image.configs().for_brokers().filter_map(|(_, configs)| configs.get(UNCLEAN_ELECTION));
+        let records = image
+            .configs()
+            .for_brokers()
+            .filter_map(|(_, configs)| configs.get(UNCLEAN_ELECTION.name));
         records.filter_map(|record| image.config_value(*record)).any(|value| may_be_true(&value))
     }
 
@@ -56,7 +61,8 @@ impl TopicPlanner<'_, '_> {
             }
         }
 
-        let is_only_compacted = topic.config_equals(CLEANUP_POLICY, "compact") == Some(true);
+        let is_only_compacted =
+            topic.config(CLEANUP_POLICY).is_some_and(|it| it.compacts && !it.deletes);
         if candidate.origin == TopicOrigin::DisksOnly {
             self.adopt(topic);
         } else if policy.turns_retention_off && !is_only_compacted {
@@ -69,9 +75,9 @@ impl TopicPlanner<'_, '_> {
 
         // If a replica that is behind were elected, the others would truncate to match it.
         let has_lagging = topic.partitions.values().any(|new| new.isr.len() < new.replicas.len());
-        let elects_unclean = topic.config_equals(UNCLEAN_ELECTION, "true");
+        let elects_unclean = topic.config(UNCLEAN_ELECTION);
         if has_lagging && elects_unclean.unwrap_or(policy.may_elect_unclean_by_default) {
-            topic.configs.insert(UNCLEAN_ELECTION.into(), "false".into());
+            topic.configs.insert(UNCLEAN_ELECTION.name.into(), "false".into());
             self.notes.add(NoteCode::UncleanElectionOff, topic.note_subject(), "");
         }
     }
@@ -79,7 +85,7 @@ impl TopicPlanner<'_, '_> {
     // Checked with Kafka 4.4.0: with the brokers' default retention, all messages were deleted.
     fn adopt(&mut self, topic: &mut TopicDefinition) {
         let policy = if COMPACTED_TOPICS.contains(&&*topic.name) { "compact" } else { "delete" };
-        topic.configs.insert(CLEANUP_POLICY.into(), policy.into());
+        topic.configs.insert(CLEANUP_POLICY.name.into(), policy.into());
         turn_retention_off(topic);
 
         let size = counted(topic.partitions.len(), "partition", "partitions");
@@ -113,7 +119,7 @@ impl TopicPlanner<'_, '_> {
         let hint = "recovery has not been tested with tiered storage, and could delete remote \
              segments. For the manual steps, run `kraftlens audit`";
         for Candidate { topic, .. } in candidates {
-            if topic.config_equals("remote.storage.enable", "true") == Some(true) {
+            if topic.config(IS_TIERED) == Some(true) {
                 let message = format!("topic {} uses tiered storage", topic.name);
                 return Err(Reason::Unsupported.refuse(message, hint));
             }
@@ -139,7 +145,7 @@ impl TopicPlanner<'_, '_> {
 
 /// A value may come from a config provider.
 fn may_be_true(value: &str) -> bool {
-    !value.trim_ascii().eq_ignore_ascii_case("false")
+    bool::from_text(value.trim_ascii()) != Some(false)
 }
 
 fn turn_retention_off(topic: &mut TopicDefinition) {

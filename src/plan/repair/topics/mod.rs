@@ -13,13 +13,13 @@ use crate::evidence::Cluster;
 use crate::evidence::inventory::Inventory;
 use crate::image::{Image, RecordResolver, ResourceConfigs, Topic};
 use crate::kafka::admin_commands::AdminCommand;
+use crate::model::effective_configs::keys::{CLEANUP_POLICY, ConfigType, Key};
 use crate::record::MetadataRecord;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
 pub(super) const CONSUMER_OFFSETS_TOPIC: &str = "__consumer_offsets";
 const TRANSACTION_STATE_TOPIC: &str = "__transaction_state";
-const CLEANUP_POLICY: &str = "cleanup.policy";
 
 /// A topic as some metadata has it, or as the repair writes it.
 #[derive(Clone, Debug, Default)]
@@ -165,16 +165,16 @@ impl TopicDefinition {
 
     /// Whether its own configs have it compacted.
     pub(super) fn is_compacted(&self) -> bool {
-        self.configs.get(CLEANUP_POLICY).is_some_and(|policy| policy.contains("compact"))
+        self.config(CLEANUP_POLICY).is_some_and(|policy| policy.compacts)
     }
 
     fn note_subject(&self) -> String {
         format!("topic:{}", self.name)
     }
 
-    /// `None` if the key is not set.
-    fn config_equals(&self, key: &str, expected: &str) -> Option<bool> {
-        self.configs.get(key).map(|value| value.trim_ascii().eq_ignore_ascii_case(expected))
+    /// `None` if the key is not set, or its value is invalid.
+    fn config<T: ConfigType>(&self, key: Key<T>) -> Option<T> {
+        key.parse(self.configs.get(key.name)?)
     }
 }
 
