@@ -28,8 +28,8 @@ impl DiffQuestion<'_, '_> {
             || answer.verdict.has_doubt(Doubt::Undecided)
             || self.sources.doubt.is_some();
         // An assumption ends that doubt for good, and an approval only for one run.
-        if !answer.is_tripped()
-            && self.gate.undecided_changes(totals).all(|changes| changes.configs.has_defaults())
+        let mut undecided = self.gate.undecided_changes(totals);
+        if !answer.is_tripped() && undecided.all(|it| self.gate.deciding_configs(it).has_defaults())
         {
             return None;
         }

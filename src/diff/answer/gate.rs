@@ -5,6 +5,7 @@ use crate::base::text::distance_if_similar;
 use crate::diff::comparison::DependentChanges;
 use crate::diff::risk::RiskSet;
 use crate::diff::{RiskCode, RiskFilter, RiskLevel, Selection, Totals};
+use crate::model::effective_configs::SharedUnseen;
 use std::str::FromStr;
 
 /// All values of `--fail-on`. A change trips the gate if it meets any of them.
@@ -25,6 +26,16 @@ impl Gate {
 
     fn is_tripped_without_configs(&self, totals: &Totals) -> bool {
         (self.fails_on_any() && totals.has_changes()) || self.stops(totals.unseen.certain_risks)
+    }
+
+    /// Whether it fails whatever the nodes' configs are.
+    pub(super) fn is_tripped_for_sure(&self, totals: &Totals) -> bool {
+        (self.fails_on_any() && totals.has_changes()) || self.stops(totals.unseen.proven_risks)
+    }
+
+    /// The configs that decide whether these changes trip it.
+    pub(super) fn deciding_configs(&self, changes: &DependentChanges) -> SharedUnseen {
+        changes.configs.of_risks(|risk| self.is_about(risk))
     }
 
     /// The changes that trip it, if other values of those configs could let each of them pass.

@@ -13,7 +13,6 @@ mod unseen_configs;
 
 pub(crate) use gate::{FailOn, Gate};
 
-use super::comparison::UnseenTotals;
 use super::expect::PlanReport;
 use super::{Comparison, Totals, is_reversed};
 use crate::base::answer::{Answer, Conclusion, Doubt};
@@ -22,6 +21,7 @@ use crate::base::text::{Thousands, counted, join_all};
 use crate::image::State;
 use crate::log::ServerProperties;
 use crate::model::Id;
+use crate::model::effective_configs::{SharedUnseen, WhyUnseen};
 use crate::record::NoOpRecord;
 
 /// Where the two states come from, as far as that limits what they can prove.
@@ -66,8 +66,8 @@ pub(crate) struct DiffAnswer {
     /// Its conclusion is that of the gate.
     pub(crate) verdict: Answer,
     has_unknown_past: bool,
-    /// Whether a note states the conditions of its ratings.
-    is_about_risks: bool,
+    /// Whether the gate has failed only by Kafka's defaults, as a note says.
+    is_conditional: bool,
 }
 
 impl<'q, 'a> DiffQuestion<'q, 'a> {
@@ -132,8 +132,8 @@ impl<'q, 'a> DiffQuestion<'q, 'a> {
             !self.may_lack_changes() && !self.sources.are_unrelated && totals.unrated.is_empty();
         let differs = (totals.has_changes() || proves_equality).then_some(totals.has_changes());
         let has_unknown_past = self.comparison.has_unknown_past();
-        let is_about_risks = self.gate.is_about_risks();
-        DiffAnswer { totals, differs, verdict, has_unknown_past, is_about_risks }
+        let is_conditional = self.gate.conditional_changes(&totals).is_some();
+        DiffAnswer { totals, differs, verdict, has_unknown_past, is_conditional }
     }
 
     /// Answers whether the changes match a plan. No risk matters for that.
@@ -213,22 +213,26 @@ impl DiffAnswer {
         }
     }
 
-    /// Which ratings are missing or conditional, and what would settle them. Each item is a line.
+    /// For a page that shows the ratings without their conditions.
+    pub(crate) fn describe_conditional(&self) -> Option<String> {
+        let conditional = &self.totals.unseen.conditional;
+        let ratings = counted(Thousands(conditional.count), "rating depends", "ratings depend");
+        let keys = join_all(conditional.configs.of_level().to_merged().keys());
+        (conditional.count > 0)
+            .then(|| format!("{ratings} on the nodes' {keys}, which no input shows."))
+    }
+
+    /// Which changes have no rating, and what would give them one. Each item is a line.
     pub(crate) fn describe_unrated(&self) -> Vec<String> {
-        let UnseenTotals { unrated, conditional, .. } = &self.totals.unseen;
+        let unrated = &self.totals.unseen.unrated;
         let mut lines = Vec::new();
-        if conditional.count > 0 && !self.is_about_risks {
-            let ratings = counted(Thousands(conditional.count), "rating depends", "ratings depend");
-            let keys = join_all(conditional.configs.to_merged().keys());
-            lines.push(format!("{ratings} on the nodes' {keys}, which no input shows."));
-        }
         if unrated.count > 0 {
             let changes = counted(Thousands(unrated.count), "change", "changes");
-            let unseen = unrated.configs.to_merged();
-            let keys = join_all(unseen.keys());
+            let configs = unrated.configs.of_level();
+            let keys = join_all(configs.to_merged().keys());
             let mut line = format!("Unrated: {changes} whose risk depends on the nodes' {keys}.");
             if !self.has_note_on_configs() {
-                line += &format!(" {}.", unseen.help());
+                line += &format!(" {}.", describe_cure(&configs));
             }
             lines.push(line);
         }
@@ -259,8 +263,18 @@ impl DiffAnswer {
     /// Whether a note says what would settle the unknown configs, so that no line has to.
     fn has_note_on_configs(&self) -> bool {
         let mut doubts = self.verdict.doubtful_caveats();
-        self.verdict.is_unknown() && doubts.any(|it| it.code == CaveatCode::UnknownConfigs)
+        let has_doubt = doubts.any(|it| it.code == CaveatCode::UnknownConfigs);
+        self.is_conditional || (has_doubt && self.verdict.is_unknown())
     }
+}
+
+/// No exit status is at stake here, so it is short where nothing was passed.
+fn describe_cure(configs: &SharedUnseen) -> String {
+    let unseen = configs.to_merged();
+    if configs.has_defaults() && unseen.reasons().all(|why| *why == WhyUnseen::NoSource) {
+        return "Pass --server-properties or --assume".to_owned();
+    }
+    unseen.help()
 }
 
 /// Whether a broker was up at the last record, and a later copy should therefore have more records.

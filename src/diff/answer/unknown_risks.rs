@@ -19,7 +19,10 @@ impl DiffQuestion<'_, '_> {
         } else if undecided.is_none() {
             caveats.extend(self.state_conditions_of_pass(totals));
         }
-        caveats.extend(undecided.or_else(|| self.remark_on_unrated_changes(totals)));
+        if undecided.is_none() && self.gate.conditional_changes(totals).is_none() {
+            caveats.extend(self.remark_on_unrated_changes(totals));
+        }
+        caveats.extend(undecided);
         caveats
     }
 
@@ -116,7 +119,7 @@ pub(super) fn are_unrated_only_by_configs(totals: &Totals) -> bool {
 fn configs_of_unrated(totals: &Totals) -> SharedUnseen {
     let mut configs = SharedUnseen::default();
     for unrated in &totals.unrated {
-        configs.merge(&unrated.change.dependence.configs);
+        configs.merge(&unrated.change.dependence.configs.of_risks(|_| true));
     }
     configs
 }

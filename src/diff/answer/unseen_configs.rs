@@ -13,7 +13,7 @@ impl DiffQuestion<'_, '_> {
     /// For the changes that are harmless with Kafka's defaults, and could trip the gate otherwise.
     pub(super) fn find_undecided_changes(&self, totals: &Totals) -> Option<Caveat> {
         let changes = DependentChanges::join(self.gate.undecided_changes(totals))?;
-        let unseen = changes.configs.to_merged();
+        let unseen = self.gate.deciding_configs(&changes).to_merged();
         let others = match changes.count - 1 {
             0 => String::new(),
             count => format!(" and {}", counted(Thousands(count), "more change", "more changes")),
@@ -47,7 +47,7 @@ impl DiffQuestion<'_, '_> {
 
     /// For a gate that does not depend on the unrated changes.
     pub(super) fn remark_on_unrated_changes(&self, totals: &Totals) -> Option<Caveat> {
-        let unseen = totals.unseen.unrated.configs.to_merged();
+        let unseen = totals.unseen.unrated.configs.of_level().to_merged();
         if unseen.is_empty() {
             return None;
         }
@@ -58,11 +58,16 @@ impl DiffQuestion<'_, '_> {
 
     /// What a failure rests on.
     pub(super) fn state_conditions_of_failure(&self, totals: &Totals) -> Option<Caveat> {
+        if self.gate.is_tripped_for_sure(totals) {
+            return None;
+        }
+
         let mut clauses = Vec::new();
         let mut help = String::new();
         if let Some(changes) = self.gate.conditional_changes(totals) {
-            let unseen = changes.configs.to_merged();
-            if changes.configs.has_defaults() {
+            let configs = self.gate.deciding_configs(&changes);
+            let unseen = configs.to_merged();
+            if configs.has_defaults() {
                 clauses.push(format!(
                     "the nodes have Kafka's default for {}",
                     join_all(unseen.keys())

@@ -7,7 +7,8 @@ mod unrated;
 mod unseen;
 
 pub use unrated::UnratedChange;
-pub(super) use unseen::{DependentChanges, UnseenTotals};
+pub(super) use unseen::DependentChanges;
+use unseen::UnseenTotals;
 
 use super::cross_cluster::{find_counterpart, is_local_config, topic_default_id};
 use super::describe::{Describer, format_subject, object_name};

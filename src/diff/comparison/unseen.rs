@@ -2,14 +2,15 @@
 //! millions of such changes, but only a few distinct sets of outcomes.
 
 use crate::diff::AssessedDifference;
-use crate::diff::risk::{Assumption, Outcomes, RiskSet};
-use crate::model::effective_configs::SharedUnseen;
+use crate::diff::risk::{Assumption, DecidingConfigs, Outcomes, RiskSet};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct UnseenTotals {
     /// The risks of the changes that depend on no such config.
     pub(crate) certain_risks: RiskSet,
+    /// Those of them that no assumption has raised.
+    pub(crate) proven_risks: RiskSet,
     /// The other changes, by the risks that they have for each value of those configs.
     pub(crate) by_outcomes: BTreeMap<Outcomes, DependentChanges>,
     /// The counted changes that are unrated because of them.
@@ -24,8 +25,7 @@ pub(crate) struct DependentChanges {
     pub(crate) count: u64,
     /// Unescaped: `partition orders-3`.
     pub(crate) first_object: String,
-    /// The configs that decide.
-    pub(crate) configs: SharedUnseen,
+    pub(crate) configs: DecidingConfigs,
 }
 
 impl DependentChanges {
@@ -55,6 +55,9 @@ impl UnseenTotals {
         let outcomes = change.outcomes();
         if outcomes.is_certain() {
             self.certain_risks = self.certain_risks.union(outcomes.by_default);
+            if !change.dependence.assumptions.iter().any(|it| it.can_raise_risk()) {
+                self.proven_risks = self.proven_risks.union(outcomes.by_default);
+            }
         } else {
             self.by_outcomes.entry(outcomes.clone()).or_default().add(change);
         }

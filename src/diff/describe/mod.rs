@@ -587,7 +587,7 @@ fn is_notable(config: &AssessedDifference) -> bool {
 pub(super) fn describe_both_ratings(change: &AssessedDifference) -> String {
     let Some(worst) = change.possible_risks.first() else { return String::new() };
     let mut text = change.worst_risk_level().map_or("harmless", RiskLevel::name).to_owned();
-    if change.dependence.configs.has_defaults() {
+    if change.dependence.configs.of_level().has_defaults() {
         text += " with Kafka's defaults";
     }
     let condition = worst.condition.as_deref().unwrap_or_default();

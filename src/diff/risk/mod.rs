@@ -24,7 +24,7 @@ mod values;
 
 pub(crate) use access::rate_lone_acl;
 pub(crate) use code::list::{Assumption, Dependence};
-pub(crate) use code::{Aspect, Outcomes, RiskSet, RiskSource, sources_of};
+pub(crate) use code::{Aspect, DecidingConfigs, Outcomes, RiskSet, RiskSource, sources_of};
 pub use code::{RiskCode, RiskLevel};
 pub(crate) use configs::decides_what_is_kept;
 pub(super) use partitions::PAST_ELECTION_FIELD;

@@ -142,12 +142,12 @@ pub(crate) struct RevertOptions {
 }
 
 impl<'a> RevertPlanner<'a> {
-    /// `former_files` are those of the first state, if the nodes may still run with them.
+    /// `alternatives` are the other static configs that the nodes may run with.
     pub(crate) fn new(
         before: &'a State,
         after: &'a State,
         server_properties: &'a [ServerProperties],
-        former_files: Option<&'a [ServerProperties]>,
+        alternatives: &'a [Vec<ServerProperties>],
         options: RevertOptions,
     ) -> Self {
         Self {
@@ -163,7 +163,7 @@ impl<'a> RevertPlanner<'a> {
                 before,
                 after,
                 server_properties,
-                former_files,
+                alternatives,
                 options.is_cross_cluster,
             ),
             topics: TopicChanges::default(),

@@ -98,5 +98,7 @@ fn find_net_changes(
     let (risks, totals) = comparison.worst_risks_without_partitions();
     let answer = DiffQuestion::new(&comparison, &Gate::any_change(), &Sources::default())
         .answer_from(totals);
-    NetChanges { risks, unrated_notes: answer.describe_unrated() }
+    let mut unrated_notes = answer.describe_unrated();
+    unrated_notes.extend(answer.describe_conditional());
+    NetChanges { risks, unrated_notes }
 }

@@ -135,7 +135,7 @@ fn risks_have_levels_and_reasons() {
     assert_eq!(levels, [0, 1, 2, 3], "{text}");
     let answer = run_json(&["diff", &path, "--from", "100"]);
     for (object, codes) in [
-        ("topic:doomed", &["topic-recreated"][..]),
+        ("topic:doomed", &["topic-recreated", "config-changed"][..]),
         ("voter:3003", &["quorum-too-small", "voter-removed"]),
         ("partition:orders-0", &["partition-offline", "isr-shrunk"]),
         ("broker:1", &["broker-fenced"]),
@@ -241,8 +241,8 @@ fn fail_on_sets_minimum_risk() {
     for (only, statuses) in [
         ("topics", [1, 1, 1]),
         ("brokers", [0, 1, 1]),
-        // The brokers may have the same value in their files.
-        ("config:compression.type", [0, 0, 2]),
+        // Kafka's default is another value.
+        ("config:compression.type", [0, 0, 1]),
         ("producer-ids", [0, 0, 0]),
     ] {
         let status = |risk| {
@@ -439,9 +439,9 @@ fn two_clusters_are_compared_by_name() {
         let answer: serde_json::Value = serde_json::from_str(&ran.out).unwrap();
         (ran.status, answer["byName"] == true, answer["total"].as_u64().unwrap())
     };
-    assert_eq!(diff(&one, &other, &["--by-name"]), (0, true, 0));
+    assert_eq!(diff(&one, &other, &["--by-name", "--ignore", "static-configs"]), (0, true, 0));
     // Without the option this may be one cluster that was wiped and set up again.
-    assert_eq!(diff(&one, &other, &[]), (2, true, 0));
+    assert_eq!(diff(&one, &other, &["--ignore", "static-configs"]), (2, true, 0));
     assert_eq!(diff(&one, &longer, &[]), (1, true, 1));
     let (status, by_name, total) = diff(&one, &other, &["--exact"]);
     assert!(status == 1 && !by_name && total > 0);

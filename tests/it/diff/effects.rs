@@ -294,10 +294,10 @@ fn topic_is_selected_with_what_it_inherits() {
         assert_eq!(spared.status, 0, "{changes:?}: {}{}", spared.out, spared.err);
     }
 
-    // Broker 5 has no file, so it may have had this limit already.
+    // Broker 5 has no file, so it is rated by Kafka's default.
     let limit = [config(4, "5", "message.max.bytes", Some("10"))];
     let status = |topic| diff(&limit, SAME_FILE, &["--only", topic, "--fail-on", "high"]).status;
-    assert_eq!(["topic:t", "topic:u"].map(status), [2, 0]);
+    assert_eq!(["topic:t", "topic:u"].map(status), [1, 0]);
 }
 
 #[test]

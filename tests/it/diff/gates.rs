@@ -60,7 +60,13 @@ fn first_retention_is_unrated_without_the_brokers_files() {
         let gate = format!("diff ./before ./{after} {HIGH_SETTINGS}");
         let ran = case.expect(2, &gate);
         assert!(ran.out.starts_with("unrated") && !ran.out.contains("7 days"), "{}", ran.out);
-        assert!(ran.err.contains("--server-properties"), "{}", ran.err);
+        assert!(ran.out.contains("with Kafka's defaults, but high (retention-cut)"), "{}", ran.out);
+        assert!(ran.err.contains("`--assume log.retention.ms=604800000`"), "{}", ran.err);
+        assert_eq!((ran.out + &ran.err).matches("--server-properties").count(), 1);
+        case.expect(0, &format!("{gate} --assume log.retention.ms=604800000"));
+        case.expect(0, &format!("{gate} --assume defaults"));
+        case.expect(1, &format!("{gate} --assume log.retention.hours=8760"));
+        case.expect(1, &format!("{gate} --assume defaults --server-properties ./files"));
         case.expect(1, &format!("{gate} --server-properties ./files"));
         case.expect(0, &format!("{gate} --ignore config:TOPIC:ledger/retention.ms"));
     }
@@ -74,6 +80,62 @@ fn first_retention_is_unrated_without_the_brokers_files() {
     assert_eq!(json["total"], 1);
     assert_eq!(json["changes"][0]["unrated"], "certain");
     assert_eq!(json["changes"][0]["possibleRisks"][0]["code"], "retention-cut");
+}
+
+#[test]
+fn min_isr_of_three_may_stop_writes_with_four_replicas() {
+    let case = Case::new("four-replicas");
+    let gate = "diff ./healthy ./two-in-sync --fail-on high";
+    let ran = case.expect(2, gate);
+    assert!(ran.out.contains("if the brokers' min.insync.replicas is 3"), "{}", ran.out);
+    case.expect(1, &format!("{gate} --server-properties ./files"));
+    case.expect(0, "diff ./healthy ./one-down --fail-on high");
+}
+
+#[test]
+fn one_brokers_file_does_not_stand_for_the_others() {
+    let case = Case::new("one-file-of-three");
+    let gate = format!("diff ./before ./voter-removed {HIGH_SETTINGS}");
+    case.expect(2, &gate);
+    case.expect(1, &format!("{gate} --server-properties ./files"));
+    let ran = case.expect(2, &format!("{gate} --server-properties ./files/broker-11.properties"));
+    assert!(ran.err.contains("unknown for nodes 12 and 13"), "{}", ran.err);
+
+    // Without an ID, a file is meant for all brokers.
+    for (broker, status) in [(11, 0), (13, 1)] {
+        let file = format!("files/broker-{broker}.properties");
+        replace(&case.dir.join(&file), &format!("node.id={broker}"), "");
+        case.expect(status, &format!("{gate} --server-properties ./{file}"));
+    }
+}
+
+#[test]
+fn two_clusters_without_files_are_not_equal() {
+    let case = Case::new("standby-without-files");
+    let selection = "--by-name --only topics,acls,quotas";
+    let diff = format!("diff ./prod ./standby {selection}");
+    let json = case.expect(2, &format!("{diff} -o json")).out;
+    assert!(serde_json::from_str::<serde_json::Value>(&json).unwrap()["differs"].is_null());
+    case.expect(2, &format!("{diff} --fail-on high"));
+    case.expect(1, &format!("diff ./with-files/prod ./with-files/standby {selection}"));
+
+    for waiver in ["--ignore static-configs", "--assume defaults", "--fail-on topic-removed"] {
+        case.expect(0, &format!("{diff} {waiver}"));
+    }
+    case.expect(0, "diff ./prod ./standby --by-name --only acls,quotas");
+    case.expect(0, "diff ./prod ./prod --only topics,acls,quotas");
+}
+
+#[test]
+fn an_assumption_removes_no_guard() {
+    let case = Case::new("guessed-retention");
+    let revert = "diff ./before ./after -o commands";
+    let guarded = ["guarded 'restore retention.ms of topic ledger'"];
+    for assumption in ["defaults", "log.retention.hours=8760"] {
+        assert_eq!(steps(&case.run(&format!("{revert} --assume {assumption}")).out), guarded);
+    }
+    let script = case.run(&format!("{revert} --server-properties ./files")).out;
+    assert_eq!(steps(&script), ["run 'restore retention.ms of topic ledger'"]);
 }
 
 #[test]

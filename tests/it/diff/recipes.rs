@@ -92,6 +92,7 @@ fn gate_fails_on_high_risks_only() {
         write_cluster(&temp.path().join("after"), changes);
         let (found, text) = run("A gate", 0, temp.path());
         assert!(found == status && !text.is_empty(), "{text}");
+        assert_eq!(run("A gate", 1, temp.path()).0, status);
     }
 }
 

@@ -1,6 +1,7 @@
-//! A gate without `server.properties` is decided exactly where no file could change it.
+//! A gate without `server.properties` fails by Kafka's defaults, and passes only where no file could
+//! fail it.
 
-use crate::cli::{arg, kraftlens};
+use crate::cli::{RunOutput, arg, kraftlens};
 use crate::support::builder::*;
 use crate::support::sweep;
 use itertools::iproduct;
@@ -53,8 +54,19 @@ fn write_files(dir: &Path, lines: &str) {
     }
 }
 
-/// Each change with the status of a gate on high risks.
-fn changes() -> Vec<(Vec<RecordBuilder>, i32)> {
+/// What a gate on high risks makes of a change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Rating {
+    Harmless,
+    /// Harmless with Kafka's defaults, but not with all files.
+    Undecided,
+    /// High with Kafka's defaults, but not with all files.
+    Conditional,
+    High,
+}
+
+fn changes() -> Vec<(Vec<RecordBuilder>, Rating)> {
+    use Rating::{Conditional, Harmless, High, Undecided};
     let set = |topic, key, value| vec![config(2, topic, key, Some(value))];
     let new_topic = |replicas: &[i32]| vec![topic("new", D1), partition(D1, 0, replicas)];
     let shrink = |id, isr: &[i32]| {
@@ -62,40 +74,43 @@ fn changes() -> Vec<(Vec<RecordBuilder>, i32)> {
         vec![change.set("Isr", isr.to_vec())]
     };
     vec![
-        (set("t", "retention.ms", DAY), 2),
-        (set("t", "retention.ms", "-1"), 0),
-        (set("u", "retention.ms", DAY), 1),
-        (set("u", "retention.ms", "1209600000"), 0),
-        (vec![config(2, "u", "retention.ms", None)], 2),
-        (vec![config(4, "", "log.retention.ms", Some(DAY))], 2),
-        (set("t", "retention.bytes", "107374182400"), 2),
-        (set("t", "compression.type", "zstd"), 0),
-        (set("t", "segment.bytes", "1048576"), 2),
-        (set("t", "min.compaction.lag.ms", "1000"), 2),
-        (set("t", "unclean.leader.election.enable", "true"), 2),
-        (set("t", "unclean.leader.election.enable", "false"), 0),
-        (set("t", "min.insync.replicas", "1"), 2),
-        (set("t", "min.insync.replicas", "2"), 0),
-        (set("t", "min.insync.replicas", "3"), 1),
-        (vec![config(4, "1", "leader.replication.throttled.rate", Some("50000000"))], 0),
-        (vec![config(4, "", "num.io.threads", Some("16"))], 0),
-        (vec![partition(T, 1, &[1, 2, 3])], 2),
-        (new_topic(&[1, 2]), 2),
-        (new_topic(&[1, 2, 3]), 0),
-        (shrink(U, &[1]), 2),
-        (shrink(T, &[1, 2]), 0),
-        (vec![acl(D1, ("u", 3), ("User:app", "*"), 3, 3)], 2),
-        (vec![acl(D1, ("t", 3), ("User:other", "*"), 3, 3)], 0),
+        (set("t", "retention.ms", DAY), Undecided),
+        (set("t", "retention.ms", "600000"), Conditional),
+        (set("t", "retention.ms", "-1"), Harmless),
+        (set("u", "retention.ms", DAY), High),
+        (set("u", "retention.ms", "1209600000"), Harmless),
+        (vec![config(2, "u", "retention.ms", None)], Undecided),
+        (vec![config(4, "", "log.retention.ms", Some(DAY))], Undecided),
+        (set("t", "retention.bytes", "107374182400"), Undecided),
+        (set("t", "cleanup.policy", "compact"), Conditional),
+        (vec![config(4, "", "unclean.leader.election.enable", Some("true"))], Conditional),
+        (set("t", "compression.type", "zstd"), Harmless),
+        (set("t", "segment.bytes", "1048576"), Conditional),
+        (set("t", "min.compaction.lag.ms", "1000"), Undecided),
+        (set("t", "unclean.leader.election.enable", "true"), Conditional),
+        (set("t", "unclean.leader.election.enable", "false"), Harmless),
+        (set("t", "min.insync.replicas", "1"), Undecided),
+        (set("t", "min.insync.replicas", "2"), Harmless),
+        (set("t", "min.insync.replicas", "3"), High),
+        (vec![config(4, "1", "leader.replication.throttled.rate", Some("50000000"))], Harmless),
+        (vec![config(4, "", "num.io.threads", Some("16"))], Harmless),
+        (vec![partition(T, 1, &[1, 2, 3])], Undecided),
+        (new_topic(&[1, 2]), Undecided),
+        (new_topic(&[1, 2, 3]), Harmless),
+        (shrink(U, &[1]), Undecided),
+        (shrink(T, &[1, 2]), Harmless),
+        (vec![acl(D1, ("u", 3), ("User:app", "*"), 3, 3)], Undecided),
+        (vec![acl(D1, ("t", 3), ("User:other", "*"), 3, 3)], Harmless),
         // It locks its user out, or opens the topic to all.
-        (vec![remove_acl(ALLOW)], 1),
-        (vec![scram("kafka", 2, 2, 8192)], 2),
-        (vec![remove_scram("kafka", 2)], 2),
-        (vec![scram("app", 2, 1, 8192)], 0),
+        (vec![remove_acl(ALLOW)], High),
+        (vec![scram("kafka", 2, 2, 8192)], Undecided),
+        (vec![remove_scram("kafka", 2)], Undecided),
+        (vec![scram("app", 2, 1, 8192)], Harmless),
     ]
 }
 
 #[test]
-fn gate_is_undecided_exactly_where_the_files_decide() {
+fn gate_fails_by_the_defaults_and_is_undecided_only_where_files_could_fail_it() {
     let temp = tempfile::tempdir().unwrap();
     let before = temp.path().join("before");
     let after = temp.path().join("after");
@@ -108,7 +123,18 @@ fn gate_is_undecided_exactly_where_the_files_decide() {
         write(&after, &[base(), records].concat());
         let gate = ["diff", arg(&before), arg(&after), "--fail-on", "high"];
         let ran = kraftlens(gate);
-        assert_eq!(ran.status, expected, "{}{}", ran.out, ran.err);
+        let (status, with_files) = match expected {
+            Rating::Harmless => (0, vec![0]),
+            Rating::Undecided => (2, vec![0, 1]),
+            Rating::Conditional => (1, vec![0, 1]),
+            Rating::High => (1, vec![1]),
+        };
+        assert_eq!(ran.status, status, "{}{}", ran.out, ran.err);
+        let is_conditional = ran.err.contains("the nodes have Kafka's default for");
+        assert_eq!(is_conditional, expected == Rating::Conditional, "{}{}", ran.out, ran.err);
+
+        let assumed = kraftlens([&gate[..], &["--assume", "defaults"]].concat());
+        assert_eq!(assumed.status, status % 2, "{}{}", assumed.out, assumed.err);
 
         let mut statuses = Vec::new();
         for index in 0..FILES.len() {
@@ -119,8 +145,78 @@ fn gate_is_undecided_exactly_where_the_files_decide() {
         }
         statuses.sort_unstable();
         statuses.dedup();
-        let possible = if expected == 2 { vec![0, 1] } else { vec![expected] };
-        assert_eq!(statuses, possible, "{}", ran.out);
+        assert_eq!(statuses, with_files, "{}", ran.out);
+    }
+}
+
+/// Runs `diff` from [`base`] to the same with these records.
+fn diff_after(records: Vec<RecordBuilder>, options: &[&str]) -> RunOutput {
+    let temp = tempfile::tempdir().unwrap();
+    let [before, after] = ["before", "after"].map(|name| temp.path().join(name));
+    write(&before, &base());
+    write(&after, &[base(), records].concat());
+    kraftlens([&["diff", arg(&before), arg(&after)], options].concat())
+}
+
+#[test]
+fn a_rating_names_its_condition() {
+    let mut texts = String::new();
+    for (topic, key, value) in [
+        ("t", "retention.ms", Some("60000")),
+        ("t", "retention.ms", Some("2592000000")),
+        ("t", "retention.bytes", Some("500")),
+        ("t", "cleanup.policy", Some("compact")),
+        ("t", "min.insync.replicas", Some("1")),
+        ("u", "retention.ms", None),
+    ] {
+        let ran = diff_after(vec![config(2, topic, key, value)], &["--fail-on", "high"]);
+        texts += &format!("{}{}status {}\n\n", ran.out, ran.err, ran.status);
+    }
+    insta::assert_snapshot!(texts);
+}
+
+#[test]
+fn a_stated_bound_is_where_the_gate_changes() {
+    for (inherited, status) in [("599999", 0), ("600000", 1)] {
+        let assumption = format!("log.retention.ms={inherited}");
+        let cut = vec![config(2, "t", "retention.ms", Some("60000"))];
+        assert_eq!(diff_after(cut, &["--fail-on", "high", "--assume", &assumption]).status, status);
+    }
+}
+
+#[test]
+fn a_selection_by_risk_goes_by_the_defaults_too() {
+    for (retention, options, status) in [
+        ("60000", ["--only", "retention-cut"], 1),
+        ("60000", ["--where", "risk = high"], 1),
+        ("60000", ["--where", "risk = low"], 2),
+        ("2592000000", ["--only", "retention-cut"], 2),
+        ("2592000000", ["--where", "risk = high"], 2),
+        ("-1", ["--where", "risk = high"], 0),
+    ] {
+        let ran = diff_after(vec![config(2, "t", "retention.ms", Some(retention))], &options);
+        assert_eq!(ran.status, status, "{options:?}: {}{}", ran.out, ran.err);
+        assert_eq!(ran.err.contains("--assume log.retention.ms="), status == 2, "{}", ran.err);
+    }
+}
+
+#[test]
+fn no_assumption_fills_a_value_from_a_provider() {
+    let temp = tempfile::tempdir().unwrap();
+    write_files(temp.path(), "config.providers=env\nlog.retention.ms=${env:RETENTION}");
+    let options = ["--fail-on", "high", "--assume", "defaults", "--server-properties"];
+    let cut = vec![config(2, "t", "retention.ms", Some("60000"))];
+    let ran = diff_after(cut, &[&options[..], &[arg(temp.path())]].concat());
+    assert!(ran.status == 2 && ran.err.contains("config provider"), "{}{}", ran.out, ran.err);
+}
+
+#[test]
+fn only_a_file_shows_whom_scram_brokers_log_in_as() {
+    for (mechanism, status) in [("PLAIN", 0), ("SCRAM-SHA-512", 2)] {
+        let assumption = format!("sasl.mechanism.inter.broker.protocol={mechanism}");
+        let options = ["--fail-on", "high", "--assume", &assumption];
+        let ran = diff_after(vec![scram("kafka", 2, 2, 8192)], &options);
+        assert_eq!(ran.status, status, "{}{}", ran.out, ran.err);
     }
 }
 
@@ -181,16 +277,17 @@ fn one_strict_broker_is_enough_for_a_risk() {
 
     write_files(&files, "super.users=User:app");
     let ran = gate("high");
-    assert!(ran.status == 0 && !ran.err.contains("like the others"), "{}{}", ran.out, ran.err);
+    assert!(ran.status == 0, "{}{}", ran.out, ran.err);
 
     let third = files.join("3.properties");
     fs::write(&third, fs::read_to_string(&third).unwrap().replace("User:app", "User:x")).unwrap();
     assert_eq!(gate("high").status, 1);
     assert_eq!(gate("locked-out").status, 1);
 
+    // By default, a broker has no super users.
     fs::remove_file(third).unwrap();
     let ran = gate("high");
-    assert!(ran.status == 0 && ran.err.contains("like the others"), "{}{}", ran.out, ran.err);
+    assert!(ran.status == 1 && ran.err.contains("are not super users"), "{}{}", ran.out, ran.err);
 }
 
 #[test]

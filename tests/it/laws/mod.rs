@@ -28,6 +28,7 @@ mod repairs;
 mod settings;
 mod typed_files;
 mod unseen_files;
+mod unseen_gate;
 mod verdicts;
 
 use crate::support::{numbers, sweep};

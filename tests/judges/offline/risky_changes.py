@@ -16,9 +16,11 @@ and with `--only topic:NAME` if it affects that topic. A topic that a dangerous 
 reach must pass its own gate, which is the check `other-topic`. A gate that stops a change
 must suggest an --ignore, and pass with it.
 
-Half of the seeds have no server.properties. Their gates may exit with 2 if they name the static
-config that decides: a first ACL locks clients out only where everyone was allowed. Such a seed
-must be right once it has its files, and at most a fifth of all seeds may need them.
+Half of the seeds have no server.properties. A dangerous one must then be stopped, unless it is
+harmless with Kafka's defaults. Such a gate, and that of a routine change, may exit with 2 if it
+names the static config that decides: a first ACL locks clients out only where everyone was
+allowed. `--assume defaults` must end that if the note offers an assumption. The seed must be right
+once it has its files, and at most a fifth of all seeds may need them.
 
 `shapes` also checks these laws for a gate that stops a dangerous change:
 
@@ -121,7 +123,7 @@ def find_fault(binary, gate):
     result = kraftlens.run(binary, "diff", *gate.paths, *gate.options)
     if result.returncode not in gate.statuses:
         if result.returncode == 2 and "in --fail-on, depending on the brokers'" in result.stderr:
-            return NEEDS_FILES
+            return find_fault_with_defaults(binary, gate, result.stderr) or NEEDS_FILES
         return f"exits with {result.returncode}"
     if result.returncode != 1 or gate.check not in (DANGEROUS, EITHER):
         return None
@@ -135,6 +137,16 @@ def find_fault(binary, gate):
     return None
 
 
+def find_fault_with_defaults(binary: str, gate: Gate, doubt: str) -> str | None:
+    """For a gate that cannot tell without the files."""
+    result = kraftlens.run(binary, "diff", *gate.paths, *gate.options, "--assume", "defaults")
+    if result.returncode == 1:
+        return "exits with 2, although it fails with Kafka's defaults"
+    if result.returncode == 2 and "--assume" in doubt:
+        return "exits with 2 despite --assume defaults"
+    return None
+
+
 def judge(binary, build_seed, seed, with_files=False):
     """Returns the checks that a seed has, and those that it fails."""
     with tempfile.TemporaryDirectory() as folder:
@@ -144,7 +156,7 @@ def judge(binary, build_seed, seed, with_files=False):
     checks, failed = {gate.check for gate in gates}, set()
     if not with_files and any(fault == NEEDS_FILES for _, fault in faults):
         faults = [(gate, fault) for gate, fault in faults if fault != NEEDS_FILES]
-        checks.add(NEEDS_FILES)
+        checks.add((NEEDS_FILES, gates[0].check))
         _, failed = judge(binary, build_seed, seed, with_files=True)
     for gate, fault in faults:
         if fault:
@@ -161,11 +173,13 @@ def run(binary, build_seed, seeds):
         judged.update(checks)
         wrong.update(failed)
 
-    undecided = judged.pop(NEEDS_FILES, 0)
+    by_label = {label: judged.pop((NEEDS_FILES, label), 0) for label in RIGHT_STATUSES}
+    undecided = sum(by_label.values())
     for check, count in sorted(judged.items()):
         outcome = "answered, but not judged" if check == EITHER else "right"
         print(f"{check}: {count - wrong[check]} of {count} {outcome}")
-    print(f"{undecided} of {len(seeds)} seeds were decided only with their files")
+    counts = ", ".join(f"{count} {label}" for label, count in by_label.items())
+    print(f"{undecided} of {len(seeds)} seeds were decided only with their files: {counts}")
     is_too_cautious = len(seeds) >= len(KINDS) and undecided * 5 > len(seeds)
     return 1 if is_too_cautious or any(wrong.values()) else 0
 

@@ -116,10 +116,14 @@ pub(super) fn write_script(run: &Run<'_>, out: &mut dyn Write) -> io::Result<Tot
     let DiffInputs { before, after, .. } = inputs;
     let options =
         RevertOptions { reveals_secrets: flags.reveal, is_cross_cluster: inputs.compares_by_name };
-    let former_files = find_former_files(inputs);
     let files = ServerProperties::only_files(&after.server_properties);
+    let mut alternatives = Vec::from_iter(find_former_files(inputs));
+    // What a node has described removes no guard, but it adds one if it is worse than the file.
+    if files != after.server_properties {
+        alternatives.push(after.server_properties.clone());
+    }
     let mut planner =
-        RevertPlanner::new(&before.state, &after.state, &files, former_files.as_deref(), options);
+        RevertPlanner::new(&before.state, &after.state, &files, &alternatives, options);
     // What a damaged first state lacks, or has with another value, may be right as it is in the
     // cluster.
     let only_creates = before.is_damaged();

@@ -4,7 +4,7 @@
 //! [`RiskList::rate_each`]. That is the only place here that opens a guess, so it has the record of
 //! what a rating depends on.
 
-use super::Outcomes;
+use super::{DecidingConfigs, Outcomes};
 use crate::base::sort::sort_by_key;
 use crate::diff::risk::{AssessedDifference, Difference, Risk, RiskCode, RiskLevel, RiskSet};
 use crate::model::effective_configs::{Config, SharedUnseen, UnseenConfigs};
@@ -52,8 +52,7 @@ impl Assumption {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Dependence {
     pub(crate) outcomes: Outcomes,
-    /// The configs that decide among the outcomes.
-    pub(crate) configs: SharedUnseen,
+    pub(crate) configs: DecidingConfigs,
     pub(crate) assumptions: BTreeSet<Assumption>,
 }
 
@@ -242,7 +241,9 @@ impl RiskList {
             self.append(lists.swap_remove(0));
         } else {
             let mut either = Self::either(&cases, lists, describe);
-            either.dependence.configs.merge(&opened);
+            let differences = cases.iter().map(|case| case.outcomes.difference(&cases[0].outcomes));
+            let decided = differences.fold(RiskSet::default(), RiskSet::union);
+            either.dependence.configs.add(decided, &opened);
             self.append(either);
         }
         rated
@@ -438,7 +439,7 @@ impl AssessedDifference {
             }
         }
         if outcomes.is_certain() {
-            self.dependence.configs = SharedUnseen::default();
+            self.dependence.configs = DecidingConfigs::default();
         }
     }
 }

@@ -5,7 +5,7 @@ mod outcomes;
 mod set;
 mod sources;
 
-pub(crate) use outcomes::Outcomes;
+pub(crate) use outcomes::{DecidingConfigs, Outcomes};
 pub(crate) use set::RiskSet;
 pub(crate) use sources::{Aspect, RiskSource, sources_of};
 

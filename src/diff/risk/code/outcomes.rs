@@ -1,8 +1,9 @@
 //! The risks that a change has for each value of the static configs that are not known.
 
-use super::RiskSet;
+use super::{RiskCode, RiskLevel, RiskSet};
+use crate::model::effective_configs::SharedUnseen;
 use itertools::iproduct;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// A gate fails by the first of them, and passes only by all.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -38,6 +39,12 @@ impl Outcomes {
         self.iter().fold(RiskSet::default(), RiskSet::union)
     }
 
+    /// The risks in which it differs from another, by default or at worst.
+    pub(super) fn difference(&self, other: &Self) -> RiskSet {
+        let differ = |one: RiskSet, other: RiskSet| one.without(other).union(other.without(one));
+        differ(self.by_default, other.by_default).union(differ(self.all_risks(), other.all_risks()))
+    }
+
     #[must_use]
     pub(crate) fn map(&self, change: impl Fn(RiskSet) -> RiskSet) -> Self {
         Self::new(change(self.by_default), self.others.iter().copied().map(&change))
@@ -49,5 +56,43 @@ impl Outcomes {
         let by_default = self.by_default.union(other.by_default);
         let pairs = iproduct!(self.iter(), other.iter());
         Self::new(by_default, pairs.map(|(one, other)| one.union(other)))
+    }
+}
+
+/// The configs that decide among some outcomes, by the risks that they decide on.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub(crate) struct DecidingConfigs(BTreeMap<RiskSet, SharedUnseen>);
+
+impl DecidingConfigs {
+    pub(super) fn add(&mut self, risks: RiskSet, configs: &SharedUnseen) {
+        self.0.entry(risks).or_default().merge(configs);
+    }
+
+    pub(crate) fn merge(&mut self, other: &Self) {
+        for (risks, configs) in &other.0 {
+            self.add(*risks, configs);
+        }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Those that decide on a risk that `matters`, or else all.
+    pub(crate) fn of_risks(&self, matters: impl Fn(RiskCode) -> bool) -> SharedUnseen {
+        let is_wanted = |risks: &RiskSet| risks.iter().any(&matters);
+        let has_wanted = self.0.keys().any(is_wanted);
+        let mut all = SharedUnseen::default();
+        for (risks, configs) in &self.0 {
+            if !has_wanted || is_wanted(risks) {
+                all.merge(configs);
+            }
+        }
+        all
+    }
+
+    /// Those that can leave a change unrated.
+    pub(crate) fn of_level(&self) -> SharedUnseen {
+        self.of_risks(|code| code.level() != RiskLevel::Low)
     }
 }

@@ -30,13 +30,13 @@ pub(crate) struct StepRater<'a> {
 }
 
 impl<'a> StepRater<'a> {
-    /// `files` are those of the second state, which no step changes. A node that has not restarted
-    /// still runs with its `former_files`.
+    /// `files` are those of the second state, which no step changes. The nodes may run with any of
+    /// `alternatives` instead, which can only add guards.
     pub(crate) fn new(
         before: &'a State,
         after: &'a State,
         files: &'a [ServerProperties],
-        former_files: Option<&'a [ServerProperties]>,
+        alternatives: &'a [Vec<ServerProperties>],
         is_cross_cluster: bool,
     ) -> Self {
         let assessor = |first, second, files, is_cross_cluster| {
@@ -49,8 +49,8 @@ impl<'a> StepRater<'a> {
         backward.remaining_topics = sorted_topic_names(backward.before).into();
 
         let mut running = vec![assessor(after, after, files, false)];
-        if let Some(former_files) = former_files {
-            running.push(assessor(after, after, former_files, false));
+        for other_files in alternatives {
+            running.push(assessor(after, after, other_files, false));
         }
         Self { forward: assessor(before, after, files, is_cross_cluster), backward, running }
     }

@@ -27,10 +27,6 @@ impl SharedUnseen {
         }
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_empty()
-    }
-
     /// Whether `--assume defaults` would make all of them known.
     pub(crate) fn has_defaults(&self) -> bool {
         self.0.iter().all(|it| it.is_fillable() && it.keys().all(configs::has_common_default))
