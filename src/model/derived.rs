@@ -30,7 +30,6 @@ pub struct DerivedState<'a> {
     server_properties: &'a [ServerProperties],
     replicas: &'a [Replica],
     reveals_secrets: bool,
-    uses_assumptions: bool,
     broker_configs: OnceLock<BrokerConfigs<'a>>,
     node_history: OnceLock<NodeHistory>,
     /// Sorted by ID.
@@ -79,7 +78,6 @@ impl<'a> DerivedState<'a> {
             server_properties,
             replicas: &[],
             reveals_secrets: false,
-            uses_assumptions: true,
             broker_configs: OnceLock::new(),
             node_history: OnceLock::new(),
             controller_lifecycles: OnceLock::new(),
@@ -94,12 +92,6 @@ impl<'a> DerivedState<'a> {
             racks: OnceLock::new(),
             users: OnceLock::new(),
         }
-    }
-
-    /// Ignores `--assume`, as the guard of a step must. Call it before anything is derived.
-    #[must_use]
-    pub(crate) fn without_assumptions(self) -> Self {
-        Self { uses_assumptions: false, ..self }
     }
 
     /// Supplies what is on the brokers' disks.
@@ -325,9 +317,9 @@ impl<'a> DerivedState<'a> {
         Object::find_with_files(self.state, self.server_properties, id)
     }
 
+    /// With the values of `--assume`, like every config of this type. No guard may rest on them.
     pub(crate) fn effective_configs(&self) -> EffectiveConfigs<'a> {
-        let configs = EffectiveConfigs::from_files(self.state.image(), self.server_properties);
-        if self.uses_assumptions { configs.with_assumptions() } else { configs }
+        EffectiveConfigs::from_files(self.state.image(), self.server_properties).with_assumptions()
     }
 
     /// `None` if the key is not that of a topic config.
@@ -406,7 +398,7 @@ impl<'a> DerivedState<'a> {
             let mut configs = BrokerConfigs::new(self.state.image(), self.server_properties)
                 .doubting_corrected_files();
             configs.reveals_secrets = self.reveals_secrets;
-            if self.uses_assumptions { configs.with_assumptions() } else { configs }
+            configs.with_assumptions()
         })
     }
 

@@ -12,9 +12,16 @@ use crate::history::BrokerPhase;
 use crate::image::{Broker, Image};
 use crate::kafka::levels::{CONTROLLER_REGISTRATION, MetadataVersionText};
 use crate::model::availability::ElectionLoss;
+use crate::model::effective_configs::keys::Key;
 use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
+
+const TIMESTAMP_LIMITS: [Key<i64>; 3] = [
+    Key::of_topic("message.timestamp.before.max.ms"),
+    Key::of_topic("message.timestamp.after.max.ms"),
+    Key::of_topic("message.timestamp.difference.max.ms"),
+];
 
 /// A shorter wait for a leader is normal, and a leader that is younger need not be known yet.
 const MIN_WAIT_MS: i64 = 10_000;
@@ -232,18 +239,18 @@ impl LogWitness<'_> {
         let files = cluster.static_configs(&[]);
         let configs = EffectiveConfigs::from_files(image, &files);
         let mut limits = Vec::new();
-        for side in ["before", "after", "difference"] {
-            let key = format!("message.timestamp.{side}.max.ms");
-            if let Some(setting) = configs.topic_settings(topic, broker, &key).into_iter().next()
+        for key in TIMESTAMP_LIMITS {
+            let settings = configs.topic_settings(topic, broker, key.name);
+            if let Some(setting) = settings.into_iter().next()
                 && setting.source != ConfigSource::Default
-                && let Some(ms) = setting.value.and_then(|it| it.trim().parse::<i64>().ok())
+                && let Some(ms) = setting.value.and_then(|text| key.parse(&text))
                 && ms < i64::MAX
             {
                 let origin = setting.record.and_then(|record| image.log().origin(record));
                 if origin.zip(moment).is_some_and(|(set, moment)| set.time > moment.time) {
                     return Err(Checked::Needs(Missing::StateAtTime));
                 }
-                limits.push(format!("{key}={ms}"));
+                limits.push(format!("{}={ms}", key.name));
             }
         }
         if !limits.is_empty() {
@@ -265,7 +272,7 @@ impl LogWitness<'_> {
         for (file, _) in self.files.iter().filter(|(file, _)| file.may_be_of_broker()) {
             let prefix = file.get("remote.log.metadata.manager.impl.prefix");
             factors.push(match file.get(&format!("{}{KEY}", prefix.unwrap_or("rlmm.config."))) {
-                Some(value) => value.trim().parse().ok(),
+                Some(value) => Key::of_node(KEY).parse(value),
                 None => file.is_complete().then_some(3),
             });
         }

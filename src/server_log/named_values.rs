@@ -143,7 +143,7 @@ pub(super) fn look_up_rejecting_config(
     let value = config.open(&mut UnseenConfigs::default());
 
     // Only numbers and Kafka's own words are shown.
-    let number = value.parse::<i64>().ok();
+    let number = Key::<i64>::of_topic(text.name).parse(&value);
     if number.is_none() && CLEANUP_POLICY.parse(&value).is_none() {
         return None;
     }

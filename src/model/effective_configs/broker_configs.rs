@@ -3,6 +3,7 @@
 use super::RACK_KEY;
 use super::chain::{ConfigChain, ConfigLink, ValueCertainty};
 use super::resolution::{NodeStatics, setting_name, static_setting};
+use super::thread_counts::parse_count;
 use crate::image::{Broker, ConfigResource, Image};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ConfigKey, THREAD_COUNT_KEYS};
@@ -283,6 +284,8 @@ impl<'a> BrokerConfigs<'a> {
                     .cloned(),
             );
         }
+        let assumed = self.effective.assumed.into_iter().flat_map(|it| it.values.keys());
+        keys.extend(assumed.map(|key| Arc::from(*key)));
         if let Some(file) = self.file(broker) {
             keys.extend(setting_keys(file).map(Arc::from));
             let files = self.brokers.values().filter_map(|other| other.file);
@@ -345,7 +348,7 @@ impl<'a> BrokerConfigs<'a> {
             };
             THREAD_COUNT_KEYS.into_iter().filter(is_uneven).collect()
         });
-        let requested = setting.value.as_deref().and_then(|value| value.trim_ascii().parse().ok());
+        let requested = setting.value.as_deref().and_then(parse_count);
         match (self.static_count(broker, key), requested) {
             (Some(from), Some(to)) => {
                 uneven.contains(&key) && !configs::can_resize_thread_pool(from, to)
@@ -356,7 +359,7 @@ impl<'a> BrokerConfigs<'a> {
 
     fn static_count(&self, broker: i32, key: &str) -> Option<u32> {
         match self.static_value(broker, key) {
-            ConfigValue::Text(text) => text.parse().ok(),
+            ConfigValue::Text(text) => parse_count(&text),
             _ => None,
         }
     }

@@ -131,7 +131,8 @@ impl BrokerConfigs<'_> {
         let mut inherited = InheritedValues::default();
         for (broker, chain) in chains {
             let Some(link) = chain.winner() else { continue };
-            let is_assumed = !link.is_known();
+            let is_disputed = self.effective().is_file_disputed(broker, &link.setting.key);
+            let is_assumed = !link.is_known() || is_disputed;
             if is_assumed && has_known {
                 inherited.unknown.push(broker);
                 inherited.is_unknown_by_bug |= link.may_be_dropped();

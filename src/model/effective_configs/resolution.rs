@@ -462,6 +462,7 @@ impl<'a> EffectiveConfigs<'a> {
             }
         } else if self.doubts_corrected_files
             && let Some(winner) = chain.winner()
+            && winner.assumed_key.is_none()
             && self.find_change_awaiting_restart(node.id, &winner.setting).is_some()
         {
             chain.doubt_file(ValueCertainty::UnlessAddedLater);

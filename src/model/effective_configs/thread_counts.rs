@@ -1,5 +1,6 @@
 //! The sizes of a broker's thread pools, which it can at most double or halve in one step.
 
+use super::keys::ConfigType as _;
 use super::{ConfigSource, EffectiveConfigs};
 use crate::kafka::configs::can_resize_thread_pool;
 
@@ -32,6 +33,6 @@ impl EffectiveConfigs<'_> {
     }
 }
 
-fn parse_count(text: &str) -> Option<u32> {
-    text.trim_ascii().parse().ok()
+pub(super) fn parse_count(text: &str) -> Option<u32> {
+    u32::from_text(text.trim_ascii())
 }

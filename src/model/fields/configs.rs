@@ -390,7 +390,7 @@ fn is_effective_value_unknown(object: &Object<'_>, derived: &DerivedState<'_>) -
     let Id::EffectiveConfig(broker, key) = object.id() else { return false };
     let configs = derived.broker_configs();
     match configs.effective_link(*broker, key) {
-        Some(link) => !link.is_known(),
+        Some(link) => !link.is_known() || configs.effective().is_file_disputed(*broker, key),
         None => configs.is_read(*broker, key) && !configs.knows_static_value(*broker, key),
     }
 }

@@ -111,13 +111,21 @@ impl<'a, D: Borrow<DerivedState<'a>>> KnownState<'a, D> {
         leaders.map(inherited_from).all_equal_value().unwrap_or(Err(NotKnown))
     }
 
-    /// The min.insync.replicas of a partition whose leader refuses writes because of it.
+    /// The min.insync.replicas of a partition whose leader is known to refuse writes.
     pub(crate) fn unmet_min_isr(&self, partition: KnownPartition<'_>) -> Known<Option<i32>> {
         // With all replicas in sync, the value need not be known.
         if partition.refuses_writes(i32::MAX) == Ok(false) {
             return Ok(None);
         }
-        let (min_isr, _) = self.min_isr(partition)?;
+        let (mut min_isr, source) = self.min_isr(partition)?;
+        if source >= ConfigSource::BrokerStatic {
+            // Another broker's file must not raise an alarm.
+            let leader = partition.leader().unwrap_or(NO_NODE);
+            let Some(known) = self.derived().min_isr().inherited(leader).known() else {
+                return Ok(None);
+            };
+            min_isr = *known;
+        }
         Ok(partition.refuses_writes(min_isr)?.then_some(min_isr))
     }
 

@@ -11,7 +11,9 @@ use crate::image::{
     Broker, Image, METADATA_VERSION, Provenance, QuorumKind, State, TransactionEnd, TypeTally,
     Voter, available_ranges,
 };
-use crate::log::{Batch, Log, file_name};
+use crate::log::{Batch, Log, ServerProperties, file_name};
+use crate::model::effective_configs::keys::MIN_ISR;
+use crate::model::effective_configs::{ConfigSource, EffectiveConfigs};
 use crate::model::nodes::BrokerPhase;
 use crate::model::{reserved_directory_name, static_config_ids};
 use crate::plan::Assessment;
@@ -40,7 +42,7 @@ impl Page {
         }
         let state = cluster.best_node().state();
         self.paragraph(quorum_rows(state.image()));
-        self.paragraph(state_summary_rows(state, diagnosis));
+        self.paragraph(state_summary_rows(state, diagnosis, &cluster.static_configs(&[])));
         self.blank_line();
         self.table(record_type_table(state));
     }
@@ -307,7 +309,7 @@ fn describe_features(state: &State) -> String {
 }
 
 /// The partitions as the rules saw them. There are no rows if that state is unknown.
-fn partition_rows(diagnosis: &Diagnosis) -> Vec<Row> {
+fn partition_rows(diagnosis: &Diagnosis, files: &[ServerProperties]) -> Vec<Row> {
     let Some(all) = diagnosis.partition_counts.filter(|all| all.partitions > 0) else {
         return Vec::new();
     };
@@ -325,14 +327,24 @@ fn partition_rows(diagnosis: &Diagnosis) -> Vec<Row> {
     let sources = all.min_isr_sources();
     let sources =
         sources.map(|(source, count)| format!("{} for {}", source.label(), Thousands(count)));
-    vec![
-        Row::new("Partitions", format!("{when}{}", counts.join(", "))),
-        Row::new("Min ISR", format!("set by {}", sources.format(", "))),
-    ]
+    let mut text = format!("set by {}", sources.format(", "));
+
+    let image = diagnosis.audited_state.image();
+    let defaults = EffectiveConfigs::from_files(image, files).get_per_broker(MIN_ISR);
+    let is_inherited =
+        all.min_isr_sources().any(|(source, _)| source > ConfigSource::ClusterDefault);
+    if is_inherited && defaults.values().any(|value| value.known().is_none()) {
+        text.push_str(" (assumed, here and in the counts above)");
+    }
+    vec![Row::new("Partitions", format!("{when}{}", counts.join(", "))), Row::new("Min ISR", text)]
 }
 
 /// What the state holds, counted.
-fn state_summary_rows(state: &State, diagnosis: &Diagnosis) -> Vec<Row> {
+fn state_summary_rows(
+    state: &State,
+    diagnosis: &Diagnosis,
+    files: &[ServerProperties],
+) -> Vec<Row> {
     let image = state.image();
     let mut rows = vec![Row::new("Features", describe_features(state))];
     let ids = |predicate: &dyn Fn(&Broker) -> bool| {
@@ -364,7 +376,7 @@ fn state_summary_rows(state: &State, diagnosis: &Diagnosis) -> Vec<Row> {
             rows.push(Row::new(label, format!("{}: {status}", join_and(&ids))));
         }
     }
-    rows.extend(partition_rows(diagnosis));
+    rows.extend(partition_rows(diagnosis, files));
     let ends = || state.transactions().iter().map(|transaction| &transaction.end);
     let others = [
         (image.configs().iter().map(|(_, configs)| configs.len()).sum(), "config"),

@@ -2,6 +2,7 @@
 
 mod answers;
 mod arguments;
+mod assumptions;
 pub(crate) mod commands;
 mod disasters;
 mod doubts;
@@ -10,6 +11,7 @@ mod everyday_use;
 mod exit_status;
 mod follow;
 pub(crate) mod generated_docs;
+mod guesses;
 pub(crate) mod inputs;
 mod json_schemas;
 mod limits;

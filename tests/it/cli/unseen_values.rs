@@ -59,7 +59,7 @@ impl Folder {
 
 pub(super) const FILES: &str = "--server-properties @/files";
 
-fn has_doubt(answer: &Value) -> bool {
+pub(super) fn has_doubt(answer: &Value) -> bool {
     items(&answer["caveats"]).iter().any(|caveat| caveat["isDoubt"] == true)
 }
 

@@ -121,7 +121,7 @@ fn a_default_that_is_too_large_a_step_hides_no_drift() {
     let applied = json!(["8", "cluster-default", []]);
 
     let refused = Cluster::new(KAFKA_4_4, &["", "", "num.io.threads=2"], &default);
-    let assumed = json!(["2", "assumed-static", ["cluster-default"]]);
+    let assumed = json!([null, "assumed-static", ["cluster-default"]]);
     assert_eq!(refused.effective(KEY), json!([applied, applied, assumed]));
     assert!(refused.has_problem("static-config-drift"));
 
@@ -157,10 +157,10 @@ fn an_ignored_value_has_no_risk() {
 fn a_default_is_that_of_the_release() {
     const KEY: &str = "log.message.timestamp.after.max.ms";
     for (max_level, value, source) in [
-        (KAFKA_3_9, "9223372036854775807", "default"),
-        (KAFKA_4_4, "3600000", "default"),
-        (KAFKA_3_9_OR_4_0, "3600000", "assumed-default"),
-        (99, "3600000", "assumed-default"),
+        (KAFKA_3_9, Some("9223372036854775807"), "default"),
+        (KAFKA_4_4, Some("3600000"), "default"),
+        (KAFKA_3_9_OR_4_0, None, "assumed-default"),
+        (99, None, "assumed-default"),
     ] {
         let cluster = Cluster::new(max_level, &[""], &[]);
         assert_eq!(cluster.effective(KEY), json!([[value, source, []]]), "{max_level}");

@@ -95,6 +95,12 @@ fn listed_configs_are_those_of_kafka() {
                 _ => "",
             };
             let value = inherited.get(topic_key).unwrap_or(value);
+            if row["source"] == "assumed-static" {
+                // A synonym that takes precedence was not reported.
+                assert!(name == "validator-only" && row["value"].is_null(), "{row}");
+                assert_eq!(row["static"].as_str(), value.as_deref(), "{row}");
+                continue;
+            }
             assert_eq!(row["value"].as_str(), value.as_deref(), "{name}: {row}");
         }
     }

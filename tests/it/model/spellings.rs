@@ -97,12 +97,13 @@ fn drift_in_files_alone_fails_junit_until_a_baseline_accepts_it() {
 }
 
 #[test]
-fn a_topic_has_the_least_safe_value_of_the_brokers_that_are_known() {
+fn a_topic_has_the_least_safe_value_unless_an_unknown_broker_could_change_it() {
     let lines = ["log.retention.ms=-1\nlog.cleanup.policy=compact", ONE_DAY, ""];
     for (replicas, expected) in [
         (&[1][..], json!([-1, "compact", []])),
         (&[1, 2], json!([86_400_000, "compact,delete", ["retention.ms", "cleanup.policy"]])),
-        (&[1, 3], json!([-1, "compact", []])),
+        (&[1, 3], json!([null, null, []])),
+        (&[1, 2, 3], json!([null, "compact,delete", ["retention.ms", "cleanup.policy"]])),
         (&[3], json!([null, null, []])),
     ] {
         let mut cluster = Cluster::new(KAFKA_4_4, &lines, &orders(replicas));

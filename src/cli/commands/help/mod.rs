@@ -60,7 +60,8 @@ The exit statuses are:
   0  success
   1  found something: a difference, a refusal, a problem that --fail-on counts,
      or damage or an unknown value that leaves the answer incomplete
-  2  failed to run: wrong usage, unreadable input, no such object
+  2  cannot tell, or failed to run: wrong usage, unreadable input,
+     no such object
 
 --fail-on is the lowest severity that counts: error, warning, info or never.
 The default is warning for audit and verify, and never for info.
@@ -77,8 +78,11 @@ verify, info --fail-on and list --fail-on-match. To let a check pass, use
 --include-damaged, --fail-on never, or a baseline that accepts the damage.
 verify accepts a segment without the files before it.
 
-A server.properties that you did not pass changes the status wherever it could
-change the answer: to 1 for a list, and to 2 for a check. The message names it.
+Static configs are not in the metadata. If an unknown one could change the
+answer, list --where gives 1 and a check gives 2; tables show it as ?. The
+message names the key. Settle it with --assume or --server-properties.
+diff --fail-on gives 1 if a change fails under Kafka's defaults. An unknown
+min.insync.replicas is taken to be at most 2, or below the replication factor.
 
 bundle and report exit with 0 even if the files are damaged.
 --strict gives 2 if any data is damaged or unknown.

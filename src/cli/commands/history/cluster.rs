@@ -144,7 +144,11 @@ pub(super) fn run(
     }
 
     let may_lack_refusals = others.iter().any(|it| it.code == CaveatCode::UnknownConfigs);
-    if has_records && caveats.damage.is_empty() && !(args.intervals && may_lack_refusals) {
+    if args.intervals && may_lack_refusals {
+        if args.kinds.leaves_out_offline_time() {
+            ctx.queue_note("time spent offline is not included, so add --only offline".to_owned());
+        }
+    } else if has_records && caveats.damage.is_empty() {
         if !args.query.is_used() {
             if let Some(note) = explain_empty_answer(args, &history, bounds) {
                 ctx.queue_note(note.to_owned());

@@ -170,9 +170,4 @@ impl Config<bool> {
         }
         Self::one_of(is_likely, [!is_likely], &Arc::new(unseen))
     }
-
-    /// Whether all of these are true.
-    pub(crate) fn all(all: impl IntoIterator<Item = Self>) -> Self {
-        Self::any(all.into_iter().map(|one| one.map(|it| !it))).map(|it| !it)
-    }
 }

@@ -98,7 +98,7 @@ macro_rules! integer_config_type {
         }
     )*};
 }
-integer_config_type!(i32, i64);
+integer_config_type!(i32, i64, u32);
 
 impl ConfigType for String {
     fn from_text(text: &str) -> Option<Self> {

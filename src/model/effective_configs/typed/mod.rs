@@ -51,6 +51,20 @@ impl<'a> EffectiveConfigs<'a> {
         self.reconcile(key, node, in_file, described).unwrap_or_else(|| read(self))
     }
 
+    /// Whether a node's describe output puts the value of a broker config in doubt. Its chain is
+    /// then only that of its file.
+    pub(crate) fn is_file_disputed(&self, node: i32, key: &str) -> bool {
+        if self.file(node).is_none_or(|file| file.described().is_none()) {
+            return false;
+        }
+        let Some(config) = configs::exact_definition(Scope::Broker, setting_name(key)) else {
+            return false;
+        };
+        let text = self.get(Key::<Option<String>>::of_node(config.name), node);
+        let value = text.map(|text| text.as_deref().map(|it| config.canonical(it)));
+        value.unseen().is_some_and(UnseenConfigs::is_pending_edit)
+    }
+
     /// The value of a node that has both a file and a describe output. `None` if neither shows it.
     fn reconcile<T: ConfigType>(
         &self,
