@@ -195,11 +195,13 @@ impl DiffQuestion<'_, '_> {
     }
 
     fn could_trip_the_gate(&self, source: RiskSource) -> bool {
-        RiskCode::ALL.into_iter().any(|code| {
-            sources_of(code).contains(&source)
-                && self.comparison.risk_filter().keeps(code)
-                && (self.gate.fails_on_any() || self.gate.is_about(code))
-        })
+        let mut codes = RiskCode::ALL.into_iter();
+        codes.any(|code| sources_of(code).contains(&source) && self.would_fail_on(code))
+    }
+
+    fn would_fail_on(&self, code: RiskCode) -> bool {
+        self.comparison.risk_filter().keeps(code)
+            && (self.gate.fails_on_any() || self.gate.is_about(code))
     }
 
     fn masked_secrets(&self) -> Option<Caveat> {
@@ -227,8 +229,9 @@ impl DiffQuestion<'_, '_> {
     /// Two clusters have no reason to share their static configs.
     fn unknown_defaults(&self) -> Option<Caveat> {
         let mut places = Vec::new();
-        let sides = self.comparison.nodes_with_unknown_defaults();
-        for (name, nodes) in self.sources.names.iter().zip(sides) {
+        let is_named = |risk| self.gate.codes().any(|code| code.includes(risk));
+        let unknown = self.comparison.find_unknown_defaults(&is_named);
+        for (name, nodes) in self.sources.names.iter().zip(unknown.nodes) {
             if !nodes.is_empty() {
                 let nodes = join_with_noun("node", &Vec::from_iter(nodes));
                 places.push(format!("from {nodes} in {name}"));
@@ -244,7 +247,7 @@ impl DiffQuestion<'_, '_> {
              metadata, add `--ignore static-configs`",
             places.join(", and ")
         );
-        let is_doubt = self.could_trip_the_gate(RiskSource::StaticConfig);
+        let is_doubt = unknown.risks.into_iter().any(|code| self.would_fail_on(code));
         Some(Caveat { code: CaveatCode::UnknownConfigs, summary, is_doubt })
     }
 

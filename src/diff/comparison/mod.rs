@@ -14,7 +14,7 @@ use super::cross_cluster::{find_counterpart, is_local_config, topic_default_id};
 use super::describe::{Describer, format_subject, object_name};
 use super::matching::ImagePair;
 use super::record_losses::RecordLosses;
-use super::risk::{Reach, RiskAssessor, RiskSet};
+use super::risk::{Reach, RiskAssessor, RiskSet, UnknownDefaults};
 use super::routine::strip_routine;
 use super::selection::Effects;
 use super::server_properties::ReportedKeys;
@@ -303,14 +303,28 @@ impl<'a> Comparison<'a> {
         self.selection.ignore.contains(&SelectionTerm::Objects(Selector::Kind(Kind::StaticConfig)))
     }
 
-    /// For each of two clusters, the nodes whose selected defaults for topics are not known.
-    pub(crate) fn nodes_with_unknown_defaults(&self) -> [BTreeSet<i32>; 2] {
-        let is_selected = self.selection.can_select(Kind::StaticConfig)
-            || self.selects(topic_default_id("log.retention.ms"));
-        if !self.compares_topic_defaults || !is_selected || self.ignores_static_configs() {
-            return Default::default();
+    /// For two clusters, the selected defaults of topics that are not known.
+    pub(super) fn find_unknown_defaults(
+        &self,
+        is_asked_for: &dyn Fn(RiskCode) -> bool,
+    ) -> UnknownDefaults {
+        if !self.compares_topic_defaults
+            || self.ignores_static_configs()
+            || !self.selects_topic_defaults()
+        {
+            return UnknownDefaults::default();
         }
-        self.assessor.nodes_with_unknown_defaults()
+        self.assessor.find_unknown_defaults(is_asked_for)
+    }
+
+    fn selects_topic_defaults(&self) -> bool {
+        if self.selects(topic_default_id("log.retention.ms")) {
+            return true;
+        }
+        let mut topics = self.views().into_iter().flat_map(KnownImage::topics).flatten();
+        self.selection.can_select(Kind::StaticConfig)
+            && (!self.selection.asks_for_topics()
+                || topics.any(|it| self.selection.names_topic(it)))
     }
 
     /// Compares the broker configs of two clusters as they were written, as a revert needs them.

@@ -1,8 +1,8 @@
 //! The effective configs of one side of a comparison, each with the place that it comes from.
 
 use super::access::NodeAccess;
-use super::candidates::Text;
 use super::topic_defaults::DefaultGroup;
+use super::values::Text;
 use crate::image::ConfigResource;
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ConfigKey, ConfigReader, Scope};

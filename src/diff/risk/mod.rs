@@ -7,12 +7,10 @@
 //! joined with `Result::and`, so that all of them run.
 
 mod access;
-mod candidates;
 mod cluster;
 mod code;
 mod config_view;
 mod configs;
-mod limits;
 mod listeners;
 mod node_configs;
 mod partitions;
@@ -30,6 +28,7 @@ pub(crate) use configs::decides_what_is_kept;
 pub(super) use partitions::PAST_ELECTION_FIELD;
 pub(crate) use quotas::rate_lone_quota;
 pub(crate) use steps::{StepOrder, StepRater};
+pub(super) use topic_defaults::UnknownDefaults;
 pub(crate) use values::{is_high_risk_config_change, rate_lone_config, restates_values};
 
 use super::{Action, Difference, Selection};

@@ -1,6 +1,6 @@
 //! The risk of a quota follows from the limit that its clients had and have.
 
-use super::limits::MIN_BYTE_RATE;
+use super::values::MIN_BYTE_RATE;
 use super::{RiskAssessor, RiskCode as R, RiskList};
 use crate::base::text::ByteSize;
 use crate::image::QuotaEntity;

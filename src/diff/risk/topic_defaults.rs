@@ -3,8 +3,10 @@
 
 use super::config_view::{ConfigView, Resolved};
 use super::configs::{ConfigPlace, Transition, UNCLEAN_ELECTION_KEY};
-use super::{Action, Difference, RiskAssessor, Side};
+use super::values::possible_config_risks;
+use super::{Action, Difference, RiskAssessor, RiskCode, Side};
 use crate::diff::cross_cluster::topic_default_id;
+use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ConfigKey};
 use crate::kafka::secrets::is_secret_property;
 use crate::model::effective_configs::{MAIN_TOPIC_KEYS, NO_NODE};
@@ -19,6 +21,15 @@ use std::sync::{Arc, PoisonError};
 pub(super) struct DefaultGroup {
     default: Resolved,
     nodes: Vec<i32>,
+}
+
+/// What the topics of two clusters inherit, as far as it is not known.
+#[derive(Debug, Default)]
+pub(in crate::diff) struct UnknownDefaults {
+    /// In the first cluster and in the second.
+    pub(in crate::diff) nodes: [BTreeSet<i32>; 2],
+    /// The risks that a difference in them could have.
+    pub(in crate::diff) risks: BTreeSet<RiskCode>,
 }
 
 impl DefaultGroup {
@@ -71,6 +82,18 @@ impl ConfigView<'_> {
         let Ok(groups) = self.groups(config) else { return BTreeSet::new() };
         let known = groups.iter().filter(|group| !group.default.is_guessed);
         known.filter_map(|group| group.default.text().map(str::to_owned)).collect()
+    }
+
+    fn nodes_with_unknown_default(&self, config: &'static ConfigKey) -> Vec<i32> {
+        let Ok(groups) = self.groups(config) else { return Vec::new() };
+        let unknown = groups.iter().filter(|group| group.default.is_guessed);
+        let mut nodes = Vec::from_iter(unknown.flat_map(|group| &group.nodes).copied());
+
+        // A node that has not registered yet gives no topic anything.
+        let mut registered = self.image.possible_broker_ids();
+        registered.extend(self.image.controller_ids().into_iter().flatten());
+        nodes.retain(|node| registered.contains(node));
+        nodes
     }
 
     /// Whether a file or a registration shows the static configs of any broker.
@@ -240,26 +263,30 @@ impl RiskAssessor<'_> {
         differences
     }
 
-    /// For each side, the nodes that do not show a default of topics, if it is one of the main ones
-    /// or the other side shows it.
-    pub(in crate::diff) fn nodes_with_unknown_defaults(&self) -> [BTreeSet<i32>; 2] {
-        let before = &self.configs_before;
-        let after = &self.configs_after;
-        [(before, after), (after, before)].map(|(side, other)| {
-            let mut nodes = BTreeSet::new();
-            for config in inheritable_configs() {
-                if !MAIN_TOPIC_KEYS.contains(&config.name)
-                    && other.known_defaults(config).is_empty()
-                {
-                    continue;
-                }
-                let Ok(groups) = side.groups(config) else { continue };
-                let unknown = groups.iter().filter(|group| group.default.is_guessed);
-                nodes.extend(unknown.flat_map(|group| &group.nodes));
+    /// The defaults of topics that some node does not show. One counts if it is a main one, if the
+    /// other side shows it, or if it can have a risk that `is_asked_for`.
+    pub(in crate::diff) fn find_unknown_defaults(
+        &self,
+        is_asked_for: &dyn Fn(RiskCode) -> bool,
+    ) -> UnknownDefaults {
+        let mut unknown = UnknownDefaults::default();
+        let sides = [&self.configs_before, &self.configs_after];
+        for (config, side) in iproduct!(inheritable_configs(), [0, 1]) {
+            let nodes = sides[side].nodes_with_unknown_default(config);
+            if nodes.is_empty() {
+                continue;
             }
-            nodes.remove(&NO_NODE);
-            nodes
-        })
+
+            let risks = possible_config_risks(ConfigResourceType::TOPIC, config.name, None, None);
+            if MAIN_TOPIC_KEYS.contains(&config.name)
+                || !sides[1 - side].known_defaults(config).is_empty()
+                || risks.iter().copied().any(is_asked_for)
+            {
+                unknown.nodes[side].extend(nodes);
+                unknown.risks.extend(risks);
+            }
+        }
+        unknown
     }
 
     /// The distinct transitions of the topics that inherit a config on both sides.

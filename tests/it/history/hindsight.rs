@@ -96,12 +96,14 @@ fn a_new_acl_is_rated_by_what_it_allows() {
 
 /// The ACL opens every topic, or locks clients out of one whose past is unknown.
 #[test]
-fn a_risk_of_only_some_static_configs_is_not_listed_as_known() {
+fn a_risk_of_only_some_static_configs_has_its_condition() {
     let files = unpack("first-acl");
-    for (side, expected) in [("kept", &[][..]), ("whole", &["acl-opened-widely", "acl-opened"])] {
+    for side in ["kept", "whole"] {
         let path = files.path(side);
         let diff = run_json(&["diff", &path, "--from=1010", "--to=1018", "--only=acls"]);
-        assert_eq!(risks(&diff["changes"][0]), expected, "{side}");
+        assert_eq!(risks(&diff["changes"][0]), ["acl-opened-widely", "acl-opened"], "{side}");
+        let condition = &diff["changes"][0]["risks"][0]["condition"];
+        assert_eq!(condition, "unless allow.everyone.if.no.acl.found is true", "{side}");
     }
 }
 

@@ -10,7 +10,7 @@ use super::unseen_files::{Inputs, saved};
 use crate::cli::{RunOutput, arg, kraftlens};
 use crate::support::random_history::History;
 use crate::support::random_history::random::Random;
-use crate::support::{samples, sweep, unpack};
+use crate::support::{samples, sweep, unpack, walk};
 use serde_json::Value;
 use std::path::Path;
 
@@ -74,7 +74,7 @@ impl Law {
 
         let assumed = run(&["--assume", "defaults"]);
         let both = format!("{}with the defaults: {}", show(&bare), show(&assumed));
-        require!(assumed.status != 2 || !assumed.err.contains("--assume"), "{both}");
+        require!(assumed.status != 2 || find_suggestion(&assumed.err).is_none(), "{both}");
         // Two clusters get no verdict from their defaults alone.
         let may_differ = bare.status == 2 && (assumed.status != 1 || gate.contains(&"--by-name"));
         require!(assumed.status == bare.status || may_differ, "{both}");
@@ -111,6 +111,12 @@ fn find_periods(path: &Path) -> Vec<[String; 2]> {
     periods
 }
 
+fn remove_describe_outputs(folder: &Path) {
+    for path in walk(folder).iter().filter(|path| path.extension().is_some_and(|it| it == "txt")) {
+        std::fs::remove_file(path).unwrap();
+    }
+}
+
 fn with_authorizer(files: &NodeFiles) -> NodeFiles {
     let mut lines = files.lines.clone();
     for line in lines.values_mut().flatten().filter(|line| *line == NO_AUTHORIZER) {
@@ -136,8 +142,7 @@ fn a_gate_that_passes_without_the_files_passes_with_them() {
     for seed in 0..sweep::quick_or_full(1, 40) {
         law.check("a sample", &path, seed, sweep::quick_or_full(4, 10));
     }
-    assert!(law.failures.is_empty(), "{}", law.failures.join("\n\n"));
-    assert!(law.statuses[0] > 0, "{law:?}");
+    law.assert_holds();
 }
 
 #[test]
@@ -152,6 +157,7 @@ fn a_gate_that_passes_on_any_archive_passes_with_the_files() {
             let dir = tempfile::tempdir().unwrap();
             let path = unpack(&archive, folder, dir.path());
             saved::remove_config_files(&path);
+            remove_describe_outputs(&path);
             let name = format!("{folder} in {}", archive.display());
             law.check(&name, &path, seed + folder.len() as u64, 4);
         }

@@ -218,7 +218,9 @@ fn a_controllers_file_does_not_show_what_topics_inherit() {
         (&controller, &combined, "retention-shortened", 2),
         (&controller, &combined, "topic-removed", 0),
         (&controller, &combined, "unclean-election-enabled", 0),
-        (&controller, &controller, "high", 0),
+        (&controller, &controller, "high", 2),
+        (&controller, &controller, "extreme-value", 2),
+        (&controller, &controller, "unclean-election-enabled", 0),
     ] {
         let [old, new] = [old, new].map(|dir| arg(dir.path()));
         let ran = kraftlens(["diff", old, new, "--by-name", "--only=topics", "--fail-on", risk]);

@@ -4,11 +4,10 @@ mod quorum;
 
 pub(super) use quorum::CutOffNode;
 
-use super::candidates::{BrokersValue, Text};
 use super::config_view::{ConfigView, Resolved};
 use super::configs::ConfigPlace;
 use super::listeners::{LISTENER_KEYS, MECHANISMS_KEY, parse_list};
-use super::values::ValueChange;
+use super::values::{BrokersValue, Text, ValueChange};
 use super::{Premise, RiskAssessor, RiskCode as R, RiskList, Side};
 use crate::diff::cross_cluster::find_counterpart;
 use crate::image::BrokerList;

@@ -1,10 +1,9 @@
 //! Rates a change of which one side is a static config that no input shows, that an old broker
 //! may have dropped, or whose value comes from a config provider.
 
-use crate::diff::risk::candidates::{BrokersValue, Text};
 use crate::diff::risk::config_view::Reading;
 use crate::diff::risk::configs::Transition;
-use crate::diff::risk::values::ValueChange;
+use crate::diff::risk::values::{BrokersValue, Text, ValueChange};
 use crate::diff::risk::{Assumption, Risk, RiskCode as R, RiskList};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{DangerousConfig, Scope, exact_definition};

@@ -10,7 +10,7 @@ const KIB: f64 = 1024.0;
 const MIB: f64 = 1024.0 * KIB;
 
 /// In bytes per second. Below it, a client or a background task no longer gets anywhere.
-pub(super) const MIN_BYTE_RATE: f64 = 100_000.0;
+pub(in crate::diff::risk) const MIN_BYTE_RATE: f64 = 100_000.0;
 
 /// Whether a config moves out of its range, or further out of it.
 ///

@@ -1,6 +1,11 @@
 //! Rates the change of a config's effective value, from nothing but its key and the two values.
 
-use super::limits::leaves_working_range;
+mod candidates;
+mod limits;
+
+pub(super) use candidates::{BrokersValue, Text};
+pub(super) use limits::MIN_BYTE_RATE;
+
 use super::{RiskCode, RiskCode as R};
 use crate::base::text::{counted, humanize_config_value};
 use crate::diff::Difference;
@@ -13,10 +18,11 @@ use crate::model::effective_configs::keys::{CLEANUP_POLICY, ConfigType as _};
 use crate::model::effective_configs::{MAIN_TOPIC_KEYS, unit_factor};
 use crate::model::{Id, Value};
 use itertools::iproduct;
+use limits::leaves_working_range;
 use std::collections::BTreeSet;
 
 /// A retention that falls by this factor loses nearly all that it kept.
-pub(super) const DRASTIC_FACTOR: i64 = 10;
+const DRASTIC_FACTOR: i64 = 10;
 /// The metadata does not show how large a partition is. A first limit of this size or more is
 /// taken for a safety net.
 const GENEROUS_RETENTION_BYTES: f64 = (10u64 << 30) as f64;
@@ -401,7 +407,7 @@ fn follows_total_retention(name: &str, value: &str) -> bool {
 }
 
 /// `10 minutes`. `None` for free text, which may be secret.
-pub(super) fn describe_value(name: &str, value: &str) -> Option<String> {
+fn describe_value(name: &str, value: &str) -> Option<String> {
     if configs::has_provider_variable(value) {
         return Some("an unknown value".to_owned());
     }

@@ -1,13 +1,13 @@
 //! The values to try for a config that is not known, and the words for some of them.
 
-use super::values::{DRASTIC_FACTOR, describe_value};
+use super::{DRASTIC_FACTOR, describe_value};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{ConfigKey, DangerousConfig, Type};
 use crate::model::effective_configs::keys::{CLEANUP_POLICY, ConfigType as _};
 use itertools::Itertools as _;
 
 /// The text of a config. `None` for null.
-pub(super) type Text = Option<String>;
+pub(in crate::diff::risk) type Text = Option<String>;
 
 const POLICIES: [&str; 3] = ["delete", "compact", "compact,delete"];
 const CLIENT_AUTH_VALUES: [&str; 2] = ["none", "required"];
@@ -58,19 +58,19 @@ fn parse_number(text: &str) -> Option<i64> {
 
 /// The brokers' value of a config, in the first state or in the second.
 #[derive(Clone, Copy)]
-pub(super) struct BrokersValue {
-    pub(super) config: &'static ConfigKey,
-    pub(super) is_former: bool,
+pub(in crate::diff::risk) struct BrokersValue {
+    pub(in crate::diff::risk) config: &'static ConfigKey,
+    pub(in crate::diff::risk) is_former: bool,
 }
 
 impl BrokersValue {
     /// `other` is the value in the other state.
-    pub(super) fn candidates(self, other: Option<&str>) -> Vec<Text> {
+    pub(in crate::diff::risk) fn candidates(self, other: Option<&str>) -> Vec<Text> {
         candidate_values(self.config, other, self.is_former)
     }
 
     /// A clause that is true for the `meant` candidates, and false for the `others`.
-    pub(super) fn describe(self, meant: &[&Text], others: &[&Text]) -> String {
+    pub(in crate::diff::risk) fn describe(self, meant: &[&Text], others: &[&Text]) -> String {
         let key = self.config.broker_synonyms.first().copied().unwrap_or(self.config.name);
         let already = if self.is_former { "already " } else { "" };
         let words = meant.iter().map(|text| text.as_deref().filter(|text| is_word(text)));
