@@ -393,10 +393,16 @@ impl AssessedDifference {
         possible.code.level() < self.worst_risk_level().unwrap_or(RiskLevel::Low)
     }
 
-    /// Its worst risk, if that is medium or high only with Kafka's defaults.
+    /// Its worst risk, if that has a condition which is worth a place in its row.
     pub(in crate::diff) fn conditional_risk(&self) -> Option<&Risk> {
-        let worst = self.risks.first()?;
-        (worst.condition.is_some() && worst.code.level() != RiskLevel::Low).then_some(worst)
+        let worst = self.risks.first().filter(|risk| risk.condition.is_some())?;
+        let is_milder = |risks: RiskSet| risks.worst_level().is_none_or(|it| it == RiskLevel::Low);
+        let is_shown = match worst.code.level() {
+            RiskLevel::High => true,
+            RiskLevel::Medium => self.outcomes().iter().any(is_milder),
+            RiskLevel::Low => false,
+        };
+        is_shown.then_some(worst)
     }
 
     pub(in crate::diff) fn outcomes(&self) -> &Outcomes {
