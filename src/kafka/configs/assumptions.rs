@@ -109,7 +109,7 @@ fn check_value(key: &str, value: &str) -> Result<(), String> {
     if key == SUPER_USERS_KEY && !users.all(|user| user.contains(':')) {
         return Err("it must list principals, such as User:admin;User:ops".to_owned());
     }
-    if is_secret_property(key, value) {
+    if !value.is_empty() && is_secret_property(key, value) {
         return Err("the value may contain a secret".to_owned());
     }
     Ok(())

@@ -58,7 +58,7 @@ fn a_doubt_says_why_a_file_has_not_settled_it() {
     let controller = fs::read_to_string(folder.path.join("files/controller-1.properties")).unwrap();
     for (text, reason) in [
         (controller.as_str(), "those of other nodes"),
-        ("node.id=11\nlog.retention.hours=1\n", "given.properties is incomplete"),
+        ("node.id=11\nprocess.roles=broker\n", "given.properties is incomplete"),
         (provided.as_str(), "comes from a config provider"),
     ] {
         fs::write(folder.path.join("given.properties"), text).unwrap();

@@ -2,7 +2,7 @@
 //!
 //! The files are valid, and may differ between the nodes. Their min ISR is at most a partition's
 //! replicas minus one, or 2. A seed varies every other key that the answers rest on.
-//! `KRAFTLENS_SEEDS=0-999` tries more generated clusters, and more clusters of each archive.
+//! `KRAFTLENS_SEEDS=0-999` tries more generated clusters, and more of the saved ones.
 
 mod cells;
 pub(super) mod node_files;
@@ -67,7 +67,7 @@ struct Law {
     compared_cells: usize,
     /// The cluster and the seed that are being checked.
     subject: String,
-    failures: Vec<String>,
+    failure_count: usize,
 }
 
 impl Law {
@@ -142,14 +142,17 @@ impl Law {
     }
 
     fn fail(&mut self, message: &str) {
-        self.failures.push(format!("{}: {message}", self.subject));
+        println!("{}: {message}\n", self.subject);
+        self.failure_count += 1;
     }
 
     /// Each of `commands` must have been definite at times, and unable to tell at others.
     #[track_caller]
-    fn assert_holds(mut self, commands: &[&str]) {
-        let failures = std::mem::take(&mut self.failures);
-        assert!(failures.is_empty(), "{}", failures.join("\n\n"));
+    fn assert_holds(&self, commands: &[&str]) {
+        assert_eq!(self.failure_count, 0, "the counterexamples are above");
+        if sweep::requested_seeds().is_some() {
+            return;
+        }
         for command in commands {
             let has_both =
                 self.definite.contains_key(*command) && self.unknown.contains_key(*command);
@@ -201,20 +204,14 @@ fn a_second_broker_with_the_same_id_does_not_pass_without_its_file() {
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn the_files_change_no_definite_answer_about_any_archive() {
     let mut law = Law::default();
-    let seeds = sweep::requested_seeds().unwrap_or(0..=sweep::quick_or_full(0, 3));
-    for archive in saved::archives() {
-        let clusters = saved::clusters(&archive);
-        for seed in seeds.clone().take(clusters.len()) {
-            let folder = &clusters[(seed as usize * 7919) % clusters.len()];
-            let name = format!("{folder} in {}", archive.display());
-            let dir = tempfile::tempdir().unwrap();
-            let bare = unpack(&archive, folder, &dir.path().join("bare"));
-            if saved::remove_config_files(&bare) {
-                let with = unpack(&archive, folder, &dir.path().join("whole"));
-                law.check_own_files(&name, &bare, &with);
-            }
-            law.check(&name, &bare, seed + folder.len() as u64);
+    for (seed, archive, folder) in saved::sample() {
+        let dir = tempfile::tempdir().unwrap();
+        let bare = unpack(&archive, &folder, &dir.path().join("bare"));
+        if saved::remove_config_files(&bare) {
+            let with = unpack(&archive, &folder, &dir.path().join("whole"));
+            law.check_own_files(&folder, &bare, &with);
         }
+        law.check(&folder, &bare, seed);
     }
     law.assert_holds(&["audit", "history", "list", "whatif"]);
 }

@@ -1,6 +1,7 @@
 //! Finds the clusters in the archives of `tests/data`.
 
-use crate::support::{member_paths, project, walk};
+use crate::support::random_history::random::Random;
+use crate::support::{member_paths, project, sweep, walk};
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -24,6 +25,21 @@ pub(in crate::laws) fn clusters(archive: &Path) -> Vec<String> {
         folders.insert(names[..depth.max(1)].join("/"));
     }
     folders.into_iter().collect()
+}
+
+/// A cluster of each archive in turn, each with its seed: one round in a quick run, and four in a
+/// full one. `KRAFTLENS_SEEDS` chooses others.
+pub(super) fn sample() -> impl Iterator<Item = (u64, PathBuf, String)> {
+    let archives = archives();
+    let count = archives.len() as u64;
+    let seeds = sweep::requested_seeds().unwrap_or(0..=count * sweep::quick_or_full(1, 4) - 1);
+    seeds.filter_map(move |seed| {
+        let archive = &archives[(seed % count) as usize];
+        let clusters = clusters(archive);
+        let folder = Random::new(seed).sample(&clusters, 1).pop()?;
+        println!("seed {seed}: {folder} in {}", archive.display());
+        Some((seed, archive.clone(), folder))
+    })
 }
 
 fn is_node(name: &str) -> bool {

@@ -4,7 +4,7 @@ use super::node_files::Cluster;
 use super::{Inputs, saved};
 use crate::cli::items;
 use crate::support::random_history::random::Random;
-use crate::support::{project, sweep, unpack};
+use crate::support::{project, unpack};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::fs;
@@ -91,21 +91,16 @@ fn a_start_keeps_its_order_although_unclean_elections_are_said_to_be_off() {
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn no_start_and_no_guard_rests_on_what_is_assumed_or_described() {
     let mut failures = Vec::new();
-    let seeds = sweep::requested_seeds().unwrap_or(0..=sweep::quick_or_full(0, 3));
-    for archive in saved::archives() {
-        let clusters = saved::clusters(&archive);
-        for seed in seeds.clone().take(clusters.len()) {
-            let folder = &clusters[(seed as usize * 7919) % clusters.len()];
-            let dir = tempfile::tempdir().unwrap();
-            let path = unpack(&archive, folder, dir.path());
-            let mut random = Random::new(seed + folder.len() as u64);
-            if random.percent(70) {
-                saved::remove_config_files(&path);
-            }
-            let assumptions = random.sample(ASSUMPTIONS, 2);
-            let found = check(&path, &assumptions, random.next());
-            failures.extend(found.iter().map(|it| format!("{}: {it}", archive.display())));
+    for (seed, archive, folder) in saved::sample() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = unpack(&archive, &folder, dir.path());
+        let mut random = Random::new(seed);
+        if random.percent(70) {
+            saved::remove_config_files(&path);
         }
+        let assumptions = random.sample(ASSUMPTIONS, 2);
+        let found = check(&path, &assumptions, seed);
+        failures.extend(found.iter().map(|failure| format!("seed {seed}: {failure}")));
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
 }
