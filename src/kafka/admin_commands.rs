@@ -9,6 +9,9 @@ use crate::base::problem::{Command, ConfigEdit, ConfigScope, Fix};
 /// The file that a user saves the offsets of consumer groups in.
 pub(crate) const OFFSETS_FILE: &str = "offsets.csv";
 
+/// What shows the static configs of running nodes, for a sentence that names its output.
+pub(crate) const DESCRIBE_ALL: &str = "kafka-configs.sh --describe --all";
+
 /// Where the admin tools can connect, as `host:port`. A command shows `HOST:PORT` in place of an
 /// unknown address.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -2,10 +2,12 @@
 //! those of the brokers beside a copy of one controller.
 
 use super::configs::{has_registered_address, is_registered, is_unused_example};
-use super::unclaimed::has_example_identity;
+use super::places::full_path;
+use super::unclaimed::{count_shared_folders, has_example_identity};
 use crate::base::ids::NodeId;
 use crate::evidence::Cluster;
 use crate::log::{BUNDLED_OTHER_NODE_PREFIX, ServerProperties, file_name};
+use crate::source::Storage;
 use itertools::Itertools as _;
 use std::collections::BTreeMap;
 
@@ -48,6 +50,9 @@ fn is_for_absent_node(file: &ServerProperties, cluster: &Cluster, is_only_cluste
     if !is_bundled(file) && (is_here || is_example(file, cluster)) {
         return false;
     }
+    if is_beside_older_copy(file, cluster) {
+        return false;
+    }
 
     // A file does not name its cluster.
     let image = cluster.best_node().state().image();
@@ -56,6 +61,21 @@ fn is_for_absent_node(file: &ServerProperties, cluster: &Cluster, is_only_cluste
     }
     let is_excerpt_of_broker = !file.has_roles() && image.cluster().brokers().contains_key(&id);
     is_bundled(file) || is_registered(file, image) || is_excerpt_of_broker
+}
+
+/// Whether the copies nearest to a file are all of nodes that have a newer one elsewhere.
+fn is_beside_older_copy(file: &ServerProperties, cluster: &Cluster) -> bool {
+    let current = cluster.one_copy_per_node();
+    let is_older = |index: usize| {
+        let id = cluster.nodes[index].id();
+        !current.contains(&index) && current.iter().any(|&other| cluster.nodes[other].id() == id)
+    };
+    if !cluster.node_indexes().any(is_older) {
+        return false;
+    }
+    let place = full_path(&Storage::Disk, &file.path);
+    let closeness = |index: &usize| count_shared_folders(&place, &cluster.nodes[*index]);
+    cluster.node_indexes().max_set_by_key(closeness).into_iter().all(is_older)
 }
 
 /// Whether it is one of the files that come with Kafka, and that no node here uses.

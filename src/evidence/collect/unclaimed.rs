@@ -112,7 +112,7 @@ pub(super) fn has_example_identity(file: &ServerProperties) -> bool {
         })
 }
 
-fn count_shared_folders(file: &Path, node: &Node) -> usize {
+pub(super) fn count_shared_folders(file: &Path, node: &Node) -> usize {
     let dir: PathBuf = full_path(node.log.storage(), node.path());
     file.iter().zip(&dir).take_while(|(one, other)| one == other).count()
 }

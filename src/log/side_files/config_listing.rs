@@ -50,8 +50,8 @@ impl ConfigListing {
             }
             Self::Logged => {
                 "it is a server log or a part of one, which mixes dynamic configs with the static \
-                 ones; pass a server.properties, or the output of `kafka-configs.sh --describe \
-                 --all --entity-type brokers`"
+                 ones; pass a server.properties, or the output of kafka-configs.sh with \
+                 --describe and --all"
             }
         }
     }

@@ -22,6 +22,7 @@ use crate::diagnosis::rules::features::unsupported_feature::{
 };
 use crate::diagnosis::rules::voters::unregistered_voter;
 use crate::image::{Image, State};
+use crate::kafka::admin_commands::DESCRIBE_ALL;
 use crate::kafka::features::{self, KRAFT_VERSION};
 use crate::kafka::releases::{NEWEST_RELEASE, Release};
 use crate::log::ServerProperties;
@@ -275,7 +276,7 @@ impl Preflight {
         };
         Some(format!(
             "controller.quorum.voters may still list {}. Pass the server.properties of {leader}, or \
-             its output of `kafka-configs.sh --describe --all`, with --server-properties. Or give \
+             its output of `{DESCRIBE_ALL}`, with --server-properties. Or give \
              that list with --voters (`none` if it is not set)",
             join_with_noun("controller", &ids)
         ))

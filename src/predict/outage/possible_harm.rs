@@ -3,6 +3,7 @@
 use super::{Outage, PossibleHarm};
 use crate::base::caveat::CaveatCode;
 use crate::base::text::{Thousands, counted, join_with_noun};
+use crate::kafka::admin_commands::DESCRIBE_ALL;
 use crate::kafka::configs::BOOTSTRAP_SERVERS_KEY;
 use crate::model::effective_configs::keys::{BROKER_RACK, Key};
 use itertools::Itertools as _;
@@ -95,7 +96,7 @@ impl Outage<'_> {
         if !unset.is_empty() {
             let summary = format!(
                 "no file that was passed sets {} for {}. Pass the files that these nodes run with, \
-                 or the output of `kafka-configs.sh --describe --all`, with --server-properties",
+                 or the output of `{DESCRIBE_ALL}`, with --server-properties",
                 key.name,
                 join_with_noun("node", &unset)
             );

@@ -38,8 +38,8 @@ pub(super) fn can_answer(args: &CheckArgs) -> bool {
 pub(super) fn info(args: &CheckArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
     let input = &ctx.request(Needs::Nothing);
     let state = State::read(open_past_log(&args.paths, input, ctx)?);
-    let caveats = ctx.check_state(&args.paths, &state, &|_| true, input);
     let files = ctx.find_server_properties(&args.paths[0], input);
+    let caveats = ctx.check_state(&args.paths, &state, &|_| true, input);
     let progress = TerminalProgress::new("reading the history", &ctx.interrupted);
     let outages = OpenOutages::find(&state, &files, &progress).ok_or_else(interrupted_error)?;
     drop(progress);

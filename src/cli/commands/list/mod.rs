@@ -138,10 +138,11 @@ fn list_table(
     };
     let state = ctx.leak_if_exiting(state);
     ctx.warnings.warn_if_damaged(&state);
+    // The caveats of the state include the notes on files that are not used.
+    let files = ctx.find_server_properties(path, input);
     let of_state =
         ctx.check_state(std::slice::from_ref(path), &state, &|it| kind.depends_on(it), input);
 
-    let files = ctx.find_server_properties(path, input);
     let with_elections = state_with_elections(&state, kind);
     let derived =
         DerivedState::with_server_properties(with_elections.as_ref().unwrap_or(&state), &files)

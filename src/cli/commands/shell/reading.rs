@@ -46,8 +46,8 @@ impl Reading {
             files = WatchedFiles::new(path, input, &ctx);
         }
 
-        let (state, caveats) = ctx.read_state(path, input)?;
         let configs = ctx.find_server_properties(path, input);
+        let (state, caveats) = ctx.read_state(path, input)?;
         if is_for_prompt {
             files.add_found(state.image().log().files().iter().map(|file| &*file.path));
             files.add_found(configs.iter().map(|file| &*file.path));

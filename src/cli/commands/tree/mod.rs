@@ -90,9 +90,9 @@ impl TreeCommand {
     pub(super) fn run(&self, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
         let path = &self.entry_args().path;
         let input = &ctx.request(self.needs());
+        let files = ctx.find_server_properties(path, input);
         let (state, mut caveats) = ctx.read_state(path, input)?;
         let state = ctx.leak_if_exiting(state);
-        let files = ctx.find_server_properties(path, input);
         let tree = Tree::new(&state, ctx.flags.secrets_mode()).with_server_properties(&files);
         let of_nodes = self.compare_nodes(&state, "/", path, &OnceCell::new(), ctx);
         caveats.others.extend_from_slice(of_nodes.caveats());

@@ -2,6 +2,7 @@
 
 pub(crate) mod connection_limit;
 pub(crate) mod dropped_config;
+pub(super) mod dynamic_overrides;
 pub(crate) mod elr_min_isr;
 pub(crate) mod ignored_broker_config;
 pub(crate) mod ip_quota_by_name;

@@ -3,7 +3,6 @@
 pub(crate) mod client_push_policy;
 pub(crate) mod client_push_size;
 pub(crate) mod config_mismatch;
-mod dynamic_overrides;
 pub(crate) mod no_static_configs;
 pub(crate) mod pending_config_change;
 pub(crate) mod repeated_config;

@@ -9,8 +9,8 @@ pub(crate) const RULE: Rule = rule!("running-config-mismatch", Severity::Warning
         "static config(s) {differs|differ} between server.properties and the running nodes"
     ),
     meaning:
-        "The output of `kafka-configs.sh --describe --all` shows another static value than the \
-         node's server.properties. Either the file was edited after the node started, and the \
+        "The output of kafka-configs.sh shows that a node runs with another static value than \
+         its server.properties has. Either the file was edited after the node started, and the \
          next restart will apply it, or the node is started with `--override`. The output has no \
          date, so the node may also have restarted since then. Secrets and values from a config \
          provider are not compared.",
@@ -20,6 +20,9 @@ pub(crate) const RULE: Rule = rule!("running-config-mismatch", Severity::Warning
     kafka_references: "Kafka.getPropsFromArgs, ConfigHelper.describeConfigs",
     properties: [NeedsStaticConfigs, AdviceOnlyInspects],
 });
+
+const CAUSE: &str =
+    "Either the file was edited after the node started, or the node is started with --override.";
 
 /// What a file or a section shows of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -78,7 +81,6 @@ fn check(context: &Context<'_>, violations: &mut Violations<'_>) {
         }
     }
 
-    const CAUSE: &str = "Either the file was edited after the node started, or the node is started with --override.";
     if let [(key, values)] = reported.as_slice() {
         violations.set_full_summary_if_one(format!("{key} is {values}"));
         return violations.set_explanation(CAUSE.to_owned());

@@ -1,5 +1,5 @@
-use super::dynamic_overrides;
 use crate::base::problem::Fingerprint;
+use crate::diagnosis::rules::configs::dynamic_overrides;
 use crate::diagnosis::rules::framework::*;
 use crate::evidence::log_dirs::AssignedDirs;
 use crate::image::BrokerList;
@@ -87,7 +87,7 @@ pub(crate) fn find_misconfigurations(
 
 /// The mistakes in the file itself. Unless the release was given, the node may have been upgraded
 /// since it last registered.
-pub(super) fn find_mistakes(context: &Context<'_>, file: &ServerProperties) -> Vec<Mistake> {
+pub(crate) fn find_mistakes(context: &Context<'_>, file: &ServerProperties) -> Vec<Mistake> {
     let settings = Settings::from_file(file);
     if let Some(release) = context.overrides.active_controller_release {
         return settings.find_mistakes(release);
@@ -232,7 +232,7 @@ pub(crate) struct Misconfiguration {
 impl Misconfiguration {
     /// `facts` are the values that `detail` depends on, besides the key.
     #[track_caller]
-    pub(super) fn new(
+    pub(crate) fn new(
         key: &str,
         detail: impl Into<String>,
         fix: impl Into<Fix>,
@@ -259,7 +259,7 @@ impl Misconfiguration {
     }
 
     /// For a mistake with which the node may still start.
-    pub(super) fn into_warning(self) -> Self {
+    pub(crate) fn into_warning(self) -> Self {
         Self { severity: Severity::Warning, ..self }
     }
 

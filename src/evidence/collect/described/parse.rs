@@ -10,6 +10,7 @@
 //! that could be read in two ways is left unknown.
 // Kafka: ConfigCommand.describeResourceConfig, ConfigHelper.configSynonyms.
 
+use crate::kafka::admin_commands::DESCRIBE_ALL;
 use crate::kafka::configs::{self, Scope};
 use crate::kafka::releases::{NEWEST_RELEASE, Release};
 use crate::kafka::secrets::REDACTED;
@@ -24,7 +25,6 @@ pub(super) const MAX_SECTIONS: usize = 2000;
 /// Kafka 4.4 prints about 350.
 const MAX_KEYS_PER_SECTION: usize = 10_000;
 
-const COMMAND: &str = "kafka-configs.sh --describe --all --entity-type brokers";
 const STATIC_SOURCE: &str = "STATIC_BROKER_CONFIG";
 
 /// Kafka prints these only if they are set. Some of the first three groups are public, but none
@@ -83,18 +83,18 @@ pub(super) fn parse_sections(text: &str) -> Result<Vec<Section>, String> {
     }
 
     if sections.is_empty() && has_dynamic_heading {
-        return Err(format!("it has only dynamic configs; add --all, as in `{COMMAND}`"));
+        return Err(format!("it has only dynamic configs; add --all, as in `{DESCRIBE_ALL}`"));
     }
     if sections.is_empty() {
         return Err(format!(
             "it has no line \"All configs for broker ID are:\"; pass the unedited output of \
-             `{COMMAND}`"
+             `{DESCRIBE_ALL} --entity-type brokers`"
         ));
     }
     sections.retain(|section| !section.configs.is_empty());
     if sections.is_empty() {
         return Err(format!(
-            "it shows no static configs; run `{COMMAND}` while the brokers are up, as a user who \
+            "it shows no static configs; run `{DESCRIBE_ALL}` while the brokers are up, as a user who \
              may describe the cluster's configs, and pass its unedited output"
         ));
     }
@@ -166,7 +166,7 @@ impl<'a> SectionReader<'a> {
         if !self.keys.insert(key) {
             return Err(format!(
                 "line {line_number} repeats a config of node {}, so a heading may be missing; pass \
-                 the unedited output of `{COMMAND}`",
+                 the unedited output of `{DESCRIBE_ALL}`",
                 self.node_id
             ));
         }
@@ -199,7 +199,7 @@ impl<'a> SectionReader<'a> {
         if named.is_some_and(|named| named != node_id) {
             return Err(format!(
                 "the configs under the heading of node {node_id} have another node.id; pass the \
-                 unedited output of `{COMMAND}`"
+                 unedited output of `{DESCRIBE_ALL}`"
             ));
         }
         self.configs.remove("broker.id");

@@ -2,6 +2,7 @@
 
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{join_and, join_with_noun, shell_quote};
+use crate::kafka::admin_commands::DESCRIBE_ALL;
 use crate::model::effective_configs::NO_NODE;
 use itertools::Itertools as _;
 use std::collections::{BTreeMap, BTreeSet};
@@ -192,7 +193,7 @@ impl UnseenConfigs {
         let reasons = self.reasons().sorted().unique_by(|why| std::mem::discriminant(*why));
         let mut sentences = Vec::from_iter(reasons.filter_map(WhyUnseen::describe));
 
-        let describe = "the output of `kafka-configs.sh --describe --all`";
+        let describe = format!("the output of `{DESCRIBE_ALL}`");
         let has = |is_it: fn(&WhyUnseen) -> bool| self.reasons().any(is_it);
         let sources = if self.keys.contains_key(SECTION) {
             Some(format!("{describe} and each node's server.properties"))

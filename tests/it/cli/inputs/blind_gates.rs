@@ -92,9 +92,9 @@ fn server_properties_that_no_node_uses_is_named() {
     write_node(&temp.path().join("node"), "");
     assert_eq!(kraftlens(["audit", arg(temp.path())]).err, "");
 
-    fs::write(temp.path().join("broker-1.properties"), "node.id=1\nprocess.roles=broker\n")
+    fs::write(temp.path().join("broker-7.properties"), "node.id=7\nprocess.roles=broker\n")
         .unwrap();
-    assert!(kraftlens(["audit", arg(temp.path())]).err.contains("broker-1.properties"));
+    assert!(kraftlens(["audit", arg(temp.path())]).err.contains("broker-7.properties"));
 }
 
 #[test]

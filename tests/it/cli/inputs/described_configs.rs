@@ -124,15 +124,16 @@ fn effective_values_take_dynamic_configs_only_from_the_metadata() {
     for (release, min_isr) in [("3.9.2", "2"), ("4.4.0", "1")] {
         let folder = cluster(release);
         // This output is from before any dynamic config was set.
-        let answer = folder.json("list @/controller-9 @/earlier-brokers.txt effective-configs");
+        let table = "list @/controller-9 @/earlier-brokers.txt effective-configs";
         let values = |key: &str| {
-            let rows = items(&answer["rows"]).iter().filter(|row| row["name"] == key);
-            Vec::from_iter(rows.map(|row| row["value"].as_str().unwrap()))
+            let answer = folder.json(&format!("{table} --where name={key}"));
+            assert_eq!(answer["caveats"], serde_json::json!([]));
+            let rows = items(&answer["rows"]).iter();
+            Vec::from_iter(rows.map(|row| row["value"].as_str().unwrap().to_owned()))
         };
         assert_eq!(values("log.retention.ms"), ["2592000000", "259200000", "86400000"]);
         assert_eq!(values("message.max.bytes"), ["3000000"; 3]);
         assert_eq!(values("min.insync.replicas"), [min_isr; 3]);
-        assert_eq!(answer["caveats"], serde_json::json!([]));
     }
 }
 

@@ -1,8 +1,8 @@
 //! Checks a `server.properties` once more, with the values that its broker's dynamic configs put in
 //! place of its own. A running broker can accept a change that takes effect only at its next start.
 
-use super::server_properties::{Misconfiguration, find_mistakes};
 use crate::diagnosis::rules::framework::*;
+use crate::diagnosis::rules::static_configs::server_properties::{Misconfiguration, find_mistakes};
 use crate::image::ConfigResource;
 use crate::kafka::configs::checks::{self, MistakeCertainty};
 use crate::log::ServerProperties;
@@ -12,7 +12,7 @@ const LISTENERS: &str = "listeners";
 const ADVERTISED: &str = "advertised.listeners";
 
 /// The mistakes that only the file and the dynamic configs together have.
-pub(super) fn find_conflicts(
+pub(crate) fn find_conflicts(
     context: &Context<'_>,
     file: &ServerProperties,
 ) -> Vec<Misconfiguration> {
