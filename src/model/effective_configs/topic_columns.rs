@@ -65,6 +65,16 @@ impl TopicColumn {
 
             let text = effective.get(Key::of_topic(config.name), node);
             let value = to_value(config, &text).among([Value::Unknown]);
+            if MAIN_TOPIC_KEYS.contains(&config.name)
+                && value.unseen().is_some_and(UnseenConfigs::is_pending_edit)
+            {
+                // Both values are real: the broker runs with one, and would restart with the other.
+                let both = value.open_all(&mut UnseenConfigs::default());
+                if !both.contains(&&Value::Unknown) {
+                    return vec![both.into_iter().fold(Value::Null, |one, it| less_safe(&one, it))];
+                }
+            }
+
             // Few clusters have a replica on a broker that is not registered.
             let mut of_unregistered = UnseenConfigs::default();
             let is_registered = brokers.is_empty() || brokers.contains(&broker);

@@ -7,7 +7,7 @@ use super::markup::{
 use crate::base::problem::{Problem, Severity};
 use crate::base::text::{Thousands, counted, escape_keeping_shell_quotes, to_sentence};
 use crate::image::{Partition, Topic};
-use crate::model::{DerivedState, Id, Kind};
+use crate::model::{DerivedState, Id, Kind, Value};
 use crate::plan::{Assessment, InstructionOptions};
 use crate::render::pages::plan::{BACKUP_NOTE, asks_for_backup, marked_step_rows};
 use crate::render::pages::problem::CauseCard;
@@ -125,7 +125,7 @@ fn harms_partitions(assessment: &Assessment) -> bool {
 }
 
 /// The counts for [`TOPIC_COLUMNS`]. `None` if all partitions have a leader and are in sync.
-fn count_affected(topic: &Topic, derived: &DerivedState<'_>) -> Option<Vec<u64>> {
+fn count_affected(topic: &Topic, derived: &DerivedState<'_>) -> Option<Vec<Value>> {
     let is_affected = |it: &Partition| it.is_offline() || it.is_under_replicated();
     if !topic.partitions().iter().any(is_affected) {
         return None;
@@ -135,14 +135,14 @@ fn count_affected(topic: &Topic, derived: &DerivedState<'_>) -> Option<Vec<u64>>
     let mut counts = Vec::new();
     for (name, ..) in TOPIC_COLUMNS {
         let field = Kind::Topic.fields().find(|field| field.name == name)?;
-        counts.push(field.value(&object, Some(derived)).as_i64()?.unsigned_abs());
+        counts.push(field.value(&object, Some(derived)));
     }
     Some(counts)
 }
 
 fn affected_topics(derived: &DerivedState<'_>) -> Markup {
     let image = derived.state().image();
-    let mut topics: Vec<(&Topic, Vec<u64>)> = Vec::new();
+    let mut topics: Vec<(&Topic, Vec<Value>)> = Vec::new();
     for topic in image.topics().iter() {
         let topic: &Topic = topic;
         if let Some(counts) = count_affected(topic, derived) {
@@ -152,7 +152,10 @@ fn affected_topics(derived: &DerivedState<'_>) -> Markup {
     if topics.is_empty() {
         return html! {};
     }
-    topics.sort_by(|a, b| b.1.cmp(&a.1).then_with(|| a.0.name().cmp(b.0.name())));
+    topics.sort_by(|a, b| {
+        let worst_first = b.1.iter().map(known_part).cmp(a.1.iter().map(known_part));
+        worst_first.then_with(|| a.0.name().cmp(b.0.name()))
+    });
 
     let mut head = vec!["Topic", "Partitions"];
     head.extend(TOPIC_COLUMNS.map(|(_, heading, _)| heading));
@@ -172,15 +175,23 @@ fn affected_topics(derived: &DerivedState<'_>) -> Markup {
     }
 }
 
-fn topic_row(topic: &Topic, counts: &[u64]) -> Markup {
+/// How many partitions a count has for certain.
+fn known_part(count: &Value) -> u64 {
+    match count {
+        Value::AtLeast(known) => *known,
+        _ => count.as_i64().map_or(0, i64::unsigned_abs),
+    }
+}
+
+fn topic_row(topic: &Topic, counts: &[Value]) -> Markup {
     html! { tr {
         td.what { (name_to_html(topic.name())) }
         td { (Thousands(topic.partitions().len() as u64)) }
         @for (count, (_, _, class)) in counts.iter().zip(TOPIC_COLUMNS) {
-            @if *count == 0 {
-                td.intro { "0" }
+            @if known_part(count) == 0 {
+                td.intro { (count.to_line()) }
             } @else {
-                td.state.(class) { (Thousands(*count)) }
+                td.state.(class) { (count.to_line()) }
             }
         }
     } }

@@ -80,6 +80,27 @@ fn an_export_has_null_for_a_guess() {
 }
 
 #[test]
+fn a_report_keeps_a_topic_whose_count_is_a_guess() {
+    let page = Folder::new("guessed").run("report @/one-down --out -").out;
+    let (_, affected) = page.split_once("Affected topics").unwrap();
+    let row = affected.lines().find(|line| line.contains(">clicks<")).unwrap();
+    assert!(affected.contains("3 topics") && row.contains(">?<"), "{row}");
+    assert!(page.contains("may have refused writes"));
+}
+
+#[test]
+fn the_less_safe_value_counts_where_a_broker_runs_with_another_than_its_file() {
+    let folder = Folder::of_archive("configs/describe-outputs", "4.4.0");
+    let sources = "--server-properties @/describe --server-properties @/files";
+    let clicks = format!("list @/controller-9 topic:clicks {sources}");
+    assert_eq!(column(&folder, &clicks, "retention.ms"), json!([86_400_000]));
+
+    let hours = "--where broker=3 --where name=log.retention.hours";
+    let of_broker = format!("list @/controller-9 effective-configs {hours} {sources}");
+    assert_eq!(column(&folder, &of_broker, "value"), json!([null]));
+}
+
+#[test]
 fn a_history_says_when_writes_may_have_been_refused() {
     let folder = Folder::new("guessed");
     let gate = format!("history @/one-down {REFUSALS}");
@@ -99,7 +120,7 @@ fn a_history_passes_what_no_min_isr_could_have_stopped() {
     let folder = Folder::new("guessed");
     folder.expect(&format!("history @/before {REFUSALS}"), 0, "");
     folder.expect(&format!("history @/one-down topic:ledger {REFUSALS}"), 0, "");
-    folder.expect(&format!("history @/one-down {REFUSALS} --to 40"), 0, "");
+    folder.expect(&format!("history @/one-down {REFUSALS} --to 30"), 0, "");
     folder.expect("history @/one-down --intervals --only offline --fail-on-match", 0, "");
 }
 

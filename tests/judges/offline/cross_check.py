@@ -155,7 +155,7 @@ class Input:
         brokers = sorted(self.rows("brokers") or [], key=lambda it: it["state"] == "up")
         partitions = sorted(
             self.rows("partitions") or [],
-            key=lambda it: -it["offline"] - it["underMinIsr"] - it["underReplicated"],
+            key=lambda it: -it["offline"] - bool(it["underMinIsr"]) - it["underReplicated"],
         )
         ids = collections.defaultdict(set)
         for partition in partitions:
@@ -325,9 +325,22 @@ def is_under_replicated(row):
 
 def is_under_min_isr(row):
     """Whether the minimum is capped at the replicas depends on the release, so the flag decides."""
+    if row["minIsr"] is None:
+        return is_offline(row)  # Nothing may be counted by a guess.
     if is_offline(row) or len(row["isr"]) < min(row["minIsr"], len(row["replicas"])):
         return True
     return len(row["isr"]) < row["minIsr"] and row["underMinIsr"]
+
+
+def is_open(row, column):
+    """Whether a flag is null for a reason: a replica is missing, and the min ISR is unknown."""
+    return (
+        column == "underMinIsr"
+        and row[column] is None
+        and row["minIsr"] is None
+        and not is_offline(row)
+        and len(row["isr"]) < len(row["replicas"])
+    )
 
 
 CONDITIONS = {
@@ -607,7 +620,11 @@ def check_tables(it, args, report):
         by_id[row["topicId"]].append(row)
         by_name[row["topic"]].append(row)
     for condition, column in FILTER_OF.items():
-        wrong = [row for row in it.rows("partitions") if row[column] != CONDITIONS[condition](row)]
+        wrong = [
+            row
+            for row in it.rows("partitions")
+            if row[column] != CONDITIONS[condition](row) and not is_open(row, column)
+        ]
         it.check(
             "counts",
             "list partitions: the flags",
@@ -619,6 +636,9 @@ def check_tables(it, args, report):
             topic["name"]
             for topic in it.rows("topics")
             if topic[column] != count(by_id[topic["id"]], condition)
+            and not (
+                topic[column] is None and any(is_open(row, column) for row in by_id[topic["id"]])
+            )
         ]
         it.check(
             "counts",
@@ -629,7 +649,7 @@ def check_tables(it, args, report):
         )
     table = re.search(
         r"(?m)^Topic  Partitions  Offline  Under min ISR  Under-replicated *\n"
-        r"((?:.+?(?:  [\d,]+){4} *\n)+)",
+        r"((?:.+?(?:  (?:(?:>=)?[\d,]+|\?)){4} *\n)+)",
         report,
     )
     for line in table[1].splitlines() if table else []:
@@ -643,7 +663,7 @@ def check_tables(it, args, report):
             it.check(
                 "counts",
                 "report: affected topics",
-                list(map(number, said)) == truth,
+                [0 if cell == "?" else number(cell.removeprefix(">=")) for cell in said] == truth,
                 args,
                 f'`list` has {truth}: "{line}"',
             )
