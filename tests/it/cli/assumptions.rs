@@ -27,6 +27,9 @@ fn an_assumption_fills_any_synonym_and_is_named_if_it_is_used() {
     let (text, json) = folder.expect(&format!("{topics} --columns {RETENTION}"), 0, "");
     assert_eq!(text.err, "note: this answer assumes log.retention.hours=1 (--assume)\n");
     assert_eq!(json["assumedConfigs"], json!(["log.retention.hours=1"]));
+
+    let (_, json) = folder.expect("cat @/before clicks-1 --assume min.insync.replicas=2", 0, "");
+    assert_eq!(json["assumedConfigs"], json!(["min.insync.replicas=2"]));
 }
 
 #[test]

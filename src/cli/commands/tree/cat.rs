@@ -106,6 +106,13 @@ pub(super) fn show(
         shortfall.add_doubt(doubt_about_fields(tree, node, derived));
     }
 
+    // The head of the document names the assumptions that the fields need.
+    if !tree.state().image().log().assumed_configs().is_empty() {
+        for node in nodes.iter().filter(|node| !is_directory_without_fields(node)) {
+            tree.fields(node, derived);
+        }
+    }
+
     let format = if args.format == CatFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
     let mut rows = begin_tree_entry_rows(format, &cwd, shortfall, console.out)?;
 
