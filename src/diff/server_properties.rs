@@ -21,6 +21,24 @@ pub(crate) fn server_properties_differences(
     before: &ServerProperties,
     after: &ServerProperties,
 ) -> Vec<Difference> {
+    let Some((old, new)) = before.section().zip(after.section()) else {
+        return compare_keys(before, after);
+    };
+
+    // What a node has described is compared with its like, since `--override` is in no file.
+    let mut differences = Vec::new();
+    if before.is_file() && after.is_file() {
+        differences = compare_keys(before, after);
+    }
+    for difference in compare_keys(old, new) {
+        if differences.iter().all(|known| known.id != difference.id) {
+            differences.push(difference);
+        }
+    }
+    differences
+}
+
+fn compare_keys(before: &ServerProperties, after: &ServerProperties) -> Vec<Difference> {
     let Some(node) = after.node_id() else { return Vec::new() };
     // The values of such a file are unknown, so no key is known to be new or gone.
     if before.is_utf16() || after.is_utf16() {

@@ -51,6 +51,13 @@ pub(super) fn of_lone_files(check: &Check<'_>, files: &[ServerProperties]) -> Op
             "{} cannot be checked without the metadata. Also pass a log directory",
             join_and(of_metadata)
         )
+    } else if let Some(code) = codes.iter().find(|code| !compares_files(code))
+        && files.iter().any(ServerProperties::is_described)
+    {
+        format!(
+            "{code} cannot be checked in the output of kafka-configs.sh. Pass each node's \
+             server.properties"
+        )
     } else if files.len() == 1 && codes.contains(drift) && codes.iter().all(|it| compares_files(it))
     {
         format!("{drift} cannot be checked in one file. Pass those of all nodes")

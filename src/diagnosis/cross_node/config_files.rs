@@ -4,7 +4,7 @@ use super::voter_addresses::check_addresses;
 use crate::base::error::{Error, Location, Result};
 use crate::base::problem::{Code, Fix, Problem, Severity};
 use crate::base::sort::sort_by_key;
-use crate::base::text::join_and;
+use crate::base::text::{join_and, join_with_noun};
 use crate::diagnosis::rule_runner::{AuditOptions, check_file_without_node, run_state_rules};
 use crate::diagnosis::rules::framework::{Rule, Violations};
 use crate::diagnosis::rules::static_configs::{
@@ -57,6 +57,7 @@ impl ConfigFilesAudit {
         let mut options = options.clone();
         let release = *options.overrides.active_controller_release.get_or_insert(NEWEST_RELEASE);
         options.set_static_configs(files.to_vec());
+        let not_checked = find_not_checked(files);
         let files = &ServerProperties::only_files(files);
         let state = State::read(Arc::new(Log::empty()?));
 
@@ -74,7 +75,7 @@ impl ConfigFilesAudit {
             problems.extend(run_state_rules(&COMPARING_RULES, &state, &options));
         }
         sort_by_key(&mut problems, |problem| Reverse(problem.severity));
-        Ok(Self { release, problems, not_checked: find_not_checked(files) })
+        Ok(Self { release, problems, not_checked })
     }
 }
 
@@ -289,6 +290,15 @@ fn check_same_voters(files: &[ServerProperties]) -> Option<Problem> {
 fn find_not_checked(files: &[ServerProperties]) -> Vec<NotChecked> {
     let always = "log directories, host names, key stores and plugins";
     let mut entries = vec![NotChecked::new(Unchecked::Environment, always)];
+    let described = files.iter().filter(|it| it.is_described());
+    let without_file = Vec::from_iter(described.filter_map(ServerProperties::node_id));
+    if !without_file.is_empty() {
+        let nodes = join_with_noun("node", &without_file);
+        entries
+            .push(NotChecked::new(Unchecked::SomeConfigs, format!("server.properties of {nodes}")));
+    }
+
+    let files = &ServerProperties::only_files(files);
     if files.iter().any(|file| Settings::from_file(file).needs_jaas_file()) {
         entries.push(NotChecked::new(Unchecked::Environment, "the JAAS file"));
     }

@@ -57,6 +57,8 @@ impl<'a> BrokerConfigs<'a> {
             if let Some(value) = file.get(key)
                 && self.static_value(id, key) != default
                 && !value.trim_ascii().is_empty()
+                // Kafka hides this flag when it describes a node, and it may well be the default.
+                && !(key == configs::ALLOW_EVERYONE_KEY && file.is_described())
                 && !(on_brokers && configs::is_in_example_of_controller(key, value))
             {
                 set_on.push(id);

@@ -200,7 +200,7 @@ impl<'a> CheckRequest<'a> {
             receipts: Vec::new(),
             server_log: None,
             config_files: Some(audit),
-            lone_files: ServerProperties::only_files(&files),
+            lone_files: files,
             judged: CheckAnswer::default(),
             doubt: None,
         })
@@ -485,7 +485,8 @@ impl CheckReport<'_> {
     fn add_server_log(&mut self, log: ServerLog, release: Option<Release>) {
         let clusters = self.clusters.iter();
         let audited = clusters.map(|it| Audited { cluster: &it.cluster, diagnosis: &it.diagnosis });
-        let answer = ServerLogAnswer::new(log, &Vec::from_iter(audited), &self.lone_files, release);
+        let files = ServerProperties::only_files(&self.lone_files);
+        let answer = ServerLogAnswer::new(log, &Vec::from_iter(audited), &files, release);
         self.server_log = Some(answer);
     }
 

@@ -3,7 +3,7 @@ use crate::diagnosis::cross_node::config_conflicts::{Conflict, find_conflicts};
 use crate::diagnosis::rules::framework::*;
 use crate::kafka::configs::{ALLOW_EVERYONE_KEY, ConfigReader, SUPER_USERS_KEY, reader_of};
 use crate::kafka::releases::Release;
-use crate::kafka::secrets::{is_masked_or_from_provider, is_secret_in_file};
+use crate::kafka::secrets::{is_masked_or_from_provider, is_masked_value, is_secret_in_file};
 use crate::model::availability::MIN_ISR_KEY;
 use crate::model::effective_configs::keys::{AUTHORIZER, MIN_ISR};
 use crate::model::effective_configs::{ConfigValue, MisplacedConfig, setting_name};
@@ -135,7 +135,9 @@ fn report_misplaced(context: &Context<'_>, violations: &mut Violations<'_>) {
         let set = format!("set {names} on the {readers}s, and restart them one at a time");
         let mut fix = Fix::restart(nodes, set);
         for (key, MisplacedConfig { set_on, missing_on, .. }) in keys {
-            if let Some(value) = set_on.iter().find_map(|id| configs.file(*id)?.get(key)) {
+            if let Some(value) = set_on.iter().find_map(|id| configs.file(*id)?.get(key))
+                && !is_masked_value(value)
+            {
                 fix = fix.setting_in_files(&missing_on, key, value);
             }
         }

@@ -3,7 +3,7 @@
 
 use super::archives::write_tar;
 use crate::cli::{RunOutput, arg, codes, items, kraftlens};
-use crate::support::{project, unpack};
+use crate::support::{copy_dir, project, unpack};
 use kraftlens::internal::evidence::parse_described_configs;
 use kraftlens::internal::log::ServerProperties;
 use serde_json::Value;
@@ -144,7 +144,7 @@ fn an_output_counts_however_it_is_passed() {
 
     write_tar(&folder.join("describe"), File::create(folder.join("outputs.tar")).unwrap());
     folder.write("ticket/notes/server.properties", folder.read("describe/brokers.txt"));
-    crate::support::copy_dir(&folder.join("controller-9"), &folder.join("ticket/data"));
+    copy_dir(&folder.join("controller-9"), &folder.join("ticket/data"));
     write_tar(&folder.join("ticket"), File::create(folder.join("ticket.tar")).unwrap());
     for inputs in [
         "@/controller-9 --server-properties @/describe/brokers.txt",
@@ -289,7 +289,7 @@ fn a_gate_goes_by_the_worse_of_a_file_and_an_output() {
     let folder = cluster("4.4.0");
     let gate = "topics --where retention.ms<2d --fail-on-match";
     folder.expect(&format!("list @/controller-9 @/files {gate}"), 0);
-    assert_ne!(folder.run(&format!("list @/controller-9 @/files @/describe {gate}")).status, 0);
+    folder.expect(&format!("list @/controller-9 @/files @/describe {gate}"), 1);
 }
 
 #[test]
@@ -360,7 +360,7 @@ fn diff_compares_two_outputs() {
     let shorter = text.replace("log.retention.hours=24", "log.retention.hours=2");
     let cut = grep(&text, |line| !line.contains("retention"));
     for (name, text) in [("before", &text), ("same", &text), ("shorter", &shorter), ("cut", &cut)] {
-        crate::support::copy_dir(&folder.join("controller-9"), &folder.join(name).join("data"));
+        copy_dir(&folder.join("controller-9"), &folder.join(name).join("data"));
         folder.write(&format!("{name}/brokers.txt"), text);
     }
 
@@ -369,6 +369,42 @@ fn diff_compares_two_outputs() {
     for name in ["same", "cut"] {
         assert_eq!(folder.run(&format!("diff @/before @/{name}")).out, "", "{name}");
     }
+}
+
+#[test]
+fn diff_finds_a_new_override_behind_unchanged_files() {
+    let folder = cluster("4.4.0");
+    let text = folder.read("describe/brokers.txt");
+    let shorter = text.replace("log.retention.hours=24", "log.retention.hours=2");
+    for (name, text) in [("before", &text), ("after", &shorter), ("no-files", &text)] {
+        copy_dir(&folder.join("controller-9"), &folder.join(name).join("data"));
+        folder.write(&format!("{name}/brokers.txt"), text);
+    }
+    for name in ["before", "after"] {
+        folder.write(&format!("{name}/3.properties"), folder.read("files/broker-3.properties"));
+    }
+
+    let output = folder.expect("diff @/before @/after --fail-on high", 1);
+    assert!(output.out.contains("log.retention.hours 24 -> 2"), "{}", output.out);
+    // That the file has another value than the node runs with is no change.
+    assert_eq!(folder.run("diff @/before @/no-files").out, "");
+}
+
+#[test]
+fn an_output_by_itself_passes_only_the_rules_that_it_can_show() {
+    let folder = cluster("3.9.2");
+    let output = folder.expect("audit @/describe/controllers.txt", 0);
+    assert!(output.out.contains("server.properties of node 9"), "{}", output.out);
+    for rule in ["server-properties", "under-min-isr"] {
+        folder.expect(&format!("audit @/describe/controllers.txt --only {rule}"), 2);
+    }
+    folder.expect("audit @/describe/brokers.txt --only static-config-drift", 1);
+}
+
+#[test]
+fn a_hidden_flag_is_not_taken_for_a_changed_one() {
+    let answer = cluster("4.4.0").json("audit @/controller-9 @/describe");
+    assert!(!codes(&answer["clusters"][0]).contains(&"config-mismatch"), "{answer}");
 }
 
 #[test]
