@@ -318,13 +318,12 @@ impl<'a> Comparison<'a> {
     }
 
     fn selects_topic_defaults(&self) -> bool {
-        if self.selects(topic_default_id("log.retention.ms")) {
-            return true;
-        }
         let mut topics = self.views().into_iter().flat_map(KnownImage::topics).flatten();
+        if self.selection.asks_for_topics() && !topics.any(|it| self.selection.names_topic(it)) {
+            return false;
+        }
         self.selection.can_select(Kind::StaticConfig)
-            && (!self.selection.asks_for_topics()
-                || topics.any(|it| self.selection.names_topic(it)))
+            || self.selects(topic_default_id("log.retention.ms"))
     }
 
     /// Compares the broker configs of two clusters as they were written, as a revert needs them.

@@ -28,7 +28,7 @@ pub(super) struct DefaultGroup {
 pub(in crate::diff) struct UnknownDefaults {
     /// In the first cluster and in the second.
     pub(in crate::diff) nodes: [BTreeSet<i32>; 2],
-    /// The risks that a difference in them could have.
+    /// The risks that a difference could have in those that count.
     pub(in crate::diff) risks: BTreeSet<RiskCode>,
 }
 
@@ -263,8 +263,8 @@ impl RiskAssessor<'_> {
         differences
     }
 
-    /// The defaults of topics that some node does not show. One counts if it is a main one, if the
-    /// other side shows it, or if it can have a risk that `is_asked_for`.
+    /// The defaults of topics that some node does not show. A key that is missing from a report, or
+    /// that the controllers decide, counts only if it is a main one or has a risk that `is_asked_for`.
     pub(in crate::diff) fn find_unknown_defaults(
         &self,
         is_asked_for: &dyn Fn(RiskCode) -> bool,
@@ -278,12 +278,15 @@ impl RiskAssessor<'_> {
             }
 
             let risks = possible_config_risks(ConfigResourceType::TOPIC, config.name, None, None);
-            if MAIN_TOPIC_KEYS.contains(&config.name)
-                || !sides[1 - side].known_defaults(config).is_empty()
+            let is_silent = |id: &i32| sides[side].image.reports_static_configs(*id) != Ok(true);
+            let counts = MAIN_TOPIC_KEYS.contains(&config.name)
                 || risks.iter().copied().any(is_asked_for)
-            {
-                unknown.nodes[side].extend(nodes);
+                || (config.name != UNCLEAN_ELECTION_KEY && nodes.iter().any(is_silent));
+            if counts {
                 unknown.risks.extend(risks);
+            }
+            if counts || !sides[1 - side].known_defaults(config).is_empty() {
+                unknown.nodes[side].extend(nodes);
             }
         }
         unknown

@@ -234,6 +234,8 @@ fn a_controllers_file_does_not_show_what_topics_inherit() {
     );
 }
 
+const BY_NAME: [&str; 3] = ["--by-name", "--ignore", "static-configs"];
+
 /// The status of `diff --fail-on high` on four brokers, of which 2, 3 and 4 have `orders`.
 fn high_gate(before: &[RecordBuilder], change: RecordBuilder, options: &[&str]) -> i32 {
     let records = [&orders(&[2, 3, 4]), before].concat();
@@ -259,7 +261,7 @@ fn a_retention_is_rated_by_the_policy_on_each_replica() {
                 before.push(config(4, broker, "log.cleanup.policy", Some("compact")));
             }
             assert_eq!(high_gate(&before, new.clone(), &[]), status, "{compacting:?}");
-            assert_eq!(high_gate(&before, new, &["--by-name"]), status, "{compacting:?}");
+            assert_eq!(high_gate(&before, new, &BY_NAME), status, "{compacting:?}");
         }
     }
 }
@@ -268,13 +270,13 @@ fn a_retention_is_rated_by_the_policy_on_each_replica() {
 fn one_replica_with_a_higher_or_lower_min_isr_is_a_risk_in_another_cluster() {
     let min_isr = |broker, value| config(4, broker, "min.insync.replicas", Some(value));
     for (broker, value, status) in [("3", "3", 1), ("3", "1", 1), ("1", "3", 0), ("1", "1", 0)] {
-        let found = high_gate(&[min_isr("", "2")], min_isr(broker, value), &["--by-name"]);
+        let found = high_gate(&[min_isr("", "2")], min_isr(broker, value), &BY_NAME);
         assert_eq!(found, status, "{value} on broker {broker}");
     }
 
     // The replicas of `orders` disagree in the same way in both clusters.
     let mixed = [min_isr("", "2"), min_isr("3", "1")];
-    assert_eq!(high_gate(&mixed, min_isr("1", "3"), &["--by-name"]), 0);
+    assert_eq!(high_gate(&mixed, min_isr("1", "3"), &BY_NAME), 0);
 }
 
 #[test]

@@ -14,8 +14,8 @@ drift    `audit` names one of the settings below exactly if brokers are known to
          agrees, with the effective values and the brokers that have the rarer ones. Addresses,
          racks, paths, throttles, and a broker's dynamic thread count or log.roll.ms are no drift.
 topics   `list topics` has each of COLUMNS, also in --where. If the brokers of a topic's replicas
-         disagree, it is the least safe of their values, and `configsDiffer` names the key. If no
-         broker's value is known, it is null.
+         disagree, it is the least safe of their values, and `configsDiffer` names the key. It is
+         null if a broker whose value is unknown could make it less safe.
 doubt    With some or all of the brokers' files taken away, a condition on one of COLUMNS exits with
          0 only if it lists the same rows as with all files, and otherwise with 1 and a doubt. It
          does exit with 0 if every value that it reads is known.
@@ -73,6 +73,8 @@ from judges.support.parallel import map_seeds
 from judges.support.seeds import parse_seeds
 
 DRIFT = "static-config-drift"
+# No unknown broker can make one of these less safe.
+LEAST_SAFE = dict.fromkeys(COLUMNS, 0) | {POLICY: "compact,delete", MIN_ISR: 1}
 
 
 class NoAnswer(Exception):
@@ -196,8 +198,11 @@ def topics(rng, kraftlens, folder):
             known = {cluster.value(key, id, topic) for id in replicas} - {None}
             truth[key][topic] = least_safe(key, known) if known else None
             answer = rows[topic][key]
-            if (answer if answer is None else parse(answer)) != truth[key][topic]:
-                yield f"{key} of {topic} is {answer}, not {truth[key][topic]}"
+            expected = truth[key][topic]
+            if None in replica_values(cluster, key, topic) and expected != LEAST_SAFE[key]:
+                expected = None
+            if (answer if answer is None else parse(answer)) != expected:
+                yield f"{key} of {topic} is {answer}, not {expected}"
             if (key in rows[topic]["configsDiffer"]) != (len(known) > 1):
                 yield f"configsDiffer of {topic} is wrong about {key}: {sorted(known)}"
 
