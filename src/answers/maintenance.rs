@@ -126,7 +126,8 @@ pub(crate) fn review_request(
     if preflight.is_unknown() {
         answer.add_doubt(Doubt::Undecided);
     }
-    if let Some(summary) = preflight.describe_unseen_voters() {
+    let is_decided = has_failed && preflight.accepted.is_some();
+    if !is_decided && let Some(summary) = preflight.describe_unseen_voters() {
         preflight.keeps_nodes_running = false;
         answer.add_caveat(Caveat::doubt(CaveatCode::UnknownConfigs, summary));
     }

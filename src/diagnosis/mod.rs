@@ -175,7 +175,8 @@ pub fn diagnose(
     progress: &dyn Progress,
 ) -> Option<Diagnosis> {
     let proven = run_checks(cluster, options, progress)?;
-    if options.is_only_for_plan || !has_unproven_configs(cluster) {
+    let has_unproven = cluster.has_assumed_configs() || cluster.has_described_configs();
+    if options.is_only_for_plan || !has_unproven {
         return Some(proven);
     }
 
@@ -185,11 +186,6 @@ pub fn diagnose(
     let informed = run_checks(cluster, &with_unproven, progress)?;
     let Diagnosis { simulated, verdict, doubt, proofs, options, .. } = proven;
     Some(Diagnosis { simulated, verdict, doubt, proofs, options, ..informed })
-}
-
-fn has_unproven_configs(cluster: &Cluster) -> bool {
-    !cluster.best_node().log.options().internal.assumed_configs.is_empty()
-        || cluster.has_described_configs()
 }
 
 fn run_checks(

@@ -177,7 +177,7 @@ fn find_isrs_with_guess(image: &Image, resolver: &MinIsrResolver<'_>) -> HashSet
             }
         }
     }
-    all.retain(|isr: &GuessedIsr| resolver.inherited(isr.leader).known().is_none());
+    all.retain(|isr: &GuessedIsr| resolver.is_guessed(isr.leader));
     all
 }
 

@@ -32,8 +32,11 @@ pub(super) fn of_selected_rules(check: &Check<'_>, assessment: &Assessment) -> O
         unseen = unseen.in_past();
     }
     let codes = join_and(codes);
-    let summary =
-        format!("{codes} cannot be checked, because {}. {}", unseen.describe(), unseen.help());
+    let mut summary = format!("{codes} cannot be checked, because {}. ", unseen.describe());
+    if assessment.cluster.has_assumed_configs() && unseen.has_whole_configs() {
+        summary += "An assumption cannot replace all of a node's configs. ";
+    }
+    summary += &unseen.help();
     Some(Caveat::doubt(CaveatCode::UnknownConfigs, summary))
 }
 

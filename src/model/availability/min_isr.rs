@@ -5,7 +5,8 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::levels::{CONTROLLER_REGISTRATION, METADATA_VERSION};
 use crate::model::effective_configs::keys::MIN_ISR;
 use crate::model::effective_configs::{
-    Config, ConfigSource, EffectiveConfigs, NO_NODE, PerBroker, topic_config_override,
+    Config, ConfigSource, EffectiveConfigs, NO_NODE, PerBroker, UnseenConfigs, WhyUnseen,
+    topic_config_override,
 };
 use std::collections::HashMap;
 use std::ops::RangeInclusive;
@@ -60,7 +61,14 @@ impl<'a> MinIsrResolver<'a> {
     /// Reads the value of each broker.
     pub fn from_configs(configs: EffectiveConfigs<'a>) -> Self {
         let image = configs.image;
-        let for_leader = |id| inherited_min_isr(&configs, id);
+        let has_sections = configs.files().iter().any(|file| file.described().is_some());
+        let for_leader = |id| {
+            let (value, source) = inherited_min_isr(&configs, id);
+            if has_sections && let Some(higher) = higher_of_two_sources(&configs.get(MIN_ISR, id)) {
+                return (higher, ConfigSource::File);
+            }
+            (value, source)
+        };
         let mut has_topic_overrides = false;
         let mut broker_overrides: HashMap<_, _, _> =
             image.cluster().brokers().keys().map(|&id| (id, for_leader(id))).collect();
@@ -158,6 +166,12 @@ impl<'a> MinIsrResolver<'a> {
         self.defaults.get_or_init(|| self.configs.get_per_broker(MIN_ISR)).of(leader)
     }
 
+    /// Whether no input shows the value that [`Self::resolve`] gives the topics on this leader.
+    #[inline]
+    pub(crate) fn is_guessed(&self, leader: i32) -> bool {
+        self.inherited(leader).unseen().is_some_and(|unseen| !is_pending_edit(unseen))
+    }
+
     /// The topic's own override, if any.
     pub(crate) fn topic_override(&self, topic: &Topic) -> Option<i32> {
         self.has_topic_overrides.then(|| topic_min_isr(self.configs.image, topic))?
@@ -177,6 +191,18 @@ impl<'a> MinIsrResolver<'a> {
     pub fn for_partition(&self, topic: &Topic, partition: &Partition) -> (i32, ConfigSource) {
         self.resolve(self.topic_override(topic), partition.leader().0)
     }
+}
+
+/// If a broker runs with another value than its file has, the one that stops writes first.
+fn higher_of_two_sources(config: &Config<i32>) -> Option<i32> {
+    if !is_pending_edit(config.unseen()?) {
+        return None;
+    }
+    config.open_all(&mut UnseenConfigs::default()).into_iter().max().copied()
+}
+
+fn is_pending_edit(unseen: &UnseenConfigs) -> bool {
+    unseen.reasons().all(|why| *why == WhyUnseen::PendingEdit)
 }
 
 /// Whether a partition has a leader that rejects producers with acks=all. `min_isr` is its

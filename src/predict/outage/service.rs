@@ -13,9 +13,7 @@ use crate::model::availability::{
     MinIsrResolver, Standing, Standings, UncleanElectionPolicy, elect, is_directory_online,
     required_isr_count,
 };
-use crate::model::effective_configs::{
-    Config, ConfigSource, EffectiveConfigs, PerBroker, UnseenConfigs, WhyUnseen,
-};
+use crate::model::effective_configs::{Config, ConfigSource, EffectiveConfigs, PerBroker};
 use crate::model::nodes::quorum_routes::QuorumRoutes;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -44,20 +42,15 @@ struct InheritedMinIsr {
 impl InheritedMinIsr {
     /// A guess can only make a step look more harmful, so another broker's file may supply it.
     fn for_plan(resolver: &MinIsrResolver<'_>, leader: i32) -> Self {
-        let is_guessed = resolver.inherited(leader).known().is_none();
-        Self { value: resolver.resolve(None, leader), is_guessed }
+        Self { value: resolver.resolve(None, leader), is_guessed: resolver.is_guessed(leader) }
     }
 
-    /// An answer states no harm on a guess. If the broker runs with another value than its file
-    /// has, the higher one counts.
+    /// An answer states no harm on a guess.
     fn for_question(resolver: &MinIsrResolver<'_>, leader: i32) -> Self {
-        let mut unseen = UnseenConfigs::default();
-        let highest = resolver.inherited(leader).open_all(&mut unseen).into_iter().max().copied();
-        if !unseen.reasons().all(|why| *why == WhyUnseen::PendingEdit) {
+        if resolver.is_guessed(leader) {
             return Self { value: (1, ConfigSource::Default), is_guessed: true };
         }
-        let (value, source) = resolver.resolve(None, leader);
-        Self { value: (highest.unwrap_or(value), source), is_guessed: false }
+        Self::for_plan(resolver, leader)
     }
 }
 

@@ -70,6 +70,35 @@ fn a_doubt_says_why_a_file_has_not_settled_it() {
 }
 
 #[test]
+fn an_assumption_does_not_replace_a_whole_file() {
+    let line = "audit @/before --only static-config-drift --assume defaults";
+    let (text, _) = Folder::new("guessed").expect(line, 2, "Cannot tell");
+    assert!(text.out.contains("An assumption cannot replace"), "{}", text.out);
+}
+
+#[test]
+fn the_higher_min_isr_counts_if_a_broker_runs_with_another_than_its_file_has() {
+    let folder = Folder::new("guessed");
+    let mut described = String::new();
+    for id in [11, 12, 13] {
+        let path = folder.path.join(format!("files/broker-{id}.properties"));
+        let text = fs::read_to_string(&path).unwrap();
+        fs::write(path, text.replace("min.insync.replicas=2", "min.insync.replicas=1")).unwrap();
+        described += &format!(
+            "All configs for broker {id} are:\n  min.insync.replicas=2 sensitive=false \
+             synonyms={{STATIC_BROKER_CONFIG:min.insync.replicas=2}}\n"
+        );
+    }
+    fs::write(folder.path.join("described.txt"), described).unwrap();
+
+    for line in ["whatif @/before 12", "audit @/one-down --fail-on error"] {
+        assert_eq!(folder.run(&format!("{line} {FILES}")).status, 0, "{line}");
+        let ran = folder.run(&format!("{line} {FILES} --server-properties @/described.txt"));
+        assert_eq!(ran.status, 1, "{line}: {}{}", ran.out, ran.err);
+    }
+}
+
+#[test]
 fn an_outage_takes_no_min_isr_from_the_file_of_another_broker() {
     let folder = Folder::new("guessed");
     let line = "whatif @/before 12 --server-properties @/files/broker-12.properties";

@@ -56,7 +56,7 @@ impl<'a> PartitionContext<'a> {
         let mut min_isr = context.min_isr.resolve(topic_min_isr, state.leader().0);
         if let Some(candidate) = context.candidate_min_isr
             && topic_min_isr.is_none()
-            && context.min_isr.inherited(state.leader().0).known().is_none()
+            && context.min_isr.is_guessed(state.leader().0)
         {
             min_isr.0 = candidate.min(*workable_min_isrs(state, context.image()).end());
         }

@@ -197,6 +197,11 @@ impl Cluster {
         ServerProperties::only_files(&self.static_configs(given))
     }
 
+    /// Whether `--assume` was given.
+    pub(crate) fn has_assumed_configs(&self) -> bool {
+        !self.best_node().log.options().internal.assumed_configs.is_empty()
+    }
+
     /// Whether any output of `kafka-configs.sh` was passed for its nodes.
     pub(crate) fn has_described_configs(&self) -> bool {
         !self.described_configs.is_empty()

@@ -158,6 +158,11 @@ impl UnseenConfigs {
         self.keys.keys().copied()
     }
 
+    /// Whether all configs of a node were asked for, and not just some keys.
+    pub(crate) fn has_whole_configs(&self) -> bool {
+        [ALL_KEYS, FILE_TEXT, SECTION].iter().any(|key| self.keys.contains_key(key))
+    }
+
     pub(crate) fn retain_keys(&mut self, keep: impl Fn(&str) -> bool) {
         self.keys.retain(|key, _| keep(key));
     }
