@@ -38,10 +38,11 @@ impl BrokerConfigs<'_> {
         key: &str,
         brokers: impl IntoIterator<Item = i32>,
     ) -> InheritedValues {
-        let nodes = self.deciding_nodes(key, brokers).into_iter();
-        self.group_by_winner(
-            nodes.map(|id| (id, self.effective().inherited_chain(id, key))).collect(),
-        )
+        let mut chains = Vec::new();
+        for id in self.deciding_nodes(key, brokers) {
+            chains.push((id, self.effective().inherited_chain(id, key).without_guessed_files()));
+        }
+        self.group_by_winner(chains)
     }
 
     /// The topic configs for which somebody has set a default on any of these brokers.
@@ -102,7 +103,9 @@ impl BrokerConfigs<'_> {
         brokers: impl IntoIterator<Item = i32>,
     ) -> InheritedValues {
         let nodes = self.deciding_nodes(key, brokers).into_iter();
-        let mut chains = Vec::from_iter(nodes.map(|id| (id, self.effective().chain(id, key))));
+        let mut chains = Vec::from_iter(
+            nodes.map(|id| (id, self.effective().chain(id, key).without_guessed_files())),
+        );
         let runs_with_it = |(_, chain): &(i32, ConfigChain)| {
             chain.winner().is_some_and(|link| link.setting.source == source)
         };

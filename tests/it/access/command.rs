@@ -238,20 +238,21 @@ fn users_have_their_logins_quotas_and_rights() {
     ));
     records.push(rule(1, "ALLOW User:bob WRITE payments"));
     let log = log_with(&records);
+    // The controllers report nothing, and may have other super users.
     let users = run_json(&["list", arg(log.path()), "users"]);
     assert_eq!(
         columns(&users["rows"], &["principal", "login", "superUser", "quotas", "rights"]),
         json!([
-            ["User:*", [], false, ["request_percentage[client-id=c]=5"], []],
+            ["User:*", [], null, ["request_percentage[client-id=c]=5"], []],
             ["User:admin", [], true, [], ["everything"]],
             [
                 "User:alice",
                 ["SCRAM-SHA-256", "SCRAM-SHA-512", "token"],
-                false,
+                null,
                 ["producer_byte_rate=1000"],
                 ["READ topic t"]
             ],
-            ["User:bob", [], false, [], ["not WRITE topics pay*", "DESCRIBE topic payments"]],
+            ["User:bob", [], null, [], ["not WRITE topics pay*", "DESCRIBE topic payments"]],
         ])
     );
 }

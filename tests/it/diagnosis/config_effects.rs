@@ -137,14 +137,14 @@ fn a_partition_has_the_min_isr_of_its_leader() {
         assert_eq!(*row, json!([row[0], row[0].as_i64().unwrap() - 10, "file"]));
     }
 
-    // Without its file, a leader is assumed to be like most other brokers.
+    // Without its file, a leader is not taken to be like the other brokers.
     let leader = found[0][0].as_i64().unwrap();
     for id in 11..14 {
         write_file(dir.path(), "broker", id, "min.insync.replicas=2");
     }
     fs::remove_file(dir.path().join(format!("{leader}.properties"))).unwrap();
     let found = partitions(&["leader", "minIsr", "minIsrFrom"]);
-    assert_eq!(found[0], json!([leader, 2, "assumed-static"]));
+    assert_eq!(found[0], json!([leader, null, "assumed-default"]));
 }
 
 #[test]
