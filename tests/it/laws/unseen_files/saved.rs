@@ -47,11 +47,14 @@ fn is_node(name: &str) -> bool {
     ids.any(|id| id.parse::<u32>().is_ok())
 }
 
-/// Deletes every `server.properties`, whatever its name. Returns whether there was any.
+/// Deletes every `server.properties` and every output of `kafka-configs.sh`, whatever its name.
+/// Returns whether there was any.
 pub(in crate::laws) fn remove_config_files(folder: &Path) -> bool {
     let mut files = walk(folder);
-    files.retain(|path| {
-        path.extension().is_some_and(|it| it == "properties") && !path.ends_with("meta.properties")
+    files.retain(|path| match path.extension().and_then(|it| it.to_str()) {
+        Some("properties") => !path.ends_with("meta.properties"),
+        Some("txt") => fs::read_to_string(path).is_ok_and(|it| it.contains("configs for broker")),
+        _ => false,
     });
     for file in &files {
         fs::remove_file(file).unwrap();
