@@ -15,8 +15,9 @@ use crate::model::{Kind, Selector, suggest_names};
 
 const INCOMPLETE_ACLS_NOTE: &str = "Some records could not be read, so ACLs may be missing.";
 
-/// Names the settings that could allow more, and what settles them.
-pub(super) fn doubt_about(unseen: &UnseenConfigs) -> Option<Caveat> {
+/// Names the settings that could allow more, and what settles them. `includes_controllers` is for
+/// controllers whose IDs are unknown.
+pub(super) fn doubt_about(unseen: &UnseenConfigs, includes_controllers: bool) -> Option<Caveat> {
     if unseen.is_empty() {
         return None;
     }
@@ -24,7 +25,12 @@ pub(super) fn doubt_about(unseen: &UnseenConfigs) -> Option<Caveat> {
     let lacks_file =
         reasons.any(|it| matches!(it, WhyUnseen::NoSource | WhyUnseen::OnlyOtherNodes));
     let code = if lacks_file { CaveatCode::AssumedConfigs } else { CaveatCode::UnknownConfigs };
-    let summary = format!("More may be allowed, because {}. {}.", unseen.describe(), unseen.help());
+    let mut what = unseen.describe();
+    if includes_controllers {
+        what += if unseen.nodes().is_empty() { " for" } else { ", and for" };
+        what += " the controllers";
+    }
+    let summary = format!("More may be allowed, because {what}. {}.", unseen.help());
     Some(Caveat::doubt(code, summary))
 }
 

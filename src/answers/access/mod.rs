@@ -13,7 +13,8 @@ use crate::image::{Image, State};
 use crate::log::Moment;
 use crate::model::OLDER_SNAPSHOT_HELP;
 use crate::model::access::{
-    AccessFilter, AccessHistory, AuthorizerDoubt, Period, Permission, Principal, Reason, Right,
+    AccessFilter, AccessHistory, AuthorizerDoubt, Deciders, Period, Permission, Principal, Reason,
+    Right,
 };
 use crate::model::effective_configs::UnseenConfigs;
 use wording::{describe_answer, describe_doubtful_answer, describe_open_answer, summarize_rights};
@@ -237,7 +238,12 @@ impl<'a> AccessReview<'a> {
 
         self.caveats.extend(caveats::find(history, image, self.filter));
         if is_doubt {
-            self.caveats.extend(caveats::doubt_about(unseen));
+            // Without any node, it goes without saying.
+            let settings = &history.authorizer.settings;
+            let includes_controllers = !settings.knows_controllers()
+                && !matches!(self.filter.deciders(), Deciders::Brokers)
+                && (settings.knows_authorizer() || !unseen.nodes().is_empty());
+            self.caveats.extend(caveats::doubt_about(unseen, includes_controllers));
         } else {
             self.caveats.extend(caveats::assumption_about(unseen));
         }

@@ -383,12 +383,16 @@ impl AuthorizerSettings {
         deciding.any(|node| node.gives(reason, principal) == Some(true))
     }
 
+    /// Whether the metadata or a file names any controller.
+    pub(crate) fn knows_controllers(&self) -> bool {
+        self.nodes.iter().any(|node| node.is_controller)
+    }
+
     /// What these nodes do not show. One node's file says nothing about another's.
     pub(crate) fn unseen(&self, deciders: Deciders) -> UnseenConfigs {
         let mut unseen = UnseenConfigs::default();
-        let lacks_controllers = !self.nodes.iter().any(|node| node.is_controller);
         if !self.nodes.iter().any(|node| node.decides(deciders))
-            || (matches!(deciders, Deciders::Both) && lacks_controllers)
+            || (matches!(deciders, Deciders::Both) && !self.knows_controllers())
         {
             unseen.merge(&self.unseen_on_others);
         }

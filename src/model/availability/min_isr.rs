@@ -5,7 +5,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::levels::{CONTROLLER_REGISTRATION, METADATA_VERSION};
 use crate::model::effective_configs::keys::MIN_ISR;
 use crate::model::effective_configs::{
-    Config, ConfigSource, EffectiveConfigs, NO_NODE, PerBroker, UnseenConfigs, WhyUnseen,
+    Config, ConfigSource, EffectiveConfigs, NO_NODE, PerBroker, UnseenConfigs,
     topic_config_override,
 };
 use std::collections::HashMap;
@@ -169,7 +169,7 @@ impl<'a> MinIsrResolver<'a> {
     /// Whether no input shows the value that [`Self::resolve`] gives the topics on this leader.
     #[inline]
     pub(crate) fn is_guessed(&self, leader: i32) -> bool {
-        self.inherited(leader).unseen().is_some_and(|unseen| !is_pending_edit(unseen))
+        self.inherited(leader).unseen().is_some_and(|unseen| !unseen.is_pending_edit())
     }
 
     /// The topic's own override, if any.
@@ -195,14 +195,10 @@ impl<'a> MinIsrResolver<'a> {
 
 /// If a broker runs with another value than its file has, the one that stops writes first.
 fn higher_of_two_sources(config: &Config<i32>) -> Option<i32> {
-    if !is_pending_edit(config.unseen()?) {
+    if !config.unseen()?.is_pending_edit() {
         return None;
     }
     config.open_all(&mut UnseenConfigs::default()).into_iter().max().copied()
-}
-
-fn is_pending_edit(unseen: &UnseenConfigs) -> bool {
-    unseen.reasons().all(|why| *why == WhyUnseen::PendingEdit)
 }
 
 /// Whether a partition has a leader that rejects producers with acks=all. `min_isr` is its

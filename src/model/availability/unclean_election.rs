@@ -3,7 +3,9 @@
 use crate::image::{Image, Topic};
 use crate::log::ServerProperties;
 use crate::model::effective_configs::keys::UNCLEAN_ELECTION;
-use crate::model::effective_configs::{Config, EffectiveConfigs, NO_NODE, topic_config_override};
+use crate::model::effective_configs::{
+    Config, EffectiveConfigs, NO_NODE, UnseenConfigs, topic_config_override,
+};
 use crate::model::nodes::max_metadata_version;
 use std::collections::BTreeSet;
 
@@ -52,7 +54,10 @@ impl<'a> UncleanElectionPolicy<'a> {
                 defaults.push(configs.with_file(None).get(UNCLEAN_ELECTION, voter));
             }
             for file in of_voter {
-                defaults.push(configs.with_file(Some(file)).get(UNCLEAN_ELECTION, voter));
+                // If it runs with another value than its file has, one of the two enables them.
+                let default = configs.with_file(Some(file)).get(UNCLEAN_ELECTION, voter);
+                let is_disputed = default.unseen().is_some_and(UnseenConfigs::is_pending_edit);
+                defaults.push(if is_disputed { true.into() } else { default });
             }
         }
 

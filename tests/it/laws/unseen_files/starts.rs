@@ -23,6 +23,8 @@ struct StartAdvice {
     verdict: Value,
     /// Each step with its condition, apart from those that only mend a config.
     steps: BTreeSet<String>,
+    /// Those among them that start a node.
+    starts: BTreeSet<String>,
 }
 
 impl StartAdvice {
@@ -39,39 +41,56 @@ impl StartAdvice {
 
         let preflight = ask(&["preflight", "4.3", "--decommission", &controller.to_string()]);
         let mut steps = BTreeSet::new();
+        let mut starts = BTreeSet::new();
         for list in [&plan["steps"], &preflight["steps"]].into_iter().filter(|it| it.is_array()) {
             for step in items(list) {
-                if step["action"]["fix"] != "manual" || !step["onlyIf"].is_null() {
-                    steps.insert(format!("{} if {}", step["summary"], step["onlyIf"]["kind"]));
+                let action = &step["action"];
+                let text = format!("{} if {}", step["summary"], step["onlyIf"]["kind"]);
+                if action["kind"] == "start" || action["fix"] == "start" {
+                    starts.insert(text.clone());
+                }
+                if action["fix"] != "manual" || !step["onlyIf"].is_null() {
+                    steps.insert(text);
                 }
             }
         }
-        Self { verdict, steps }
+        Self { verdict, steps, starts }
     }
 }
 
-/// Describes how the law is broken for the cluster at `path`.
-fn check(path: &Path, assumptions: &[&str], seed: u64) -> Vec<String> {
+/// Describes how the law is broken for the cluster at `path`. With a `seed`, its nodes also describe
+/// their configs. That is for a cluster without files, which such an output could contradict.
+fn check(path: &Path, assumptions: &[&str], seed: Option<u64>) -> Vec<String> {
     let plain = Inputs::new(path);
     let cluster = Cluster::read(&plain);
     let Some(&controller) = cluster.voters.last() else { return Vec::new() };
 
+    let mut variants =
+        Vec::from_iter(assumptions.iter().map(|it| plain.with_option("--assume", it)));
     let dir = tempfile::tempdir().unwrap();
-    let described = dir.path().join("described.txt");
-    fs::write(&described, cluster.draw_files(&plain, &mut Random::new(seed)).describe()).unwrap();
-    let mut variants = vec![plain.with_files(&described)];
-    variants.extend(assumptions.iter().map(|text| plain.with_option("--assume", text)));
+    if let Some(seed) = seed {
+        let described = dir.path().join("described.txt");
+        let files = cluster.draw_files(&plain, &mut Random::new(seed));
+        fs::write(&described, files.describe()).unwrap();
+        variants.push(plain.with_files(&described));
+    }
+    compare(&plain, &variants, controller)
+}
 
-    let without = StartAdvice::read(&plain, controller);
+fn compare(plain: &Inputs, variants: &[Inputs], controller: i64) -> Vec<String> {
+    let without = StartAdvice::read(plain, controller);
     assert!(without.verdict[1].is_string(), "{plain:?}");
     let mut failures = Vec::new();
     for inputs in variants {
-        let with = StartAdvice::read(&inputs, controller);
+        let with = StartAdvice::read(inputs, controller);
         if with.verdict != without.verdict {
             failures.push(format!("{inputs:?}: {} becomes {}", without.verdict, with.verdict));
         }
         for step in without.steps.difference(&with.steps) {
-            failures.push(format!("{inputs:?} removes the step {step}"));
+            // A new problem comes before any start, whichever source shows it.
+            if !(with.starts.is_empty() && without.starts.contains(step)) {
+                failures.push(format!("{inputs:?} removes the step {step}"));
+            }
         }
     }
     failures
@@ -84,7 +103,25 @@ fn a_start_keeps_its_order_although_unclean_elections_are_said_to_be_off() {
     let archive = project().join("tests/data/answers/starts.tar.zst");
     let path = unpack(&archive, "unclean-in-a-file/shutdown", dir.path());
     assert!(!StartAdvice::read(&Inputs::new(&path), 1).steps.is_empty());
-    assert_eq!(check(&path, &ASSUMPTIONS[..1], 0), [""; 0]);
+    assert_eq!(check(&path, &ASSUMPTIONS[..1], Some(0)), [""; 0]);
+}
+
+#[test]
+fn a_file_that_allows_unclean_elections_counts_although_its_node_runs_without_them() {
+    let dir = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/answers/starts.tar.zst");
+    let folder = unpack(&archive, "unclean-in-a-file", dir.path());
+    let plain = Inputs::new(&folder.join("shutdown")).with_files(&folder.join("configs/shutdown"));
+
+    let line = "unclean.leader.election.enable=false";
+    let mut text = String::new();
+    for id in Cluster::read(&plain).voters {
+        text += &format!("All configs for broker {id} are:\n");
+        text += &format!("  {line} sensitive=false synonyms={{STATIC_BROKER_CONFIG:{line}}}\n");
+    }
+    let described = dir.path().join("described.txt");
+    fs::write(&described, text).unwrap();
+    assert_eq!(compare(&plain, &[plain.with_files(&described)], 1), [""; 0]);
 }
 
 #[test]
@@ -95,11 +132,12 @@ fn no_start_and_no_guard_rests_on_what_is_assumed_or_described() {
         let dir = tempfile::tempdir().unwrap();
         let path = unpack(&archive, &folder, dir.path());
         let mut random = Random::new(seed);
-        if random.percent(70) {
+        let lacks_files = random.percent(70);
+        if lacks_files {
             saved::remove_config_files(&path);
         }
         let assumptions = random.sample(ASSUMPTIONS, 2);
-        let found = check(&path, &assumptions, seed);
+        let found = check(&path, &assumptions, lacks_files.then_some(seed));
         failures.extend(found.iter().map(|failure| format!("seed {seed}: {failure}")));
     }
     assert!(failures.is_empty(), "{}", failures.join("\n"));
