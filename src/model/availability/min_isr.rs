@@ -25,10 +25,11 @@ pub(crate) fn highest_unseen_min_isr(replica_count: usize) -> i32 {
 /// and 2 if it has a second replica.
 #[inline]
 pub(crate) fn workable_min_isrs(partition: &Partition, image: &Image) -> RangeInclusive<i32> {
-    match replication_factor(partition, image) {
-        ..=1 => 1..=1,
-        factor => 1..=highest_unseen_min_isr(factor),
+    // Kafka: Partition.effectiveMinIsr also counts a replica that is still being added.
+    if partition.replica_count() <= 1 {
+        return 1..=1;
     }
+    1..=highest_unseen_min_isr(replication_factor(partition, image))
 }
 
 #[inline]

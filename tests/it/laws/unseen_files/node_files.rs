@@ -102,8 +102,11 @@ impl Cluster {
         let features = bare.rows("features", "name,level");
         let feature = features.iter().find(|row| row["name"] == "metadata.version");
         let metadata_version = feature.and_then(|row| row["level"].as_i64()).unwrap_or(0);
-        let replica_counts = column("partitions", "replicaCount");
-        let highest_min_isr = match replica_counts.iter().filter_map(Value::as_i64).min() {
+        let partitions = bare.rows("partitions", "replicaCount,addingReplicas");
+        let factors = partitions.iter().filter_map(|row| {
+            Some(row["replicaCount"].as_i64()? - row["addingReplicas"].as_array()?.len() as i64)
+        });
+        let highest_min_isr = match factors.min() {
             // Such a partition could never have taken a write with a higher one.
             Some(..=1) if metadata_version < LEVEL_THAT_CAPS_MIN_ISR => 1,
             fewest => (fewest.unwrap_or(0) - 1).max(2),
