@@ -1,7 +1,7 @@
 //! The static configs that the selected rules have asked for in vain. Without `--only`, an audit
 //! reports what it finds, and lists the rest as not checked.
 
-use super::{Check, is_past};
+use super::{Check, CheckCommand, is_past};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::join_and;
 use crate::diagnosis::config_files::{compares_files, reads_only_files};
@@ -40,7 +40,7 @@ pub(super) fn of_selected_rules(check: &Check<'_>, assessment: &Assessment) -> O
     Some(Caveat::doubt(CaveatCode::UnknownConfigs, summary))
 }
 
-/// A doubt if `--only` names what these files, which come without metadata, cannot show.
+/// A doubt if the check asks for what these files, which come without metadata, cannot show.
 pub(super) fn of_lone_files(check: &Check<'_>, files: &[ServerProperties]) -> Option<Caveat> {
     if files.is_empty() || check.least_severity.is_none() {
         return None;
@@ -61,6 +61,12 @@ pub(super) fn of_lone_files(check: &Check<'_>, files: &[ServerProperties]) -> Op
             "{code} cannot be checked in the output of kafka-configs.sh. Pass each node's \
              server.properties"
         )
+    } else if check.command == CheckCommand::Verify
+        && files.iter().all(ServerProperties::is_described)
+    {
+        "the output of kafka-configs.sh does not show whether a node can start. Pass each node's \
+         server.properties"
+            .to_owned()
     } else if files.len() == 1 && codes.contains(drift) && codes.iter().all(|it| compares_files(it))
     {
         format!("{drift} cannot be checked in one file. Pass those of all nodes")

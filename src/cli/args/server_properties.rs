@@ -340,6 +340,8 @@ impl Context {
                     empty_dirs.push(path);
                 }
                 files.into_iter().try_for_each(|file| self.add_found_properties(file))?;
+            } else if path == Path::new(STDIN) || Storage::Disk.is_pipe(&path) {
+                self.add_piped_configs(&path)?;
             } else if Storage::Disk.is_file(&path) && is_archive(&path) {
                 // A tar would even parse as properties.
                 let message = "it is an archive; unpack it, and pass the folder";
@@ -360,6 +362,23 @@ impl Context {
             }
             let summary = format!("there is no server.properties in {}", dir.display());
             self.queue_remark(CaveatCode::NotRead, summary);
+        }
+        Ok(())
+    }
+
+    /// Reads `<(kafka-configs.sh ...)`. A `server.properties` needs a place, and is read again.
+    fn add_piped_configs(&mut self, pipe: &Path) -> Result<()> {
+        let storage = self.open_storage(pipe)?;
+        let outputs = examine(&storage, pipe).unwrap_or_default().described_configs;
+        if outputs.is_empty() {
+            let message = "it is a pipe without the output of kafka-configs.sh for brokers; check \
+                           that command, or pass a server.properties as a file";
+            return Err(Error::io(std::io::Error::other(message), pipe));
+        }
+        for path in outputs {
+            for section in load_described_configs(&storage, &path)? {
+                self.add_server_properties(section)?;
+            }
         }
         Ok(())
     }

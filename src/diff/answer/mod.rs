@@ -43,7 +43,7 @@ pub(crate) struct Sources {
     pub(crate) possible_files: [Vec<Vec<ServerProperties>>; 2],
     /// The topic configs on which the nodes disagree in the second state, but not in the first.
     pub(crate) disputed_configs: Vec<Id>,
-    /// The nodes for which either state has several files that differ.
+    /// The nodes for which either state has files that contradict each other or the metadata.
     pub(crate) nodes_with_rival_files: std::collections::BTreeSet<i32>,
 }
 

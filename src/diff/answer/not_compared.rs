@@ -40,7 +40,7 @@ impl DiffQuestion<'_, '_> {
             return None;
         }
         let summary = format!(
-            "not compared: the static configs of {}, for which there are different files",
+            "not compared: the static configs of {}, whose sources contradict each other",
             join_with_noun("node", &nodes)
         );
         Some(not_compared(summary, self.could_trip_the_gate(RiskSource::StaticConfig)))

@@ -457,7 +457,7 @@ impl<'a> Describer<'a> {
             }
             (Id::Broker(_) | Id::Controller(_) | Id::Voter(_), _) => self.describe_node(difference),
             (Id::Config(_, key), _) => setting(key),
-            (Id::StaticConfig(_, key), _) => format!("in its configuration file: {}", setting(key)),
+            (Id::StaticConfig(_, key), _) => format!("in its static configs: {}", setting(key)),
             (Id::Quota(entity, key), _) => {
                 format!("{}: {}", quota_entity_name(entity), setting(key))
             }

@@ -1,11 +1,15 @@
 //! The `server.properties` that a search finds for nodes whose directories are not here, such as
 //! those of the brokers beside a copy of one controller.
 
-use super::configs::{has_registered_address, is_registered, is_unused_example};
+use super::configs::{
+    has_registered_address, is_registered, is_unused_example, registered_addresses,
+};
 use super::places::full_path;
 use super::unclaimed::{count_shared_folders, has_example_identity};
 use crate::base::ids::NodeId;
 use crate::evidence::Cluster;
+use crate::kafka::hosts::is_wildcard;
+use crate::kafka::secrets::is_masked_or_from_provider;
 use crate::log::{BUNDLED_OTHER_NODE_PREFIX, ServerProperties, file_name};
 use crate::source::Storage;
 use itertools::Itertools as _;
@@ -59,8 +63,38 @@ fn is_for_absent_node(file: &ServerProperties, cluster: &Cluster, is_only_cluste
     if !is_only_cluster {
         return has_registered_address(file, image, id);
     }
-    let is_excerpt_of_broker = !file.has_roles() && image.cluster().brokers().contains_key(&id);
-    is_bundled(file) || is_registered(file, image) || is_excerpt_of_broker
+    // A file from before a migration has no roles either.
+    let is_excerpt_of_broker = !file.has_roles()
+        && file.get("zookeeper.connect").is_none()
+        && image.cluster().brokers().contains_key(&id);
+    let has_role = is_registered(file, image) || is_excerpt_of_broker;
+    is_bundled(file) || (has_role && !is_of_other_host(file, cluster))
+}
+
+/// Whether a file names hosts, and the absent node with its ID has registered none of them. Most
+/// clusters use the same few IDs.
+pub(super) fn is_of_other_host(file: &ServerProperties, cluster: &Cluster) -> bool {
+    let Some(id) = file.node_id() else { return false };
+    let keys = ["advertised.listeners", "listeners"];
+    if cluster.nodes.iter().any(|node| node.id() == Some(NodeId(id)))
+        || keys.into_iter().any(|key| is_masked_or_from_provider(file.get(key)))
+    {
+        return false;
+    }
+
+    let [advertised, bound] = keys.map(|key| Vec::from_iter(file.addresses(key).map(|it| it.1)));
+    let announced = if advertised.is_empty() { &bound } else { &advertised };
+    if announced.is_empty() || announced.iter().any(|host| is_wildcard(host)) {
+        return false;
+    }
+
+    let image = cluster.best_node().state().image();
+    let registered = registered_addresses(image, id);
+    let is_in_file = |known: &str| {
+        let mut hosts = advertised.iter().chain(&bound);
+        hosts.any(|host| host.trim_matches(['[', ']']).eq_ignore_ascii_case(known))
+    };
+    !registered.is_empty() && !registered.iter().any(|(known, _)| is_in_file(known))
 }
 
 /// Whether the copies nearest to a file are all of nodes that have a newer one elsewhere.

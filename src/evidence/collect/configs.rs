@@ -1,6 +1,6 @@
 //! Which `server.properties` belongs to a node, and which disks it says that the node has.
 
-use super::absent_nodes::{adopt_configs, is_bundled, is_example};
+use super::absent_nodes::{adopt_configs, is_bundled, is_example, is_of_other_host};
 use super::{Collector, Evidence};
 use crate::base::error::Error;
 use crate::base::ids::NodeId;
@@ -295,6 +295,10 @@ impl Collector<'_> {
         let advice = if is_packed { "unpack it and pass it" } else { "pass it" };
         let cause = if first.has_invalid_node_id() {
             "its node ID is not a number"
+        } else if let [cluster] = evidence.clusters.as_slice()
+            && is_of_other_host(first, cluster)
+        {
+            "the node with its ID is on another host"
         } else {
             "no log directory here is known to use it"
         };
@@ -603,14 +607,17 @@ pub(crate) fn is_addressed_like(file: &ServerProperties, id: NodeId, image: &Ima
         && file.node_id().is_some_and(|named| !has_registered_address(file, image, named))
 }
 
-/// Whether a file has a listener at an address that a node has registered.
-pub(crate) fn has_registered_address(file: &ServerProperties, image: &Image, id: i32) -> bool {
+/// The hosts and ports that a node has registered, in either role.
+pub(super) fn registered_addresses(image: &Image, id: i32) -> Vec<(String, u16)> {
     let broker = image.cluster().brokers().get(&id).map(|it| it.registration);
     let controller = image.cluster().controllers().get(&id).map(|it| it.registration);
     let records = broker.into_iter().chain(controller);
-    let mut registered = records.flat_map(|it| image.records().listener_addresses(it));
+    records.flat_map(|it| image.records().listener_addresses(it)).collect()
+}
 
-    registered.any(|(known_host, known_port)| {
+/// Whether a file has a listener at an address that a node has registered.
+pub(crate) fn has_registered_address(file: &ServerProperties, image: &Image, id: i32) -> bool {
+    registered_addresses(image, id).into_iter().any(|(known_host, known_port)| {
         let mut listeners =
             file.addresses("listeners").chain(file.addresses("advertised.listeners"));
         !is_wildcard(&known_host)

@@ -134,6 +134,7 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
     let mut manifests = std::mem::take(&mut collector.discovery.manifests);
     let properties_files = collector.discovery.properties_files.clone();
     let loose_meta_properties = collector.discovery.loose_meta_properties.clone();
+    let first_described = collector.discovery.described_configs.first().cloned();
     let found_sections = collector.load_sections();
     let mut nodes = collector.load_nodes();
     let named_configs = collector.prefer_named_configs(&mut nodes);
@@ -202,6 +203,11 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
     evidence.cluster_id_collisions = find_id_collisions(&evidence.clusters);
     if evidence.clusters.is_empty() {
         evidence.read_errors.append(&mut evidence.non_kafka_path_errors);
+        if let Some(path) = first_described {
+            let reason = "it is the output of kafka-configs.sh, which has no metadata; also pass a \
+                          log directory";
+            evidence.read_errors.push(Error::io(io::Error::other(reason), &path));
+        }
     }
     evidence.non_kafka_path_errors.retain(|error| {
         let path = error.location().file.as_deref();

@@ -59,7 +59,7 @@ pub struct Cluster {
     pub other_configs: Vec<ServerProperties>,
     /// What its nodes have described of their static configs. No node starts with these.
     pub(in crate::evidence) described_configs: Vec<ServerProperties>,
-    /// Files or sections that were found for the same node, and differ. None of them is used.
+    /// Files or sections that were found, and contradict each other or the metadata. None is used.
     pub(crate) rival_configs: Vec<ServerProperties>,
     /// Those that were found and not used, although one of its nodes may run with them.
     pub(crate) ignored_configs: Vec<ServerProperties>,

@@ -17,7 +17,7 @@ use crate::source::{Links, Storage};
 use encoding_rs_io::DecodeReaderBytes;
 use itertools::Itertools as _;
 use parse::{MAX_SECTIONS, Section, parse_sections};
-use registration::why_not_of_cluster;
+use registration::{NO_SUCH_NODE, why_not_of_cluster};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::io::{self, Read as _};
@@ -236,8 +236,24 @@ impl Cluster {
         }
 
         added.retain(|section| !disputed.contains(&section.node_id()));
-        self.rival_configs.extend(found.into_iter().filter(|it| disputed.contains(&it.node_id())));
         self.described_configs = [given, added].concat();
+        self.add_rival_sections(found);
+    }
+
+    /// Keeps the sections of those nodes for which none is used. They could hide a change.
+    fn add_rival_sections(&mut self, sections: Vec<ServerProperties>) {
+        let files = self.files(&[]);
+        for mut section in sections {
+            let id = section.node_id();
+            if self.described_configs.iter().any(|used| used.node_id() == id) {
+                continue;
+            }
+            // A bundle carries it.
+            if let Some(file) = files.iter().find(|file| file.node_id() == id) {
+                section = hide_provided_text(&section, file);
+            }
+            self.rival_configs.push(section);
+        }
     }
 }
 
@@ -253,16 +269,21 @@ impl Evidence {
         }
         for index in 0..self.clusters.len() {
             let image = self.clusters[index].best_node().state().image();
-            let [given, found] = [given, found].map(|sections| {
+            let [given, mut found] = [given, found].map(|sections| {
                 // One that is used for another cluster needs no note.
                 let mut sections = sections.to_vec();
                 sections.retain(|it| {
                     fits(it, &self.clusters[index])
                         || !self.clusters.iter().any(|other| fits(it, other))
                 });
-                select_sections(&sections, image, &mut self.config_notes)
+                sections
             });
-            self.clusters[index].set_described_configs(given, found, &mut self.config_notes);
+            let given = select_sections(&given, image, &mut self.config_notes);
+            let fitting = select_sections(&found, image, &mut self.config_notes);
+            found.retain(|it| why_not_of_cluster(it, image).is_some_and(|why| why != NO_SUCH_NODE));
+
+            self.clusters[index].set_described_configs(given, fitting, &mut self.config_notes);
+            self.clusters[index].add_rival_sections(found);
         }
     }
 }

@@ -12,6 +12,7 @@ use crate::log::ServerProperties;
 use crate::model::effective_configs::RACK_KEY;
 
 const LISTENER_KEYS: [&str; 2] = ["advertised.listeners", "listeners"];
+pub(super) const NO_SUCH_NODE: &str = "the metadata has no such node";
 const OTHER_LISTENERS: &str = "the metadata has other listeners";
 
 /// Why a section cannot be that of the node with its ID, as a clause.
@@ -27,7 +28,7 @@ pub(super) fn why_not_of_cluster(
 
     let Some(broker) = broker else {
         if !is_controller {
-            return Some("the metadata has no such node");
+            return Some(NO_SUCH_NODE);
         }
         let registration = image.cluster().controllers().get(&id)?.registration;
         let addresses = image.records().listener_addresses(registration);

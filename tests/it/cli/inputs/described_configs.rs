@@ -2,6 +2,7 @@
 //! `tests/data/configs` says what the nodes really ran with.
 
 use super::archives::write_tar;
+use super::stdin::run_with_stdin;
 use crate::cli::{RunOutput, arg, codes, items, kraftlens};
 use crate::support::{copy_dir, project, unpack};
 use kraftlens::internal::evidence::parse_described_configs;
@@ -160,6 +161,39 @@ fn an_output_counts_however_it_is_passed() {
 }
 
 #[test]
+fn the_option_reads_an_output_from_a_pipe() {
+    let folder = cluster("4.4.0");
+    let node = folder.join("controller-9");
+    let list = |pipe, name| {
+        let words = ["list", arg(&node), "topics", "--columns=retention.ms", pipe];
+        run_with_stdin(&words, folder.read(name).as_bytes())
+    };
+    for pipe in ["--server-properties=/dev/stdin", "--server-properties=-"] {
+        let output = list(pipe, "describe/brokers.txt");
+        assert!(output.out.contains(&ONE_DAY_MS.to_string()), "{}{}", output.out, output.err);
+    }
+    for (name, cause) in
+        [("files/broker-1.properties", "as a file"), ("refused/without-all.txt", "add --all")]
+    {
+        let output = list("--server-properties=/dev/stdin", name);
+        assert_eq!(output.status, 2);
+        assert!(output.err.contains(cause), "{name}: {}", output.err);
+    }
+}
+
+#[test]
+fn an_output_does_not_stand_in_for_the_metadata() {
+    let folder = cluster("3.9.2");
+    let piped = run_with_stdin(&["audit", "-"], folder.read("describe/brokers.txt").as_bytes());
+    let exported = folder.run("export @/describe/brokers.txt --out @/tables");
+    let reported = folder.run("report @/describe --out @/report.html");
+    for output in [piped, exported, reported] {
+        assert_eq!(output.status, 2);
+        assert!(output.err.contains("also pass a log directory"), "{}", output.err);
+    }
+}
+
+#[test]
 fn an_output_survives_windows_and_a_terminal() {
     let text = cluster("4.4.0").read("describe/brokers.txt");
     let crlf = text.replace('\n', "\r\n");
@@ -297,6 +331,8 @@ fn an_output_proves_no_start() {
     let folder = cluster("3.9.2");
     let start = |inputs| folder.json(&format!("verify {inputs}"))["clusters"][0]["start"].clone();
     assert_eq!(start("@/controller-9 @/describe"), start("@/controller-9"));
+    folder.expect("verify @/describe/controllers.txt", 2);
+    folder.expect("verify @/describe/controllers.txt @/files/controller-9.properties", 0);
 
     for line in [
         "recover @/controller-9 @/describe/controllers.txt",
@@ -388,6 +424,28 @@ fn diff_finds_a_new_override_behind_unchanged_files() {
     assert!(output.out.contains("log.retention.hours 24 -> 2"), "{}", output.out);
     // That the file has another value than the node runs with is no change.
     assert_eq!(folder.run("diff @/before @/no-files").out, "");
+}
+
+#[test]
+fn a_copied_output_that_contradicts_the_metadata_is_a_doubt_even_beside_files() {
+    let folder = cluster("4.4.0");
+    let text = folder.read("describe/brokers.txt");
+    let moved = text.replace("localhost:34013", "localhost:34014");
+    for (name, text) in [("before", &text), ("after", &moved)] {
+        copy_dir(&folder.join("controller-9"), &folder.join(name).join("data"));
+        folder.write(&format!("{name}/brokers.txt"), text);
+        folder.write(&format!("{name}/3.properties"), folder.read("files/broker-3.properties"));
+    }
+    let is_doubt = || {
+        let caveats = folder.json("diff @/before @/after --fail-on high")["caveats"].clone();
+        items(&caveats).iter().any(|it| {
+            it["isDoubt"] == true && it["summary"].to_string().contains("static configs of node 3")
+        })
+    };
+    assert!(is_doubt());
+
+    folder.write("after/newer.txt", &text);
+    assert!(!is_doubt());
 }
 
 #[test]

@@ -67,6 +67,27 @@ fn a_foreign_file_gets_a_note_and_an_example_does_not() {
 }
 
 #[test]
+fn a_file_from_another_host_or_from_before_a_migration_is_no_rival() {
+    let folder = copies();
+    let file = folder.read("after/broker-4.properties");
+    let gate = format!("diff @/before @/near-miss {GATE}");
+    for (stray, cause) in [
+        (file.replace("node-4.example", "node-4.staging"), "is on another host"),
+        ("broker.id=4\nzookeeper.connect=zk:2181\nlog.dirs=/data\n".to_owned(), "stray.properties"),
+    ] {
+        folder.write("near-miss/stray.properties", stray);
+        let output = folder.expect(&gate, 0);
+        assert!(output.err.contains(cause), "{}", output.err);
+    }
+
+    // Neither another port nor a missing host shows that it is foreign.
+    for stray in [file.replace(":9104", ":9105"), file.replace("node-4.example", "")] {
+        folder.write("near-miss/stray.properties", stray);
+        folder.expect(&gate, 2);
+    }
+}
+
+#[test]
 fn different_files_for_one_node_fail_a_gate() {
     let folder = copies();
     copy_dir(&folder.join("near-miss"), &folder.join("two"));
