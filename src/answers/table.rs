@@ -7,8 +7,9 @@ use crate::base::text::{join_and, join_with_noun};
 use crate::diagnosis::rule_runner::{AuditOptions, audit, skipped_rules};
 use crate::history::Gap;
 use crate::image::State;
+use crate::kafka::configs::SUPER_USERS_KEY;
 use crate::log::{Log, ServerProperties};
-use crate::model::access::Principal;
+use crate::model::access::{Deciders, Principal};
 use crate::model::effective_configs::{EffectiveConfigs, MAIN_TOPIC_KEYS, UnseenConfigs};
 use crate::model::{DerivedState, Field, Id, Kind, Object, Replica, Selector, UnknownPast};
 use crate::query::table::{Filter, RowIndex, Table, select};
@@ -269,8 +270,9 @@ fn find_remarks(table: &Table<'_>, row_count: usize, question: &TableQuestion<'_
     }
 
     if table.kind == Kind::User && !derived.authorizer().settings.knows_all_super_users() {
-        let summary = "super users may be missing; add --server-properties FILE for each node";
-        remarks.push(Caveat::remark(CaveatCode::UnknownConfigs, summary));
+        let mut unseen = derived.authorizer().settings.unseen(Deciders::Both);
+        unseen.retain_keys(|key| key == SUPER_USERS_KEY);
+        remarks.extend(unseen.to_remark());
     }
     if table.kind == Kind::ConfigDifference {
         remarks.push(Caveat::remark(CaveatCode::NotCompared, UNCOMPARED_KEYS_NOTE));

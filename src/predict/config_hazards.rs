@@ -273,8 +273,8 @@ impl Change<'_> {
 
     fn check_writes(&self) -> Option<Hazard> {
         let image = self.before.image;
-        let before = MinIsrResolver::from_configs(self.before);
-        let after = MinIsrResolver::from_configs(self.after);
+        let before = MinIsrResolver::for_guard(self.before);
+        let after = MinIsrResolver::for_guard(self.after);
 
         for topic in image.topics().iter().filter(|topic| before.topic_override(topic).is_none()) {
             for partition in topic.partitions() {

@@ -177,7 +177,7 @@ pub(super) fn look_up_topic_config(
         exact_definition(Scope::Topic, key).filter(|it| MAIN_TOPIC_KEYS.contains(&it.name))?;
     let files = cluster.static_configs(&[]);
     let configs = BrokerConfigs::new(image, &files).doubting_corrected_files();
-    let effective = TopicColumn::new(config, &configs).of_topic(image, topic);
+    let effective = TopicColumn::new(config, &configs).of_topic(image, topic).into_owned();
     let value = match effective.value {
         Value::Text(text) => text,
         Value::Int(number) => number.to_string(),

@@ -109,6 +109,11 @@ fn check_value(key: &str, value: &str) -> Result<(), String> {
     if key == SUPER_USERS_KEY && !users.all(|user| user.contains(':')) {
         return Err("it must list principals, such as User:admin;User:ops".to_owned());
     }
+    if key == "authorizer.class.name" && !value.is_empty() && !value.contains('.') {
+        return Err("it must be a full class name, such as \
+                    org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+            .to_owned());
+    }
     if !value.is_empty() && is_secret_property(key, value) {
         return Err("the value may contain a secret".to_owned());
     }

@@ -5,7 +5,7 @@ use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::levels::{CONTROLLER_REGISTRATION, METADATA_VERSION};
 use crate::model::effective_configs::keys::MIN_ISR;
 use crate::model::effective_configs::{
-    Config, ConfigSource, EffectiveConfigs, NO_NODE, PerBroker, UnseenConfigs,
+    Config, ConfigChain, ConfigSource, EffectiveConfigs, NO_NODE, PerBroker, UnseenConfigs,
     topic_config_override,
 };
 use std::collections::HashMap;
@@ -59,12 +59,26 @@ impl<'a> MinIsrResolver<'a> {
         Self::from_configs(EffectiveConfigs::from_files(image, &[]))
     }
 
-    /// Reads the value of each broker.
+    /// Reads the value of each broker. Where no input shows it, [`Self::resolve`] gives the lowest.
     pub fn from_configs(configs: EffectiveConfigs<'a>) -> Self {
+        Self::read(configs, inherited_min_isr)
+    }
+
+    /// For the guard of a step, which another broker's file may make stricter.
+    pub(crate) fn for_guard(configs: EffectiveConfigs<'a>) -> Self {
+        Self::read(configs, |configs, leader| {
+            first_min_isr(&configs.inherited_chain(leader, MIN_ISR_KEY))
+        })
+    }
+
+    fn read(
+        configs: EffectiveConfigs<'a>,
+        inherit: fn(&EffectiveConfigs<'_>, i32) -> (i32, ConfigSource),
+    ) -> Self {
         let image = configs.image;
         let has_sections = configs.files().iter().any(|file| file.described().is_some());
         let for_leader = |id| {
-            let (value, source) = inherited_min_isr(&configs, id);
+            let (value, source) = inherit(&configs, id);
             if has_sections && let Some(higher) = higher_of_two_sources(&configs.get(MIN_ISR, id)) {
                 return (higher, ConfigSource::File);
             }
@@ -260,9 +274,13 @@ pub(crate) fn inherited_min_isr(
     configs: &EffectiveConfigs<'_>,
     leader: i32,
 ) -> (i32, ConfigSource) {
+    first_min_isr(&configs.inherited_chain(leader, MIN_ISR_KEY).without_guessed_files())
+}
+
+fn first_min_isr(chain: &ConfigChain) -> (i32, ConfigSource) {
     // A value from a config provider is unknown, and the one that it overrides says nothing of it.
-    let first = configs.inherited_topic_settings(leader, MIN_ISR_KEY).into_iter().next();
-    let number = first.and_then(|setting| Some((MIN_ISR.parse(&setting.value?)?, setting.source)));
+    let first = chain.usable().next().map(|link| &link.setting);
+    let number = first.and_then(|it| Some((MIN_ISR.parse(it.value.as_deref()?)?, it.source)));
     number.unwrap_or((1, ConfigSource::Default))
 }
 

@@ -82,8 +82,12 @@ impl BrokerConfigs<'_> {
     }
 
     fn has_configured_default(&self, broker: i32, topic_config: &ConfigKey) -> bool {
-        let settings = self.effective().inherited_topic_settings(broker, topic_config.name);
-        let Some(setting) = settings.first() else { return false };
+        // This looks at every key, so it must not count as a use of `--assume defaults`.
+        let configs = self.effective();
+        let Some(key) = topic_config.broker_synonyms.first() else { return false };
+        let chain = configs.with_statics(broker, key, |node| configs.configured(node, key));
+        let chain = chain.without_guessed_files();
+        let Some(ConfigLink { setting, .. }) = chain.usable().next() else { return false };
         match setting.source {
             ConfigSource::Default => false,
             // Brokers report their defaults too.

@@ -204,8 +204,6 @@ impl<'a> EffectiveConfigs<'a> {
     }
 
     /// For questions about any node. `files` are those of any nodes, in any order.
-    ///
-    /// A broker without a file is assumed to have the topic defaults that most other brokers have.
     pub fn from_files(image: &'a Image, files: &'a [ServerProperties]) -> Self {
         Self::with_files(image, NodeFiles::OfCluster(files))
     }
@@ -430,7 +428,8 @@ impl<'a> EffectiveConfigs<'a> {
 
     /// Like [`Self::topic_settings`], for a topic without an override.
     pub fn inherited_topic_settings(&self, broker: i32, key: &str) -> Vec<Setting> {
-        self.inherited_chain(broker, key).usable().map(|link| link.setting.clone()).collect()
+        let chain = self.inherited_chain(broker, key).without_guessed_files();
+        chain.usable().map(|link| link.setting.clone()).collect()
     }
 
     pub(super) fn with_statics<T>(

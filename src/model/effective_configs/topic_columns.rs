@@ -9,13 +9,14 @@ use super::keys::{
     RETENTION_MS,
 };
 use super::{BrokerConfigs, Config, PerBroker, UnseenConfigs};
-use crate::image::{Image, Topic};
+use crate::image::{Image, ResourceConfigs, Topic};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{ConfigKey, Type};
 use crate::kafka::secrets::{is_hidden_value, is_secret_config};
 use crate::model::known::KnownImage;
 use crate::model::{PossibleValues, Value};
 use itertools::Itertools as _;
+use std::borrow::Cow;
 
 /// The topic configs that the table of topics has without being asked.
 pub(crate) const MAIN_TOPIC_KEYS: [&str; 4] =
@@ -95,20 +96,30 @@ impl TopicColumn {
         self.unanimous.is_none()
     }
 
-    pub(crate) fn of_topic(&self, image: &Image, topic: &Topic) -> TopicCell {
+    pub(crate) fn of_topic(&self, image: &Image, topic: &Topic) -> Cow<'_, TopicCell> {
+        self.with_overrides(image, topic, image.configs().for_topic(topic.name()))
+    }
+
+    /// For a caller that has looked up the topic's own configs already.
+    pub(crate) fn with_overrides(
+        &self,
+        image: &Image,
+        topic: &Topic,
+        overrides: Option<&ResourceConfigs>,
+    ) -> Cow<'_, TopicCell> {
         let key = self.config.name;
-        if let Some(&record) = image.configs().for_topic(topic.name()).and_then(|it| it.get(key)) {
+        if let Some(&record) = overrides.and_then(|it| it.get(key)) {
             let value = match image.config_value(record) {
                 Some(text) if image.records().has_valid_crc(record) => parse(self.config, &text),
                 _ => None,
             };
-            return match value {
+            return Cow::Owned(match value {
                 Some(value) => TopicCell::exact(value),
                 None => TopicCell::new(key, &[&vec![Value::Unknown]]),
-            };
+            });
         }
         if let Some(cell) = &self.unanimous {
-            return cell.clone();
+            return Cow::Borrowed(cell);
         }
 
         let mut of_brokers = Vec::new();
@@ -120,7 +131,7 @@ impl TopicColumn {
                 }
             }
         }
-        TopicCell::new(key, &of_brokers)
+        Cow::Owned(TopicCell::new(key, &of_brokers))
     }
 }
 

@@ -383,7 +383,19 @@ fn estimate_effective_value(
     object: &Object<'_>,
     derived: &DerivedState<'_>,
 ) -> Option<PossibleValues> {
-    is_effective_value_unknown(object, derived).then_some(PossibleValues::Any)
+    let is_open = is_effective_value_unknown(object, derived) || is_from_provider(object, derived);
+    is_open.then_some(PossibleValues::Any)
+}
+
+/// The cell then shows the variable. A password is left out, since no condition can test it.
+fn is_from_provider(object: &Object<'_>, derived: &DerivedState<'_>) -> bool {
+    let Id::EffectiveConfig(broker, key) = object.id() else { return false };
+    let Some(setting) = derived.broker_configs().effective_setting(*broker, key) else {
+        return false;
+    };
+    setting.value.as_deref().is_some_and(configs::has_provider_variable)
+        && configs::definition(ConfigResourceType::BROKER, key)
+            .is_some_and(|known| known.kind != configs::Type::Password)
 }
 
 fn is_effective_value_unknown(object: &Object<'_>, derived: &DerivedState<'_>) -> bool {

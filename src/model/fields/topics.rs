@@ -1,8 +1,8 @@
 //! Fields of topics and partitions.
 
 use super::{Field, FieldType as T};
-use crate::image::{BrokerList, Partition};
-use crate::kafka::codes::MirrorState;
+use crate::image::{BrokerList, ConfigResource, Partition};
+use crate::kafka::codes::{ConfigResourceType, MirrorState};
 use crate::kafka::configs::{self, ConfigKey, Scope, Type};
 use crate::model::availability::{MIN_ISR_KEY, OfflineCause};
 use crate::model::effective_configs::{ConfigSource, MAIN_TOPIC_KEYS, TopicCell};
@@ -242,17 +242,29 @@ fn config_field(config: &'static ConfigKey) -> Field {
     Field { has_unit_of_key: unit.is_some(), ..field }.topic_config()
 }
 
-fn config_cell(key: &str, object: &Object<'_>, derived: &DerivedState<'_>) -> TopicCell {
+fn config_cell<'d>(
+    key: &str,
+    object: &Object<'_>,
+    derived: &'d DerivedState<'_>,
+) -> Cow<'d, TopicCell> {
     let Some((topic, column)) = object.topic().zip(derived.topic_column(key)) else {
-        return TopicCell::exact(Value::Null);
+        return Cow::Owned(TopicCell::exact(Value::Null));
     };
-    let cell = column.of_topic(derived.state().image(), topic);
+    let image = derived.state().image();
+    let overrides = object.topic_configs.get_or_init(|| {
+        let resource =
+            ConfigResource { kind: ConfigResourceType::TOPIC.0, name: topic.name().clone() };
+        image.configs().get(&resource).cloned()
+    });
+    let cell = column.with_overrides(image, topic, overrides.as_deref());
     match key.strip_prefix("local.") {
         // Kafka: LogConfig.localRetentionMs and localRetentionBytes.
         Some(total) if cell.value == Value::Int(-2) => {
-            let of_total = config_cell(total, object, derived);
-            let possible = cell.possible.map(|_| PossibleValues::Any).or(of_total.possible);
-            TopicCell { possible, ..of_total }
+            let mut of_total = config_cell(total, object, derived);
+            if cell.possible.is_some() {
+                of_total.to_mut().possible = Some(PossibleValues::Any);
+            }
+            of_total
         }
         _ => cell,
     }
@@ -264,9 +276,10 @@ pub(super) fn write_config(
     derived: Option<&DerivedState<'_>>,
     sink: &mut dyn ValueSink,
 ) {
-    match derived.map(|derived| config_cell(key, object, derived).value) {
+    let cell = derived.map(|derived| config_cell(key, object, derived));
+    match cell.as_ref().map(|cell| &cell.value) {
         Some(Value::Unknown) => sink.guess(&Value::Unknown),
-        value => sink.put(value.as_ref()),
+        value => sink.put(value),
     }
 }
 
@@ -284,7 +297,7 @@ pub(super) fn estimate_config(
     object: &Object<'_>,
     derived: &DerivedState<'_>,
 ) -> Option<PossibleValues> {
-    config_cell(field.name, object, derived).possible
+    config_cell(field.name, object, derived).possible.clone()
 }
 
 fn estimate_differing_configs(

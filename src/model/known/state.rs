@@ -117,15 +117,7 @@ impl<'a, D: Borrow<DerivedState<'a>>> KnownState<'a, D> {
         if partition.refuses_writes(i32::MAX) == Ok(false) {
             return Ok(None);
         }
-        let (mut min_isr, source) = self.min_isr(partition)?;
-        if source >= ConfigSource::BrokerStatic {
-            // Another broker's file must not raise an alarm.
-            let leader = partition.leader().unwrap_or(NO_NODE);
-            let Some(known) = self.derived().min_isr().inherited(leader).known() else {
-                return Ok(None);
-            };
-            min_isr = *known;
-        }
+        let (min_isr, _) = self.min_isr(partition)?;
         Ok(partition.refuses_writes(min_isr)?.then_some(min_isr))
     }
 

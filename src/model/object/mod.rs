@@ -13,13 +13,14 @@ use super::{Id, Replica};
 use crate::base::problem::{Defect, Problem};
 use crate::image::{
     Broker, BrokerView, Controller, EpochLeader, FieldSet, Image, Partition, PartitionView,
-    Provenance, RecordResolver, Topic, Transaction, Voter,
+    Provenance, RecordResolver, ResourceConfigs, Topic, Transaction, Voter,
 };
 use crate::kafka::codes::ZkMigrationState;
 use crate::log::{IgnoredFile, Log, LogFile, Origin, ServerProperties};
 use crate::record::{MetadataRecord, Text};
 use crate::source::RecordRef;
 use std::cell::OnceCell;
+use std::sync::Arc;
 
 /// The data that the image stores for an object.
 #[derive(Clone, Copy, Debug)]
@@ -119,6 +120,8 @@ pub struct Object<'a> {
     origin: OnceCell<Option<Origin>>,
     /// The min.insync.replicas that its topic sets.
     pub(super) topic_min_isr_override: OnceCell<Option<i32>>,
+    /// The configs that its topic sets, which several columns need.
+    pub(super) topic_configs: OnceCell<Option<Arc<ResourceConfigs>>>,
 }
 
 // The decoded records can include secrets.
@@ -143,6 +146,7 @@ impl<'a> Object<'a> {
             record: OnceCell::new(),
             origin: OnceCell::new(),
             topic_min_isr_override: OnceCell::new(),
+            topic_configs: OnceCell::new(),
         }
     }
 

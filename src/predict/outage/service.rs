@@ -39,21 +39,6 @@ struct InheritedMinIsr {
     is_guessed: bool,
 }
 
-impl InheritedMinIsr {
-    /// A guess can only make a step look more harmful, so another broker's file may supply it.
-    fn for_plan(resolver: &MinIsrResolver<'_>, leader: i32) -> Self {
-        Self { value: resolver.resolve(None, leader), is_guessed: resolver.is_guessed(leader) }
-    }
-
-    /// An answer states no harm on a guess.
-    fn for_question(resolver: &MinIsrResolver<'_>, leader: i32) -> Self {
-        if resolver.is_guessed(leader) {
-            return Self { value: (1, ConfigSource::Default), is_guessed: true };
-        }
-        Self::for_plan(resolver, leader)
-    }
-}
-
 /// What matters about a broker for each of its replicas.
 #[derive(Debug, Default)]
 struct RegisteredBroker {
@@ -67,7 +52,7 @@ impl<'a> ServingCluster<'a> {
     /// For a question about an outage, which `--assume` can settle. `files` are those of any nodes.
     pub fn new(image: &'a Image, files: &'a [ServerProperties], readiness: Readiness) -> Arc<Self> {
         let configs = EffectiveConfigs::from_files(image, files).with_assumptions();
-        Arc::new(Self::from_configs(configs, readiness, InheritedMinIsr::for_question))
+        Arc::new(Self::from_configs(configs, readiness, MinIsrResolver::from_configs(configs)))
     }
 
     /// For the steps of a plan, once unclean elections have been disabled for these topics.
@@ -78,7 +63,8 @@ impl<'a> ServingCluster<'a> {
         topics: &BTreeSet<&'a str>,
     ) -> Arc<Self> {
         let configs = EffectiveConfigs::from_files(image, files);
-        let mut cluster = Self::from_configs(configs, readiness, InheritedMinIsr::for_plan);
+        let mut cluster =
+            Self::from_configs(configs, readiness, MinIsrResolver::for_guard(configs));
         cluster.unclean_policy.disable_for(topics);
         Arc::new(cluster)
     }
@@ -86,12 +72,13 @@ impl<'a> ServingCluster<'a> {
     fn from_configs(
         configs: EffectiveConfigs<'a>,
         readiness: Readiness,
-        inherit: fn(&MinIsrResolver<'_>, i32) -> InheritedMinIsr,
+        min_isr: MinIsrResolver<'a>,
     ) -> Self {
         let image = configs.image;
-        let min_isr = MinIsrResolver::from_configs(configs);
-        let inherited_min_isr =
-            PerBroker::new(configs.configured_brokers(), |leader| inherit(&min_isr, leader));
+        let inherited_min_isr = PerBroker::new(configs.configured_brokers(), |leader| {
+            let value = min_isr.resolve(None, leader);
+            InheritedMinIsr { value, is_guessed: min_isr.is_guessed(leader) }
+        });
         Self {
             image,
             configs,

@@ -91,8 +91,9 @@ fn setting_row(
         ConfigSource::BrokerStatic | ConfigSource::File if !is_default => (Status::Plain, "static"),
         _ => (Status::Inactive, "default"),
     };
-    let source = if is_assumed { format!("assumed {source}") } else { source.to_owned() };
-    ListRow::new(status, [key, value, &source])
+    // A narrow screen has no room for the source.
+    let value = if is_assumed { format!("{value} · assumed") } else { value.to_owned() };
+    ListRow::new(status, [key, &value, source])
 }
 
 /// Whether a setting has the default that a release has for `key`.

@@ -109,6 +109,7 @@ fn a_bad_assumption_is_an_error_that_quotes_no_value() {
         ("ssl.key.password=hunter2", "is a secret"),
         ("listener.name.a.plain.sasl.jaas.config=hunter2", "is a secret"),
         ("log.retention.ms=${env:hunter2}", "variable"),
+        ("authorizer.class.name=StandardAuthorizer", "full class name"),
         ("node.id=1", "each node has its own"),
         ("super.users=hunter2", "must list principals"),
         ("allow.everyone.if.no.acl.found=yes", "true or false"),
@@ -147,4 +148,44 @@ fn an_assumption_at_the_prompt_holds_for_its_line() {
     shell.args(["shell", arg(&folder.path.join("before"))]).stdin(fs::File::open(script).unwrap());
     let out = String::from_utf8(shell.output().unwrap().stdout).unwrap();
     assert_eq!(out, "{\"retention.ms\":5}\n{\"retention.ms\":null}\n");
+}
+
+#[test]
+fn a_tree_names_the_assumptions_behind_its_fields() {
+    let folder = Folder::new("guessed");
+    let line = "tree @/before /image/topics/byName/clicks --assume min.insync.replicas=2";
+    let (_, json) = folder.expect(line, 0, "");
+    assert_eq!(json["assumedConfigs"], json!(["min.insync.replicas=2"]));
+}
+
+#[test]
+fn a_page_names_only_the_defaults_behind_it() {
+    let folder = Folder::new("guessed");
+    let ran = folder.run("cat @/before clicks --assume defaults");
+    assert!(ran.err.contains("log.cleanup.policy=delete"), "{}", ran.err);
+
+    let ran = folder.run("cat @/before clicks --assume log.segment.bytes=5000000");
+    assert!(ran.out.contains("segment.bytes"), "{}", ran.out);
+    assert!(ran.err.contains("log.segment.bytes=5000000"), "{}", ran.err);
+}
+
+#[test]
+fn the_list_of_users_offers_the_assumption_that_settles_it() {
+    let folder = Folder::new("guessed");
+    let ran = folder.run("list @/before users");
+    assert!(ran.err.contains("`--assume super.users=`"), "{}", ran.err);
+    let ran = folder.run("list @/before users --assume super.users=");
+    assert!(!ran.out.contains('?') && !ran.err.contains("unknown"), "{}{}", ran.out, ran.err);
+}
+
+#[test]
+fn a_value_from_a_provider_decides_no_gate() {
+    let folder = Folder::new("guessed");
+    let gate = format!(
+        "list @/before effective-configs --where name=min.insync.replicas --where value<2 \
+         --fail-on-match {FILES} --assume min.insync.replicas=2"
+    );
+    folder.expect(&gate, 0, "");
+    add_to_files(&folder, "min.insync.replicas=${env:MIN_ISR}");
+    folder.expect(&gate, 2, "");
 }

@@ -148,3 +148,17 @@ fn four_replicas_may_need_three_in_sync() {
     assert!(text.err.contains("below a partition's replication factor"), "{}", text.err);
     folder.expect(&format!("history @/one-down {REFUSALS}"), 0, "");
 }
+
+#[test]
+fn an_audit_takes_no_min_isr_from_another_brokers_file() {
+    let folder = Folder::new("guessed");
+    let audit = "audit @/one-down --fail-on error";
+
+    // Broker 13 leads nothing.
+    let line = format!("{audit} --server-properties @/files/broker-13.properties");
+    let (text, _) = folder.expect(&line, 2, "Cannot tell");
+    assert!(!text.out.contains("under min ISR"), "{}", text.out);
+
+    let (text, _) = folder.expect(&format!("{audit} {ONE_FILE}"), 1, "");
+    assert!(text.out.contains("1 partition is under min ISR (clicks-2"), "{}", text.out);
+}

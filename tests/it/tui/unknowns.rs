@@ -163,3 +163,9 @@ fn the_record_of_a_topic_is_its_last_change() {
     line_with(&records, &["1138", "03:33:49", "config"]);
     line_with(&records, &["┗ offset 1138"]);
 }
+
+#[test]
+fn a_narrow_list_of_configs_marks_each_guess() {
+    let configs = screen(WHOLE, &[":topic:orders", "<Enter>", "c"]);
+    line_with(&configs, &["compression.type", "producer · assumed"]);
+}

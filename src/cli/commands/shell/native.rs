@@ -78,6 +78,7 @@ impl NativeShell {
         }
 
         let mut words = Vec::from_iter(self.ctx.flags.file_reading_flags());
+        words.extend(self.ctx.flags.assumption_flags());
         if self.ctx.at.is_some() {
             words.push(format!("--at={}", self.reading.state().image().provenance().offset));
         }
