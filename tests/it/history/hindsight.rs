@@ -113,10 +113,10 @@ fn access_in_a_period_names_todays_nodes_only_beside_others() {
         let path = "sample-snapshots/kafka-4.4.0-dynamic/controller-3001";
         kraftlens([&["access", path, "--from=100", "--to=157"], args].concat()).out
     };
-    assert!(ask(&[]).contains("on the nodes are unknown"));
+    assert!(ask(&[]).contains("super.users are unknown. Add"));
     let one_file =
         ["--server-properties", "sample-snapshots/server-properties/broker-1.properties"];
-    assert!(ask(&one_file).contains("on nodes 2, 3"));
+    assert!(ask(&one_file).contains("are unknown for nodes 2, 3"));
 }
 
 #[test]

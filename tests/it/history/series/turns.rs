@@ -160,8 +160,8 @@ fn access_asks_for_the_controllers_whether_or_not_it_knows_them() {
 
     let question = format!("access User:service-1 --server-properties {}", arg(&file));
     for (path, nodes) in [
-        (nights.dir.clone(), "on nodes 3001, 3002 and 3003 are"),
-        (nights.dir.join("day-005"), "on the controllers are"),
+        (nights.dir.clone(), "are unknown for nodes 3001, 3002 and 3003"),
+        (nights.dir.join("day-005"), "are unknown. The configs that were passed"),
     ] {
         let output = run(&path, &question);
         assert!(output.status == 1 && output.out.contains(nodes), "{}", output.out);
