@@ -27,6 +27,8 @@ pub(super) struct DiffInput<'a> {
     request: InputRequest,
     /// The files that were given, and the ones that were copied with this state.
     pub(super) server_properties: Vec<ServerProperties>,
+    /// Those of `--server-properties` that fit its cluster.
+    given: Vec<ServerProperties>,
     /// Copied files that are for the same node, and differ.
     rivals: Vec<ServerProperties>,
     /// Whether those that were given replace the ones that were copied. A given file is from today,
@@ -39,6 +41,7 @@ impl<'a> DiffInput<'a> {
     fn new(
         path: &'a Path,
         state: State,
+        given: Vec<ServerProperties>,
         prefers_given_files: bool,
         request: InputRequest,
         ctx: &'a Context,
@@ -50,19 +53,26 @@ impl<'a> DiffInput<'a> {
         }
 
         let server_properties = Vec::new();
-        let mut input =
-            Self { path, state, request, server_properties, rivals, prefers_given_files, ctx };
+        let mut input = Self {
+            path,
+            state,
+            request,
+            server_properties,
+            given,
+            rivals,
+            prefers_given_files,
+            ctx,
+        };
         input.server_properties = input.with_given_files(copied);
         input
     }
 
     fn with_given_files(&self, copied: Vec<ServerProperties>) -> Vec<ServerProperties> {
-        let given = self.ctx.given_configs_for(self.state.image());
         if self.prefers_given_files {
             self.note_replaced_files(&ServerProperties::only_files(&copied));
-            return combine_configs(&given, &copied);
+            return combine_configs(&self.given, &copied);
         }
-        combine_configs(&copied, &given)
+        combine_configs(&copied, &self.given)
     }
 
     /// The nodes whose copied files contradict each other, unless a given one settles that.
@@ -354,11 +364,20 @@ impl<'a> DiffInputs<'a> {
             after.image().log().trace_secrets_back_to(before.image().provenance().offset);
         }
 
+        let compares_by_name = args.by_name
+            || (args.paths.len() == 2
+                && !always_compares_by_id
+                && are_different_clusters(before.image(), after.image()));
+        // An output of kafka-configs.sh may have nodes that joined after the first state.
+        let given = ctx.given_configs_for(after.image());
+        let given_for_first =
+            if compares_by_name { ctx.given_configs_for(before.image()) } else { given.clone() };
+
         // One copy has the same files for both of its states.
         let has_earlier_files =
             args.paths.len() > 1 || !ctx.server_properties_in_series(first, &from).is_empty();
-        let before = DiffInput::new(first, before, !has_earlier_files, from, ctx);
-        let after = DiffInput::new(second, after, true, to, ctx);
+        let before = DiffInput::new(first, before, given_for_first, !has_earlier_files, from, ctx);
+        let after = DiffInput::new(second, after, given, true, to, ctx);
         before.require_records()?;
         after.require_records()?;
 
@@ -369,10 +388,6 @@ impl<'a> DiffInputs<'a> {
             ctx.queue_note(gap.to_string());
         }
 
-        let compares_by_name = args.by_name
-            || (args.paths.len() == 2
-                && !always_compares_by_id
-                && are_different_clusters(before.state.image(), after.state.image()));
         let mut damage = before.list_damage("before");
         damage.extend(after.list_damage("after"));
         let mut inputs = Self {

@@ -408,6 +408,12 @@ fn diff_compares_two_outputs() {
 }
 
 #[test]
+fn diff_takes_the_output_of_brokers_that_joined_after_the_first_state() {
+    let gate = "diff @/controller-9 --from 20 --fail-on high --server-properties @/describe";
+    assert_eq!(cluster("4.4.0").expect(gate, 0).err, "");
+}
+
+#[test]
 fn diff_finds_a_new_override_behind_unchanged_files() {
     let folder = cluster("4.4.0");
     let text = folder.read("describe/brokers.txt");
