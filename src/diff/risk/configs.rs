@@ -288,7 +288,12 @@ impl RiskAssessor<'_> {
         }
 
         // The same edit in the files of all brokers then has the same effect, and is one row.
-        let edited_nodes = self.nodes_with(place);
+        let edited_nodes = match place {
+            ConfigPlace::Dynamic(resource, _) if resource.name.is_empty() => {
+                self.readers_of(config)
+            }
+            _ => self.nodes_with(place),
+        };
         let mut nodes = self.broker_ids();
         for node in &edited_nodes {
             if !nodes.contains(node) {
@@ -336,7 +341,7 @@ impl RiskAssessor<'_> {
         }
 
         let mut transitions = Vec::new();
-        for node in self.broker_ids() {
+        for node in self.readers_of(config) {
             let old = match &old_override {
                 Some(value) => value.clone(),
                 None if is_new => self.configs_after.inherited(config, node)?,
@@ -354,7 +359,9 @@ impl RiskAssessor<'_> {
 
         let mut on_replicas = Vec::new();
         for transition in transitions {
-            if topic.has_replica_on(&transition.nodes)? {
+            if transition.nodes.iter().any(|node| self.decides_for_all_topics(*node, key))
+                || topic.has_replica_on(&transition.nodes)?
+            {
                 on_replicas.push(transition);
             }
         }
@@ -386,6 +393,19 @@ impl RiskAssessor<'_> {
             None => self.after.may_be_voter(node),
         };
         node == NO_NODE || (config == UNCLEAN_ELECTION_KEY && is_controller())
+    }
+
+    /// The brokers, and for unclean elections also the controllers that an input names.
+    fn readers_of(&self, config: &ConfigKey) -> Vec<i32> {
+        let mut nodes = self.broker_ids();
+        if config.name == UNCLEAN_ELECTION_KEY {
+            for controller in self.configs_after.deciding_nodes(config).unwrap_or_default() {
+                if controller != NO_NODE && !nodes.contains(&controller) {
+                    nodes.push(controller);
+                }
+            }
+        }
+        nodes
     }
 
     /// The nodes for which a broker config is set.

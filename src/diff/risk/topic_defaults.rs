@@ -61,7 +61,7 @@ impl ConfigView<'_> {
     }
 
     /// The brokers, or for unclean elections the controllers, any of which may become active.
-    fn deciding_nodes(&self, config: &ConfigKey) -> Known<BTreeSet<i32>> {
+    pub(super) fn deciding_nodes(&self, config: &ConfigKey) -> Known<BTreeSet<i32>> {
         let files = self.files.iter();
         let mut nodes = BTreeSet::new();
         if config.name == UNCLEAN_ELECTION_KEY {

@@ -7,9 +7,8 @@ use crate::image::{ConfigResource, FieldSet};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{self, ConfigKey, Scope};
 use crate::kafka::features::ELR_VERSION;
-use crate::log::{Batch, ServerProperties};
+use crate::log::ServerProperties;
 use crate::model::Kind;
-use crate::model::availability::MIN_ISR_KEY;
 use crate::model::effective_configs::{
     ConfigLink, ConfigSource, DurationSource, EffectiveConfigs, fallback_of_listener_key,
     synonyms_of,
@@ -51,19 +50,6 @@ impl<'a> KnownImage<'a> {
     pub(crate) fn has_elr(self) -> Known<bool> {
         self.require_object(|| Key::Feature(ELR_VERSION.into()))?;
         Ok(self.image.features().level(ELR_VERSION) > 0)
-    }
-
-    /// Whether the cluster's default min ISR may be from the batch that enabled ELR. A snapshot
-    /// does not show which records were written together.
-    pub(crate) fn may_have_set_min_isr_with_elr(self) -> bool {
-        let defaults = self.image.configs().for_brokers().find(|(it, _)| it.name.is_empty());
-        let min_isr = defaults.and_then(|(_, configs)| configs.get(MIN_ISR_KEY).copied());
-        let batches = [min_isr, self.image.features().record(ELR_VERSION)]
-            .map(|record| self.image.log().batch_of_record(record?));
-        let [Some(config), Some(feature)] = batches else { return false };
-
-        let is_undated = |batch: &Batch<'_>| batch.in_snapshot() || batch.is_inferred();
-        config.index == feature.index || (is_undated(&config) && is_undated(&feature))
     }
 
     /// The link of [`EffectiveConfigs::chain`] that gives a node its value. `None` for null.

@@ -134,17 +134,17 @@ fn a_default_min_isr_of_1_is_a_doubt_if_a_replicated_topic_inherits_it() {
         assert_eq!(doubts(&run_json(&gate)).is_empty(), status == 0, "broker '{broker}'");
     }
 
-    // The controller writes the default itself, in the batch that enables ELR.
+    // In the batch that enables ELR, the controller writes its own value over that of the brokers.
     write(&before, &records);
     let enabling = [feature("eligible.leader.replicas.version", 1), min_isr(4, "", "1")];
-    write(&after, &[&records[..], &enabling].concat());
-    assert_eq!(kraftlens(gate).status, 2);
-
     write(&after, &records);
     let segment = after.join(segment_name(Offset(0)));
     let batch = batch_bytes(Offset(records.len() as i64), Epoch(1), WRITE_TIME, &enabling);
     std::fs::write(&segment, [std::fs::read(&segment).unwrap(), batch].concat()).unwrap();
-    assert_eq!(kraftlens(gate).status, 0);
+    assert_eq!(kraftlens(gate).status, 2);
+    for (assumption, status) in [("defaults", 0), ("min.insync.replicas=2", 1)] {
+        assert_eq!(kraftlens([&gate[..], &["--assume", assumption]].concat()).status, status);
+    }
 }
 
 /// Kafka 4.4.0's ConfigDef parses `True` as true, and real nodes started with that line.

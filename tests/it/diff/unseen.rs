@@ -217,6 +217,40 @@ fn only_a_file_shows_whom_scram_brokers_log_in_as() {
         let options = ["--fail-on", "high", "--assume", &assumption];
         let ran = diff_after(vec![scram("kafka", 2, 2, 8192)], &options);
         assert_eq!(ran.status, status, "{}{}", ran.out, ran.err);
+        assert_eq!(ran.err.contains("approve this run"), status == 2, "{}", ran.err);
+        assert!(!ran.err.contains("kafka-configs.sh") && !ran.out.contains("Kafka's defaults"));
+    }
+}
+
+#[test]
+fn a_change_is_none_only_if_the_brokers_have_the_same_value() {
+    for (record, condition) in [
+        (config(2, "t", "retention.ms", Some("2592000000")), "already keep exactly 30 days"),
+        (config(4, "1", "ssl.keystore.location", Some("/new.p12")), "already has this value"),
+    ] {
+        let ran = diff_after(vec![record], &["-o", "jsonl"]);
+        let change: serde_json::Value = serde_json::from_str(&ran.out).unwrap();
+        assert!(change["risks"][0]["condition"].as_str().unwrap().ends_with(condition), "{change}");
+    }
+}
+
+#[test]
+fn a_controllers_file_counts_for_unclean_elections() {
+    const KEY: &str = "unclean.leader.election.enable";
+    let temp = tempfile::tempdir().unwrap();
+    let options = ["--fail-on", "high", "--server-properties", arg(temp.path())];
+    write_files(temp.path(), &format!("{KEY}=true"));
+
+    for (on_controller, status) in [(true, 0), (false, 1)] {
+        let text = format!(
+            "process.roles=controller\nnode.id=9\ncontroller.quorum.voters=9@c:9093\n\
+             controller.listener.names=C\nlisteners=C://:9093\nlog.dirs=/data\n{KEY}={on_controller}"
+        );
+        fs::write(temp.path().join("9.properties"), text).unwrap();
+        for record in [config(2, "t", KEY, Some("true")), config(4, "", KEY, Some("true"))] {
+            let ran = diff_after(vec![record], &options);
+            assert_eq!(ran.status, status, "{}{}", ran.out, ran.err);
+        }
     }
 }
 

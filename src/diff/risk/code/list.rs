@@ -271,7 +271,7 @@ impl RiskList {
             let found = list.certain.into_iter().chain(list.by_default);
             if index == 0 {
                 for mut risk in found {
-                    if let Some(clause) = clause(&|it| !it.by_default.implies(risk.code)) {
+                    if let Some(clause) = clause(&|it| !covers(it.by_default, risk.code)) {
                         risk.condition = Some(format!("unless {clause}"));
                     }
                     either.by_default.push(risk);
@@ -284,7 +284,7 @@ impl RiskList {
                 if either.codes().contains(risk.code) {
                     continue;
                 }
-                if let Some(clause) = clause(&|it| it.all_risks().implies(risk.code)) {
+                if let Some(clause) = clause(&|it| covers(it.all_risks(), risk.code)) {
                     risk.condition = Some(format!("if {clause}"));
                 }
                 either.possible.push(risk);
@@ -375,6 +375,11 @@ impl<T> Case<'_, T> {
     }
 }
 
+/// Whether these risks say at least as much as one code. Any risk says that a value has changed.
+fn covers(risks: RiskSet, code: RiskCode) -> bool {
+    risks.implies(code) || (code == RiskCode::ConfigChanged && !risks.is_empty())
+}
+
 /// Worst first. Of several with one code, the first stays.
 fn sort_by_code(risks: &mut Vec<Risk>) {
     sort_by_key(risks, |risk| risk.code);
@@ -431,10 +436,7 @@ impl AssessedDifference {
 
         // Nobody needs to hear that a change could be a milder form of what it is.
         let listed = RiskSet::from_iter(self.risks.iter().map(|risk| risk.code));
-        self.possible_risks.retain(|risk| {
-            !listed.implies(risk.code)
-                && (listed.is_empty() || risk.code != RiskCode::ConfigChanged)
-        });
+        self.possible_risks.retain(|risk| !covers(listed, risk.code));
 
         let outcomes = &self.dependence.outcomes;
         for risk in self.risks.iter_mut().chain(&mut self.possible_risks) {

@@ -58,7 +58,7 @@ impl RiskAssessor<'_> {
         let candidates = inherited.value.among(side.candidates(dynamic.text.as_deref()));
         found.rate_each(
             &candidates,
-            |meant, others| side.describe(meant, others),
+            |meant, others| side.describe(&dynamic.text, meant, others),
             |value, found| {
                 if is_former {
                     rate(value, &dynamic.text, found)

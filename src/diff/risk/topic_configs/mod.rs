@@ -90,10 +90,6 @@ impl RiskAssessor<'_> {
 
     fn rate_default(&self, transition: &Transition, reach: Reach) -> InheritedEffect {
         let mut risks = RiskList::default();
-        if self.repeats_min_isr_for_elr(transition) {
-            return InheritedEffect { risks, reaches_a_topic: Ok(false), rated: Ok(()) };
-        }
-
         let mut has_heir = false;
         let highest_min_isr = || {
             *self.highest_min_isr.get_or_init(|| highest_min_isr_of(self.after.topics().flatten()))
@@ -170,17 +166,6 @@ impl RiskAssessor<'_> {
             return Ok(self.transitions_by_name(config, Some(topic))?.contains(transition));
         }
         if is_everywhere { Ok(true) } else { topic.has_replica_on(&transition.nodes) }
-    }
-
-    /// Whether it is the expected min ISR, which the controller copies from its own file when it
-    /// enables ELR. That is no decision to lower it.
-    // Kafka: ConfigurationControlManager.maybeGenerateElrSafetyRecords.
-    fn repeats_min_isr_for_elr(&self, transition: &Transition) -> bool {
-        transition.config == MIN_ISR_KEY
-            && transition.old.is_unseen()
-            && transition.values().rate().is_none()
-            && self.before.has_elr() == Ok(false)
-            && self.after.may_have_set_min_isr_with_elr()
     }
 
     fn is_dedicated_controller(&self, node: i32) -> bool {

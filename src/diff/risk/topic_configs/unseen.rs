@@ -40,11 +40,11 @@ impl Transition {
         let new_values = self.candidates(later, highest_min_isr);
         rated.and(found.rate_each(
             &old_values,
-            |meant, others| former.describe(meant, others),
+            |meant, others| former.describe(&self.new.text, meant, others),
             |old, found| {
                 found.rate_each(
                     &new_values,
-                    |meant, others| later.describe(meant, others),
+                    |meant, others| later.describe(&self.old.text, meant, others),
                     |new, found| rate(&self.change_between(old, new), found),
                 )
             },

@@ -3,7 +3,7 @@
 use super::{DRASTIC_FACTOR, describe_value};
 use crate::kafka::codes::ConfigResourceType;
 use crate::kafka::configs::{ConfigKey, DangerousConfig, Type};
-use crate::model::effective_configs::keys::{CLEANUP_POLICY, ConfigType as _};
+use crate::model::effective_configs::keys::{CLEANUP_POLICY, ConfigType as _, UNCLEAN_ELECTION};
 use itertools::Itertools as _;
 
 /// The text of a config. `None` for null.
@@ -70,12 +70,18 @@ impl BrokersValue {
     }
 
     /// A clause that is true for the `meant` candidates, and false for the `others`.
-    pub(in crate::diff::risk) fn describe(self, meant: &[&Text], others: &[&Text]) -> String {
+    pub(in crate::diff::risk) fn describe(
+        self,
+        other_state: &Text,
+        meant: &[&Text],
+        others: &[&Text],
+    ) -> String {
         let key = self.config.broker_synonyms.first().copied().unwrap_or(self.config.name);
         let already = if self.is_former { "already " } else { "" };
         let words = meant.iter().map(|text| text.as_deref().filter(|text| is_word(text)));
         if let Some(words) = words.collect::<Option<Vec<_>>>() {
-            return format!("the brokers' {key} is {}", words.iter().unique().join(" or "));
+            let owners = if key == UNCLEAN_ELECTION.name { "nodes" } else { "brokers" };
+            return format!("the {owners}' {key} is {}", words.iter().unique().join(" or "));
         }
 
         match self.describe_range(&limits(meant), &limits(others)) {
@@ -86,6 +92,9 @@ impl BrokersValue {
             Range::Rough(words) => format!("the brokers' {key} is {words}"),
             Range::None if meant.iter().all(|text| text.as_deref() == Some("-1")) => {
                 format!("the brokers' {key} is unlimited")
+            }
+            Range::None if meant == [other_state] => {
+                format!("the brokers' {key} {already}has this value")
             }
             Range::None => format!("the brokers set {key} to another value"),
         }

@@ -29,7 +29,7 @@ impl SharedUnseen {
 
     /// Whether `--assume defaults` would make all of them known.
     pub(crate) fn has_defaults(&self) -> bool {
-        self.0.iter().all(|it| it.is_fillable() && it.keys().all(configs::has_common_default))
+        self.0.iter().all(|it| it.is_fillable() && it.has_suggestions())
     }
 
     pub(crate) fn to_merged(&self) -> UnseenConfigs {

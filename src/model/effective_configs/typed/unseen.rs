@@ -163,6 +163,11 @@ impl UnseenConfigs {
         [ALL_KEYS, FILE_TEXT, SECTION].iter().any(|key| self.keys.contains_key(key))
     }
 
+    /// Whether each key has a value that `--assume` takes.
+    pub(super) fn has_suggestions(&self) -> bool {
+        self.keys.values().all(|unseen| unseen.suggestion.is_some())
+    }
+
     pub(crate) fn retain_keys(&mut self, keep: impl Fn(&str) -> bool) {
         self.keys.retain(|key, _| keep(key));
     }
@@ -202,7 +207,7 @@ impl UnseenConfigs {
         let has = |is_it: fn(&WhyUnseen) -> bool| self.reasons().any(is_it);
         let sources = if self.keys.contains_key(SECTION) {
             Some(format!("{describe} and each node's server.properties"))
-        } else if has(WhyUnseen::lacks_source) && self.keys.contains_key(FILE_TEXT) {
+        } else if has(WhyUnseen::lacks_source) && self.needs_file() {
             Some("each node's server.properties".to_owned())
         } else if has(WhyUnseen::lacks_source) {
             Some(format!("each node's server.properties, or {describe},"))
@@ -223,6 +228,11 @@ impl UnseenConfigs {
             (None, None) => {}
         }
         sentences.join(". ")
+    }
+
+    /// The output of `kafka-configs.sh` hides every login.
+    fn needs_file(&self) -> bool {
+        self.keys().any(|key| key == FILE_TEXT || key == "sasl.jaas.config")
     }
 
     /// `None` unless assumptions would settle everything.
