@@ -223,6 +223,26 @@ fn only_a_file_shows_whom_scram_brokers_log_in_as() {
 }
 
 #[test]
+fn a_remaining_credential_helps_only_if_the_brokers_accept_it() {
+    let temp = tempfile::tempdir().unwrap();
+    let [before, after] = ["before", "after"].map(|name| temp.path().join(name));
+    let records = [base(), vec![scram("app", 1, 1, 8192), scram("app", 2, 1, 8192)]].concat();
+    write(&before, &records);
+    write(&after, &[records, vec![remove_scram("app", 1)]].concat());
+
+    let gate = ["diff", arg(&before), arg(&after), "--fail-on=high", "--assume=super.users="];
+    for (assumption, status) in [
+        ("num.io.threads=8", 2),
+        ("sasl.enabled.mechanisms=SCRAM-SHA-256", 1),
+        ("sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512", 0),
+    ] {
+        let login = "--assume=sasl.mechanism.inter.broker.protocol=PLAIN";
+        let ran = kraftlens([&gate[..], &[login, "--assume", assumption]].concat());
+        assert_eq!(ran.status, status, "{assumption}: {}{}", ran.out, ran.err);
+    }
+}
+
+#[test]
 fn a_change_is_none_only_if_the_brokers_have_the_same_value() {
     for (record, condition) in [
         (config(2, "t", "retention.ms", Some("2592000000")), "already keep exactly 30 days"),

@@ -10,6 +10,7 @@ pub(super) use lockout::sorted_topic_names;
 pub(super) use passwords::CheckedPasswords;
 pub(super) use setups::{AuthorizerCases, NodeAccess};
 
+use super::listeners::MECHANISMS_KEY;
 use super::values::ValueChange;
 use super::{Action, Difference, Premise, RiskAssessor, RiskCode as R, RiskList};
 use crate::kafka::codes::{AclOperation, ScramMechanism, SecurityProtocol};
@@ -28,6 +29,7 @@ use std::sync::{Arc, OnceLock};
 const MECHANISMS: [ScramMechanism; 2] = [ScramMechanism::SHA_256, ScramMechanism::SHA_512];
 
 const JAAS_KEY: &str = "sasl.jaas.config";
+const ENABLED_MECHANISMS: Key<Vec<String>> = Key::of_node(MECHANISMS_KEY);
 const INTER_BROKER_MECHANISM: Key<String> = Key::of_node("sasl.mechanism.inter.broker.protocol");
 const CONTROLLER_MECHANISM: Key<String> = Key::of_node("sasl.mechanism.controller.protocol");
 
@@ -126,6 +128,7 @@ impl RiskAssessor<'_> {
                 self.assess_unseen_logins(found);
                 self.assess_unseen_rights(found);
                 self.for_each_authorizer(found, |it, found| it.assess_deleted_user(user, found))?;
+                self.assess_remaining_credential(ScramMechanism(mechanism), user, found)?;
             }
             _ => {
                 if difference.has_decreased("iterations") {
@@ -142,8 +145,39 @@ impl RiskAssessor<'_> {
         Ok(())
     }
 
-    /// For a deleted credential. Its user may be a super user, who needs no ACL, and a credential
-    /// that remains may be of a mechanism that no listener accepts.
+    /// For the brokers whose listeners are not known. They may accept only the deleted mechanism.
+    fn assess_remaining_credential(
+        &self,
+        deleted: ScramMechanism,
+        user: &str,
+        found: &mut RiskList,
+    ) -> Known<()> {
+        let Some(deleted) = deleted.name() else { return Ok(()) };
+        if !has_credential(self.after, &user.into(), &MECHANISMS)? {
+            return Ok(());
+        }
+
+        let configs = self.configs_after.effective();
+        let mut brokers = self.after.possible_broker_ids();
+        brokers.retain(|id| !configs.knows_static_config(*id, "listeners"));
+        let is_only_one = Config::any(brokers.into_iter().map(|broker| {
+            configs.get(ENABLED_MECHANISMS, broker).map_among([vec![deleted.to_owned()]], |list| {
+                let mut scram = list.iter().filter(|name| name.starts_with("SCRAM-")).peekable();
+                scram.peek().is_some() && scram.all(|name| name == deleted)
+            })
+        }));
+
+        let premise = Premise::unlikely(is_only_one, "the brokers accept no other SCRAM mechanism");
+        let user = user_principal(user);
+        found.rate_either(&premise, |holds, found| {
+            if !holds {
+                return Ok(());
+            }
+            self.for_each_authorizer(found, |it, found| it.assess_lost_credential(&user, found))
+        })
+    }
+
+    /// For a deleted credential. Its user may be a super user, who needs no ACL.
     fn assess_unseen_rights(&self, found: &mut RiskList) {
         if self.after.topics().next().is_some() {
             found.add_where(&self.had_unseen_super_user(), R::LockedOut);
