@@ -28,7 +28,8 @@ nothing   A path without a metadata record passes no gate, and `diff` cannot tel
 options   `--server-properties` and `--by-name` do not hide a change to server.properties.
 bundles   A masked bundle answers `history`, `diff`, `verify` and `access` like its directory, and
           does not differ from it, even if an operator rewrites every credential. Only a secret in
-          server.properties is unknown. Across a gap, no gate on credentials passes.
+          server.properties is unknown, and whether one that changed twice is the same again.
+          Across a gap, no gate on credentials passes.
 spoiled   If an archive that makes a check fail is encrypted, emptied, cut or prefixed with text,
           the check still fails, or names that file.
 strangers Loose files of two clusters, in different folders, never give one diagnosis, unless its
@@ -731,14 +732,15 @@ def masked_bundle(directory, folder):
 
 
 def without_files(value):
-    """A part of a JSON answer, without the names of files."""
+    """A part of a JSON answer, without the names of files, and the byte positions that the padding
+    of masks shifts."""
     if isinstance(value, list):
         return [without_files(item) for item in value]
     if isinstance(value, dict):
         return {
             key: without_files(item)
             for key, item in value.items()
-            if key not in ("file", "originFile")
+            if key not in ("file", "originFile", "originPosition")
         }
     return value
 
@@ -768,7 +770,8 @@ def compare_with_bundle(directory, bundle, commands=("history", "verify", "acces
 
 
 def strimzi_copies(rng, folder):
-    """Returns two copies of one node, and whether records between them are missing."""
+    """Returns two copies of one node, whether records between them are missing, and the secrets
+    that changed several times between them."""
     node = strimzi.Node(rng, 24)
     first_end = rng.randint(6, 14)
     # Kafka may have deleted the first segment in between, and most snapshots at any time.
@@ -777,7 +780,17 @@ def strimzi_copies(rng, folder):
     for name, start, end in [("monday", 0, first_end), ("tuesday", second_start, 24)]:
         kept = rng.sample(range(start + 1, end + 1), 2) + rng.choice([[], [start]])
         copies.append(node.save(folder / name, start, kept, end))
-    return *copies, second_start > first_end
+    return *copies, second_start > first_end, node.changed_repeatedly(first_end, 24)
+
+
+def when_masked(answer, repeated):
+    """A masked secret that changed several times may be the same again, so it is not rated."""
+    status, changes = answer
+    certain = [it for it in changes if it["object"] not in repeated]
+    unrated = [
+        {**it, "risks": [], "unrated": "possible"} for it in changes if it["object"] in repeated
+    ]
+    return 2 if unrated and not certain else status, certain + unrated
 
 
 SECRET_LINE = re.compile(r"^[\w.-]*(sasl\.jaas\.config|password)=", re.M)
@@ -791,7 +804,7 @@ def has_static_secret(directory):
 def bundles(rng, work):
     cluster = rng.choice(clusters("operation"))
     real = rng.choice([it for it in nodes(cluster) if any(it.glob(f"*/{METADATA}/*.log"))])
-    old, new, has_gap = strimzi_copies(rng, work / "copies")
+    old, new, has_gap, repeated = strimzi_copies(rng, work / "copies")
     old_bundle = masked_bundle(old, work / "trail")
     new_bundle = masked_bundle(new, work / "trail")
 
@@ -813,9 +826,10 @@ def bundles(rng, work):
                 wrong.append(f"a gate on {words[0].name} passes across a gap")
     else:
         wrong += compare_with_bundle(work / "copies", work / "trail")
-        status, changes = full_answer("diff", old, new)
+        status, changes = when_masked(full_answer("diff", old, new), repeated)
         masked_status = 2 if status == 0 and has_static_secret(new) else status
         of_logs = full_answer("diff", old, new, "--ignore", "static-configs")
+        of_logs = when_masked(of_logs, repeated)
         for before, after in pairs:
             if full_answer("diff", before, after) != (masked_status, changes):
                 wrong.append(f"diff of {before.name} and {after.name}")

@@ -2,6 +2,7 @@
 
 import base64
 import dataclasses
+import itertools
 
 from judges.support.snapshots import batch, record, uuid, write_snapshot
 
@@ -10,6 +11,7 @@ FIRST_TIME = 1772409600000
 ROUND_MS = 120_000
 DIRECTORY_ID = 1000
 HOST = "shop-kafka-0.shop-kafka-brokers.kafka.svc"
+KEY_PASSWORD = "listener.name.tls-9093.ssl.key.password"
 CONTROL_PLANE = dict(Name="CONTROLPLANE-9090", Host=HOST, Port=9090)
 KRAFT_VERSIONS = dict(MinSupportedVersion=0, MaxSupportedVersion=1)
 FEATURES = [
@@ -107,6 +109,8 @@ class Round:
     time: int
     state: list
     properties: str
+    # The salt and the value of each, by its name in `diff`.
+    secrets: dict = dataclasses.field(default_factory=dict)
 
 
 class Node:
@@ -142,7 +146,7 @@ class Node:
             "ConfigRecord",
             ResourceType=4,
             ResourceName="0",
-            Name="listener.name.tls-9093.ssl.key.password",
+            Name=KEY_PASSWORD,
             Value=self.key_password,
         )
         return [*credentials, config]
@@ -197,7 +201,23 @@ class Node:
             time += ROUND_MS // len(batches)
             log += batch(offset, time, content, 0)
             offset += len(content)
-        self.rounds.append(Round(log, offset, time, self.state(), self.properties))
+        secrets = {f"scram:{it}/SCRAM-SHA-512": (self.salt, key) for it, key in self.keys.items()}
+        secrets[f"config:BROKER:0/{KEY_PASSWORD}"] = (None, self.key_password)
+        self.rounds.append(Round(log, offset, time, self.state(), self.properties, secrets))
+
+    def changed_repeatedly(self, start, end):
+        """The secrets that both of these rounds have, and that changed several times between them.
+
+        If its salt or its value changed exactly once, a secret is certainly another one.
+        """
+        rounds = [it.secrets for it in self.rounds[start : end + 1]]
+        repeated = set()
+        for name in rounds[0].keys() & rounds[-1].keys():
+            parts = zip(*(it[name] for it in rounds if name in it))
+            counts = [sum(a != b for a, b in itertools.pairwise(part)) for part in parts]
+            if any(counts) and 1 not in counts:
+                repeated.add(name)
+        return repeated
 
     def save(self, folder, start, snapshots, end):
         """Writes the log after round `start` up to round `end`, and a snapshot after some rounds."""
