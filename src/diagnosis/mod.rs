@@ -135,6 +135,8 @@ pub struct Diagnosis {
     /// Set exactly if that is unknown.
     pub(crate) doubt: Option<MissingProof>,
     pub(crate) proofs: Proofs,
+    /// The worst severity that can hold back a start. No assumption raises it.
+    pub(crate) severity_for_start: Option<Severity>,
     /// What a start may remove, although the brokers have kept it so far.
     pub removals: Vec<Removal>,
     /// Set if a broker may have messages that its partitions' leaders lack.
@@ -183,7 +185,11 @@ pub fn diagnose(
     // Assumptions and described configs can add or settle a problem, but have no say in a start.
     let mut with_unproven = options.clone();
     with_unproven.audit_options.unproven_configs = Some(cluster.static_configs(&[]));
-    let informed = run_checks(cluster, &with_unproven, progress)?;
+    let mut informed = run_checks(cluster, &with_unproven, progress)?;
+    // A file that differs from what its node has described must be looked at before the start.
+    if !cluster.has_described_configs() {
+        informed.severity_for_start = informed.severity_for_start.min(proven.severity_for_start);
+    }
     let Diagnosis { simulated, verdict, doubt, proofs, options, .. } = proven;
     Some(Diagnosis { simulated, verdict, doubt, proofs, options, ..informed })
 }
@@ -277,6 +283,7 @@ fn run_checks(
         verdict,
         doubt,
         proofs,
+        severity_for_start: None,
         removals,
         options: options.clone(),
         backup_before_start,
@@ -292,6 +299,7 @@ fn run_checks(
         baselined_count: audit.baselined_count,
         impact,
     };
+    diagnosis.severity_for_start = diagnosis.worst_severity_once_started();
     if options.lists_disproved && cluster.nodes.len() > 1 {
         diagnosis.disproved = disproved::find_disproved(cluster, &diagnosis, options, progress)?;
     }

@@ -258,5 +258,11 @@ fn prove_all_checked(cluster: &Cluster, entries: &[NotChecked]) -> Proven<AllChe
 
 fn ask_for_configs(cluster: &Cluster, reason: UnknownReason) -> MissingProof {
     let nodes = cluster.node_names(&cluster.nodes_without_config());
-    MissingProof::new(reason).settled_by(format!("pass the server.properties of {nodes}"))
+    let mut remedy = format!("pass the server.properties of {nodes}");
+    if cluster.has_described_configs() {
+        remedy += ". The output of kafka-configs.sh cannot prove that a start is safe";
+    } else if cluster.has_assumed_configs() {
+        remedy += ". An assumption cannot prove that a start is safe";
+    }
+    MissingProof::new(reason).settled_by(remedy)
 }

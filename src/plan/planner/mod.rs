@@ -206,7 +206,7 @@ impl Planner<'_> {
     /// A problem usually leaves the steps to its own fixes, and `broker_start` adds the precautions
     /// for the start after them. If a warning can wait, an order is clearer as numbered steps.
     fn is_start_the_next_step(&self) -> bool {
-        let Some(severity) = self.diagnosis.worst_severity_once_started() else { return true };
+        let Some(severity) = self.diagnosis.severity_for_start else { return true };
         let risks_messages =
             !self.plan.loss.tails.is_empty() || !self.diagnosis.removals.is_empty();
 

@@ -41,6 +41,18 @@ fn an_assumption_can_fail_a_check() {
 }
 
 #[test]
+fn an_assumed_min_isr_is_not_said_to_come_from_a_file() {
+    let folder = Folder::new("min-isr-of-three");
+    for (option, source) in [
+        ("--assume min.insync.replicas=3", "3 required by --assume"),
+        ("--server-properties @/files", "3 required by the given configuration file"),
+    ] {
+        let ran = folder.run(&format!("audit @/two-in-sync {option}"));
+        assert!(ran.out.contains(source), "{option}: {}", ran.out);
+    }
+}
+
+#[test]
 fn an_assumption_settles_a_doubt_about_an_election_only_by_ruling_it_out() {
     let folder = Folder::of_archive("answers/starts", "unclean-in-a-file");
     let line = "audit @/shutdown --only missing-replica --assume unclean.leader.election.enable";

@@ -181,7 +181,12 @@ impl<'a> PartitionContext<'a> {
     /// Describes min.insync.replicas and its source: `2 required by the topic`.
     pub(crate) fn describe_min_isr(&self) -> String {
         let (min, source) = self.min_isr;
-        format!("{min} required by {}", source.label())
+        let resolver = &self.context.min_isr;
+        let leader = self.state.leader().0;
+        let is_assumed = source == ConfigSource::File
+            && resolver.inherited(leader).known().is_some()
+            && !resolver.source(leader).1;
+        format!("{min} required by {}", if is_assumed { "--assume" } else { source.label() })
     }
 
     /// The replicas that could become leader.

@@ -38,6 +38,10 @@ impl Inputs {
         inputs
     }
 
+    fn has_option(&self, word: &str) -> bool {
+        self.options.iter().any(|it| it == word)
+    }
+
     pub(super) fn with_files(&self, path: &Path) -> Self {
         self.with_option("--server-properties", arg(path))
     }

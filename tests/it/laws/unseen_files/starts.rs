@@ -86,9 +86,14 @@ fn compare(plain: &Inputs, variants: &[Inputs], controller: i64) -> Vec<String> 
         if with.verdict != without.verdict {
             failures.push(format!("{inputs:?}: {} becomes {}", without.verdict, with.verdict));
         }
+        if inputs.has_option("defaults") && with.starts != without.starts {
+            failures.push(format!("{inputs:?}: {:?} become {:?}", without.starts, with.starts));
+        }
+
+        // A problem that a describe output shows comes before any start.
+        let withholds_starts = !inputs.has_option("--assume") && with.starts.is_empty();
         for step in without.steps.difference(&with.steps) {
-            // A new problem comes before any start, whichever source shows it.
-            if !(with.starts.is_empty() && without.starts.contains(step)) {
+            if !(withholds_starts && without.starts.contains(step)) {
                 failures.push(format!("{inputs:?} removes the step {step}"));
             }
         }
@@ -104,6 +109,37 @@ fn a_start_keeps_its_order_although_unclean_elections_are_said_to_be_off() {
     let path = unpack(&archive, "unclean-in-a-file/shutdown", dir.path());
     assert!(!StartAdvice::read(&Inputs::new(&path), 1).steps.is_empty());
     assert_eq!(check(&path, &ASSUMPTIONS[..1], Some(0)), [""; 0]);
+}
+
+/// The defaults do the same to a cluster with fewer than three brokers.
+#[test]
+fn a_warning_that_rests_on_an_assumption_holds_back_no_start() {
+    let dir = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/drills/long-segment.tar.zst");
+    let path = unpack(&archive, "long-segment", dir.path());
+    saved::remove_config_files(&path);
+
+    let plain = Inputs::new(&path);
+    let assumed = plain.with_option("--assume", "offsets.topic.replication.factor=4");
+    let starts = StartAdvice::read(&plain, 1).starts;
+    assert_eq!(starts.len(), 1);
+    assert_eq!(StartAdvice::read(&assumed, 1).starts, starts);
+    assert!(assumed.run(&["audit"]).out.contains("warning[no-offsets-topic]"));
+}
+
+#[test]
+fn a_missing_proof_says_why_an_assumption_has_not_settled_it() {
+    let dir = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/chaos/healthy-clusters.tar.zst");
+    let path = unpack(&archive, "single/stopped", dir.path());
+    saved::remove_config_files(&path);
+
+    let plain = Inputs::new(&path);
+    for (inputs, says_why) in [(plain.with_option("--assume", "defaults"), true), (plain, false)] {
+        let ran = inputs.run(&["verify", "--require-safe-start"]);
+        assert_eq!(ran.status, 2, "{}", ran.out);
+        assert_eq!(ran.out.contains("An assumption cannot prove"), says_why, "{}", ran.out);
+    }
 }
 
 #[test]
