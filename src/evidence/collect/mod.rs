@@ -105,6 +105,12 @@ fn split_files_from_sections(
     configs.into_iter().partition(ServerProperties::is_file)
 }
 
+fn refuse_lone_output(path: &Path) -> Error {
+    let reason = "it is the output of kafka-configs.sh, which has no metadata; also pass a log \
+                  directory";
+    Error::io(io::Error::other(reason), path)
+}
+
 /// Finds all nodes in directories, files and archives, and groups them by cluster. `configs` are
 /// the static configs that were given; they take the place of those that are found. Nothing is
 /// replayed for a single node, unless the configs of other nodes have to be matched.
@@ -203,11 +209,7 @@ pub fn collect(paths: &[PathBuf], configs: &[ServerProperties], options: &LogOpt
     evidence.cluster_id_collisions = find_id_collisions(&evidence.clusters);
     if evidence.clusters.is_empty() {
         evidence.read_errors.append(&mut evidence.non_kafka_path_errors);
-        if let Some(path) = first_described {
-            let reason = "it is the output of kafka-configs.sh, which has no metadata; also pass a \
-                          log directory";
-            evidence.read_errors.push(Error::io(io::Error::other(reason), &path));
-        }
+        evidence.read_errors.extend(first_described.as_deref().map(refuse_lone_output));
     }
     evidence.non_kafka_path_errors.retain(|error| {
         let path = error.location().file.as_deref();

@@ -155,11 +155,11 @@ pub(crate) type DynamicEdits = BTreeMap<ConfigResource, BTreeMap<String, Option<
 #[derive(Clone, Copy, Debug)]
 enum NodeFiles<'a> {
     /// That of whichever node is asked about.
-    OfOneNode(Option<&'a ServerProperties>),
+    OneNode(Option<&'a ServerProperties>),
     /// Some were passed, but none is that of the node which is asked about.
-    OfOtherNodes,
+    OnlyOthers,
     /// Each is that of the node which it names. One that names none stands for all other brokers.
-    OfCluster(&'a [ServerProperties]),
+    WholeCluster(&'a [ServerProperties]),
 }
 
 /// What is known about the static configs of one node.
@@ -200,12 +200,12 @@ fn default_link(
 impl<'a> EffectiveConfigs<'a> {
     /// For questions about one node, whose `server.properties` is `file`.
     pub fn new(image: &'a Image, file: Option<&'a ServerProperties>) -> Self {
-        Self::with_files(image, NodeFiles::OfOneNode(file))
+        Self::with_files(image, NodeFiles::OneNode(file))
     }
 
     /// For questions about any node. `files` are those of any nodes, in any order.
     pub fn from_files(image: &'a Image, files: &'a [ServerProperties]) -> Self {
-        Self::with_files(image, NodeFiles::OfCluster(files))
+        Self::with_files(image, NodeFiles::WholeCluster(files))
     }
 
     fn with_files(image: &'a Image, files: NodeFiles<'a>) -> Self {
@@ -247,18 +247,18 @@ impl<'a> EffectiveConfigs<'a> {
 
     pub(super) fn has_files(&self) -> bool {
         match self.files {
-            NodeFiles::OfOneNode(file) => file.is_some(),
-            NodeFiles::OfOtherNodes => true,
-            NodeFiles::OfCluster(files) => !files.is_empty(),
+            NodeFiles::OneNode(file) => file.is_some(),
+            NodeFiles::OnlyOthers => true,
+            NodeFiles::WholeCluster(files) => !files.is_empty(),
         }
     }
 
     /// The files of all nodes.
     pub(crate) fn files(&self) -> &'a [ServerProperties] {
         match self.files {
-            NodeFiles::OfOneNode(Some(file)) => std::slice::from_ref(file),
-            NodeFiles::OfOneNode(None) | NodeFiles::OfOtherNodes => &[],
-            NodeFiles::OfCluster(files) => files,
+            NodeFiles::OneNode(Some(file)) => std::slice::from_ref(file),
+            NodeFiles::OneNode(None) | NodeFiles::OnlyOthers => &[],
+            NodeFiles::WholeCluster(files) => files,
         }
     }
 
@@ -266,9 +266,9 @@ impl<'a> EffectiveConfigs<'a> {
     #[must_use]
     pub(crate) fn with_file(self, file: Option<&'a ServerProperties>) -> Self {
         if file.is_none() && self.has_files() {
-            return Self { files: NodeFiles::OfOtherNodes, ..self };
+            return Self { files: NodeFiles::OnlyOthers, ..self };
         }
-        Self { files: NodeFiles::OfOneNode(file), ..self }
+        Self { files: NodeFiles::OneNode(file), ..self }
     }
 
     /// For questions about a node for which no file without a `node.id` may stand.
@@ -309,9 +309,9 @@ impl<'a> EffectiveConfigs<'a> {
 
     fn find_file(&self, node: i32) -> Option<&'a ServerProperties> {
         match self.files {
-            NodeFiles::OfOneNode(file) => file,
-            NodeFiles::OfOtherNodes => None,
-            NodeFiles::OfCluster(files) => {
+            NodeFiles::OneNode(file) => file,
+            NodeFiles::OnlyOthers => None,
+            NodeFiles::WholeCluster(files) => {
                 let is_shared =
                     |file: &&ServerProperties| file.node_id().is_none() && file.may_be_of_broker();
                 let of_node = files.iter().find(|file| file.node_id() == Some(node));
@@ -324,7 +324,7 @@ impl<'a> EffectiveConfigs<'a> {
     /// file is no evidence of what brokers have.
     fn typical_broker_file(&self, keys: &[&str]) -> Option<&'a ServerProperties> {
         let name = keys.first()?;
-        let NodeFiles::OfCluster(files) = self.files else { return None };
+        let NodeFiles::WholeCluster(files) = self.files else { return None };
         let mut files_by_value: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for file in files.iter().filter(|file| file.may_be_of_broker()) {
             let value =

@@ -215,8 +215,9 @@ fn configs_in_a_server_log_are_no_server_properties() {
     let path = elsewhere.path().join("attachment");
     let configs = "\tnode.id = 1\n\tlog.retention.ms = null\n\tnum.io.threads = 8\n";
 
+    // Without its title, it is no log either.
     fs::write(&path, configs).unwrap();
-    assert_eq!(kraftlens(["audit", arg(dir.path()), arg(&path)]).status, 1);
+    assert_eq!(kraftlens(["audit", arg(dir.path()), arg(&path)]).status, 2);
 
     fs::write(&path, format!("[2026-01-01 10:00:00,000] INFO KafkaConfig values:\n{configs}"))
         .unwrap();
