@@ -401,7 +401,7 @@ fn csv_matches_jsonl_rows() {
     assert_eq!(
         csv.lines().nth(1),
         Some(
-            "added,,,config,config:BROKER:/min.insync.replicas,,,,BROKER,,\
+            "added,unrated,,config,config:BROKER:/min.insync.replicas,,,,BROKER,,\
              min.insync.replicas,value,,1"
         )
     );

@@ -244,9 +244,10 @@ fn a_remaining_credential_helps_only_if_the_brokers_accept_it() {
 
 #[test]
 fn a_change_is_none_only_if_the_brokers_have_the_same_value() {
+    let keystore = "listener.name.inside.ssl.keystore.location";
     for (record, condition) in [
         (config(2, "t", "retention.ms", Some("2592000000")), "already keep exactly 30 days"),
-        (config(4, "1", "ssl.keystore.location", Some("/new.p12")), "already has this value"),
+        (config(4, "1", keystore, Some("/new.p12")), "already has this value"),
     ] {
         let ran = diff_after(vec![record], &["-o", "jsonl"]);
         let change: serde_json::Value = serde_json::from_str(&ran.out).unwrap();

@@ -161,7 +161,7 @@ fn access_asks_for_the_controllers_whether_or_not_it_knows_them() {
     let question = format!("access User:service-1 --server-properties {}", arg(&file));
     for (path, nodes) in [
         (nights.dir.clone(), "are unknown for nodes 3001, 3002 and 3003"),
-        (nights.dir.join("day-005"), "are unknown. The configs that were passed"),
+        (nights.dir.join("day-005"), "are unknown for the controllers"),
     ] {
         let output = run(&path, &question);
         assert!(output.status == 1 && output.out.contains(nodes), "{}", output.out);
