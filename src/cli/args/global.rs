@@ -30,7 +30,7 @@ pub(crate) struct GlobalArgs {
     #[arg(long = "server-properties", global = true, value_name = "PATH")]
     pub(crate) properties_paths: Vec<PathBuf>,
 
-    /// State a static config of all nodes: KEY=VALUE, or `defaults` for Kafka's (repeatable)
+    /// State a static config of all nodes, or `defaults` (repeatable)
     ///
     /// It fills in only what no file shows, and never proves that a start is safe.
     #[arg(long = "assume", global = true, value_name = "KEY=VALUE")]
