@@ -219,7 +219,12 @@ fn configs_in_a_server_log_are_no_server_properties() {
     fs::write(&path, configs).unwrap();
     assert_eq!(kraftlens(["audit", arg(dir.path()), arg(&path)]).status, 2);
 
-    fs::write(&path, format!("[2026-01-01 10:00:00,000] INFO KafkaConfig values:\n{configs}"))
+    let block = format!("[2026-01-01 10:00:00,000] INFO KafkaConfig values:\n{configs}");
+    fs::write(&path, &block).unwrap();
+    assert_eq!(kraftlens(["audit", arg(dir.path()), arg(&path)]).status, 2);
+
+    // Nobody means a whole log as a config, so it is only left out.
+    fs::write(&path, block + &"[2026-01-01 10:00:01,000] INFO Rolled a segment\n".repeat(10))
         .unwrap();
     assert_eq!(kraftlens(["audit", arg(dir.path()), arg(&path)]).status, 0);
     let named = ["audit", arg(dir.path()), "--server-properties", arg(&path)];
