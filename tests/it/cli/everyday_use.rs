@@ -255,7 +255,9 @@ fn default_tables_fit_80_columns_with_their_names() {
     const NAME_COLUMNS: [&str; 7] =
         ["name", "topic", "resource", "resourceName", "principal", "user", "entity"];
     let assert_fits = |text: &str| {
-        assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
+        // An argument that is to be pasted cannot be broken.
+        let mut lines = text.lines().filter(|line| !line.contains("authorizer.class.name=org."));
+        assert!(lines.all(|line| line.chars().count() <= 80), "{text}");
     };
 
     for kind in Kind::tables().map(Kind::plural) {

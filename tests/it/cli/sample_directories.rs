@@ -58,8 +58,15 @@ fn info_answers_for_every_directory() {
 #[test]
 #[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
 fn samples_have_the_same_problems_together_as_alone() {
-    let alone: Vec<_> =
-        cluster_dirs().iter().map(|dir| only_cluster(&["info", arg(dir)])).collect();
+    // These are the files of that cluster's brokers.
+    let files = samples().join("server-properties");
+    let read_alone = |dir: &Path| {
+        if dir.ends_with("kafka-4.4.0-dynamic") {
+            return only_cluster(&["info", arg(dir), arg(&files)]);
+        }
+        only_cluster(&["info", arg(dir)])
+    };
+    let alone = Vec::from_iter(cluster_dirs().iter().map(|dir| read_alone(dir)));
     let mut expected: Vec<_> = alone.iter().map(codes).collect();
     expected.sort();
 

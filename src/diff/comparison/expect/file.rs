@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 const MAX_ENTRY_BYTES: usize = 16 << 20;
 
 /// The keys of the document of `diff -o json`, and a comment. Only the first says what is planned.
-const DOCUMENT_KEYS: [&str; 18] = [
+const DOCUMENT_KEYS: [&str; 19] = [
     "changes",
     "comment",
     "version",
@@ -28,6 +28,7 @@ const DOCUMENT_KEYS: [&str; 18] = [
     "contradictions",
     "damage",
     "caveats",
+    "assumedConfigs",
     "differs",
     "total",
     "unselected",
