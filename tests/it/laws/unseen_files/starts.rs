@@ -49,7 +49,10 @@ impl StartAdvice {
                 if action["kind"] == "start" || action["fix"] == "start" {
                     starts.insert(text.clone());
                 }
-                if action["fix"] != "manual" || !step["onlyIf"].is_null() {
+                // Once the brokers are known to differ, this step asks which value to keep.
+                if text.contains("min.insync.replicas") && text.contains("cluster-wide default") {
+                    steps.insert("set the cluster-wide min ISR".to_owned());
+                } else if action["fix"] != "manual" || !step["onlyIf"].is_null() {
                     steps.insert(text);
                 }
             }
