@@ -111,11 +111,12 @@ pub(super) fn check_min_isr(
     let least = if codes.is_empty() { Severity::Error } else { asked };
 
     // With a stricter value, at-min-isr can also vanish or be about a full ISR, and a lagging
-    // replica can become a symptom.
+    // replica or a fenced leader can become a symptom.
     let asks_at_min_isr = least == Severity::Info && codes.contains(Code::AT_MIN_ISR.as_str());
-    let asks_lag_as_cause =
-        !check.selects_by_symptom && codes.contains(Code::UNDER_REPLICATED_PARTITION.as_str());
-    let can_vanish = asks_at_min_isr || asks_lag_as_cause;
+    let symptoms = [Code::UNDER_REPLICATED_PARTITION, Code::UNAVAILABLE_PARTITION];
+    let asks_symptom_as_cause =
+        !check.selects_by_symptom && symptoms.iter().any(|code| codes.contains(code.as_str()));
+    let can_vanish = asks_at_min_isr || asks_symptom_as_cause;
     if check.command == CheckCommand::Verify || (has_failed && !can_vanish) {
         return Some(None);
     }
