@@ -1,9 +1,10 @@
-//! The answer of a command: what the known facts say, and what could still change that.
+//! The answer of a command: its headline, what the known facts say, and what could still change
+//! that.
 //!
 //! The exit status is derived here and nowhere else.
 
 use super::caveat::Caveat;
-use super::problem::Defects;
+use super::problem::{Defects, Severity};
 use std::collections::BTreeSet;
 
 /// What the known facts say.
@@ -55,11 +56,65 @@ pub(crate) enum AnswerStatus {
     Unknown,
 }
 
+/// How much a line of a headline stands out.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Emphasis {
+    /// It supports another line.
+    Plain,
+    /// An answer that is no cause for concern.
+    Calm,
+    Warning,
+    Error,
+}
+
+impl From<Option<Severity>> for Emphasis {
+    /// For a line about the worst problem that was found, if there is one.
+    fn from(worst: Option<Severity>) -> Self {
+        match worst {
+            Some(Severity::Error) => Self::Error,
+            Some(Severity::Warning) => Self::Warning,
+            Some(Severity::Info) => Self::Plain,
+            None => Self::Calm,
+        }
+    }
+}
+
+/// The first lines of an answer: what it is, and what it assumes or has not read. Each line has
+/// full sentences, and is not escaped.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Headline {
+    lines: Vec<(String, Emphasis)>,
+}
+
+impl Headline {
+    pub(crate) fn new(line: impl Into<String>, emphasis: Emphasis) -> Self {
+        Self { lines: vec![(line.into(), emphasis)] }
+    }
+
+    pub(crate) fn push(&mut self, line: impl Into<String>, emphasis: Emphasis) {
+        self.lines.push((line.into(), emphasis));
+    }
+
+    pub(crate) fn push_all(&mut self, lines: impl IntoIterator<Item = String>, emphasis: Emphasis) {
+        self.lines.extend(lines.into_iter().map(|line| (line, emphasis)));
+    }
+
+    pub(crate) fn lines(&self) -> impl Iterator<Item = (&str, Emphasis)> {
+        self.lines.iter().map(|(line, emphasis)| (line.as_str(), *emphasis))
+    }
+
+    /// All lines as one paragraph.
+    pub(crate) fn text(&self) -> String {
+        Vec::from_iter(self.lines().map(|(line, _)| line)).join(" ")
+    }
+}
+
 /// The result of a command that ran to its end.
 #[derive(Clone, Debug, Default)]
 #[must_use]
 pub(crate) struct Answer {
     conclusion: Conclusion,
+    headline: Headline,
     doubts: BTreeSet<Doubt>,
     caveats: Vec<Caveat>,
     defects: Defects,
@@ -82,6 +137,10 @@ impl Answer {
     /// For a command that has printed an error in place of an answer.
     pub(crate) fn error() -> Self {
         Self::shown().with_doubts([Doubt::Error])
+    }
+
+    pub(crate) fn with_headline(self, headline: Headline) -> Self {
+        Self { headline, ..self }
     }
 
     pub(crate) fn with_doubts(mut self, doubts: impl IntoIterator<Item = Doubt>) -> Self {
@@ -121,6 +180,11 @@ impl Answer {
 
     pub(crate) fn conclusion(&self) -> Conclusion {
         self.conclusion
+    }
+
+    /// It has no lines if the answer is only rows, as for a table.
+    pub(crate) fn headline(&self) -> &Headline {
+        &self.headline
     }
 
     pub(crate) fn has_doubt(&self, doubt: Doubt) -> bool {

@@ -34,6 +34,7 @@ pub(crate) use pages::problem::{consequence_row, evidence_rows, partition_filter
 pub(crate) use pages::verify::describe_agreement;
 pub(crate) use wrap::{wrap_hanging, wrap_text};
 
+use crate::base::answer::{Emphasis, Headline};
 use crate::base::problem::Severity;
 use crate::base::text::{
     PadLeft, PadRight, Thousands, display_width, escape, escape_keeping_shell_quotes, to_sentence,
@@ -61,6 +62,15 @@ pub enum Tone {
 }
 
 impl Tone {
+    pub(crate) fn from_emphasis(emphasis: Emphasis) -> Option<Self> {
+        match emphasis {
+            Emphasis::Plain => None,
+            Emphasis::Calm => Some(Self::Heading),
+            Emphasis::Warning => Some(Self::Warning),
+            Emphasis::Error => Some(Self::Error),
+        }
+    }
+
     /// The tone of a problem; None for info.
     pub(crate) fn from_severity(severity: Severity) -> Option<Self> {
         match severity {
@@ -268,6 +278,12 @@ impl Page {
     /// A sentence across the page.
     pub(crate) fn line(&mut self, text: impl Into<String>, tone: impl Into<Option<Tone>>) {
         self.blocks.push(Block::Text(text.into(), tone.into()));
+    }
+
+    pub(crate) fn add_headline(&mut self, headline: &Headline) {
+        for (line, emphasis) in headline.lines() {
+            self.line(line, Tone::from_emphasis(emphasis));
+        }
     }
 
     fn linked_line(&mut self, row: Row) {
