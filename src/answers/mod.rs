@@ -6,6 +6,7 @@
 pub(crate) mod access;
 pub(crate) mod check;
 pub(crate) mod dead_node;
+pub(crate) mod diff;
 pub(crate) mod history;
 pub(crate) mod maintenance;
 pub(crate) mod other_nodes;

@@ -3,7 +3,6 @@
 //! Unchanged objects need only a byte comparison, so diffing two large, similar snapshots is faster
 //! than reading them.
 
-mod answer;
 mod comparison;
 mod cross_cluster;
 mod describe;
@@ -18,24 +17,23 @@ mod state_lines;
 mod summary;
 mod whole_topics;
 
-pub(crate) use answer::{DiffAnswer, DiffQuestion, FailOn, Gate, Sources};
-pub(crate) use comparison::RiskFilter;
 #[cfg(any(feature = "cli", test))]
 pub(crate) use comparison::rows::{ChangeRows, Conditions, diffed_field_names};
 pub use comparison::{Comparison, Totals, UnratedChange, expect};
+pub(crate) use comparison::{DependentChanges, RiskFilter};
 pub(crate) use cross_cluster::{are_different_clusters, share_any_id};
 pub(crate) use describe::{
     describe_as_sentence, describe_migrated, describe_registration_changes,
     describe_setting_change, describe_state, format_ids, format_setting_value,
 };
 pub(crate) use replica_change::ReplicaChange;
-pub use risk::{AssessedDifference, Risk, RiskCode, RiskLevel};
 pub(crate) use risk::{
-    StepOrder, StepRater, decides_what_is_kept, is_high_risk_config_change, rate_lone_acl,
-    rate_lone_config, rate_lone_quota,
+    Aspect, Assumption, RiskSet, RiskSource, StepOrder, StepRater, decides_what_is_kept,
+    is_high_risk_config_change, rate_lone_acl, rate_lone_config, rate_lone_quota, sources_of,
 };
+pub use risk::{AssessedDifference, Risk, RiskCode, RiskLevel};
 pub use selection::{Selection, SelectionTerm};
-pub(crate) use server_properties::server_properties_differences;
+pub(crate) use server_properties::{is_incomparable, server_properties_differences};
 pub use state_lines::write_state_lines;
 pub use summary::SummaryRow;
 

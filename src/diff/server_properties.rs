@@ -100,7 +100,7 @@ fn is_unknown_in_section(key: &str, section: &ServerProperties, other: &ServerPr
 }
 
 /// Whether one file has an unknown value outside ASCII, which may be that of the other.
-pub(super) fn is_incomparable(key: &str, one: &ServerProperties, other: &ServerProperties) -> bool {
+pub(crate) fn is_incomparable(key: &str, one: &ServerProperties, other: &ServerProperties) -> bool {
     let may_be_outside_ascii = |file: &ServerProperties| {
         file.get(key).is_some_and(|value| !value.is_ascii() || value.contains(REDACTED))
     };

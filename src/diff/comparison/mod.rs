@@ -7,7 +7,7 @@ mod unrated;
 mod unseen;
 
 pub use unrated::UnratedChange;
-pub(super) use unseen::DependentChanges;
+pub(crate) use unseen::DependentChanges;
 use unseen::UnseenTotals;
 
 use super::cross_cluster::{find_counterpart, is_local_config, topic_default_id};
@@ -67,7 +67,7 @@ impl Totals {
     }
 
     /// Whether all unrated changes are of masked secrets that may be the same again.
-    pub(in crate::diff) fn are_unrated_only_by_masks(&self) -> bool {
+    pub(crate) fn are_unrated_only_by_masks(&self) -> bool {
         self.unrated
             .iter()
             .all(|it| !it.is_certain && it.change.difference.has_only_masked_values())
@@ -142,7 +142,7 @@ pub(crate) struct RiskFilter {
 }
 
 impl RiskFilter {
-    pub(super) fn keeps(&self, risk: RiskCode) -> bool {
+    pub(crate) fn keeps(&self, risk: RiskCode) -> bool {
         !self.ignore.contains(&risk) && (self.only.is_empty() || self.asks_for(risk))
     }
 
@@ -304,7 +304,7 @@ impl<'a> Comparison<'a> {
     }
 
     /// For two clusters, the selected defaults of topics that are not known.
-    pub(super) fn find_unknown_defaults(
+    pub(crate) fn find_unknown_defaults(
         &self,
         is_asked_for: &dyn Fn(RiskCode) -> bool,
     ) -> UnknownDefaults {
@@ -485,25 +485,25 @@ impl<'a> Comparison<'a> {
         Self { outcome_filter: Some(filter), ..self }
     }
 
-    pub(super) fn risk_filter(&self) -> &RiskFilter {
+    pub(crate) fn risk_filter(&self) -> &RiskFilter {
         &self.risk_filter
     }
 
-    pub(super) fn states(&self) -> [&'a State; 2] {
+    pub(crate) fn states(&self) -> [&'a State; 2] {
         self.states
     }
 
     /// Each state with its `server.properties` files.
-    pub(super) fn sides(&self) -> [(&'a State, &'a [ServerProperties]); 2] {
+    pub(crate) fn sides(&self) -> [(&'a State, &'a [ServerProperties]); 2] {
         [0, 1].map(|side| (self.states[side], self.server_properties[side]))
     }
 
-    pub(super) fn selection(&self) -> &'a Selection {
+    pub(crate) fn selection(&self) -> &'a Selection {
         self.selection
     }
 
     /// The same states and selection with other files.
-    pub(super) fn with_other_files<'f>(
+    pub(crate) fn with_other_files<'f>(
         &self,
         before: &'f [ServerProperties],
         after: &'f [ServerProperties],

@@ -28,7 +28,7 @@ pub(crate) use configs::decides_what_is_kept;
 pub(super) use partitions::PAST_ELECTION_FIELD;
 pub(crate) use quotas::rate_lone_quota;
 pub(crate) use steps::{StepOrder, StepRater};
-pub(super) use topic_defaults::UnknownDefaults;
+pub(crate) use topic_defaults::UnknownDefaults;
 pub(crate) use values::{is_high_risk_config_change, rate_lone_config, restates_values};
 
 use super::{Action, Difference, Selection};

@@ -25,11 +25,11 @@ pub(super) struct DefaultGroup {
 
 /// What the topics of two clusters inherit, as far as it is not known.
 #[derive(Debug, Default)]
-pub(in crate::diff) struct UnknownDefaults {
+pub(crate) struct UnknownDefaults {
     /// In the first cluster and in the second.
-    pub(in crate::diff) nodes: [BTreeSet<i32>; 2],
+    pub(crate) nodes: [BTreeSet<i32>; 2],
     /// The risks that a difference could have in those that count.
-    pub(in crate::diff) risks: BTreeSet<RiskCode>,
+    pub(crate) risks: BTreeSet<RiskCode>,
 }
 
 impl DefaultGroup {

@@ -1,7 +1,8 @@
 //! The risks that `diff` finds for the changes in a report.
 
+use crate::answers::diff::{DiffQuestion, Gate, Sources};
 use crate::base::ids::Offset;
-use crate::diff::{Comparison, DiffQuestion, Gate, RiskCode, Selection, Sources};
+use crate::diff::{Comparison, RiskCode, Selection};
 use crate::history::{
     ClusterEvent, ClusterHistory, EventRanking, HistoryBounds, Importance, changed_object,
 };

@@ -5,14 +5,12 @@ use super::list_view::{
     Collector, Fed, ListOrTable, ListRow, ListRows, ListView, Listing, QueryTable, RowKind,
 };
 use super::{View, split_args};
+use crate::answers::diff::{DiffQuestion, Gate, Sources};
 use crate::base::ids::Offset;
 use crate::base::messages::MessageQueue;
 use crate::base::problem;
 use crate::base::text::{Thousands, counted, truncate_start};
-use crate::diff::{
-    ChangeRows, Comparison, DiffQuestion, Gate, RiskLevel, Selection, Sources, SummaryRow,
-    is_reversed,
-};
+use crate::diff::{ChangeRows, Comparison, RiskLevel, Selection, SummaryRow, is_reversed};
 use crate::evidence::{CopyCache, LogOpener};
 use crate::image::{Needs, Progress as _, State, StepSize};
 use crate::log::{BaseSnapshot, FileGroups, LogOptions};

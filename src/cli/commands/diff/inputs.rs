@@ -1,6 +1,7 @@
 //! The two states that `diff` compares.
 
 use super::{DiffArgs, DiffFormat};
+use crate::answers::diff::Sources;
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::error::ErrorKind;
 use crate::base::text::{Escaped, HumanTime};
@@ -10,7 +11,7 @@ use crate::cli::args::operands::holds_only_snapshots;
 use crate::cli::args::server_properties::FoundConfigs;
 use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::{Failure, usage_error};
-use crate::diff::{Selection, Sources, are_different_clusters, is_reversed};
+use crate::diff::{Selection, are_different_clusters, is_reversed};
 use crate::evidence::combine_configs;
 use crate::history::{Coverage, Gap, HistoryBounds};
 use crate::image::{Needs, State, available_ranges};

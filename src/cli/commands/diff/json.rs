@@ -1,6 +1,7 @@
 //! The JSON of `diff` (a head, a stream of changes, and the totals) and its CSV.
 
 use super::DiffInputs;
+use crate::answers::diff::DiffAnswer;
 use crate::diff::{self, Risk};
 use crate::evidence::CopyIdentity;
 use crate::history::EventSubject;
@@ -190,7 +191,7 @@ struct RiskCount {
 }
 
 impl Totals {
-    pub(super) fn new(answer: &diff::DiffAnswer) -> Self {
+    pub(super) fn new(answer: &DiffAnswer) -> Self {
         let totals = &answer.totals;
         let total = totals.changes;
         let counts = totals.by_kind.iter();

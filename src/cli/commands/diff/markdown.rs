@@ -1,7 +1,8 @@
 //! The Markdown of `diff`: the rows of its text as a table, with the codes of their risks.
 
 use super::{DiffArgs, DiffInputs, text};
-use crate::diff::{Comparison, DiffAnswer, RiskCode, SummaryRow};
+use crate::answers::diff::DiffAnswer;
+use crate::diff::{Comparison, RiskCode, SummaryRow};
 use crate::render::formats::caveats::{Caveats, describe_assumptions};
 use crate::render::formats::markdown::{write_header, write_page, write_row};
 use crate::render::{Page, Row};

@@ -9,6 +9,7 @@ mod query;
 mod script;
 mod text;
 
+use crate::answers::diff::{DiffAnswer, DiffQuestion, FailOn, Gate};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::problem::{Code, Defects, Severity};
 use crate::base::text::{Thousands, counted};
@@ -20,8 +21,8 @@ use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Failure, usage_error};
 use crate::cli::output::console::Console;
 use crate::diff::{
-    Action, AssessedDifference, ChangeRows, Comparison, Conditions, DiffAnswer, DiffQuestion,
-    FailOn, Gate, Selection, SelectionTerm, SummaryRow, Totals,
+    Action, AssessedDifference, ChangeRows, Comparison, Conditions, Selection, SelectionTerm,
+    SummaryRow, Totals,
 };
 use crate::evidence::describe_lost_records;
 use crate::query::table::Query;

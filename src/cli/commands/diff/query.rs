@@ -2,9 +2,10 @@
 //! other options print its rows as a table.
 
 use super::{DiffArgs, DiffFormat, Run, json, markdown};
+use crate::answers::diff::DiffAnswer;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::cli::output::console::Console;
-use crate::diff::{ChangeRows, DiffAnswer};
+use crate::diff::ChangeRows;
 use crate::query::table::Query;
 use crate::render::formats::markdown::write_page;
 use crate::render::formats::results::{ResultFormat, ResultStyle, ResultWriter};

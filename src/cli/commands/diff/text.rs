@@ -1,11 +1,12 @@
 //! The text of `diff`: one row per change or group of changes, and the totals.
 
 use super::{DiffArgs, DiffInputs};
+use crate::answers::diff::DiffAnswer;
 use crate::base::text::{
     HumanTime, PadRight, Thousands, counted, display_width, escape, escape_keeping_shell_quotes,
 };
 use crate::cli::output::console::Console;
-use crate::diff::{AssessedDifference, DiffAnswer, RiskLevel, SummaryRow};
+use crate::diff::{AssessedDifference, RiskLevel, SummaryRow};
 use crate::image::State;
 use crate::render::{Page, Row, Tone, action_mark, field_rows, wrap_text};
 use crate::source::RecordRef;

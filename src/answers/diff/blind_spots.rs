@@ -1,8 +1,9 @@
 //! Finds the codes in `--fail-on` whose evidence is not selected. Such a gate would always pass.
 
 use crate::base::ids::Uuid;
-use crate::diff::risk::{Aspect, RiskSource, sources_of};
-use crate::diff::{Action, RiskCode, RiskFilter, Selection, SelectionTerm};
+use crate::diff::{
+    Action, Aspect, RiskCode, RiskFilter, RiskSource, Selection, SelectionTerm, sources_of,
+};
 use crate::image::{ConfigResource, QuotaEntity};
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::{Id, Kind, RecordSubject};

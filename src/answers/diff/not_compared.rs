@@ -5,9 +5,9 @@ use super::DiffQuestion;
 use super::blind_spots::ANY_NAME;
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{join_with_noun, shell_quote};
-use crate::diff::risk::{RiskSource, sources_of};
-use crate::diff::server_properties::is_incomparable;
-use crate::diff::{Action, RiskCode, server_properties_differences};
+use crate::diff::{
+    Action, RiskCode, RiskSource, is_incomparable, server_properties_differences, sources_of,
+};
 use crate::image::Image;
 use crate::log::ServerProperties;
 use crate::model::effective_configs::EffectiveConfigs;

@@ -4,9 +4,7 @@
 use super::DiffQuestion;
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{Thousands, counted, join_all, join_with_noun};
-use crate::diff::Totals;
-use crate::diff::comparison::DependentChanges;
-use crate::diff::risk::Assumption;
+use crate::diff::{Assumption, DependentChanges, Totals};
 use crate::model::effective_configs::UnseenConfigs;
 
 impl DiffQuestion<'_, '_> {

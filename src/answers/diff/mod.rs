@@ -13,11 +13,11 @@ mod unseen_configs;
 
 pub(crate) use gate::{FailOn, Gate};
 
-use super::expect::PlanReport;
-use super::{Comparison, Totals, is_reversed};
 use crate::base::answer::{Answer, Conclusion, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::text::{Thousands, counted, join_all};
+use crate::diff::expect::PlanReport;
+use crate::diff::{Comparison, Totals, is_reversed};
 use crate::image::State;
 use crate::log::ServerProperties;
 use crate::model::Id;

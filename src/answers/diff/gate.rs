@@ -2,9 +2,7 @@
 
 use super::blind_spots::is_never_selected;
 use crate::base::text::distance_if_similar;
-use crate::diff::comparison::DependentChanges;
-use crate::diff::risk::RiskSet;
-use crate::diff::{RiskCode, RiskFilter, RiskLevel, Selection, Totals};
+use crate::diff::{DependentChanges, RiskCode, RiskFilter, RiskLevel, RiskSet, Selection, Totals};
 use crate::model::effective_configs::SharedUnseen;
 use std::str::FromStr;
 
