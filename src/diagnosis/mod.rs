@@ -186,9 +186,15 @@ pub fn diagnose(
     let mut with_unproven = options.clone();
     with_unproven.audit_options.unproven_configs = Some(cluster.static_configs(&[]));
     let mut informed = run_checks(cluster, &with_unproven, progress)?;
-    // A file that differs from what its node has described must be looked at before the start.
-    if !cluster.has_described_configs() {
-        informed.severity_for_start = informed.severity_for_start.min(proven.severity_for_start);
+    if cluster.has_assumed_configs() && informed.severity_for_start.is_some() {
+        let mut without_assumptions = proven.severity_for_start;
+        // A file that differs from what its node has described must be looked at before the start.
+        if cluster.has_described_configs() {
+            with_unproven.audit_options.ignores_assumptions = true;
+            with_unproven.lists_disproved = false;
+            without_assumptions = run_checks(cluster, &with_unproven, progress)?.severity_for_start;
+        }
+        informed.severity_for_start = informed.severity_for_start.min(without_assumptions);
     }
     let Diagnosis { simulated, verdict, doubt, proofs, options, .. } = proven;
     Some(Diagnosis { simulated, verdict, doubt, proofs, options, ..informed })

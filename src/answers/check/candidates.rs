@@ -14,11 +14,12 @@ use crate::model::effective_configs::{EffectiveConfigs, UnseenConfigs};
 use crate::plan::Assessment;
 use crate::predict::unclean_policy_on_start;
 use foldhash::HashSet;
-use std::collections::BTreeSet;
+use itertools::Itertools as _;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The other values that an unseen config could have.
 pub(super) struct Guess {
-    candidates: BTreeSet<Candidate>,
+    candidates: Vec<Candidate>,
     /// What would then be different, as a clause.
     effect: &'static str,
     /// What settles it, in sentences without the last period.
@@ -40,9 +41,9 @@ impl Guess {
             Some(result(&diagnose(cluster, &options, progress)?))
         };
 
-        for &candidate in &self.candidates {
+        for candidate in &self.candidates {
             // The plan and the older copies have added to `diagnosis`, which may be the difference.
-            let other = result_with(Some(candidate))?;
+            let other = result_with(Some(candidate.clone()))?;
             if other != result(diagnosis) && other != result_with(None)? {
                 let summary = format!("if {}, {}. {}", describe(candidate), self.effect, self.help);
                 return Some(Some(Caveat::doubt(CaveatCode::UnknownConfigs, summary)));
@@ -52,13 +53,29 @@ impl Guess {
     }
 }
 
-fn describe(candidate: Candidate) -> String {
+fn describe(candidate: &Candidate) -> String {
     match candidate {
-        Candidate::MinIsr(value) => format!("min.insync.replicas is {value} on the brokers"),
+        Candidate::MinIsr(by_leader) => {
+            format!("min.insync.replicas is {}", describe_values(by_leader))
+        }
         Candidate::UncleanElections => {
             "unclean.leader.election.enable is true on the controllers".to_owned()
         }
     }
+}
+
+/// `2 on the brokers`, or `1 on brokers 1 and 3, and 2 on broker 2`.
+fn describe_values(by_leader: &BTreeMap<i32, i32>) -> String {
+    let mut by_value: BTreeMap<i32, Vec<i32>> = BTreeMap::new();
+    for (leader, value) in by_leader {
+        by_value.entry(*value).or_default().push(*leader);
+    }
+    if let Ok(value) = by_value.keys().exactly_one() {
+        return format!("{value} on the brokers");
+    }
+    let mut parts =
+        by_value.iter().map(|(value, ids)| format!("{value} on {}", join_with_noun("broker", ids)));
+    parts.join(", and ")
 }
 
 /// `None` if the setting is known, or no election is in sight.
@@ -86,7 +103,7 @@ pub(super) fn of_unclean_elections(
         None => return None,
     };
     let effect = "a replica that lacks messages can be elected";
-    Some(Guess { candidates: [Candidate::UncleanElections].into(), effect, help })
+    Some(Guess { candidates: vec![Candidate::UncleanElections], effect, help })
 }
 
 fn describe_with_help(unseen: &UnseenConfigs) -> String {
@@ -132,10 +149,18 @@ pub(super) fn check_min_isr(
     let configs = EffectiveConfigs::from_files(image, &sources).with_assumptions();
     let resolver = MinIsrResolver::from_configs(configs);
     let isrs = find_isrs_with_guess(image, &resolver);
-    let guess = guess_min_isr(&isrs, &resolver, asks_at_min_isr);
+    let mut guesses = Vec::new();
+    if has_failed && asks_at_min_isr {
+        guesses.extend(guess_none_at_min_isr(&isrs, &resolver));
+    }
+    if !has_failed || asks_symptom_as_cause {
+        guesses.push(guess_min_isr(&isrs, &resolver, asks_at_min_isr));
+    }
     let fails = |diagnosis: &Diagnosis| check.worst_selected(diagnosis) >= Some(least);
-    if let Some(doubt) = guess.find_doubt(assessment, fails, progress)? {
-        return Some(Some(doubt));
+    for guess in guesses {
+        if let Some(doubt) = guess.find_doubt(assessment, fails, progress)? {
+            return Some(Some(doubt));
+        }
     }
 
     let is_gate_for_errors = codes.is_empty() && asked == Severity::Error;
@@ -165,6 +190,10 @@ impl GuessedIsr {
             size: i32::try_from(partition.isr_count()).unwrap_or(i32::MAX),
             highest_min_isr: *workable_min_isrs(partition, image).end(),
         }
+    }
+
+    fn is_at(self, min_isr: i32) -> bool {
+        self.size == min_isr.min(self.highest_min_isr)
     }
 }
 
@@ -205,6 +234,37 @@ fn guess_min_isr(
     } else {
         "writes with acks=all fail on the partitions with fewer in-sync replicas"
     };
-    let candidates = extremes.copied().map(Candidate::MinIsr).collect();
+    let on_all = |&value: &i32| isrs.iter().map(|isr| (isr.leader, value)).collect();
+    let candidates = extremes.dedup().map(on_all).map(Candidate::MinIsr).collect();
     Guess { candidates, effect, help: describe_with_help(&unseen) }
+}
+
+/// Its candidates give each leader a value with which none of its `isrs` is at the minimum. `None`
+/// if some leader has no such value.
+fn guess_none_at_min_isr(
+    isrs: &HashSet<GuessedIsr>,
+    resolver: &MinIsrResolver<'_>,
+) -> Option<Guess> {
+    if isrs.is_empty() {
+        return None;
+    }
+
+    // Other selected problems may come or go with a stricter value, so both ends are tried.
+    let mut strictest = BTreeMap::new();
+    let mut mildest = BTreeMap::new();
+    let mut unseen = UnseenConfigs::default();
+    for (leader, of_leader) in isrs.iter().into_group_map_by(|isr| isr.leader) {
+        let highest = of_leader.iter().map(|isr| isr.highest_min_isr).max()?;
+        let is_never_at = |value: &i32| of_leader.iter().all(|isr| !isr.is_at(*value));
+        strictest.insert(leader, (1..=highest).rfind(is_never_at)?);
+        mildest.insert(leader, (1..=highest).find(is_never_at)?);
+        let _ = resolver.inherited(leader).open_all(&mut unseen);
+    }
+
+    let candidates = [strictest, mildest].into_iter().dedup().map(Candidate::MinIsr).collect();
+    Some(Guess {
+        candidates,
+        effect: "no partition is at min ISR",
+        help: describe_with_help(&unseen),
+    })
 }

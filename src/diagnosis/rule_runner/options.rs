@@ -64,15 +64,17 @@ pub struct AuditOptions {
     /// Set if the rules also go by `--assume` and by the output of `kafka-configs.sh`, which prove
     /// no start. It has the static configs of all nodes, from any source.
     pub unproven_configs: Option<Vec<ServerProperties>>,
+    /// Whether they then leave out `--assume`.
+    pub ignores_assumptions: bool,
     /// The value that a config which was not seen is taken to have, in place of the likeliest.
     pub candidate: Option<Candidate>,
 }
 
 /// Another value that an unseen config could have.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Candidate {
-    /// The brokers' min.insync.replicas, as far as it fits the replicas of each partition.
-    MinIsr(i32),
+    /// The min.insync.replicas of each leader, as far as it fits the replicas of each partition.
+    MinIsr(BTreeMap<i32, i32>),
     /// The controllers allow unclean elections.
     UncleanElections,
 }
@@ -103,6 +105,7 @@ impl Default for AuditOptions {
             lists_every_place: false,
             skips_partitions: false,
             unproven_configs: None,
+            ignores_assumptions: false,
             candidate: None,
         }
     }
@@ -147,6 +150,7 @@ impl AuditOptions {
             self.server_properties.as_ref(),
             &self.node_configs,
             self.unproven_configs.as_deref(),
+            self.unproven_configs.is_some() && !self.ignores_assumptions,
             self.now.unwrap_or(state.image().provenance().time),
         );
         context.newest_quorum_state = self.newest_quorum_state.as_ref();
@@ -160,8 +164,8 @@ impl AuditOptions {
         context.formatted_credentials = &self.formatted_credentials;
         context.lists_counted_partitions = self.lists_counted_partitions;
         context.lists_every_place = self.lists_every_place;
-        match self.candidate {
-            Some(Candidate::MinIsr(value)) => context.candidate_min_isr = Some(value),
+        match &self.candidate {
+            Some(Candidate::MinIsr(by_leader)) => context.candidate_min_isrs = Some(by_leader),
             Some(Candidate::UncleanElections) => context.unclean_elections.settle_default(true),
             None => {}
         }

@@ -322,6 +322,37 @@ fn a_rule_that_had_nothing_to_read_does_not_pass() {
 }
 
 #[test]
+fn partitions_are_at_min_isr_for_certain_only_if_no_value_on_their_leader_avoids_it() {
+    let with_isrs = |first: &[i32], second: &[i32]| {
+        let mut records = vec![feature("metadata.version", 21), topic("t", T)];
+        records.extend([1, 2, 3].map(|id| broker(id, 0, 21, "a", &[])));
+        for (id, isr) in [(0, first), (1, second)] {
+            let replicated = partition(T, id, &[1, 2, 3]);
+            records.push(replicated.set("Leader", isr[0]).set("Isr", isr.to_vec()));
+        }
+        Folder::of_records(&records)
+    };
+    let audit = "audit @/log --only at-min-isr --fail-on info";
+    let list = "list @/log problems --where code=at-min-isr --fail-on-match";
+
+    let two_leaders = with_isrs(&[1], &[2, 3]);
+    let (text, _) = two_leaders.expect(audit, 2, "");
+    assert!(text.out.contains("is 1 on broker 2, and 2 on broker 1"), "{}", text.out);
+    assert_eq!(two_leaders.run(list).status, 2);
+
+    let files = two_leaders.path.join("files");
+    std::fs::create_dir(&files).unwrap();
+    for (id, min_isr) in [(1, 2), (2, 1), (3, 1)] {
+        let text = format!("node.id={id}\nprocess.roles=broker\nmin.insync.replicas={min_isr}\n");
+        std::fs::write(files.join(format!("{id}.properties")), text).unwrap();
+    }
+    assert_eq!(two_leaders.run(&format!("{audit} {FILES}")).status, 0);
+
+    let one_leader = with_isrs(&[1], &[1, 3]);
+    assert_eq!([audit, list].map(|line| one_leader.run(line).status), [1, 1]);
+}
+
+#[test]
 fn a_check_of_replicas_needs_partition_data() {
     let line = "audit @/before --only missing-replica";
     Folder::new("guessed").expect(line, 2, "Cannot tell");

@@ -82,8 +82,8 @@ pub struct Context<'a> {
     pub configs: EffectiveConfigs<'a>,
     /// The min.insync.replicas in force.
     pub min_isr: MinIsrResolver<'a>,
-    /// What replicated partitions get in place of a value that was not seen.
-    pub(crate) candidate_min_isr: Option<i32>,
+    /// What the replicated partitions of each leader get in place of a value that was not seen.
+    pub(crate) candidate_min_isrs: Option<&'a BTreeMap<i32, i32>>,
     /// Which topics allow unclean leader election.
     pub unclean_elections: UncleanElectionPolicy<'a>,
     /// The node id and directory id from meta.properties.
@@ -137,6 +137,7 @@ impl<'a> Context<'a> {
         server_properties: Option<&'a ServerProperties>,
         node_configs: &'a [ServerProperties],
         unproven_configs: Option<&'a [ServerProperties]>,
+        uses_assumptions: bool,
         now: Timestamp,
     ) -> Self {
         // The files of all nodes include that of this one.
@@ -146,10 +147,11 @@ impl<'a> Context<'a> {
         {
             all_files = std::slice::from_ref(file);
         }
-        let configs = match unproven_configs {
-            Some(all) => EffectiveConfigs::from_files(state.image(), all).with_assumptions(),
-            None => EffectiveConfigs::from_files(state.image(), all_files),
-        };
+        let sources = unproven_configs.unwrap_or(all_files);
+        let mut configs = EffectiveConfigs::from_files(state.image(), sources);
+        if uses_assumptions {
+            configs = configs.with_assumptions();
+        }
         let static_configs = unproven_configs.unwrap_or(node_configs);
 
         // Today's files do not show what a broker ran with at an earlier time.
@@ -176,7 +178,7 @@ impl<'a> Context<'a> {
             now,
             configs,
             min_isr: MinIsrResolver::from_configs(configs),
-            candidate_min_isr: None,
+            candidate_min_isrs: None,
             unclean_elections: UncleanElectionPolicy::from_files(state.image(), all_files),
             node_and_directory_id: find_identity(state.image().log()),
             brokers: BrokerIndex::from_image(state.image()),

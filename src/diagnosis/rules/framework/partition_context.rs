@@ -54,9 +54,9 @@ impl<'a> PartitionContext<'a> {
         let dir_status_bits =
             context.brokers.dir_statuses(&view).fold(0, |all, (_, status)| all | 1 << status as u8);
         let mut min_isr = context.min_isr.resolve(topic_min_isr, state.leader().0);
-        if let Some(candidate) = context.candidate_min_isr
+        if let Some(candidates) = context.candidate_min_isrs
             && topic_min_isr.is_none()
-            && context.min_isr.is_guessed(state.leader().0)
+            && let Some(&candidate) = candidates.get(&state.leader().0)
         {
             min_isr.0 = candidate.min(*workable_min_isrs(state, context.image()).end());
         }

@@ -225,9 +225,10 @@ fn the_files_change_no_definite_answer_about_any_archive() {
 fn the_files_change_no_definite_answer_about_a_generated_cluster() {
     let mut law = Law::default();
     let seeds = sweep::requested_seeds().unwrap_or(0..=sweep::quick_or_full(26, 199));
-    // In the first two of these, a stricter min ISR turns a problem into a symptom. In the others,
-    // an unclean election would end an outage.
-    for seed in seeds.chain([130, 151, 138, 141]) {
+    // In the first two of these, a stricter min ISR turns a problem into a symptom. In the next
+    // two, an unclean election would end an outage. In the last, no partition is at min ISR if the
+    // leaders differ.
+    for seed in seeds.chain([130, 151, 138, 141, 35]) {
         let dir = tempfile::tempdir().unwrap();
         History::new(seed).write(dir.path());
         law.check("a generated cluster", dir.path(), seed);

@@ -131,6 +131,32 @@ fn a_warning_that_rests_on_an_assumption_holds_back_no_start() {
 }
 
 #[test]
+fn beside_a_describe_output_only_its_own_warnings_hold_back_a_start() {
+    let dir = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/drills/long-segment.tar.zst");
+    let path = unpack(&archive, "long-segment", dir.path());
+    saved::remove_config_files(&path);
+
+    let strict = "offsets.topic.replication.factor=4";
+    let assumed = Inputs::new(&path).with_option("--assume", strict);
+    let described = dir.path().join("described.txt");
+    for (line, is_started) in [("num.io.threads=8", true), (strict, false)] {
+        let mut text = String::new();
+        for id in Cluster::read(&assumed).brokers {
+            text += &format!("All configs for broker {id} are:\n");
+            text += &format!("  {line} sensitive=false synonyms={{STATIC_BROKER_CONFIG:{line}}}\n");
+        }
+        fs::write(&described, text).unwrap();
+
+        let audit = assumed.with_files(&described).run(&["audit", "-o", "json"]).out;
+        assert!(audit.contains("no-offsets-topic"), "{audit}");
+        let audit: Value = serde_json::from_str(&audit).unwrap();
+        let steps = items(&audit["clusters"][0]["plan"]["steps"]);
+        assert_eq!(steps.iter().any(|it| it["action"]["kind"] == "start"), is_started, "{line}");
+    }
+}
+
+#[test]
 fn a_missing_proof_says_why_an_assumption_has_not_settled_it() {
     let dir = tempfile::tempdir().unwrap();
     let archive = project().join("tests/data/chaos/healthy-clusters.tar.zst");
