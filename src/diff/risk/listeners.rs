@@ -62,9 +62,13 @@ impl Listener {
         Some((self.host.clone(), self.port))
     }
 
+    fn uses_sasl(&self) -> bool {
+        matches!(self.protocol, SecurityProtocol::SASL_PLAINTEXT | SecurityProtocol::SASL_SSL)
+    }
+
     /// Empty without SASL.
     fn mechanisms(&self, configs: &ConfigView<'_>, node: i32) -> Known<BTreeSet<String>> {
-        if !matches!(self.protocol, SecurityProtocol::SASL_PLAINTEXT | SecurityProtocol::SASL_SSL) {
+        if !self.uses_sasl() {
             return Ok(BTreeSet::new());
         }
         let list = configs.text_of_node(node, &self.mechanisms_key())?;
@@ -228,6 +232,7 @@ impl RiskAssessor<'_> {
     pub(super) fn assess_mechanisms(
         &self,
         node: i32,
+        key: &str,
         values: &ValueChange<'_>,
         found: &mut RiskList,
     ) -> Known<()> {
@@ -242,12 +247,28 @@ impl RiskAssessor<'_> {
             let Some(new) = change.after.all.iter().find(|it| it.name == old.name) else {
                 continue;
             };
-            let lost = self.lost_mechanisms(node, old, new)?;
+            let lost = if self.overrides_unseen_mechanisms(node, key, old)? {
+                // `values` has a candidate for the static list.
+                let before = values.old_items().into_iter().map(str::to_owned).collect();
+                subtract_mechanisms(&before, &new.mechanisms(&self.configs_after, node)?)
+            } else {
+                self.lost_mechanisms(node, old, new)?
+            };
             if let Some(mechanism) = lost.iter().find(|it| removed.contains(it.as_str())) {
                 found.add_with_reason(R::ClientsCutOff, describe_lost_mechanism(old, mechanism));
             }
         }
         Ok(())
+    }
+
+    /// Whether a dynamic config with this key replaces a listener's mechanisms, which no input shows.
+    fn overrides_unseen_mechanisms(&self, node: i32, key: &str, old: &Listener) -> Known<bool> {
+        let own_key = old.mechanisms_key();
+        let applies = key == MECHANISMS_KEY || key.eq_ignore_ascii_case(&own_key);
+        Ok(applies
+            && old.uses_sasl()
+            && !self.configs_before.knows(self.former_node(node), &own_key)?
+            && self.configs_after.of_node(node, &own_key)?.is_dynamic())
     }
 
     /// The SASL mechanisms that some broker is known to accept in the second state.
@@ -326,12 +347,10 @@ impl RiskAssessor<'_> {
         let former_node = self.former_node(node);
         let before = old.mechanisms(&self.configs_before, former_node)?;
         let after = new.mechanisms(&self.configs_after, node)?;
-
-        let is_hidden = before.union(&after).any(|it| is_masked_or_from_provider(Some(it)));
-        if is_hidden || !self.configs_before.knows(former_node, &old.mechanisms_key())? {
+        if !self.configs_before.knows(former_node, &old.mechanisms_key())? {
             return Ok(BTreeSet::new());
         }
-        Ok(&before - &after)
+        Ok(subtract_mechanisms(&before, &after))
     }
 
     /// Clients are not told about a fenced broker, so its replacement may take its address.
@@ -367,6 +386,12 @@ fn may_advertise(list: &str, name: &str) -> bool {
             Some((advertised, _)) => advertised.trim_ascii().eq_ignore_ascii_case(name),
             None => is_masked_or_from_provider(Some(entry)),
         })
+}
+
+/// Empty if an entry of either list is hidden, since that could be any mechanism.
+fn subtract_mechanisms(before: &BTreeSet<String>, after: &BTreeSet<String>) -> BTreeSet<String> {
+    let is_hidden = before.union(after).any(|it| is_masked_or_from_provider(Some(it)));
+    if is_hidden { BTreeSet::new() } else { before - after }
 }
 
 fn describe_lost_mechanism(listener: &Listener, mechanism: &str) -> String {

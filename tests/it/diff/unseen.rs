@@ -243,6 +243,27 @@ fn a_remaining_credential_helps_only_if_the_brokers_accept_it() {
 }
 
 #[test]
+fn an_override_of_the_sasl_mechanisms_fails_if_it_drops_the_default_one() {
+    for (key, list, status) in [
+        ("listener.name.ext.sasl.enabled.mechanisms", "PLAIN", 1),
+        ("sasl.enabled.mechanisms", "PLAIN", 1),
+        ("listener.name.ext.sasl.enabled.mechanisms", "GSSAPI,PLAIN", 2),
+        ("listener.name.another.sasl.enabled.mechanisms", "PLAIN", 2),
+    ] {
+        let gate = |options: &[&str]| {
+            let options = [&["--fail-on", "high"], options].concat();
+            diff_after(vec![config(4, "1", key, Some(list))], &options)
+        };
+        let ran = gate(&[]);
+        assert_eq!(ran.status, status, "{key}={list}: {}{}", ran.out, ran.err);
+        let condition = "unless the brokers set sasl.enabled.mechanisms to another value";
+        assert_eq!(ran.out.contains(condition), status == 1, "{}", ran.out);
+        assert_eq!(gate(&["--assume", "defaults"]).status == 1, status == 1, "{key}={list}");
+        assert_ne!(gate(&["--assume", "sasl.enabled.mechanisms=PLAIN"]).status, 1, "{key}={list}");
+    }
+}
+
+#[test]
 fn a_change_is_none_only_if_the_brokers_have_the_same_value() {
     let keystore = "listener.name.inside.ssl.keystore.location";
     for (record, condition) in [

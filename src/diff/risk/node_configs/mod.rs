@@ -139,7 +139,7 @@ impl RiskAssessor<'_> {
                 self.assess_default_replication(new, found);
                 Ok(())
             }
-            MECHANISMS_KEY => self.assess_mechanisms(node, &values, found),
+            MECHANISMS_KEY => self.assess_mechanisms(node, key, &values, found),
             name if name.ends_with("sasl.jaas.config") => self.assess_jaas_entry(node, key, found),
             name if LISTENER_KEYS.contains(&name) => self.assess_configured_listeners(node, found),
             _ => Ok(()),
