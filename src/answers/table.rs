@@ -52,7 +52,6 @@ impl TableQuestion<'_> {
             true if has_certain_match(table, rows, self) => Conclusion::Failed,
             true => Conclusion::Passed,
         };
-        resolve_assumptions(table, rows, self);
         let mut answer = table.state().answer(conclusion);
         answer = answer.with_caveats(find_doubts(table, rows, self));
         answer = answer.with_caveats(find_remarks(table, rows.len(), self));
@@ -448,21 +447,6 @@ fn differing_topic_configs(table: &Table<'_>, question: &TableQuestion<'_>) -> O
         join_and(keys)
     );
     Some(Caveat::remark(CaveatCode::UnknownConfigs, summary))
-}
-
-/// Resolves the configs behind the cells now, since the head of a JSON document names the
-/// assumptions that they need.
-fn resolve_assumptions(table: &Table<'_>, rows: &[RowIndex], question: &TableQuestion<'_>) {
-    if table.state().image().log().assumed_configs().is_empty() {
-        return;
-    }
-    let mut cursor = table.cursor();
-    for row in rows {
-        let Some(object) = cursor.seek(*row) else { continue };
-        for field in question.used_columns.iter().filter(|field| field.is_derived()) {
-            field.value(object, Some(table.derived()));
-        }
-    }
 }
 
 /// Set if `withoutIt` is shown or tested, and takes a value from a file.

@@ -9,13 +9,15 @@ use crate::base::text::to_sentence;
 use crate::evidence::CopyIdentity;
 use crate::history::{Contradiction, Gap};
 use crate::image::State;
+use crate::log::AssumedConfigs;
 use serde::Serialize;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::io::{self, Write};
+use std::sync::Arc;
 
 /// How every JSON document that answers from a state begins, after its `version`.
-#[derive(Debug, Serialize)]
+#[derive(Clone, Debug, Serialize)]
 #[cfg_attr(test, derive(schemars::JsonSchema))]
 pub(crate) struct Envelope<'a> {
     /// The copy of the metadata that was read, and up to where.
@@ -28,6 +30,22 @@ pub(crate) struct Envelope<'a> {
     /// Only before the oldest snapshot: how many objects of each kind have unknown values.
     #[serde(skip_serializing_if = "Option::is_none")]
     unknown: Option<BTreeMap<&'static str, u64>>,
+    #[serde(skip)]
+    assumed: Arc<AssumedConfigs>,
+}
+
+/// How a document ends whose rows resolve their configs while they are written.
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct EnvelopeTail {
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    assumed_configs: Vec<String>,
+}
+
+impl EnvelopeTail {
+    pub(crate) fn new(state: &State) -> Self {
+        Self { assumed_configs: state.image().log().assumed_configs().used() }
+    }
 }
 
 /// How many objects have unknown values, by the name of their kind.
@@ -48,7 +66,18 @@ impl<'a> Envelope<'a> {
             caveats,
             assumed_configs: state.image().log().assumed_configs().used(),
             unknown: count_unknown_objects(state),
+            assumed: Arc::clone(&state.image().log().options().internal.assumed_configs),
         }
+    }
+
+    /// Without what an [`EnvelopeTail`] has.
+    pub(crate) fn head(&self) -> Self {
+        Self { assumed_configs: Vec::new(), ..self.clone() }
+    }
+
+    /// With the assumptions that have been needed by now.
+    pub(crate) fn tail(&self) -> EnvelopeTail {
+        EnvelopeTail { assumed_configs: self.assumed.used() }
     }
 }
 

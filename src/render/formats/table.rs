@@ -1,6 +1,6 @@
 //! Prints rows as text, CSV or JSON. Values are written directly into output buffers, in parallel.
 
-use super::caveats::Envelope;
+use super::caveats::{Envelope, EnvelopeTail};
 use super::color::Colorizer;
 use super::csv::quote_csv_cell;
 use super::fit::{COLUMN_GAP, Content, FittedColumn, choose_columns, dropped_columns, set_widths};
@@ -40,7 +40,15 @@ pub(crate) struct TableWriter<'s> {
 struct DocumentHeader<'s> {
     kind: &'static str,
     #[serde(flatten)]
-    envelope: Option<&'s Envelope<'s>>,
+    envelope: Option<Envelope<'s>>,
+}
+
+#[derive(Serialize)]
+struct DocumentTail<T> {
+    #[serde(flatten)]
+    tail: T,
+    #[serde(flatten)]
+    envelope: Option<EnvelopeTail>,
 }
 
 /// A buffer of consecutive formatted rows.
@@ -184,7 +192,7 @@ impl TableWriter<'_> {
             }
             RowFormat::Json => {
                 let [kind, list] = self.json_kind_and_key;
-                let head = DocumentHeader { kind, envelope: self.envelope };
+                let head = DocumentHeader { kind, envelope: self.envelope.map(Envelope::head) };
                 RowWriter::begin(RowFormat::Json, (&head, list), "", out).map(drop)
             }
         }
@@ -254,7 +262,8 @@ impl TableWriter<'_> {
                 if progress.has_rows {
                     writeln!(out)?;
                 }
-                end_document(tail, out)
+                let envelope = self.envelope.map(Envelope::tail);
+                end_document(&DocumentTail { tail, envelope }, out)
             }
             RowFormat::Text => {
                 let mut text = TextLayout { table: self, columns: &mut progress.columns };

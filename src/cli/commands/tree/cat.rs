@@ -2,7 +2,7 @@
 
 use super::entries::{
     EntryArgs, Lookup, Shortfall, TreeEntryJson, TreeResult, WorkingDir, begin_tree_entry_rows,
-    listing_note,
+    end_tree_entry_rows, listing_note,
 };
 use super::page_sources::{PageBackground, PageSources};
 use crate::base::text::escape;
@@ -106,13 +106,6 @@ pub(super) fn show(
         shortfall.add_doubt(doubt_about_fields(tree, node, derived));
     }
 
-    // The head of the document names the assumptions that the fields need.
-    if !tree.state().image().log().assumed_configs().is_empty() {
-        for node in nodes.iter().filter(|node| !is_directory_without_fields(node)) {
-            tree.fields(node, derived);
-        }
-    }
-
     let format = if args.format == CatFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
     let mut rows = begin_tree_entry_rows(format, &cwd, shortfall, console.out)?;
 
@@ -137,7 +130,7 @@ pub(super) fn show(
             rows.write(&entry, console.out)?;
         }
     }
-    rows.end(&(), console.out)?;
+    end_tree_entry_rows(rows, tree, console.out)?;
     Ok(shortfall)
 }
 

@@ -8,7 +8,7 @@ use crate::cli::output::console::{Console, Tone};
 use crate::history::{ObjectName, Presence, ResolvedName};
 use crate::model::{Fields, Id, Kind, Selector, UnknownPast};
 use crate::query::tree::{Annotation, Node, StatusMark, Tree, push_component};
-use crate::render::formats::caveats::{Caveats, Envelope};
+use crate::render::formats::caveats::{Caveats, Envelope, EnvelopeTail};
 use crate::render::formats::rows::{RowFormat, RowWriter};
 use crate::render::subject::find_named_nodes;
 use serde::Serialize;
@@ -121,7 +121,15 @@ pub(super) fn begin_tree_entry_rows(
 ) -> io::Result<RowWriter> {
     let others = &[cwd.caveats.others.to_vec(), shortfall.caveats()].concat();
     let envelope = Envelope::new(cwd.tree.state(), Caveats { others, ..cwd.caveats });
-    RowWriter::begin(format, (&envelope, "entries"), "path,kind,directory,note", out)
+    RowWriter::begin(format, (&envelope.head(), "entries"), "path,kind,directory,note", out)
+}
+
+pub(super) fn end_tree_entry_rows(
+    rows: RowWriter,
+    tree: &Tree<'_>,
+    out: &mut dyn Write,
+) -> io::Result<()> {
+    rows.end(&EnvelopeTail::new(tree.state()), out)
 }
 
 /// Visits a node and all below it with their paths, parents first. Paths are built on the way down:

@@ -1,7 +1,8 @@
 //! `find`: the paths of nodes.
 
 use super::entries::{
-    ListingArgs, TreeEntryJson, TreeResult, WorkingDir, begin_tree_entry_rows, walk,
+    ListingArgs, TreeEntryJson, TreeResult, WorkingDir, begin_tree_entry_rows, end_tree_entry_rows,
+    walk,
 };
 use crate::cli::output::console::Console;
 use crate::render::formats::rows::RowFormat;
@@ -24,6 +25,6 @@ pub(super) fn show(
             _ => rows.write(&TreeEntryJson::new(tree, node, path), console.out),
         })?;
     }
-    rows.end(&(), console.out)?;
+    end_tree_entry_rows(rows, tree, console.out)?;
     Ok(shortfall)
 }

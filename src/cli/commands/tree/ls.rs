@@ -1,7 +1,8 @@
 //! `ls`: the names in a directory of nodes.
 
 use super::entries::{
-    ListingArgs, TreeEntryJson, TreeResult, WorkingDir, begin_tree_entry_rows, listing_note,
+    ListingArgs, TreeEntryJson, TreeResult, WorkingDir, begin_tree_entry_rows, end_tree_entry_rows,
+    listing_note,
 };
 use crate::cli::output::console::Console;
 use crate::cli::output::listing::{ListingEntry, write_listing};
@@ -71,6 +72,6 @@ pub(super) fn show(
             rows.write(&dir, console.out)?;
         }
     }
-    rows.end(&(), console.out)?;
+    end_tree_entry_rows(rows, tree, console.out)?;
     Ok(shortfall)
 }

@@ -361,18 +361,6 @@ fn write_rows(
         shortfall.add_doubt(UnknownPast::Values);
     }
 
-    // It also names the assumptions that they need.
-    if format == RowFormat::Json && !tree.state().image().log().assumed_configs().is_empty() {
-        for node in nodes {
-            entries::walk(tree, node, &mut tree.path(node), &mut |node, _| {
-                if !node.is_directory() {
-                    tree.fields(node, &derived);
-                }
-                Ok(())
-            })?;
-        }
-    }
-
     let mut rows = entries::begin_tree_entry_rows(format, &cwd, *shortfall, out)?;
     for node in nodes {
         entries::walk(tree, node, &mut tree.path(node), &mut |node, path| {
@@ -383,7 +371,7 @@ fn write_rows(
             rows.write(&entry, out)
         })?;
     }
-    rows.end(&(), out)
+    entries::end_tree_entry_rows(rows, tree, out)
 }
 
 fn has_unknown_field<'a>(tree: &Tree<'a>, node: &Node, derived: &DerivedState<'a>) -> bool {
