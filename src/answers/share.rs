@@ -1,6 +1,7 @@
 //! The answers of the commands that write files for others. They have done their job even for a
 //! broken cluster, so only what is missing from their output changes the status.
 
+use super::input::AssessedClusters;
 use crate::base::answer::{Answer, Doubt};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::error::Error;
@@ -9,9 +10,15 @@ use crate::history::{ClusterHistory, Coverage, HistoryBounds};
 use crate::plan::Assessment;
 
 /// For `export`, whose tables lack rows if a state is incomplete.
-pub(crate) fn of_export(clusters: &[Assessment], read_errors: &[Error]) -> Answer {
-    let states = clusters.iter().map(|it| it.cluster.best_node().state());
-    of_report(clusters, read_errors).with_doubts(states.flat_map(|state| state.doubt()))
+pub(crate) fn of_export(assessed: &AssessedClusters) -> Answer {
+    let states = assessed.clusters.iter().map(|it| it.cluster.best_node().state());
+    let doubts = states.flat_map(|state| state.doubt()).chain(assessed.doubt);
+    of_report(&assessed.clusters, &assessed.read_errors).with_doubts(doubts)
+}
+
+/// For `recover`, whose plan may not restore everything.
+pub(crate) fn of_recovery(may_have_losses: bool) -> Answer {
+    Answer::shown().with_doubts(may_have_losses.then_some(Doubt::LostRecords))
 }
 
 /// For `report`, whose page describes any damage.

@@ -99,6 +99,18 @@ impl Headline {
         self.lines.extend(lines.into_iter().map(|line| (line, emphasis)));
     }
 
+    pub(crate) fn insert_below_first(&mut self, line: String, emphasis: Emphasis) {
+        self.lines.insert(self.lines.len().min(1), (line, emphasis));
+    }
+
+    pub(crate) fn append(&mut self, other: Self) {
+        self.lines.extend(other.lines);
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.lines.is_empty()
+    }
+
     pub(crate) fn lines(&self) -> impl Iterator<Item = (&str, Emphasis)> {
         self.lines.iter().map(|(line, emphasis)| (line.as_str(), *emphasis))
     }
@@ -146,6 +158,11 @@ impl Answer {
     pub(crate) fn with_doubts(mut self, doubts: impl IntoIterator<Item = Doubt>) -> Self {
         self.doubts.extend(doubts);
         self
+    }
+
+    /// Adds the doubts of an answer that this one builds on.
+    pub(crate) fn with_doubts_of(self, other: &Self) -> Self {
+        self.with_doubts(other.doubts())
     }
 
     /// Adds limits that the answer states. One that is a doubt counts as [`Doubt::Unseen`].

@@ -1,17 +1,20 @@
 //! What one run of the program shares, and what a command asks of its input.
 
-use super::args::global::GlobalArgs;
 use super::exit_status::{CommandKind, Failure, usage_error};
+use super::flags::GlobalArgs;
 use super::kept_reading::KeptReading;
 use super::output::console::Console;
+use crate::answers::input::AssessedClusters;
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::error::Result;
 use crate::base::ids::Timestamp;
 use crate::base::messages::MessageQueue;
 use crate::base::problem::Command;
 use crate::base::text::{HumanTime, join_and, shell_quote_path};
+use crate::diagnosis::DiagnoseOptions;
 use crate::evidence::CopyCache;
-use crate::image::Needs;
+use crate::image::rewind::require_known;
+use crate::image::{Needs, State};
 use crate::kafka::configs::parse_assumptions;
 use crate::log::{
     AssumedConfigs, CopySeries, FileGroups, Moment, MomentRange, ScanCache, ServerProperties,
@@ -20,7 +23,7 @@ use crate::log::{
 use crate::record::schema::{Schemas, SuppliedSchemas};
 use crate::source::ArchiveCache;
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
@@ -61,6 +64,8 @@ impl InputRequest {
 pub(crate) struct Context {
     pub(crate) flags: GlobalArgs,
     pub(super) command_kind: CommandKind,
+    /// Whether the command with this name has `--at`.
+    accepts_at: fn(&str) -> bool,
     /// The resolved `--at`; None for the end of the log.
     pub(crate) at: Option<Moment>,
     /// The value of `--max-age`.
@@ -101,11 +106,16 @@ pub(crate) struct Context {
 
 impl Context {
     /// A context in which no file has been read, and no option resolved.
-    pub(super) fn new(flags: GlobalArgs, command_kind: CommandKind) -> Self {
+    pub(super) fn new(
+        flags: GlobalArgs,
+        command_kind: CommandKind,
+        accepts_at: fn(&str) -> bool,
+    ) -> Self {
         Self {
             is_output_discarded: Arc::new(AtomicBool::new(flags.quiet)),
             flags,
             command_kind,
+            accepts_at,
             at: None,
             max_age_ms: None,
             server_properties: Vec::new(),
@@ -281,7 +291,7 @@ impl Context {
         input: &InputRequest,
     ) -> Vec<OsString> {
         let tokens = Vec::from_iter(name.iter().chain(rest).map(|token| (*token).to_owned()));
-        let mut flags = self.flags.inherited_flags(&tokens, input);
+        let mut flags = self.inherited_flags(&tokens, input);
 
         let mut words = Vec::from_iter(name.iter().map(OsString::from));
         words.extend(paths.iter().map(OsString::from));
@@ -299,6 +309,13 @@ impl Context {
         words
     }
 
+    /// The flags that the command in `tokens` needs to see the state of `input`.
+    pub(super) fn inherited_flags(&self, tokens: &[String], input: &InputRequest) -> Vec<OsString> {
+        let command = tokens.first().map_or("", String::as_str);
+        let at = if input.at.is_some() && (self.accepts_at)(command) { input.at } else { None };
+        self.flags.inherited_flags(tokens, at, !input.ignores_given_properties)
+    }
+
     /// Whether both lead to the same state.
     pub(crate) fn reads_same_state(&self, other: &Self) -> bool {
         self.at == other.at
@@ -314,5 +331,49 @@ impl Context {
             std::mem::forget(Rc::clone(&value));
         }
         value
+    }
+}
+
+/// Outside a prompt, each of these only calls `read`.
+impl Context {
+    pub(crate) fn kept_state(
+        &self,
+        path: &Path,
+        input: &InputRequest,
+        read: impl FnOnce() -> Result<State>,
+    ) -> Result<State> {
+        let Some(kept) = &self.kept else { return read() };
+        let state = kept.state((path.to_owned(), input.at, input.shows_positions), read)?;
+        require_known(state.image().log(), input.needs)?;
+        Ok(state)
+    }
+
+    pub(crate) fn kept_server_properties(
+        &self,
+        path: &Path,
+        input: &InputRequest,
+        read: impl FnOnce() -> Vec<ServerProperties>,
+    ) -> Vec<ServerProperties> {
+        let Some(kept) = &self.kept else { return read() };
+        kept.server_properties((path.to_owned(), input.at), read)
+    }
+
+    pub(crate) fn kept_assessment(
+        &self,
+        paths: &[PathBuf],
+        options: &DiagnoseOptions,
+        input: &InputRequest,
+        read: impl FnOnce() -> std::result::Result<AssessedClusters, Failure>,
+    ) -> std::result::Result<AssessedClusters, Failure> {
+        let Some(kept) = &self.kept else { return read() };
+        // A line can add paths to that of the shell, and nothing watches those.
+        if paths.len() > 1 && paths != self.several_inputs.as_slice() {
+            return read();
+        }
+
+        let ignores_files = input.ignores_given_properties && !self.given_configs().is_empty();
+        // The options cannot be compared, since they have room for states. Their text has them all.
+        let key = format!("{:?}", (paths, options, input.at, input.needs, ignores_files));
+        kept.assessment(key, read)
     }
 }

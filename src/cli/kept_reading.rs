@@ -1,13 +1,9 @@
 //! What the lines of a prompt share, so that they answer from one reading of the files.
 
-use super::commands::check::AssessedClusters;
-use super::context::{Context, InputRequest};
-use super::exit_status::Failure;
+use crate::answers::input::AssessedClusters;
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
-use crate::diagnosis::DiagnoseOptions;
 use crate::image::State;
-use crate::image::rewind::require_known;
 use crate::log::{Moment, ServerProperties};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -17,7 +13,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 /// Only lines with the flags of the shell get one, so the flags are not among its keys.
 #[derive(Debug, Default)]
 pub(crate) struct KeptReading {
-    /// The flag is [`InputRequest::shows_positions`].
+    /// The flag says whether the command shows byte positions.
     states: Slots<(PathBuf, Option<Moment>, bool), State>,
     server_properties: Slots<(PathBuf, Option<Moment>), Vec<ServerProperties>>,
     assessments: Slots<String, AssessedClusters>,
@@ -77,6 +73,42 @@ impl KeptReading {
         self.log_dirs.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    pub(super) fn state(
+        &self,
+        key: (PathBuf, Option<Moment>, bool),
+        read: impl FnOnce() -> Result<State, Error>,
+    ) -> Result<State, Error> {
+        self.get_or_read(&self.states, key, |it| Some(it.clone()), read)
+    }
+
+    pub(super) fn server_properties(
+        &self,
+        key: (PathBuf, Option<Moment>),
+        read: impl FnOnce() -> Vec<ServerProperties>,
+    ) -> Vec<ServerProperties> {
+        let read = || Ok::<_, std::convert::Infallible>(read());
+        let Ok(files) = self.get_or_read(&self.server_properties, key, |it| Some(it.clone()), read);
+        files
+    }
+
+    pub(super) fn assessment<E>(
+        &self,
+        key: String,
+        read: impl FnOnce() -> Result<AssessedClusters, E>,
+    ) -> Result<AssessedClusters, E> {
+        let mut is_new = false;
+        let assessed =
+            self.get_or_read(&self.assessments, key, AssessedClusters::try_clone, || {
+                is_new = true;
+                self.diagnosed_at.get_or_init(Timestamp::now);
+                read().inspect(|assessed| self.note_log_dirs(assessed))
+            });
+        if !is_new {
+            self.note_use_of_diagnosis();
+        }
+        assessed
+    }
+
     fn note_log_dirs(&self, assessed: &AssessedClusters) {
         let nodes = assessed.clusters.iter().flat_map(|it| &it.cluster.nodes);
         let dirs = nodes.flat_map(|node| &node.log_dirs);
@@ -103,63 +135,5 @@ impl KeptReading {
             slots.insert(key, copy);
         }
         Ok(value)
-    }
-}
-
-/// Outside a prompt, each of these only calls `read`.
-impl Context {
-    pub(crate) fn kept_state(
-        &self,
-        path: &Path,
-        input: &InputRequest,
-        read: impl FnOnce() -> Result<State, Error>,
-    ) -> Result<State, Error> {
-        let Some(kept) = &self.kept else { return read() };
-        let key = (path.to_owned(), input.at, input.shows_positions);
-        let state = kept.get_or_read(&kept.states, key, |it| Some(it.clone()), read)?;
-        require_known(state.image().log(), input.needs)?;
-        Ok(state)
-    }
-
-    pub(crate) fn kept_server_properties(
-        &self,
-        path: &Path,
-        input: &InputRequest,
-        read: impl FnOnce() -> Vec<ServerProperties>,
-    ) -> Vec<ServerProperties> {
-        let Some(kept) = &self.kept else { return read() };
-        let key = (path.to_owned(), input.at);
-        let read = || Ok::<_, std::convert::Infallible>(read());
-        let Ok(files) = kept.get_or_read(&kept.server_properties, key, |it| Some(it.clone()), read);
-        files
-    }
-
-    pub(crate) fn kept_assessment(
-        &self,
-        paths: &[PathBuf],
-        options: &DiagnoseOptions,
-        input: &InputRequest,
-        read: impl FnOnce() -> Result<AssessedClusters, Failure>,
-    ) -> Result<AssessedClusters, Failure> {
-        let Some(kept) = &self.kept else { return read() };
-        // A line can add paths to that of the shell, and nothing watches those.
-        if paths.len() > 1 && paths != self.several_inputs.as_slice() {
-            return read();
-        }
-
-        let ignores_files = input.ignores_given_properties && !self.given_configs().is_empty();
-        // The options cannot be compared, since they have room for states. Their text has them all.
-        let key = format!("{:?}", (paths, options, input.at, input.needs, ignores_files));
-        let mut is_new = false;
-        let assessed =
-            kept.get_or_read(&kept.assessments, key, AssessedClusters::try_clone, || {
-                is_new = true;
-                kept.diagnosed_at.get_or_init(Timestamp::now);
-                read().inspect(|assessed| kept.note_log_dirs(assessed))
-            });
-        if !is_new {
-            kept.note_use_of_diagnosis();
-        }
-        assessed
     }
 }

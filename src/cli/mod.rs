@@ -8,6 +8,7 @@ pub mod commands;
 mod context;
 mod dead_node;
 mod exit_status;
+mod flags;
 mod follow;
 mod in_process;
 #[cfg(test)]
@@ -27,7 +28,6 @@ use crate::kafka::releases::NEWEST_RELEASE;
 use crate::log::{FileGroups, Moment};
 use crate::source::{ArchiveCache, STDIN, Storage};
 use args::at_flag::{AtArg, MomentSpec, is_in_past, resolve_at, settle};
-use args::global::GlobalArgs;
 use args::input_path;
 use clap::error::ErrorKind as ClapErrorKind;
 use clap::parser::ValueSource;
@@ -35,6 +35,7 @@ use clap::{ArgMatches, CommandFactory as _, FromArgMatches as _, Parser};
 use commands::Command;
 use context::Context;
 use exit_status::{CommandKind, CommandResult, Failure};
+use flags::GlobalArgs;
 use itertools::Itertools as _;
 use output::console::Console;
 use output::json_escapes::JsonEscaper;
@@ -258,7 +259,7 @@ fn run(
 impl Cli {
     fn context(&self) -> Context {
         let kind = self.command.as_ref().map_or(CommandKind::View, Command::kind);
-        Context::new(self.global.clone(), kind)
+        Context::new(self.global.clone(), kind, |name| accepts_flag(name, "at"))
     }
 
     /// Reads the files that the shared options name, and resolves `--at`. `taken_paths` are the
@@ -531,7 +532,7 @@ mod tests {
             let mut ctx = cli.context();
             assert!(cli.resolve_at_flag(Path::new("path"), &mut ctx).is_ok());
             let tokens: Vec<String> = tokens.split(' ').map(str::to_owned).collect();
-            let inherited = ctx.flags.inherited_flags(&tokens, &ctx.request(Needs::Everything));
+            let inherited = ctx.inherited_flags(&tokens, &ctx.request(Needs::Everything));
             assert_eq!(inherited, Vec::from_iter(flags.split_whitespace()), "{tokens:?}");
         }
     }

@@ -7,7 +7,7 @@ pub(crate) mod config_grid;
 pub(crate) mod formats;
 mod lanes;
 mod link;
-pub(crate) mod open_outages;
+mod open_outages;
 pub(crate) mod pages;
 pub(crate) mod records;
 pub(crate) mod report;
@@ -17,21 +17,16 @@ mod wrap;
 
 pub(crate) use link::Link;
 pub(crate) use pages::change::{UNKNOWN_DELETER_NOTE, action_mark, field_rows};
-pub(crate) use pages::cluster_names::{cluster_label, describe_id_collisions};
 pub(crate) use pages::details::fields_page;
 pub(crate) use pages::details::stopped_cluster_note;
 pub(crate) use pages::info::{
     describe_last_record, describe_not_checked, log_identity_rows, roles,
-};
-pub(crate) use pages::node_start::{
-    describe_shared_startup, unchecked_start_conditions, unproven_start,
 };
 pub(crate) use pages::plan::{
     BACKUP_NOTE, asks_for_backup, fix_rows, loss_on_start_rows, step_rows,
 };
 pub(crate) use pages::preflight::preflight_page;
 pub(crate) use pages::problem::{consequence_row, evidence_rows, partition_filter_for};
-pub(crate) use pages::verify::describe_agreement;
 pub(crate) use wrap::{wrap_hanging, wrap_text};
 
 use crate::base::answer::{Emphasis, Headline};

@@ -1,64 +1,13 @@
-//! What takes the place of a diagnosis if the state is only partly known.
+//! The outages of a state that is only partly known.
 
-use crate::base::sort::sort_by_key;
+use crate::answers::check::open_outages::OpenOutages;
 use crate::base::text::{HumanTime, to_sentence};
-use crate::history::{ClusterHistory, HistoryOptions, Interval, IntervalKind};
-use crate::image::rewind::FirstKnownState;
-use crate::image::{Needs, Progress, State};
-use crate::log::ServerProperties;
+use crate::image::State;
 use crate::model::OLDER_SNAPSHOT_HELP;
 use crate::render::time_axis::format_since;
 use crate::render::{Link, Page, Row, Tone};
-use std::cmp::Reverse;
-
-/// The outages that had not ended in a state, as far as the history shows them.
-#[derive(Clone, Debug)]
-pub(crate) struct OpenOutages {
-    /// Of its intervals, it has only these outages, the worst first.
-    pub history: ClusterHistory,
-    pub first_known: Option<FirstKnownState>,
-    /// Earlier than that if credentials or quotas are the last to become known.
-    first_diagnosed: Option<FirstKnownState>,
-}
 
 impl OpenOutages {
-    pub(crate) const HEADLINE: &str = "The state at this time is only partly known.";
-
-    /// `None` if canceled.
-    pub(crate) fn find(
-        state: &State,
-        files: &[ServerProperties],
-        progress: &dyn Progress,
-    ) -> Option<Self> {
-        let log = state.image().log();
-        let options =
-            HistoryOptions { server_properties: files.to_vec(), ..HistoryOptions::default() };
-        let mut history = ClusterHistory::replay(log, &options, progress)?;
-        history.intervals.retain(|interval| interval.is_ongoing && is_outage(interval));
-        sort_by_key(&mut history.intervals, |interval| Reverse(interval.severity()));
-        Some(Self {
-            history,
-            first_known: FirstKnownState::of(log, Needs::Everything),
-            first_diagnosed: FirstKnownState::of(log, Needs::Health),
-        })
-    }
-
-    /// A sentence that says from when on there is a diagnosis.
-    fn describe_first_diagnosis(&self) -> Option<String> {
-        Some(format!("{} are available from {} on.", self.later_checks(), self.first_diagnosed?))
-    }
-
-    /// That and the headline, in one line of a narrow terminal.
-    pub(crate) fn describe_briefly(&self) -> String {
-        let Some(first) = self.first_diagnosed else { return Self::HEADLINE.to_owned() };
-        let time = HumanTime(first.time);
-        format!("Partly known (?). {} are available after {time}.", self.later_checks())
-    }
-
-    fn later_checks(&self) -> &'static str {
-        if self.first_diagnosed == self.first_known { "All checks" } else { "Most checks" }
-    }
-
     /// A row for each outage, which leads to its first event.
     pub(crate) fn rows(&self) -> Vec<Row> {
         let mut rows = Vec::new();
@@ -95,9 +44,4 @@ impl OpenOutages {
         page.wide_section("Not checked", limits);
         page
     }
-}
-
-fn is_outage(interval: &Interval) -> bool {
-    let is_of_broker = matches!(interval.kind, IntervalKind::Broker { .. });
-    interval.severity().is_some() || (is_of_broker && !interval.is_broker_up())
 }

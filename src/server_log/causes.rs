@@ -75,7 +75,7 @@ impl Checked {
 
 impl Missing {
     /// The files that any of the checks lack, each kind once.
-    pub(super) fn join_files(checks: &[Checked]) -> Vec<Self> {
+    pub(crate) fn join_files(checks: &[Checked]) -> Vec<Self> {
         let mut all: BTreeMap<FileKind, BTreeSet<NodeId>> = BTreeMap::new();
         for check in checks {
             if let Checked::Needs(Self::Files(kind, ids)) = check {
@@ -126,7 +126,7 @@ fn require(is_given: bool, input: Missing) -> Result<(), Checked> {
 impl LogWitness<'_> {
     /// One for each possible cause of the message. `shown` are the codes of the problem or the
     /// incident that explains it.
-    pub(super) fn check_causes(&self, shown: &[Code], incident: Option<&Incident>) -> Vec<Checked> {
+    pub(crate) fn check_causes(&self, shown: &[Code], incident: Option<&Incident>) -> Vec<Checked> {
         let check = |cause: &PossibleCause| match cause.test {
             Test::Problem(code) if shown.contains(&code) => Ok(Checked::Confirmed),
             Test::Problem(code) => self.require_inputs_of(code).map(|()| Checked::NotFound),
@@ -331,7 +331,7 @@ impl LogWitness<'_> {
     }
 
     /// Whether the message is about the node that logged it, whose files may all be missing.
-    pub(super) fn may_lack_its_node(&self) -> bool {
+    pub(crate) fn may_lack_its_node(&self) -> bool {
         !self.involves_other_nodes()
             && !self.clusters.is_empty()
             && !self.absent_loggers().is_empty()

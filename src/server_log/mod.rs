@@ -1,18 +1,17 @@
 //! What a server log says: its runs, its failures, and what the files show about their causes.
 
-mod answer;
-mod catalog;
-mod causes;
-mod confirmation;
+pub(crate) mod catalog;
+pub(crate) mod causes;
+pub(crate) mod confirmation;
 mod facts;
-mod incidents;
+pub(crate) mod incidents;
+pub(crate) mod inquiry;
 mod layout;
 mod named_values;
 mod peers;
-mod reading;
-mod witness;
+pub(crate) mod reading;
+pub(crate) mod witness;
 
-pub(crate) use answer::{Audited, ServerLogAnswer};
 pub use catalog::{KnownMessage, MessageKind, PossibleCause, known_messages};
 pub(crate) use causes::Checked;
 pub(crate) use incidents::{Entries, Incident, LogHistory, Obstacle, Zone};

@@ -1,7 +1,7 @@
 //! Compares the nodes that a log cannot reach with the voters in the files.
 
-use super::answer::Audited;
 use super::incidents::LogHistory;
+use super::inquiry::Audited;
 use super::reading::{LoggedFailure, Timing};
 use super::witness::{Status, Witnessed};
 use crate::base::ids::NodeId;

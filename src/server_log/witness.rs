@@ -38,7 +38,7 @@ pub(crate) struct Witnessed {
 }
 
 impl Witnessed {
-    pub(super) fn new(sentence: String, status: Status) -> Self {
+    pub(crate) fn new(sentence: String, status: Status) -> Self {
         Self { sentence, problem: None, status, next_step: None, assumed_zone: None }
     }
 }
@@ -62,12 +62,12 @@ impl From<Problem> for Witnessed {
 
 /// A logged failure, and the files that may be those of the node that logged it.
 pub(crate) struct LogWitness<'a> {
-    pub(super) failure: &'a LoggedFailure,
-    pub(super) clusters: Vec<&'a Cluster>,
-    pub(super) nodes: Vec<(&'a Cluster, &'a Node)>,
+    pub(crate) failure: &'a LoggedFailure,
+    pub(crate) clusters: Vec<&'a Cluster>,
+    pub(crate) nodes: Vec<(&'a Cluster, &'a Node)>,
     /// Each with the oldest release that may have read it.
-    pub(super) files: Vec<(&'a ServerProperties, Release)>,
-    pub(super) history: &'a LogHistory,
+    pub(crate) files: Vec<(&'a ServerProperties, Release)>,
+    pub(crate) history: &'a LogHistory,
 }
 
 impl<'a> LogWitness<'a> {

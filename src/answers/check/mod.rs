@@ -1,25 +1,41 @@
-//! The answer of `info`, `audit` and `verify`: whether what they select fails the check.
+//! The answer of `info`, `audit` and `verify`: whether what they select fails the check, and all
+//! that their pages say about it. The report and the browser show a [`ClusterSummary`].
 
 mod blind_spot;
 mod candidates;
+mod cluster;
+mod cluster_names;
+mod copies;
 mod named_rules;
+pub(crate) mod open_outages;
+mod opening;
 mod safe_start;
+pub(crate) mod server_log;
+pub(crate) mod start;
+mod summary;
 mod unseen_configs;
 mod unseen_directories;
 
 pub(crate) use blind_spot::BlindSpot;
+pub(crate) use cluster::ClusterAnswer;
+pub(crate) use cluster_names::{cluster_label, describe_id_collisions};
+pub(crate) use copies::{copy_to_keep, describe_agreement};
+pub(crate) use summary::{ClusterSummary, Standing};
 
 use super::dead_node;
-use crate::base::answer::{Answer, Conclusion, Doubt};
+use crate::base::answer::{Answer, Conclusion, Doubt, Emphasis, Headline};
 use crate::base::caveat::Caveat;
 use crate::base::problem::{Code, Problem, Severity};
+use crate::diagnosis::config_files::ConfigFilesAudit;
 use crate::diagnosis::rules::RULES;
 use crate::diagnosis::{Cause, CauseFilter, Diagnosis};
-use crate::evidence::series::{CopyReceipt, Receipt};
+use crate::evidence::IdCollision;
+use crate::evidence::series::Receipt;
 use crate::history::Gap;
 use crate::image::Progress;
 use crate::log::ServerProperties;
 use crate::plan::Assessment;
+use server_log::ServerLogAnswer;
 use std::collections::BTreeSet;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -41,33 +57,96 @@ pub(crate) struct Check<'a> {
     pub is_strict: bool,
     /// Whether a code also selects the problems that have it as a symptom. A table has only causes.
     pub selects_by_symptom: bool,
+    /// Whether the answer includes what rarely matters.
+    pub is_verbose: bool,
 }
 
 /// What was found in the paths.
 pub(crate) struct CheckFindings<'a> {
     pub clusters: &'a [Assessment],
+    pub id_collisions: &'a [IdCollision],
     pub receipts: &'a [Receipt],
     /// The `server.properties` files that were passed without any metadata, and their problems.
     pub lone_files: &'a [ServerProperties],
-    pub problems_of_lone_files: &'a [Problem],
-    pub has_open_failure_in_server_log: bool,
-    /// The cause of an error in the server log, which no filter hides.
-    pub cause_in_server_log: Option<&'a Cause>,
+    pub config_files: Option<&'a ConfigFilesAudit>,
+    pub server_log: Option<&'a ServerLogAnswer>,
+    /// Whether a path that may hold a node could not be read.
+    pub has_read_error: bool,
+    /// That, or an archive beside the nodes that was not read.
     pub has_unread_file: bool,
     pub is_recovery_plan: bool,
     /// Set if files contradict a past state. For the latest state, that is a problem instead.
     pub doubt_about_moment: Option<Doubt>,
 }
 
-/// The answer of a check, with the reasons why it cannot pass.
+impl<'a> CheckFindings<'a> {
+    /// The answer about the server log, if that ends with a failure.
+    pub(crate) fn failed_server_log(&self) -> Option<&'a ServerLogAnswer> {
+        self.server_log.filter(|answer| answer.has_open_failure)
+    }
+
+    /// The cause of an error in the server log, which no filter hides.
+    fn cause_in_server_log(&self) -> Option<&'a Cause> {
+        self.server_log?.cause.as_ref()
+    }
+
+    pub(crate) fn problems_of_lone_files(&self) -> &'a [Problem] {
+        self.config_files.map_or(&[], |audit| &audit.problems)
+    }
+
+    /// Those whose problems the diagnosis of the newest copies does not have.
+    pub(crate) fn count_damaged_older_copies(&self) -> usize {
+        let copies = self.receipts.iter().flat_map(|receipt| &receipt.copies);
+        copies.filter(|copy| copy.has_undiagnosed_problem()).count()
+    }
+}
+
+/// The answer of a check. A page has the headline of `answer`, the server log, `about_paths`, and
+/// then each cluster.
 #[derive(Debug, Default)]
 pub(crate) struct CheckAnswer {
     pub answer: Answer,
     pub blind_spot: Option<BlindSpot>,
-    /// For each cluster, what is unknown or assumed about the configs that were not seen.
-    pub unseen_by_cluster: Vec<Vec<Caveat>>,
+    /// What concerns no single cluster, unless that is the headline.
+    pub about_paths: Headline,
+    /// One for each cluster that was found.
+    pub clusters: Vec<ClusterAnswer>,
     /// Why a start that must be safe is not proven so, as a clause. It is not escaped.
     pub doubt_about_start: Option<String>,
+}
+
+impl CheckAnswer {
+    /// Why the check cannot tell, as a clause. `None` if it can.
+    pub(crate) fn describe_unknown(&self) -> Option<&str> {
+        if !self.answer.is_unknown() {
+            return None;
+        }
+        let caveats = self.answer.doubtful_caveats().map(|caveat| caveat.summary.as_str());
+        let mut reasons = caveats.chain(self.blind_spot.as_ref().map(|it| it.message.as_str()));
+        Some(reasons.next().unwrap_or("the files cannot tell; see standard error"))
+    }
+
+    /// Makes the doubts and the first of the other parts the headline of the whole answer.
+    fn with_leading_part(mut self, findings: &CheckFindings<'_>) -> Self {
+        let mut headline = describe_doubts(self.answer.doubtful_caveats());
+        if findings.is_recovery_plan {
+            // The other parts are about the state after the plan, so they follow its changes.
+        } else if let Some(log) = findings.server_log {
+            let emphasis = if log.has_open_failure { Emphasis::Error } else { Emphasis::Calm };
+            headline.push(&log.headline, emphasis);
+        } else if !self.about_paths.is_empty() {
+            headline.append(std::mem::take(&mut self.about_paths));
+        } else if let [cluster] = self.clusters.as_mut_slice() {
+            headline.append(std::mem::take(&mut cluster.opening));
+        }
+        Self { answer: self.answer.with_headline(headline), ..self }
+    }
+}
+
+fn describe_doubts<'a>(doubts: impl Iterator<Item = &'a Caveat>) -> Headline {
+    let mut lines = Headline::default();
+    lines.push_all(doubts.map(|it| format!("Cannot tell: {}.", it.summary)), Emphasis::Warning);
+    lines
 }
 
 /// The doubts of `audit --only` with these codes, for a table of problems whose conditions name
@@ -84,6 +163,7 @@ pub(crate) fn doubt_codes(
         requires_safe_start: false,
         is_strict: false,
         selects_by_symptom: false,
+        is_verbose: false,
     };
 
     let mut answer = Answer::shown()
@@ -165,8 +245,7 @@ impl Check<'_> {
             answer.add_doubt(Doubt::LostRecords);
         }
 
-        let mut judged =
-            CheckAnswer { answer, blind_spot, unseen_by_cluster, doubt_about_start: None };
+        let mut judged = CheckAnswer { answer, blind_spot, ..CheckAnswer::default() };
         if self.requires_safe_start {
             safe_start::require(&mut judged, findings);
         }
@@ -174,7 +253,29 @@ impl Check<'_> {
             let nodes = findings.clusters.iter().flat_map(|it| &it.cluster.nodes);
             nodes.for_each(|node| judged.answer.add_defects(node.defects()));
         }
-        Some(judged)
+        Some(self.describe(judged, findings, unseen_by_cluster))
+    }
+
+    /// Adds all that is said to an answer whose status is decided.
+    fn describe(
+        &self,
+        mut judged: CheckAnswer,
+        findings: &CheckFindings<'_>,
+        unseen_by_cluster: Vec<Vec<Caveat>>,
+    ) -> CheckAnswer {
+        for (assessment, unseen) in findings.clusters.iter().zip(unseen_by_cluster) {
+            let cluster = ClusterAnswer::new(self, findings, &judged, assessment, unseen);
+            judged.clusters.push(cluster);
+        }
+        judged.about_paths = match findings.clusters {
+            all @ [_, _, ..] if self.command == CheckCommand::Info => summary::of_clusters(all),
+            _ => opening::of_paths(findings),
+        };
+        judged.with_leading_part(findings)
+    }
+
+    fn compares_copies(&self, assessment: &Assessment) -> bool {
+        self.command == CheckCommand::Verify && assessment.cluster.nodes.len() > 1
     }
 
     /// A doubt if another value of an unseen config would change the status, or else what a pass
@@ -214,12 +315,11 @@ impl Check<'_> {
     }
 
     fn is_failed_by(&self, findings: &CheckFindings<'_>) -> bool {
-        let mut copies = findings.receipts.iter().flat_map(|receipt| &receipt.copies);
-        let has_other_error = copies.any(CopyReceipt::has_undiagnosed_problem)
+        let has_other_error = findings.count_damaged_older_copies() > 0
             || findings.receipts.iter().any(|receipt| receipt.problem.is_some())
-            || findings.has_open_failure_in_server_log;
-        let in_server_log = findings.cause_in_server_log.map(|cause| &cause.problem);
-        let mut others = findings.problems_of_lone_files.iter().chain(in_server_log);
+            || findings.failed_server_log().is_some();
+        let in_server_log = findings.cause_in_server_log().map(|cause| &cause.problem);
+        let mut others = findings.problems_of_lone_files().iter().chain(in_server_log);
 
         (has_other_error && self.counts(Severity::Error))
             || others.any(|problem| self.counts(problem.severity))
@@ -248,7 +348,8 @@ impl Check<'_> {
         self.select(diagnosis).map(|problem| problem.severity).max()
     }
 
-    fn counts(&self, severity: Severity) -> bool {
+    /// Whether a problem of this severity fails the check.
+    pub(crate) fn counts(&self, severity: Severity) -> bool {
         self.least_severity.is_some_and(|least| severity >= least)
     }
 }

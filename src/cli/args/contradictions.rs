@@ -1,35 +1,15 @@
 //! Puts what contradicts an answer into that answer: into its first lines and its exit status.
 
-use crate::base::answer::Doubt;
+use crate::answers::input::{self, InputDoubts};
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::cli::context::{Context, InputRequest};
 use crate::cli::exit_status::CommandKind;
 use crate::history::{Contradiction, Gap, HistoryBounds};
 use crate::image::State;
-use crate::log::{Log, Moment};
+use crate::log::Log;
 use crate::model::Kind;
 use crate::render::formats::caveats::{Caveats, Damage};
 use std::path::PathBuf;
-
-/// What keeps an answer from being trusted. A command passes it on in its `Answer`.
-#[derive(Debug, Default)]
-#[must_use]
-pub(crate) struct InputDoubts {
-    pub(crate) contradictions: Vec<Contradiction>,
-    /// Whether the answer is a verdict, and a file was not read.
-    pub(crate) lacks_files: bool,
-}
-
-impl InputDoubts {
-    /// The doubt that these give any answer.
-    pub(crate) fn doubt(&self) -> Option<Doubt> {
-        if self.contradictions.is_empty() {
-            self.lacks_files.then_some(Doubt::UnreadFile)
-        } else {
-            Some(Doubt::Contradiction)
-        }
-    }
-}
 
 /// What could make an answer about one state wrong.
 #[derive(Debug)]
@@ -104,43 +84,27 @@ impl Context {
 
         let is_about_past = period != HistoryBounds::of_state(None);
         let catalog = self.catalog(paths, input);
-        let mut found = catalog.contradictions(log, is_about_past);
+        let found = catalog.contradictions(log, is_about_past);
         if selects(Kind::Config)
             && let Some(summary) = catalog.describe_leftover_configs(log)
         {
             self.queue_remark(CaveatCode::NotCompared, summary);
         }
 
-        if [period.from, period.to].iter().any(|bound| matches!(bound, Some(Moment::Time(_)))) {
-            for step in Contradiction::find_clock_steps(log) {
-                if !found.iter().any(|known| known.is_same_as(&step)) {
-                    found.push(step);
-                }
-            }
-        }
-        found.retain(|contradiction| contradiction.affects(period, selects));
-        InputDoubts { contradictions: found, lacks_files: unread.iter().any(|it| it.is_doubt) }
+        InputDoubts::new(found, &unread, log, period, selects)
     }
 
     /// What was left out or assumed in reading `paths`. The log must have been opened.
     pub(crate) fn input_caveats(&self, paths: &[PathBuf], input: &InputRequest) -> Vec<Caveat> {
         let mut caveats = self.find_unread_files(paths, input);
-        for summary in self.catalog(paths, input).describe_left_out() {
-            caveats.push(Caveat::remark(CaveatCode::NotRead, summary));
-        }
+        caveats.extend(input::of_left_out_copies(&self.catalog(paths, input)));
         caveats.extend(self.notes.caveats());
         caveats
     }
 
-    /// A file that was not read could contradict anything, so no check passes beside one.
     pub(crate) fn find_unread_files(&self, paths: &[PathBuf], input: &InputRequest) -> Vec<Caveat> {
-        let is_doubt = self.command_kind == CommandKind::Verdict;
-        let mut caveats = Vec::new();
-        for archive in self.catalog(paths, input).describe_unread_files() {
-            let summary = format!("not read: {archive}");
-            caveats.push(Caveat { code: CaveatCode::NotRead, summary, is_doubt });
-        }
-        caveats
+        let is_verdict = self.command_kind == CommandKind::Verdict;
+        input::of_unread_files(&self.catalog(paths, input), is_verdict)
     }
 
     /// Makes text output begin with these contradictions.

@@ -1,10 +1,10 @@
 //! The PATH and KIND of `list`. PATH comes first as in every command, but users of kubectl type
 //! the kind first, so both orders are accepted.
 
+use super::config_files;
 use super::input_path;
 use super::operands::first_input;
 use crate::base::text::{Escaped, distance_if_similar};
-use crate::cli::commands::check::config_files;
 use crate::cli::context::Context;
 use crate::cli::exit_status::Failure;
 use crate::history::ObjectName;

@@ -1,9 +1,9 @@
 //! Arguments that several commands share.
 
 pub(crate) mod at_flag;
+pub(crate) mod config_files;
 pub(super) mod contradictions;
 pub(crate) mod fail_on;
-pub(crate) mod global;
 pub(crate) mod input_path;
 pub(crate) mod list_operands;
 pub(crate) mod max_age;

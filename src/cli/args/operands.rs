@@ -1,7 +1,6 @@
 //! The operands of a command that reads one log, whose files may be given one by one.
 
 use super::input_path;
-use crate::cli::commands::shell::tokens::expects_value;
 use crate::cli::context::Context;
 use crate::cli::exit_status::{Failure, usage_error};
 use crate::history::ObjectName;
@@ -10,7 +9,7 @@ use crate::log::{
     may_be_config, may_be_log_file,
 };
 use crate::source::{ArchiveCache, Storage, is_archive};
-use clap::Command;
+use clap::{Arg, Command};
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 
@@ -188,4 +187,13 @@ pub(crate) fn holds_metadata(operand: &Path) -> bool {
         return discover(&Storage::Disk, operand).is_ok_and(|found| found.has_kafka_data());
     }
     is_log_file(&Storage::Disk, operand) || is_archive(operand)
+}
+
+/// Whether a word is this flag, and the next word its value.
+pub(crate) fn expects_value(flag: &Arg, token: &str) -> bool {
+    let is_named = match token.strip_prefix("--") {
+        Some(name) => flag.get_long() == Some(name),
+        None => token.strip_prefix('-').is_some_and(|name| name.chars().eq(flag.get_short())),
+    };
+    is_named && flag.get_action().takes_values()
 }

@@ -1,7 +1,7 @@
 //! How commands pass the guard before they create the file of `--out`.
 
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::Failure;
+use crate::cli::flags::GlobalArgs;
 use crate::cli::signal::remove_partial_files_on_signal;
 use crate::export::OutputGuard;
 use std::path::{Path, PathBuf};

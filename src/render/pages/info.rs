@@ -1,10 +1,12 @@
 //! The page of `info`: the answer, why, what to do, and whose files these are.
 
-use super::cluster_names::{cluster_label, describe_id_collisions};
 use super::plan::{
     BACKUP_NOTE, asks_for_backup, help_rows, loss_on_start_rows, shown_fixes, step_rows,
 };
 use super::problem::evidence_below_headline;
+use crate::answers::check::{
+    ClusterAnswer, cluster_label, describe_agreement, describe_id_collisions,
+};
 use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
 use crate::base::sort::sorted_by_key;
@@ -55,7 +57,8 @@ enum Priority {
 /// The parts of the page for one cluster, which are cut down until it fits.
 #[derive(Clone)]
 struct Summary {
-    lines: Vec<(String, Option<Tone>)>,
+    /// What to do, if a line says it.
+    advice: Option<String>,
     evidence: Vec<Row>,
     loss: Vec<Row>,
     steps: Vec<Row>,
@@ -72,21 +75,14 @@ struct Summary {
 impl Summary {
     fn new(assessment: &Assessment, mut notes: Vec<Row>) -> Self {
         let Assessment { cluster, diagnosis, .. } = assessment;
-        let mut tone = diagnosis.worst_severity().and_then(Tone::from_severity);
-        tone.get_or_insert(Tone::Heading);
-        let mut lines = Vec::new();
-        for line in assessment.headline_lines() {
-            lines.push((line, tone.take()));
-        }
         let Advice { line, steps, has_backup } = find_advice(assessment);
-        lines.extend(line.map(|line| (line, None)));
 
         notes.truncate(2);
         if let Some(note) = cluster.best_node().log.damage_handling_note() {
             notes.push(Row::new("Note", note).with_tone(Tone::Warning));
         }
         Self {
-            lines,
+            advice: line,
             evidence: match diagnosis.actionable_causes().next() {
                 Some(worst) => evidence_below_headline(worst, &diagnosis.impact_of(worst)),
                 None => Vec::new(),
@@ -145,9 +141,7 @@ impl Summary {
 
     fn page(&self, above: &Page, footer: Option<&str>) -> Page {
         let mut page = above.clone();
-        for (line, tone) in &self.lines {
-            page.line(line, *tone);
-        }
+        page.optional_line(self.advice.clone(), None);
         page.paragraph([self.evidence.as_slice(), &self.loss, &self.steps].concat());
         let facts = self.facts.iter().map(|(_, row)| row);
         page.compact_paragraph(
@@ -176,7 +170,7 @@ impl Summary {
 }
 
 impl Page {
-    /// The summary of one cluster.
+    /// The summary of one cluster, below its headline.
     pub(crate) fn add_summary(&mut self, assessment: &Assessment, frame: SummaryFrame) {
         let mut summary = Summary::new(assessment, frame.notes);
         let footer = frame.footer.as_deref();
@@ -199,18 +193,20 @@ impl Page {
     pub(crate) fn add_clusters_summary(
         &mut self,
         all: &[Assessment],
+        answers: &[ClusterAnswer],
         collisions: &[IdCollision],
         frame: SummaryFrame,
     ) {
-        let sorted =
-            sorted_by_key(all.iter(), |assessment| Reverse(assessment.diagnosis.worst_severity()));
-        self.add_clusters_headline(&sorted, all);
+        let sorted = sorted_by_key(all.iter().zip(answers), |(assessment, _)| {
+            Reverse(assessment.diagnosis.worst_severity())
+        });
 
         let mut notes = frame.notes;
         for text in describe_id_collisions(all, collisions) {
             notes.push(Row::note(&text).with_tone(Tone::Warning));
         }
-        let rows: Vec<Row> = sorted.iter().map(|one| cluster_row(one, all)).collect();
+        let rows: Vec<Row> =
+            sorted.iter().map(|(one, answer)| cluster_row(one, answer, all)).collect();
 
         let mut max_rows = if frame.is_short { MAX_LINES } else { usize::MAX };
         loop {
@@ -225,26 +221,6 @@ impl Page {
             }
             max_rows -= 1;
         }
-    }
-
-    fn add_clusters_headline(&mut self, worst_first: &[&Assessment], all: &[Assessment]) {
-        let count = counted(all.len(), "cluster", "clusters");
-        let worst = worst_first.first();
-        let Some((worst, cause)) =
-            worst.and_then(|worst| Some((worst, worst.diagnosis.actionable_causes().next()?)))
-        else {
-            self.line(format!("No problems found in these {count}."), Tone::Heading);
-            return;
-        };
-
-        let bad = all.iter().filter(|one| one.diagnosis.worst_severity().is_some()).count();
-        let verb = if bad == 1 { "has a problem" } else { "have problems" };
-        let text = format!(
-            "{bad} of {count} {verb}. In {}, {}.",
-            cluster_label(worst, all),
-            cause.standalone_title(&worst.cluster)
-        );
-        self.line(text, worst.diagnosis.worst_severity().and_then(Tone::from_severity));
     }
 
     fn add_footer(&mut self, footer: Option<&str>) {
@@ -264,8 +240,8 @@ impl Page {
     }
 }
 
-fn cluster_row(assessment: &Assessment, all: &[Assessment]) -> Row {
-    let mut text = assessment.headline();
+fn cluster_row(assessment: &Assessment, answer: &ClusterAnswer, all: &[Assessment]) -> Row {
+    let mut text = answer.headline.text();
     if let nodes @ 2.. = assessment.cluster.nodes.len() {
         text += &format!(" ({nodes} nodes)");
     }
@@ -371,7 +347,7 @@ fn describe_what_happens_next(assessment: &Assessment) -> Option<String> {
     }
     if cluster.nodes.len() > 1 && cluster.best_node().has_records() {
         let start = if plan.steps.len() == 1 { assessment.next_step() } else { None };
-        let agreement = super::verify::describe_agreement(cluster);
+        let agreement = describe_agreement(cluster);
         return Some(start.map_or(agreement.clone(), |start| format!("{agreement} {start}")));
     }
     match diagnosis.situation {

@@ -2,11 +2,9 @@
 
 pub(crate) mod access;
 pub(crate) mod change;
-pub(crate) mod cluster_names;
 pub(crate) mod details;
 pub(crate) mod info;
 pub(crate) mod info_verbose;
-pub(super) mod node_start;
 pub(crate) mod plan;
 pub(crate) mod preflight;
 pub(crate) mod problem;

@@ -1,7 +1,7 @@
 //! The report: one HTML page for somebody who will never run the tool.
 //!
-//! It only lays out an [`Assessment`] and a history. `maud` escapes all text, and the page needs no
-//! other file.
+//! It only lays out the answer of `info`, its [`Assessment`] and a history. `maud` escapes all text,
+//! and the page needs no other file.
 
 mod access;
 mod configs;
@@ -18,15 +18,14 @@ use super::pages::info::cluster_summary_rows;
 use super::pages::verify::log_end_rows;
 use super::subject::ProblemMarks;
 use super::{Page, Row, describe_not_checked, stopped_cluster_note};
+use crate::answers::check::{ClusterSummary, Standing};
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
 use crate::base::side_by_side::side_by_side;
 use crate::base::text::{Thousands, counted, escape, to_sentence, zone_name};
-use crate::diagnosis::without_older_records;
 use crate::diff::RiskCode;
-use crate::evidence::describe_lost_records;
+use crate::evidence::NodeIndex;
 use crate::evidence::series::CopyReceipt;
-use crate::evidence::{IncompleteState, NodeIndex};
 use crate::history::{ClusterEvent, ClusterHistory, HistoryBounds, Importance, PointInTime};
 use crate::image::Image;
 use crate::image::rewind::describe_unknown_past;
@@ -75,6 +74,7 @@ pub(crate) struct Report<'a> {
 /// What a report shows about one cluster.
 pub(crate) struct ClusterReport<'a> {
     pub(crate) assessment: &'a Assessment,
+    pub(crate) summary: ClusterSummary,
     pub(crate) server_properties: Vec<ServerProperties>,
     pub(crate) history_bounds: HistoryBounds,
     pub(crate) reveals_secrets: bool,
@@ -134,10 +134,10 @@ impl Report<'_> {
 
     fn verdict_table(&self, title: &str) -> Markup {
         let rows = self.clusters.iter().enumerate().map(|(index, cluster)| {
-            html! { tr.(cluster.verdict_class(self)) {
+            html! { tr.(cluster.verdict_class()) {
                 td { a href={ "#c" (index + 1) } { (text_to_html(&cluster.title())) } }
                 td { (text_to_html(cluster.assessment.cluster.id().unwrap_or_default())) }
-                td.what { (prose_to_html(&cluster.assessment.headline())) }
+                td.what { (prose_to_html(&cluster.summary.headline.text())) }
             } }
         });
         html! {
@@ -169,31 +169,16 @@ impl ClusterReport<'_> {
 
     /// The reasons to doubt the verdict.
     fn verdict_caveats(&self, report: &Report<'_>) -> Vec<String> {
-        let node = self.assessment.cluster.best_node();
-        let incomplete = IncompleteState::from_state(node.state())
-            .map(|incomplete| incomplete.summary.join(" "));
         let read_errors = report.read_errors.iter().map(|error| format!("Not read: {error}"));
-        let lost = describe_lost_records(node.state())
-            .map(|reason| format!("The tables below may be incomplete: {reason}."));
-        incomplete
-            .into_iter()
-            .chain(lost)
-            .chain(read_errors)
-            .chain(node.log.damage_handling_note().map(|note| to_sentence(&note)))
-            .collect()
+        self.summary.doubts.iter().cloned().chain(read_errors).collect()
     }
 
     /// The CSS class of the verdict. Only a cluster without any doubt is green.
-    fn verdict_class(&self, report: &Report<'_>) -> &'static str {
-        let diagnosis = &self.assessment.diagnosis;
-        match diagnosis.worst_severity() {
-            None if self.verdict_caveats(report).is_empty()
-                && diagnosis.no_problem_caveat().is_none() =>
-            {
-                "good"
-            }
-            None => "warning",
-            severity => markup::severity_class(severity),
+    fn verdict_class(&self) -> &'static str {
+        match self.summary.standing {
+            Standing::Healthy | Standing::Idle => "good",
+            Standing::InDoubt | Standing::Warning => "warning",
+            Standing::Error => "error",
         }
     }
 
@@ -271,7 +256,7 @@ impl ClusterReport<'_> {
         ];
         html! { article #{ "c" (cluster_number) } {
             (self.header())
-            (self.verdict(report, &caveats))
+            (self.verdict(&caveats))
             (markup::rows_to_html(&cluster_summary_rows(self.assessment)))
             @if marks.is_state_outdated {
                 p.intro.last-seen { "The states of the nodes are as they were last seen." }
@@ -321,13 +306,13 @@ impl ClusterReport<'_> {
         all
     }
 
-    fn verdict(&self, report: &Report<'_>, caveats: &[String]) -> Markup {
+    fn verdict(&self, caveats: &[String]) -> Markup {
         let diagnosis = &self.assessment.diagnosis;
         let count = |severity| {
             diagnosis.actionable_causes().filter(|cause| cause.problem.severity == severity).count()
         };
         html! {
-            div.verdict.(self.verdict_class(report)) {
+            div.verdict.(self.verdict_class()) {
                 p.kicker {
                     "Verdict"
                     @let errors = count(Severity::Error);
@@ -336,7 +321,7 @@ impl ClusterReport<'_> {
                         @if count > 0 { " · " (counted(count, name, &format!("{name}s"))) }
                     }
                 }
-                p.headline { (prose_to_html(&self.assessment.headline_lines().join(" "))) }
+                p.headline { (prose_to_html(&self.summary.headline.text())) }
                 @if let Some(step) = self.assessment.next_step() { p { (prose_to_html(&step)) } }
                 @for caveat in caveats.iter().take(3) { p { strong { (prose_to_html(caveat)) } } }
             }
@@ -411,9 +396,8 @@ impl ClusterReport<'_> {
 
     /// What these files cannot show, a sentence each.
     fn describe_unknowns(&self) -> Vec<String> {
-        let Assessment { cluster, diagnosis, .. } = self.assessment;
-        let mut gaps =
-            Vec::from_iter(describe_not_checked(&without_older_records(&diagnosis.not_checked)));
+        let cluster = &self.assessment.cluster;
+        let mut gaps = Vec::from_iter(describe_not_checked(&self.summary.not_checked));
         for (nodes, history) in &self.histories_by_lineage {
             let source = if self.histories_by_lineage.len() > 1 {
                 format!("On {}: ", cluster.node_names(nodes))

@@ -1,7 +1,7 @@
 //! The page of a group or a transactional ID: which broker coordinates it, and who may use it.
 
-use super::partition::Health;
 use super::{PageBuilder, Subject};
+use crate::answers::partition::Health;
 use crate::kafka::codes::ConfigResourceType;
 use crate::model::Id;
 use crate::model::availability::coordinators::{CoordinatorType, coordinator_partition};
@@ -51,7 +51,7 @@ impl<'a> PageBuilder<'_, 'a> {
 
     fn add_coordinator(&self, partition: KnownPartition<'a>, page: &mut Page) {
         let name = format!("{}-{}", partition.topic().name(), partition.id());
-        let health = self.health(partition);
+        let health = self.partitions().health(partition);
         let state = if health == Health::Offline {
             format!("it has no coordinator, because {name} is offline")
         } else if let Some(leader) = self.known(partition.leader()) {

@@ -26,6 +26,7 @@ pub(crate) use name::Subject;
 
 use super::time_axis::{format_event_time, format_since, short_time};
 use super::{Link, Page, Row, RowValue, Tone, stopped_cluster_note};
+use crate::answers::partition::PartitionStates;
 use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
 use crate::base::text::{HumanTime, Thousands};
@@ -310,6 +311,10 @@ impl<'a> PageBuilder<'_, 'a> {
             rows.push(row.with_value(RowValue::Address(address)));
         }
         rows
+    }
+
+    fn partitions(&self) -> PartitionStates<'_, 'a, &DerivedState<'a>> {
+        PartitionStates::new(&self.state, self.image().is_incomplete(), self.is_partial)
     }
 
     fn view(&self) -> KnownImage<'a> {

@@ -1,57 +1,15 @@
 //! The page of a partition: who leads it, and what each replica does.
 
 use super::{PageBuilder, Subject};
-use crate::base::text::join_with_noun;
+use crate::answers::partition::{Health, ReplicaState, is_known_member};
 use crate::image::BrokerList;
-use crate::model::availability::{ElectionLoss, ReplicaSet, is_directory_online};
+use crate::model::availability::{ElectionLoss, is_directory_online};
 use crate::model::effective_configs::{ConfigSource, NO_NODE};
-use crate::model::known::{Known, KnownPartition};
+use crate::model::known::KnownPartition;
 use crate::model::{Id, Object};
 use crate::render::{Page, Row, Tone};
 
-/// The state of a partition, the worst first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Health {
-    Offline,
-    LeaderDown,
-    UnderMinIsr,
-    UnderReplicated,
-    Reassigning,
-    /// It is not known to have any of the above, nor to be free of them.
-    Unknown,
-    InSync,
-}
-
 impl Health {
-    /// A partition can be in several of these states at once.
-    pub(super) const TROUBLES: [Self; 5] = [
-        Self::Offline,
-        Self::LeaderDown,
-        Self::UnderMinIsr,
-        Self::UnderReplicated,
-        Self::Reassigning,
-    ];
-
-    /// Completes "it is". `lagging_brokers` are those that the partition is waiting for.
-    pub(super) fn describe(self, lagging_brokers: &[i32]) -> String {
-        match self {
-            Self::Offline => "offline".to_owned(),
-            Self::LeaderDown => "led by a broker that is down".to_owned(),
-            Self::UnderMinIsr => "below min.insync.replicas: writes with acks=all fail".to_owned(),
-            Self::UnderReplicated if lagging_brokers.is_empty() => "under-replicated".to_owned(),
-            Self::UnderReplicated => {
-                format!("under-replicated on {}", join_with_noun("broker", lagging_brokers))
-            }
-            Self::Reassigning if lagging_brokers.is_empty() => "being reassigned".to_owned(),
-            Self::Reassigning => {
-                let brokers = join_with_noun("broker", lagging_brokers);
-                format!("being reassigned, and waiting for {brokers} to join the ISR")
-            }
-            Self::Unknown => "in an unknown state".to_owned(),
-            Self::InSync => "online and in sync".to_owned(),
-        }
-    }
-
     pub(super) fn symbol(self) -> &'static str {
         match self {
             Self::Offline | Self::LeaderDown | Self::UnderMinIsr => "✗",
@@ -70,16 +28,6 @@ impl Health {
             Self::InSync => Tone::Added,
         }
     }
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum ReplicaState {
-    Leader,
-    InSync,
-    BeingAdded,
-    OutOfSync,
-    BrokerDown,
-    Unknown,
 }
 
 impl ReplicaState {
@@ -165,7 +113,7 @@ impl<'a> PageBuilder<'_, 'a> {
             self.derived.time_of_record(object, |it| Some(it.partition()?.leader_record()));
         let since = self.since(elected);
 
-        let health = self.health(partition);
+        let health = self.partitions().health(partition);
         if health == Health::Offline {
             let text = match self.known(partition.offline_cause()).flatten() {
                 Some(cause) => format!("✗ Offline{since}: {cause}."),
@@ -175,7 +123,7 @@ impl<'a> PageBuilder<'_, 'a> {
         }
 
         self.add_health(health, partition, page);
-        if self.may_hide_outage(partition) {
+        if self.partitions().may_hide_outage(partition) {
             page.line("? It may also be refusing writes with acks=all.", Tone::Dim);
         }
         if self.known(partition.is_reassigning()) == Some(true) && health != Health::Reassigning {
@@ -190,7 +138,7 @@ impl<'a> PageBuilder<'_, 'a> {
     }
 
     fn add_health(&self, health: Health, partition: KnownPartition<'a>, page: &mut Page) {
-        let state = health.describe(&self.lagging_brokers(health, partition));
+        let state = health.describe(&self.partitions().lagging_brokers(health, partition));
         self.add_state(health.symbol(), &state, health.tone(), page);
     }
 
@@ -222,14 +170,14 @@ impl<'a> PageBuilder<'_, 'a> {
     }
 
     pub(super) fn replica_rows(&self, partition: KnownPartition<'a>) -> Vec<Row> {
-        let Some(replicas) = self.replica_states(partition) else {
+        let Some(replicas) = self.partitions().replica_states(partition) else {
             return vec![self.unknown_row("Brokers")];
         };
-        let in_sync = self.replica_set(partition, BrokerList::Isr);
+        let in_sync = self.partitions().replica_set(partition, BrokerList::Isr);
         let roles = [
-            (self.replica_set(partition, BrokerList::Elr), "eligible to lead (ELR)"),
-            (self.replica_set(partition, BrokerList::LastKnownElr), "last known ELR"),
-            (self.replica_set(partition, BrokerList::Removing), "being removed"),
+            (self.partitions().replica_set(partition, BrokerList::Elr), "eligible to lead (ELR)"),
+            (self.partitions().replica_set(partition, BrokerList::LastKnownElr), "last known ELR"),
+            (self.partitions().replica_set(partition, BrokerList::Removing), "being removed"),
         ];
 
         let mut rows = Vec::new();
@@ -265,110 +213,4 @@ impl<'a> PageBuilder<'_, 'a> {
         rows.extend(Row::and_n_more((replicas.len() - rows.len()) as u64));
         rows
     }
-
-    /// Whether a partition is in one of the [`Health::TROUBLES`].
-    pub(super) fn has_trouble(
-        &self,
-        partition: KnownPartition<'a>,
-        trouble: Health,
-    ) -> Known<bool> {
-        match trouble {
-            Health::Offline => partition.is_offline(),
-            Health::LeaderDown => {
-                Ok(!partition.is_offline()? && self.is_down(partition.leader()?)?)
-            }
-            Health::UnderMinIsr => Ok(self.state.unmet_min_isr(partition)?.is_some()),
-            Health::UnderReplicated => partition.is_under_replicated(),
-            Health::Reassigning => partition.is_reassigning(),
-            Health::Unknown | Health::InSync => Ok(false),
-        }
-    }
-
-    /// The worst state that a partition is known to be in.
-    pub(super) fn health(&self, partition: KnownPartition<'a>) -> Health {
-        let mut health = Health::InSync;
-        for trouble in Health::TROUBLES {
-            match self.known(self.has_trouble(partition, trouble)) {
-                Some(true) => return trouble,
-                Some(false) => {}
-                None => health = Health::Unknown,
-            }
-        }
-        health
-    }
-
-    /// Whether its [`Self::health`] is only a warning, although clients may be failing.
-    pub(super) fn may_hide_outage(&self, partition: KnownPartition<'a>) -> bool {
-        (partition.is_offline().is_err() || self.state.unmet_min_isr(partition).is_err())
-            && matches!(self.health(partition), Health::UnderReplicated | Health::Reassigning)
-    }
-
-    /// A broker without a registration is gone, unless that record may be lost.
-    fn is_down(&self, broker: i32) -> Known<bool> {
-        if self.view().has_broker(broker)? {
-            Ok(!self.view().is_unfenced(broker)?)
-        } else {
-            Ok(!self.image().is_incomplete())
-        }
-    }
-
-    /// `None` if the list is unknown.
-    fn replica_set(
-        &self,
-        partition: KnownPartition<'a>,
-        list: BrokerList,
-    ) -> Option<ReplicaSet<'a>> {
-        self.known(partition.list(list)).map(ReplicaSet::new)
-    }
-
-    /// By broker id, the preferred leader first. `None` if the replicas are unknown.
-    pub(super) fn replica_states(
-        &self,
-        partition: KnownPartition<'a>,
-    ) -> Option<Vec<(i32, ReplicaState)>> {
-        let replicas = self.known(partition.list(BrokerList::Replicas))?;
-        let leader = self.known(partition.leader());
-        let in_sync = self.replica_set(partition, BrokerList::Isr);
-        let adding = self.replica_set(partition, BrokerList::Adding);
-        let is_online = partition.is_offline() == Ok(false);
-
-        let mut states = Vec::new();
-        for id in replicas.iter() {
-            let is_down = self.known(self.is_down(id));
-            let state = match in_sync.as_ref().map(|ids| ids.contains(id)) {
-                _ if is_down == Some(true) => ReplicaState::BrokerDown,
-                _ if leader == Some(id) => ReplicaState::Leader,
-                // An offline partition may keep a broker that is down in its ISR.
-                Some(true) if is_online || is_down == Some(false) => ReplicaState::InSync,
-                Some(false) if is_known_member(id, adding.as_ref()) => ReplicaState::BeingAdded,
-                Some(false) => ReplicaState::OutOfSync,
-                Some(true) | None => ReplicaState::Unknown,
-            };
-            states.push((id, state));
-        }
-        Some(states)
-    }
-
-    /// The brokers that are known to keep a partition in this state.
-    pub(super) fn lagging_brokers(
-        &self,
-        health: Health,
-        partition: KnownPartition<'a>,
-    ) -> Vec<i32> {
-        match health {
-            Health::Reassigning => self.known(partition.awaited_brokers()).unwrap_or_default(),
-            Health::UnderReplicated => {
-                let mut states = self.replica_states(partition).unwrap_or_default();
-                states.retain(|(_, it)| {
-                    matches!(it, ReplicaState::OutOfSync | ReplicaState::BrokerDown)
-                });
-                states.into_iter().map(|(id, _)| id).collect()
-            }
-            _ => Vec::new(),
-        }
-    }
-}
-
-fn is_known_member(broker: i32, set: Option<&ReplicaSet<'_>>) -> bool {
-    set.is_some_and(|set| set.contains(broker))
 }

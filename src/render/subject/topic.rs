@@ -1,7 +1,7 @@
 //! The page of a topic: its health, configs, replicas, history and access.
 
-use super::partition::{Health, ReplicaState};
 use super::{PageBuilder, Subject};
+use crate::answers::partition::{Health, ReplicaState};
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{HumanTime, Thousands, counted};
 use crate::diff::format_setting_value;
@@ -79,12 +79,15 @@ impl<'a> PageBuilder<'_, 'a> {
                 lines.push((text, trouble.tone()));
             }
         }
-        if let count @ 1.. = topic.partitions().filter(|it| self.may_hide_outage(*it)).count() {
+        if let count @ 1.. =
+            topic.partitions().filter(|it| self.partitions().may_hide_outage(*it)).count()
+        {
             let partitions = counted(Thousands(count as u64), "partition", "partitions");
             lines
                 .push((format!("? {partitions} may be refusing writes with acks=all."), Tone::Dim));
         }
-        let unknown = topic.partitions().filter(|it| self.health(*it) == Health::Unknown);
+        let unknown =
+            topic.partitions().filter(|it| self.partitions().health(*it) == Health::Unknown);
         if let count @ 1.. = unknown.count() {
             let subject = counted(Thousands(count as u64), "partition is", "partitions are");
             lines.push((format!("? {subject} {}.", Health::Unknown.describe(&[])), Tone::Dim));
@@ -111,10 +114,10 @@ impl<'a> PageBuilder<'_, 'a> {
         let mut bound = "";
         let mut brokers = BTreeSet::new();
         for partition in topic.partitions() {
-            match self.known(self.has_trouble(partition, trouble)) {
+            match self.known(self.partitions().has_trouble(partition, trouble)) {
                 Some(true) => {
                     count += 1;
-                    brokers.extend(self.lagging_brokers(trouble, partition));
+                    brokers.extend(self.partitions().lagging_brokers(trouble, partition));
                 }
                 Some(false) => {}
                 None => bound = "At least ",
@@ -219,11 +222,13 @@ impl<'a> PageBuilder<'_, 'a> {
         if listed.is_empty() {
             return body;
         }
-        listed.sort_by_cached_key(|partition| self.health(*partition));
+        listed.sort_by_cached_key(|partition| self.partitions().health(*partition));
         listed.truncate(self.row_limit());
 
-        let replicas: Vec<_> =
-            listed.iter().map(|it| self.replica_states(*it).unwrap_or_default()).collect();
+        let replicas: Vec<_> = listed
+            .iter()
+            .map(|it| self.partitions().replica_states(*it).unwrap_or_default())
+            .collect();
         let brokers =
             sorted_by_key(replicas.iter().flatten().map(|(id, _)| *id).unique(), |id| *id);
         let id_width = brokers.iter().map(|id| id.to_string().len()).max().unwrap_or(0);
@@ -262,7 +267,7 @@ impl<'a> PageBuilder<'_, 'a> {
 
     /// What the symbols of its replicas do not show.
     fn partition_remark(&self, partition: KnownPartition<'a>) -> Option<(Option<Tone>, String)> {
-        let (tone, text) = match self.health(partition) {
+        let (tone, text) = match self.partitions().health(partition) {
             Health::Offline => (Some(Tone::Error), "offline"),
             Health::LeaderDown => (Some(Tone::Error), "leader down"),
             Health::UnderMinIsr => (Some(Tone::Error), "under min ISR"),

@@ -16,7 +16,7 @@ pub struct PossibleCause {
     #[serde(rename = "summary")]
     pub text: String,
     #[serde(skip)]
-    pub(in crate::server_log) test: Test,
+    pub(crate) test: Test,
 }
 
 /// What shows whether a cause holds.

@@ -84,20 +84,20 @@ pub struct KnownMessage {
     pub contexts: Vec<String>,
     /// Where it names its subjects, as groups with the names in [`NAMED_PARTS`].
     #[serde(skip)]
-    pub(super) names: Vec<Regex>,
+    pub(crate) names: Vec<Regex>,
     /// A mistake in a server.properties explains it only if it is about one of these keys. A
     /// leading `*` is any text.
     #[serde(skip)]
     pub(super) settings: Vec<&'static str>,
     /// The checks of a server.properties that find everything for which Kafka logs it.
     #[serde(skip)]
-    pub(super) checks: Vec<Check>,
+    pub(crate) checks: Vec<Check>,
     /// What explains it if it held for its subject at its time, the best explanation first.
     #[serde(skip)]
     pub(super) conditions: Vec<Condition>,
     /// What is left if none of these held.
     #[serde(skip)]
-    pub(super) otherwise: Option<&'static str>,
+    pub(crate) otherwise: Option<&'static str>,
     /// The topic config for which Kafka logs it, and the word that its value then has.
     #[serde(skip)]
     pub(super) topic_config: Option<(&'static str, Option<&'static str>)>,

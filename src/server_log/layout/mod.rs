@@ -55,7 +55,7 @@ impl Joiner {
         self.add_plain(line, rest, None, emit);
     }
 
-    pub(super) fn add(
+    pub(crate) fn add(
         &mut self,
         line: LogLine,
         payload: &Payload<'_>,

@@ -88,7 +88,7 @@ pub struct LoggedFailure {
     pub(crate) is_text_hidden: bool,
     /// Whether its run ended with it, or may have.
     #[serde(skip)]
-    pub(super) has_ended_run: bool,
+    pub(crate) has_ended_run: bool,
     /// A start that may have ended it, although the log does not prove that.
     #[serde(skip)]
     pub(crate) unproven_start: Option<UnprovenStart>,
@@ -340,7 +340,7 @@ impl LoggedFailure {
     }
 
     /// Whether it says that its run went on after another process of its node had died.
-    pub(super) fn is_survived_overlap(&self) -> bool {
+    pub(crate) fn is_survived_overlap(&self) -> bool {
         self.run_ending() == Some(RunEnding::Overlapping) && !self.has_ended_run
     }
 

@@ -5,7 +5,7 @@ use super::event_history::EventHistory;
 use super::inputs::{Inputs, ReadOptions};
 use super::liveness::Liveness;
 use super::log_position::{LogPosition, MarkedState};
-use super::troubles::Troubles;
+use crate::answers::partition::Troubles;
 use crate::base::error::Error;
 use crate::base::ids::Timestamp;
 use crate::base::text::{DAY_MS, wall_clock};

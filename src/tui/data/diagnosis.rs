@@ -2,17 +2,16 @@
 //! diagnosis.
 
 use super::context::Context;
-use crate::base::problem::{Code, Problems, Severity, Subjects};
-use crate::base::text::{Thousands, capitalize, counted, join_with_noun};
+use crate::answers::check::open_outages::OpenOutages;
+use crate::answers::check::{ClusterSummary, Standing};
+use crate::base::problem::{Problems, Severity, Subjects};
+use crate::base::text::{Thousands, capitalize, join_with_noun};
 use crate::diagnosis::rule_runner::find_rule;
-use crate::diagnosis::{
-    Cause, DiagnoseOptions, Diagnosis, Scope, Situation, without_older_records,
-};
+use crate::diagnosis::{Cause, DiagnoseOptions, Diagnosis, Scope, Situation};
 use crate::evidence::{Cluster, IncompleteState};
 use crate::image::Needs;
 use crate::log::Moment;
 use crate::plan::{Assessment, InstructionOptions, Premises, assess, assess_until_confirmed};
-use crate::render::open_outages::OpenOutages;
 use crate::render::subject::{ProblemMarks, StopPredictions};
 use crate::render::{
     BACKUP_NOTE, Link, Page, Row, Tone, asks_for_backup, consequence_row, describe_not_checked,
@@ -82,20 +81,15 @@ impl DiagnosisSummary {
         let mut options = DiagnoseOptions::default();
         options.audit_options.max_listed_objects = MAX_MARKED_SUBJECTS;
         let assessment = assess_moment(options, ctx, progress)?;
-        let incomplete =
-            IncompleteState::from_state(&ctx.state).map(|incomplete| incomplete.summary.join(" "));
+        let summary =
+            ClusterSummary::beside_state(&assessment, &ctx.state, !ctx.log_position.is_end);
         let is_cluster_stopped =
             matches!(assessment.diagnosis.situation, Situation::Stopped { .. });
-        let not_checked =
-            describe_not_checked(&without_older_records(&assessment.diagnosis.not_checked));
+        let not_checked = describe_not_checked(&summary.not_checked);
         let hints = is_cluster_stopped
             .then(|| "Press L to see the cluster before the shutdown.".to_owned())
             .into_iter()
             .chain(not_checked);
-        let (status, verdict) = match &incomplete {
-            Some(summary) => (Status::Error, summary.clone()),
-            None => verdict(&assessment, ctx),
-        };
         let premises = Premises::new(&assessment, &ctx.input.server_properties);
         let operations = assessment.diagnosis.operations_in_progress();
         let causes = assessment.diagnosis.causes.iter().enumerate();
@@ -111,9 +105,9 @@ impl DiagnosisSummary {
             table_rows,
             indexes_of_table_rows,
             is_node_running: is_node_running(&assessment, ctx),
-            lacks_newer_kafka_records: incomplete.is_some(),
-            verdict,
-            status,
+            lacks_newer_kafka_records: IncompleteState::from_state(&ctx.state).is_some(),
+            verdict: summary.headline.text(),
+            status: status_of(summary.standing),
             start_warning: assessment.verdict_warning(),
             next_step: assessment
                 .next_step()
@@ -220,47 +214,13 @@ fn linked_evidence_rows(diagnosis: &Diagnosis, index: usize, cause: &Cause) -> V
     rows
 }
 
-fn verdict(assessment: &Assessment, ctx: &Context) -> (Status, String) {
-    let diagnosis = &assessment.diagnosis;
-    let worst = diagnosis.causes.iter().map(|cause| cause.problem.severity).max();
-    let status = worst.map_or(Status::Plain, Status::from);
-    if status == Status::Error || matches!(diagnosis.situation, Situation::Stopped { .. }) {
-        let mut lines = assessment.headline_lines();
-        if let Some(outage) = describe_outranked_outage(assessment, ctx) {
-            lines.insert(1.min(lines.len()), outage);
-        }
-        return (status, lines.join(" "));
+fn status_of(standing: Standing) -> Status {
+    match standing {
+        Standing::Healthy => Status::Good,
+        Standing::Idle | Standing::InDoubt => Status::Plain,
+        Standing::Warning => Status::Warning,
+        Standing::Error => Status::Error,
     }
-
-    // A restart needs no action, so an audit leads with any warning instead. But it is what
-    // one went to that moment for, and what the panels show.
-    let down = diagnosis.causes.iter().find(|cause| cause.problem.code == Code::BROKER_DOWN);
-    if !ctx.log_position.is_end
-        && let Some(down) = down
-    {
-        let offline = ctx.state.image().topics().partition_counts().offline;
-        let status = if offline > 0 { Status::Error } else { Status::Warning };
-        return (status, down.headline_lines(&assessment.cluster, diagnosis).join(" "));
-    }
-
-    let is_fine = status == Status::Plain
-        && diagnosis.situation.has_cluster_state()
-        && diagnosis.no_problem_caveat().is_none();
-    (if is_fine { Status::Good } else { status }, assessment.headline())
-}
-
-/// A danger in the files leads the verdict, and a small screen has no other place for an outage.
-fn describe_outranked_outage(assessment: &Assessment, ctx: &Context) -> Option<String> {
-    let diagnosis = &assessment.diagnosis;
-    let offline = ctx.state.unbroken()?.get().image().topics().partition_counts().offline;
-    let is_outranked = diagnosis.actionable_causes().next()?.scope != Scope::State;
-    if offline == 0 || !is_outranked || !matches!(diagnosis.situation, Situation::Running { .. }) {
-        return None;
-    }
-    Some(format!(
-        "{} offline.",
-        counted(Thousands(offline as u64), "partition is", "partitions are")
-    ))
 }
 
 /// Says why nodes are marked by a problem in their own files, which need not name them.

@@ -6,6 +6,7 @@ use super::table::TableView;
 use super::{
     ScreenId, Target, View, controllers, missing, problems, render_bar, round_duration, timeline,
 };
+use crate::answers::partition::Troubles;
 use crate::base::sort::sort_by_key;
 use crate::base::text::{Thousands, counted};
 use crate::history::{BrokerPhase, IntervalKind};
@@ -15,7 +16,6 @@ use crate::query::tree::{Node, TopicsBy, metadata_version_name};
 use crate::render::subject::{LeaderBalance, Subject};
 use crate::tui::data::context::Context;
 use crate::tui::data::copy_items::CopyItem;
-use crate::tui::data::troubles::Troubles;
 use crate::tui::task::TaskProgress;
 use crate::tui::theme::{self, Status};
 use crate::tui::widgets::grid::Column;

@@ -3,11 +3,11 @@
 use super::list_view::{ListRow, ListRows, ListView, Listing, MAX_ROWS};
 use super::table::TableView;
 use super::{Target, View};
+use crate::answers::check::open_outages::OpenOutages;
 use crate::base::problem::Severity;
 use crate::base::text::{capitalize, counted};
 use crate::image::Needs;
 use crate::model::Kind;
-use crate::render::open_outages::OpenOutages;
 use crate::tui::data::context::Context;
 use crate::tui::data::copy_items::CopyItem;
 use crate::tui::data::diagnosis::list_affected_objects;

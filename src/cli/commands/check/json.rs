@@ -2,6 +2,7 @@
 
 use super::partly_known::PartlyKnownEntry;
 use super::{CheckReport, ServerLogAnswer};
+use crate::answers::check::{ClusterAnswer, copy_to_keep};
 use crate::base::error::Error;
 use crate::base::ids::{NodeId, Offset, Uuid};
 use crate::base::problem::{Command, Problem, Severity};
@@ -19,7 +20,6 @@ use crate::predict::{PartitionOutcome, QuorumOutcome, StartCondition, Verdict};
 use crate::render::formats::caveats::{Caveats, Envelope};
 use crate::render::formats::json;
 use crate::render::formats::rows::{RowFormat, RowWriter};
-use crate::render::pages::verify::copy_to_keep;
 use crate::render::roles;
 use serde::Serialize;
 use std::io::{self, Write};
@@ -303,18 +303,15 @@ struct PartitionDirEntry<'a> {
 }
 
 impl<'a> ClusterEntry<'a> {
-    fn new(report: &'a CheckReport<'_>, assessment: &'a Assessment, caveats: Caveats<'a>) -> Self {
+    fn new(assessment: &'a Assessment, answer: &'a ClusterAnswer, caveats: Caveats<'a>) -> Self {
         let Assessment { cluster, diagnosis, plan } = assessment;
-        let causes = report.selected_causes(assessment).map(|(_, cause)| cause);
+        let causes = answer.selected_causes(assessment);
         let steps =
             (0..plan.steps.len()).map(|index| StepEntry::new(plan, index, cluster)).collect();
         Self {
             id: cluster.id(),
             envelope: Envelope::new(cluster.best_node().state(), caveats),
-            headline: match report.failed_server_log() {
-                Some(answer) if diagnosis.worst_severity().is_none() => answer.headline.clone(),
-                _ => assessment.headline(),
-            },
+            headline: answer.headline.text(),
             severity: causes
                 .clone()
                 .filter(|cause| cause.needs_action())
@@ -324,7 +321,7 @@ impl<'a> ClusterEntry<'a> {
             operations: diagnosis.operations.iter().map(Operation::to_entry).collect(),
             hidden: diagnosis.actionable_causes().count()
                 - causes.clone().filter(|cause| cause.needs_action()).count(),
-            accepted: report.baseline_accepted_count(assessment),
+            accepted: answer.accepted_count,
             problems: causes.map(|cause| ProblemEntry::new(cause, cluster)).collect(),
             disproved: &diagnosis.disproved,
             start: StartEntry {
@@ -402,8 +399,8 @@ pub(super) fn print(
     out: &mut dyn Write,
 ) -> io::Result<()> {
     let mut clusters = Vec::new();
-    for (assessment, caveats) in report.clusters.iter().zip(caveats) {
-        clusters.push(ClusterEntry::new(report, assessment, caveats.as_caveats()));
+    for ((assessment, answer), caveats) in report.answers_by_cluster().zip(caveats) {
+        clusters.push(ClusterEntry::new(assessment, answer, caveats.as_caveats()));
     }
 
     let unreadable = report.read_errors.iter().map(UnreadablePath::new).collect();

@@ -1,27 +1,25 @@
 //! `JUnit` XML: one suite per cluster, one test case per rule and per other kind of problem found.
 
-use super::{CheckReport, CheckRequest};
-use crate::answers::check::CheckAnswer;
+use super::CheckReport;
+use crate::answers::check::cluster_label;
 use crate::base::problem::{Code, Problem, Severity};
 use crate::diagnosis::Cause;
 use crate::diagnosis::rule_runner::RULES;
 use crate::diagnosis::rules::static_configs::{config_mismatch, static_config_drift};
-use crate::render::cluster_label;
 use std::collections::BTreeSet;
 use std::fmt::{self, Write as _};
 use std::io::{self, Write};
 
 pub(super) fn write(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result<()> {
-    let CheckRequest { filter, fail_on, .. } = report.request;
+    let check = report.request.check();
     let is_wanted = |code: &Code| report.request.wants_code(code.as_str());
-    let rules = if filter.is_only_for_start { &[] } else { RULES };
+    let rules = if check.filter.is_only_for_start { &[] } else { RULES };
     let rules = rules.iter().map(|rule| Code::Rule(rule.code)).filter(is_wanted);
 
     writeln!(out, r#"<?xml version="1.0" encoding="UTF-8"?>"#)?;
     writeln!(out, r#"<testsuites name="kraftlens audit">"#)?;
-    for assessment in &report.clusters {
-        let causes: Vec<&Cause> =
-            report.selected_causes(assessment).map(|(_, cause)| cause).collect();
+    for (assessment, answer) in report.answers_by_cluster() {
+        let causes: Vec<&Cause> = answer.selected_causes(assessment).collect();
         let problems = causes.iter().flat_map(|cause| cause.problems());
         let codes: BTreeSet<Code> =
             problems.clone().map(|problem| problem.code).chain(rules.clone()).collect();
@@ -30,9 +28,9 @@ pub(super) fn write(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result
         for &code in &codes {
             let matching: Vec<&Problem> =
                 problems.clone().filter(|problem| problem.code == code).collect();
-            let failed = causes.iter().any(|cause| {
-                cause.problem.code == code && fail_on.includes(cause.problem.severity)
-            });
+            let failed = causes
+                .iter()
+                .any(|cause| cause.problem.code == code && check.counts(cause.problem.severity));
             failures += usize::from(failed);
             write_case(code, &matching, failed, &mut cases).map_err(io::Error::other)?;
         }
@@ -48,8 +46,8 @@ pub(super) fn write(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result
     if report.config_files.is_some() {
         write_config_files(report, out)?;
     }
-    if let Some(answer) = report.failed_server_log()
-        && fail_on.includes(Severity::Error)
+    if let Some(answer) = report.findings().failed_server_log()
+        && check.counts(Severity::Error)
     {
         writeln!(out, r#"  <testsuite name="server log" tests="1" failures="1">"#)?;
         write!(out, r#"    <testcase name="server-log" classname="kraftlens.audit">"#)?;
@@ -62,13 +60,7 @@ pub(super) fn write(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result
 
 /// A check that cannot tell must not look green.
 fn write_doubts(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Result<()> {
-    let CheckAnswer { answer, blind_spot, .. } = &report.judged;
-    if !answer.is_unknown() {
-        return Ok(());
-    }
-    let caveats = answer.doubtful_caveats().map(|caveat| caveat.summary.as_str());
-    let mut reasons = caveats.chain(blind_spot.as_ref().map(|it| it.message.as_str()));
-    let reason = reasons.next().unwrap_or("the files cannot tell; see standard error");
+    let Some(reason) = report.judged.describe_unknown() else { return Ok(()) };
 
     writeln!(out, r#"  <testsuite name="unknown" tests="1" failures="0" errors="1">"#)?;
     write!(out, r#"    <testcase name="cannot-tell" classname="kraftlens.audit">"#)?;
@@ -87,7 +79,7 @@ fn write_config_files(report: &CheckReport<'_>, out: &mut dyn Write) -> io::Resu
     for &code in &codes {
         let matching: Vec<_> =
             report.config_file_problems().iter().filter(|problem| problem.code == code).collect();
-        let failed = matching.iter().any(|it| report.request.fail_on.includes(it.severity));
+        let failed = matching.iter().any(|it| report.request.check().counts(it.severity));
         failures += usize::from(failed);
         write_case(code, &matching, failed, &mut cases).map_err(io::Error::other)?;
     }

@@ -2,7 +2,7 @@
 //! select and show.
 
 mod args;
-pub(crate) mod config_files;
+mod assess;
 mod json;
 mod junit;
 mod partly_known;
@@ -11,19 +11,19 @@ mod receipt;
 mod text;
 
 pub(crate) use args::{AuditArgs, InfoArgs, VerifyArgs};
+pub(crate) use assess::assess_paths;
 
+use crate::answers::check::server_log::ServerLogAnswer;
 use crate::answers::check::{
-    BlindSpot, Check, CheckAnswer, CheckCommand, CheckFindings, doubt_codes,
+    BlindSpot, Check, CheckAnswer, CheckCommand, CheckFindings, ClusterAnswer, doubt_codes,
 };
+use crate::answers::input::AssessedClusters;
 use crate::base::answer::{Answer, Doubt};
 use crate::base::error::{Error, ErrorKind};
 use crate::base::ids::Timestamp;
 use crate::base::problem::Problem;
 use crate::base::text::{Escaped, counted};
-use crate::diagnosis::rule_runner::Baseline;
-use crate::server_log::{Audited, ServerLog, ServerLogAnswer};
-use std::sync::Arc;
-
+use crate::cli::args::config_files;
 use crate::cli::args::contradictions::StateCaveats;
 use crate::cli::args::fail_on::FailOn;
 use crate::cli::context::{Context, InputRequest};
@@ -33,21 +33,22 @@ use crate::cli::exit_status::{
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::TerminalProgress;
 use crate::diagnosis::config_files::ConfigFilesAudit;
-use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, MaxAge, NotChecked, Unchecked};
-use crate::evidence::series::{Findings, Receipt};
-use crate::evidence::{Cluster, Evidence, IdCollision, collect, is_archive_in_log_dir};
-use crate::history::{ContradictionKind, Gap};
+use crate::diagnosis::rule_runner::Baseline;
+use crate::diagnosis::{Cause, CauseFilter, DiagnoseOptions, NotChecked, Unchecked};
+use crate::evidence::series::Receipt;
+use crate::evidence::{Cluster, IdCollision, collect, is_archive_in_log_dir};
 use crate::image::{Needs, State};
 use crate::kafka::releases::Release;
-use crate::log::{BaseSnapshot, Log, ReadDepth, ServerProperties};
+use crate::log::ServerProperties;
 use crate::model::Replica;
-use crate::plan::{
-    Assessment, add_gaps_of_trails, assess, assess_until_confirmed, find_newest_cluster,
-};
+use crate::plan::{Assessment, add_gaps_of_trails};
 use crate::recover::RecoveryPlan;
 use crate::render::formats::rows::RowFormat;
+use crate::server_log::ServerLog;
+use crate::server_log::inquiry::Audited;
 use crate::source::Storage;
 use args::{CheckArgs, CheckFormat};
+use assess::{assess_newest_copies, collect_evidence, open_past_log};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -129,6 +130,7 @@ impl<'a> CheckRequest<'a> {
             requires_safe_start: self.requires_safe_start,
             is_strict: self.is_strict,
             selects_by_symptom: true,
+            is_verbose: self.check_args.verbose,
         }
     }
 
@@ -236,208 +238,6 @@ impl<'a> CheckRequest<'a> {
     }
 }
 
-/// The clusters in some paths, each with its diagnosis and plan.
-#[derive(Debug)]
-pub(crate) struct AssessedClusters {
-    pub(crate) clusters: Vec<Assessment>,
-    pub(crate) cluster_id_collisions: Vec<IdCollision>,
-    pub(crate) read_errors: Vec<Error>,
-    server_logs: Vec<PathBuf>,
-    /// Set if the state of `--at` is in doubt. For the latest state, that is a problem instead.
-    pub(crate) doubt: Option<Doubt>,
-}
-
-impl AssessedClusters {
-    /// `None` if a path could not be read. It is then tried again for each answer.
-    pub(crate) fn try_clone(&self) -> Option<Self> {
-        self.read_errors.is_empty().then(|| Self {
-            clusters: self.clusters.clone(),
-            cluster_id_collisions: self.cluster_id_collisions.clone(),
-            read_errors: Vec::new(),
-            server_logs: self.server_logs.clone(),
-            doubt: self.doubt,
-        })
-    }
-}
-
-/// Judges all paths together.
-pub(crate) fn assess_paths(
-    paths: &[PathBuf],
-    options: &DiagnoseOptions,
-    input: &InputRequest,
-    ctx: &Context,
-) -> Result<AssessedClusters, Failure> {
-    let mut assessed = assess_newest_copies(paths, options, input, ctx)?;
-    if input.at.is_none() {
-        add_findings_of_older_copies(&mut assessed.clusters, paths, input, ctx);
-    } else if let [assessment] = assessed.clusters.as_mut_slice() {
-        let state = assessment.cluster.best_node().state();
-        let doubts = ctx.check_state(paths, state, &|_| true, input).doubts;
-        assessed.doubt = doubts.doubt();
-        let mut contradictions = doubts.contradictions;
-        contradictions.retain(|it| it.kind != ContradictionKind::Clock);
-        assessment.add_findings(&Findings { contradictions, ..Findings::default() });
-    }
-    Ok(assessed)
-}
-
-/// The same without what older copies show, which has no effect on a prediction.
-fn assess_newest_copies(
-    paths: &[PathBuf],
-    options: &DiagnoseOptions,
-    input: &InputRequest,
-    ctx: &Context,
-) -> Result<AssessedClusters, Failure> {
-    let mut options = options.clone();
-    if let Some(millis) = ctx.max_age_ms {
-        let now = *options.audit_options.now.get_or_insert_with(Timestamp::now);
-        options.max_age = Some(MaxAge { millis, now });
-    }
-    ctx.kept_assessment(paths, &options, input, || {
-        assess_until_confirmed(
-            &ctx.log_options(input),
-            || assess_paths_once(paths, &options, input, ctx),
-            |assessed| &assessed.clusters,
-        )
-    })
-}
-
-fn assess_paths_once(
-    paths: &[PathBuf],
-    options: &DiagnoseOptions,
-    input: &InputRequest,
-    ctx: &Context,
-) -> Result<AssessedClusters, Failure> {
-    let Evidence {
-        clusters,
-        cluster_id_collisions,
-        mut read_errors,
-        non_kafka_path_errors,
-        server_logs,
-        config_notes,
-    } = collect_evidence(paths, options, input, ctx)?;
-    if clusters.is_empty() && read_errors.len() == 1 {
-        return Err(read_errors.remove(0).into());
-    }
-    check_for_running_data_disk(&clusters)?;
-    non_kafka_path_errors.iter().for_each(|error| ctx.queue_note(format!("ignored {error}")));
-    ctx.note_configs(&config_notes);
-    for node in clusters.iter().flat_map(|cluster| &cluster.nodes) {
-        ctx.opener(input).note_unused_files(&node.log);
-    }
-    let dirs =
-        clusters.iter().flat_map(|cluster| &cluster.nodes).filter(|node| node.log_dirs.len() > 1);
-    let is_given =
-        |dir: &Path| paths.iter().any(|path| dir.starts_with(path) || path.starts_with(dir));
-    for dir in dirs.filter_map(|node| node.log_dirs.first()).filter(|dir| !is_given(&dir.path)) {
-        ctx.queue_note(format!(
-            "the metadata of this node is in {}, which was read too",
-            dir.path.display()
-        ));
-    }
-    let progress = TerminalProgress::new("checking", &ctx.interrupted);
-    let clusters = clusters.into_iter().map(|cluster| assess(cluster, options, &progress));
-    let mut clusters: Vec<Assessment> =
-        clusters.collect::<Option<_>>().ok_or_else(interrupted_error)?;
-    let paths = ctx.file_groups.without_repeats(paths);
-    let mut args: Vec<_> = paths.iter().map(|path| path.to_string_lossy()).collect();
-    args.sort();
-    let args: Vec<&str> = ["recover"].into_iter().chain(args.iter().map(AsRef::as_ref)).collect();
-    // Stdin cannot be read again, and a piped copy usually lacks the partitions. A name that is not
-    // in UTF-8 would come out as another one. The step then has a placeholder.
-    if !args.contains(&"-") && paths.iter().all(|path| path.to_str().is_some()) {
-        for assessment in &mut clusters {
-            assessment.set_recover_command(&ctx.own_command(&args, input));
-        }
-    }
-    Ok(AssessedClusters { clusters, cluster_id_collisions, read_errors, server_logs, doubt: None })
-}
-
-/// Reads all copies from earlier times, and adds their contradictions and resets to the diagnosis
-/// of the newest cluster with their id.
-fn add_findings_of_older_copies(
-    clusters: &mut [Assessment],
-    paths: &[PathBuf],
-    input: &InputRequest,
-    ctx: &Context,
-) {
-    let catalog = ctx.catalog(paths, input);
-    for (id, findings) in catalog.compare_all_copies() {
-        // Copies without a cluster.id share a series, even if they have been told apart.
-        if id.is_none() && clusters.iter().filter(|it| it.cluster.id().is_none()).count() > 1 {
-            continue;
-        }
-
-        if let Some(assessment) = find_newest_cluster(clusters, id) {
-            assessment.add_findings(&findings);
-        }
-    }
-
-    for assessment in clusters {
-        let contradictions = Vec::from_iter(catalog.find_unseen_reset(&assessment.cluster));
-        assessment.add_findings(&Findings { contradictions, ..Findings::default() });
-    }
-}
-
-/// A node that runs has its metadata somewhere. Judged without that, it would seem to lose all its
-/// partitions.
-fn check_for_running_data_disk(clusters: &[Cluster]) -> Result<(), Failure> {
-    for cluster in clusters.iter().filter(|cluster| !cluster.best_node().has_records()) {
-        for node in &cluster.nodes {
-            if node.is_running() && node.may_have_metadata_elsewhere() {
-                return Err(usage_error(format!(
-                    "{} holds only partition data of a running node. Also pass the log \
-                     directory that contains __cluster_metadata-0",
-                    node.path().display()
-                )));
-            }
-        }
-    }
-    Ok(())
-}
-
-/// Collects the evidence. With `--at` that is one log: the other files say nothing about the past.
-fn collect_evidence(
-    paths: &[PathBuf],
-    options: &DiagnoseOptions,
-    input: &InputRequest,
-    ctx: &Context,
-) -> Result<Evidence, Failure> {
-    let configs = if input.ignores_given_properties { Vec::new() } else { ctx.given_configs() };
-    let mut log_options = ctx.log_options(input);
-    if !options.always_reads_every_record && !ctx.flags.deep {
-        log_options.internal.partition_depth = ReadDepth::NewestSegment;
-    }
-    if input.at.is_none() {
-        let catalog = ctx.catalog(paths, input);
-        if let Some(series) = catalog.main_series()
-            && let Err(error) = series.check_newest_snapshot()
-        {
-            ctx.queue_note(error.to_string());
-        }
-        return Ok(catalog.collect_newest(&configs, &log_options));
-    }
-
-    Ok(Evidence::from_log(open_past_log(paths, input, ctx)?, configs))
-}
-
-/// The log that answers for `--at`.
-fn open_past_log(
-    paths: &[PathBuf],
-    input: &InputRequest,
-    ctx: &Context,
-) -> Result<Arc<Log>, Error> {
-    let log = match (ctx.opener(input).open_series(paths, BaseSnapshot::Newest)?, paths) {
-        (Some(log), _) => log,
-        (None, [path]) => ctx.open_log(path, input)?,
-        (None, _) => ctx.open_log(&ctx.opener(input).choose_copy(paths)?, input)?,
-    };
-    if let Some(gap) = Gap::at_moment(&log, input.at) {
-        ctx.queue_note(gap.to_string());
-    }
-    Ok(log)
-}
-
 impl CheckReport<'_> {
     /// Computes the answer, from which every format and the exit status follow.
     fn judge(mut self, ctx: &Context) -> Result<Self, Failure> {
@@ -459,27 +259,20 @@ impl CheckReport<'_> {
     fn findings(&self) -> CheckFindings<'_> {
         CheckFindings {
             clusters: &self.clusters,
+            id_collisions: &self.cluster_id_collisions,
             receipts: &self.receipts,
             lone_files: &self.lone_files,
-            problems_of_lone_files: self.config_file_problems(),
-            has_open_failure_in_server_log: self.failed_server_log().is_some(),
-            cause_in_server_log: self.server_log.as_ref().and_then(|it| it.cause.as_ref()),
+            config_files: self.config_files.as_ref(),
+            server_log: self.server_log.as_ref(),
+            has_read_error: !self.read_errors.is_empty(),
             has_unread_file: !self.read_errors.is_empty(),
             is_recovery_plan: self.recovery_plan.is_some(),
             doubt_about_moment: self.doubt,
         }
     }
 
-    /// The causes of a cluster that the command shows, each with its index.
-    fn selected_causes<'a>(
-        &'a self,
-        assessment: &'a Assessment,
-    ) -> impl Iterator<Item = (usize, &'a Cause)> + Clone {
-        let causes = assessment.diagnosis.causes.iter().enumerate();
-        let leading = causes.clone().filter(|(_, cause)| self.explains_server_log(cause));
-        leading.chain(causes.filter(|(_, cause)| {
-            !self.explains_server_log(cause) && self.request.filter.selects(cause)
-        }))
+    fn answers_by_cluster(&self) -> impl Iterator<Item = (&Assessment, &ClusterAnswer)> {
+        self.clusters.iter().zip(&self.judged.clusters)
     }
 
     fn add_server_log(&mut self, log: ServerLog, release: Option<Release>) {
@@ -490,58 +283,16 @@ impl CheckReport<'_> {
         self.server_log = Some(answer);
     }
 
-    /// Such a cause comes first, and no filter hides it.
-    fn explains_server_log(&self, cause: &Cause) -> bool {
-        self.server_log.as_ref().is_some_and(|answer| answer.cause.as_ref() == Some(cause))
-    }
-
-    /// Whether a selected cause is more than a note, was asked for, or fails the check.
-    fn is_problem(&self, cause: &Cause) -> bool {
-        cause.needs_action()
-            || !self.request.filter.only_codes.is_empty()
-            || self.request.fail_on.includes(cause.problem.severity)
-            || self.explains_server_log(cause)
-    }
-
-    /// The answer about the server log, if that ends with a failure.
-    fn failed_server_log(&self) -> Option<&ServerLogAnswer> {
-        self.server_log.as_ref().filter(|answer| answer.has_open_failure)
-    }
-
     /// The problems of `server.properties` files that were given by themselves.
     fn config_file_problems(&self) -> &[Problem] {
-        self.config_files.as_ref().map_or(&[], |audit| &audit.problems)
+        self.findings().problems_of_lone_files()
     }
 
-    /// The same for all clusters.
+    /// What the command selects in all clusters.
     fn all_selected_causes(&self) -> impl Iterator<Item = (&Cluster, &Cause)> {
-        self.clusters.iter().flat_map(|assessment| {
-            self.selected_causes(assessment).map(move |(_, cause)| (&assessment.cluster, cause))
+        self.answers_by_cluster().flat_map(|(assessment, answer)| {
+            answer.selected_causes(assessment).map(move |cause| (&assessment.cluster, cause))
         })
-    }
-
-    /// The warnings and errors that the command leaves out, although the user has not dismissed
-    /// them.
-    fn causes_hidden_by_filter<'a>(
-        &'a self,
-        assessment: &'a Assessment,
-    ) -> impl Iterator<Item = &'a Cause> {
-        let filter = &self.request.filter;
-        assessment.diagnosis.actionable_causes().filter(|cause| {
-            !filter.selects(cause)
-                && !self.explains_server_log(cause)
-                && !filter.is_suppressed(cause)
-        })
-    }
-
-    /// How many objects and places the baseline accepts.
-    fn baseline_accepted_count(&self, assessment: &Assessment) -> u64 {
-        let causes = assessment
-            .diagnosis
-            .causes
-            .iter()
-            .filter(|cause| self.request.filter.is_in_baseline(cause));
-        assessment.diagnosis.baselined_count + causes.count() as u64
     }
 
     fn print(&self, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
@@ -600,10 +351,10 @@ impl CheckReport<'_> {
     fn find_caveats(&self, ctx: &Context) -> Vec<StateCaveats> {
         let CheckRequest { check_args, input, .. } = self.request;
         let mut all = Vec::new();
-        for (assessment, unseen) in self.clusters.iter().zip(&self.judged.unseen_by_cluster) {
+        for (assessment, answer) in self.answers_by_cluster() {
             let state = assessment.cluster.best_node().state();
             let mut caveats = ctx.find_caveats(&check_args.paths, state, &|_| true, input);
-            caveats.others.extend(unseen.iter().cloned());
+            caveats.others.extend(answer.caveats.iter().cloned());
             all.push(caveats);
         }
         all

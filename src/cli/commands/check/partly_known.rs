@@ -2,7 +2,7 @@
 
 use super::args::{CheckArgs, CheckFormat};
 use super::{json, open_past_log};
-use crate::base::answer::Answer;
+use crate::answers::check::open_outages::OpenOutages;
 use crate::base::ids::{Offset, Timestamp};
 use crate::cli::args::fail_on::FailOn;
 use crate::cli::context::Context;
@@ -12,7 +12,6 @@ use crate::cli::output::progress::TerminalProgress;
 use crate::history::rows::IntervalRow;
 use crate::image::{Needs, State};
 use crate::render::formats::caveats::Envelope;
-use crate::render::open_outages::OpenOutages;
 use crate::render::{Page, Tone, describe_last_record, log_identity_rows};
 use serde::Serialize;
 
@@ -43,6 +42,7 @@ pub(super) fn info(args: &CheckArgs, ctx: &Context, console: &mut Console<'_>) -
     let progress = TerminalProgress::new("reading the history", &ctx.interrupted);
     let outages = OpenOutages::find(&state, &files, &progress).ok_or_else(interrupted_error)?;
     drop(progress);
+    let answer = OpenOutages::answer(&caveats.doubts);
 
     if args.format == CheckFormat::Json {
         let OpenOutages { history, first_known, .. } = outages;
@@ -57,7 +57,7 @@ pub(super) fn info(args: &CheckArgs, ctx: &Context, console: &mut Console<'_>) -
         json::print_partly_known(entry, console.out)?;
     } else {
         let mut page = Page::default();
-        page.line(OpenOutages::HEADLINE, Tone::Heading);
+        page.add_headline(answer.headline());
         if let Some(text) = describe_last_record(state.image()) {
             page.line(text, Tone::Dim);
             ctx.omit_requested_time();
@@ -67,5 +67,5 @@ pub(super) fn info(args: &CheckArgs, ctx: &Context, console: &mut Console<'_>) -
         page.append(Page::from(log_identity_rows(state.image())));
         console.show(&page)?;
     }
-    Ok(Answer::shown().with_doubts(caveats.doubts.doubt()))
+    Ok(answer)
 }

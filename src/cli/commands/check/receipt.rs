@@ -1,5 +1,6 @@
 //! The receipt of `verify` for bundles and for copies from different times.
 
+use crate::answers::check::CheckFindings;
 use crate::base::text::{HumanTime, counted};
 use crate::evidence::series::{CopyReceipt, Receipt};
 use crate::render::{Page, Row, Tone};
@@ -7,20 +8,13 @@ use crate::render::{Page, Row, Tone};
 /// More copies and gaps than this are listed only with `-v`.
 const MAX_LISTED: usize = 5;
 
-/// The first lines, if the diagnosis of the newest copies is not the whole answer.
-pub(super) fn add_headline(receipts: &[Receipt], page: &mut Page) {
-    for problem in receipts.iter().flat_map(|receipt| &receipt.problem) {
-        page.line(problem, Tone::Error);
-        page.blank_line();
-    }
-
-    let copies = receipts.iter().flat_map(|receipt| &receipt.copies);
-    let count = copies.filter(|copy| copy.has_undiagnosed_problem()).count();
-    if count > 0 {
-        let subject = counted(count, "older copy is", "older copies are");
-        page.line(format!("{subject} damaged or not part of this history."), Tone::Error);
+/// Sets the diagnosis of the newest copies apart from a headline about the others.
+pub(super) fn add_divider(findings: &CheckFindings<'_>, page: &mut Page) {
+    if findings.count_damaged_older_copies() > 0 {
         page.blank_line();
         page.line("The newest copy:", Tone::Dim);
+    } else if findings.receipts.iter().any(|receipt| receipt.problem.is_some()) {
+        page.blank_line();
     }
 }
 

@@ -1,17 +1,16 @@
-//! The pages of `info`, `audit` and `verify`.
+//! Lays out the answers of `info`, `audit` and `verify` as pages.
 
 use super::{CheckCommand, CheckReport};
-use crate::base::answer::Doubt;
+use crate::answers::check::{ClusterAnswer, cluster_label};
 use crate::base::problem::{ConsequenceKind, Problem, Severity};
-use crate::base::text::{Thousands, counted, to_sentence};
+use crate::base::text::{Thousands, counted};
 use crate::cli::context::Context;
-use crate::diagnosis::{
-    Cause, Diagnosis, count_by_severity, describe_assumptions, without_older_records,
-};
+use crate::diagnosis::config_files::ConfigFilesAudit;
+use crate::diagnosis::{Cause, Diagnosis, count_by_severity, describe_assumptions};
 use crate::plan::{Assessment, InstructionOptions};
 use crate::predict::Verdict;
 use crate::render::pages::info::SummaryFrame;
-use crate::render::pages::verify::{describe_copy_to_keep, verified_rows};
+use crate::render::pages::verify::verified_rows;
 use crate::render::{self, Page, Row, Tone};
 use std::path::Path;
 
@@ -20,16 +19,18 @@ const MAX_SHOWN_CAUSES: usize = 10;
 
 pub(super) fn page(report: &CheckReport<'_>, ctx: &Context) -> Page {
     let mut page = Page::default();
-    for caveat in report.judged.answer.doubtful_caveats() {
-        page.line(format!("Cannot tell: {}.", caveat.summary), Tone::Warning);
+    let is_summary = report.request.command == CheckCommand::Info && report.config_files.is_none();
+    if is_summary {
+        add_pending_warnings(report, ctx, &mut page);
     }
+    page.add_headline(report.judged.answer.headline());
     if let Some(plan) = &report.recovery_plan {
         page.add_recovery_plan_heading(plan);
         if report.request.command == CheckCommand::Verify {
             page.add_disk_changes(plan);
         }
     }
-    if report.request.command == CheckCommand::Info && report.config_files.is_none() {
+    if is_summary {
         add_info_page(report, ctx, &mut page);
         return page;
     }
@@ -41,33 +42,50 @@ pub(super) fn page(report: &CheckReport<'_>, ctx: &Context) -> Page {
             &mut page,
         );
     }
+    page.add_headline(&report.judged.about_paths);
     if let Some(audit) = &report.config_files {
-        super::config_files::add_to_page(audit, report.request.check_args.verbose, &mut page);
+        add_config_files(audit, report.request.check_args.verbose, &mut page);
     }
-    super::receipt::add_headline(&report.receipts, &mut page);
-    if report.clusters.len() > 1 {
-        page.line(
-            format!("These paths hold {} different clusters.", report.clusters.len()),
-            Tone::Warning,
-        );
-        render::describe_id_collisions(&report.clusters, &report.cluster_id_collisions)
-            .into_iter()
-            .for_each(|note| page.line(note, None));
-    }
-    for assessment in &report.clusters {
-        if report.clusters.len() > 1 {
-            page.blank_line();
-            page.line(render::cluster_label(assessment, &report.clusters), Tone::Dim);
+    super::receipt::add_divider(&report.findings(), &mut page);
+    for (assessment, answer) in report.answers_by_cluster() {
+        if report.clusters.len() == 1 {
+            add_check_page(report, assessment, answer, ctx, &mut page);
+            continue;
         }
+
+        page.blank_line();
+        page.line(cluster_label(assessment, &report.clusters), Tone::Dim);
         // A page prints a backup only once, and two clusters can have the same names.
         let mut of_cluster = Page::default();
-        add_check_page(report, assessment, ctx, &mut of_cluster);
+        add_check_page(report, assessment, answer, ctx, &mut of_cluster);
         page.append(of_cluster);
     }
     for receipt in &report.receipts {
         super::receipt::add_receipt(receipt, report.request.check_args.verbose, &mut page);
     }
     page
+}
+
+/// Puts the warnings about the input on a page that has to fit, unless its headline has them.
+fn add_pending_warnings(report: &CheckReport<'_>, ctx: &Context, page: &mut Page) {
+    let headline = report.judged.answer.headline().text();
+    let mut warnings = ctx.warnings.take_new();
+    warnings.retain(|warning| !headline.contains(warning.as_str()));
+    if let Some((first, rest)) = warnings.split_first() {
+        page.line(first, Tone::Error);
+        page.line(rest.join(" "), None);
+    }
+}
+
+fn add_config_files(audit: &ConfigFilesAudit, is_verbose: bool, page: &mut Page) {
+    for problem in &audit.problems {
+        page.blank_line();
+        page.add_lone_problem(problem, is_verbose);
+    }
+    if let Some(text) = render::describe_not_checked(&audit.not_checked) {
+        page.blank_line();
+        page.line(text, Tone::Dim);
+    }
 }
 
 /// A command about the same paths, ready to paste.
@@ -92,11 +110,6 @@ fn unreadable_rows(report: &CheckReport<'_>) -> Vec<Row> {
 
 fn add_info_page(report: &CheckReport<'_>, ctx: &Context, page: &mut Page) {
     let check_args = report.request.check_args;
-    if let Some((first, rest)) = ctx.warnings.take_new().split_first() {
-        page.line(first, Tone::Error);
-        page.line(rest.join(" "), None);
-    }
-
     let has_details = report.clusters.iter().any(|Assessment { diagnosis, .. }| {
         diagnosis.worst_severity().is_some() || diagnosis.describe_precaution().is_some()
     });
@@ -109,9 +122,12 @@ fn add_info_page(report: &CheckReport<'_>, ctx: &Context, page: &mut Page) {
     }
     let frame =
         SummaryFrame { notes: unreadable_rows(report), footer, is_short: !check_args.verbose };
-    match report.clusters.as_slice() {
-        [assessment] => page.add_summary(assessment, frame),
-        all => page.add_clusters_summary(all, &report.cluster_id_collisions, frame),
+    let answers = &report.judged.clusters;
+    if let ([assessment], [answer]) = (report.clusters.as_slice(), answers.as_slice()) {
+        page.add_headline(&answer.opening);
+        page.add_summary(assessment, frame);
+    } else {
+        page.add_clusters_summary(&report.clusters, answers, &report.cluster_id_collisions, frame);
     }
 
     if check_args.verbose {
@@ -142,101 +158,21 @@ fn assumption_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec<Ro
     rows
 }
 
-/// Whether the answer of `verify` is that the files are intact.
-fn finds_no_damage(report: &CheckReport<'_>, assessment: &Assessment) -> bool {
-    let diagnosis = &assessment.diagnosis;
-    if report.request.command != CheckCommand::Verify
-        || !report.read_errors.is_empty()
-        || report.baseline_accepted_count(assessment) > 0
-        || diagnosis.unchecked_data_lines.is_some()
-        || diagnosis.describe_short_log(&assessment.cluster).is_some()
-        || report.selected_causes(assessment).any(|(_, cause)| report.is_problem(cause))
-    {
-        return false;
-    }
-
-    // `verify` judges only the files that it was given.
-    let has_caveat = diagnosis.no_problem_caveat().is_some() && diagnosis.broken_by.is_none();
-    (diagnosis.situation.has_cluster_state() && !has_caveat) || diagnosis.worst_severity().is_some()
-}
-
-/// The first line of a command that found none of the problems that it looks for.
-fn no_problem_headline(report: &CheckReport<'_>, assessment: &Assessment) -> String {
-    let filter = &report.request.filter;
-    let situation = assessment.diagnosis.describe_situation();
-    if report.server_log.is_some() || report.judged.answer.has_doubt(Doubt::Unseen) {
-        // An all-clear would contradict the error or the doubt that the user is looking at.
-        situation
-    } else if !report.read_errors.is_empty() {
-        assessment.diagnosis.partly_read_lines().join(" ")
-    } else if finds_no_damage(report, assessment) {
-        no_damage_headline(assessment)
-    } else if !filter.only_codes.is_empty() {
-        format!("None of the selected problems were found. {situation}")
-    } else if !filter.ignored_codes.is_empty() {
-        format!("No other problems found. {situation}")
-    } else if report.baseline_accepted_count(assessment) > 0 {
-        format!("No new problems found. {situation}")
-    } else {
-        assessment.diagnosis.headline_lines(&assessment.cluster).join(" ")
-    }
-}
-
-fn no_damage_headline(Assessment { cluster, diagnosis, .. }: &Assessment) -> String {
-    let headline = match cluster.nodes.as_slice() {
-        [node] if node.is_loose() => {
-            if node.log.files().len() == 1 && cluster.superseded_copy_count == 0 {
-                "The file is intact."
-            } else {
-                "The files are intact."
-            }
-        }
-        _ if diagnosis.broken_by.is_some() => "The files are intact.",
-        _ => "No damage found.",
-    };
-    match render::describe_shared_startup(cluster, &diagnosis.outcome) {
-        Some(startup) => format!("{headline} {startup}"),
-        None => headline.to_owned(),
-    }
-}
-
 /// The page of `audit` or `verify` for one cluster.
 fn add_check_page(
     report: &CheckReport<'_>,
     assessment: &Assessment,
+    answer: &ClusterAnswer,
     ctx: &Context,
     page: &mut Page,
 ) {
     let command = report.request.command;
     let verbose = report.request.check_args.verbose;
-    let (problems, notes): (Vec<_>, Vec<_>) =
-        report.selected_causes(assessment).partition(|(_, cause)| report.is_problem(cause));
-    let causes: Vec<&Cause> = problems.iter().map(|(_, cause)| *cause).collect();
-    if report.judged.doubt_about_start.is_some() && report.recovery_plan.is_none() {
-        // The first line answers the question that the exit status is about.
-        page.add_start_verdict(assessment, true);
-        add_first_lines(report, assessment, &causes, page);
-    } else {
-        add_first_lines(report, assessment, &causes, page);
-        if command == CheckCommand::Verify && report.recovery_plan.is_none() {
-            page.add_start_verdict(assessment, report.request.requires_safe_start);
-        } else if assessment.plan.has_only_advice_steps() {
-            page.optional_line(assessment.diagnosis.describe_precaution(), None);
-        }
-    }
-    let first_backup = describe_backup_before_start(assessment, &causes);
-    page.optional_line(first_backup.clone(), Some(Tone::Warning));
-    if command == CheckCommand::Verify
-        && assessment.cluster.nodes.iter().any(|node| node.log.is_masked())
-    {
-        page.line(
-            "Masked files are not a backup, and Kafka would reject them. This answer applies to \
-             the originals.",
-            Tone::Heading,
-        );
-    }
+    let causes = &assessment.diagnosis.causes;
+    let problems = &answer.problems;
+    page.add_headline(&answer.opening);
 
-    let hidden: Vec<&Cause> = report.causes_hidden_by_filter(assessment).collect();
+    let hidden = Vec::from_iter(answer.hidden.iter().map(|index| &causes[*index]));
     if let Some(worst) = hidden.first() {
         let count = count_by_severity(&hidden);
         let has = if problems.is_empty() { "has" } else { "also has" };
@@ -250,10 +186,11 @@ fn add_check_page(
     }
 
     let shown = if verbose {
-        [problems.as_slice(), &notes].concat()
+        [problems.as_slice(), &answer.notes].concat()
     } else {
         problems.iter().copied().take(MAX_SHOWN_CAUSES).collect()
     };
+    let shown = Vec::from_iter(shown.into_iter().map(|index| (index, &causes[index])));
     for &(index, cause) in &shown {
         page.blank_line();
         if verbose {
@@ -275,19 +212,10 @@ fn add_check_page(
 
     page.paragraph(assessment.shared_loss_rows(&shown, verbose));
 
-    let compares_copies = command == CheckCommand::Verify && assessment.cluster.nodes.len() > 1;
-    // Intact brokers do not suggest that the voters are gone, so the way back from that takes -v.
-    let wants_steps_for_copies = compares_copies && (verbose || !assessment.plan.replaces_voters());
-    // The steps that change the voters end with this audit, and the startup is the next one.
-    let has_new_voters = assessment.cluster.new_voter_list().is_some();
-    // No problem says that a start needs an order or a precaution.
-    let has_hidden_risk = assessment.diagnosis.risk_on_start().is_some();
-    let has_problems = !problems.is_empty() || !hidden.is_empty();
-    let is_wanted = has_problems || wants_steps_for_copies || has_new_voters || has_hidden_risk;
     let is_shown = |index| shown.iter().any(|(shown_index, _)| *shown_index == index);
     let options =
         InstructionOptions { is_shown: &is_shown, has_shell_lines: true, is_verbose: verbose };
-    if is_wanted && !assessment.plan.has_only_advice_steps() {
+    if answer.has_steps && !assessment.plan.has_only_advice_steps() {
         page.blank_line();
         if problems.is_empty() {
             let warning = assessment.plan.do_not_start_warning(&assessment.cluster);
@@ -296,104 +224,31 @@ fn add_check_page(
         page.line(assessment.plan.steps_heading(&assessment.cluster), Tone::Heading);
         page.rows(render::step_rows(assessment, options));
     }
-    let shows_advice = is_wanted || assessment.plan.has_only_advice_steps();
-    if first_backup.is_some() || (shows_advice && render::asks_for_backup(assessment, options)) {
+    let shows_advice = answer.has_steps || assessment.plan.has_only_advice_steps();
+    if answer.first_backup.is_some()
+        || (shows_advice && render::asks_for_backup(assessment, options))
+    {
         page.blank_line();
         page.line(render::BACKUP_NOTE, None);
     }
 
     if command == CheckCommand::Verify {
-        page.paragraph(verified_rows(assessment, !finds_no_damage(report, assessment)));
+        page.paragraph(verified_rows(assessment, !answer.is_intact));
         page.add_node_blocks(assessment, verbose);
     }
     page.paragraph(unreadable_rows(report));
-    add_footer(report, assessment, page);
-}
-
-/// Any problem may advise a restart, and a filter may hide the one that has the backup among its
-/// fixes. So it stands above all of them, unless the first has it or the heading forbids a start.
-fn describe_backup_before_start(assessment: &Assessment, problems: &[&Cause]) -> Option<String> {
-    let backup = assessment.diagnosis.backup_before_start.as_ref()?;
-    let mut of_first = problems.iter().take(1).flat_map(|cause| &cause.problem.fixes);
-    let is_in_first = of_first.any(|fix| fix.when.is_none() && fix.includes_backup(&backup.fix));
-    if is_in_first || assessment.diagnosis.verdict.forbids_start() {
-        return None;
-    }
-    Some(to_sentence(&backup.fix.text()))
-}
-
-/// The heading, and what the files leave open. That takes the place of an all-clear.
-fn add_first_lines(
-    report: &CheckReport<'_>,
-    assessment: &Assessment,
-    problems: &[&Cause],
-    page: &mut Page,
-) {
-    let diagnosis = &assessment.diagnosis;
-    let mut unknown_health = None;
-    if report.request.command != CheckCommand::Verify {
-        unknown_health = diagnosis.unknown_health_lines();
-    }
-    let short_log = diagnosis.describe_short_log(&assessment.cluster);
-    let is_open =
-        unknown_health.is_some() || diagnosis.unchecked_data_lines.is_some() || short_log.is_some();
-
-    // Only damage, and the verdict on a start, matter more than that the health is unknown.
-    let is_damaged = problems.iter().any(|cause| cause.is_error_on_disk());
-    if !is_damaged && assessment.verdict_warning().is_none() {
-        for line in unknown_health.take().into_iter().flatten() {
-            page.line(line, Tone::Warning);
-        }
-    }
-    if !is_open || !problems.is_empty() {
-        add_heading(report, assessment, problems, page);
-    } else {
-        page.optional_line(assessment.verdict_warning(), Some(Tone::Warning));
-    }
-
-    page.optional_line(short_log, Some(Tone::Warning));
-    page.optional_line(diagnosis.assumed_join.clone(), Some(Tone::Warning));
-    page.optional_line(diagnosis.describe_doubt_about_copy(&assessment.cluster), None);
-    page.optional_line(unknown_health.map(|[unknown, _]| unknown), None);
-    for line in diagnosis.unchecked_data_lines.iter().flatten() {
-        page.line(line, Tone::Warning);
-    }
-}
-
-/// `Found 1 error as of TIME. Do not start node 1.`
-fn add_heading(
-    report: &CheckReport<'_>,
-    assessment: &Assessment,
-    problems: &[&Cause],
-    page: &mut Page,
-) {
-    let Some(severity) = problems.iter().map(|cause| cause.problem.severity).max() else {
-        // A filter or a baseline hides a problem, but not what a start would do.
-        let headline = no_problem_headline(report, assessment);
-        match assessment.verdict_warning() {
-            Some(warning) => page.line(format!("{warning} {headline}"), Tone::Warning),
-            None => page.line(headline, Tone::Heading),
-        }
-        if finds_no_damage(report, assessment) && assessment.cluster.nodes.len() > 1 {
-            page.line(render::describe_agreement(&assessment.cluster), None);
-        }
-        return;
-    };
-
-    let (mut heading, situation) = assessment.diagnosis.problems_heading(problems);
-    if let Some(warning) = assessment.verdict_warning() {
-        heading = format!("{warning} {heading}");
-    } else if let Some(warning) = assessment.plan.do_not_start_warning(&assessment.cluster) {
-        heading = format!("{heading} {warning}");
-    }
-    page.line(heading, Tone::from_severity(severity));
-    page.optional_line(situation, None);
+    add_footer(report, assessment, answer, page);
 }
 
 /// Says what the page leaves out, and where to read on.
-fn add_footer(report: &CheckReport<'_>, assessment: &Assessment, page: &mut Page) {
-    let (problems, notes): (Vec<_>, Vec<_>) =
-        report.selected_causes(assessment).partition(|(_, cause)| report.is_problem(cause));
+fn add_footer(
+    report: &CheckReport<'_>,
+    assessment: &Assessment,
+    answer: &ClusterAnswer,
+    page: &mut Page,
+) {
+    let ClusterAnswer { problems, notes, not_checked, copy_to_keep, .. } = answer;
+    let causes = &assessment.diagnosis.causes;
 
     let mut more = Vec::new();
     if problems.len() > MAX_SHOWN_CAUSES {
@@ -403,26 +258,11 @@ fn add_footer(report: &CheckReport<'_>, assessment: &Assessment, page: &mut Page
         more.push(counted(notes.len(), "more note", "more notes"));
     }
 
-    let is_verify = report.request.command == CheckCommand::Verify;
-    let mut not_checked = assessment.diagnosis.not_checked.clone();
-    if assessment.diagnosis.worst_severity() == Some(Severity::Error) {
-        not_checked = without_older_records(&not_checked);
-    }
-    if is_verify
-        && !report.request.requires_safe_start
-        && report.recovery_plan.is_none()
-        && let Some(entry) = render::unproven_start(assessment)
-    {
-        not_checked.insert(0, entry);
-    }
-    if is_verify && report.request.check_args.verbose {
-        not_checked.extend(render::unchecked_start_conditions(&assessment.diagnosis.outcome));
-    }
-    let mut left_out = Vec::from_iter(render::describe_not_checked(&not_checked));
+    let mut left_out = Vec::from_iter(render::describe_not_checked(not_checked));
     if !more.is_empty() && !report.request.check_args.verbose {
         left_out.push(format!("Use -v to see {}.", more.join(" and ")));
     }
-    if let accepted @ 1.. = report.baseline_accepted_count(assessment) {
+    if let accepted @ 1.. = answer.accepted_count {
         let cases = counted(Thousands(accepted), "known case", "known cases");
         left_out.push(format!(
             "The baseline accepts {cases}, counting each object that a problem affects."
@@ -433,7 +273,7 @@ fn add_footer(report: &CheckReport<'_>, assessment: &Assessment, page: &mut Page
         left_out.push("For the next steps, run this without --at.".to_owned());
     }
 
-    let has_note = problems.iter().any(|(_, cause)| !cause.needs_action());
+    let has_note = problems.iter().any(|index| !causes[*index].needs_action());
     let request = report.request;
     if has_note
         && !request.filter.only_codes.is_empty()
@@ -442,21 +282,15 @@ fn add_footer(report: &CheckReport<'_>, assessment: &Assessment, page: &mut Page
         left_out.push("To exit with 1 for a note, add --fail-on info.".to_owned());
     }
 
-    let mut copy_to_keep = None;
-    // A copy that could not be read may be newer.
-    if is_verify && assessment.cluster.nodes.len() > 1 && report.read_errors.is_empty() {
-        copy_to_keep = describe_copy_to_keep(assessment);
-    }
-
     if copy_to_keep.is_some() || !left_out.is_empty() || !problems.is_empty() {
         page.blank_line();
     }
-    page.optional_line(copy_to_keep, None);
+    page.optional_line(copy_to_keep.clone(), None);
     if !left_out.is_empty() {
         page.line(left_out.join(" "), Tone::Dim);
     }
-    if let Some((_, worst)) = problems.first() {
-        let code = worst.problem.code;
+    if let Some(worst) = problems.first() {
+        let code = causes[*worst].problem.code;
         page.line(format!("For more information, run `kraftlens explain {code}`."), Tone::Dim);
     }
 }

@@ -2,11 +2,11 @@
 
 use super::{DiffArgs, DiffFormat};
 use crate::answers::diff::Sources;
+use crate::answers::input::InputDoubts;
 use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::error::ErrorKind;
 use crate::base::text::{Escaped, HumanTime};
 use crate::cli::args::at_flag::{MomentSpec, is_in_past, resolve_period, settle, settle_before};
-use crate::cli::args::contradictions::InputDoubts;
 use crate::cli::args::operands::holds_only_snapshots;
 use crate::cli::args::server_properties::FoundConfigs;
 use crate::cli::context::{Context, InputRequest};

@@ -14,11 +14,11 @@ use crate::base::caveat::{Caveat, CaveatCode};
 use crate::base::problem::{Code, Defects, Severity};
 use crate::base::text::{Thousands, counted};
 use crate::cli::args::at_flag::{MomentSpec, parse_moment, parse_start};
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::args::query::{QueryArgs, describe_columns};
 use crate::cli::args::selection::SelectionArgs;
 use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Failure, usage_error};
+use crate::cli::flags::GlobalArgs;
 use crate::cli::output::console::Console;
 use crate::diff::{
     Action, AssessedDifference, ChangeRows, Comparison, Conditions, Selection, SelectionTerm,

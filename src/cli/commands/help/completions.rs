@@ -118,7 +118,7 @@ pub(crate) fn complete(
         {
             let read = ctx.read_state(Path::new(path), &InputRequest::default());
             let Ok((state, caveats)) = read else { return Ok(answer) };
-            answer = answer.with_doubts(caveats.doubts.doubt());
+            answer = caveats.doubts.apply_to(answer);
             let tree = Tree::new(&state, ctx.flags.secrets_mode());
             complete::tree_path_candidates(WorkingDir::new(tree, "/"), last)
         }

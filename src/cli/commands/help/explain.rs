@@ -1,6 +1,7 @@
 //! `explain`: what a problem code or an error message of Kafka means.
 
-use crate::base::answer::{Answer, Doubt};
+use crate::answers::check::server_log::of_failures;
+use crate::base::answer::Answer;
 use crate::base::error::Error;
 use crate::base::problem::{Code, Command};
 use crate::base::text::{capitalize, distance_if_similar};
@@ -228,11 +229,7 @@ pub(crate) fn run(args: &ExplainArgs, ctx: &Context, console: &mut Console<'_>) 
         let log = require_failures(subject, is_file, ctx.flags.secrets_mode())?;
         page = failures_page(&log, if is_file { subject } else { "FILE" });
         let ServerLog { failures, runs, .. } = log;
-
-        let first_message = failures.first().and_then(|failure| failure.message);
-        if first_message.is_none_or(|message| message.causes.is_empty()) {
-            answer.add_doubt(Doubt::Undecided);
-        }
+        answer = of_failures(&failures);
 
         let messages = failures.iter().filter_map(|failure| failure.message);
         let codes: Vec<Code> = messages.flat_map(|message| message.codes()).collect();

@@ -4,8 +4,8 @@ pub(crate) mod completions;
 pub(crate) mod explain;
 
 use crate::base::answer::Answer;
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::exit_status::{CommandResult, usage_error};
+use crate::cli::flags::GlobalArgs;
 use crate::cli::output::console::Console;
 use crate::model::SELECTOR_HELP;
 use clap::{Args, Command};

@@ -1,9 +1,9 @@
 //! `apply`: carries out one node's part of a recovery plan, or takes it back.
 
 use crate::base::answer::Answer;
-use crate::cli::args::global::GlobalArgs;
 use crate::cli::context::Context;
 use crate::cli::exit_status::{CommandResult, Failure, usage_error};
+use crate::cli::flags::GlobalArgs;
 use crate::cli::output::console::Console;
 use crate::cli::output::progress::{pause, start_spinner};
 use crate::recover::apply::NodeRepair;

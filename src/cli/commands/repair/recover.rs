@@ -1,6 +1,6 @@
 //! `recover`: plans new metadata for a cluster that does not come back.
 
-use crate::base::answer::{Answer, Doubt};
+use crate::answers::share;
 use crate::base::ids::Uuid;
 use crate::base::text::shell_quote_path;
 use crate::cli::context::{Context, InputRequest};
@@ -178,7 +178,7 @@ pub(crate) fn run(args: &RecoverArgs, ctx: &Context, console: &mut Console<'_>) 
     drop(progress);
 
     args.show(&recovery, alternative, ctx, console)?;
-    Ok(Answer::shown().with_doubts(recovery.may_have_losses().then_some(Doubt::LostRecords)))
+    Ok(share::of_recovery(recovery.may_have_losses()))
 }
 
 impl RecoverArgs {

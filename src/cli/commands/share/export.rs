@@ -1,13 +1,13 @@
 //! `export`: tables of many clusters in one directory, for DuckDB, Spark or Trino.
 
 use super::{admit_output, assess_with_history};
+use crate::answers::input::AssessedClusters;
 use crate::answers::share;
-use crate::base::answer::Doubt;
+use crate::base::answer::Answer;
 use crate::base::error::{Error, ErrorKind, Location};
 use crate::base::side_by_side::side_by_side;
 use crate::base::text::{Escaped, Thousands, counted};
 use crate::cli::args::at_flag::AtArg;
-use crate::cli::commands::check::AssessedClusters;
 use crate::cli::context::Context;
 use crate::cli::exit_status::{
     CommandResult, Failure, interrupted_error, print_error, usage_error,
@@ -90,8 +90,7 @@ pub(crate) fn run(args: &ExportArgs, ctx: &Context, console: &mut Console<'_>) -
         ));
     }
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
-    let mut answer =
-        share::of_export(&assessed.clusters, &assessed.read_errors).with_doubts(assessed.doubt);
+    let mut answer = share::of_export(&assessed);
     for assessment in &assessed.clusters {
         ctx.warnings.warn_if_damaged(assessment.cluster.best_node().state());
         // One cluster that fails must not cost the others their export.
@@ -99,7 +98,7 @@ pub(crate) fn run(args: &ExportArgs, ctx: &Context, console: &mut Console<'_>) -
             Ok(summary) => writeln!(console.out, "{}", Escaped(&summary))?,
             Err(Failure::Error(error)) => {
                 print_error(&error, console.err);
-                answer.add_doubt(Doubt::Error);
+                answer = answer.with_doubts_of(&Answer::error());
             }
             Err(failure) => return Err(failure),
         }

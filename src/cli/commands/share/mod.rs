@@ -4,7 +4,8 @@ pub(crate) mod bundle;
 pub(crate) mod export;
 pub(crate) mod report;
 
-use super::check::{AssessedClusters, assess_paths};
+use super::check::assess_paths;
+use crate::answers::input::AssessedClusters;
 use crate::cli::context::Context;
 use crate::cli::exit_status::Failure;
 use crate::cli::output::guard::{admit, output_guard};

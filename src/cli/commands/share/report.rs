@@ -1,6 +1,7 @@
 //! `report`: one HTML page for somebody who will never run the tool.
 
 use super::{admit_output, assess_with_history};
+use crate::answers::check::{ClusterSummary, describe_id_collisions};
 use crate::answers::share;
 use crate::base::answer::Answer;
 use crate::base::sort::sort_by_key;
@@ -13,7 +14,6 @@ use crate::cli::output::progress::TerminalProgress;
 use crate::evidence::{Cluster, NodeIndex};
 use crate::export::{OutputFile, OutputOptions};
 use crate::history::{ClusterHistory, HistoryOptions};
-use crate::render::describe_id_collisions;
 use crate::render::report::{ClusterReport, Report};
 use clap::Args;
 use std::io::Write as _;
@@ -56,7 +56,9 @@ pub(crate) struct ReportArgs {
 pub(crate) fn run(args: &ReportArgs, ctx: &Context, console: &mut Console<'_>) -> CommandResult {
     let assessed = ctx.leak_if_exiting(assess_with_history(&args.paths, ctx)?);
     assessed.read_errors.iter().for_each(|error| print_error(error, console.err));
-    let Some(first) = assessed.clusters.first() else { return Ok(Answer::error()) };
+    if assessed.clusters.is_empty() {
+        return Ok(Answer::error());
+    }
     let mut answer = share::of_report(&assessed.clusters, &assessed.read_errors);
     let input = &InputRequest::default();
     let mut clusters = Vec::new();
@@ -81,6 +83,7 @@ pub(crate) fn run(args: &ReportArgs, ctx: &Context, console: &mut Console<'_>) -
         }
         clusters.push(ClusterReport {
             older_copies,
+            summary: ClusterSummary::new(assessment, !assessed.read_errors.is_empty()),
             assessment,
             server_properties,
             reveals_secrets: ctx.flags.reveal,
@@ -111,9 +114,9 @@ pub(crate) fn run(args: &ReportArgs, ctx: &Context, console: &mut Console<'_>) -
     )?;
     file.write_all(report.to_html().as_bytes()).map_err(|error| file.error_with_path(error))?;
     file.commit()?;
-    let verdict = match assessed.clusters.len() {
-        1 => first.headline(),
-        count => format!("These are {count} different clusters."),
+    let verdict = match report.clusters.as_slice() {
+        [only] => only.summary.headline.text(),
+        all => format!("These are {} different clusters.", all.len()),
     };
     writeln!(console.out, "{}", Escaped(&format!("Wrote {}. {verdict}", args.out.display())))?;
     Ok(answer)

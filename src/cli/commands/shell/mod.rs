@@ -8,7 +8,8 @@ mod reading;
 pub(crate) mod tokens;
 mod watched_files;
 
-use crate::base::answer::{Answer, Conclusion, Doubt};
+use crate::answers::tree::of_shell_line;
+use crate::base::answer::Answer;
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::args::input_path;
 use crate::cli::context::Context;
@@ -78,7 +79,7 @@ pub(crate) fn run(args: &ShellArgs, ctx: &Context, console: &mut Console<'_>) ->
         let (reading, caveats) = Reading::new(&path, tokens.is_empty(), ctx)?;
         let mut shell = NativeShell::new(path, ctx.clone(), reading);
         let answer = run_shell(&mut shell, &tokens, ctx, console)?;
-        return Ok(answer.with_doubts(caveats.doubts.doubt()).with_doubts(shell.input_doubt));
+        return Ok(caveats.doubts.apply_to(answer).with_doubts_of(&shell.session));
     }
     let log = ctx.open_log(path, &ctx.request(Needs::Everything))?;
     if log.dir().is_some() || log.files().len() > 1 {
@@ -107,12 +108,9 @@ fn run_shell(
     console: &mut Console<'_>,
 ) -> CommandResult {
     if !tokens.is_empty() {
-        let doubt = match shell.run(tokens, &[], console)? {
-            LineStatus::Failed => Some(Doubt::Error),
-            LineStatus::PartlyKnown => Some(Doubt::Unseen),
-            _ => None,
-        };
-        return Ok(shell.state().answer(Conclusion::Shown).with_doubts(doubt));
+        let status = shell.run(tokens, &[], console)?;
+        let has_failed = status == LineStatus::Failed;
+        return Ok(of_shell_line(shell.state(), has_failed, status == LineStatus::PartlyKnown));
     }
     // Damage is reported before the first prompt, so leaving the shell is a success.
     ctx.print_queued_messages(console);

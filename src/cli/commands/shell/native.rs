@@ -3,7 +3,8 @@
 use super::complete::{self, CompletionTarget};
 use super::reading::Reading;
 use super::{Interpreter, LineResult, LineStatus, print_failure, tokens};
-use crate::base::answer::Doubt;
+use crate::answers::tree::of_session;
+use crate::base::answer::Answer;
 use crate::base::text::{Escaped, HumanTime, shell_quote, shell_quote_path};
 use crate::cli::args::at_flag::{MomentSpec, resolve_at, settle};
 use crate::cli::commands::Command;
@@ -48,14 +49,14 @@ pub(super) struct NativeShell {
     reading: Reading,
     cwd: String,
     command: clap::Command,
-    /// Set if the files have put any answer so far in doubt.
-    pub(super) input_doubt: Option<Doubt>,
+    /// The doubts that the files have given any answer so far.
+    pub(super) session: Answer,
 }
 
 impl NativeShell {
     pub(super) fn new(path: PathBuf, ctx: Context, reading: Reading) -> Self {
         let command = cli::shell_clap_command();
-        Self { path, ctx, reading, cwd: "/".to_owned(), command, input_doubt: None }
+        Self { path, ctx, reading, cwd: "/".to_owned(), command, session: Answer::shown() }
     }
 
     fn tree(&self) -> Tree<'_> {
@@ -318,9 +319,7 @@ impl NativeShell {
         let result = match command {
             Command::Tree(command) => self.show_tree(command, ctx, console),
             _ => command.run(ctx, console).map(|answer| {
-                if answer.has_doubt(Doubt::Contradiction) {
-                    self.input_doubt = Some(Doubt::Contradiction);
-                }
+                self.session = of_session(&answer).with_doubts_of(&self.session);
                 LineStatus::from_failed(answer.is_unknown())
             }),
         };
@@ -361,8 +360,7 @@ impl NativeShell {
         let others = if reread.is_some() { &OnceCell::new() } else { &self.reading.other_configs };
         let of_nodes = command.compare_nodes(state, &self.cwd, &self.path, others, ctx);
         caveats.others.extend_from_slice(of_nodes.caveats());
-        self.input_doubt = self.input_doubt.or(of_nodes.doubts().max());
-        self.input_doubt = self.input_doubt.or(caveats.doubts.doubt());
+        self.session = caveats.doubts.apply_to(of_nodes).with_doubts_of(&self.session);
         let files = combine_configs(
             &ctx.given_configs_for(state.image()),
             self.reading.server_properties(),

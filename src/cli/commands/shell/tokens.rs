@@ -1,5 +1,6 @@
 //! Splits a typed line into tokens.
 
+use crate::cli::args::operands::expects_value;
 use clap::{Arg, Command};
 
 /// A word, and where in the line it begins.
@@ -34,15 +35,6 @@ pub(crate) fn operands_and_pending_flag<'c>(
         }
     }
     (operands, pending_flag)
-}
-
-/// Whether a word is this flag, and the next word its value.
-pub(crate) fn expects_value(flag: &Arg, token: &str) -> bool {
-    let is_named = match token.strip_prefix("--") {
-        Some(name) => flag.get_long() == Some(name),
-        None => token.strip_prefix('-').is_some_and(|name| name.chars().eq(flag.get_short())),
-    };
-    is_named && flag.get_action().takes_values()
 }
 
 /// Whether this is the argument that the shell fills in.

@@ -1,15 +1,16 @@
 //! `cat`: the page of an object, the value of a leaf, or the fields of another tree entry.
 
 use super::entries::{
-    EntryArgs, Lookup, Shortfall, TreeEntryJson, TreeResult, WorkingDir, begin_tree_entry_rows,
+    EntryArgs, Lookup, TreeEntryJson, TreeResult, WorkingDir, begin_tree_entry_rows,
     end_tree_entry_rows, listing_note,
 };
 use super::page_sources::{PageBackground, PageSources};
+use crate::answers::tree::{Shortfall, doubt_about_fields};
 use crate::base::text::escape;
 use crate::cli::context::Context;
 use crate::cli::output::console::{Console, Tone};
+use crate::model::DerivedState;
 use crate::model::access::Principal;
-use crate::model::{DerivedState, UnknownPast};
 use crate::query::tree::{Node, Tree};
 use crate::render::formats::rows::RowFormat;
 use crate::render::subject::{PageOptions, Subject, SubjectPage, find_named_subject, subject_page};
@@ -103,7 +104,7 @@ pub(super) fn show(
 
     let (nodes, mut shortfall) = cwd.find_or_report_missing(&entries, ".", console);
     for node in nodes.iter().filter(|node| !is_directory_without_fields(node)) {
-        shortfall.add_doubt(doubt_about_fields(tree, node, derived));
+        shortfall.depends_on(doubt_about_fields(tree, node, derived));
     }
 
     let format = if args.format == CatFormat::Json { RowFormat::Json } else { RowFormat::Jsonl };
@@ -132,16 +133,6 @@ pub(super) fn show(
     }
     end_tree_entry_rows(rows, tree, console.out)?;
     Ok(shortfall)
-}
-
-fn doubt_about_fields<'a>(
-    tree: &Tree<'a>,
-    node: &Node,
-    derived: &DerivedState<'a>,
-) -> Option<UnknownPast> {
-    tree.state().image().unknowns()?;
-    let has_unknown_field = tree.fields(node, derived).iter().any(|it| it.value.is_unknown());
-    tree.doubt_about_children(node).or(has_unknown_field.then_some(UnknownPast::Values))
 }
 
 fn show_text<'a>(
@@ -196,7 +187,7 @@ fn show_text<'a>(
         }
 
         printer.shortfall.has_failed |= cwd.report_if_missing(argument, &lookup, console);
-        printer.shortfall.add_doubt(cwd.doubt_about_matches(argument, &lookup));
+        printer.shortfall.depends_on(cwd.doubt_about_matches(argument, &lookup));
         let prints_values = lookup.is_path && !args.verbose;
         let nodes = lookup.nodes;
         printer.prints_complete_pages = nodes.len() <= MAX_COMPLETE_PAGES;
@@ -326,13 +317,13 @@ impl TextPrinter<'_, '_> {
             && let Some(node) = subject.node(&self.tree)
         {
             page.section("All fields", fields_page(&self.tree, &node, self.derived, true));
-            self.shortfall.add_doubt(doubt_about_fields(&self.tree, &node, self.derived));
+            self.shortfall.depends_on(doubt_about_fields(&self.tree, &node, self.derived));
         }
 
         if self.tree.state().image().unknowns().is_some() {
             self.shortfall.shown_doubt = self.shortfall.shown_doubt.max(caveat);
             if is_partial {
-                self.shortfall.add_doubt(caveat);
+                self.shortfall.depends_on(caveat);
             }
         }
 
@@ -350,7 +341,7 @@ impl TextPrinter<'_, '_> {
             return Ok(());
         }
 
-        self.shortfall.add_doubt(doubt_about_fields(&tree, node, self.derived));
+        self.shortfall.depends_on(doubt_about_fields(&tree, node, self.derived));
         self.print_title(&tree.path(node), console)?;
         if let Some((tone, note)) = listing_note(&tree, node)
             && !note.is_unknown

@@ -1,7 +1,7 @@
 //! Code shared by `ls`, `cat`, `find` and `tree`: ENTRY arguments, formats, and nodes as JSON.
 
 use super::suggest::{object_in_path, report_missing};
-use crate::base::caveat::Caveat;
+use crate::answers::tree::Shortfall;
 use crate::cli::args::at_flag::AtArg;
 use crate::cli::exit_status::Failure;
 use crate::cli::output::console::{Console, Tone};
@@ -43,28 +43,7 @@ pub(crate) struct ListingArgs {
     pub(super) format: RowFormat,
 }
 
-/// What an answer about the tree lacks.
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Shortfall {
-    /// Whether a part of the request has no answer. The reason is already on stderr.
-    pub(crate) has_failed: bool,
-    /// Set if unknown values affect the answer.
-    pub(crate) doubt: Option<UnknownPast>,
-    /// The caveat that a page has shown, which stderr need not repeat.
-    pub(super) shown_doubt: Option<UnknownPast>,
-}
-
 pub(crate) type TreeResult = Result<Shortfall, Failure>;
-
-impl Shortfall {
-    pub(super) fn caveats(self) -> Vec<Caveat> {
-        Vec::from_iter(self.doubt.map(Caveat::from))
-    }
-
-    pub(super) fn add_doubt(&mut self, doubt: impl Into<Option<UnknownPast>>) {
-        self.doubt = self.doubt.max(doubt.into());
-    }
-}
 
 /// An entry of the tree.
 #[derive(Debug, Serialize)]
@@ -195,7 +174,7 @@ impl<'a> WorkingDir<'a> {
         for argument in arguments {
             let lookup = self.look_up(argument);
             shortfall.has_failed |= self.report_if_missing(argument, &lookup, console);
-            shortfall.add_doubt(self.doubt_about_matches(argument, &lookup));
+            shortfall.depends_on(self.doubt_about_matches(argument, &lookup));
             // An empty listing must not pass for a healthy cluster.
             if lookup.nodes == [Node::Objects(Kind::Problem)] {
                 let _ = console.note(PROBLEMS_NOTE);

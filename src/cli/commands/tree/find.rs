@@ -15,7 +15,7 @@ pub(super) fn show(
     let tree = &cwd.tree;
     let (nodes, mut shortfall) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
     for node in &nodes {
-        shortfall.add_doubt(tree.doubt_about_paths_below(node));
+        shortfall.depends_on(tree.doubt_about_paths_below(node));
     }
 
     let mut rows = begin_tree_entry_rows(args.format, &cwd, shortfall, console.out)?;

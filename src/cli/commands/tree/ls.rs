@@ -17,7 +17,7 @@ pub(super) fn show(
     let tree = &cwd.tree;
     let (nodes, mut shortfall) = cwd.find_or_report_missing(&args.entries.nodes, ".", console);
     for node in &nodes {
-        shortfall.add_doubt(tree.doubt_about_children(node));
+        shortfall.depends_on(tree.doubt_about_children(node));
     }
 
     if args.format == RowFormat::Text {

@@ -11,7 +11,7 @@ mod suggest;
 pub(crate) use page_sources::PageSources;
 
 use crate::answers::other_nodes::TreeQuestion;
-use crate::base::answer::{Answer, Conclusion, Doubt};
+use crate::base::answer::Answer;
 use crate::cli::args::operands::holds_metadata;
 use crate::cli::context::Context;
 use crate::cli::exit_status::CommandResult;
@@ -99,11 +99,7 @@ impl TreeCommand {
         let root = WorkingDir { tree, path: "/", caveats: caveats.as_caveats() };
         let shortfall = self.show(root, None, ctx, console)?;
 
-        let mut answer = state.answer(Conclusion::Shown).with_caveats(shortfall.caveats());
-        if shortfall.has_failed {
-            answer.add_doubt(Doubt::Error);
-        }
-        Ok(answer.with_doubts(of_nodes.doubts()).with_doubts(caveats.doubts.doubt()))
+        Ok(caveats.doubts.apply_to(shortfall.answer(&state).with_doubts_of(&of_nodes)))
     }
 
     /// Notes where another node at `path` would answer differently. `others` keeps those nodes for

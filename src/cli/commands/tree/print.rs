@@ -1,6 +1,7 @@
 //! `tree`: prints nodes recursively.
 
-use super::entries::{self, EntryArgs, Shortfall, TreeEntryJson, TreeResult, WorkingDir};
+use super::entries::{self, EntryArgs, TreeEntryJson, TreeResult, WorkingDir};
+use crate::answers::tree::Shortfall;
 use crate::base::text::{Append as _, Escaped, escape};
 use crate::cli::args::selection::{self, SelectionArgs};
 use crate::cli::exit_status::{Failure, usage_error};
@@ -94,9 +95,9 @@ pub(super) fn show(args: &TreeArgs, cwd: WorkingDir<'_>, console: &mut Console<'
         console,
     );
     for node in &nodes {
-        shortfall.add_doubt(tree.doubt_about_paths_below(node));
+        shortfall.depends_on(tree.doubt_about_paths_below(node));
         if tree.has_unknown_leaf(node) {
-            shortfall.add_doubt(UnknownPast::Values);
+            shortfall.depends_on(UnknownPast::Values);
         }
     }
 
@@ -358,7 +359,7 @@ fn write_rows(
         && tree.state().image().unknowns().is_some()
         && nodes.iter().any(|node| has_unknown_field(tree, node, &derived))
     {
-        shortfall.add_doubt(UnknownPast::Values);
+        shortfall.depends_on(UnknownPast::Values);
     }
 
     let mut rows = entries::begin_tree_entry_rows(format, &cwd, *shortfall, out)?;

@@ -1,16 +1,14 @@
 //! The answer of `audit --server-log`, which comes before that of the audit.
 
 use super::logged_row;
+use crate::answers::check::server_log::ServerLogAnswer;
 use crate::base::text::join_and;
-use crate::render::{Page, Row, Tone};
-use crate::server_log::{Checked, LoggedFailure, MessageKind, ServerLogAnswer, Timing};
+use crate::render::{Page, Row};
+use crate::server_log::{Checked, LoggedFailure, MessageKind, Timing};
 
 impl ServerLogAnswer {
-    /// `has_clusters` is false if only config files were passed.
+    /// All that follows the headline. `has_clusters` is false if only config files were passed.
     pub(crate) fn add_to_page(&self, has_clusters: bool, is_verbose: bool, page: &mut Page) {
-        let tone = if self.has_open_failure { Tone::Error } else { Tone::Heading };
-        page.line(&self.headline, tone);
-
         if let Some((incident, entries)) = &self.incident {
             // For a fault of the node itself, the incident is only a part of the story.
             let fault = entries.failure.message.filter(|it| it.kind == MessageKind::Failure);

@@ -1,6 +1,7 @@
 //! The text and the color of a cell, and how badly off the object of a row is.
 
 use super::is_quantity;
+use crate::answers::partition::Troubles;
 use crate::base::problem::Severity;
 use crate::base::text::humanize_config_value;
 use crate::image::{BrokerState, Image, Partition};
@@ -9,7 +10,6 @@ use crate::model::{Field, Id, Object, ObjectData, Value, ValueFormat, ValueWrite
 use crate::query::table::Table;
 use crate::render::subject::{LeaderBalance, Subject};
 use crate::tui::data::context::Context;
-use crate::tui::data::troubles::Troubles;
 use crate::tui::theme;
 use ratatui::style::Style;
 use ratatui::text::{Line, Span};

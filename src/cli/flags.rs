@@ -2,8 +2,6 @@
 
 use crate::base::problem::Command;
 use crate::base::text::{Rfc3339, TimeZone};
-use crate::cli::accepts_flag;
-use crate::cli::context::InputRequest;
 use crate::cli::output::console::ColorWhen;
 use crate::log::{LogOptions, Moment, TrustMode};
 use crate::query::tree::Secrets;
@@ -129,8 +127,7 @@ impl GlobalArgs {
 
     /// The flags that decide how files and times are read, whatever the moment and the secrets.
     pub(crate) fn file_reading_flags(&self) -> Vec<String> {
-        let inherited = Self { reveal: false, properties_paths: Vec::new(), ..self.clone() }
-            .inherited_flags(&[], &InputRequest::default());
+        let inherited = Self { reveal: false, ..self.clone() }.inherited_flags(&[], None, false);
         let mut flags = Vec::from_iter(inherited.iter().map(Command::text_argument));
 
         // It decides what a time in a condition means.
@@ -147,7 +144,12 @@ impl GlobalArgs {
 
     /// The flags that another command needs to see the same state, unless `tokens` has them
     /// already.
-    pub(crate) fn inherited_flags(&self, tokens: &[String], input: &InputRequest) -> Vec<OsString> {
+    pub(crate) fn inherited_flags(
+        &self,
+        tokens: &[String],
+        at: Option<Moment>,
+        includes_properties: bool,
+    ) -> Vec<OsString> {
         let has_flag = |flag: &str| {
             let mut tokens = tokens.iter().filter_map(|token| token.strip_prefix(flag));
             tokens.any(|rest| rest.is_empty() || rest.starts_with('='))
@@ -159,17 +161,14 @@ impl GlobalArgs {
                 flags.extend(value);
             }
         };
-        let command = tokens.first().map_or("", String::as_str);
-        if let Some(at) = input.at
-            && accepts_flag(command, "at")
-        {
+        if let Some(at) = at {
             let at = match at {
                 Moment::Offset(offset) => offset.to_string(),
                 Moment::Time(time) => Rfc3339(time).to_string(),
             };
             add("--at", Some(at.into()));
         }
-        if !input.ignores_given_properties {
+        if includes_properties {
             for path in &self.properties_paths {
                 add("--server-properties", Some(path.into()));
             }

@@ -1,16 +1,12 @@
-//! The check of `server.properties` files by themselves.
+//! Reads `server.properties` files that were passed by themselves.
 
 use crate::base::error::Result;
-use crate::base::problem::Severity;
-use crate::base::text::{counted, join_and};
 use crate::cli::args::server_properties::read_if_config;
 use crate::cli::context::Context;
-use crate::diagnosis::config_files::ConfigFilesAudit;
 use crate::evidence::{add_section, combine_configs};
 use crate::log::{
     ServerProperties, discover, has_described_configs, is_unrelated_archive, may_be_config,
 };
-use crate::render::{Page, Tone, describe_not_checked};
 use crate::source::Storage;
 use std::path::{Path, PathBuf};
 
@@ -75,7 +71,7 @@ fn read_if_empty(path: &Path) -> Option<ServerProperties> {
 }
 
 /// The `.properties` files that set nothing, in the folders and archives among `paths`.
-pub(super) fn find_empty(paths: &[PathBuf], ctx: &Context) -> Vec<ServerProperties> {
+pub(crate) fn find_empty(paths: &[PathBuf], ctx: &Context) -> Vec<ServerProperties> {
     let mut files = Vec::new();
     for path in paths {
         let Ok(storage) = ctx.open_storage(path) else { continue };
@@ -86,35 +82,4 @@ pub(super) fn find_empty(paths: &[PathBuf], ctx: &Context) -> Vec<ServerProperti
     }
     files.retain(|file| file.entries().count() == 0);
     files
-}
-
-pub(super) fn add_to_page(audit: &ConfigFilesAudit, is_verbose: bool, page: &mut Page) {
-    let mut counts = Vec::new();
-    for (severity, one, many) in
-        [(Severity::Error, "error", "errors"), (Severity::Warning, "warning", "warnings")]
-    {
-        let count = audit.problems.iter().filter(|problem| problem.severity == severity).count();
-        if count > 0 {
-            counts.push(counted(count, one, many));
-        }
-    }
-    match audit.problems.first().filter(|worst| worst.severity > Severity::Info) {
-        Some(worst) => page.line(
-            format!("Found {} in the configuration for Kafka {}.", join_and(counts), audit.release),
-            Tone::from_severity(worst.severity),
-        ),
-        None => page.line(
-            format!("No problems found in the configuration for Kafka {}.", audit.release),
-            Tone::Heading,
-        ),
-    }
-
-    for problem in &audit.problems {
-        page.blank_line();
-        page.add_lone_problem(problem, is_verbose);
-    }
-    if let Some(text) = describe_not_checked(&audit.not_checked) {
-        page.blank_line();
-        page.line(text, Tone::Dim);
-    }
 }

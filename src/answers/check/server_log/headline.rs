@@ -1,12 +1,12 @@
 //! The first line of the answer, and the next step if nothing explains the failure.
 
-use super::inquiry::{Audited, Inquiry};
 use crate::base::problem::Code;
 use crate::base::text::{join_and, to_sentence};
 use crate::diagnosis::Cause;
 use crate::server_log::causes::{Checked, Missing};
 use crate::server_log::confirmation::{CauseCertainty, Confirmation, find_named_setting};
 use crate::server_log::incidents::{Entries, Incident, LogHistory, Obstacle, Zone};
+use crate::server_log::inquiry::{Audited, Inquiry};
 use crate::server_log::reading::{LoggedFailure, ServerLog};
 
 /// What the log says by itself.

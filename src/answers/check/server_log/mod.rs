@@ -1,26 +1,24 @@
 //! Whether the files explain what Kafka logged.
 
 mod headline;
-mod inquiry;
 mod json;
 
-pub(crate) use inquiry::Audited;
-
-use super::catalog::MessageKind;
-use super::causes::{CauseAnswer, Checked, Missing};
-use super::confirmation::{
-    CauseCertainty, find_cause_of_incident, is_about_its_node, is_about_named_object,
-};
-use super::incidents::{Entries, Incident, LogHistory, Sequel};
-use super::reading::{LoggedFailure, NodeRun, ServerLog, Timing};
-use super::witness::{Status, Witnessed};
+use crate::base::answer::{Answer, Doubt};
 use crate::base::problem::{Code, Problem};
 use crate::base::text::to_sentence;
 use crate::diagnosis::{Cause, Scope};
 use crate::evidence::log_dirs::LogDir;
 use crate::kafka::releases::Release;
 use crate::log::ServerProperties;
-use inquiry::{Inquiry, Reason};
+use crate::server_log::catalog::MessageKind;
+use crate::server_log::causes::{CauseAnswer, Checked, Missing};
+use crate::server_log::confirmation::{
+    CauseCertainty, find_cause_of_incident, is_about_its_node, is_about_named_object,
+};
+use crate::server_log::incidents::{Entries, Incident, LogHistory, Sequel};
+use crate::server_log::inquiry::{Audited, Inquiry, Reason};
+use crate::server_log::reading::{LoggedFailure, NodeRun, ServerLog, Timing};
+use crate::server_log::witness::{Status, Witnessed};
 use json::HistoryEntry;
 use serde::{Serialize, Serializer};
 use std::cmp::Reverse;
@@ -203,7 +201,9 @@ impl ServerLogAnswer {
                 self.cluster = Some(cluster);
                 self.is_explained = confirmation.certainty == CauseCertainty::Certain;
                 if let Some(first) = self.failures.first_mut() {
-                    *first = LoggedFailure { timing: first.timing, ..failure };
+                    let timing = first.timing;
+                    *first = failure;
+                    first.timing = timing;
                 }
             }
             Reason::Witnessed(Witnessed { sentence, problem, status, next_step, assumed_zone }) => {
@@ -339,6 +339,16 @@ impl ServerLogAnswer {
         };
         self.headline += &format!(" {sentence}");
     }
+}
+
+/// The answer of `explain` about a server log, which needs a known message with known causes.
+pub(crate) fn of_failures(failures: &[LoggedFailure]) -> Answer {
+    let mut answer = Answer::shown();
+    let first_message = failures.first().and_then(|failure| failure.message);
+    if first_message.is_none_or(|message| message.causes.is_empty()) {
+        answer.add_doubt(Doubt::Undecided);
+    }
+    answer
 }
 
 /// A start or an unregistration in the files ends a failure as a start in the log does.

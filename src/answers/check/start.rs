@@ -1,5 +1,6 @@
-//! What the outcome of a start says about one node.
+//! What the outcome of a start says about the cluster, and about each node.
 
+use crate::base::answer::{Emphasis, Headline};
 use crate::base::problem::Code;
 use crate::base::text::{Thousands, counted, to_sentence};
 use crate::diagnosis::{Diagnosis, MissingProof, NotChecked, Unchecked};
@@ -8,7 +9,6 @@ use crate::plan::Assessment;
 use crate::predict::{
     ConditionStatus, Outcome, StartCondition, StartFailure, UnknownReason, Verdict,
 };
-use crate::render::{Page, Tone};
 use itertools::Itertools as _;
 use std::fmt;
 
@@ -34,7 +34,7 @@ impl fmt::Display for Startup {
 }
 
 /// `None` if the files allow no prediction.
-pub(super) fn describe_startup(
+pub(crate) fn describe_startup(
     cluster: &Cluster,
     outcome: &Outcome,
     index: NodeIndex,
@@ -65,41 +65,45 @@ pub(crate) fn describe_shared_startup(cluster: &Cluster, outcome: &Outcome) -> O
     all.all_equal_value().ok()?
 }
 
-impl Page {
-    /// Says what the files show about a start. Unless a proof `is_required`, the exit status says
-    /// only whether they show anything against it, and so does this line.
-    ///
-    /// It adds nothing for loose files, on which no node starts, nor if the headline already says
-    /// not to start.
-    pub(crate) fn add_start_verdict(&mut self, assessment: &Assessment, is_required: bool) {
-        let Assessment { cluster, diagnosis, .. } = assessment;
-        if cluster.one_copy_per_node().is_empty() || assessment.verdict_warning().is_some() {
-            return;
-        }
+/// Says what the files show about a start. Unless a proof `is_required`, the exit status says only
+/// whether they show anything against it, and so does this line.
+///
+/// It adds nothing for loose files, on which no node starts, nor if the headline already says not
+/// to start.
+pub(super) fn add_verdict(assessment: &Assessment, is_required: bool, headline: &mut Headline) {
+    let Assessment { cluster, diagnosis, .. } = assessment;
+    if cluster.one_copy_per_node().is_empty() || assessment.verdict_warning().is_some() {
+        return;
+    }
 
-        let shows_no_risk = matches!(
-            diagnosis.verdict,
-            Verdict::Safe(_) | Verdict::Unknown(UnknownReason::AbsentConfigs)
-        );
-        match diagnosis.verdict {
-            _ if shows_no_risk && diagnosis.baselined_count > 0 => self.line(
-                "The baseline may hide a reason not to start. To check, add --require-safe-start.",
-                None,
-            ),
-            Verdict::Safe(_) => self.line(
-                "A start is safe: Kafka would keep every message, except those past their retention \
-                 and those that were still being replicated when a broker stopped.",
-                None,
-            ),
-            Verdict::Unknown(_) => self.optional_line(describe_doubt(diagnosis, is_required), None),
-            Verdict::CannotStart(StartFailure::NodeFails) => {
-                self.line("At least one node would fail to start.", Tone::Error);
-            }
-            Verdict::CannotStart(_) => self.line("This cluster would fail to start.", Tone::Error),
-            Verdict::LosesMessages(_)
-            | Verdict::LosesMetadata
-            | Verdict::UnfinishedRecovery
-            | Verdict::ForeignVoter => self.line("This cluster is not safe to start.", Tone::Error),
+    let shows_no_risk = matches!(
+        diagnosis.verdict,
+        Verdict::Safe(_) | Verdict::Unknown(UnknownReason::AbsentConfigs)
+    );
+    match diagnosis.verdict {
+        _ if shows_no_risk && diagnosis.baselined_count > 0 => headline.push(
+            "The baseline may hide a reason not to start. To check, add --require-safe-start.",
+            Emphasis::Plain,
+        ),
+        Verdict::Safe(_) => headline.push(
+            "A start is safe: Kafka would keep every message, except those past their retention \
+             and those that were still being replicated when a broker stopped.",
+            Emphasis::Plain,
+        ),
+        Verdict::Unknown(_) => {
+            headline.push_all(describe_doubt(diagnosis, is_required), Emphasis::Plain);
+        }
+        Verdict::CannotStart(StartFailure::NodeFails) => {
+            headline.push("At least one node would fail to start.", Emphasis::Error);
+        }
+        Verdict::CannotStart(_) => {
+            headline.push("This cluster would fail to start.", Emphasis::Error);
+        }
+        Verdict::LosesMessages(_)
+        | Verdict::LosesMetadata
+        | Verdict::UnfinishedRecovery
+        | Verdict::ForeignVoter => {
+            headline.push("This cluster is not safe to start.", Emphasis::Error);
         }
     }
 }
@@ -140,7 +144,7 @@ fn may_be_started(doubt: &MissingProof) -> bool {
 }
 
 /// The missing proof of a safe start, for an answer whose first lines do not name it.
-pub(crate) fn unproven_start(assessment: &Assessment) -> Option<NotChecked> {
+pub(super) fn unproven_start(assessment: &Assessment) -> Option<NotChecked> {
     let doubt = assessment.diagnosis.doubt.as_ref().filter(|doubt| may_be_started(doubt))?;
     let is_named =
         find_precaution(&assessment.diagnosis).is_some() || doubt.reason == UnknownReason::Problems;
@@ -153,7 +157,7 @@ pub(crate) fn unproven_start(assessment: &Assessment) -> Option<NotChecked> {
 
 /// What a successful startup also depends on, but the files of some node cannot show. Leaves out
 /// the files themselves, which the diagnosis already lists if they are missing.
-pub(crate) fn unchecked_start_conditions(outcome: &Outcome) -> Vec<NotChecked> {
+pub(super) fn unchecked_start_conditions(outcome: &Outcome) -> Vec<NotChecked> {
     let mut entries = Vec::new();
     for (condition, kind) in [
         (StartCondition::SpaceAndRights, Unchecked::FileSystem),

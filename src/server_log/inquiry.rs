@@ -19,7 +19,7 @@ pub(crate) struct Audited<'a> {
 }
 
 /// Everything that was passed beside the log.
-pub(super) struct Inquiry<'a> {
+pub(crate) struct Inquiry<'a> {
     pub clusters: &'a [Audited<'a>],
     /// Those that were given without a log directory.
     pub lone_files: &'a [ServerProperties],
@@ -32,7 +32,7 @@ pub(super) struct Inquiry<'a> {
 
 /// Why a failure was logged.
 #[expect(clippy::large_enum_variant, reason = "there is one for each kind of failure")]
-pub(super) enum Reason {
+pub(crate) enum Reason {
     /// Something that held at its time, and the entries of the failure that it explains.
     Incident(Incident, Entries),
     /// A cause in the diagnosis of a cluster.
@@ -114,7 +114,7 @@ fn has_concurrent_error(failures: &[LoggedFailure], reason: Option<&Reason>) -> 
 impl<'a> Inquiry<'a> {
     /// The position of the failure that leads, and its reason. `failures` are in the order of
     /// [`crate::server_log::ServerLog`], which decides between equals.
-    pub(super) fn find_lead(&self, failures: &[LoggedFailure]) -> (usize, Option<Reason>) {
+    pub(crate) fn find_lead(&self, failures: &[LoggedFailure]) -> (usize, Option<Reason>) {
         let mut candidates = Vec::new();
         let mut has_specific_failure = false;
         for (position, failure) in failures.iter().enumerate() {
@@ -152,7 +152,7 @@ impl<'a> Inquiry<'a> {
     }
 
     /// Whether a failure makes the audit fail. An unknown error does, wherever it is.
-    pub(super) fn is_open(&self, failure: &LoggedFailure) -> bool {
+    pub(crate) fn is_open(&self, failure: &LoggedFailure) -> bool {
         if failure.message.is_none() {
             return true;
         }
@@ -162,7 +162,7 @@ impl<'a> Inquiry<'a> {
     }
 
     /// Whether a failure is over although its node has not started since.
-    pub(super) fn has_ended(&self, failure: &LoggedFailure) -> bool {
+    pub(crate) fn has_ended(&self, failure: &LoggedFailure) -> bool {
         if failure.has_ended_run || failure.message.is_none() {
             return false;
         }
@@ -277,7 +277,7 @@ impl<'a> Inquiry<'a> {
         witness.find_fact()
     }
 
-    pub(super) fn witness<'f>(&self, failure: &'f LoggedFailure) -> LogWitness<'f>
+    pub(crate) fn witness<'f>(&self, failure: &'f LoggedFailure) -> LogWitness<'f>
     where
         'a: 'f,
     {

@@ -1,0 +1,191 @@
+//! What a check says about one cluster: its first lines, the problems that it lists, whether the
+//! steps belong to it, and what it has not checked.
+
+use super::opening::Opening;
+use super::summary::ClusterSummary;
+use super::{Check, CheckAnswer, CheckCommand, CheckFindings, copies, describe_doubts, start};
+use crate::base::answer::{Emphasis, Headline};
+use crate::base::caveat::Caveat;
+use crate::base::problem::Severity;
+use crate::base::text::to_sentence;
+use crate::diagnosis::{Cause, NotChecked, without_older_records};
+use crate::plan::Assessment;
+
+/// The answer about one cluster. Each `usize` is an index into the causes of its diagnosis.
+#[derive(Debug, Default)]
+pub(crate) struct ClusterAnswer {
+    /// How the cluster is, whatever the command selects. `info` begins with it.
+    pub headline: Headline,
+    /// The lines above its problems, unless they are the headline of the whole answer.
+    pub opening: Headline,
+    /// What is unknown or assumed about the configs and directories that were not seen.
+    pub caveats: Vec<Caveat>,
+    /// What the command selects. The cause of an error in the server log comes first.
+    pub selected: Vec<usize>,
+    /// Those of them that are more than a note, were asked for, or fail the check.
+    pub problems: Vec<usize>,
+    /// The others.
+    pub notes: Vec<usize>,
+    /// The warnings and errors that it leaves out, although the user has not dismissed them.
+    pub hidden: Vec<usize>,
+    /// How many objects and places the baseline accepts.
+    pub accepted_count: u64,
+    /// Whether the answer of `verify` is that the files are intact.
+    pub is_intact: bool,
+    /// Whether the steps of the plan are a part of this answer.
+    pub has_steps: bool,
+    /// A backup that has to come before any of the advice, as a sentence.
+    pub first_backup: Option<String>,
+    /// Which copy has all that the others have, as a sentence.
+    pub copy_to_keep: Option<String>,
+    pub not_checked: Vec<NotChecked>,
+}
+
+impl ClusterAnswer {
+    /// `judged` has the status already, and `caveats` are those of this cluster.
+    pub(super) fn new(
+        check: &Check<'_>,
+        findings: &CheckFindings<'_>,
+        judged: &CheckAnswer,
+        assessment: &Assessment,
+        caveats: Vec<Caveat>,
+    ) -> Self {
+        let mut answer = Self { caveats, ..Self::select(check, findings, assessment) };
+        answer.is_intact = answer.finds_no_damage(check, findings, assessment);
+        answer.has_steps = answer.needs_steps(check, assessment);
+        answer.first_backup = answer.describe_backup_before_start(assessment);
+        answer.not_checked = find_not_checked(check, findings, assessment);
+        // A copy that could not be read may be newer.
+        if check.compares_copies(assessment) && !findings.has_read_error {
+            answer.copy_to_keep = copies::describe_copy_to_keep(assessment);
+        }
+
+        let summary = ClusterSummary::new(assessment, findings.has_unread_file).headline;
+        answer.opening = match check.command {
+            CheckCommand::Info => summary.clone(),
+            _ => Opening { check, findings, judged, assessment, answer: &answer }.compose(),
+        };
+
+        let doubts = judged.answer.doubtful_caveats().filter(|it| answer.caveats.contains(it));
+        answer.headline = describe_doubts(doubts);
+        match findings.failed_server_log() {
+            Some(log) if assessment.diagnosis.worst_severity().is_none() => {
+                answer.headline.push(&log.headline, Emphasis::Error);
+            }
+            _ => answer.headline.append(summary),
+        }
+        answer
+    }
+
+    fn select(check: &Check<'_>, findings: &CheckFindings<'_>, assessment: &Assessment) -> Self {
+        let diagnosis = &assessment.diagnosis;
+        let filter = check.filter;
+        let mut answer = Self { accepted_count: diagnosis.baselined_count, ..Self::default() };
+
+        for (index, cause) in diagnosis.causes.iter().enumerate() {
+            if filter.is_in_baseline(cause) {
+                answer.accepted_count += 1;
+            }
+
+            if findings.cause_in_server_log() == Some(cause) {
+                answer.selected.insert(0, index);
+                answer.problems.insert(0, index);
+            } else if filter.selects(cause) {
+                answer.selected.push(index);
+                let is_problem = cause.needs_action()
+                    || !filter.only_codes.is_empty()
+                    || check.counts(cause.problem.severity);
+                if is_problem {
+                    answer.problems.push(index);
+                } else {
+                    answer.notes.push(index);
+                }
+            } else if cause.needs_action() && !filter.is_suppressed(cause) {
+                answer.hidden.push(index);
+            }
+        }
+        answer
+    }
+
+    pub(crate) fn selected_causes<'a>(
+        &'a self,
+        assessment: &'a Assessment,
+    ) -> impl Iterator<Item = &'a Cause> + Clone {
+        self.selected.iter().map(|index| &assessment.diagnosis.causes[*index])
+    }
+
+    fn finds_no_damage(
+        &self,
+        check: &Check<'_>,
+        findings: &CheckFindings<'_>,
+        Assessment { cluster, diagnosis, .. }: &Assessment,
+    ) -> bool {
+        if check.command != CheckCommand::Verify
+            || findings.has_read_error
+            || self.accepted_count > 0
+            || diagnosis.unchecked_data_lines.is_some()
+            || diagnosis.describe_short_log(cluster).is_some()
+            || !self.problems.is_empty()
+        {
+            return false;
+        }
+
+        // `verify` judges only the files that it was given.
+        let has_caveat = diagnosis.no_problem_caveat().is_some() && diagnosis.broken_by.is_none();
+        (diagnosis.situation.has_cluster_state() && !has_caveat)
+            || diagnosis.worst_severity().is_some()
+    }
+
+    fn needs_steps(&self, check: &Check<'_>, assessment: &Assessment) -> bool {
+        // Intact brokers do not suggest that the voters are gone, so the way back from that takes
+        // -v.
+        let is_wanted_for_copies = check.compares_copies(assessment)
+            && (check.is_verbose || !assessment.plan.replaces_voters());
+        // The steps that change the voters end with this audit, and the startup is the next one.
+        let has_new_voters = assessment.cluster.new_voter_list().is_some();
+        // No problem says that a start needs an order or a precaution.
+        let has_hidden_risk = assessment.diagnosis.risk_on_start().is_some();
+        let has_problems = !self.problems.is_empty() || !self.hidden.is_empty();
+        has_problems || is_wanted_for_copies || has_new_voters || has_hidden_risk
+    }
+
+    /// Any problem may advise a restart, and a filter may hide the one that has the backup among
+    /// its fixes. So it stands above all of them, unless the first has it or a start is forbidden.
+    fn describe_backup_before_start(&self, assessment: &Assessment) -> Option<String> {
+        let diagnosis = &assessment.diagnosis;
+        let backup = diagnosis.backup_before_start.as_ref()?;
+        let first = self.problems.first().map(|index| &diagnosis.causes[*index]);
+        let mut fixes = first.into_iter().flat_map(|cause| &cause.problem.fixes);
+        let is_in_first = fixes.any(|fix| fix.when.is_none() && fix.includes_backup(&backup.fix));
+        if is_in_first || diagnosis.verdict.forbids_start() {
+            return None;
+        }
+        Some(to_sentence(&backup.fix.text()))
+    }
+}
+
+fn find_not_checked(
+    check: &Check<'_>,
+    findings: &CheckFindings<'_>,
+    assessment: &Assessment,
+) -> Vec<NotChecked> {
+    let diagnosis = &assessment.diagnosis;
+    let mut entries = diagnosis.not_checked.clone();
+    if diagnosis.worst_severity() == Some(Severity::Error) {
+        entries = without_older_records(&entries);
+    }
+    if check.command != CheckCommand::Verify {
+        return entries;
+    }
+
+    if !check.requires_safe_start
+        && !findings.is_recovery_plan
+        && let Some(entry) = start::unproven_start(assessment)
+    {
+        entries.insert(0, entry);
+    }
+    if check.is_verbose {
+        entries.extend(start::unchecked_start_conditions(&diagnosis.outcome));
+    }
+    entries
+}
