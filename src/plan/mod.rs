@@ -36,15 +36,14 @@ pub use running::assess_until_confirmed;
 pub(crate) use simulation::Simulation;
 
 use crate::base::ids::{NodeId, Offset, Uuid};
-use crate::base::problem::{Command, Fix, FixAction, Precaution, When};
-use crate::base::text::{serialize_path, serialize_paths, to_sentence};
+use crate::base::problem::{Command, Fix, FixAction, When};
+use crate::base::text::{serialize_path, serialize_paths};
 use crate::diagnosis::{DiagnoseOptions, Diagnosis, diagnose};
 use crate::evidence::{Cluster, NodeIndex};
 use crate::image::Progress;
 use crate::log::has_metadata_dir_name;
 use crate::predict::{Loss, MissingInput, UnknownReason, Verdict, choose_worst_copies};
 use crate::source::is_apple_double;
-use itertools::Itertools as _;
 use serde::Serialize;
 use std::path::PathBuf;
 
@@ -602,36 +601,5 @@ impl Assessment {
         let note = self.diagnosis.causes.get(index).filter(|cause| !cause.needs_action());
         let advice = note.into_iter().flat_map(|cause| &cause.problem.fixes);
         steps.chain(advice.map(|fix| (fix, fix.when.map(Condition::from))))
-    }
-
-    /// What to do first, in a sentence. `None` if there is nothing to do.
-    pub fn next_step(&self) -> Option<String> {
-        let is_optional =
-            |step: &Step| matches!(step.action, Action::Fix { .. }) && step.asks_operator();
-        if let Some(summary) = self.plan_summary() {
-            return Some(summary);
-        }
-
-        // It is shown below the headline, so it must not read as the advice for that problem.
-        let index = self.plan.steps.iter().position(|step| !is_optional(step))?;
-        let is_for_another = match self.plan.steps[index].action {
-            Action::Fix { cause_index, .. } => cause_index > 0,
-            _ => self.diagnosis.actionable_causes().count() > 1,
-        };
-        if is_for_another {
-            return Some("`kraftlens audit` lists the steps for each problem.".to_owned());
-        }
-
-        // A wait says nothing without the start that it is for.
-        let is_wait = |step: &Step| match &step.action {
-            Action::Fix { fix, .. } => matches!(
-                fix.action,
-                FixAction::Precaution { kind: Precaution::WaitForLeaders { .. }, .. }
-            ),
-            _ => false,
-        };
-        let count = if is_wait(&self.plan.steps[index]) { 2 } else { 1 };
-        let indexes = (index..self.plan.steps.len()).take(count);
-        Some(indexes.map(|it| to_sentence(&self.plan.describe_step(it, &self.cluster))).join(" "))
     }
 }

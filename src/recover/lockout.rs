@@ -3,7 +3,7 @@
 use super::NoteCode;
 use crate::base::problem::{Code, Command};
 use crate::diagnosis::Diagnosis;
-use crate::diagnosis::rules::security::missing_inter_broker_user;
+use crate::diagnosis::rules::security::credentials::missing_inter_broker_user;
 use crate::image::Image;
 use crate::kafka::admin_commands::{AclBinding, AdminCommand, ConfigChange};
 use crate::log::ServerProperties;

@@ -166,6 +166,16 @@ impl Claim {
                     && request.principal == "User:admin"
                     && !implied.contains(&request.operation)
             }),
+            // No request has the principal `Group:*`, or some of the hosts.
+            "wildcard-topic-acl" => {
+                let changes = [AclOperation::WRITE, AclOperation::DELETE, AclOperation::ALTER];
+                in_scope.is_empty()
+                    || self.requests.iter().zip(with.chars()).any(|(request, letter)| {
+                        letter == 'A'
+                            && changes.contains(&request.operation)
+                            && self.acl.scope.intersection(&request.scope()).is_some()
+                    })
+            }
             code => panic!("nothing checks {code}"),
         }
     }
@@ -201,7 +211,7 @@ fn rules_on_acls_agree_with_kafka() {
         assert!(claim.is_true(with, without), "{}: {} {:?}", claim.seed, claim.code, claim.acl);
     }
     println!("{counts:?}");
-    assert_eq!(counts.len(), 7, "{counts:?}");
+    assert_eq!(counts.len(), 8, "{counts:?}");
 }
 
 #[test]

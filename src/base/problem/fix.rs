@@ -2,7 +2,7 @@
 //! command come from it.
 
 use crate::base::ids::NodeId;
-use crate::base::text::{join_with_noun, shell_quote};
+use crate::base::text::{Detail, ShortForm, join_with_noun, shell_quote};
 use itertools::Itertools as _;
 use serde::Serialize;
 use std::fmt;
@@ -19,6 +19,8 @@ pub struct Fix {
     pub timing: Option<Timing>,
     /// The broker configs that it changes, so that the state after it can be checked.
     pub config_edits: Vec<ConfigEdit>,
+    /// How a page without `-v` shortens a long list in its text.
+    pub(crate) short_form: Option<ShortForm>,
 }
 
 /// A change to one broker config.
@@ -548,6 +550,19 @@ impl Fix {
         }
     }
 
+    /// Declares a part of its text that can be shortened.
+    pub(crate) fn with_short_form(self, short_form: ShortForm) -> Self {
+        Self { short_form: Some(short_form), ..self }
+    }
+
+    /// Applies its short form to a sentence that contains [`Self::text`].
+    pub(crate) fn shorten(&self, text: String, detail: Detail) -> String {
+        match &self.short_form {
+            Some(short_form) => short_form.apply(&text, detail),
+            None => text,
+        }
+    }
+
     /// A sentence for a page to show in its place, if there is nothing to do as yet.
     pub(crate) fn as_note(&self) -> Option<String> {
         let FixAction::RestoreOnlyReplica { partition, brokers } = &self.action else {
@@ -559,7 +574,7 @@ impl Fix {
 
 impl From<FixAction> for Fix {
     fn from(action: FixAction) -> Self {
-        Self { action, when: None, timing: None, config_edits: Vec::new() }
+        Self { action, when: None, timing: None, config_edits: Vec::new(), short_form: None }
     }
 }
 

@@ -30,44 +30,6 @@ pub(crate) fn counted(count: impl fmt::Display, singular: &str, plural: &str) ->
     }
 }
 
-/// Formats `1, 2 and 3`, or above five items `1, 2, 3 and 9 more`.
-pub(crate) fn join_and(items: impl IntoIterator<Item = impl fmt::Display>) -> String {
-    const MAX_LISTED: usize = 5;
-    const LISTED_IF_MORE: usize = 3;
-    let mut items = items.into_iter().fuse();
-    let listed: Vec<String> =
-        items.by_ref().take(MAX_LISTED).map(|item| item.to_string()).collect();
-    match (listed.as_slice(), items.count()) {
-        ([], _) => String::new(),
-        ([only], _) => only.clone(),
-        ([others @ .., last], 0) => format!("{} and {last}", others.join(", ")),
-        (_, more) => {
-            let omitted = Thousands((more + MAX_LISTED - LISTED_IF_MORE) as u64);
-            format!("{} and {omitted} more", listed[..LISTED_IF_MORE].join(", "))
-        }
-    }
-}
-
-/// `broker 1`, or `brokers 1 and 2`.
-pub(crate) fn join_with_noun(noun: &str, items: &[impl fmt::Display]) -> String {
-    format!("{noun}{} {}", if items.len() == 1 { "" } else { "s" }, join_and(items))
-}
-
-/// Like [`join_and`], but never cut. For instructions, which cannot be followed with "and 9 more".
-pub(crate) fn join_all(items: impl IntoIterator<Item = impl fmt::Display>) -> String {
-    let items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
-    match items.as_slice() {
-        [] => String::new(),
-        [only] => only.clone(),
-        [others @ .., last] => format!("{} and {last}", others.join(", ")),
-    }
-}
-
-/// Like [`join_with_noun`], but never cut.
-pub(crate) fn join_all_with_noun(noun: &str, items: &[impl fmt::Display]) -> String {
-    format!("{noun}{} {}", if items.len() == 1 { "" } else { "s" }, join_all(items))
-}
-
 /// A number of bytes: `1.4 MiB`, or below 1024 `331 B`. `bytesize` can print `1024.0 KiB`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct ByteSize(pub u64);
@@ -206,14 +168,6 @@ mod tests {
         assert_eq!(counted(1, "topic", "topics"), "1 topic");
         assert_eq!(counted(1212, "topic", "topics"), "1,212 topics");
         assert_eq!(counted(Thousands(1212), "topic", "topics"), "1,212 topics");
-    }
-
-    #[test]
-    fn lists_above_five_are_cut() {
-        assert_eq!(join_and(1..=5), "1, 2, 3, 4 and 5");
-        assert_eq!(join_and(1..=6), "1, 2, 3 and 3 more");
-        assert_eq!(join_and(1..=1203), "1, 2, 3 and 1,200 more");
-        assert_eq!(join_all(1..=6), "1, 2, 3, 4, 5 and 6");
     }
 
     #[test]

@@ -10,8 +10,8 @@ mod encoded;
 mod escape;
 mod glob;
 pub(crate) mod java;
+mod list;
 mod named;
-mod quoted;
 mod sentence;
 mod shell;
 mod similarity;
@@ -20,18 +20,20 @@ pub(crate) mod tree_path;
 mod width;
 
 pub(crate) use amount::{
-    ByteSize, HumanDuration, Thousands, counted, humanize_config_value, join_all,
-    join_all_with_noun, join_and, join_with_noun, means_no_limit, parse_byte_size,
+    ByteSize, HumanDuration, Thousands, counted, humanize_config_value, means_no_limit,
+    parse_byte_size,
 };
 pub(crate) use append::{Append, lookup_padded_digits};
 pub(crate) use encoded::{Base64, Hex, is_utf16, reject_utf16};
 pub use escape::escape;
-pub(crate) use escape::{Escaped, is_plain_ascii};
+pub(crate) use escape::{Escaped, Quoted, is_plain_ascii};
 pub use glob::GlobPattern;
 pub(crate) use java::double::JavaDouble;
 pub(crate) use java::order::{java_cmp, java_hash, lexicographic_sort_key, sort_like_hash_map};
+pub(crate) use list::{
+    Detail, MAX_LISTED, ShortForm, join_all, join_all_with_noun, join_and, join_with_noun,
+};
 pub(crate) use named::named;
-pub(crate) use quoted::Quoted;
 pub(crate) use sentence::{capitalize, sentence_to_clause, to_sentence, without_errno};
 pub use shell::shell_quote;
 pub(crate) use shell::{escape_keeping_shell_quotes, shell_comment, shell_quote_path};

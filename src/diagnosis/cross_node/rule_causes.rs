@@ -13,7 +13,7 @@ use crate::diagnosis::rule_runner::operations::Presence;
 use crate::diagnosis::rule_runner::{self, Audit, AuditOptions};
 use crate::diagnosis::rules::Property;
 use crate::diagnosis::rules::quorum::failed_starts;
-use crate::diagnosis::rules::security::missing_bootstrap_user::formatted_credentials;
+use crate::diagnosis::rules::security::credentials::missing_bootstrap_user::formatted_credentials;
 use crate::diagnosis::{Cause, DiagnoseOptions, Scope};
 use crate::evidence::{Cluster, Node, RunState};
 use crate::history::shutdown::has_outlived_its_broker;

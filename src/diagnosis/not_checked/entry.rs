@@ -1,15 +1,17 @@
 //! One entry under "Not checked", and what it means for the proof of a safe start.
 
+use crate::base::text::{Detail, ShortForm};
 use crate::predict::{MissingInput, UnknownReason};
 use serde::{Serialize, Serializer};
 use std::fmt;
 
-/// One entry under "Not checked". Text and JSON both have only its phrase.
+/// One entry under "Not checked". JSON has its whole phrase, and `Display` the short form.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NotChecked {
     /// What it is about.
     pub kind: Unchecked,
     phrase: String,
+    short_form: Option<ShortForm>,
 }
 
 /// What was not checked.
@@ -112,7 +114,20 @@ impl Unchecked {
 
 impl NotChecked {
     pub(crate) fn new(kind: Unchecked, phrase: impl Into<String>) -> Self {
-        Self { kind, phrase: phrase.into() }
+        Self { kind, phrase: phrase.into(), short_form: None }
+    }
+
+    /// An entry whose phrase is `lead` and then a part that only `-v` shows in full.
+    pub(crate) fn ending_in(kind: Unchecked, lead: &str, ending: ShortForm) -> Self {
+        Self { kind, phrase: format!("{lead}{}", ending.full()), short_form: Some(ending) }
+    }
+
+    /// Its phrase, as a page shows it.
+    pub(crate) fn text(&self, detail: Detail) -> String {
+        match &self.short_form {
+            Some(short_form) => short_form.apply(&self.phrase, detail),
+            None => self.phrase.clone(),
+        }
     }
 
     /// A noun phrase, or a clause that begins with "whether".
@@ -123,7 +138,7 @@ impl NotChecked {
 
 impl fmt::Display for NotChecked {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.phrase)
+        f.write_str(&self.text(Detail::Overview))
     }
 }
 

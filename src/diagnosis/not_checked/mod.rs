@@ -10,7 +10,9 @@ use super::cross_node::voter_addresses::find_nodes_with_unknown_addresses;
 use super::proof::{Proof, find_nodes_with_absent_log_dirs};
 use super::rule_runner::{Audit, skipped_rules};
 use crate::base::problem::{Code, Defect};
-use crate::base::text::{ByteSize, Thousands, capitalize, join_all, join_and, join_with_noun};
+use crate::base::text::{
+    ByteSize, ShortForm, Thousands, capitalize, join_all, join_and, join_with_noun,
+};
 use crate::evidence::log_dirs::TopicIdFile;
 use crate::evidence::{
     Assumed, Cluster, Fit, Node, NodeIndex, Support, UncheckedData, strip_common_prefix,
@@ -202,14 +204,15 @@ fn has_packed_apple_doubles(node: &Node) -> bool {
 fn find_unseen_values(cluster: &Cluster, audit: &Audit) -> Vec<NotChecked> {
     let mut entries = Vec::new();
     if cluster.nodes.iter().any(|node| node.log.is_masked()) {
-        let phrase = format!("masked values (for {})", join_all(CHECKS_SKIPPED_IF_MASKED));
-        entries.push(NotChecked::new(Unchecked::MaskedRecords, phrase));
+        let checks = only_with_verbose(&join_all(CHECKS_SKIPPED_IF_MASKED));
+        entries.push(NotChecked::ending_in(Unchecked::MaskedRecords, "masked values", checks));
     }
 
     let skipped = skipped_rules(audit.audited_state());
     if !skipped.is_empty() {
-        let phrase = format!("values before the oldest snapshot (for {})", join_all(skipped));
-        entries.push(NotChecked::new(Unchecked::ExpiredRecords, phrase));
+        let lead = "values before the oldest snapshot";
+        let checks = only_with_verbose(&join_all(skipped));
+        entries.push(NotChecked::ending_in(Unchecked::ExpiredRecords, lead, checks));
     }
 
     let unknown = unknown_config_keys(cluster);
@@ -229,6 +232,11 @@ fn find_unseen_values(cluster: &Cluster, audit: &Audit) -> Vec<NotChecked> {
         entries.push(NotChecked::new(Unchecked::Environment, "the JAAS file"));
     }
     entries
+}
+
+/// The codes of the checks that were skipped mean nothing to most readers.
+fn only_with_verbose(codes: &str) -> ShortForm {
+    ShortForm::equivalent(format!(" (for {codes})"), "")
 }
 
 fn find_unseen_files(cluster: &Cluster, audit: &Audit, outcome: &Outcome) -> Vec<NotChecked> {
@@ -289,8 +297,8 @@ fn unseen_server_properties(cluster: &Cluster) -> Option<NotChecked> {
         (false, true) => return Some(NotChecked::new(Unchecked::SomeConfigs, "server.properties")),
         (false, false) => Unchecked::SomeConfigs,
     };
-    let nodes = join_with_noun("node", &Vec::from_iter(ids));
-    Some(NotChecked::new(kind, format!("server.properties of {nodes}")))
+    let nodes = ShortForm::of_ids("node", &Vec::from_iter(ids), &[]);
+    Some(NotChecked::ending_in(kind, "server.properties of ", nodes))
 }
 
 fn has_tls_listener(file: &ServerProperties) -> bool {
@@ -351,8 +359,8 @@ fn unseen_nodes_and_log_dirs(
     let mut absent = cluster.absent_voters();
     absent.retain(|id| cluster.nodes.iter().all(|node| node.id() != Some(*id)));
     if !absent.is_empty() {
-        let phrase = format!("metadata on {}", join_with_noun("node", &absent));
-        entries.push(NotChecked::new(Unchecked::Voters, phrase));
+        let nodes = ShortForm::of_ids("node", &absent, &[]);
+        entries.push(NotChecked::ending_in(Unchecked::Voters, "metadata on ", nodes));
     }
 
     let has_partitions = |id: i32| {
@@ -361,24 +369,25 @@ fn unseen_nodes_and_log_dirs(
         nodes.any(|node| node.partition_dirs().next().is_some())
             || outcome.incomplete_replicas().any(|(_, replica)| replica.broker == id)
     };
-    let brokers: Vec<i32> =
-        image.cluster().brokers().keys().copied().filter(|id| !has_partitions(*id)).collect();
+    let all = Vec::from_iter(image.cluster().brokers().keys().copied());
+    let brokers = Vec::from_iter(all.iter().copied().filter(|id| !has_partitions(*id)));
     if !brokers.is_empty() && !image.topics().is_empty() {
-        let mut phrase = "partition data".to_owned();
-        if brokers.len() < image.cluster().brokers().len() {
-            phrase += &format!(" on {}", join_with_noun("broker", &brokers));
-        }
         let has_all_replicas = outcome.missing_input.is_none();
         let kind = if has_all_replicas { Unchecked::IdleBrokers } else { Unchecked::PartitionData };
-        entries.push(NotChecked::new(kind, phrase));
+        if brokers.len() < all.len() {
+            let names = ShortForm::of_ids("broker", &brokers, &all);
+            entries.push(NotChecked::ending_in(kind, "partition data on ", names));
+        } else {
+            entries.push(NotChecked::new(kind, "partition data"));
+        }
     }
 
     let partial = find_nodes_with_absent_log_dirs(cluster, outcome).into_iter();
     let partial = partial.filter_map(|node| Some(cluster.nodes[node].id()?.0));
     let partial: Vec<i32> = partial.filter(|id| !brokers.contains(id)).dedup().collect();
     if !partial.is_empty() {
-        let phrase = format!("some log directories of {}", join_with_noun("node", &partial));
-        entries.push(NotChecked::new(Unchecked::LogDirs, phrase));
+        let nodes = ShortForm::of_ids("node", &partial, &[]);
+        entries.push(NotChecked::ending_in(Unchecked::LogDirs, "some log directories of ", nodes));
     }
     entries
 }

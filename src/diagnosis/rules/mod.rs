@@ -38,9 +38,10 @@ impl Code {
     pub(crate) const STALLED_VOTER: Self = quorum::stalled_voter::RULE.code();
     pub(crate) const LOST_MAJORITY: Self = quorum::lost_majority::RULE.code();
     pub(crate) const MIGRATION_DUAL_WRITE: Self = migration::migration_dual_write::RULE.code();
-    pub(crate) const MISSING_BOOTSTRAP_USER: Self = security::missing_bootstrap_user::RULE.code();
+    pub(crate) const MISSING_BOOTSTRAP_USER: Self =
+        security::credentials::missing_bootstrap_user::RULE.code();
     pub(crate) const MISSING_INTER_BROKER_USER: Self =
-        security::missing_inter_broker_user::RULE.code();
+        security::credentials::missing_inter_broker_user::RULE.code();
     pub(crate) const NO_VOTERS: Self = voters::no_voters::RULE.code();
     pub(crate) const OFFLINE_PARTITION: Self = partitions::offline_partition::RULE.code();
     pub(crate) const RECOVERING_PARTITION: Self = partitions::recovering_partition::RULE.code();
@@ -77,7 +78,7 @@ pub const RULES: &[&Rule] = &[
     &voters::removed_controller::RULE,
     &metadata_log::replaced_log::RULE,
     &brokers::shared_endpoint::RULE,
-    &security::missing_inter_broker_user::RULE,
+    &security::credentials::missing_inter_broker_user::RULE,
     &directory_assignment::replaced_directory::RULE,
     &partitions::recovering_partition::RULE,
     &partitions::unclean_election::RULE,
@@ -145,13 +146,14 @@ pub const RULES: &[&Rule] = &[
     &security::unmatched_acl_topic::RULE,
     &security::misnamed_cluster_acl::RULE,
     &security::unmatched_acl_host::RULE,
+    &security::wildcard_topic_acl::RULE,
     &security::shadowed_acl::RULE,
     &security::duplicate_acl::RULE,
     &security::dangling_acl::RULE,
     &configs::ip_quota_by_name::RULE,
-    &security::invalid_scram::RULE,
-    &security::missing_bootstrap_user::RULE,
-    &security::token_expired_at_creation::RULE,
+    &security::credentials::invalid_scram::RULE,
+    &security::credentials::missing_bootstrap_user::RULE,
+    &security::credentials::token_expired_at_creation::RULE,
     &metadata_log::producer_ids::RULE,
     &quorum::stalled_voter::RULE,
     &quorum::frequent_elections::RULE,

@@ -3,7 +3,9 @@
 use super::proof::Check;
 use crate::base::ids::NodeId;
 use crate::base::problem::{BrokerReturn, Fix, FixAction, Precaution};
-use crate::base::text::{Thousands, counted, join_all_with_noun, join_and, join_with_noun};
+use crate::base::text::{
+    MAX_LISTED, ShortForm, Thousands, counted, join_all_with_noun, join_and, join_with_noun,
+};
 use crate::diagnosis::{backup_fix, name_backup_contents};
 use crate::evidence::Cluster;
 use crate::predict::{ExposedTail, Removal, RemovalCause, RiskyFile};
@@ -87,11 +89,19 @@ pub(super) fn wait_for_leaders(brokers: &[NodeId], leaders: &BTreeSet<NodeId>) -
     let is = if leaders.len() == 1 { "is" } else { "are" };
     let names = join_all_with_noun("broker", &Vec::from_iter(leaders));
 
-    let text = format!(
-        "confirm that {names} {is} still up, or {starting} could be elected without the latest \
-         messages"
+    let claim = format!(
+        "{names} {is} still up, or {starting} could be elected without the latest messages"
     );
-    Fix::precaution(Precaution::WaitForLeaders { brokers: brokers.to_vec() }, text)
+    let kind = Precaution::WaitForLeaders { brokers: brokers.to_vec() };
+    let fix = Fix::precaution(kind, format!("confirm that {claim}"));
+    if leaders.len() <= MAX_LISTED {
+        return fix;
+    }
+
+    let its = if brokers.len() == 1 { "its" } else { "their" };
+    let count = Thousands(leaders.len() as u64);
+    let short = format!("the {count} leaders of {its} partitions are still up");
+    fix.with_short_form(ShortForm::summary(claim, short))
 }
 
 /// The wait before the start of brokers whose replicas of these topics are behind.
@@ -107,13 +117,12 @@ pub(in crate::plan) fn wait_for_topics(brokers: &[NodeId], topics: &[&str]) -> F
 /// The same, if the files do not show whether the topics allow unclean elections. If they do not, a
 /// partition may get no leader before these brokers are back. So the wait is for the `complete` ones.
 pub(super) fn wait_for_complete(brokers: &[NodeId], complete: &BTreeSet<NodeId>) -> Fix {
-    let text = format!(
-        "{}. If unclean elections are enabled, {} could otherwise be elected without the latest \
+    let reason = format!(
+        "If unclean elections are enabled, {} could otherwise be elected without the latest \
          messages",
-        wait_until_up(complete),
         join_all_with_noun("broker", brokers)
     );
-    Fix::precaution(Precaution::WaitForLeaders { brokers: brokers.to_vec() }, text)
+    wait_until_up(complete, brokers.to_vec(), &reason)
 }
 
 /// The wait before the start of the `lacking` brokers. The `leaders` have all messages of the tails.
@@ -123,19 +132,24 @@ pub(super) fn wait_for_holders(
     tails: &[&ExposedTail],
 ) -> Fix {
     let brokers = Vec::from_iter(lacking.iter().copied());
-    let text = format!(
-        "{}. Otherwise, {} could be elected without the last messages of {}",
-        wait_until_up(leaders),
+    let reason = format!(
+        "Otherwise, {} could be elected without the last messages of {}",
         join_with_noun("broker", &brokers),
         join_and(tails.iter().map(|tail| tail.name()))
     );
-    Fix::precaution(Precaution::WaitForLeaders { brokers }, text)
+    wait_until_up(leaders, brokers, &reason)
 }
 
-fn wait_until_up(brokers: &BTreeSet<NodeId>) -> String {
-    let is = if brokers.len() == 1 { "is" } else { "are" };
-    let names = join_all_with_noun("broker", &Vec::from_iter(brokers));
-    format!("wait until {names} {is} up (unfenced)")
+fn wait_until_up(awaited: &BTreeSet<NodeId>, brokers: Vec<NodeId>, reason: &str) -> Fix {
+    let is = if awaited.len() == 1 { "is" } else { "are" };
+    let ids = Vec::from_iter(awaited);
+    let names = join_all_with_noun("broker", &ids);
+    let text = format!("wait until {names} {is} up (unfenced). {reason}");
+    let fix = Fix::precaution(Precaution::WaitForLeaders { brokers }, text);
+    if ids.len() <= MAX_LISTED {
+        return fix;
+    }
+    fix.with_short_form(ShortForm::of_ids("broker", &ids, &[]))
 }
 
 /// A precaution for brokers whose start does not follow it as a step.

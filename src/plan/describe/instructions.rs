@@ -4,6 +4,7 @@
 use super::shell_commands::IF_BACKED_UP;
 use super::{format_node_ids, with_condition};
 use crate::base::problem::Fix;
+use crate::base::text::Detail;
 use crate::evidence::{Cluster, NodeIndex};
 use crate::log::file_name;
 use crate::plan::{Action, Assessment, Condition, FileEdit, Step};
@@ -42,12 +43,20 @@ pub(crate) struct InstructionOptions<'a> {
     /// Whether to include the ways to give up messages, and the manual steps that lose something
     /// although `recover` takes their place.
     pub(crate) is_verbose: bool,
+    /// Whether long lists are shortened.
+    pub(crate) detail: Detail,
 }
 
 impl<'a> InstructionOptions<'a> {
     /// The steps without lines for a shell, and without those that `recover` replaces.
     pub(crate) fn brief(is_shown: &'a dyn Fn(usize) -> bool) -> Self {
-        Self { is_shown, has_shell_lines: false, is_verbose: false }
+        Self { is_shown, has_shell_lines: false, is_verbose: false, detail: Detail::Full }
+    }
+
+    /// The steps of `audit` and `verify`.
+    pub(crate) fn with_shell_lines(is_shown: &'a dyn Fn(usize) -> bool, is_verbose: bool) -> Self {
+        let detail = Detail::from_verbose(is_verbose);
+        Self { is_shown, has_shell_lines: true, is_verbose, detail }
     }
 }
 
@@ -266,7 +275,7 @@ fn with_tool_line(step: &Step, cluster: &Cluster, options: InstructionOptions<'_
     commands.extend(step.action.command().as_ref().map(ToString::to_string));
 
     let uses_save_dir = options.has_shell_lines && step.action.uses_save_dir(cluster);
-    let text = step.action.describe(cluster);
+    let text = step.shorten(step.action.describe(cluster), options.detail);
     let asks_for_backup = step.asks_for_backup();
     let is_urgent = step.fix().is_some_and(Fix::is_urgent);
     Instruction {

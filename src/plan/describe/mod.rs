@@ -1,5 +1,6 @@
 //! Steps, conditions and losses in English. Text is output only: nothing reads it back.
 
+mod first_steps;
 pub(super) mod instructions;
 pub(super) mod path_names;
 mod shell_commands;
@@ -9,7 +10,7 @@ use super::{
 };
 use crate::base::problem::{Code, Command, Fix, FixAction, When};
 use crate::base::text::{
-    Thousands, counted, join_all, join_all_with_noun, join_and, sentence_to_clause,
+    Detail, Thousands, counted, join_all, join_all_with_noun, join_and, sentence_to_clause,
 };
 use crate::diagnosis::{Cause, count_strayed_messages, describe_objects};
 use crate::evidence::{Cluster, NodeIndex};
@@ -67,6 +68,14 @@ impl Plan {
 }
 
 impl Step {
+    /// Shortens any long list in a sentence about this step.
+    fn shorten(&self, text: String, detail: Detail) -> String {
+        match self.fix() {
+            Some(fix) => fix.shorten(text, detail),
+            None => text,
+        }
+    }
+
     pub(super) fn describe_condition(&self) -> Option<String> {
         self.only_if.as_ref().map(Condition::describe)
     }

@@ -24,8 +24,10 @@ impl Planner<'_> {
 
         for (cause_index, cause) in self.diagnosis.causes.iter().enumerate() {
             let mut is_after_start = false;
-            let fixes = self.remaining_fixes(cause).into_iter();
-            let mut fixes: Vec<Fix> = fixes.flat_map(|fix| self.check_start(fix)).collect();
+            let fixes = self.remaining_fixes(cause);
+            let guard = find_guard_of_start(&fixes);
+            let mut fixes: Vec<Fix> =
+                fixes.into_iter().flat_map(|fix| self.check_start(fix)).collect();
             let is_urgent = self.has_urgent_fix(&fixes);
             if is_urgent && self.is_start_forbidden() && fixes.iter().any(Fix::is_urgent_stop) {
                 fixes.push(Fix::inspect("run `kraftlens audit` again before you start the broker"));
@@ -40,7 +42,9 @@ impl Planner<'_> {
                     continue;
                 }
                 let comes_first = fix.when.is_none() && self.may_only_lack_a_disk(cause);
-                let is_mount = fix.is_mount() && !self.plan.has_only_advice_steps();
+                let is_numbered = !self.plan.has_only_advice_steps();
+                let is_mount = fix.is_mount() && is_numbered;
+                let guards_start = is_numbered && guard.as_ref() == Some(&fix);
                 let Some(step) = self.fix_step(cause_index, fix) else { continue };
 
                 // The fixes of one problem keep their order.
@@ -50,6 +54,10 @@ impl Planner<'_> {
                         self.plan.steps.insert(self.first_mount_index().min(before_start), step);
                         before_start += 1;
                     }
+                } else if guards_start {
+                    // The numbered steps start the nodes earlier than the problem's own fix would.
+                    self.plan.steps.insert(self.first_mount_index().min(before_start), step);
+                    before_start += 1;
                 } else if is_after_start {
                     self.plan.steps.push(step);
                 } else {
@@ -437,6 +445,16 @@ impl Planner<'_> {
             _ => None,
         })
     }
+}
+
+/// The wait that a problem puts directly before its start, such as to keep the clients stopped.
+fn find_guard_of_start(fixes: &[Fix]) -> Option<Fix> {
+    let [wait, _] = fixes.array_windows().find(|[wait, start]| {
+        matches!(wait.action, FixAction::Wait(_))
+            && wait.when.is_none()
+            && !start.nodes_to_start().is_empty()
+    })?;
+    Some(wait.clone())
 }
 
 /// Whether two steps have the same fix for the same nodes, whichever causes they are for.

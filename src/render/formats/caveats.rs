@@ -10,6 +10,7 @@ use crate::evidence::CopyIdentity;
 use crate::history::{Contradiction, Gap};
 use crate::image::State;
 use crate::log::AssumedConfigs;
+use itertools::Itertools as _;
 use serde::Serialize;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -148,7 +149,8 @@ impl Caveats<'_> {
     pub(crate) fn sentences(self) -> Vec<String> {
         let mut sentences = self.describe_periods();
         sentences.extend(self.others.iter().map(|caveat| to_sentence(&caveat.summary)));
-        sentences
+        // Both states of a diff can have the same limit.
+        sentences.into_iter().unique().collect()
     }
 
     /// The contradictions and then the gaps. Only these have rows in CSV and JSON lines.

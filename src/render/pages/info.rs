@@ -1,7 +1,8 @@
 //! The page of `info`: the answer, why, what to do, and whose files these are.
 
 use super::plan::{
-    BACKUP_NOTE, asks_for_backup, help_rows, loss_on_start_rows, shown_fixes, step_rows,
+    BACKUP_NOTE, asks_for_backup, first_step_rows, help_rows, loss_on_start_rows, shown_fixes,
+    step_rows,
 };
 use super::problem::evidence_below_headline;
 use crate::answers::check::{
@@ -11,7 +12,7 @@ use crate::base::ids::Timestamp;
 use crate::base::problem::Severity;
 use crate::base::sort::sorted_by_key;
 use crate::base::text::{
-    HumanDuration, HumanTime, Thousands, counted, join_and, join_with_noun, to_sentence,
+    Detail, HumanDuration, HumanTime, Thousands, counted, join_and, join_with_noun, to_sentence,
 };
 use crate::diagnosis::{Diagnosis, NotChecked, Situation, Unchecked};
 use crate::evidence::{Cluster, IdCollision, Node, NodeProfile};
@@ -62,6 +63,8 @@ struct Summary {
     evidence: Vec<Row>,
     loss: Vec<Row>,
     steps: Vec<Row>,
+    /// What is left of them if they do not fit.
+    first_step: Vec<Row>,
     /// Whether the advice or the steps ask for a backup.
     has_backup: bool,
     facts: Vec<(Priority, Row)>,
@@ -73,9 +76,9 @@ struct Summary {
 }
 
 impl Summary {
-    fn new(assessment: &Assessment, mut notes: Vec<Row>) -> Self {
+    fn new(assessment: &Assessment, mut notes: Vec<Row>, detail: Detail) -> Self {
         let Assessment { cluster, diagnosis, .. } = assessment;
-        let Advice { line, steps, has_backup } = find_advice(assessment);
+        let Advice { line, steps, first_step, has_backup } = find_advice(assessment, detail);
 
         notes.truncate(2);
         if let Some(note) = cluster.best_node().log.damage_handling_note() {
@@ -89,8 +92,9 @@ impl Summary {
             },
             loss: loss_on_start_rows(assessment),
             steps,
+            first_step,
             has_backup,
-            facts: ranked_cluster_rows(assessment),
+            facts: ranked_cluster_rows(assessment, detail),
             keeps_facts: is_only_a_snapshot(cluster.best_node()),
             other_problems: other_problem_rows(assessment),
             notes,
@@ -101,9 +105,7 @@ impl Summary {
     fn shrink(&mut self) -> bool {
         /// The place, and what Kafka would do.
         const MAIN_EVIDENCE_ROWS: usize = 2;
-        if self.keeps_facts && !self.steps.is_empty() {
-            self.steps.clear();
-            self.has_backup = false;
+        if self.keeps_facts && self.drop_later_steps() {
             return true;
         }
         if self.drop_fact(Priority::Low) {
@@ -129,6 +131,16 @@ impl Summary {
         }
         // The step that takes a backup matters more than the note about it.
         std::mem::take(&mut self.has_backup)
+    }
+
+    /// Returns false if there is only one step, or they were dropped before.
+    fn drop_later_steps(&mut self) -> bool {
+        if self.steps.len() < self.first_step.len() || self.steps == self.first_step {
+            return false;
+        }
+        self.steps.clone_from(&self.first_step);
+        self.has_backup = false;
+        true
     }
 
     fn drop_fact(&mut self, priority: Priority) -> bool {
@@ -172,7 +184,8 @@ impl Summary {
 impl Page {
     /// The summary of one cluster, below its headline.
     pub(crate) fn add_summary(&mut self, assessment: &Assessment, frame: SummaryFrame) {
-        let mut summary = Summary::new(assessment, frame.notes);
+        let mut summary =
+            Summary::new(assessment, frame.notes, Detail::from_verbose(!frame.is_short));
         let footer = frame.footer.as_deref();
         if !frame.is_short {
             *self = summary.page(self, footer);
@@ -180,10 +193,7 @@ impl Page {
         }
 
         let mut page = summary.clone().shortened_page(self, footer);
-        // Half a plan is worse than none.
-        if !page.fits_on_screen() && !summary.steps.is_empty() {
-            summary.steps = vec![Row::prose("help:", "For the steps, run `kraftlens audit`.")];
-            summary.has_backup = false;
+        if !page.fits_on_screen() && summary.drop_later_steps() {
             page = summary.shortened_page(self, footer);
         }
         *self = page;
@@ -289,23 +299,32 @@ struct Advice {
     line: Option<String>,
     /// The steps that are not in that line.
     steps: Vec<Row>,
+    /// The first step, unless the line has it, and where to find the others.
+    first_step: Vec<Row>,
     has_backup: bool,
 }
 
-fn find_advice(assessment: &Assessment) -> Advice {
+/// Half a plan must not be taken for all of it.
+fn with_pointer_to_rest(mut rows: Vec<Row>) -> Vec<Row> {
+    rows.push(Row::prose("help:", "More steps follow. Read them in `kraftlens audit` first."));
+    rows
+}
+
+fn find_advice(assessment: &Assessment, detail: Detail) -> Advice {
     let Assessment { diagnosis, plan, .. } = assessment;
     if diagnosis.worst_severity().is_none() {
         let line = describe_what_happens_next(assessment);
-        return Advice { line, steps: Vec::new(), has_backup: false };
+        return Advice { line, steps: Vec::new(), first_step: Vec::new(), has_backup: false };
     }
     if !plan.has_only_advice_steps() {
         // Without the fixes for the other errors on the nodes, the steps would lead to a start that
         // fails.
         let is_shown = |index: usize| index == 0 || diagnosis.causes[index].is_error_on_disk();
-        let options = InstructionOptions::brief(&is_shown);
+        let options = InstructionOptions { detail, ..InstructionOptions::brief(&is_shown) };
         return Advice {
             line: assessment.plan_summary(),
             steps: step_rows(assessment, options),
+            first_step: with_pointer_to_rest(first_step_rows(assessment, options)),
             has_backup: asks_for_backup(assessment, options),
         };
     }
@@ -319,7 +338,7 @@ fn find_advice(assessment: &Assessment) -> Advice {
         {
             break;
         }
-        sentences.push(to_sentence(&fix.text()));
+        sentences.push(to_sentence(&fix.shorten(fix.text(), detail)));
     }
 
     let mut other_fixes = fixes.split_off(sentences.len());
@@ -329,10 +348,12 @@ fn find_advice(assessment: &Assessment) -> Advice {
             !matches!(condition, Some(Condition::Dangerous { .. } | Condition::LossAccepted))
         });
     }
+    let first_fix = if sentences.is_empty() { other_fixes.first().cloned() } else { None };
     Advice {
+        first_step: with_pointer_to_rest(help_rows(assessment, 0, first_fix, detail)),
         line: (!sentences.is_empty()).then(|| sentences.join(" ")),
         has_backup: fixes.iter().chain(&other_fixes).any(|(fix, _)| fix.asks_for_backup()),
-        steps: help_rows(assessment, 0, other_fixes),
+        steps: help_rows(assessment, 0, other_fixes, detail),
     }
 }
 
@@ -402,7 +423,7 @@ pub(crate) fn bootstrap_metadata_version(state: &State) -> Option<i16> {
 
 /// Whose files these are, and what is in them.
 pub(crate) fn cluster_summary_rows(assessment: &Assessment) -> Vec<Row> {
-    ranked_cluster_rows(assessment).into_iter().map(|(_, row)| row).collect()
+    ranked_cluster_rows(assessment, Detail::Overview).into_iter().map(|(_, row)| row).collect()
 }
 
 /// Whose files these are, for a state that is known too little to be assessed.
@@ -424,7 +445,10 @@ pub(crate) fn log_identity_rows(image: &Image) -> Vec<Row> {
     rows
 }
 
-fn ranked_cluster_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Vec<(Priority, Row)> {
+fn ranked_cluster_rows(
+    Assessment { cluster, diagnosis, .. }: &Assessment,
+    detail: Detail,
+) -> Vec<(Priority, Row)> {
     let best = cluster.best_node();
     let image = best.state().image();
     let mut identity = match cluster.id() {
@@ -478,10 +502,8 @@ fn ranked_cluster_rows(Assessment { cluster, diagnosis, .. }: &Assessment) -> Ve
 
     // An error stands whatever else was not checked, but an all-clear does not.
     if diagnosis.worst_severity() < Some(Severity::Error) && !diagnosis.not_checked.is_empty() {
-        rows.push((
-            Priority::High,
-            Row::new("Not checked", diagnosis.not_checked.iter().join(", ")),
-        ));
+        let text = diagnosis.not_checked.iter().map(|entry| entry.text(detail)).join(", ");
+        rows.push((Priority::High, Row::new("Not checked", text)));
     } else {
         // A server log may show what led to the error.
         for entry in &diagnosis.not_checked {

@@ -1,11 +1,13 @@
 //! A plan as people read it: what it loses, then its steps.
 
 use crate::base::problem::{Fix, FixAction};
+use crate::base::text::{Detail, capitalize};
 use crate::plan::{
     Assessment, Condition, IF_DATA_IS_LOST, Instruction, InstructionOptions, SEE_LAST_RESORTS,
     Safety, describe_fix, with_condition,
 };
-use crate::render::{Row, Tone};
+use crate::render::{Block, Page, Row, Tone};
+use itertools::Itertools as _;
 
 /// Stands once on each page that asks for a backup.
 pub(crate) const BACKUP_NOTE: &str = "These steps are experimental. To get messages out of a \
@@ -43,7 +45,7 @@ pub(super) fn loss_rows(assessment: &Assessment, lead: &str) -> Vec<Row> {
     rows
 }
 
-/// The steps. Alternatives are not numbered, so that nobody works through them as well.
+/// The steps. Alternatives are outside the main numbering, so that nobody works through them too.
 pub(crate) fn step_rows(assessment: &Assessment, options: InstructionOptions<'_>) -> Vec<Row> {
     marked_step_rows(assessment, options, "help:")
 }
@@ -54,6 +56,24 @@ pub(crate) fn marked_step_rows(
     options: InstructionOptions<'_>,
     alternative_marker: &str,
 ) -> Vec<Row> {
+    numbered_rows(assessment, assessment.instructions(options), alternative_marker)
+}
+
+/// Only the first of [`step_rows`], with its conditions.
+pub(super) fn first_step_rows(
+    assessment: &Assessment,
+    options: InstructionOptions<'_>,
+) -> Vec<Row> {
+    let mut instructions = assessment.instructions(options);
+    instructions.truncate(1);
+    numbered_rows(assessment, instructions, "help:")
+}
+
+fn numbered_rows(
+    assessment: &Assessment,
+    instructions: Vec<Instruction>,
+    alternative_marker: &str,
+) -> Vec<Row> {
     let mut guard = None;
     if assessment.has_guarded_step() {
         let condition = guard.insert(original_files_row());
@@ -62,30 +82,108 @@ pub(crate) fn marked_step_rows(
         }
     }
 
+    let mut steps = Vec::new();
+    for Instruction { alternative, text, commands, is_urgent, .. } in instructions {
+        let guard = if is_urgent { None } else { guard.take() };
+        steps.push(ShownStep { guard, condition: alternative, text, commands });
+    }
+
     let mut rows = Vec::new();
     let mut number = 0;
-    let mut last_alternative = None;
-    for Instruction { alternative, text, commands, is_urgent, .. } in
-        assessment.instructions(options)
-    {
-        if !is_urgent {
-            rows.extend(guard.take());
-        }
-
+    for group in steps.chunk_by(ShownStep::shares_condition) {
         let mut marker = alternative_marker.to_owned();
-        let text = match &alternative {
-            None => {
-                number += 1;
-                marker = format!("{number}.");
-                text
-            }
-            Some(_) if alternative == last_alternative => with_condition("if you did that", &text),
-            Some(condition) => with_condition(condition, &text),
-        };
-        rows.extend(Row::instruction(&marker, &text, commands));
-        last_alternative = alternative;
+        if group[0].condition.is_none() {
+            number += 1;
+            marker = format!("{number}.");
+        }
+        rows.extend(group_rows(&marker, group));
     }
     rows
+}
+
+/// A step in words, before it is laid out.
+pub(super) struct ShownStep {
+    /// A row that has to stand somewhere above it.
+    guard: Option<Row>,
+    /// A clause such as `if the disk is new`.
+    condition: Option<String>,
+    text: String,
+    commands: Vec<String>,
+}
+
+impl ShownStep {
+    /// For a problem that belongs to no cluster.
+    pub(super) fn of_lone_fix(fix: &Fix) -> Self {
+        Self {
+            guard: None,
+            condition: fix.condition().map(str::to_owned),
+            text: fix.text(),
+            commands: fix.command_to_run().iter().map(ToString::to_string).collect(),
+        }
+    }
+
+    fn shares_condition(&self, next: &Self) -> bool {
+        self.condition.is_some() && self.condition == next.condition
+    }
+
+    fn rows(&self, marker: &str) -> Vec<Row> {
+        let text = match &self.condition {
+            Some(condition) => with_condition(condition, &self.text),
+            None => self.text.clone(),
+        };
+        Row::instruction(marker, &text, self.commands.clone())
+    }
+}
+
+/// How far the steps under a condition are indented past its marker.
+const LIST_INDENT: usize = 2;
+
+/// One step, or a condition with the numbered list of the steps that share it.
+fn group_rows(marker: &str, group: &[ShownStep]) -> Vec<Row> {
+    let mut rows = Vec::from_iter(group.iter().filter_map(|step| step.guard.clone()));
+    let [ShownStep { condition: Some(condition), .. }, _, ..] = group else {
+        rows.extend(group.iter().flat_map(|step| step.rows(marker)));
+        return rows;
+    };
+
+    rows.push(Row::prose(marker, condition_heading(condition)));
+    for (number, step) in (1..).zip(group) {
+        for mut row in Row::instruction(&format!("{number}."), &step.text, step.commands.clone()) {
+            row.prose_indent = row.prose_indent.map(|indent| indent + LIST_INDENT);
+            rows.push(row);
+        }
+    }
+    rows
+}
+
+fn condition_heading(condition: &str) -> String {
+    format!("{}:", capitalize(condition))
+}
+
+/// The `help:` rows for these steps.
+pub(super) fn lay_out_help(steps: &[ShownStep]) -> Vec<Row> {
+    let groups = steps.chunk_by(ShownStep::shares_condition);
+    groups.flat_map(|group| group_rows("help:", group)).collect()
+}
+
+impl Page {
+    /// Whether an earlier problem has this step, either in any case or under the same condition.
+    pub(super) fn has_step(&self, step: &ShownStep) -> bool {
+        let plain = Row::instruction("help:", &step.text, step.commands.clone());
+        if self.has_row(&plain[0]) || self.has_row(&step.rows("help:")[0]) {
+            return true;
+        }
+
+        let Some(condition) = &step.condition else { return false };
+        let heading = Row::prose("help:", condition_heading(condition));
+        self.blocks.iter().any(|block| {
+            let Block::Rows(_, rows) = block else { return false };
+            rows.iter().positions(|row| *row == heading).any(|index| {
+                let list = rows[index + 1..].iter().take_while(|row| row.prose_indent > Some(0));
+                list.map(|row| &row.text).contains(&plain[0].text)
+            })
+        })
+    }
 }
 
 /// The condition of the steps that stop a node or change its files. It stands once, above them all.
@@ -102,7 +200,8 @@ pub(super) type Advice<'a> = (&'a Fix, Option<Condition>);
 /// The advice for one cause on a page that has no `-v`.
 pub(crate) fn fix_rows(assessment: &Assessment, cause_index: usize) -> Vec<Row> {
     let mut rows = fix_note_rows(assessment, cause_index);
-    rows.extend(help_rows(assessment, cause_index, shown_fixes(assessment, cause_index, false)));
+    let fixes = shown_fixes(assessment, cause_index, false);
+    rows.extend(help_rows(assessment, cause_index, fixes, Detail::Full));
     rows.extend(last_resort_row(assessment, cause_index));
     rows
 }
@@ -146,28 +245,37 @@ pub(super) fn help_rows<'a>(
     assessment: &Assessment,
     cause_index: usize,
     fixes: impl IntoIterator<Item = Advice<'a>>,
+    detail: Detail,
 ) -> Vec<Row> {
+    let mut guard = Some(original_files_row());
+    let mut steps = Vec::new();
+    for advice in fixes {
+        let mut step = describe_advice(assessment, cause_index, &advice, detail);
+        if assessment.is_guarded_fix(cause_index, advice.0) {
+            step.guard = guard.take();
+        }
+        steps.push(step);
+    }
+    lay_out_help(&steps)
+}
+
+pub(super) fn describe_advice(
+    assessment: &Assessment,
+    cause_index: usize,
+    (fix, condition): &Advice<'_>,
+    detail: Detail,
+) -> ShownStep {
     let cause = assessment.diagnosis.causes.get(cause_index);
     let has_one_subject = cause.is_some_and(|cause| cause.problem.subjects.count == 1);
-    let mut rows = Vec::new();
-    for (fix, condition) in fixes {
-        if assessment.is_guarded_fix(cause_index, fix) && !rows.contains(&original_files_row()) {
-            rows.push(original_files_row());
+    let text = match fix.action {
+        // The heading has just named it.
+        FixAction::Retire { verb, stop_first: None, .. }
+            if has_one_subject && condition.is_none() =>
+        {
+            format!("{verb} it")
         }
-
-        let instruction = describe_fix(fix, &assessment.cluster);
-        let text = match condition {
-            Some(condition) => with_condition(&condition.describe(), &instruction),
-            None => match fix.action {
-                // The heading has just named it.
-                FixAction::Retire { verb, stop_first: None, .. } if has_one_subject => {
-                    format!("{verb} it")
-                }
-                _ => instruction,
-            },
-        };
-        let commands = fix.command_to_run().iter().map(ToString::to_string).collect();
-        rows.extend(Row::instruction("help:", &text, commands));
-    }
-    rows
+        _ => fix.shorten(describe_fix(fix, &assessment.cluster), detail),
+    };
+    let condition = condition.as_ref().map(Condition::describe);
+    ShownStep { condition, text, ..ShownStep::of_lone_fix(fix) }
 }

@@ -1,19 +1,19 @@
 //! A problem as people read it: what is wrong, what follows, what helps.
 
 use super::plan::{
-    Advice, fix_note_rows, help_rows, last_resort_row, loss_on_start_rows, loss_rows,
-    original_files_row, shown_fixes,
+    Advice, ShownStep, describe_advice, fix_note_rows, help_rows, last_resort_row, lay_out_help,
+    loss_on_start_rows, loss_rows, original_files_row, shown_fixes,
 };
 use crate::base::error::Location;
 use crate::base::ids::Offset;
 use crate::base::problem::{
     Code, Consequence, ConsequenceKind, DataLoss, Note, Problem, Severity, StartupEffect, SubjectId,
 };
-use crate::base::text::{Thousands, counted, to_sentence};
+use crate::base::text::{Detail, Thousands, counted, to_sentence};
 use crate::diagnosis::rule_runner::find_rule;
 use crate::diagnosis::{Cause, Impact, Scope, describe_consequence, describe_consequences};
 use crate::log::{FileKind, METADATA_DIR};
-use crate::plan::{Assessment, Safety, with_condition};
+use crate::plan::{Assessment, Safety};
 use crate::render::{Page, Row, Tone};
 use itertools::Itertools as _;
 use std::path::Path;
@@ -55,7 +55,8 @@ impl CauseCard {
             for (fix, _) in assessment.fixes_for_cause(index) {
                 card.effects.extend(fix.as_note().as_deref().map(to_sentence));
             }
-            card.advice = help_rows(assessment, index, shown_fixes(assessment, index, false));
+            let fixes = shown_fixes(assessment, index, false);
+            card.advice = help_rows(assessment, index, fixes, Detail::Full);
             card.advice.extend(last_resort_row(assessment, index));
         }
 
@@ -175,9 +176,13 @@ impl Page {
         if assessment.plan.has_only_advice_steps() || !cause.needs_action() {
             let mut fixes = shown_fixes(assessment, index, is_verbose);
             let has_start = fixes.iter().any(|(fix, _)| !fix.nodes_to_start().is_empty());
-            fixes.retain(|advice| !self.has_precaution(assessment, index, advice, has_start));
+            let detail = Detail::from_verbose(is_verbose);
+            fixes.retain(|advice| {
+                !may_be_said_once(assessment, advice, has_start)
+                    || !self.has_step(&describe_advice(assessment, index, advice, detail))
+            });
             rows.extend(fix_note_rows(assessment, index));
-            rows.extend(help_rows(assessment, index, fixes));
+            rows.extend(help_rows(assessment, index, fixes, detail));
             if !is_verbose {
                 rows.extend(last_resort_row(assessment, index).filter(|row| !self.has_row(row)));
             }
@@ -188,24 +193,6 @@ impl Page {
             rows.retain(|row| *row != condition);
         }
         self.rows(rows);
-    }
-
-    /// Whether this is a precaution that an earlier problem has asked for in any case, or under the
-    /// same condition. A start keeps all of its own but the backup for the partitions in danger.
-    fn has_precaution(
-        &self,
-        assessment: &Assessment,
-        index: usize,
-        advice: &Advice<'_>,
-        has_start: bool,
-    ) -> bool {
-        let (fix, condition) = advice;
-        let is_for_all = assessment.plan.backup.as_ref().is_some_and(|it| it.action == fix.action);
-        if !fix.is_precaution() || (has_start && !is_for_all) {
-            return false;
-        }
-        let rows = help_rows(assessment, index, [(*fix, None), (*fix, condition.clone())]);
-        rows.iter().any(|row| self.has_row(row))
     }
 
     /// `error[broker-down]: broker 2 has been down since ...`
@@ -226,14 +213,9 @@ impl Page {
             rows = evidence_rows(&Cause::new(problem.clone(), Scope::Node, []));
         }
 
-        for fix in &problem.fixes {
-            let commands = fix.command_to_run().iter().map(ToString::to_string).collect();
-            let text = match fix.condition() {
-                Some(condition) => with_condition(condition, &fix.text()),
-                None => fix.text(),
-            };
-            rows.extend(Row::instruction("help:", &text, commands));
-        }
+        rows.extend(lay_out_help(&Vec::from_iter(
+            problem.fixes.iter().map(ShownStep::of_lone_fix),
+        )));
         self.rows(rows);
     }
 
@@ -300,6 +282,13 @@ impl Assessment {
         rows.extend(list);
         rows
     }
+}
+
+/// Whether this is a precaution that a later problem need not repeat. A start keeps all of its own
+/// but the backup for the partitions in danger.
+fn may_be_said_once(assessment: &Assessment, (fix, _): &Advice<'_>, has_start: bool) -> bool {
+    let is_for_all = assessment.plan.backup.as_ref().is_some_and(|it| it.action == fix.action);
+    fix.is_precaution() && (!has_start || is_for_all)
 }
 
 fn sentence_row(text: impl AsRef<str>) -> Row {

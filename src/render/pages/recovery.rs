@@ -1,8 +1,8 @@
 //! The pages of `recover` and `apply`.
 
 use crate::base::text::{
-    ByteSize, HumanTime, Thousands, counted, join_all, join_and, sentence_to_clause,
-    shell_quote_path,
+    ByteSize, Detail, HumanTime, ShortForm, Thousands, counted, join_all, join_and,
+    sentence_to_clause, shell_quote_path,
 };
 use crate::model::Kind;
 use crate::query::tree::metadata_version_name;
@@ -73,7 +73,8 @@ fn summarize_note(note: &Note, recovery: &Recovery) -> Option<(String, String)> 
             ))
         }
         (NoteCode::RetentionOff, items) => {
-            let topics = join_all(items.iter().filter_map(|it| it.topic_name.as_deref()));
+            let names = Vec::from_iter(items.iter().filter_map(|it| it.topic_name.as_deref()));
+            let topics = ShortForm::of_names(&names).text(Detail::Brief);
             Some((format!("the plan disables retention for {topics}"), note.detail.to_owned()))
         }
         _ => None,

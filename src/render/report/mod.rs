@@ -22,7 +22,7 @@ use crate::answers::check::{ClusterSummary, Standing};
 use crate::base::ids::Offset;
 use crate::base::problem::Severity;
 use crate::base::side_by_side::side_by_side;
-use crate::base::text::{Thousands, counted, escape, to_sentence, zone_name};
+use crate::base::text::{Detail, Thousands, counted, escape, to_sentence, zone_name};
 use crate::diff::RiskCode;
 use crate::evidence::NodeIndex;
 use crate::evidence::series::CopyReceipt;
@@ -322,7 +322,9 @@ impl ClusterReport<'_> {
                     }
                 }
                 p.headline { (prose_to_html(&self.summary.headline.text())) }
-                @if let Some(step) = self.assessment.next_step() { p { (prose_to_html(&step)) } }
+                @if let Some(step) = self.assessment.describe_next_step(Detail::Overview) {
+                    p { (prose_to_html(&step)) }
+                }
                 @for caveat in caveats.iter().take(3) { p { strong { (prose_to_html(caveat)) } } }
             }
         }

@@ -110,6 +110,8 @@ fn card(assessment: &Assessment, index: usize, plan_id: &str) -> Markup {
 fn instruction_to_html(row: &Row) -> Markup {
     if row.is_command {
         html! { pre { (escape_keeping_shell_quotes(&row.text)) } }
+    } else if row.prose_indent > Some(0) {
+        html! { b { (row.label) } " " (prose_to_html(&row.text)) }
     } else {
         prose_to_html(&row.text)
     }

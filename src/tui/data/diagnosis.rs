@@ -110,7 +110,7 @@ impl DiagnosisSummary {
             status: status_of(summary.standing),
             start_warning: assessment.verdict_warning(),
             next_step: assessment
-                .next_step()
+                .describe_first_steps()
                 .unwrap_or_else(|| hints.collect::<Vec<_>>().join(" ")),
             problems: causes.map(|cause| summarize_cause(&assessment, cause)).collect(),
             operations: operations.iter().map(|operation| operation.describe()).collect(),

@@ -96,7 +96,7 @@ impl Layout {
         let banner = if request.are_details_expanded {
             0
         } else {
-            request.banner_lines.min(usize::from(height / 5)) as u16
+            request.banner_lines.min(usize::from(max_banner_height(height, request))) as u16
         };
         let body = height - 2 - tabs - time_bar - banner;
         let [header, tabs, banner, body, time_bar, footer] =
@@ -115,6 +115,16 @@ impl Layout {
         }
         Some(Self { header, tabs, banner, body, panels, detail, time_bar, footer })
     }
+}
+
+/// The overview's banner has the verdict and the first step, which matter more than a panel.
+fn max_banner_height(height: u16, request: &LayoutRequest) -> u16 {
+    /// The header, the tabs, the footer, and two small panels.
+    const KEPT_FOR_OTHERS: u16 = 14;
+    if !request.is_overview {
+        return height / 5;
+    }
+    height.saturating_sub(KEPT_FOR_OTHERS).clamp(height / 5, height / 2)
 }
 
 /// Hands out an area from the top, so many lines at each call, for as long as there are any.

@@ -60,6 +60,18 @@ fn a_start_after_the_growth_is_not_called_safe() {
 }
 
 #[test]
+fn the_consumers_are_held_back_before_a_numbered_start() {
+    let (_temp, dir) = saved("grown-offsets-topic/stopped");
+    let files = crate::support::walk(&dir);
+    let identity = files.iter().find(|file| file.ends_with("meta.properties")).unwrap();
+    std::fs::create_dir(identity.with_file_name("lost+found")).unwrap();
+
+    let page = kraftlens(["audit", arg(&dir)]).out.to_lowercase();
+    let steps = [". keep all consumer groups stopped", "start all nodes", "export the affected"];
+    assert!(steps.map(|step| page.find(step).expect(&page)).is_sorted(), "{page}");
+}
+
+#[test]
 fn diff_names_the_groups_and_the_restart() {
     let (_temp, dir) = saved("grown-offsets-topic");
     let ran = kraftlens(["diff", arg(&dir.join("before")), arg(&dir.join("changed"))]);

@@ -14,6 +14,7 @@ pub(crate) mod generated_docs;
 mod guesses;
 pub(crate) mod inputs;
 mod json_schemas;
+mod layout;
 mod limits;
 mod missing_evidence;
 mod sample_directories;

@@ -213,8 +213,7 @@ fn add_check_page(
     page.paragraph(assessment.shared_loss_rows(&shown, verbose));
 
     let is_shown = |index| shown.iter().any(|(shown_index, _)| *shown_index == index);
-    let options =
-        InstructionOptions { is_shown: &is_shown, has_shell_lines: true, is_verbose: verbose };
+    let options = InstructionOptions::with_shell_lines(&is_shown, verbose);
     if answer.has_steps && !assessment.plan.has_only_advice_steps() {
         page.blank_line();
         if problems.is_empty() {

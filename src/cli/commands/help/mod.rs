@@ -51,7 +51,7 @@ a directory or archive (tar, tar.gz, tar.zst, zip) of these, or - for stdin.
 kraftlens COMMAND --help      what a command does, with examples
 kraftlens help options        shared options, such as --reveal and --schema
 kraftlens help objects        how to name a topic, broker, config, ...
-kraftlens help exit-status    0 success, 1 found something, 2 failed to run
+kraftlens help exit-status    0 success, 1 found something, 2 cannot tell
 ";
 
 const EXIT_STATUS_HELP: &str = "\

@@ -9,6 +9,8 @@ use kraftlens::internal::record::RecordBuilder;
 const ANY: (&str, i8) = ("*", 3);
 const READ: i8 = 3;
 const WRITE: i8 = 4;
+const DELETE: i8 = 6;
+const ALTER: i8 = 7;
 const DESCRIBE: i8 = 8;
 const ALL: i8 = 2;
 const ALLOWS: i8 = 3;
@@ -108,6 +110,29 @@ pub(super) fn examples() -> Vec<Example> {
                 acl(id(3), ("t", 3), everyone, READ, ALLOWS),
                 acl(id(4), ANY, ("User:*", "10.0.0.1"), READ, ALLOWS),
                 acl(id(5), ANY, alice, ALL, ALLOWS),
+            ],
+        },
+        Example {
+            rule: "wildcard-topic-acl",
+            violating: vec![
+                acl(id(1), ANY, alice, ALL, ALLOWS),
+                acl(id(2), ANY, ("User:bob", "*"), WRITE, ALLOWS),
+                acl(id(3), ANY, ("User:carol", "*"), DELETE, ALLOWS),
+                acl(id(4), ANY, ("User:dave", "*"), ALTER, ALLOWS),
+            ],
+            expected: &[
+                "ACL AQEBAQEBAQEBAQEBAQEBAQ: allows alice ALL every",
+                "ACL AgICAgICAgICAgICAgICAg: allows bob WRITE every",
+                "ACL AwMDAwMDAwMDAwMDAwMDAw: allows carol DELETE every",
+                "ACL BAQEBAQEBAQEBAQEBAQEBA: allows dave ALTER every",
+            ],
+            near_miss: vec![
+                acl(id(1), ANY, alice, READ, ALLOWS),
+                acl(id(2), ("t", 4), alice, ALL, ALLOWS),
+                acl(id(3), ANY, alice, ALL, ALLOWS).set("ResourceType", 3i8),
+                acl(id(4), ANY, ("User:carol", "*"), WRITE, ALLOWS),
+                acl(id(5), ANY, ("User:carol", "*"), ALL, DENIES),
+                acl(id(6), ANY, everyone, WRITE, ALLOWS),
             ],
         },
         Example {

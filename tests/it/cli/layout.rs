@@ -1,0 +1,198 @@
+//! What all answers about a cluster have in common: the first step is on the first screen, long
+//! lists are short without `-v`, and a condition is stated once.
+
+use super::{arg, items, kraftlens, only_cluster, problems, run_json};
+use crate::support::builder::{self, T, feature, partition, topic};
+use crate::support::{case, member_paths, project, samples, subdirs, sweep, unpack};
+use itertools::Itertools as _;
+use kraftlens::internal::cli::run_in_process;
+use kraftlens::internal::record::record;
+use kraftlens::internal::tui::HeadlessApp;
+use std::path::Path;
+
+const SCREEN_LINES: usize = 24;
+
+/// Without the case and the spaces, which depend on where a text stands and how it is wrapped.
+fn squeeze(text: &str) -> String {
+    text.split_whitespace().collect::<String>().to_lowercase()
+}
+
+#[track_caller]
+fn assert_shows(screen: &str, text: &str) {
+    assert!(squeeze(screen).contains(&squeeze(text)), "{text:?} is not in:\n{screen}");
+}
+
+/// What a terminal of 80x24 shows of `info`, which must not scroll.
+fn info_screen(path: &Path) -> String {
+    let (_, out, _) = run_in_process(["info", arg(path)], true);
+    let screen = String::from_utf8(out).unwrap();
+    assert!(screen.lines().count() <= SCREEN_LINES, "{screen}");
+    screen
+}
+
+fn browser_screen(path: &Path) -> String {
+    HeadlessApp::open(path).unwrap().resize(80, SCREEN_LINES as u16).wait_for_screen()
+}
+
+/// Takes the first step from the JSON. Returns false if there is no problem with a step.
+fn assert_first_step_is_on_screen(path: &Path) -> bool {
+    let answer = run_json(&["info", arg(path)]);
+    let [cluster] = items(&answer["clusters"]) else { return false };
+    let Some(step) = items(&cluster["plan"]["steps"]).first() else { return false };
+    if problems(cluster).is_empty() {
+        return false;
+    }
+
+    let summary = step["summary"].as_str().unwrap();
+    assert_shows(&browser_screen(path), summary);
+
+    // Here a condition may stand on a line of its own, and a command names what it is for.
+    let screen = info_screen(path);
+    let condition = step["onlyIf"]["summary"].as_str().unwrap_or_default();
+    assert_shows(&screen, condition);
+    if step["action"]["fix"] == "retire" {
+        assert_shows(&screen, step["command"]["argv"][1].as_str().unwrap());
+    } else {
+        assert_shows(&screen, summary[condition.len()..].trim_start_matches(", "));
+    }
+    true
+}
+
+#[test]
+fn the_first_step_of_a_damaged_node_is_on_the_first_screen() {
+    assert!(assert_first_step_is_on_screen(&samples().join("broken")));
+}
+
+#[test]
+fn a_plan_that_does_not_fit_keeps_its_first_step_and_says_that_more_follow() {
+    let path = case("snapshots/topic-missing/topic-lost");
+    assert!(assert_first_step_is_on_screen(&path));
+    assert_shows(&info_screen(&path), "More steps follow.");
+}
+
+#[test]
+fn the_first_step_of_each_sample_is_on_the_first_screen() {
+    let mut dirs = subdirs(&samples());
+    // Each of these has several clusters, or none.
+    for group in ["aged", "decommissioned-by-fork", "marked-controllers", "server-properties"] {
+        dirs.retain(|dir| !dir.ends_with(group));
+        dirs.extend(subdirs(&samples().join(group)));
+    }
+
+    let dirs = sweep::one_in(12, dirs);
+    let count = dirs.iter().filter(|dir| assert_first_step_is_on_screen(dir)).count();
+    assert!(count >= sweep::quick_or_full(0, 5), "{count}");
+}
+
+#[test]
+#[cfg_attr(not(feature = "exhaustive"), ignore = "slow")]
+fn the_first_step_of_each_saved_incident_is_on_the_first_screen() {
+    let mut incidents = Vec::new();
+    for (name, depth) in [("incident-moments", 2), ("last-copies", 1), ("stops", 1)] {
+        let archive = project().join(format!("tests/data/chaos/{name}.tar.zst"));
+        let paths = member_paths(&archive);
+        let nodes = paths.iter().filter(|path| path.split('/').count() > depth);
+        for dir in nodes.map(|path| path.split('/').take(depth).join("/")).unique() {
+            incidents.push((archive.clone(), dir));
+        }
+    }
+
+    let mut count = 0;
+    for (archive, name) in incidents {
+        let temp = tempfile::tempdir().unwrap();
+        println!("{name}");
+        count += usize::from(assert_first_step_is_on_screen(&unpack(&archive, &name, temp.path())));
+    }
+    assert!(count >= 10, "{count}");
+}
+
+/// Broker 100 is down, and each of these brokers leads one of its partitions.
+fn write_outage(dir: &Path, leaders: &[i32]) {
+    let registration = |id: i32| {
+        record("RegisterBrokerRecord", 3)
+            .set("BrokerId", id)
+            .set("BrokerEpoch", 1i64)
+            .set("Fenced", false)
+    };
+    let mut records = vec![feature("metadata.version", 21), registration(100)];
+    records.extend(leaders.iter().map(|&id| registration(id)));
+    records.push(topic("orders", T));
+    for (number, &leader) in (0..).zip(leaders) {
+        records.push(partition(T, number, &[leader, 100]));
+    }
+    for (number, &leader) in (0..).zip(leaders) {
+        records.push(builder::partition_change(number).set("Isr", vec![leader]));
+    }
+    records.push(record("FenceBrokerRecord", 0).set("Id", 100).set("Epoch", 1i64));
+
+    let mut log = builder::LogBuilder::default();
+    log.append(builder::WRITE_TIME, &records);
+    let later = kraftlens::Timestamp(builder::WRITE_TIME.0 + 3_600_000);
+    log.append(later, &[record("NoOpRecord", 0)]);
+    log.write(dir);
+}
+
+#[test]
+fn many_leaders_are_counted_before_the_start_and_listed_on_request() {
+    let temp = tempfile::tempdir().unwrap();
+    let leaders = Vec::from_iter((1..48).step_by(2));
+    write_outage(temp.path(), &leaders);
+    let path = arg(temp.path());
+
+    let guard = "Confirm that the 24 leaders of its partitions are still up";
+    let start = "Then start broker 100 with its existing data.";
+    assert_shows(&info_screen(temp.path()), &format!("{guard} (-v lists them). {start}"));
+    assert_shows(&kraftlens(["audit", path]).out, &format!("{guard} (-v lists them)."));
+    let overview = format!("{guard} (`kraftlens audit -v` lists them). {start}");
+    assert_shows(&browser_screen(temp.path()), &overview);
+
+    let list = format!("brokers {} and 47 are still up", leaders[..23].iter().join(", "));
+    for command in ["info", "audit"] {
+        assert_shows(&kraftlens([command, path, "-v"]).out, &list);
+        let cluster = only_cluster(&[command, path]);
+        assert_shows(cluster["plan"]["steps"][0]["summary"].as_str().unwrap(), &list);
+    }
+}
+
+#[test]
+fn five_leaders_are_named() {
+    let temp = tempfile::tempdir().unwrap();
+    write_outage(temp.path(), &[1, 3, 5, 7, 9]);
+    assert_shows(&info_screen(temp.path()), "Confirm that brokers 1, 3, 5, 7 and 9 are still up");
+}
+
+#[test]
+fn steps_that_share_a_condition_are_numbered_under_it() {
+    let path = case("elections/majority-stopped/left-running");
+    let page = kraftlens(["audit", arg(&path), "--only", "lost-majority"]).out;
+    let lines = Vec::from_iter(page.lines().skip_while(|line| !line.contains("shows no risk")));
+    assert_eq!(lines[0], "  help: If that shows no risk:", "{page}");
+    assert!(lines[1].starts_with("    1. Confirm that broker 1 is still up"), "{page}");
+    assert!(lines[2].starts_with("    2. Start nodes 2 and 3."), "{page}");
+    assert_eq!(page.matches("shows no risk").count(), 1, "{page}");
+}
+
+#[test]
+fn the_codes_of_skipped_checks_need_verbose() {
+    let temp = tempfile::tempdir().unwrap();
+    let archive = project().join("tests/data/chaos/stops.tar.zst");
+    let bundle = unpack(&archive, "diverged-broker/node-1.tar.gz", temp.path());
+    let path = arg(&bundle);
+
+    let page = kraftlens(["audit", path]).out;
+    assert!(page.contains("masked values") && !page.contains("bad-utf8"), "{page}");
+    assert_shows(&kraftlens(["audit", path, "-v"]).out, "masked values (for bad-utf8");
+    assert_shows(&only_cluster(&["audit", path])["notChecked"].to_string(), "bad-utf8");
+}
+
+#[test]
+fn an_acl_on_every_topic_is_a_note_that_changes_no_status() {
+    let temp = tempfile::tempdir().unwrap();
+    let grant = builder::acl(builder::ALLOW, ("*", 3), ("User:mirror", "*"), 2, 3);
+    builder::write(temp.path(), &[feature("metadata.version", 21), grant]);
+
+    let ran = kraftlens(["audit", arg(temp.path())]);
+    assert!(ran.status == 0 && !ran.out.contains("User:mirror"), "{}", ran.out);
+    let page = kraftlens(["audit", arg(temp.path()), "-v"]).out;
+    assert!(page.contains("note[wildcard-topic-acl]") && page.contains("User:mirror"), "{page}");
+}
