@@ -3,13 +3,13 @@
 use super::{CheckCommand, CheckReport};
 use crate::answers::check::{ClusterAnswer, cluster_label};
 use crate::base::problem::{ConsequenceKind, Problem, Severity};
-use crate::base::text::{Thousands, counted};
+use crate::base::text::{Detail, Thousands, counted};
 use crate::cli::context::Context;
 use crate::diagnosis::config_files::ConfigFilesAudit;
 use crate::diagnosis::{Cause, Diagnosis, count_by_severity, describe_assumptions};
 use crate::plan::{Assessment, InstructionOptions};
 use crate::predict::Verdict;
-use crate::render::pages::info::SummaryFrame;
+use crate::render::pages::info::{SummaryFrame, describe_not_checked_in};
 use crate::render::pages::verify::verified_rows;
 use crate::render::{self, Page, Row, Tone};
 use std::path::Path;
@@ -257,7 +257,8 @@ fn add_footer(
         more.push(counted(notes.len(), "more note", "more notes"));
     }
 
-    let mut left_out = Vec::from_iter(render::describe_not_checked(not_checked));
+    let detail = Detail::from_verbose(report.request.check_args.verbose);
+    let mut left_out = Vec::from_iter(describe_not_checked_in(not_checked, detail));
     if !more.is_empty() && !report.request.check_args.verbose {
         left_out.push(format!("Use -v to see {}.", more.join(" and ")));
     }
