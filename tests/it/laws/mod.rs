@@ -25,6 +25,7 @@ mod operations;
 mod operator;
 mod removals;
 mod repairs;
+mod same_headline;
 mod settings;
 mod typed_files;
 mod unseen_files;

@@ -72,6 +72,44 @@ fn views_and_what_they_use_do_not_import_the_app() {
     assert!(broken.is_empty(), "{}", broken.join("\n"));
 }
 
+/// The parts of the command line below its commands. Each may use only its own row and the earlier
+/// ones, and so neither the commands nor the root, which knows all commands.
+const CLI_LAYERS: &[&[&str]] = &[
+    &["exit_status", "flags", "output", "signal"],
+    &["kept_reading"],
+    &["context"],
+    &["args", "dead_node", "follow", "usage_hints"],
+];
+
+#[test]
+fn arguments_and_context_do_not_import_the_commands() {
+    let cli = project().join("src/cli");
+    let row_of = |part: &str| CLI_LAYERS.iter().position(|row| row.contains(&part));
+    let mut broken = Vec::new();
+    for path in walk(&cli) {
+        let relative = path.strip_prefix(&cli).unwrap();
+        let (part, depth) = module(relative);
+        let Some(row) = row_of(&part) else { continue };
+
+        // Treat `cli` as the root, so that `imports` finds its parts and nothing else.
+        let text = read_without_tests(&path);
+        let text = text.replace("crate::", "outside::").replace("outside::cli::", "crate::");
+        for (line, used) in imports(&text, depth) {
+            if row_of(&used).is_none_or(|other| other > row) {
+                broken.push(format!("src/cli/{}:{line} uses `{used}`", relative.display()));
+            }
+        }
+    }
+    assert!(broken.is_empty(), "{}", broken.join("\n"));
+}
+
+/// Unit tests stand at the end of their file.
+fn read_without_tests(path: &Path) -> String {
+    let text = std::fs::read_to_string(path).unwrap();
+    let tests = regex::Regex::new(r"\n#\[cfg\(test\)\]\n(mod \w+ \{|#\[test\])").unwrap();
+    tests.split(&text).next().unwrap().to_owned()
+}
+
 /// Prose may name a tool, but its subcommands and options come from `AdminCommand`.
 #[test]
 fn only_kafka_tools_builds_admin_command_lines() {

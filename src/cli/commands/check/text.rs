@@ -66,11 +66,11 @@ pub(super) fn page(report: &CheckReport<'_>, ctx: &Context) -> Page {
     page
 }
 
-/// Puts the warnings about the input on a page that has to fit, unless its headline has them.
+/// Puts the warnings about the input on a page that has to fit, unless a headline has them.
 fn add_pending_warnings(report: &CheckReport<'_>, ctx: &Context, page: &mut Page) {
-    let headline = report.judged.answer.headline().text();
+    let headlines = Vec::from_iter(report.judged.clusters.iter().map(|it| it.headline.text()));
     let mut warnings = ctx.warnings.take_new();
-    warnings.retain(|warning| !headline.contains(warning.as_str()));
+    warnings.retain(|warning| !headlines.iter().any(|it| it.contains(warning.as_str())));
     if let Some((first, rest)) = warnings.split_first() {
         page.line(first, Tone::Error);
         page.line(rest.join(" "), None);

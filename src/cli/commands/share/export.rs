@@ -1,6 +1,7 @@
 //! `export`: tables of many clusters in one directory, for DuckDB, Spark or Trino.
 
 use super::{admit_output, assess_with_history};
+use crate::answers::check::ClusterSummary;
 use crate::answers::input::AssessedClusters;
 use crate::answers::share;
 use crate::base::answer::Answer;
@@ -229,7 +230,8 @@ fn export_cluster(
     let rows = counted(Thousands(rows), "row", "rows");
     OutputFile::commit_with_marker_last(files)?;
     let end = offset.known().map_or_else(String::new, |offset| format!(" up to offset {offset}"));
-    Ok(format!("cluster {id}{end}: {rows} in {tables} tables. {}", assessment.headline()))
+    let summary = ClusterSummary::new(assessment, !all.read_errors.is_empty());
+    Ok(format!("cluster {id}{end}: {rows} in {tables} tables. {}", summary.headline.text()))
 }
 
 fn write_table(
