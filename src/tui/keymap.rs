@@ -82,6 +82,8 @@ pub(crate) enum Command {
     NextMatch,
     PreviousMatch,
     Sort,
+    /// Counts the rows for each value of a column.
+    CountBy,
     ToggleShowAll,
     /// To another moment of the log, forward or back.
     StepInTime {
@@ -302,6 +304,13 @@ pub(crate) const BINDINGS: &[Binding] = {
             C::Sort,
             "sort",
             "sort by a column; choose it again to reverse",
+        ),
+        bind(
+            List,
+            &[K::Char('#')],
+            C::CountBy,
+            "count by",
+            "group the rows by a column, and count them",
         ),
         bind(
             List,

@@ -766,6 +766,9 @@ impl Browser {
             commands.extend(first);
             commands.push(Command::Copy);
             commands.extend(others);
+            if !is_overview && !view.countable_columns().is_empty() {
+                commands.push(Command::CountBy);
+            }
         }
 
         if is_overview && self.ctx.input.copies_if_several.len() > 1 {
@@ -830,7 +833,9 @@ impl Browser {
         let detail = if self.focus == Focus::Detail { self.detail.as_ref() } else { None };
         let of_detail = detail.and_then(|detail| detail.command_args(ctx));
         let has_filter = self.active_view().has_filter_in_command_line();
-        let lacks_filter = of_detail.is_none() && !self.filter_text().is_empty() && !has_filter;
+        let is_filtered =
+            !self.filter_text().is_empty() || self.active_view().has_hidden_text_filter();
+        let lacks_filter = of_detail.is_none() && is_filtered && !has_filter;
         let arguments = match of_detail {
             Some(arguments) => arguments,
             None if self.shows_main_screen(ScreenId::Overview) && !has_filter => {

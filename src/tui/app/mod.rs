@@ -2,6 +2,7 @@
 
 pub(crate) mod browser;
 pub(crate) mod copy;
+pub(crate) mod count_menu;
 mod following;
 pub(crate) mod prompt_commands;
 mod save;
@@ -22,6 +23,7 @@ use crate::tui::views::subject::search::PromptSearch;
 use crate::tui::widgets::layout::{Layout, content_area};
 use browser::{Browser, content_size};
 use copy::CopyMenu;
+use count_menu::CountMenu;
 use ratatui::layout::{Position, Rect};
 use save::{Saving, is_save_command};
 use std::path::PathBuf;
@@ -113,6 +115,7 @@ pub(super) enum Mode {
         list: ListCursor,
     },
     CopyMenu(CopyMenu),
+    CountMenu(CountMenu),
 }
 
 /// What is being read.
@@ -175,7 +178,9 @@ impl Model {
         let selects =
             matches!(command, Some(Command::Accept | Command::NextMatch | Command::PreviousMatch));
         let must_wait = match &self.mode {
-            Mode::Help { .. } | Mode::SortMenu { .. } | Mode::CopyMenu(_) => false,
+            Mode::Help { .. } | Mode::SortMenu { .. } | Mode::CopyMenu(_) | Mode::CountMenu(_) => {
+                false
+            }
             _ if !self.type_ahead.is_empty() => true,
             Mode::Panes => {
                 let needs_moment = matches!(
@@ -197,7 +202,7 @@ impl Model {
             }
             Mode::Prompt { .. } => selects && self.prompt_search.is_matching(),
         };
-        let is_typing = self.type_ahead.iter().any(|key| matches!(key, Key::Char(':' | '/')));
+        let is_typing = self.type_ahead.iter().any(|key| matches!(key, Key::Char(':' | '/' | '#')));
         match command {
             _ if !must_wait => {}
             // Discard the queued keys.
@@ -228,7 +233,8 @@ impl Model {
             return Some(Command::Choose(index));
         }
 
-        let is_typing = matches!(self.mode, Mode::Filter { .. } | Mode::Prompt { .. });
+        let is_typing =
+            matches!(self.mode, Mode::Filter { .. } | Mode::Prompt { .. } | Mode::CountMenu(_));
         keymap::command_for_key(is_typing, key)
     }
 
@@ -343,7 +349,11 @@ impl Model {
             Mode::SortMenu { columns, list } => {
                 list.resize(columns.len(), usize::from(self.size.1) / 2)
             }
-            Mode::Panes | Mode::Filter { .. } | Mode::Prompt { .. } | Mode::CopyMenu(_) => {}
+            Mode::Panes
+            | Mode::Filter { .. }
+            | Mode::Prompt { .. }
+            | Mode::CopyMenu(_)
+            | Mode::CountMenu(_) => {}
         }
     }
 
@@ -416,6 +426,7 @@ impl Model {
                 }
             }
             (Mode::CopyMenu(_), ..) => return self.handle_in_copy_menu(command),
+            (Mode::CountMenu(_), ..) => self.handle_in_count_menu(command),
             (.., Command::Help) => self.mode = Mode::Help { top: 0, shows_all_keys: false },
             (_, None, _) => return (command == Command::Close).then_some(Effect::Quit),
             (Mode::Filter { .. }, ..) => self.handle_in_filter(command),
@@ -435,6 +446,7 @@ impl Model {
             Command::OpenPrompt => self.open_prompt(),
             Command::Filter => self.open_filter(),
             Command::Sort => self.open_sort_menu(),
+            Command::CountBy => self.open_count_menu(),
             Command::SelectTab(index) => browser.show_or_cycle_tab(SCREENS[index].id),
             Command::CycleFocus { forward } => browser.cycle_focus(forward),
             Command::StepInTime { forward } => browser.step_in_time(forward),
@@ -560,7 +572,9 @@ impl Model {
     }
 
     fn click(&mut self, click: Position, double: bool) -> Option<Effect> {
-        if let Mode::Help { .. } | Mode::SortMenu { .. } | Mode::CopyMenu(_) = self.mode {
+        if let Mode::Help { .. } | Mode::SortMenu { .. } | Mode::CopyMenu(_) | Mode::CountMenu(_) =
+            self.mode
+        {
             self.mode = Mode::Panes;
             return None;
         }

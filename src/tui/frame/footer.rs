@@ -33,6 +33,10 @@ pub(super) fn draw(
         }
         Mode::Filter { line } => (Some(("/", line)), Some(browser.active_view().filter_hint())),
         Mode::Prompt { line, hint, .. } => (Some((":", line)), hint.clone()),
+        Mode::CountMenu(menu) => {
+            let is_unknown = menu.matching_columns().is_empty();
+            (Some(("#", &menu.line)), is_unknown.then(|| "no column has this name".to_owned()))
+        }
         Mode::Panes | Mode::Help { .. } | Mode::SortMenu { .. } | Mode::CopyMenu(_) => {
             (None, model.status_message.clone())
         }

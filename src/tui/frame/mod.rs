@@ -151,6 +151,11 @@ fn draw_open_menu(model: &Model, layout: &Layout, buffer: &mut Buffer) {
                 buffer,
             );
         }
+        Mode::CountMenu(menu) => {
+            let columns = menu.matching_columns().into_iter();
+            let lines = columns.map(|column| (column.name.to_owned(), String::new())).collect();
+            draw_menu("Count by", lines, Some(menu.selected), Rect { width: 32, ..above }, buffer);
+        }
         Mode::CopyMenu(menu) => draw_copy_menu(menu, above, buffer),
         Mode::Panes | Mode::Filter { .. } | Mode::Help { .. } => {}
     }

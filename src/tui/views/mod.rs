@@ -30,7 +30,7 @@ use super::widgets::text_filter::{Matcher, looks_like_condition};
 use crate::base::ids::Offset;
 use crate::base::text::HumanDuration;
 use crate::base::text::Thousands;
-use crate::model::Kind;
+use crate::model::{Field, Kind};
 use crate::query::tree::Node;
 use crate::render::subject::Subject;
 pub(super) use crate::render::time_axis::short_time;
@@ -369,6 +369,12 @@ pub(super) trait View {
         false
     }
 
+    /// Whether it was made of rows that another view had searched for a text, which
+    /// [`Self::command_line`] does not.
+    fn has_hidden_text_filter(&self) -> bool {
+        false
+    }
+
     /// What `:w` saves: all rows that the filter leaves, in their order. None if it is no table.
     fn rows_to_save(&self) -> Option<RowSource> {
         None
@@ -437,6 +443,16 @@ pub(super) trait View {
     }
 
     fn clear_sort(&mut self) {}
+
+    /// The columns that `--count-by` takes for its rows.
+    fn countable_columns(&self) -> Vec<&'static Field> {
+        Vec::new()
+    }
+
+    /// A view that counts the rows which the filter leaves, for each value of one of those columns.
+    fn count_by(&mut self, _column: &'static Field) -> Option<Box<dyn View>> {
+        None
+    }
 
     /// Whether the rows are up to date. Until then, keys that act on a row must wait.
     fn is_loaded(&self) -> bool {

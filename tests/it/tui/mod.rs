@@ -2,6 +2,7 @@
 
 mod busy_cluster;
 mod clipboard_and_color;
+mod counts;
 mod overview;
 mod pager;
 mod queries;

@@ -82,7 +82,7 @@ pub(super) struct Collected {
 }
 
 impl<'q> Collector<'q> {
-    /// Without a query for the `totals`, it collects the rows for a file.
+    /// Without a query for the `totals`, it collects the rows for a file, or the groups of `query`.
     pub(super) fn new(
         query: &'q Query,
         totals: Option<&'q Query>,
@@ -144,6 +144,16 @@ impl<'q> Collector<'q> {
         Some(Collected { rows, matches, pushed_count: self.pushed_count, totals })
     }
 
+    /// For a query that counts by a column. With the totals comes whether rows may be missing.
+    pub(super) fn finish_groups(self, may_lack_rows: bool) -> Option<(Totals<'q>, bool)> {
+        let Kept::File(rows) = self.kept else { return None };
+        let has_undecided_rows = rows.matches().possible > 0;
+        match rows.finish(may_lack_rows) {
+            Output::Totals(totals) => Some((totals, may_lack_rows || has_undecided_rows)),
+            Output::Rows(_) => None,
+        }
+    }
+
     pub(super) fn finish_for_file(self) -> Option<Vec<Vec<Value>>> {
         let Kept::File(rows) = self.kept else { return None };
         match rows.finish(false) {
@@ -154,7 +164,12 @@ impl<'q> Collector<'q> {
 }
 
 /// Raw.
-fn cell_text(cell: &Cell, column: &Field, key: &str, today: Option<Timestamp>) -> String {
+pub(super) fn cell_text(
+    cell: &Cell,
+    column: &Field,
+    key: &str,
+    today: Option<Timestamp>,
+) -> String {
     let value = &cell.value;
     match value {
         &Value::Time(time) if time.0 >= 0 => short_time(time, today),

@@ -2,6 +2,7 @@
 //! navigation.
 
 mod collector;
+pub(super) mod counts;
 mod or_table;
 mod query_table;
 mod rows;
@@ -176,6 +177,8 @@ pub(super) struct Listing {
     pub(super) empty_message: String,
     /// The closest equivalent command, without PATH.
     pub(super) command_line: Vec<String>,
+    /// Whether a search for a text has chosen its rows, which the command line lacks.
+    pub(super) has_text_filter: bool,
     /// Whether the last row is selected at first, as in a list of events.
     pub(super) starts_at_end: bool,
     /// Whether a low panel scrolls to the rows in trouble, until the user moves the cursor.
@@ -703,6 +706,10 @@ impl View for ListView {
             let visible = self.matching_rows.iter().skip(first).take(MAX_KEPT_ROWS);
             listing.rows.release_source(visible.copied());
         }
+    }
+
+    fn has_hidden_text_filter(&self) -> bool {
+        self.listing.has_text_filter
     }
 
     fn command_line(&self, _: &Context) -> Vec<String> {

@@ -4,6 +4,7 @@
 //! table, the rows, their count and the command line are those of `--where`.
 
 use super::QueryTable;
+use crate::model::Field;
 use crate::tui::data::context::Context;
 use crate::tui::data::copy_items::CopyItem;
 use crate::tui::data::table_file::RowSource;
@@ -117,6 +118,22 @@ impl View for ListOrTable {
         let text = self.filter_text();
         self.table.clear_sort();
         self.set_filter(&text);
+    }
+
+    fn countable_columns(&self) -> Vec<&'static Field> {
+        self.table.countable_columns()
+    }
+
+    fn count_by(&mut self, column: &'static Field) -> Option<Box<dyn View>> {
+        if self.shows_table {
+            return self.table.count_by(column);
+        }
+        // The hidden table does not have the text that the list is filtered by.
+        let text = self.filter_text();
+        self.table.set_filter(&text);
+        let counts = self.table.count_by(column);
+        self.table.set_filter("");
+        counts
     }
 
     fn filter_hint(&self) -> String {

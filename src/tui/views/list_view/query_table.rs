@@ -8,7 +8,7 @@
 //! ```
 
 use super::collector::{Collected, Collector};
-use super::{ListView, Listing};
+use super::{ListView, Listing, counts};
 use crate::base::text::{Thousands, escape};
 use crate::image::Needs;
 use crate::model::{Field, FieldType};
@@ -127,20 +127,25 @@ impl Request {
 
         let rows = QueryText { filters, sort, columns, limit, ..QueryText::default() };
         let totals = QueryText { filters, count_by, sum, ..QueryText::default() };
+        Ok([self.parse(&rows, ctx)?, self.parse(&totals, ctx)?])
+    }
+
+    fn parse(&self, text: &QueryText<'_>, ctx: &Context) -> Result<Query, QueryError> {
         let clock = Clock::LastRecord(&|| {
             let last = ctx.state.image().log().applicable_batches().next_back()?;
             Some(last.header.max_timestamp)
         });
         let surroundings = Surroundings { clock, ..Surroundings::NONE };
-        let [rows, totals] =
-            [rows, totals].map(|text| Query::parse(&text, self.kind.schema, &surroundings));
-        Ok([rows?, totals?])
+        Query::parse(text, self.kind.schema, &surroundings)
+    }
+
+    fn shown_fields(&self) -> Vec<&'static Field> {
+        self.kind.shown.iter().filter_map(|name| self.kind.schema.field(name).ok()).collect()
     }
 
     fn to_list(&self) -> ListView {
         let request = self.clone();
-        let fields = self.kind.shown.iter().filter_map(|name| self.kind.schema.field(name).ok());
-        let columns = fields.map(grid_column).collect();
+        let columns = self.shown_fields().into_iter().map(grid_column).collect();
         let mut list =
             ListView::new(self.kind.title, columns, &[Command::Sort], move |ctx, _, progress| {
                 request.load(ctx, progress)
@@ -153,13 +158,7 @@ impl Request {
     fn load(&self, ctx: &Context, progress: &TaskProgress) -> Option<Listing> {
         let [query, totals] = match self.queries(Some(MAX_LISTED_ROWS), ctx) {
             Ok(queries) => queries,
-            Err(error) => {
-                let reason = match error {
-                    QueryError::Condition(error) => error.to_line(),
-                    error => error.to_string(),
-                };
-                return Some(Listing::new(Vec::new(), reason).with_summary(""));
-            }
+            Err(error) => return Some(describe_error(error)),
         };
         let mut collector =
             Collector::new(&query, Some(&totals), &query.columns, &self.matcher, ctx, progress);
@@ -184,6 +183,43 @@ impl Request {
         Some(Listing { command_line, legend, may_lack_rows, ..listing })
     }
 
+    /// The matching rows, counted by a column. None if canceled.
+    fn count(
+        &self,
+        key: &'static Field,
+        ctx: &Context,
+        progress: &TaskProgress,
+    ) -> Option<Listing> {
+        let count_by = &[key.name.to_owned()];
+        let sum = &Vec::from_iter(self.kind.totals[1..].iter().map(ToString::to_string));
+        let filters = self.condition.as_slice();
+        let text = QueryText { filters, count_by, sum, ..QueryText::default() };
+        let query = match self.parse(&text, ctx) {
+            Ok(query) => query,
+            Err(error) => return Some(describe_error(error)),
+        };
+
+        let shown = self.shown_fields();
+        let mut collector = Collector::new(&query, None, &shown, &self.matcher, ctx, progress);
+        let Fed { mut command_line, may_lack_rows } =
+            match (self.kind.feed)(ctx, &mut collector, progress)? {
+                Ok(fed) => fed,
+                Err(reason) => return Some(Listing::new(Vec::new(), reason).with_summary("")),
+            };
+        let (totals, may_lack_rows) = collector.finish_groups(may_lack_rows)?;
+
+        let mut listing = counts::list_groups(totals, key, may_lack_rows, |_| None);
+        if let Some(condition) = &self.condition {
+            command_line.extend(["--where".to_owned(), condition.clone()]);
+            listing = listing.with_summary(format!("where {condition}"));
+        } else if !self.matcher.is_empty() {
+            listing = listing.with_summary(format!("with {}", self.matcher.text()));
+            listing.has_text_filter = true;
+        }
+        command_line.extend(counts::count_options(key, sum));
+        Some(Listing { command_line, ..listing })
+    }
+
     /// Follows the title. Raw.
     fn describe(&self, collected: &Collected, may_lack_rows: bool) -> String {
         let MatchCounts { certain, possible } = collected.matches;
@@ -203,6 +239,14 @@ impl Request {
         }
         text
     }
+}
+
+fn describe_error(error: QueryError) -> Listing {
+    let reason = match error {
+        QueryError::Condition(error) => error.to_line(),
+        error => error.to_string(),
+    };
+    Listing::new(Vec::new(), reason).with_summary("")
 }
 
 fn grid_column(field: &Field) -> Column {
@@ -322,6 +366,16 @@ impl View for QueryTable {
         if self.request.sort.take().is_some() {
             self.list = self.request.to_list();
         }
+    }
+
+    fn countable_columns(&self) -> Vec<&'static Field> {
+        self.request.kind.schema.fields().collect()
+    }
+
+    fn count_by(&mut self, column: &'static Field) -> Option<Box<dyn View>> {
+        let request = self.request.clone();
+        let title = request.kind.title;
+        Some(counts::open(title, column, move |ctx, progress| request.count(column, ctx, progress)))
     }
 
     fn click(&mut self, (column, line): (usize, usize), double: bool, ctx: &Context) -> Response {

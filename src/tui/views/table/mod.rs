@@ -2,6 +2,7 @@
 //! sorted by any column. Rows are handles; only those on the screen have texts.
 
 mod cells;
+mod counts;
 mod filter;
 mod rows;
 mod totals;
@@ -180,6 +181,12 @@ impl TableView {
                 }
             }
         }
+    }
+
+    /// What selects its rows, as `--where` takes it.
+    fn conditions(&self) -> Vec<String> {
+        let of_scope = self.scope.iter().map(|scope| scope.condition.clone());
+        of_scope.chain(self.filter_input.as_condition(self.kind)).collect()
     }
 
     /// The page of the selected row, or else its details.
@@ -428,14 +435,22 @@ impl View for TableView {
         self.needs_query = true;
     }
 
+    /// Those on the screen come first.
+    fn countable_columns(&self) -> Vec<&'static Field> {
+        let others = self.kind.fields().filter(|field| !self.column_fields.contains(field));
+        self.column_fields.iter().copied().chain(others).collect()
+    }
+
+    fn count_by(&mut self, column: &'static Field) -> Option<Box<dyn View>> {
+        Some(self.open_counts(column))
+    }
+
     fn is_loaded(&self) -> bool {
         self.result.is_some() && self.task.is_none()
     }
 
     fn may_lack_rows(&self) -> bool {
-        self.result
-            .as_ref()
-            .is_some_and(|result| result.may_have_unlisted_rows || result.undecided.is_some())
+        self.result.as_ref().is_some_and(QueryResult::may_lack_rows)
     }
 
     fn click(&mut self, (column, line): (usize, usize), double: bool, ctx: &Context) -> Response {
@@ -549,8 +564,7 @@ impl View for TableView {
 
     fn command_line(&self, _: &Context) -> Vec<String> {
         let mut args = vec!["list".to_owned(), self.kind.plural().to_owned()];
-        let conditions = self.scope.iter().map(|scope| scope.condition.clone());
-        for condition in conditions.chain(self.filter_input.as_condition(self.kind)) {
+        for condition in self.conditions() {
             args.extend(["--where".to_owned(), condition]);
         }
         if let Some((column, descending)) = self.sort_field_and_descending {

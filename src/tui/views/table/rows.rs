@@ -38,11 +38,20 @@ pub(super) struct QueryResult {
 }
 
 impl QueryResult {
+    /// Those that passed, in their order.
+    pub(super) fn rows(&self) -> Vec<RowIndex> {
+        self.matching_rows.clone().unwrap_or_else(|| self.searched_range.clone().collect())
+    }
+
+    pub(super) fn may_lack_rows(&self) -> bool {
+        self.may_have_unlisted_rows || self.undecided.is_some()
+    }
+
     pub(super) fn into_row_source(self, fields: Vec<&'static Field>) -> RowSource {
         Box::new(move |_, file| {
             file.write_header(fields.iter().map(|field| field.name))?;
 
-            let rows = self.matching_rows.unwrap_or_else(|| self.searched_range.collect());
+            let rows = self.rows();
             self.owned_table.with_dependent(|_, table| {
                 let mut cursor = table.cursor();
                 for row in rows {
@@ -98,6 +107,16 @@ impl TableView {
 
     /// Recomputes the rows in the background, and cancels earlier work.
     pub(super) fn start_query(&mut self, ctx: &Context) {
+        let (query, _) = self.prepare_query(ctx);
+        self.task = ctx.spawn(query);
+    }
+
+    /// The work that finds the rows, and the conditions that it tests.
+    pub(super) fn prepare_query(
+        &mut self,
+        ctx: &Context,
+    ) -> (impl FnOnce(&Context, &TaskProgress) -> Option<QueryResult> + Send + use<>, Arc<[Filter]>)
+    {
         let kind = self.kind;
         let sorted = self.sort_field_and_descending;
         let typed = self.filter_input.resolve(kind, ctx.state.image().provenance().time);
@@ -120,7 +139,9 @@ impl TableView {
         let had_history = self.result.as_ref().is_some_and(|result| result.has_history);
         self.is_reading_history = needs_history && !had_history;
 
-        self.task = ctx.spawn(move |ctx, progress| {
+        let filters = Arc::<[Filter]>::from(filters);
+        let conditions = Arc::clone(&filters);
+        let query = move |ctx: &Context, progress: &TaskProgress| {
             let owned_table = match kind {
                 Kind::Problem => ctx.problem_table(progress)?,
                 _ => ctx.table(kind, &filters),
@@ -201,7 +222,8 @@ impl TableView {
                     has_history: needs_history,
                 })
             })
-        });
+        };
+        (query, conditions)
     }
 
     /// Whether a column that is shown, tested or sorted by takes a replay of the log.

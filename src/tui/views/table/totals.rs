@@ -9,7 +9,7 @@ use itertools::{Itertools as _, izip};
 const MAX_ROWS: usize = 200_000;
 
 /// The columns whose sum means something, each with the words that follow it.
-fn summed_columns(kind: Kind) -> &'static [(&'static str, &'static str)] {
+pub(super) fn summed_columns(kind: Kind) -> &'static [(&'static str, &'static str)] {
     match kind {
         Kind::Topic => &[
             ("partitions", "partitions"),
